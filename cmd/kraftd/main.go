@@ -25,12 +25,12 @@ import (
 
 const usage = `Usage: kraftd COMMAND [flags]
 
-  start        run a replica until it is told to stop
-  format       prepare the directories of a replica
-  random-uuid  print an id for a cluster or a directory
-  quorum       describe a quorum that runs, and change its voters
-  dump         print segments, checkpoints, indexes and other files of a replica
-  version      say which build this is
+  start        run a node in the foreground
+  format       format a node's storage directories
+  random-uuid  generate a cluster id or directory id
+  quorum       describe a running quorum, or add and remove voters
+  dump         print log segments, checkpoints, indexes and other data files
+  version      print the version
 
 kraftd COMMAND -help lists the flags of a command.
 `

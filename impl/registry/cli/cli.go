@@ -42,8 +42,8 @@ func Main(openers map[string]Opener, args []string) int {
 func (c *command) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "registry",
-		Short: "A schema registry that is fed by a journal and starts from checkpoints",
-		Long: `A schema registry that is fed by a journal and starts from checkpoints.
+		Short: "A journal-backed schema registry that starts from checkpoints",
+		Long: `A journal-backed schema registry that starts from checkpoints.
 Flags may be given with one dash or with two.
 
 Exit codes: 0 done, 1 it failed, 2 usage, 3 no checkpoint can be used and the journal is

@@ -12,7 +12,7 @@ import (
 func (c *command) judge() *cobra.Command {
 	var keep int
 	cmd := &cobra.Command{
-		Use: "judge FILE", Short: "Hold what instances have recorded (run --trace) against what checkpoints have to keep to",
+		Use: "judge FILE", Short: "Check a trace (run --trace) against the checkpoint protocol's properties",
 		Example: `  registry judge events`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {

@@ -51,7 +51,7 @@ func (c *command) run() *cobra.Command {
 	var f runFlags
 	cmd := &cobra.Command{
 		Use:   "run",
-		Short: "Serve a registry until it is interrupted",
+		Short: "Run a registry instance in the foreground",
 		Example: `  registry run --dir data --objects images --listen 127.0.0.1:8081 --every 1h --trim
   registry run --dir data1 --id 1 --voters 1@h1:9093,2@h2:9093,3@h3:9093 --peers 1=http://h1:8081,2=http://h2:8081,3=http://h3:8081 --objects /shared/images
   registry run --dir data --brokers kafka:9092 --topic kafkasql-journal --objects images`,
