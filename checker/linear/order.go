@@ -34,7 +34,9 @@ type order struct {
 	values []value
 	been   map[been]struct{}
 
+	most  int // of been
 	steps int
+	ahead int       // the most operations that were in an order
 	until time.Time // zero: without end
 	late  bool
 }
@@ -140,14 +142,11 @@ func (o *order) mark(i int32, more int) {
 }
 
 // step says whether an operation can take effect in a state, and which follows. It is false for all
-// when time is up.
+// when a limit is reached.
 func (o *order) step(state uint32, i int32) (bool, uint32) {
-	if o.steps++; o.steps%(1<<12) == 1 && !o.until.IsZero() && time.Now().After(o.until) {
-		o.late = true
-	}
 	k := &o.kinds[i]
 	switch {
-	case o.late, k.sees > 0 && k.sees != state:
+	case o.tired(), k.sees > 0 && k.sees != state:
 		return false, 0
 	case k.writes, k.sees > 0 && k.leaves > 0:
 		return true, k.leaves
@@ -160,6 +159,32 @@ func (o *order) step(state uint32, i int32) (bool, uint32) {
 		return true, state
 	}
 	return true, o.id(next)
+}
+
+// tired counts a step, and says whether a limit is reached.
+func (o *order) tired() bool {
+	if o.steps++; o.steps%(1<<12) == 1 && !o.until.IsZero() && time.Now().After(o.until) {
+		o.late = true
+	}
+	return o.late || len(o.been) > o.most || o.stalled()
+}
+
+// stalled says that the search has had its steps: 100 for each beginning that it may remember, and
+// 5,000 for each operation that it has put in order. Where hundreds of operations overlap, each
+// beginning takes so long that their number is no limit.
+func (o *order) stalled() bool { return (o.steps-5000*o.ahead)/100 > o.most }
+
+// ended is the verdict of a search that has found no order.
+func (o *order) ended() (Verdict, string) {
+	switch {
+	case o.late:
+		return Undecided, ""
+	case len(o.been) > o.most:
+		return Undecided, fmt.Sprintf("no answer among %d operations after %d beginnings of orders, which is the limit", len(o.ops), o.most)
+	case o.stalled():
+		return Undecided, fmt.Sprintf("no answer among %d operations: too many overlap for %d beginnings of orders, which is the limit", len(o.ops), o.most)
+	}
+	return NotLinearizable, ""
 }
 
 // id numbers states.
@@ -235,11 +260,18 @@ const (
 
 // find looks for an order, and remembers at most so many places where it has been.
 func (o *order) find(most int) (Verdict, string) {
+	o.most = most
 	state := o.id(o.model.Init())
 	for v := range o.values {
 		if v > 0 && o.lost(uint32(v), state) {
 			return NotLinearizable, ""
 		}
+	}
+	if o.plain() {
+		if newSweep(o).from(state, o.hidden) {
+			return Linearizable, ""
+		}
+		return o.ended()
 	}
 	var way []taking
 	do := func(i int32, how how, next uint32) {
@@ -250,10 +282,8 @@ func (o *order) find(most int) (Verdict, string) {
 		o.take(i)
 		state = next
 	}
-	for {
-		if len(o.been) > most {
-			return Undecided, fmt.Sprintf("no answer among %d operations after %d beginnings of orders, which is the limit", len(o.ops), most)
-		}
+	for !o.tired() {
+		o.ahead = max(o.ahead, len(way))
 		for i := o.known.first(); o.known.first() != o.known.end() && o.may(&o.known, i); i = o.known.next[i] {
 			if o.kinds[i].reads {
 				if ok, next := o.step(state, i); ok && next == state {
@@ -266,11 +296,8 @@ func (o *order) find(most int) (Verdict, string) {
 		}
 		i, how, next := o.next(state, -1, unseen)
 		for i < 0 {
-			if o.late {
-				return Undecided, ""
-			}
-			if len(way) == 0 {
-				return NotLinearizable, ""
+			if len(way) == 0 || o.tired() {
+				return o.ended()
 			}
 			last := way[len(way)-1]
 			way = way[:len(way)-1]
@@ -282,6 +309,7 @@ func (o *order) find(most int) (Verdict, string) {
 		}
 		do(i, how, next)
 	}
+	return o.ended()
 }
 
 // lost says that a state is needed, and cannot come about any more.

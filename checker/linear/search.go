@@ -75,8 +75,8 @@ func findOrder(model porcupine.Model, in insight, ops []porcupine.Operation, l L
 		o := newOrder(model, in, part)
 		o.until = until
 		switch v, reason := o.find(l.orders()); {
-		case v == NotLinearizable:
-			return v, ""
+		case v == NotLinearizable, v == Undecided && o.plain() && o.refuted(in):
+			return NotLinearizable, ""
 		case o.late:
 			return v, fmt.Sprintf("no answer among %d operations within %v", len(ops), l.time())
 		case v == Undecided:

@@ -1,0 +1,164 @@
+package linear
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/anishathalye/porcupine"
+)
+
+// sweep looks for an order of operations that only read or overwrite. Such an order is a row of
+// blocks, each a write with the reads that saw it, and a block can be put off until one of its
+// operations returns or the next block begins. So, however many are under way, the operation that
+// returns first has two choices: its block begins now, or it was over right before the last one
+// began. The block loses nothing by taking all reads of its value that were called by then, and of
+// the writes the one that returns first.
+type sweep struct {
+	*order
+	alike chain // behind each head, the reads or the writes of one value, by call
+	way   []int32
+}
+
+// plain says whether all operations read one value, or write one whatever was there.
+func (o *order) plain() bool {
+	return !slices.ContainsFunc(o.kinds, func(k kind) bool { return !k.writes && (!k.reads || k.sees == 0) })
+}
+
+func newSweep(o *order) *sweep {
+	s := &sweep{order: o}
+	lists := make([][]int32, 2*len(o.values))
+	for i, k := range o.kinds {
+		at := 2 * k.sees
+		if k.writes {
+			at = 2*k.leaves + 1
+		}
+		lists[at] = append(lists[at], int32(i))
+	}
+	var all []int32
+	for at, list := range lists {
+		slices.SortStableFunc(list, func(a, b int32) int { return cmp.Compare(o.ops[a].Call, o.ops[b].Call) })
+		all = append(append(all, int32(len(o.ops)+at)), list...)
+	}
+	s.alike = newChain(len(all), all)
+	return s
+}
+
+// read and write are the first that is left of a value, or a head.
+func (s *sweep) read(v uint32) int32  { return s.alike.next[len(s.ops)+2*int(v)] }
+func (s *sweep) write(v uint32) int32 { return s.alike.next[len(s.ops)+2*int(v)+1] }
+
+// called says whether i is an operation, and was called by a time.
+func (s *sweep) called(i int32, by int64) bool { return int(i) < len(s.ops) && s.ops[i].Call <= by }
+
+func (s *sweep) done() bool { return s.ends.first() == s.ends.end() }
+func (s *sweep) now() int64 { return s.ops[s.ends.first()].Return }
+
+func (s *sweep) do(i int32) {
+	s.take(i)
+	s.alike.take(i)
+	s.way = append(s.way, i)
+}
+
+// undo goes back to when so many operations had taken effect.
+func (s *sweep) undo(n int) {
+	for _, i := range slices.Backward(s.way[n:]) {
+		s.alike.give(i)
+		s.give(i)
+	}
+	s.way = s.way[:n]
+}
+
+// from says whether what is left has an order behind a block of a value that began at a time.
+func (s *sweep) from(state uint32, began int64) bool {
+	for !s.done() && s.called(s.read(state), s.now()) {
+		s.do(s.read(state))
+	}
+	if s.done() {
+		return true
+	}
+	first, now, n := s.ends.first(), s.now(), len(s.way)
+	v := max(s.kinds[first].sees, s.kinds[first].leaves)
+	stays := v != state && s.lasts(state, began)
+	key := been{taken: s.taken}
+	if stays {
+		key.state, key.hidden = state, began
+	}
+	if _, ok := s.been[key]; ok || s.tired() {
+		return false
+	}
+	s.been[key] = struct{}{}
+	if s.returns(state) && s.block(first, v, now) && s.from(v, now) {
+		return true
+	}
+	s.undo(n)
+	return stays && s.block(first, v, began) && s.returns(v) && s.from(state, began)
+}
+
+// block has an operation take effect at a time, with a write and the reads of its value.
+func (s *sweep) block(write int32, v uint32, at int64) bool {
+	if !s.kinds[write].writes {
+		write = s.write(v)
+		for i := write; s.called(i, at); i = s.alike.next[i] {
+			if s.ops[i].Return < s.ops[write].Return {
+				write = i
+			}
+		}
+	}
+	if !s.called(write, at) {
+		return false
+	}
+	for s.do(write); s.called(s.read(v), at); {
+		s.do(s.read(v))
+	}
+	return true
+}
+
+// lasts says whether a block may go on until another read of its value is called: all that returns
+// earlier can have been before it. Else it gains nothing by going on.
+func (s *sweep) lasts(state uint32, began int64) bool {
+	read := s.read(state)
+	if !s.called(read, never) {
+		return false
+	}
+	for i := s.ends.first(); s.ops[i].Return < s.ops[read].Call; i = s.ends.next[i] {
+		if !s.called(i, began) {
+			return false
+		}
+	}
+	return true
+}
+
+// returns says whether a value can be written again before any read of it is over.
+func (s *sweep) returns(v uint32) bool {
+	write := s.write(v)
+	for i := s.read(v); s.called(i, never) && !s.called(write, s.ops[i].Call); i = s.alike.next[i] {
+		if !s.called(write, s.ops[i].Return) {
+			return false
+		}
+	}
+	return true
+}
+
+// refuted says whether the writes have no order even with the reads of one stretch of time alone.
+// Then they have none with all, and the choices before that stretch need not be tried.
+func (o *order) refuted(in insight) bool {
+	const stretches = 16 // each is tried with the next
+	var reads, writes []porcupine.Operation
+	for i, op := range o.ops {
+		if o.kinds[i].writes {
+			writes = append(writes, op)
+		} else {
+			reads = append(reads, op)
+		}
+	}
+	slices.SortStableFunc(reads, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
+	for n := len(reads)/stretches + 1; len(reads) > n && !o.late; reads = reads[n:] {
+		part := newOrder(o.model, in, slices.Concat(writes, reads[:min(2*n, len(reads))]))
+		part.until = o.until
+		if v, _ := part.find(min(o.most, len(o.ops)+o.most/stretches)); v == NotLinearizable {
+			return true
+		}
+		o.late = part.late
+	}
+	return false
+}
