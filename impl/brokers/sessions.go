@@ -82,6 +82,18 @@ func (s *Sessions) Ended(m *image.Image, now time.Time) (id int32, ok bool) {
 	return id, first != nil
 }
 
+// Silences are how long each broker was not heard of, at most the timeout.
+func (s *Sessions) Silences(m *image.Image, now time.Time) map[int32]time.Duration {
+	all := map[int32]time.Duration{}
+	for id, b := range m.Brokers {
+		all[id] = s.timeout
+		if x := s.all[life{id, b.BrokerEpoch}]; x != nil {
+			all[id] = min(now.Sub(x.contact), s.timeout)
+		}
+	}
+	return all
+}
+
 // seen is the offset that all who take part have read.
 func (s *Sessions) seen(m *image.Image, now time.Time) int64 {
 	least := int64(math.MaxInt64)

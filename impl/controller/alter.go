@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/configdef"
@@ -33,6 +34,7 @@ type change struct {
 	forwarded bool             // by a broker
 	rights    *brokers.Rights  // of who asks
 	refused   []*refusal       // by resource, nil: it is done
+	came      time.Time
 	done      chan struct{}
 }
 
@@ -59,6 +61,7 @@ func (c *Controller) alter(q *kmsg.IncrementalAlterConfigsRequest, who node.Call
 // submit puts a change into the queue. Whoever finds nobody at work has all done that
 // waits, in one batch, and what came meanwhile in the next.
 func (c *Controller) submit(ch *change) {
+	ch.came = time.Now()
 	q := &c.queue
 	q.mu.Lock()
 	q.waiting = append(q.waiting, ch)
@@ -85,9 +88,9 @@ func (c *Controller) drain() {
 			return
 		}
 		q.mu.Unlock()
-		c.turn.Lock()
+		end := c.takeTurn(group[0].came)
 		c.commit(group)
-		c.turn.Unlock()
+		end()
 		for _, ch := range group {
 			close(ch.done)
 		}

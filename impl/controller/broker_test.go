@@ -84,7 +84,10 @@ func TestSessionsEndTogether(t *testing.T) {
 			require.EqualValues(t, 3, p.Leader)
 			require.Equal(t, []int32{3}, p.Isr)
 		}
-		require.Equal(t, Figures{FencedBrokers: 2, ActiveBrokers: 1, Topics: 1, Partitions: 10, Imbalanced: 10, Levels: map[string]int16{metadata.VersionFeature: 30}}, k.c.Figures())
+		require.Equal(t, Figures{
+			FencedBrokers: 2, ActiveBrokers: 1, Topics: 1, Partitions: 10, Imbalanced: 10, Levels: map[string]int16{metadata.VersionFeature: 30},
+			States: map[int32]BrokerState{1: Fenced, 2: Fenced, 3: Active}, Silences: map[int32]time.Duration{1: 9 * time.Second, 2: 9 * time.Second, 3: 0}, Decisions: 9,
+		}, k.c.Figures())
 		synctest.Wait()
 		last, _, err := records.Decode(k.q.records[len(k.q.records)-1])
 		require.NoError(t, err)
@@ -119,6 +122,29 @@ func TestOneDecisionAtATime(t *testing.T) {
 	close(k.q.wait)
 	require.ElementsMatch(t, []int16{0, 36}, []int16{<-codes, <-codes}, "the second finds that the topic exists")
 	require.Len(t, k.partitions(), 1)
+}
+
+// A controlled shutdown shows in the figures, and the time of its commit is told.
+func TestShutdownIsMeasured(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newCluster(t, 1, 2)
+		require.Zero(t, k.create("t", 1, 1, 2))
+		var times []time.Duration
+		k.c.cfg.Decided = func(waited, took time.Duration) { times = append(times, waited, took) }
+		wait := make(chan struct{})
+		k.q.wait, k.q.begun = wait, make(chan struct{}, 9)
+		time.AfterFunc(time.Second, func() { close(wait) })
+		k.c.Handle(t.Context(), &kmsg.BrokerHeartbeatRequest{BrokerID: 1, BrokerEpoch: k.epochs[1], WantShutdown: true})
+		k.c.takeTurn(time.Now().Add(-time.Minute))()
+		require.Equal(t, []time.Duration{0, time.Second, time.Minute, 0}, times)
+		f := k.c.Figures()
+		require.Equal(t, 1, f.StoppingBrokers)
+		require.Equal(t, map[int32]BrokerState{1: Stopping, 2: Active}, f.States)
+		require.Equal(t, time.Second, f.Silences[1])
+		k.c.LeaderChange(node.Leadership{Epoch: k.q.epoch + 1, Leader: 9})
+		require.Empty(t, k.c.Figures().Silences)
+		time.Sleep(time.Second) // its goroutines see it
+	})
 }
 
 // Who is not the active controller says so in every answer.

@@ -88,6 +88,8 @@ type Controller struct {
 	begun bool
 	// served is the last epoch of which a client's write is recorded.
 	served atomic.Int32
+	// decisions that were begun.
+	decisions atomic.Int64
 
 	chunk     int // records of a batch of an activation; 0: maxBatchRecords
 	describes int // bytes of configurations in an answer; 0: maxDescribed
@@ -135,6 +137,8 @@ type Config struct {
 	// Loaded is called when a committed snapshot with a metadata.version was loaded: what
 	// the bootstrap was is not needed any more. Nil: nobody asks.
 	Loaded func() error
+	// Decided is told how long a decision waited for its turn, and then took. Nil: nobody asks.
+	Decided func(waited, took time.Duration)
 	// Trace records what the controller does. Nil: nobody does.
 	Trace *setup.Recorder
 }

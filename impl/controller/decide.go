@@ -51,8 +51,7 @@ func (c *Controller) decide(by func(*image.Image, *brokers.Env) [][]byte) error 
 	if t == nil || quorum == nil {
 		return node.ErrNotLeader
 	}
-	c.turn.Lock()
-	defer c.turn.Unlock()
+	defer c.takeTurn(time.Now())()
 	c.mu.Lock()
 	m, next := c.image.Copy(), c.last+1
 	c.mu.Unlock()
@@ -65,6 +64,19 @@ func (c *Controller) decide(by func(*image.Image, *brokers.Env) [][]byte) error 
 	}
 	c.writes(t.epoch)
 	return proposeAll(*quorum, t.epoch, slices.Values(chunksOf(all, cmp.Or(c.chunk, maxBatchRecords))))
+}
+
+// takeTurn waits for the decisions before one that was asked for at a time.
+func (c *Controller) takeTurn(asked time.Time) (end func()) {
+	c.turn.Lock()
+	c.decisions.Add(1)
+	began := time.Now()
+	return func() {
+		c.turn.Unlock()
+		if c.cfg.Decided != nil {
+			c.cfg.Decided(began.Sub(asked), time.Since(began))
+		}
+	}
 }
 
 // proposeAll has batches committed in their order: by a node, each while those before it are under way.

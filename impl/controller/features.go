@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/metadata"
@@ -57,8 +58,7 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 		resp.ErrorCode = notController
 		return resp
 	}
-	c.turn.Lock()
-	defer c.turn.Unlock()
+	defer c.takeTurn(time.Now())()
 	levels := c.levels()
 	for _, u := range q.FeatureUpdates {
 		levels[u.Feature] = u.MaxVersionLevel

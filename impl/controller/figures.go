@@ -2,6 +2,7 @@ package controller
 
 import (
 	"maps"
+	"time"
 
 	"github.com/quorate/quorate/impl/image"
 )
@@ -16,15 +17,46 @@ type Figures struct {
 	Offline, Imbalanced int
 	// Levels of features that are in use.
 	Levels map[string]int16
+	// StoppingBrokers have begun a controlled shutdown. They are fenced or active too.
+	StoppingBrokers int
+	// States of the brokers, and at a leader how long it has not heard of each.
+	States   map[int32]BrokerState
+	Silences map[int32]time.Duration
+	// Decisions that were begun.
+	Decisions int
 }
+
+// BrokerState has the numbers of Kafka's BrokerRegistrationState.
+type BrokerState int
+
+// States of a broker that is registered.
+const (
+	Fenced   BrokerState = 10
+	Stopping BrokerState = 20
+	Active   BrokerState = 30
+)
 
 // Figures are those of what is applied.
 func (c *Controller) Figures() (f Figures) {
+	f.Decisions, f.States = int(c.decisions.Load()), map[int32]BrokerState{}
+	if t := c.term.Load(); t != nil {
+		t.sessions.mu.Lock()
+		c.mu.RLock()
+		f.Silences = t.sessions.all.Silences(c.image, time.Now())
+		c.mu.RUnlock()
+		t.sessions.mu.Unlock()
+	}
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	f.Levels = maps.Clone(c.image.Features)
-	for _, b := range c.image.Brokers {
+	for id, b := range c.image.Brokers {
+		f.States[id] = Active
+		if b.InControlledShutdown {
+			f.States[id] = Stopping
+			f.StoppingBrokers++
+		}
 		if b.Fenced {
+			f.States[id] = Fenced
 			f.FencedBrokers++
 		} else {
 			f.ActiveBrokers++

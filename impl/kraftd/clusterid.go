@@ -33,10 +33,10 @@ type discovery struct {
 }
 
 // controller is the machine of the node.
-func (d *discovery) controller() *controller.Controller {
+func (d *discovery) controller(decided func(waited, took time.Duration)) *controller.Controller {
 	o := d.o
 	cfg := controller.Config{
-		Node: int32(o.node.ID), ClusterID: o.node.ClusterID, Nodes: o.node.Voters, Voters: d.voters, Learn: d.learn,
+		Node: int32(o.node.ID), ClusterID: o.node.ClusterID, Nodes: o.node.Voters, Voters: d.voters, Learn: d.learn, Decided: decided,
 		Trace: o.setup, Legacy: o.legacy(), ZeroName: filepath.Join(o.node.Dir, metadata.LogDir, metadata.ZeroID.FileName()),
 	}
 	if o.file == nil {

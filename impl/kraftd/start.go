@@ -138,7 +138,7 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 	// With the provisional client protocol it replicates values, else configurations.
 	var configs *controller.Controller
 	if o.node.ClientListen == "" {
-		configs = d.controller()
+		configs = d.controller(tracker.Decided)
 		d.controllers = configs
 		o.node.Machine, o.node.Service = configs, configs
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 )
 
@@ -27,8 +26,8 @@ func kafka(name, help string, labels ...string) *prometheus.Desc {
 
 // controllerOf describes a metric of Kafka's KafkaController, as the JMX exporter calls it, and
 // serverOf one of another type of Kafka's server.
-func controllerOf(name, help string) *prometheus.Desc {
-	return prometheus.NewDesc("kafka_controller_kafkacontroller_"+strings.ToLower(name), help, nil, nil)
+func controllerOf(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc("kafka_controller_kafkacontroller_"+strings.ToLower(name), help, labels, nil)
 }
 
 func serverOf(kind, name, help string, labels ...string) *prometheus.Desc {
@@ -108,6 +107,7 @@ func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
 		unknownVoters, numberOfVoters, commitAvg, commitMax, electionAvg, electionMax, appendRate, fetchRate, pollIdle,
 		observerCount, uncommittedVoters, activeControllers, lastApplied, lastCommitted, lastTimestamp, lastLag, newControllers, metadataErrors, ignoredVoters,
 		fencedBrokers, activeBrokers, topicCount, partitionCount, offlinePartitions, imbalanced, currentVersion, currentController, finalizedLevel, snapshotsLoaded, snapshotBytes, snapshotAge,
+		stoppingBrokers, brokerState, brokerSilence, operationsStarted, t.waited.Desc(), t.took.Desc(),
 		appendTotal, fetchTotal, electionTotal, flushedOffset, startOffset, appliedOffset, incarnation,
 		connections, voterConnections, requests, unsentBytes, refusedTotal,
 	} {
@@ -117,6 +117,7 @@ func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
 
 // Collect implements [prometheus.Collector].
 func (t *Tracker) Collect(c chan<- prometheus.Metric) {
+	t.collectController(c)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.stepped {
@@ -171,19 +172,6 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	gauge(metadataErrors, 0)
 	gauge(ignoredVoters, one(t.static && s.VoterSet != nil && s.VoterSet.Dynamic()))
 	gauge(currentController, float64(s.Leader))
-	if t.figures != nil {
-		f := t.figures()
-		gauge(fencedBrokers, float64(f.FencedBrokers))
-		gauge(activeBrokers, float64(f.ActiveBrokers))
-		gauge(topicCount, float64(f.Topics))
-		gauge(partitionCount, float64(f.Partitions))
-		gauge(offlinePartitions, float64(f.Offline))
-		gauge(imbalanced, float64(f.Imbalanced))
-		gauge(currentVersion, float64(f.Levels[metadata.VersionFeature]))
-		for name, level := range f.Levels {
-			gauge(finalizedLevel, float64(level), camel(name))
-		}
-	}
 
 	count(appendTotal, t.appended)
 	count(fetchTotal, t.fetched)

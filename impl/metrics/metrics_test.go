@@ -246,8 +246,12 @@ func TestControllerMetrics(t *testing.T) {
 	tr.Stepped(at(0), at(1), state(core.Follower, 1, 2, 7, 9))
 	tr.Stepped(at(1), at(2), state(core.Follower, 3, 2, 7, 9))
 	tr.WatchController(func() controller.Figures {
-		return controller.Figures{FencedBrokers: 2, ActiveBrokers: 3, Topics: 4, Partitions: 5, Offline: 6, Imbalanced: 7, Levels: map[string]int16{"metadata.version": 33, "group.version": 1}}
+		return controller.Figures{
+			StoppingBrokers: 1, Decisions: 8, States: map[int32]controller.BrokerState{4: controller.Stopping}, Silences: map[int32]time.Duration{4: time.Second},
+			FencedBrokers: 2, ActiveBrokers: 3, Topics: 4, Partitions: 5, Offline: 6, Imbalanced: 7, Levels: map[string]int16{"metadata.version": 33, "group.version": 1},
+		}
 	})
+	tr.Decided(3*time.Millisecond, 5*time.Millisecond)
 	applied := node.Applied{Timestamp: at(0).UnixMilli(), Loaded: 4, SnapshotBytes: 5, Taken: at(100)}
 	tr.Watch(func() node.Network { return node.Network{Applied: applied} })
 	*now = at(600)
@@ -255,7 +259,7 @@ func TestControllerMetrics(t *testing.T) {
 	for name, want := range map[string]float64{
 		of + "activecontrollercount": 0, of + "lastcommittedrecordoffset": 6, of + "lastappliedrecordlagms": 600,
 		of + "lastappliedrecordtimestamp": float64(at(0).UnixMilli()), of + "newactivecontrollerscount": 2,
-		of + "fencedbrokercount": 2, of + "activebrokercount": 3,
+		of + "fencedbrokercount": 2, of + "activebrokercount": 3, of + "controlledshutdownbrokercount": 1, of + "eventqueueoperationsstartedcount": 8,
 		of + "globaltopiccount": 4, of + "globalpartitioncount": 5, of + "offlinepartitionscount": 6, of + "preferredreplicaimbalancecount": 7,
 		of + "metadataerrorcount": 0, of + "ignoredstaticvoters": 0,
 		"kafka_server_metadataloader_currentmetadataversion": 33, "kafka_server_metadataloader_currentcontrollerid": 2,
@@ -269,6 +273,13 @@ func TestControllerMetrics(t *testing.T) {
 	Handler(tr, time.Second).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	assert.Contains(t, w.Body.String(), `kafka_server_raftmetrics_current_state{current_state="follower"} 1`)
 	assert.Contains(t, w.Body.String(), `kafka_server_metadataloader_finalizedlevel{featurename="groupVersion"} 1`)
+	for _, line := range []string{
+		of + `brokerregistrationstate{broker="4"} 20`, of + `timesincelastheartbeatreceivedms{broker="4"} 1000`,
+		`kafka_controller_controllereventmanager_eventqueuetimems{quantile="0.99"} 3`,
+		`kafka_controller_controllereventmanager_eventqueueprocessingtimems{quantile="0.99"} 5`,
+	} {
+		assert.Contains(t, w.Body.String(), line+"\n")
+	}
 	tr.Stepped(at(601), at(601), state(core.Leader, 4, 1, 9, 9))
 	assert.EqualValues(t, 1, value(t, tr, of+"activecontrollercount"))
 	assert.Zero(t, value(t, tr, of+"lastappliedrecordlagms"))

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
@@ -27,6 +28,8 @@ const maxUncommitted = 4096
 type Tracker struct {
 	self core.ReplicaKey
 	now  func() time.Time
+
+	waited, took prometheus.Summary // of decisions
 
 	mu          sync.Mutex
 	began       time.Time           // when the process did, or nearly so
@@ -57,6 +60,8 @@ type appended struct {
 // NewTracker makes a Tracker of a replica.
 func NewTracker(self core.ReplicaKey, voters []node.Voter) *Tracker {
 	t := &Tracker{self: self, began: time.Now(), static: len(voters) > 0, voters: len(voters), now: time.Now}
+	t.waited = eventTimes("EventQueueTimeMs", "Milliseconds that a decision waited for those before it.")
+	t.took = eventTimes("EventQueueProcessingTimeMs", "Milliseconds from the beginning of a decision until it was committed and applied.")
 	for _, v := range voters {
 		t.voter = t.voter || v.ID == self.ID
 	}

@@ -1,0 +1,66 @@
+package metrics
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/quorate/quorate/impl/metadata"
+)
+
+var (
+	stoppingBrokers   = controllerOf("ControlledShutdownBrokerCount", "Brokers that have begun a controlled shutdown, and have not registered since.")
+	brokerState       = controllerOf("BrokerRegistrationState", "10 if a broker is fenced, else 20 if it shuts down, else 30.", "broker")
+	brokerSilence     = controllerOf("TimeSinceLastHeartbeatReceivedMs", "Milliseconds since the leader heard of a broker, at most the timeout of a session.", "broker")
+	operationsStarted = controllerOf("EventQueueOperationsStartedCount", "Decisions that were begun since the start.")
+)
+
+// eventTimes is a histogram of Kafka's ControllerEventManager, with its quantiles.
+func eventTimes(name, help string) prometheus.Summary {
+	return prometheus.NewSummary(prometheus.SummaryOpts{
+		Name: "kafka_controller_controllereventmanager_" + strings.ToLower(name), Help: help, MaxAge: 2 * sampleTime, AgeBuckets: 2,
+		Objectives: map[float64]float64{0.5: 0.05, 0.75: 0.02, 0.95: 0.005, 0.98: 0.002, 0.99: 0.001, 0.999: 0.0001},
+	})
+}
+
+// Decided notes the times of a decision, as a controller tells them.
+func (t *Tracker) Decided(waited, took time.Duration) {
+	t.waited.Observe(1000 * waited.Seconds())
+	t.took.Observe(1000 * took.Seconds())
+}
+
+// collectController holds no lock while it asks: a controller may be busy, and the replica must not
+// wait for it.
+func (t *Tracker) collectController(c chan<- prometheus.Metric) {
+	t.mu.Lock()
+	figures := t.figures
+	t.mu.Unlock()
+	if figures == nil {
+		return
+	}
+	f := figures()
+	gauge := func(d *prometheus.Desc, v int, labels ...string) {
+		c <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, float64(v), labels...)
+	}
+	gauge(fencedBrokers, f.FencedBrokers)
+	gauge(activeBrokers, f.ActiveBrokers)
+	gauge(stoppingBrokers, f.StoppingBrokers)
+	for id, state := range f.States {
+		gauge(brokerState, int(state), strconv.Itoa(int(id)))
+	}
+	for id, silence := range f.Silences {
+		gauge(brokerSilence, int(silence.Milliseconds()), strconv.Itoa(int(id)))
+	}
+	gauge(topicCount, f.Topics)
+	gauge(partitionCount, f.Partitions)
+	gauge(offlinePartitions, f.Offline)
+	gauge(imbalanced, f.Imbalanced)
+	gauge(currentVersion, int(f.Levels[metadata.VersionFeature]))
+	for name, level := range f.Levels {
+		gauge(finalizedLevel, int(level), camel(name))
+	}
+	gauge(operationsStarted, f.Decisions)
+	c <- t.waited
+	c <- t.took
+}
