@@ -86,7 +86,7 @@ const maxParsed = 8 << 20
 // parse parses a schema with what it refers to.
 func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, error) {
 	guid, err := v.GUID()
-	if err != nil {
+	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
@@ -233,13 +233,13 @@ func (s *Server) incompatible(ctx context.Context, subject, level string, v stat
 				bad = append(bad, fmt.Sprintf("it cannot read what version %d wrote: %s", old.Version, why))
 			}
 		}
-		if !strings.HasPrefix(level, "BACKWARD") {
+		if !strings.HasPrefix(level, "BACKWARD") && ctx.Err() == nil {
 			for _, why := range before.CannotRead(p, policy == lenient) {
 				bad = append(bad, fmt.Sprintf("version %d cannot read what it writes: %s", old.Version, why))
 			}
 		}
 	}
-	return bad, nil
+	return bad, ctx.Err()
 }
 
 func (s *Server) compatible(r *http.Request) (any, error) {
