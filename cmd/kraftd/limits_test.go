@@ -22,6 +22,7 @@ func used(t *testing.T, p *process) {
 	t.Helper()
 	u := p.ProcessState.SysUsage().(*syscall.Rusage)
 	const kib = 1024 // of Linux; others count bytes
+	t.Logf("%d MiB, %v of a processor", u.Maxrss/kib, p.ProcessState.UserTime()+p.ProcessState.SystemTime())
 	require.Less(t, u.Maxrss*kib, int64(256<<20))
 	require.Less(t, p.ProcessState.UserTime()+p.ProcessState.SystemTime(), 5*time.Second)
 }
@@ -108,11 +109,16 @@ func TestLargeRequests(t *testing.T) {
 	used(t, p)
 }
 
-// A file that does not end is no configuration.
+// A file that does not end, or has 500 MB, is no configuration.
 func TestEndlessFile(t *testing.T) {
-	p := startProcess(t, "start", "-config", "/dev/zero")
-	require.Error(t, p.Wait())
-	require.Equal(t, 2, p.ProcessState.ExitCode())
-	require.Contains(t, p.stderr.String(), "/dev/zero: has more than 1048576 bytes")
-	used(t, p)
+	large := filepath.Join(t.TempDir(), "large")
+	require.NoError(t, os.WriteFile(large, []byte("node.id=1\n"), 0o600))
+	require.NoError(t, os.Truncate(large, 500<<20))
+	for _, file := range []string{"/dev/zero", large} {
+		p := startProcess(t, "start", "-config", file)
+		require.Error(t, p.Wait())
+		require.Equal(t, 2, p.ProcessState.ExitCode())
+		require.Contains(t, p.stderr.String(), file+": has more than 1048576 bytes")
+		used(t, p)
+	}
 }

@@ -3,10 +3,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,17 +23,17 @@ import (
 const limited = "QUORATE_TEST_LIMITS"
 
 // Small files that ask for much, large ones, and devices that never end are refused at once, or
-// decided in little memory: all of them in one process that stays below 256 MiB and takes less
+// decided in little memory: each in a process that stays below 256 MiB and takes less
 // than 5 s of a processor.
 func TestLimits(t *testing.T) {
-	if lines := os.Getenv(limited); lines != "" {
-		for line := range strings.Lines(lines) {
-			if strings.HasPrefix(line, "check -model") {
-				leave((192 + 16) << 20) // what the checker leaves to Go, and room for some levels
-			}
-			code := program.Run(context.Background(), strings.Fields(line), os.Stdout, os.Stdout)
-			fmt.Println("exit", code)
+	if line := os.Getenv(limited); line != "" {
+		if strings.Contains(line, " -exact") {
+			leave((192 + 16) << 20) // what the checker leaves to Go, and room for some levels
 		}
+		if strings.Contains(line, " -checkpoint ") { // no file has room for one
+			require.NoError(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 4096, Max: 4096}))
+		}
+		fmt.Println("exit", program.Run(context.Background(), strings.Fields(line), os.Stdout, os.Stdout))
 		status, _ := os.ReadFile("/proc/self/status") // what getrusage says is also of the process that started this one
 		_, peak, _ := strings.Cut(string(status), "VmHWM:")
 		fmt.Println("peak", strings.Fields(peak)[0])
@@ -55,10 +55,15 @@ func TestLimits(t *testing.T) {
 	require.NoError(t, err)
 	require.Less(t, info.Size(), int64(300_000), "30 million lines")
 
-	var keys strings.Builder
-	keys.WriteString(strings.Replace(header, `"run"`, `"object":"key-value","run"`, 1))
-	for i := range 9900 { // all at once, and half of them reads
-		fmt.Fprintf(&keys, `{"type":"%s","client":%d,"call":1,"return":100000,"outcome":"ok","key":"a","value":"%d"}`+"\n", []string{"put", "get"}[i%2], i, i/2)
+	oneKey := func(values, width int) string { // each value is put, and then read
+		var keys strings.Builder
+		keys.WriteString(strings.Replace(header, `"run"`, `"object":"key-value","run"`, 1))
+		r := rand.New(rand.NewPCG(1, 2))
+		for i := range 9900 {
+			fmt.Fprintf(&keys, `{"type":"%s","client":%d,"call":%d,"return":%d,"outcome":"ok","key":"a","value":"%d"}`+"\n",
+				[]string{"put", "get"}[i%2], i, i+r.IntN(width), i+width+r.IntN(width), i/2%values)
+		}
+		return keys.String()
 	}
 	large, err := os.Create(filepath.Join(dir, "large"))
 	require.NoError(t, err)
@@ -67,41 +72,40 @@ func TestLimits(t *testing.T) {
 	long := write("long.ndjson.zst", "\x28\xb5\x2f\xfd\x00\xa8\x11\x00\x00{}") // --long=31
 	run := filepath.Join("..", "..", "traces", "recorded", "seed-3")
 
-	var commands, want []string
-	for _, c := range [][2]string{
-		{"history check " + dense, "unpacks to more than 32 MiB and more than 250 times its size"},
-		{"history check " + write("keys.ndjson", keys.String()), "failed: linearizable\nexit 0"},
-		{"history check " + long, "a window of more than 128 MiB (zstd --long=28 and above)"},
-		{"history check /dev/zero", "/dev/zero:1: byte 0: a line of more than 16777216 bytes"},
-		{"trace check " + large.Name(), "large: no events"},
-		{"trace check -run /dev/zero " + run, "/dev/zero: more than 1048576 bytes"},
-		{"trace check -run " + large.Name() + " " + run, "large: more than 1048576 bytes"},
-		{"check -file /dev/zero", "/dev/zero: more than 1048576 bytes"},
-		{"check -file " + large.Name(), "large: more than 1048576 bytes"},
-		{"replay -model election /dev/zero", "/dev/zero: more than 8388608 bytes"},
-		{"check -model five-epochs -exact", "out of memory"}, // whole states fill it soonest
+	for _, c := range []struct {
+		name, line, want string
+		exit             int
+	}{
+		{"30 million lines", "history check " + dense, "unpacks to more than 32 MiB and more than 250 times its size", 2},
+		{"all at once", "history check " + write("all.ndjson", oneKey(9900, 1e9)), "failed: linearizable", 0},
+		{"wide overlap", "history check " + write("wide.ndjson", oneKey(500, 2000)), "failed: linearizable", 0},
+		{"long window", "history check " + long, "a window of more than 128 MiB (zstd --long=28 and above)", 2},
+		{"endless history", "history check /dev/zero", "/dev/zero:1: byte 0: a line of more than 16777216 bytes", 2},
+		{"large trace", "trace check " + large.Name(), "large: no events", 2},
+		{"endless run", "trace check -run /dev/zero " + run, "/dev/zero: more than 1048576 bytes", 2},
+		{"large run", "trace check -run " + large.Name() + " " + run, "large: more than 1048576 bytes", 2},
+		{"endless models", "check -file /dev/zero", "/dev/zero: more than 1048576 bytes", 2},
+		{"large models", "check -file " + large.Name(), "large: more than 1048576 bytes", 2},
+		{"endless replay", "replay -model election /dev/zero", "/dev/zero: more than 8388608 bytes", 2},
+		{"no memory", "check -model five-epochs -exact", "out of memory", 3}, // whole states fill it soonest
+		{"full disk", "check -model flush -checkpoint-every 1ns -checkpoint " + t.TempDir(), "failed, and the search goes on", 0},
 	} {
-		commands, want = append(commands, c[0]), append(want, c[1])
+		t.Run(c.name, func(t *testing.T) {
+			cmd := exec.Command(os.Args[0], "-test.run=^TestLimits$")
+			cmd.Env = append(os.Environ(), "GOGC=100", limited+"="+c.line)
+			out, err := cmd.CombinedOutput()
+			require.NoError(t, err, string(out))
+			said, text, ok := strings.Cut(string(out), fmt.Sprintf("\nexit %d\npeak ", c.exit))
+			require.True(t, ok, said)
+			require.Contains(t, said, c.want)
+			peak, err := strconv.Atoi(strings.TrimSpace(text))
+			require.NoError(t, err)
+			used := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+			t.Logf("%d MiB, %v of a processor", peak>>10, used)
+			require.Less(t, peak, 256<<10, "KiB")
+			require.Less(t, used, 5*time.Second)
+		})
 	}
-	cmd := exec.Command(os.Args[0], "-test.run=^TestLimits$")
-	cmd.Env = append(os.Environ(), "GOGC=100", limited+"="+strings.Join(commands, "\n"))
-	var out bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &out
-	require.NoError(t, cmd.Run(), out.String())
-	answers := strings.SplitAfter(out.String(), "\nexit ")
-	require.Len(t, answers, len(want)+1, out.String())
-	for i := range want {
-		text := answers[i] + answers[i+1][:1]
-		require.Contains(t, text, want[i], commands[i])
-	}
-	require.Equal(t, fmt.Sprint(exitLimit), answers[len(want)][:1])
-	_, text, _ := strings.Cut(answers[len(want)], "peak ")
-	peak, err := strconv.Atoi(strings.TrimSpace(text))
-	require.NoError(t, err)
-	used := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	t.Logf("%d MiB, %v of a processor", peak>>10, used)
-	require.Less(t, peak, 256<<10, "KiB")
-	require.Less(t, used, 5*time.Second)
 }
 
 // leave is ulimit -v, so that this process can have so many bytes of addresses more.

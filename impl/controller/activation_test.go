@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
@@ -61,6 +62,7 @@ func lead(t testing.TB, c *Controller, before ...[]byte) *quorum {
 // transactions, and with one that a leader before left open.
 func TestActivation(t *testing.T) {
 	legacy := Legacy{Name: "d/bootstrap.checkpoint", Records: [][]byte{mv(v13), setting("from", "legacy")}}
+	two := Config{Defaults: brokers.Defaults{MinInsyncReplicas: 2}}
 	withID := func(v metadata.Version) memory {
 		return memory{mv(v), metadata.AppendClusterID(nil, "X"), credential("a")}
 	}
@@ -81,6 +83,9 @@ func TestActivation(t *testing.T) {
 		"no transactions":                            {zero: memory{mv(v12), credential("a")}, want: memory{mv(v12), credential("a")}},
 		"elr": {zero: memory{mv(v13), level("eligible.leader.replicas.version", 1)},
 			want: memory{begin, mv(v13), level("eligible.leader.replicas.version", 1), setting("min.insync.replicas", "1"), end}},
+		"elr, configured": {cfg: two, zero: memory{mv(v13), level(metadata.ELRFeature, 1)},
+			want: memory{begin, mv(v13), level(metadata.ELRFeature, 1), setting("min.insync.replicas", "2"), end}},
+		"no elr, configured":  {cfg: two, zero: memory{mv(v13)}, want: memory{begin, mv(v13), end}},
 		"ancient, needed":     {cfg: Config{Legacy: Legacy{Name: "old", Records: [][]byte{mv(1)}}}, fails: "old: metadata.version level 1 is not supported: want 3.3-IV3 to 4.5-IV1"},
 		"ancient, not needed": {cfg: Config{Legacy: Legacy{Name: "old", Records: [][]byte{mv(1)}}}, before: memory{mv(v12)}},
 		"broken, needed":      {cfg: Config{Legacy: Legacy{Name: "old", Err: errors.New("torn")}}, fails: "torn"},

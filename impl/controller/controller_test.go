@@ -172,6 +172,8 @@ func TestAlter(t *testing.T) {
 		{"topic foo compression.gzip.level = 0", 40, "want [1,...,9] or -1", nil},
 		{"topic foo compression.gzip.level = 10", 40, "want [1,...,9] or -1", nil},
 		{"topic foo leader.replication.throttled.replicas = 1:2,3", 40, "want [partitionId]:[brokerId]", nil},
+		{"topic foo remote.log.copy.disable = true", 0, "", []string{"remote.log.copy.disable=true/1/1 true/1", "retention.ms=5/1/5 5/1"}},
+		{"topic foo remote.log.copy.disable x", 0, "", nil},
 		{"topic foo remote.copy.disable = true", 40, "Unknown topic config name", nil},
 		{"topic foo segment.bytes = 3000000000", 40, "want an integer of 32 bits", nil},
 		{"topic foo retention.ms + 5", 40, "Can't APPEND to key retention.ms because its type is not LIST.", nil},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/kafka/records"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -108,6 +109,24 @@ func TestUnregister(t *testing.T) {
 	var m memory
 	require.NoError(t, write(&m))
 	require.Equal(t, texts(memory{mv(33)}), texts(m))
+}
+
+// Whatever the order of the log, a snapshot has Kafka's (MetadataImage.write).
+func TestOrderOfSnapshot(t *testing.T) {
+	c := New(Config{})
+	lead(t, c, mv(33), credential("a"), setting("a", "1"), records.Append(nil, &records.TopicRecord{Name: "t"}, 0),
+		records.Append(nil, &records.RegisterControllerRecord{}, 0), records.Append(nil, &records.RegisterBrokerRecord{Fenced: true}, 4))
+	write, err := c.Snapshot()
+	require.NoError(t, err)
+	var m memory
+	require.NoError(t, write(&m))
+	var names []string
+	for _, b := range m {
+		r, _, err := records.Decode(b)
+		require.NoError(t, err)
+		names = append(names, records.Name(r))
+	}
+	require.Equal(t, []string{"FeatureLevelRecord", "RegisterBrokerRecord", "RegisterControllerRecord", "TopicRecord", "ConfigRecord", "UserScramCredentialRecord"}, names)
 }
 
 func hexOf(records [][]byte) (out []string) {

@@ -2,8 +2,14 @@ package kraftd
 
 import (
 	"net"
+	"os"
+	"path/filepath"
 	"testing"
 
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/stretchr/testify/require"
 )
 
@@ -20,4 +26,19 @@ func TestReached(t *testing.T) {
 	o, err := parse("x", []string{"-config", file}, nil)
 	require.NoError(t, err)
 	require.Equal(t, net.JoinHostPort(host, "9093"), o.node.Advertised)
+}
+
+// Where the voters are in the log, controller.quorum.voters does not hide advertised.listeners.
+func TestAdvertisedBesideVoters(t *testing.T) {
+	file, dir := setup(t, "listeners=C://[::]:9093\nadvertised.listeners=C://n1:9094\n")
+	dir = filepath.Join(dir, "m", metadata.LogDir)
+	require.NoError(t, os.Mkdir(dir, 0o755))
+	voters := []log.Voter{{ID: 1, Directory: [16]byte{1}, MaxVersion: 1, Endpoints: []log.VoterEndpoint{{Name: "C", Host: "old", Port: 1}}}}
+	w, err := snapshot.Create(fs.OS{}, dir, snapshot.ID{}, 0, log.KRaftVersionControl(1), log.KRaftVotersControl(voters))
+	require.NoError(t, err)
+	require.NoError(t, w.Freeze())
+	o, err := parse("x", []string{"-config", file}, nil)
+	require.NoError(t, err)
+	require.NotEmpty(t, o.node.Voters)
+	require.Equal(t, "n1:9094", o.node.Advertised)
 }

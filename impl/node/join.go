@@ -61,12 +61,15 @@ func (n *Node) meet(addr string) {
 	}
 }
 
-// joiner keeps this node's entry in the voter set right. It looks every fetch timeout,
-// as Kafka does (FollowerState.updateVoterPeriodTimer).
-func (n *Node) joiner() {
+// joiner keeps this node's entry in the voter set right.
+func (n *Node) joiner() { n.askFor(n.dueChange) }
+
+// askFor asks the leader for what is due. It looks every fetch timeout, as Kafka does
+// (FollowerState.updateVoterPeriodMs).
+func (n *Node) askFor(due func() (kmsg.Request, core.ReplicaID, error)) {
 	said := ""
 	for range n.every(time.Duration(n.coreCfg.FetchTimeout)*time.Millisecond, nil) {
-		q, leader, err := n.dueChange()
+		q, leader, err := due()
 		if err == nil && q == nil {
 			said = ""
 			continue

@@ -54,6 +54,10 @@ func TestKafkaLog(t *testing.T) {
 			record, version, err := Decode(e.Value)
 			require.NoError(t, err, e.Offset)
 			types[Name(record)]++
+			if b, ok := record.(*RegisterBrokerRecord); ok {
+				require.EqualValues(t, 4, version)
+				require.NotEmpty(t, b.LogDirs)
+			}
 			require.Equal(t, e.Value, Append(nil, record, version), "%d: %s", e.Offset, Name(record))
 			again, _, err := d.Decode(e.Value)
 			require.NoError(t, err, e.Offset)

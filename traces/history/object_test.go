@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -205,6 +206,37 @@ func TestObjectLines(t *testing.T) {
 	} {
 		_, err := ReadObjects(bytes.NewBufferString(c.data), "f")
 		require.ErrorContains(t, err, c.want, c.data)
+	}
+}
+
+// Each field of a deletion in a file counts for the verdict.
+func TestDeletesInFile(t *testing.T) {
+	const before = `{"v":1,"type":"history","object":"registry","run":"r","clock":"ns"}
+{"type":"register","client":1,"call":1,"return":2,"outcome":"ok","subject":"s","schema":"x","id":1}
+{"type":"register","client":1,"call":3,"return":4,"outcome":"ok","subject":"s","schema":"y","id":2}
+{"type":"delete","client":1,"call":5,"return":6,"subject":"s",`
+	reads := map[string]string{
+		"none":  `"type":"latest","subject":"s"`,
+		"x":     `"type":"latest","subject":"s","schema":"x","id":1,"version":1`,
+		"y":     `"type":"latest","subject":"s","schema":"y","id":2,"version":2`,
+		"no id": `"type":"by-id","id":2`,
+	}
+	path := filepath.Join(t.TempDir(), "history.ndjson")
+	for deletion, possible := range map[string][]string{
+		`"outcome":"ok"`:                  {"none"},
+		`"outcome":"ok","version":2`:      {"x"},
+		`"outcome":"ok","permanent":true`: {"none", "no id"},
+		`"outcome":"unknown"`:             {"none", "y"},
+		`"outcome":"fail"`:                {"y"},
+	} {
+		for name, read := range reads {
+			require.NoError(t, os.WriteFile(path, []byte(before+deletion+"}\n{"+read+`,"client":2,"call":7,"return":8,"outcome":"ok"}`), 0o600))
+			h, err := OpenObjects(path)
+			require.NoError(t, err)
+			res, err := h.Check(linear.Limits{}, "")
+			require.NoError(t, err)
+			require.Equal(t, slices.Contains(possible, name), res.Violation == nil, "%s after %s", name, deletion)
+		}
 	}
 }
 

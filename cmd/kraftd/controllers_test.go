@@ -1,0 +1,62 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/stretchr/testify/require"
+)
+
+// A running voter is removed and unregistered with the short flags of Kafka's tool.
+func TestRemoveController(t *testing.T) {
+	dirs, addrs, metrics := []string{t.TempDir(), t.TempDir()}, []string{loopback.Addr(t), loopback.Addr(t)}, loopback.Addr(t)
+	start := func(i int, how, more string) (file string) {
+		file = filepath.Join(t.TempDir(), "f")
+		require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, "node.id=%d\nprocess.roles=controller\ncontroller.listener.names=C\nlisteners=C://%s\n"+
+			"controller.quorum.bootstrap.servers=%s\ncontroller.quorum.fetch.timeout.ms=60000\nlog.dirs=%s\n%s", i+1, addrs[i], addrs[0], dirs[i], more), 0o600))
+		code, _, errs := command("format", "-config", file, "-cluster-id", "x", how)
+		require.Zero(t, code, errs)
+		startProcess(t, "start", "-config", file)
+		return file
+	}
+	until := func(want string, times int, args ...string) (out string) {
+		t.Helper()
+		require.Eventually(t, func() bool {
+			_, out, _ = command(args...)
+			return strings.Count(out, want) == times
+		}, time.Minute, 20*time.Millisecond, want)
+		return out
+	}
+	dump := []string{"dump", "-print-data-log", fmt.Sprintf("%s/__cluster_metadata-0/%020d.log", dirs[0], 0)}
+	describe := []string{"quorum", "describe", "--replication", "--bootstrap-controller", addrs[0]}
+	start(0, "-standalone", "min.insync.replicas=2\nquorate.metrics.listener="+metrics)
+	require.Regexp(t, `min.insync.replicas\W+value\W+2`, until("REGISTER_CONTROLLER_RECORD", 1, dump...))
+	second := start(1, "-no-initial-controllers", "")
+	until("REGISTER_CONTROLLER_RECORD", 2, dump...)
+	until("Added controller 2", 1, "quorum", "add-controller", "--bootstrap-controller", addrs[0], "--command-config", second)
+	until("Follower", 1, describe...)
+
+	meta, err := metaprops.Read(fs.OS{}, dirs[1])
+	require.NoError(t, err)
+	code, out, errs := command("quorum", "remove-controller", "--bootstrap-server", addrs[0], "-i", "2", "-d", meta.Directory.String(), "--unregister", "-timeout", "1m")
+	require.Zero(t, code, errs)
+	require.Equal(t, "Removed KRaft controller 2 with directory id "+meta.Directory.String()+"\nUnregistered KRaft controller 2\n", out)
+	require.NotContains(t, until("Observer", 1, describe...), "Follower")
+	until("UNREGISTER_CONTROLLER_RECORD", 1, dump...)
+
+	r, err := http.Get("http://" + metrics + "/metrics")
+	require.NoError(t, err)
+	defer r.Body.Close()
+	page, err := io.ReadAll(r.Body)
+	require.NoError(t, err)
+	require.Regexp(t, `eventqueuetimems_count [1-9]`, string(page), "these decisions were timed")
+}

@@ -1,0 +1,27 @@
+package node
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A node looks once in each fetch timeout whether it has to join, as one of Kafka 4.4 does.
+func TestJoinPeriod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
+		defer cancel()
+		n, began := &Node{ctx: ctx, coreCfg: core.Config{FetchTimeout: 2000}}, time.Now()
+		var seconds []float64
+		n.askFor(func() (kmsg.Request, core.ReplicaID, error) {
+			seconds = append(seconds, time.Since(began).Seconds())
+			return nil, 0, nil
+		})
+		require.Equal(t, []float64{2, 4, 6}, seconds)
+	})
+}
