@@ -27,15 +27,15 @@ func TestCommandsOfTheManual(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, "../../examples/configs").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	for page, shows := range map[string][]string{
-		"kraftd.md": {"Status  \t", "kafka_server_raft_metrics_current_leader", "\nClusterId:", "\norders retention.ms=86400000\n"},
-		"voters.md": {"Added controller 2 ", "Added controller 3 ", "Removed KRaft controller 2 ", `CurrentObservers:       [{"id": 2, `},
+		"kraftd.md":    {"Status  \t", "kafka_server_raft_metrics_current_leader", "\nClusterId:", "\norders retention.ms=86400000\n"},
+		"recording.md": {`tuesday/node-1.events","events":`, `{"file":"",`, "node-1.events\nrun.json\n"},
+		"voters.md":    {"Added controller 2 ", "Added controller 3 ", "Removed KRaft controller 2 ", `CurrentObservers:       [{"id": 2, `},
 	} {
 		t.Run(page, func(t *testing.T) {
-			text, err := os.ReadFile("../../docs/" + page)
-			require.NoError(t, err)
-			_, script, ok := strings.Cut(string(text), "```sh\n")
-			require.True(t, ok)
-			script, _, _ = strings.Cut(script, "```")
+			script := firstScript(t, page)
+			if page == "recording.md" {
+				script = fmt.Sprintf(oneNode, firstScript(t, "formatting.md"), script)
+			}
 			script = strings.TrimPrefix(script, "make build\ngo build -o bin/ ./examples/configs\nPATH=$PWD/bin:$PATH\n")
 			ports := freePorts(t, 2)
 			script = strings.NewReplacer(":909", ":"+ports[0], ":919", ":"+ports[1]).Replace(script)
@@ -53,6 +53,34 @@ func TestCommandsOfTheManual(t *testing.T) {
 			}
 		})
 	}
+}
+
+// oneNode is what pages take for granted that format a node, and that use a running one.
+const oneNode = `cd "$(mktemp -d)"
+cat > node1.properties <<END
+node.id=1
+process.roles=controller
+controller.listener.names=CONTROLLER
+listeners=CONTROLLER://127.0.0.1:9091
+controller.quorum.voters=1@127.0.0.1:9091
+log.dirs=data
+quorate.metrics.listener=127.0.0.1:9191
+quorate.trace.dir=traces
+END
+%s
+kraftd start -config node1.properties 2> node1.log &
+until curl -sf 127.0.0.1:9191/readyz; do kill -0 $! || exit; sleep .05; done
+%s
+ls traces/tuesday
+kill $!`
+
+func firstScript(t *testing.T, page string) string {
+	text, err := os.ReadFile("../../docs/" + page)
+	require.NoError(t, err)
+	_, script, ok := strings.Cut(string(text), "```sh\n")
+	require.True(t, ok, page)
+	script, _, _ = strings.Cut(script, "```")
+	return script
 }
 
 // freePorts returns beginnings of ports: with 1, 2 and 3 behind them nobody listens there.

@@ -31,35 +31,47 @@ func TestCommandsOfTheDocuments(t *testing.T) {
 	}
 }
 
-// TestCommandsOfTheManual: the program takes each command that a page has. Explorations are
-// only begun, and what takes long or wants a run of one's own is asked for its help.
+// TestCommandsOfTheManual runs the other commands of all pages, in their order. Long ones are cut
+// short. Those that want the reader's own input, or have no short form, are only parsed.
 func TestCommandsOfTheManual(t *testing.T) {
-	t.Chdir("../..")
-	pages, err := filepath.Glob("docs/*.md")
+	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
-	command := regexp.MustCompile("(?m)(?:^|`|\\$ )(?:go run \\./cmd/|bin/)quorate ([^`\n]+?)(?:`|  |$)")
+	t.Chdir(t.TempDir()) // for what they write
+	for _, name := range []string{"README.md", "CONTRIBUTING.md", "docs", "kafka", "traces"} {
+		require.NoError(t, os.Symlink(filepath.Join(root, name), name))
+	}
+	var pages []string
+	for _, glob := range []string{"*.md", "*/*.md", "*/*/*.md"} {
+		found, err := filepath.Glob(glob)
+		require.NoError(t, err)
+		pages = append(pages, found...)
+	}
+	command := regexp.MustCompile("(?m)(?:^ *|`|=1 )(?:go run \\./cmd/|bin/)?quorate ((?:'[^']*'|[^'`\n])+?)(?:`|  |$)")
+	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| (DIR|FILE|ID|NAME|controller-1|out/(run|plain|million))\b|^(defects|live|trace strength) `)
+	short := map[string]string{"check ": "-max-depth 1", "bugs -module": "-list", "prove ": "-list", "trace hard": "-seeds 1"}
 	seen := map[string]bool{}
-	for _, page := range append(pages, "README.md", "CONTRIBUTING.md", "traces/README.md") {
+	for _, page := range pages {
 		text, err := os.ReadFile(page)
 		require.NoError(t, err)
 		for _, m := range command.FindAllStringSubmatch(string(text), -1) {
-			if seen[m[1]] || strings.Contains(m[1], " ID") {
+			line := m[1]
+			if seen[line] {
 				continue
 			}
-			seen[m[1]] = true
-			args := words(m[1])
-			switch args[0] {
-			case "check":
-				args = append(args, "-max-depth", "1")
-			case "models", "find", "diff", "why":
-			default:
-				args = append(args, "-h")
+			seen[line] = true
+			for begin, flags := range short {
+				if strings.HasPrefix(line, begin) {
+					line += " " + flags
+				}
 			}
-			code, _, stderr := quorate(args...)
-			assert.NotEqual(t, exitUsage, code, "%s: %s\n%s", page, m[1], stderr)
+			if parsed.MatchString(m[1]) {
+				line += " -h"
+			}
+			code, _, stderr := quorate(words(line)...)
+			assert.NotEqual(t, exitUsage, code, "%s: %s\n%s", page, line, stderr)
 		}
 	}
-	assert.Greater(t, len(seen), 20)
+	assert.Greater(t, len(seen), 60)
 }
 
 // pattern is what matches a text in which some lines are left out.

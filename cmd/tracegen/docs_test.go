@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -10,6 +11,25 @@ import (
 
 	"github.com/quorate/quorate/traces"
 )
+
+// TestSimulationsOfTheManual runs each with one short seed, which cannot meet all rare events.
+func TestSimulationsOfTheManual(t *testing.T) {
+	command := regexp.MustCompile("bin/tracegen (-sim [^`\n]+)")
+	for _, page := range []string{"docs/benchmarks.md", "docs/check-a-run.md", "docs/simulation.md", "traces/README.md"} {
+		text, err := os.ReadFile("../../" + page)
+		require.NoError(t, err)
+		found := command.FindAllStringSubmatch(string(text), -1)
+		require.NotEmpty(t, found, page)
+		for _, m := range found {
+			line := m[1] + " -seeds 1 -steps 200"
+			if strings.Contains(line, "-all-met") {
+				line += " -all-met=false -pairs=false"
+			}
+			code, _, stderr := tracegen(append(strings.Fields(line), "-out", t.TempDir())...)
+			require.Equal(t, exitOK, code, "%s: %s\n%s", page, line, stderr)
+		}
+	}
+}
 
 // TestRejectionOfTheDocument: the rejection that docs/check-a-run.md explains is what the
 // commands above it give. A line with nothing but an ellipsis is any number of lines.
