@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/impl/node/loopback"
 )
 
 // quorum is three processes of this program, each with a node. A process is asked by a line of JSON
@@ -19,6 +20,7 @@ import (
 type quorum struct {
 	dir   string
 	nodes []*process
+	ports []func() // release them
 }
 
 type process struct {
@@ -38,17 +40,12 @@ func (o *options) start(name string) (*quorum, error) {
 	}
 	q := &quorum{dir: dir}
 	var addrs []string
-	var listeners []net.Listener
 	for range size {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		addr, release, err := loopback.Hold()
 		if err != nil {
 			return nil, errors.Join(err, q.end())
 		}
-		addrs = append(addrs, l.Addr().String())
-		listeners = append(listeners, l) // open, so that no address comes twice
-	}
-	for _, l := range listeners {
-		l.Close()
+		addrs, q.ports = append(addrs, addr), append(q.ports, release)
 	}
 	for i := range size {
 		c := config{ID: i + 1, Addrs: addrs, Dir: filepath.Join(dir, strconv.Itoa(i+1)), Quick: o.quick}
@@ -97,6 +94,9 @@ func (q *quorum) end() error {
 		p.in.Close()
 		p.cmd.Process.Kill()
 		p.cmd.Wait()
+	}
+	for _, release := range q.ports {
+		release()
 	}
 	return os.RemoveAll(q.dir)
 }
