@@ -7,7 +7,7 @@ import (
 
 // directBytes is the most that the loop writes itself: another goroutine that wakes up for it costs
 // more.
-const directBytes = 16 << 10
+const directBytes = 64 << 10
 
 // direct writes to a connection as much as that takes at once, and never waits.
 type direct struct {
