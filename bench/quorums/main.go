@@ -128,31 +128,18 @@ func (o *options) choose(only, clients string) error {
 	return nil
 }
 
+// turnsOfOneStart is how many turns the same processes take. Where their files happen to lie makes a
+// quorum some 4 % quicker or slower for all its life.
+const turnsOfOneStart = 20
+
 // commits measures and prints a table. CPU time and allocations are of all nodes, for a commit.
 func (o *options) commits() error {
-	var up []*quorum
-	defer func() {
-		for _, q := range up {
-			q.end()
-		}
-	}()
-	for _, name := range o.names {
-		q, err := o.start(name)
-		if err != nil {
-			return err
-		}
-		up = append(up, q)
-	}
 	fmt.Printf("| | writers | commits/s | p50 µs | p99 µs | CPU µs | allocations | p50 to ours |\n|---|---:|---:|---:|---:|---:|---:|---:|\n")
 	for _, n := range o.clients {
-		runs := make([][]result, len(up))
-		for range o.times {
-			for i, q := range up {
-				r, err := q.measure(n, o.size, o.lasts)
-				if err != nil {
-					return fmt.Errorf("%s: %w", o.names[i], err)
-				}
-				runs[i] = append(runs[i], r)
+		runs := make([][]result, len(o.names))
+		for left := o.times; left > 0; left -= turnsOfOneStart {
+			if err := o.takeTurns(min(left, turnsOfOneStart), n, runs); err != nil {
+				return err
 			}
 		}
 		for i, name := range o.names {
@@ -160,6 +147,29 @@ func (o *options) commits() error {
 			fmt.Printf("| %s | %d | %.0f | %.0f | %.0f | %.1f | %.1f | %s |\n", name, n,
 				of(func(r result) float64 { return r.Rate }), of(func(r result) float64 { return r.P50 }), of(func(r result) float64 { return r.P99 }),
 				of(func(r result) float64 { return r.CPU }), of(func(r result) float64 { return r.Allocs }), o.toOurs(runs, i))
+		}
+	}
+	return nil
+}
+
+// takeTurns starts the quorums, and adds the results of some turns to the runs of each.
+func (o *options) takeTurns(turns, writers int, runs [][]result) error {
+	var up []*quorum
+	for _, name := range o.names {
+		q, err := o.start(name)
+		if err != nil {
+			return err
+		}
+		defer q.end()
+		up = append(up, q)
+	}
+	for range turns {
+		for i, q := range up {
+			r, err := q.measure(writers, o.size, o.lasts)
+			if err != nil {
+				return fmt.Errorf("%s: %w", o.names[i], err)
+			}
+			runs[i] = append(runs[i], r)
 		}
 	}
 	return nil
