@@ -1,7 +1,6 @@
 package checkpoint
 
 import (
-	"bufio"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -54,13 +53,18 @@ func (m *Manager) download(ctx context.Context, c Commit, to string, workers int
 // committed, and what it was expanded to is nothing.
 func (m *Manager) pour(ctx context.Context, c Commit, in io.Reader, keep io.Writer, to string, workers int, r *Restored) (expanded, err error) {
 	began := m.Now()
-	from := &timed{r: objects.Until(ctx, in), now: m.Now}
 	h := sha256.New()
 	read := &counter{w: io.MultiWriter(keep, h)}
-	image := bufio.NewReaderSize(io.TeeReader(from, read), 1<<20)
-	expanded = expand(image, to, c.Raw, workers)
-	// The digest is of all, also if that failed.
-	_, err = io.Copy(io.Discard, image)
+	from := &timed{now: m.Now}
+	err = pipe(func(w io.Writer) error {
+		_, err := io.Copy(w, io.TeeReader(objects.Until(ctx, in), read))
+		return err
+	}, func(image io.Reader) error {
+		from.r = image
+		expanded = expand(from, to, c.Raw, workers)
+		_, err := io.Copy(io.Discard, from) // the digest is of all, also if that failed
+		return err
+	})
 	r.Fetch, r.Load = from.took, m.Now().Sub(began)-from.took
 	if err != nil {
 		return nil, err
@@ -94,7 +98,13 @@ func expand(in io.Reader, to string, most int64, workers int) error {
 	if err != nil {
 		return err
 	}
-	_, err = z.WriteTo(&atMost{out, most})
+	err = pipe(func(w io.Writer) error {
+		_, err := z.WriteTo(w)
+		return err
+	}, func(r io.Reader) error {
+		_, err := io.Copy(&atMost{out, most}, r)
+		return err
+	})
 	return errors.Join(err, out.Close())
 }
 

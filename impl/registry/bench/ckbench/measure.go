@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -203,26 +204,44 @@ func measure(ctx context.Context, dir string, s shape) (r sample, err error) {
 	if err := a.WaitApplied(ctx, bounds.End-1); err != nil {
 		return r, err
 	}
+	want, err := a.DB().Digest(ctx)
+	if err != nil {
+		return r, err
+	}
 	cfg.Dir = filepath.Join(dir, "b")
-	began = time.Now()
-	b, err := start(ctx, cfg)
-	if err != nil {
-		return r, err
+	settle()
+	times := make([]time.Duration, starts)
+	for n := range times {
+		began := time.Now()
+		b, err := start(ctx, cfg)
+		if err != nil {
+			return r, err
+		}
+		times[n] = time.Since(began)
+		if n == starts-1 {
+			err = restored(ctx, b, r.tail, want)
+		}
+		if err := errors.Join(err, b.Close(), os.RemoveAll(cfg.Dir)); err != nil {
+			return r, err
+		}
 	}
-	defer b.Close()
-	r.with = time.Since(began)
-	if b.Began().From == nil || b.Replayed() != r.tail {
-		return r, fmt.Errorf("it replayed %d records, and the tail is %d", b.Replayed(), r.tail)
+	r.with = median(times)
+	return r, nil
+}
+
+// starts from a checkpoint are measured, each in an empty directory. One alone is too short to tell.
+const starts = 5
+
+// restored checks that an instance began with an image, and has the rows of a full replay.
+func restored(ctx context.Context, i *registry.Instance, tail int64, want string) error {
+	if i.Began().From == nil || i.Replayed() != tail {
+		return fmt.Errorf("it replayed %d records, and the tail is %d", i.Replayed(), tail)
 	}
-	one, err := a.DB().Digest(ctx)
-	if err != nil {
-		return r, err
-	}
-	two, err := b.DB().Digest(ctx)
-	if err == nil && one != two {
+	got, err := i.DB().Digest(ctx)
+	if err == nil && got != want {
 		err = errors.New("the rows are others than those of a full replay")
 	}
-	return r, err
+	return err
 }
 
 func start(ctx context.Context, cfg registry.Config) (*registry.Instance, error) {

@@ -8,7 +8,7 @@ import (
 
 // report writes the table, the fits, and the bars.
 func report(w io.Writer, all []result) {
-	fmt.Fprintln(w, "Times in milliseconds are p50 / p99 / p100; load is the load average of the machine in the minute before a row was finished, to which two threads of the measurement add. With more load than that, other work had its share of CPUs and disk, with and without a checkpoint alike.")
+	fmt.Fprintln(w, "Times in milliseconds are p50 / p99 / p100. A start with a checkpoint is the median of five. Load is the load average of the machine; above 2, other work shared it.")
 	fmt.Fprintln(w, "\n| rows | bytes of each | records of each | image MB | stored MB | capture s | checkpoint s | of which work s | longest transaction ms | writes without ms | writes during ms | reads without ms | reads during ms | start without s | start with s | tail | load |")
 	fmt.Fprintln(w, "|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|")
 	for _, r := range all {
