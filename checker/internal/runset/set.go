@@ -16,9 +16,6 @@ type Options struct {
 	Filter []uint64
 	// MaxRuns is how many runs there may be before they are merged into one. 0: 16.
 	MaxRuns int
-	// KeepMerged leaves files that were merged into others until Prune, since an
-	// older manifest may name them.
-	KeepMerged bool
 
 	create func(path string) (file, error) // for tests
 }
@@ -30,8 +27,7 @@ type Set struct {
 	opt    Options
 	filter filter
 	runs   []*run
-	next   int      // number of the next file
-	merged []string // files to prune
+	next   int // number of the next file
 }
 
 // Create makes an empty set in a directory, which exists and has no runs.
@@ -198,12 +194,9 @@ func (s *Set) merge() error {
 	s.runs = []*run{merged}
 	for _, r := range old {
 		r.f.Close()
-		s.merged = append(s.merged, r.File)
+		err = errors.Join(err, os.Remove(s.path(r)))
 	}
-	if !s.opt.KeepMerged {
-		return s.Prune()
-	}
-	return nil
+	return err
 }
 
 type source struct {
@@ -274,17 +267,6 @@ func (s *Set) Sync() ([]Run, error) {
 	}
 	defer d.Close()
 	return list, d.Sync()
-}
-
-// Prune deletes files that were merged into others.
-func (s *Set) Prune() error {
-	for len(s.merged) > 0 {
-		if err := os.Remove(filepath.Join(s.dir, s.merged[0])); err != nil {
-			return err
-		}
-		s.merged = s.merged[1:]
-	}
-	return nil
 }
 
 // Close closes the files and leaves them.

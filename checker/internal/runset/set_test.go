@@ -215,10 +215,10 @@ func TestFullDisk(t *testing.T) {
 	assert.Len(t, files, len(s.runs), "what could not be written is removed")
 }
 
-func TestMergedFilesAreKeptUntilPruned(t *testing.T) {
+func TestMergedFilesAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 	opt := options()
-	opt.MaxRuns, opt.KeepMerged = 1, true
+	opt.MaxRuns = 1
 	s, err := Create(dir, opt)
 	require.NoError(t, err)
 	require.NoError(t, s.Add(slices.Values([]uint64{1, 5})))
@@ -229,8 +229,6 @@ func TestMergedFilesAreKeptUntilPruned(t *testing.T) {
 	old, err := Open(t.TempDir(), nil, options())
 	require.NoError(t, err)
 	require.NoError(t, old.Close())
-	assert.FileExists(t, filepath.Join(dir, before[0].File))
-	require.NoError(t, s.Prune())
 	assert.NoFileExists(t, filepath.Join(dir, before[0].File))
 	assert.Equal(t, []bool{true, true, false, true}, lookup(t, s, []uint64{1, 2, 3, 5}))
 
