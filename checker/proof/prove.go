@@ -183,27 +183,18 @@ func Prove[S any](p *contract.Proof[S], o Options) (*Result, error) {
 func proofError[S any](p *contract.Proof[S], o *Options) error {
 	o.Context = cmp.Or(o.Context, context.Background())
 	o.Samples = cmp.Or(o.Samples, DefaultSamples)
-	if o.Workers == 0 {
-		o.Workers = runtime.GOMAXPROCS(0)
-	}
+	o.Workers = cmp.Or(o.Workers, runtime.GOMAXPROCS(0))
 	known := map[string]bool{}
-	note := func(name string) error {
+	var errs []error
+	names := p.StepNames()
+	for _, c := range p.Assumed {
+		names = append(names, c.Name)
+	}
+	for _, name := range names {
 		if known[name] {
-			return fmt.Errorf("proof %s: two steps are named %s", p.Name, name)
+			errs = append(errs, fmt.Errorf("proof %s: two steps are named %s", p.Name, name))
 		}
 		known[name] = true
-		return nil
-	}
-	var errs []error
-	for _, l := range p.Lemmas {
-		for _, f := range l.Facts {
-			errs = append(errs, note(f.Name))
-		}
-	}
-	for _, list := range [][]contract.Conjunct[S]{p.Assumed, p.Invariant, p.Theorem} {
-		for _, c := range list {
-			errs = append(errs, note(c.Name))
-		}
 	}
 	switch n := len(p.Assumed) + len(p.Invariant) + len(p.Theorem); {
 	case n > 64:
@@ -231,7 +222,7 @@ type prover[S any] struct {
 	mu      sync.Mutex
 	firings []uint64
 	reached [64]uint64
-	under   []map[contract.ActionID]bool
+	under   map[failing]bool
 	against []uint64
 }
 
@@ -241,7 +232,7 @@ func newProver[S any](p *contract.Proof[S], o *Options) *prover[S] {
 	v.own, v.claims = len(p.Assumed), len(p.Assumed)+len(p.Invariant)
 	v.firings = make([]uint64, len(p.Actions))
 	v.against = make([]uint64, len(v.all))
-	v.under = make([]map[contract.ActionID]bool, len(v.all))
+	v.under = map[failing]bool{}
 	for _, l := range p.Lemmas {
 		for _, f := range l.Facts {
 			v.result.Steps = append(v.result.Steps, Step{Name: f.Name, Kind: StepLemma, Doc: f.Doc})
@@ -249,7 +240,6 @@ func newProver[S any](p *contract.Proof[S], o *Options) *prover[S] {
 	}
 	v.steps = len(v.result.Steps)
 	for i, c := range v.all {
-		v.under[i] = map[contract.ActionID]bool{}
 		kind := StepInvariant
 		if i >= v.claims {
 			kind = StepTheorem
@@ -304,7 +294,9 @@ func (v *prover[S]) lemmas() {
 				if s.Failure == nil {
 					s.Failure = &Induction{Step: s.Name, Action: action, Told: tell()}
 				}
-				s.Under = withName(s.Under, action)
+				if action != "" && !slices.Contains(s.Under, action) {
+					s.Under = append(s.Under, action)
+				}
 			}
 			return (cases%1024 != 0 || v.opt.Context.Err() == nil) && !v.enough()
 		})
@@ -320,18 +312,6 @@ func (v *prover[S]) lemmas() {
 			}
 		}
 	}
-}
-
-func withName(names []string, name string) []string {
-	if name == "" {
-		return names
-	}
-	for _, n := range names {
-		if n == name {
-			return names
-		}
-	}
-	return append(names, name)
 }
 
 // Initial judges the initial states.
@@ -358,7 +338,7 @@ func (v *prover[S]) induction() {
 	var all sync.WaitGroup
 	for range min(v.opt.Workers, max(blocks, 1)) {
 		all.Go(func() {
-			w := newProveWorker(v)
+			w := &proveWorker[S]{v: v, domain: v.proof.Domain()}
 			for !v.done.Load() && v.opt.Context.Err() == nil {
 				b := int(next.Add(1) - 1)
 				if b >= blocks {
@@ -385,7 +365,7 @@ func (v *prover[S]) conclude() {
 			continue
 		}
 		for a := range v.proof.Actions {
-			if v.under[i][contract.ActionID(a)] {
+			if v.under[failing{i, contract.ActionID(a)}] {
 				st.Under = append(st.Under, v.proof.Actions[a])
 			}
 		}

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -97,15 +98,7 @@ func writeExtremes(p *report.Printer, what string, counts []Firings) {
 	if len(counts) == 0 {
 		return
 	}
-	less := func(a, b Firings) int {
-		switch {
-		case a.Count < b.Count:
-			return -1
-		case a.Count > b.Count:
-			return 1
-		}
-		return 0
-	}
+	less := func(a, b Firings) int { return cmp.Compare(a.Count, b.Count) }
 	least, most := slices.MinFunc(counts, less), slices.MaxFunc(counts, less)
 	p.Line("  took %d %s, least often %s (%d), most often %s (%d)", len(counts), what, least.Name, least.Count, most.Name, most.Count)
 }

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"maps"
 	"math/bits"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -26,19 +27,19 @@ type proveWorker[S any] struct {
 	alone          []uint64
 	against        []uint64 // by theorem: conjuncts without which it fails
 	tries          []int    // how often the steps from such a state were taken
-	under          []map[contract.ActionID]bool
+	under          map[failing]bool
+}
+
+// failing is a conjunct, and an action that does not keep it.
+type failing struct {
+	conjunct int
+	action   contract.ActionID
 }
 
 // found is the smallest counterexample so far, and how many there were.
 type found struct {
 	count uint64
 	least *Induction
-}
-
-func newProveWorker[S any](v *prover[S]) *proveWorker[S] {
-	w := &proveWorker[S]{v: v, domain: v.proof.Domain()}
-	w.reset()
-	return w
 }
 
 func (w *proveWorker[S]) reset() {
@@ -49,7 +50,7 @@ func (w *proveWorker[S]) reset() {
 	w.fails, w.breaks = make([]found, n), make([]found, n)
 	w.alone, w.tries = make([]uint64, n), make([]int, n)
 	w.against = make([]uint64, n)
-	w.under = make([]map[contract.ActionID]bool, n)
+	w.under = map[failing]bool{}
 	w.walking = false
 }
 
@@ -148,10 +149,7 @@ func (w *proveWorker[S]) induct() {
 			}
 			kept = false
 			w.note(&w.fails[i], i, m, next)
-			if w.under[i] == nil {
-				w.under[i] = map[contract.ActionID]bool{}
-			}
-			w.under[i][m.Action] = true
+			w.under[failing{i, m.Action}] = true
 		}
 		taken++
 		if kept && w.dice.Intn(taken) == 0 {
@@ -237,10 +235,8 @@ func (w *proveWorker[S]) merge() {
 		v.against[i] |= w.against[i]
 		st.Alone += w.alone[i]
 		st.Breaks = smaller(st.Breaks, w.breaks[i].least)
-		for a := range w.under[i] {
-			v.under[i][a] = true
-		}
 	}
+	maps.Copy(v.under, w.under)
 	if v.enough() {
 		v.done.Store(true)
 	}
