@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
@@ -87,6 +88,17 @@ type Divergence struct {
 	Among int `json:"among,omitempty"`
 }
 
+// status is the verdict on what was found.
+func (c *Comparison) status() report.Status {
+	switch {
+	case c.OnlyA != nil || c.OnlyB != nil:
+		return Differ
+	case c.LimitedBy != "":
+		return report.Limit
+	}
+	return Same
+}
+
 // ExitCode is 0 if the sides are the same, 1 if they differ, 3 if a limit was met
 // before that could be said.
 func (c *Comparison) ExitCode() int {
@@ -155,13 +167,12 @@ const (
 	onlyB uint64 = 2
 )
 
-// differ is a specification whose states are those that common behaviours of both
+// differ forks specifications whose states are those that common behaviours of both
 // sides lead to. A step that only one side has violates a property of it.
 type differ[S any] struct {
 	a, b   explore.Spec[S]
 	fa, fb func(*S) uint64
 	info   *contract.Info
-	idle   sync.Pool
 }
 
 func newDiffer[S any](a, b explore.Spec[S]) *differ[S] {
@@ -169,38 +180,17 @@ func newDiffer[S any](a, b explore.Spec[S]) *differ[S] {
 	info.Properties = []contract.Property{
 		{Name: "only A", Kind: contract.Always}, {Name: "only B", Kind: contract.Always},
 	}
-	d := &differ[S]{a: a, b: b, info: &info}
-	d.fa, d.fb = fingerprintOf(a), fingerprintOf(b)
-	d.idle.New = func() any { return d.Fork() }
-	return d
-}
-
-// fingerprintOf is how the states of a specification are told apart.
-func fingerprintOf[S any](spec explore.Spec[S]) func(*S) uint64 {
-	if f, ok := spec.(contract.Fingerprinter[S]); ok {
-		return f.Fingerprint
-	}
-	return func(s *S) uint64 { return store.HashWords(store.WordsOf(s)) }
+	return &differ[S]{a: a, b: b, fa: explore.FingerprintOf(a), fb: explore.FingerprintOf(b), info: &info}
 }
 
 // beginAlike says whether the sides have an initial state in common.
 func (d *differ[S]) beginAlike() bool {
 	known := map[uint64]bool{}
 	d.a.Init(explore.NewCollector(func(c explore.Successor[S]) { known[d.fa(c.State)] = true }))
-	alike := false
-	d.b.Init(explore.NewCollector(func(c explore.Successor[S]) { alike = alike || known[d.fb(c.State)] }))
-	return alike
+	return slices.ContainsFunc(explore.Successors(d.b, nil), func(c explore.Successor[S]) bool { return known[d.fb(c.State)] })
 }
 
 func (d *differ[S]) Info() *contract.Info { return d.info }
-
-func (d *differ[S]) Init(out *explore.Sink[pair]) { d.Fork().(*differWorker[S]).Init(out) }
-
-func (d *differ[S]) Next(p *pair, out *explore.Sink[pair]) {
-	w := d.idle.Get().(*differWorker[S])
-	w.Next(p, out)
-	d.idle.Put(w)
-}
 
 func (d *differ[S]) Check(*pair) (violated, reached contract.Props) { return 0, 0 }
 
@@ -220,13 +210,7 @@ func (d *differ[S]) Describe(p *pair) []contract.Field {
 }
 
 func (d *differ[S]) Fork() explore.Spec[pair] {
-	w := &differWorker[S]{differ: d, a: d.a, b: d.b}
-	if f, ok := d.a.(explore.Forker[S]); ok {
-		w.a = f.Fork()
-	}
-	if f, ok := d.b.(explore.Forker[S]); ok {
-		w.b = f.Fork()
-	}
+	w := &differWorker[S]{differ: d, a: explore.Fork(d.a), b: explore.Fork(d.b)}
 	w.sinkA = explore.NewCollector(func(c explore.Successor[S]) { w.ofA = append(w.ofA, w.step(c, w.fa)) })
 	w.sinkB = explore.NewCollector(func(c explore.Successor[S]) { w.ofB = append(w.ofB, w.step(c, w.fb)) })
 	return w
@@ -328,11 +312,8 @@ func (d *differ[S]) compare(c *Comparison, opt *DiffOptions) error {
 	search.KeepGoing, search.Exact, search.Projected = false, false, false
 	want := map[string]bool{"only A": true, "only B": true}
 	for len(want) > 0 {
-		search.Properties = nil
-		for name := range want {
-			search.Properties = append(search.Properties, name)
-		}
-		r, err := runPairs(d, search)
+		search.Properties = slices.Collect(maps.Keys(want))
+		r, err := runPairs(d.Fork(), search)
 		if err != nil {
 			return err
 		}
@@ -354,13 +335,7 @@ func (d *differ[S]) compare(c *Comparison, opt *DiffOptions) error {
 			break
 		}
 	}
-	switch {
-	case c.OnlyA != nil || c.OnlyB != nil:
-		c.Status = Differ
-	case c.LimitedBy != "":
-		c.Status = report.Limit
-	default:
-		c.Status = Same
+	if c.Status = c.status(); c.Status == Same {
 		c.Counts = &SideCounts{Common: c.Compared}
 		return nil
 	}
@@ -399,50 +374,47 @@ func (d *differ[S]) divergence(trace []report.TraceStep, side uint64) *Divergenc
 		}
 	}
 	if parted != nil { // else they do not even begin alike
-		blame(v, other, parted)
+		blame(v, other, nil, parted)
 	}
 	return v
 }
 
-// blame says what keeps a side that is in state s from the last step of v, or else
-// what that step does there.
-func blame[S any](v *Divergence, spec explore.Spec[S], s *S) {
+// blame says what keeps a side from the last step of v, or else what that step does there:
+// of the states that it may be in, and of the ways to take the step, where least is missing.
+// Without a lookout all is compared, the message of the step too.
+func blame[S any](v *Divergence, spec explore.Spec[S], l *lookout, states ...*S) {
 	last := &v.Trace[len(v.Trace)-1]
-	v.Refused, v.Unoffered = refusalsOf(spec, s, last)
-	if len(v.Refused) > 0 || v.Unoffered != "" {
-		return
+	same := func(process int, i contract.Instance, message string) bool {
+		return process == last.Process && i == last.Instance && (l != nil || message == last.Message)
 	}
-	spec.Next(s, explore.NewCollector(func(c explore.Successor[S]) {
-		if c.Process != last.Process || c.Instance != last.Instance || c.Detail.Message != last.Message {
+	if e, ok := spec.(explore.Attempter[S]); ok && e.CanExplain() && last.Process >= 0 {
+		if v.Unoffered = e.Unoffered(last.Instance.Action); v.Unoffered != "" {
 			return
 		}
-		changes := report.Changes(spec.Describe(c.State), last.Fields)
-		if v.Effect == nil || len(changes) < len(v.Effect) {
-			v.Effect = changes
+		found := false
+		for _, s := range states {
+			e.Attempts(s, last.Instance.Action, func(process int, message string, at *contract.Attempt) {
+				if same(process, at.Instance, message) && (!found || len(at.Refused) < len(v.Refused)) {
+					found, v.Refused = true, slices.Clone(at.Refused)
+				}
+			})
 		}
-	}))
-}
-
-// refusalsOf is what keeps spec, in state s, from a step: of several ways to take it
-// that which lacks least.
-func refusalsOf[S any](spec explore.Spec[S], s *S, step *report.TraceStep) (refused []contract.Refusal, unoffered string) {
-	e, ok := spec.(explore.Attempter[S])
-	if !ok || !e.CanExplain() || step.Process < 0 {
-		return nil, ""
-	}
-	if why := e.Unoffered(step.Instance.Action); why != "" {
-		return nil, why
-	}
-	found := false
-	e.Attempts(s, step.Instance.Action, func(process int, message string, at *contract.Attempt) {
-		if process != step.Process || at.Instance != step.Instance || message != step.Message {
+		if len(v.Refused) > 0 || !found && l != nil {
 			return
 		}
-		if !found || len(at.Refused) < len(refused) {
-			found, refused = true, at.Refused
+	}
+	want := l.fields(last.Fields)
+	for _, s := range states {
+		for _, c := range explore.Successors(spec, s) {
+			if !same(c.Process, c.Instance, c.Detail.Message) {
+				continue
+			}
+			changes := report.Changes(l.fields(spec.Describe(c.State)), want)
+			if v.Effect == nil || len(changes) < len(v.Effect) {
+				v.Effect = changes
+			}
 		}
-	})
-	return refused, ""
+	}
 }
 
 // countSides explores both sides to their ends, and compares the fingerprints of
@@ -450,7 +422,7 @@ func refusalsOf[S any](spec explore.Spec[S], s *S, step *report.TraceStep) (refu
 func countSides[S any](a, b explore.Spec[S], c *Comparison, opt *DiffOptions) error {
 	var sets [2]fingerprints
 	for i, spec := range []explore.Spec[S]{a, b} {
-		finger := fingerprintOf(spec)
+		finger := explore.FingerprintOf(spec)
 		search := opt.Options
 		search.Exact, search.Projected, search.Properties = false, false, nil
 		r, err := explore.Search(spec, search, func(s *S) contract.Props {

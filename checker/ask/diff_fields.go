@@ -2,6 +2,7 @@ package ask
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -129,17 +130,9 @@ func (f *follower) search() error {
 
 // expand looks at the changes that either side may show next.
 func (f *follower) expand(from int32, next [2]map[uint64]int32) error {
-	var events []uint64
-	for e := range next[0] {
-		events = append(events, e)
-	}
-	for e := range next[1] {
-		if _, ok := next[0][e]; !ok {
-			events = append(events, e)
-		}
-	}
+	events := slices.AppendSeq(slices.Collect(maps.Keys(next[0])), maps.Keys(next[1]))
 	slices.Sort(events) // so that equally short differences are always the same
-	for _, e := range events {
+	for _, e := range slices.Compact(events) {
 		a, okA := next[0][e]
 		b, okB := next[1][e]
 		switch {
@@ -196,14 +189,7 @@ func (f *follower) conclude() {
 	c.Compared = uint64(len(f.pairs))
 	open := c.LimitedBy != "" || f.opt.First && (f.only[0] || f.only[1])
 	c.OnlyAOpen, c.OnlyBOpen = open && !f.only[0], open && !f.only[1]
-	switch {
-	case f.only[0] || f.only[1]:
-		c.Status = Differ
-	case c.LimitedBy != "":
-		c.Status = report.Limit
-	default:
-		c.Status = Same
-	}
+	c.Status = c.status()
 }
 
 // told lists what is observed of a behaviour, as a reader would.

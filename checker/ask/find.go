@@ -74,7 +74,7 @@ func (q *inquiry[S]) find(opt explore.Options) (*report.Result, error) {
 	if err := explore.CheckParcel[S](); err != nil {
 		return nil, err
 	}
-	r, err := exploreAsked(newAsking(q), opt, func(s *asked) contract.Props {
+	r, err := exploreAsked(newAsking(q).Fork(), opt, func(s *asked) contract.Props {
 		if m.Accepts(uint32(s.Q)) {
 			return 1
 		}

@@ -205,18 +205,13 @@ type dotGraph struct{ *multi.DirectedGraph }
 
 // DOTAttributers implements dot.Attributers.
 func (dotGraph) DOTAttributers() (g, node, edge encoding.Attributer) {
-	return attributes{{Key: "ranksep", Value: "0.6"}},
-		attributes{
+	return &encoding.Attributes{{Key: "ranksep", Value: "0.6"}},
+		&encoding.Attributes{
 			{Key: "shape", Value: "box"}, {Key: "style", Value: quote("rounded,filled")}, {Key: "fillcolor", Value: quote("#ffffff")},
 			{Key: "fontname", Value: "monospace"}, {Key: "fontsize", Value: "10"},
 		},
-		attributes{{Key: "fontname", Value: "monospace"}, {Key: "fontsize", Value: "10"}, {Key: "color", Value: quote("#607d8b")}}
+		&encoding.Attributes{{Key: "fontname", Value: "monospace"}, {Key: "fontsize", Value: "10"}, {Key: "color", Value: quote("#607d8b")}}
 }
-
-type attributes []encoding.Attribute
-
-// Attributes implements encoding.Attributer.
-func (a attributes) Attributes() []encoding.Attribute { return a }
 
 // MarshalJSON gives the states with all their fields, and the steps.
 func (g *StateGraph) MarshalJSON() ([]byte, error) {

@@ -121,11 +121,9 @@ type observedSide[S any] struct {
 }
 
 func (o *observedSide[S]) Observe(l *lookout) error {
-	o.look, o.finger, o.number, o.startEdges = l, fingerprintOf(o.Spec), map[uint64]int32{}, map[int32]uint32{}
-	if _, ok := o.Spec.(contract.Fingerprinter[S]); !ok {
-		if err := explore.CheckPlain[S](); err != nil {
-			return err
-		}
+	o.look, o.finger, o.number, o.startEdges = l, explore.FingerprintOf(o.Spec), map[uint64]int32{}, map[int32]uint32{}
+	if err := explore.CheckSpec(o.Spec); err != nil {
+		return err
 	}
 	o.parts = map[uint64]uint64{}
 	o.take = explore.NewCollector(func(c explore.Successor[S]) { o.taken(c) })
@@ -234,43 +232,14 @@ const mostBlamed = 2000
 // blame tells of the state in which least is missing.
 func (o *observedSide[S]) blame(v *Divergence, l *lookout, among []int32) {
 	v.Among = len(among)
-	last := &v.Trace[len(v.Trace)-1]
-	if e, ok := o.Spec.(explore.Attempter[S]); ok && e.CanExplain() && last.Process >= 0 {
-		if v.Unoffered = e.Unoffered(last.Instance.Action); v.Unoffered != "" {
-			return
-		}
-		found := false
-		for _, id := range among[:min(len(among), mostBlamed)] {
-			e.Attempts(&o.states[id], last.Instance.Action, func(process int, _ string, at *contract.Attempt) {
-				if process == last.Process && at.Instance == last.Instance && (!found || len(at.Refused) < len(v.Refused)) {
-					found, v.Refused = true, slices.Clone(at.Refused)
-				}
-			})
-		}
-		if !found || len(v.Refused) > 0 {
-			return
-		}
-	}
-	want := l.fields(last.Fields)
+	var states []*S
 	for _, id := range among[:min(len(among), mostBlamed)] {
-		o.Next(&o.states[id], explore.NewCollector(func(c explore.Successor[S]) {
-			if c.Process == last.Process && c.Instance == last.Instance {
-				changes := report.Changes(l.fields(o.Describe(c.State)), want)
-				if v.Effect == nil || len(changes) < len(v.Effect) {
-					v.Effect = changes
-				}
-			}
-		}))
+		states = append(states, &o.states[id])
 	}
+	blame(v, o.Spec, l, states...)
 }
 
-// fields are the observed ones.
+// fields are the observed ones; without a lookout all.
 func (l *lookout) fields(all []contract.Field) []contract.Field {
-	var list []contract.Field
-	for _, f := range all {
-		if l.observes(f.Path) {
-			list = append(list, f)
-		}
-	}
-	return list
+	return slices.DeleteFunc(slices.Clone(all), func(f contract.Field) bool { return l != nil && !l.observes(f.Path) })
 }

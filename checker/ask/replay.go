@@ -1,6 +1,7 @@
 package ask
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -10,7 +11,6 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
-	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -85,24 +85,17 @@ const nearest = 3
 // if more than limit states fit one state of f.
 func Replay[S any](ctx context.Context, spec explore.Spec[S], f *report.ITF, limit int) (_ *Replayed, err error) {
 	defer explore.Recover(&err)
-	info := spec.Info()
-	if err := explore.CheckInfo(info); err != nil {
+	if err := explore.CheckSpec(spec); err != nil {
 		return nil, err
 	}
-	r := &replay[S]{ctx: ctx, spec: spec, info: info, f: f, limit: limit}
-	r.finger, _ = spec.(contract.Fingerprinter[S])
-	if r.finger == nil {
-		if err := explore.CheckPlain[S](); err != nil {
-			return nil, err
-		}
-	}
+	r := &replay[S]{ctx: ctx, spec: spec, finger: explore.FingerprintOf(spec), info: spec.Info(), f: f, limit: limit}
 	return r.run()
 }
 
 type replay[S any] struct {
 	ctx    context.Context
 	spec   explore.Spec[S]
-	finger contract.Fingerprinter[S]
+	finger func(*S) uint64
 	info   *contract.Info
 	f      *report.ITF
 	limit  int
@@ -119,13 +112,6 @@ type replayNode[S any] struct {
 type replayParent struct {
 	index int
 	edge  uint32
-}
-
-func (r *replay[S]) fingerprint(s *S) uint64 {
-	if r.finger != nil {
-		return r.finger.Fingerprint(s)
-	}
-	return store.HashBytes(store.BytesOf(s), 0)
 }
 
 func (r *replay[S]) run() (*Replayed, error) {
@@ -176,10 +162,7 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 	index := map[uint64]int{} // -1 for states that do not fit
 	parent := 0
 	take := func(c explore.Successor[S]) {
-		fp := c.Fp
-		if fp == 0 {
-			fp = r.fingerprint(c.State)
-		}
+		fp := r.finger(c.State)
 		at, seen := index[fp]
 		if !seen {
 			fields := r.spec.Describe(c.State)
@@ -189,7 +172,11 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 			at = len(layer)
 			if differs := r.mismatches(i, fields); len(differs) > 0 {
 				at = -1
-				near = keepNearest(near, NearStep{Actor: r.actor(i, c), Step: r.step(i, c), Message: c.Detail.Message, Differs: differs})
+				step := NearStep{Step: "initial state", Message: c.Detail.Message, Differs: differs}
+				if i > 0 {
+					step.Actor, step.Step = r.info.ProcessName(c.Process), r.info.StepText(c.Process, c.Instance)
+				}
+				near = keepNearest(near, step)
 			} else if len(layer) < r.limit {
 				layer = append(layer, replayNode[S]{state: *c.State, fp: fp})
 			} else if err == nil {
@@ -212,35 +199,16 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 				break
 			}
 		}
-		if r.ctx.Err() != nil {
-			err = r.ctx.Err()
-		}
+		err = cmp.Or(r.ctx.Err(), err)
 	}
 	r.layers = append(r.layers, layer)
 	return near, err
 }
 
-func (r *replay[S]) actor(i int, c explore.Successor[S]) string {
-	if i == 0 {
-		return ""
-	}
-	return r.info.ProcessName(c.Process)
-}
-
-func (r *replay[S]) step(i int, c explore.Successor[S]) string {
-	if i == 0 {
-		return "initial state"
-	}
-	return r.info.StepText(c.Process, c.Instance)
-}
-
 // keepNearest adds a step to the nearest, fewest differences first.
 func keepNearest(list []NearStep, s NearStep) []NearStep {
-	at := len(list)
-	for at > 0 && len(list[at-1].Differs) > len(s.Differs) {
-		at--
-	}
-	list = slices.Insert(list, at, s)
+	list = append(list, s)
+	slices.SortStableFunc(list, func(a, b NearStep) int { return len(a.Differs) - len(b.Differs) })
 	return list[:min(len(list), nearest)]
 }
 
@@ -352,17 +320,13 @@ func (r *replay[S]) close(l int) ([]uint32, bool) {
 			if _, ok := from[last][n]; !ok {
 				continue
 			}
-			edge, found := uint32(0), false
-			state := r.layers[last][n].state
-			r.spec.Next(&state, explore.NewCollector(func(c explore.Successor[S]) {
-				if !found && r.fingerprint(c.State) == r.layers[l][start].fp {
-					edge, found = c.Edge, true
-				}
-			}))
-			if !found {
+			edge := slices.IndexFunc(explore.Successors(r.spec, &r.layers[last][n].state), func(c explore.Successor[S]) bool {
+				return r.finger(c.State) == r.layers[l][start].fp
+			})
+			if edge < 0 {
 				continue
 			}
-			tail := []uint32{edge}
+			tail := []uint32{uint32(edge)}
 			for i, at := last, n; i > l; i-- {
 				p := from[i][at]
 				tail = append(tail, p.edge)
@@ -379,23 +343,12 @@ func (r *replay[S]) close(l int) ([]uint32, bool) {
 func (r *replay[S]) violated(edges []uint32) []ReplayViolation {
 	var list []ReplayViolation
 	var all contract.Props
-	var state S
-	for i, want := range edges {
-		var now contract.Props
-		var after S
-		sink := explore.NewCollector(func(c explore.Successor[S]) {
-			if c.Edge == want {
-				after, now = *c.State, c.Violated
-			}
-		})
-		if i == 0 {
-			r.spec.Init(sink)
-		} else {
-			r.spec.Next(&state, sink)
-		}
-		state = after
-		broken, _ := r.spec.Check(&state)
-		now |= broken
+	var state *S
+	for i, edge := range edges {
+		c := explore.Successors(r.spec, state)[edge]
+		state = c.State
+		now, _ := r.spec.Check(state)
+		now |= c.Violated
 		for p, property := range r.info.Properties {
 			if now&^all>>p&1 == 1 {
 				list = append(list, ReplayViolation{property.Name, i})

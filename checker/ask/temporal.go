@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"unicode/utf8"
 
 	"github.com/expr-lang/expr"
@@ -57,22 +56,14 @@ type predicate struct {
 func inquire[S any](spec explore.Spec[S], env contract.Environment[S], text string) (*inquiry[S], *predicate, error) {
 	q := &inquiry[S]{text: text, spec: spec, env: env, automaton: formula.NewAutomaton()}
 	var first map[string]any
-	spec.Init(explore.NewCollector(func(c explore.Successor[S]) {
-		if first == nil {
-			first = env.Env(c.State)
-			q.names = typesOf(first)
-		}
-	}))
-	state := q.names
-	q.names = types.Map{}
-	for name, t := range state {
-		q.names[name] = t
+	if initial := explore.Successors(spec, nil); len(initial) > 0 {
+		first = env.Env(initial[0].State)
 	}
+	state := typesOf(first)
+	q.names = maps.Clone(state)
 	info := spec.Info()
-	q.words = maps.Clone(info.Words)
-	if q.words == nil {
-		q.words = map[string][]string{}
-	}
+	q.words = map[string][]string{}
+	maps.Copy(q.words, info.Words)
 	if q.own(nameAction, types.String) {
 		q.words[nameAction] = info.Actions
 	}
@@ -246,32 +237,21 @@ type asked struct {
 	Q uint64
 }
 
-// asking is a specification whose behaviours are those that may still answer a
+// asking forks specifications whose behaviours are those that may still answer a
 // question.
 type asking[S any] struct {
 	*inquiry[S]
 	info   *contract.Info
 	finger func(*S) uint64
-	idle   sync.Pool
 }
 
 func newAsking[S any](q *inquiry[S]) *asking[S] {
 	info := *q.spec.Info()
 	info.Properties = nil
-	a := &asking[S]{inquiry: q, info: &info, finger: fingerprintOf(q.spec)}
-	a.idle.New = func() any { return a.Fork() }
-	return a
+	return &asking[S]{inquiry: q, info: &info, finger: explore.FingerprintOf(q.spec)}
 }
 
 func (a *asking[S]) Info() *contract.Info { return a.info }
-
-func (a *asking[S]) Init(out *explore.Sink[asked]) { a.Fork().(*askingWorker[S]).Init(out) }
-
-func (a *asking[S]) Next(s *asked, out *explore.Sink[asked]) {
-	w := a.idle.Get().(*askingWorker[S])
-	w.Next(s, out)
-	a.idle.Put(w)
-}
 
 func (a *asking[S]) Check(*asked) (violated, reached contract.Props) { return 0, 0 }
 
@@ -288,11 +268,8 @@ func (a *asking[S]) Describe(s *asked) []contract.Field {
 }
 
 func (a *asking[S]) Fork() explore.Spec[asked] {
-	w := &askingWorker[S]{asking: a, spec: a.inquiry.spec}
-	if f, ok := w.spec.(explore.Forker[S]); ok {
-		w.spec = f.Fork()
-	}
-	w.sink = explore.NewCollector(func(c explore.Successor[S]) { w.took(c) })
+	w := &askingWorker[S]{asking: a, spec: explore.Fork(a.spec)}
+	w.sink = explore.NewCollector(w.took)
 	return w
 }
 
@@ -396,18 +373,12 @@ func (w *askingWorker[S]) addStep(env map[string]any, c *explore.Successor[S], a
 		}
 	}
 	first := w.from == nil
-	set(nameAction, func() any {
-		if first {
-			return ""
-		}
-		return w.info.Actions[c.Instance.Action]
-	})
-	set(nameProcess, func() any {
-		if first {
-			return ""
-		}
-		return w.info.ProcessName(c.Process)
-	})
+	action, process := "", ""
+	if !first {
+		action, process = w.info.Actions[c.Instance.Action], w.info.ProcessName(c.Process)
+	}
+	set(nameAction, func() any { return action })
+	set(nameProcess, func() any { return process })
 	if a.before {
 		set(nameBefore, func() any {
 			if first {

@@ -222,11 +222,10 @@ func (t *liveTable[S]) grow() {
 
 // build explores the state graph.
 func (l *liveRun[S]) build(opt *explore.Options) error {
-	finger, _ := l.spec.(contract.Fingerprinter[S])
-	plain := explore.CheckPlain[S]()
-	if finger == nil && plain != nil {
-		return plain
+	if err := explore.CheckSpec[S](l.spec); err != nil {
+		return err
 	}
+	finger, plain := explore.FingerprintOf[S](l.spec), explore.CheckPlain[S]()
 	l.exact = plain == nil
 	if opt.Exact && !l.exact {
 		return plain
@@ -238,12 +237,8 @@ func (l *liveRun[S]) build(opt *explore.Options) error {
 	final := l.live.Finally
 	number := func(c *explore.Successor[S], wanted func(a contract.Atoms) bool) uint32 {
 		fp := c.Fp
-		switch {
-		case fp != 0:
-		case finger != nil:
-			fp = finger.Fingerprint(c.State)
-		default:
-			fp = store.HashWords(store.WordsOf(c.State))
+		if fp == 0 {
+			fp = finger(c.State)
 		}
 		place, id := table.find(fp, c.State)
 		if id == noNode {

@@ -180,10 +180,8 @@ func (l *liveRun[S]) refuse(opt *explore.Options) error {
 
 // boundBit finds a bound or budget by name; "messages" is MaxInFlight.
 func (l *liveRun[S]) boundBit(name string) (int, bool) {
-	for i, b := range l.info.Bounds {
-		if b == name {
-			return i, true
-		}
+	if i := slices.Index(l.info.Bounds, name); i >= 0 {
+		return i, true
 	}
 	for i, b := range l.info.Budgets {
 		if i > 0 && b.Name == name {

@@ -267,10 +267,7 @@ func (run *simulation[S]) newOutcome() *outcome {
 
 // actionWeights gives each action its weight.
 func actionWeights(info *contract.Info, named map[string]float64) ([]float64, error) {
-	weights := make([]float64, len(info.Actions))
-	for i := range weights {
-		weights[i] = 1
-	}
+	weights := slices.Repeat([]float64{1}, len(info.Actions))
 	for name, w := range named {
 		i := slices.Index(info.Actions, name)
 		if i < 0 {

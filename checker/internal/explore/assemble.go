@@ -2,6 +2,7 @@ package explore
 
 import (
 	"fmt"
+	"math"
 	"math/bits"
 	"time"
 
@@ -9,43 +10,62 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
+// totals are what a search of any kind counts of steps. A checkpoint has them by these names.
+type totals struct {
+	Generated, Projected, Stuck, Stopped uint64
+	Fired, Within                        [math.MaxUint8 + 1]uint64
+	Bits                                 [BoundBits]uint64
+}
+
+// totals are those of all workers.
+func (s *search[S]) totals() (c totals) {
+	for _, w := range s.workers {
+		c.Generated += w.generated
+		c.Projected += w.projected
+		c.Stuck += w.stuck
+		c.Stopped += w.stopped
+		for i := range c.Fired {
+			c.Fired[i] += w.sink.fired[i]
+			c.Within[i] += w.sink.Within[i]
+		}
+		for i := range c.Bits {
+			c.Bits[i] += w.bits[i]
+		}
+	}
+	return c
+}
+
+// fill completes a result that says how many states were seen, and what limited the search.
+func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
+	r.Spec, r.Legend, r.Processes = info.Name, info.Legend, info.Processes
+	r.Generated, r.Projected, r.Stuck, r.Stopped = c.Generated, c.Projected, c.Stuck, c.Stopped
+	r.Actions = make([]report.ActionCount, len(info.Actions))
+	for i, name := range info.Actions {
+		r.Actions[i] = report.ActionCount{Name: name, Fired: c.Fired[i], Within: c.Within[i]}
+	}
+	r.Bounds = boundCounts(info, &c.Bits)
+	if !r.Exact {
+		r.Omission = Omissions(r.Distinct, r.Generated)
+	}
+	r.Status = report.Holds
+	if r.LimitedBy != "" {
+		r.Status = report.Limit
+	}
+	r.Seconds = time.Since(began).Seconds()
+}
+
 // result puts together what the workers counted, and rebuilds counterexamples.
 func (s *search[S]) result() (*report.Result, error) {
 	r := &report.Result{
-		Spec: s.info.Name, Processes: s.info.Processes, Legend: s.info.Legend, Status: report.Holds, LimitedBy: s.limitedBy, Partial: s.partial,
-		Initial: s.initial, Depth: s.depth, Widest: s.widest, Levels: s.levels, Workers: len(s.workers),
+		LimitedBy: s.limitedBy, Partial: s.partial, Exact: s.opt.Exact, Memory: s.memory, TableBytes: s.memory.Tables,
+		Distinct: s.distinct(), Initial: s.initial, Depth: s.depth, Widest: s.widest, Levels: s.levels, Workers: len(s.workers),
 	}
-	var bitten [BoundBits]uint64
-	fired := make([]report.ActionCount, len(s.info.Actions))
-	for i, name := range s.info.Actions {
-		fired[i].Name = name
-	}
-	r.Distinct = s.others.used()
-	for _, w := range s.workers {
-		r.Distinct += w.log.Used
-		r.Generated += w.generated
-		r.Projected += w.projected
-		r.Stuck += w.stuck
-		r.Stopped += w.stopped
-		for i := range fired {
-			fired[i].Fired += w.sink.fired[i]
-			fired[i].Within += w.sink.Within[i]
-		}
-		for i, n := range w.bits {
-			bitten[i] += n
-		}
-	}
+	totals := s.totals()
+	totals.fill(r, s.info, s.began)
 	s.countOrbits(r)
-	r.Actions = fired
-	r.Bounds = boundCounts(s.info, &bitten)
-	r.Memory, r.TableBytes = s.memory, s.memory.Tables
-	if r.Exact = s.opt.Exact; !r.Exact {
-		r.Omission = Omissions(r.Distinct, r.Generated)
-	}
 	if s.limitedBy != "" {
-		r.Status, r.Checkpoint = report.Limit, s.last
+		r.Checkpoint = s.last
 	}
-	r.Seconds = time.Since(s.began).Seconds()
 	if s.goal != nil {
 		return r, s.judgeGoal(r)
 	}
@@ -95,11 +115,7 @@ func (s *search[S]) judge(r *report.Result) error {
 			if s.opt.Explain {
 				noteOneShort(s.workers[0].spec, trace)
 			}
-			p := s.info.Properties[i]
-			r.Violations = append(r.Violations, report.Violation{
-				Property: p.Name, Kind: p.Kind.String(), Doc: p.Doc, Restates: p.Restates, Trace: trace,
-				Because: accuse(s.workers[0].spec, i, trace),
-			})
+			r.Violations = append(r.Violations, violation(s.workers[0].spec, i, trace))
 		}
 	}
 	return nil

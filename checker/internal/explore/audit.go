@@ -27,10 +27,7 @@ func (s *search[S]) auditLevel() error {
 // auditTable compares what is in the table with the states that were counted.
 // States on disk are not in it; their runs have checksums, and counts of their own.
 func (s *search[S]) auditTable() error {
-	distinct := s.others.used()
-	for _, w := range s.workers {
-		distinct += w.log.Used
-	}
+	distinct := s.distinct()
 	if s.disk != nil && (s.disk.old != nil || s.disk.flushed) {
 		return nil
 	}

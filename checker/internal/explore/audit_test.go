@@ -14,14 +14,13 @@ func TestLossIsNoticed(t *testing.T) {
 		s, err := newSearch[sample.GridState](NewGrid(sample.Grid{Side: 40}), Options{Workers: 2}, nil)
 		require.NoError(t, err)
 		t.Cleanup(s.free)
-		require.NoError(t, s.begin())
+		more, err := s.begin()
 		for range 5 {
-			more, err := s.nextLevel()
 			require.NoError(t, err)
 			require.True(t, more)
 			require.NoError(t, s.expandLevel())
+			more, err = s.nextLevel()
 		}
-		_, err = s.nextLevel()
 		require.NoError(t, err)
 		require.NoError(t, s.auditTable())
 		return s

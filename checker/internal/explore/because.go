@@ -21,19 +21,14 @@ func (s *interned[R, M, G]) because(property int, before, after *Tuple) []string
 	return a.Because(property, old, now, oldGhost, ghost)
 }
 
-// accuse says which part of a property fails at the end of a behaviour.
-func accuse[S any](spec Spec[S], property int, trace []report.TraceStep) []string {
-	a, ok := spec.(accuser[S])
-	if !ok || len(trace) == 0 {
-		return nil
+// violation is a property that fails at the end of a behaviour, and which part of it does.
+func violation[S any](spec Spec[S], property int, trace []report.TraceStep) report.Violation {
+	p := spec.Info().Properties[property]
+	v := report.Violation{Property: p.Name, Kind: p.Kind.String(), Doc: p.Doc, Restates: p.Restates, Trace: trace}
+	if a, ok := spec.(accuser[S]); ok {
+		last := len(trace) - 1
+		before, after := trace[max(0, last-1)].State.(S), trace[last].State.(S)
+		v.Because = a.because(property, &before, &after)
 	}
-	after, ok := trace[len(trace)-1].State.(S)
-	if !ok {
-		return nil
-	}
-	before := after
-	if len(trace) > 1 {
-		before = trace[len(trace)-2].State.(S)
-	}
-	return a.because(property, &before, &after)
+	return v
 }

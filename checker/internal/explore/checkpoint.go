@@ -53,16 +53,16 @@ type manifest struct {
 	Elapsed  time.Duration `json:"elapsed"`
 	Distinct uint64        `json:"distinct"`
 
-	Initial, Generated, Projected, Stuck, Stopped, Widest uint64
+	totals
+	Initial, Widest uint64
 
-	Depth               int
-	Levels              []uint64
-	Known, Reached      contract.Props
-	Found               [64]storedFinding
-	DeadEnd             deadEnd
-	Fired, Within, Bits []uint64
-	Chunks              int
-	ArchivePages        uint64
+	Depth          int
+	Levels         []uint64
+	Known, Reached contract.Props
+	Found          [64]storedFinding
+	DeadEnd        deadEnd
+	Chunks         int
+	ArchivePages   uint64
 }
 
 type storedFinding struct{ FP, Tie, Ref uint64 }
@@ -213,13 +213,12 @@ func (s *search[S]) writeCheckpoint() error {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
-	write := func(name string, fill func(w *bufio.Writer) error) error {
-		p, err := writePart(filepath.Join(dir, name), fill)
+	for _, c := range s.contents(m) {
+		p, err := writePart(filepath.Join(dir, c.file), c.save)
+		if err != nil {
+			return err
+		}
 		m.Files = append(m.Files, p)
-		return err
-	}
-	if err := s.writeParts(m, write); err != nil {
-		return err
 	}
 	if s.disk != nil {
 		runs, err := s.disk.runs.Sync()
@@ -258,41 +257,16 @@ func (s *search[S]) manifest() *manifest {
 	m := &manifest{
 		Format: checkpointFormat, Model: s.identity(), Number: s.number + 1, Workers: len(s.workers) + len(s.others),
 		Elapsed: time.Since(s.began), Initial: s.initial, Widest: s.widest, Depth: s.depth, Levels: s.levels,
-		Known: s.known, Reached: s.reached, Chunks: len(s.level), Distinct: s.others.used(),
-		DeadEnd: s.deadEnd(),
-		Fired:   make([]uint64, 256), Within: make([]uint64, 256), Bits: make([]uint64, BoundBits),
+		Known: s.known, Reached: s.reached, Chunks: len(s.level), Distinct: s.distinct(),
+		DeadEnd: s.deadEnd(), totals: s.totals(),
 	}
 	for i, f := range s.found {
 		m.Found[i] = storedFinding{f.fp, f.tie, uint64(f.ref)}
-	}
-	for _, w := range s.workers {
-		m.Distinct += w.log.Used
-		m.Generated += w.generated
-		m.Projected += w.projected
-		m.Stuck += w.stuck
-		m.Stopped += w.stopped
-		for i := range m.Fired {
-			m.Fired[i] += w.sink.fired[i]
-			m.Within[i] += w.sink.Within[i]
-		}
-		for i := range m.Bits {
-			m.Bits[i] += w.bits[i]
-		}
 	}
 	if s.archive != nil {
 		m.ArchivePages = s.archive.Pages.Load()
 	}
 	return m
-}
-
-// logs are those of workers of an earlier run that have no successor in this one.
-type logs []*store.ParentLog
-
-func (l logs) used() (n uint64) {
-	for _, log := range l {
-		n += log.Used
-	}
-	return n
 }
 
 func (s *search[S]) log(worker int) *store.ParentLog {
@@ -302,33 +276,38 @@ func (s *search[S]) log(worker int) *store.ParentLog {
 	return s.others[worker-len(s.workers)]
 }
 
-// writeParts writes what grows with the states.
-func (s *search[S]) writeParts(m *manifest, write func(string, func(w *bufio.Writer) error) error) error {
+// content is something that grows with the states: its file, how it is written, and read again.
+type content struct {
+	file    string
+	save    func(*bufio.Writer) error
+	restore func(*bufio.Reader) error
+}
+
+// contents are those of a checkpoint, in the order in which they must be read.
+func (s *search[S]) contents(m *manifest) (list []content) {
 	if p, ok := s.spec.(persistent); ok {
-		if err := write("components", func(w *bufio.Writer) error { return p.Save(w) }); err != nil {
-			return err
-		}
+		list = append(list, content{"components", p.Save, p.Restore})
 	}
 	for id := range m.Workers {
-		if err := write(fmt.Sprintf("parents-%d", id), s.log(id).Save); err != nil {
-			return err
-		}
+		list = append(list, content{fmt.Sprintf("parents-%d", id), s.log(id).Save, s.log(id).Restore})
 	}
-	if err := write("frontier", s.saveLevel); err != nil {
-		return err
+	table := func(file string, t *store.Table, n uint64) content {
+		save := func(w *bufio.Writer) error { return saveKeys(w, ascending(t.Slots)) }
+		return content{file, save, func(r *bufio.Reader) error { return t.Restore(r, n) }}
 	}
-	if s.archive != nil {
-		return write("states", s.archive.Save)
+	switch {
+	case s.archive != nil:
+		list = append(list, content{"states", s.archive.Save, func(r *bufio.Reader) error { return s.restoreStates(r, m) }})
+	case s.disk != nil:
+		keys := merged(ascending(s.seen.Slots), ascending(s.disk.old))
+		list = append(list, content{"keys", func(w *bufio.Writer) error { return saveKeys(w, keys) }, s.disk.Restore})
+	default:
+		list = append(list, table("keys", s.seen, m.Distinct))
 	}
-	if err := write("keys", func(w *bufio.Writer) error {
-		if s.disk == nil {
-			return saveKeys(w, ascending(s.seen.Slots))
-		}
-		return saveKeys(w, merged(ascending(s.seen.Slots), ascending(s.disk.old)))
-	}); err != nil || s.seenToo == nil {
-		return err
+	if s.seenToo != nil {
+		list = append(list, table("keys-without-budgets", s.seenToo, m.Projected))
 	}
-	return write("keys-without-budgets", func(w *bufio.Writer) error { return saveKeys(w, ascending(s.seenToo.Slots)) })
+	return append(list, content{"frontier", s.saveLevel, func(r *bufio.Reader) error { return s.restoreLevel(r, m.Chunks) }})
 }
 
 func saveKeys(w *bufio.Writer, keys iter.Seq[uint64]) error {

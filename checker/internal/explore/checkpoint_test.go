@@ -33,7 +33,7 @@ func checkpointRelay() Spec[Tuple] {
 func TestResumeGivesTheSameCounts(t *testing.T) {
 	kinds := map[string]Options{
 		"fingerprints": {}, "exact": {Exact: true}, "parents on disk": {ParentsOnDisk: true},
-		"budget": {Mem: 3 * leastMem[Tuple](t, 8)}, "projected": {Projected: true},
+		"budget": {Mem: 3 * leastMem[Tuple](t, 8)}, "projected": {Projected: true}, "exact and projected": {Exact: true, Projected: true},
 	}
 	for name, opt := range kinds {
 		t.Run(name, func(t *testing.T) {

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -16,22 +17,16 @@ func describe[R, M, G comparable](sys contract.System[R, M, G], processes []*R, 
 	for i, r := range processes {
 		list = append(list, prefixedFields(info.ProcessName(i), sys.DescribeProcess(r))...)
 	}
-	var texts []string
+	copies := map[string]int{}
 	for _, m := range network {
-		texts = append(texts, sys.DescribeMessage(m))
+		copies[sys.DescribeMessage(m)]++
 	}
-	slices.Sort(texts)
-	for i := 0; i < len(texts); {
-		n := i
-		for n < len(texts) && texts[n] == texts[i] {
-			n++
-		}
+	for _, text := range slices.Sorted(maps.Keys(copies)) {
 		value := "in flight"
-		if n-i > 1 {
-			value = fmt.Sprintf("in flight, %d copies", n-i)
+		if n := copies[text]; n > 1 {
+			value = fmt.Sprintf("in flight, %d copies", n)
 		}
-		list = append(list, contract.Field{Path: "network." + texts[i], Value: value})
-		i = n
+		list = append(list, contract.Field{Path: "network." + text, Value: value})
 	}
 	list = append(list, prefixedFields("ghost", sys.DescribeGhost(ghost))...)
 	for b := 1; b < len(info.Budgets); b++ {

@@ -80,7 +80,7 @@ func (d *dive[S]) explore() {
 	for n := uint64(0); d.stack.N > 0 && !d.done; n++ {
 		if n%1024 == 0 {
 			d.shown.distinct.Store(uint64(d.seen.N))
-			d.shown.generated.Store(d.generated)
+			d.shown.generated.Store(d.Generated)
 			d.shown.level.Store(uint64(d.deepest))
 			d.shown.queue.Store(uint64(d.stack.N))
 			if context.Err() != nil {
@@ -181,15 +181,11 @@ func (d *dive[S]) result(initial int) (*report.Result, error) {
 		d.limitedBy = "depth"
 	}
 	r := &report.Result{
-		Status: report.Holds, LimitedBy: d.limitedBy, Order: report.DepthFirst, Distinct: uint64(d.seen.N), Initial: uint64(initial),
+		LimitedBy: d.limitedBy, Order: report.DepthFirst, Distinct: uint64(d.seen.N), Initial: uint64(initial),
 		Depth: int(d.deepest), Partial: d.limitedBy != "" && d.limitedBy != "depth",
 		TableBytes: d.seen.Peak, Memory: report.Memory{Tables: d.seen.Peak, Frontier: d.stack.peak()},
 	}
-	d.tell(r)
-	if d.limitedBy != "" {
-		r.Status = report.Limit
-	}
-	r.Seconds = time.Since(d.began).Seconds()
+	d.tell(r, d.began)
 	r.Properties = verdicts(d.Info, d.Selected, d.known, d.reached, d.limitedBy != "" || d.done)
 	for _, set := range []contract.Props{d.known &^ d.Restating, d.known & d.Restating} {
 		for i := range d.Info.Properties {

@@ -25,7 +25,6 @@ type disk struct {
 	old     []uint64 // slots of the old table; nil: none yet
 	second  store.Region
 	flushed bool // there are runs
-	settled atomic.Uint64
 }
 
 // unscramble is the inverse of scramble.

@@ -316,27 +316,20 @@ func (f *flat[R, M, G]) Check(s *FlatState[R, M, G]) (violated, reached contract
 }
 
 func (f *flat[R, M, G]) Describe(s *FlatState[R, M, G]) []contract.Field {
-	processes, network := f.parts(s)
-	return describe(f.sys, processes, network, &s.Ghost, func(b contract.Budget) uint8 { return s.Spent[b] })
+	processes, network, ghost := f.parts(s)
+	return describe(f.sys, processes, network, ghost, func(b contract.Budget) uint8 { return s.Spent[b] })
 }
 
 func (f *flat[R, M, G]) Env(s *FlatState[R, M, G]) map[string]any {
-	processes, network := f.parts(s)
-	return f.sys.Env(processes, network, &s.Ghost)
+	return f.sys.Env(f.parts(s))
 }
 
-func (f *flat[R, M, G]) parts(s *FlatState[R, M, G]) (processes []*R, network []*M) {
+func (f *flat[R, M, G]) parts(s *FlatState[R, M, G]) (processes []*R, network []*M, ghost *G) {
 	for i := range f.info.Processes {
 		processes = append(processes, &s.Processes[i])
 	}
 	for i := range s.network() {
 		network = append(network, &s.Network[i])
 	}
-	return processes, network
-}
-
-// components are all parts of a state.
-func (f *flat[R, M, G]) components(s *FlatState[R, M, G]) ([]*R, []*M, *G) {
-	processes, network := f.parts(s)
 	return processes, network, &s.Ghost
 }

@@ -1,17 +1,14 @@
 package explore
 
-import (
-	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/report"
-)
+import "github.com/quorate/quorate/checker/contract"
 
 // InternedLive is Interned for a System with liveness properties.
 func InternedLive[R, M, G comparable](sys contract.LiveSystem[R, M, G]) LiveSpec[Tuple] {
-	return &internedLive[R, M, G]{Interned[R, M, G](sys), sys}
+	return &internedLive[R, M, G]{intern(sys), sys}
 }
 
 type internedLive[R, M, G comparable] struct {
-	Spec[Tuple]
+	*interned[R, M, G]
 	sys contract.LiveSystem[R, M, G]
 }
 
@@ -20,19 +17,7 @@ func (s *internedLive[R, M, G]) Liveness() *contract.Liveness { return s.sys.Liv
 
 // Atoms implements LiveSpec.
 func (s *internedLive[R, M, G]) Atoms(t *Tuple) contract.Atoms {
-	return s.sys.Atoms(s.Spec.(interface {
-		parts(*Tuple) ([]*R, []*M, *G)
-	}).parts(t))
-}
-
-// Fingerprint implements Fingerprinter.
-func (s *internedLive[R, M, G]) Fingerprint(t *Tuple) uint64 {
-	return s.Spec.(contract.Fingerprinter[Tuple]).Fingerprint(t)
-}
-
-// Narrate has the words of the System.
-func (s *internedLive[R, M, G]) Narrate(before, after *Tuple, step *report.TraceStep, messages []Traffic) string {
-	return Narrate(s.Spec, before, after, step, messages)
+	return s.sys.Atoms(s.parts(t))
 }
 
 // SpentOf implements budgeted.
@@ -40,11 +25,11 @@ func (s *internedLive[R, M, G]) SpentOf(t *Tuple, b contract.Budget) uint8 { ret
 
 // FlatLive is Flat for a System with liveness properties.
 func FlatLive[R, M, G comparable](sys contract.LiveSystem[R, M, G]) LiveSpec[FlatState[R, M, G]] {
-	return &flatLive[R, M, G]{Flat[R, M, G](sys), sys}
+	return &flatLive[R, M, G]{Flat(sys).(*flat[R, M, G]), sys}
 }
 
 type flatLive[R, M, G comparable] struct {
-	Spec[FlatState[R, M, G]]
+	*flat[R, M, G]
 	sys contract.LiveSystem[R, M, G]
 }
 
@@ -53,12 +38,7 @@ func (s *flatLive[R, M, G]) Liveness() *contract.Liveness { return s.sys.Livenes
 
 // Atoms implements LiveSpec.
 func (s *flatLive[R, M, G]) Atoms(t *FlatState[R, M, G]) contract.Atoms {
-	return s.sys.Atoms(s.Spec.(*flat[R, M, G]).components(t))
-}
-
-// Fingerprint implements Fingerprinter.
-func (s *flatLive[R, M, G]) Fingerprint(t *FlatState[R, M, G]) uint64 {
-	return s.Spec.(contract.Fingerprinter[FlatState[R, M, G]]).Fingerprint(t)
+	return s.sys.Atoms(s.parts(t))
 }
 
 // SpentOf implements budgeted.

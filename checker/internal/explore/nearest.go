@@ -47,7 +47,7 @@ func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], fun
 // result is what a survey counted.
 func (s *survey[S]) result(began time.Time) *report.Result {
 	r := &report.Result{
-		Status: report.Holds, LimitedBy: s.limitedBy, Distinct: s.Size(), Initial: s.initials,
+		LimitedBy: s.limitedBy, Distinct: s.Size(), Initial: s.initials,
 		Depth: len(s.levels), Levels: s.levels, TableBytes: s.seen.Peak,
 		Partial: s.limitedBy == "canceled" || s.limitedBy == "states",
 	}
@@ -58,11 +58,7 @@ func (s *survey[S]) result(began time.Time) *report.Result {
 	r.Memory = report.Memory{
 		Tables: s.seen.Peak, Frontier: 2 * r.Widest * uint64(unsafe.Sizeof(one)), Parents: 8*uint64(cap(s.log)) + uint64(cap(s.actions)),
 	}
-	s.tell(r)
-	if s.limitedBy != "" {
-		r.Status = report.Limit
-	}
-	r.Seconds = time.Since(began).Seconds()
+	s.tell(r, began)
 	return r
 }
 
@@ -99,7 +95,7 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 	var ways [64]store.Ref
 	var order []int
 	missing := wanted
-	s.run(func(k *Kid[S], way store.Ref, fresh bool, _, reached contract.Props) (follow, more bool) {
+	s.run(func(k *Kid[S], way store.Ref, _, reached contract.Props) (follow, more bool) {
 		for i := range s.Info.Properties {
 			if (reached|k.Reached)&missing>>i&1 == 1 {
 				ways[i], order, missing = way, append(order, i), missing&^(1<<i)
@@ -107,10 +103,6 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 		}
 		return true, missing != 0
 	})
-	edges := make([][]uint32, len(order))
-	for n, i := range order {
-		edges[n] = s.edges(ways[i])
-	}
 	r := s.result(began)
 	r.Properties = verdicts(s.Info, wanted, 0, wanted&^missing, s.limitedBy != "")
 	switch {
@@ -119,8 +111,8 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 	case s.limitedBy == "":
 		r.Status = report.Absent
 	}
-	for n, i := range order {
-		trace, err := Retrace(s.spec, s.Info, edges[n])
+	for _, i := range order {
+		trace, err := Retrace(s.spec, s.Info, s.edges(ways[i]))
 		if err != nil {
 			return nil, err
 		}
@@ -166,7 +158,7 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 	var list []example
 	var known contract.Props
 	s.actions = []contract.ActionID{}
-	s.run(func(k *Kid[S], way store.Ref, fresh bool, violated, _ contract.Props) (follow, more bool) {
+	s.run(func(k *Kid[S], way store.Ref, violated, _ contract.Props) (follow, more bool) {
 		violated |= k.Violated
 		if opt.Properties == nil {
 			violated &^= s.Restating
@@ -175,14 +167,10 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 			return true, true
 		}
 		known |= violated
-		var counts actionCounts
-		counted := false
+		counts := s.count(k.Instance.Action, way)
 		for i := range s.Info.Properties {
 			if violated>>i&1 == 0 || len(list) == opt.Counterexamples {
 				continue
-			}
-			if !counted {
-				counts, counted = s.count(k.Instance.Action, way), true
 			}
 			old := false
 			for j := range list {
@@ -195,15 +183,11 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 		}
 		return false, len(list) < opt.Counterexamples
 	})
-	edges := make([][]uint32, len(list))
-	for i, e := range list {
-		edges[i] = s.edges(e.way)
-	}
 	r := s.result(began)
 	ended := s.limitedBy != "" || len(list) == opt.Counterexamples
 	r.Properties = verdicts(s.Info, s.Selected, known, s.reached, ended)
-	for i, e := range list {
-		v, err := s.Violation(e.property, edges[i])
+	for _, e := range list {
+		v, err := s.Violation(e.property, s.edges(e.way))
 		if err != nil {
 			return nil, err
 		}

@@ -1,11 +1,13 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"os"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -106,12 +108,8 @@ func (o *Options) onDisk() bool {
 	return o.Mem > 0 || o.Dir != "" || o.ParentsOnDisk || o.Checkpoint != "" || o.Resume != ""
 }
 
-func ContextOf(o *Options) context.Context {
-	if o.Context == nil {
-		return context.Background()
-	}
-	return o.Context
-}
+// ContextOf is what ends a run.
+func ContextOf(o *Options) context.Context { return cmp.Or(o.Context, context.Background()) }
 
 func (o *Options) workers() int {
 	n := o.Workers
@@ -130,18 +128,24 @@ func (o *Options) selected(info *contract.Info) (contract.Props, error) {
 	names := make([]string, len(info.Properties))
 	for i, p := range info.Properties {
 		names[i] = p.Name
+		if slices.Contains(o.Properties, p.Name) {
+			set |= 1 << i
+		}
 	}
 	for _, want := range o.Properties {
-		found := false
-		for i, name := range names {
-			if name == want {
-				set |= 1 << i
-				found = true
-			}
-		}
-		if !found {
+		if !slices.Contains(names, want) {
 			return 0, fmt.Errorf("%s has no property %q; it has %q", info.Name, want, names)
 		}
 	}
 	return set, nil
+}
+
+// restating are the properties that restate a guard.
+func restating(info *contract.Info) (set contract.Props) {
+	for i, p := range info.Properties {
+		if p.Restates != "" {
+			set |= 1 << i
+		}
+	}
+	return set
 }

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"bufio"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -12,13 +13,13 @@ import (
 // together with what the specification remembers, as the numbers of an interned
 // System do. restore is called on a fresh one.
 type persistent interface {
-	Save(w io.Writer) error
-	Restore(r io.Reader) error
+	Save(w *bufio.Writer) error
+	Restore(r *bufio.Reader) error
 }
 
 // Save implements persistent: all components in the order of their numbers, and of
 // a process state also its position, since its number goes with that.
-func (s *dictionary[R, M, G]) Save(w io.Writer) error {
+func (s *dictionary[R, M, G]) Save(w *bufio.Writer) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := binary.Write(w, binary.LittleEndian, []uint32{s.procs.N, s.messages.N, s.ghosts.N}); err != nil {
@@ -33,25 +34,20 @@ func (s *dictionary[R, M, G]) Save(w io.Writer) error {
 		if position == s.processes {
 			return fmt.Errorf("process state %d has no position", id)
 		}
-		if _, err := w.Write(append([]byte{byte(position)}, store.BytesOf(r)...)); err != nil {
-			return err
-		}
+		w.WriteByte(byte(position))
+		w.Write(store.BytesOf(r))
 	}
-	for id := uint32(1); id <= s.messages.N; id++ {
-		if _, err := w.Write(store.BytesOf(s.messages.Values.At(id))); err != nil {
-			return err
-		}
+	for id := range s.messages.N {
+		w.Write(store.BytesOf(s.messages.Values.At(id + 1)))
 	}
-	for id := uint32(1); id <= s.ghosts.N; id++ {
-		if _, err := w.Write(store.BytesOf(s.ghosts.Values.At(id))); err != nil {
-			return err
-		}
+	for id := range s.ghosts.N {
+		w.Write(store.BytesOf(s.ghosts.Values.At(id + 1)))
 	}
-	return nil
+	return w.Flush() // with the first error of any write
 }
 
 // Restore implements persistent.
-func (s *dictionary[R, M, G]) Restore(r io.Reader) error {
+func (s *dictionary[R, M, G]) Restore(r *bufio.Reader) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := make([]uint32, 3)

@@ -16,45 +16,30 @@ import (
 
 // resume brings back what a checkpoint has, so that the search stands where it
 // stood after nextLevel.
-func (s *search[S]) resume() error {
+func (s *search[S]) resume() (more bool, err error) {
 	m, err := readManifest(s.opt.Resume)
 	if err != nil {
-		return fmt.Errorf("resume: %w", err)
+		return false, fmt.Errorf("resume: %w", err)
 	}
 	dir := filepath.Join(s.opt.Resume, m.dir())
 	if why := s.identity().differs(m.Model); why != "" {
-		return fmt.Errorf("resume: %s is of another search: %s", dir, why)
+		return false, fmt.Errorf("resume: %s is of another search: %s", dir, why)
 	}
 	if len(m.Runs) > 0 && s.disk == nil {
-		return fmt.Errorf("resume: %s has states on disk: it needs a memory budget", dir)
+		return false, fmt.Errorf("resume: %s has states on disk: it needs a memory budget", dir)
 	}
 	s.count(m)
-	read := func(name string, fill func(r *bufio.Reader) error) error {
-		path := filepath.Join(dir, name)
-		f, err := os.Open(path)
-		if err != nil {
-			return err
-		}
-		defer f.Close()
-		r := bufio.NewReaderSize(f, 1<<20)
-		if err := fill(r); err != nil {
-			return fmt.Errorf("%s: %w", path, err)
-		}
-		if _, err := r.ReadByte(); err != io.EOF {
-			return fmt.Errorf("%s: there is more in it than was written", path)
-		}
-		return nil
-	}
-	if err := s.readParts(m, dir, read); err != nil {
-		return fmt.Errorf("resume: %w", err)
+	if err := s.readParts(m, dir); err != nil {
+		return false, fmt.Errorf("resume: %w", err)
 	}
 	if err := s.line(); err != nil {
-		return err
+		return false, err
 	}
 	s.levelSize = len(s.level)
 	s.saved = time.Now()
 	s.last = &report.SavedAt{Dir: s.opt.Resume, Depth: m.Depth, Distinct: m.Distinct}
-	return nil
+	s.limitedBy = s.limit(m.Distinct)
+	return s.limitedBy == "", nil
 }
 
 // count takes over what was counted. Worker 0 gets the counts of all.
@@ -67,19 +52,12 @@ func (s *search[S]) count(m *manifest) {
 	}
 	w.generated, w.projected, w.stuck, w.stopped = m.Generated, m.Projected, m.Stuck, m.Stopped
 	w.deadEnd = m.DeadEnd
-	copy(w.sink.fired[:], m.Fired)
-	copy(w.sink.Within[:], m.Within)
-	copy(w.bits[:], m.Bits)
+	w.sink.fired, w.sink.Within, w.bits = m.Fired, m.Within, m.Bits
 	w.generatedNow.Store(w.generated)
 	s.depthNow.Store(uint64(m.Depth))
 }
 
-func (s *search[S]) readParts(m *manifest, dir string, read func(string, func(r *bufio.Reader) error) error) error {
-	if p, ok := s.spec.(persistent); ok {
-		if err := read("components", func(r *bufio.Reader) error { return p.Restore(r) }); err != nil {
-			return err
-		}
-	}
+func (s *search[S]) readParts(m *manifest, dir string) error {
 	for id := len(s.workers); id < m.Workers; id++ {
 		l := &store.ParentLog{}
 		if s.dir != nil {
@@ -90,42 +68,50 @@ func (s *search[S]) readParts(m *manifest, dir string, read func(string, func(r 
 		}
 		s.others = append(s.others, l)
 	}
-	for id := range m.Workers {
-		if err := read(fmt.Sprintf("parents-%d", id), s.log(id).Restore); err != nil {
-			return err
-		}
-	}
-	s.before = s.others.used()
-	for _, w := range s.workers {
-		w.distinctNow.Store(w.log.Used)
-	}
 	if s.disk != nil {
 		if err := s.restoreRuns(m, dir); err != nil {
 			return err
 		}
 	}
-	switch {
-	case s.archive != nil:
-		if err := read("states", func(r *bufio.Reader) error { return s.archive.Restore(r, m.ArchivePages) }); err != nil {
-			return err
-		}
-		s.seen.MakeRoom(m.Distinct)
-		s.seen.Refill()
-	case s.disk != nil:
-		if err := read("keys", s.disk.Restore); err != nil {
-			return err
-		}
-	default:
-		if err := read("keys", func(r *bufio.Reader) error { return s.seen.Restore(r, m.Distinct) }); err != nil {
+	for _, c := range s.contents(m) {
+		if err := readPart(filepath.Join(dir, c.file), c.restore); err != nil {
 			return err
 		}
 	}
-	if s.seenToo != nil {
-		if err := read("keys-without-budgets", func(r *bufio.Reader) error { return s.seenToo.Restore(r, m.Projected) }); err != nil {
-			return err
-		}
+	for _, l := range s.others {
+		s.before += l.Used
 	}
-	return read("frontier", func(r *bufio.Reader) error { return s.restoreLevel(r, m.Chunks) })
+	for _, w := range s.workers {
+		w.distinctNow.Store(w.log.Used)
+	}
+	return nil
+}
+
+// readPart reads a file to its end.
+func readPart(path string, restore func(*bufio.Reader) error) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	r := bufio.NewReaderSize(f, 1<<20)
+	if err := restore(r); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if _, err := r.ReadByte(); err != io.EOF {
+		return fmt.Errorf("%s: there is more in it than was written", path)
+	}
+	return nil
+}
+
+// restoreStates fills archive and table of an exact search.
+func (s *search[S]) restoreStates(r *bufio.Reader, m *manifest) error {
+	if err := s.archive.Restore(r, m.ArchivePages); err != nil {
+		return err
+	}
+	s.seen.MakeRoom(m.Distinct)
+	s.seen.Refill()
+	return nil
 }
 
 // restoreRuns takes the runs of a checkpoint as those of this run.

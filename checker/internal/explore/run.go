@@ -63,13 +63,13 @@ type search[S any] struct {
 	archive    *store.Archive // nil: only fingerprints are kept
 	chunks     *chunkPool
 	spec       Spec[S]
-	others     logs            // of workers of the run that was resumed, beyond those of this
-	before     uint64          // states in them
-	number     int             // of the last checkpoint
-	last       *report.SavedAt // that checkpoint
-	saved      time.Time       // when that was
-	claim      *os.File        // keeps other runs from the directory for checkpoints
-	disk       *disk           // nil: everything is in memory
+	others     []*store.ParentLog // of workers of the run that was resumed, beyond those of this
+	before     uint64             // states in them
+	number     int                // of the last checkpoint
+	last       *report.SavedAt    // that checkpoint
+	saved      time.Time          // when that was
+	claim      *os.File           // keeps other runs from the directory for checkpoints
+	disk       *disk              // nil: everything is in memory
 	dir        *workDir
 	memory     report.Memory
 	mostPacked int
@@ -130,22 +130,15 @@ func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (res
 	unhook := context.AfterFunc(s.ended, s.stop)
 	defer unhook()
 
+	start := s.begin
 	if opt.Resume != "" {
-		err = s.resume()
-	} else {
-		err = s.begin()
+		start = s.resume
 	}
+	more, err := start()
 	if err != nil {
 		return nil, err
 	}
-	more := true
-	if opt.Resume == "" {
-		more, err = s.nextLevel()
-	} else {
-		s.limitedBy = s.limit(s.last.Distinct)
-		more = s.limitedBy == ""
-	}
-	for more && err == nil {
+	for more {
 		if err = s.expandLevel(); err != nil {
 			return nil, err
 		}
@@ -154,17 +147,14 @@ func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (res
 		}
 		s.checkpoint(more)
 	}
-	if err != nil {
-		return nil, err
-	}
 	if err := s.auditTable(); err != nil {
 		return nil, err
 	}
 	return s.result()
 }
 
-// begin makes the initial states the first level.
-func (s *search[S]) begin() error {
+// begin makes the initial states the first level, and says whether to expand it.
+func (s *search[S]) begin() (more bool, err error) {
 	w := s.workers[0]
 	w.sink.parent = store.Initial
 	w.spec.Init(w.sink)
@@ -172,18 +162,18 @@ func (s *search[S]) begin() error {
 	w.drain()
 	clear(w.sink.fired[:])
 	if err := s.settleLevel(); err != nil {
-		return err
+		return false, err
 	}
 	s.initial = w.log.Used
 	if s.initial == 0 {
-		return fmt.Errorf("%s has no initial state", s.info.Name)
+		return false, fmt.Errorf("%s has no initial state", s.info.Name)
 	}
-	return nil
+	return s.nextLevel()
 }
 
 func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (*search[S], error) {
 	info := spec.Info()
-	if err := CheckInfo(info); err != nil {
+	if err := CheckSpec(spec); err != nil {
 		return nil, err
 	}
 	s := &search[S]{info: info, opt: opt, goal: goal, began: time.Now(), ended: ContextOf(&opt), spec: spec}
@@ -191,17 +181,8 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 	if s.selected, err = opt.selected(info); err != nil {
 		return nil, err
 	}
-	for i, p := range info.Properties {
-		if p.Restates != "" {
-			s.restating |= 1 << i
-		}
-	}
+	s.restating = restating(info)
 	s.finger, _ = spec.(contract.Fingerprinter[S])
-	if s.finger == nil {
-		if err := CheckPlain[S](); err != nil {
-			return nil, err
-		}
-	}
 	if err := checkPackable[S](); err != nil {
 		return nil, err
 	}
@@ -241,10 +222,7 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 		s.seenToo = store.NewTable(first)
 	}
 	for id := range opt.workers() {
-		w := &worker[S]{run: s, id: id, spec: spec, sink: new(Sink[S])}
-		if f, ok := spec.(Forker[S]); ok {
-			w.spec = f.Fork()
-		}
+		w := &worker[S]{run: s, id: id, spec: Fork(spec), sink: new(Sink[S])}
 		w.finger, _ = w.spec.(contract.Fingerprinter[S])
 		if opt.Symmetry {
 			w.canon, _ = w.spec.(contract.SymmetricSpec[S])
@@ -294,13 +272,12 @@ func (s *search[S]) free() {
 // nextLevel collects what the workers found, and says whether to expand it.
 func (s *search[S]) nextLevel() (bool, error) {
 	s.level = s.level[:0]
-	width, distinct := uint64(0), s.others.used()
+	width := uint64(0)
 	for _, w := range s.workers {
 		w.closeChunk()
 		for _, c := range w.next {
 			width += uint64(c.n)
 		}
-		distinct += w.log.Used
 		s.reached |= w.sink.reached
 	}
 	if err := s.line(); err != nil {
@@ -325,15 +302,10 @@ func (s *search[S]) nextLevel() (bool, error) {
 		}
 	}
 	s.levelSize = len(s.level)
-	switch {
-	case s.partial:
-		return false, nil
-	case s.endedByViolation():
-		return false, nil
-	case width == 0:
+	if s.partial || s.endedByViolation() || width == 0 {
 		return false, nil
 	}
-	s.limitedBy = s.limit(distinct)
+	s.limitedBy = s.limit(s.distinct())
 	return s.limitedBy == "", nil
 }
 
@@ -435,6 +407,15 @@ func (s *search[S]) expandSome(w *worker[S]) {
 		}
 	}
 	w.drain()
+}
+
+// distinct counts the states between two levels, distinctNow about as many at any time.
+func (s *search[S]) distinct() uint64 {
+	n := s.before
+	for _, w := range s.workers {
+		n += w.log.Used
+	}
+	return n
 }
 
 func (s *search[S]) distinctNow() uint64 {

@@ -3,6 +3,7 @@ package explore
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
@@ -60,25 +61,15 @@ func (z *shrinker[S]) violates(k *Kid[S]) bool {
 	return violated&z.property != 0
 }
 
-// kid takes one successor of the walker.
-func (z *shrinker[S]) kid(edge uint32) (Kid[S], error) {
-	for i := range z.w.Kids {
-		if z.w.Kids[i].Edge == edge {
-			return z.w.Kids[i], nil
-		}
-	}
-	return Kid[S]{}, fmt.Errorf("%s: successor %d of a state is not there the second time", z.w.Info.Name, edge)
-}
-
 // along takes the steps of a behaviour.
 func (z *shrinker[S]) along(edges []uint32) ([]Kid[S], error) {
 	var path []Kid[S]
 	z.w.Begin()
 	for i, e := range edges {
-		k, err := z.kid(e)
-		if err != nil {
-			return nil, err
+		if int(e) >= len(z.w.Kids) {
+			return nil, fmt.Errorf("%s: successor %d of a state is not there the second time", z.w.Info.Name, e)
 		}
+		k := z.w.Kids[e]
 		path = append(path, k)
 		if i+1 < len(edges) {
 			z.w.Enumerate(&k.State)
@@ -99,12 +90,10 @@ func (z *shrinker[S]) shortcut(edges []uint32) ([]uint32, error) {
 		at[path[i].Fp] = i
 	}
 	out := edges[:1:1]
-	z.w.Begin()
-	k, err := z.kid(edges[0])
-	if err != nil || z.violates(&k) {
-		return out, err
+	if z.violates(&path[0]) {
+		return out, nil
 	}
-	for i := at[k.Fp]; ; {
+	for i := at[path[0].Fp]; ; {
 		z.w.Enumerate(&path[i].State)
 		best, far := -1, i
 		for j := range z.w.Kids {
@@ -132,18 +121,19 @@ func (z *shrinker[S]) around(edges []uint32) []uint32 {
 	if err != nil {
 		return nil
 	}
-	allowed := map[contract.Instance]map[int32]bool{}
+	type step struct {
+		process  int32
+		instance contract.Instance
+	}
+	allowed := map[step]bool{}
 	for _, k := range path[1:] {
-		if allowed[k.Instance] == nil {
-			allowed[k.Instance] = map[int32]bool{}
-		}
-		allowed[k.Instance][k.Process] = true
+		allowed[step{k.Process, k.Instance}] = true
 	}
 	s := newSurvey(z.w, context.Background(), uint64(z.near))
 	defer s.free()
 	var found []uint32
-	s.run(func(k *Kid[S], way store.Ref, fresh bool, violated, _ contract.Props) (follow, more bool) {
-		if way.Parent() != store.Initial && !allowed[k.Instance][k.Process] {
+	s.run(func(k *Kid[S], way store.Ref, violated, _ contract.Props) (follow, more bool) {
+		if way.Parent() != store.Initial && !allowed[step{k.Process, k.Instance}] {
 			return false, true
 		}
 		if (violated|k.Violated)&z.property != 0 {
@@ -174,17 +164,19 @@ func labelOf[S any](c *Successor[S]) stepLabel {
 // drop leaves out steps, alone and in runs, as long as what remains violates still. A
 // step that is not enabled any more goes with those that it depended on.
 func (z *shrinker[S]) drop(edges []uint32) ([]uint32, error) {
-	labels, err := z.labels(edges)
+	path, err := z.along(edges)
 	if err != nil {
 		return nil, err
 	}
-	first := edges[0]
+	var labels []stepLabel
+	for i, e := range edges[1:] {
+		labels = append(labels, labelOf(&Successors(z.w.spec, &path[i].State)[e]))
+	}
 	for size := len(labels) / 2; size > 0 && z.steps > 0; {
 		shorter := false
 		for from := 0; from < len(labels) && z.steps > 0; {
 			to := min(from+size, len(labels))
-			rest := append(append([]stepLabel{}, labels[:from]...), labels[to:]...)
-			taken, after := z.replay(first, rest)
+			taken, after := z.replay(path[0], slices.Concat(labels[:from], labels[to:]))
 			if after == nil || len(taken) >= len(labels) {
 				from = to
 				continue
@@ -198,51 +190,20 @@ func (z *shrinker[S]) drop(edges []uint32) ([]uint32, error) {
 	return edges, nil
 }
 
-func (z *shrinker[S]) labels(edges []uint32) ([]stepLabel, error) {
-	path, err := z.along(edges)
-	if err != nil {
-		return nil, err
-	}
-	var labels []stepLabel
-	for i, e := range edges[1:] {
-		z.successors(&path[i].State, func(c *Successor[S]) {
-			if c.Edge == e {
-				labels = append(labels, labelOf(c))
-			}
-		})
-	}
-	return labels, nil
-}
-
-func (z *shrinker[S]) successors(s *S, see func(*Successor[S])) {
-	z.w.spec.Next(s, NewCollector(func(c Successor[S]) { see(&c) }))
-}
-
 // replay takes those of the steps that are enabled, and returns them and the
 // behaviour up to where it violates; nil if it does not.
-func (z *shrinker[S]) replay(first uint32, labels []stepLabel) ([]stepLabel, []uint32) {
-	z.w.Begin()
-	k, err := z.kid(first)
-	if err != nil {
-		return nil, nil
-	}
-	state, edges := k.State, []uint32{first}
-	var taken []stepLabel
+func (z *shrinker[S]) replay(at Kid[S], labels []stepLabel) (taken []stepLabel, edges []uint32) {
+	edges = []uint32{at.Edge}
 	for _, want := range labels {
-		found := false
-		var to Kid[S]
 		z.steps--
-		z.successors(&state, func(c *Successor[S]) {
-			if !found && labelOf(c) == want {
-				found = true
-				to = Kid[S]{State: *c.State, Violated: c.Violated, Edge: c.Edge}
-			}
-		})
-		if !found {
+		list := Successors(z.w.spec, &at.State)
+		i := slices.IndexFunc(list, func(c Successor[S]) bool { return labelOf(&c) == want })
+		if i < 0 {
 			continue
 		}
-		state, edges, taken = to.State, append(edges, to.Edge), append(taken, want)
-		if z.violates(&to) {
+		at = Kid[S]{State: *list[i].State, Violated: list[i].Violated}
+		edges, taken = append(edges, list[i].Edge), append(taken, want)
+		if z.violates(&at) {
 			return taken, edges
 		}
 	}

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"context"
+	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
@@ -28,10 +29,10 @@ type survey[S any] struct {
 	shown     progress
 }
 
-// visit is told of a step to a kid, by which way, and whether its state is new, with
+// visit is told of a step to a kid, and by which way, with
 // the invariants that a new state violates and the properties that it reaches. It
 // says whether to follow the new state, and whether to go on at all.
-type visit[S any] func(k *Kid[S], way store.Ref, fresh bool, violated, reached contract.Props) (follow, more bool)
+type visit[S any] func(k *Kid[S], way store.Ref, violated, reached contract.Props) (follow, more bool)
 
 func newSurvey[S any](w *Walker[S], ctx context.Context, limit uint64) *survey[S] {
 	return &survey[S]{Walker: w, seen: store.NewSeen(12, false), limit: limit, context: ctx}
@@ -61,7 +62,7 @@ func (s *survey[S]) run(see visit[S]) {
 		for i := range level {
 			if i%256 == 0 {
 				s.shown.distinct.Store(s.Size())
-				s.shown.generated.Store(s.generated)
+				s.shown.generated.Store(s.Generated)
 				if s.context.Err() != nil {
 					s.limitedBy = "canceled"
 					return
@@ -89,7 +90,7 @@ func (s *survey[S]) take(parent store.Ordinal, next []S, see visit[S]) ([]S, boo
 			violated, reached = s.Check(k)
 		}
 		way := store.MakeRef(parent, k.Edge)
-		follow, more := see(k, way, fresh, violated, reached)
+		follow, more := see(k, way, violated, reached)
 		if fresh && follow {
 			if s.Size() >= 1<<store.IndexBits-1 {
 				panic("checker: a search by one goroutine has more states than an ordinal can hold")
@@ -109,16 +110,11 @@ func (s *survey[S]) take(parent store.Ordinal, next []S, see visit[S]) ([]S, boo
 
 // edges is the behaviour that ends with a step.
 func (s *survey[S]) edges(way store.Ref) []uint32 {
-	n := 1
-	for r := way; r.Parent() != store.Initial; r = s.log[r.Parent()] {
-		n++
+	edges := []uint32{way.Edge()}
+	for way.Parent() != store.Initial {
+		way = s.log[way.Parent()]
+		edges = append(edges, way.Edge())
 	}
-	edges := make([]uint32, n)
-	for r := way; ; r = s.log[r.Parent()] {
-		n--
-		edges[n] = r.Edge()
-		if r.Parent() == store.Initial {
-			return edges
-		}
-	}
+	slices.Reverse(edges)
+	return edges
 }

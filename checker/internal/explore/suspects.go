@@ -89,18 +89,13 @@ func (s *search[S]) lookUp() error {
 	}
 	// Each helper takes keys of a range of its own, so reads other parts of the runs.
 	helpers := max(1, min(len(s.workers), runtime.GOMAXPROCS(0), total/1024))
-	var failure error
-	var once sync.Once
+	errs := make([]error, helpers)
 	var wg sync.WaitGroup
 	for h := range helpers {
-		wg.Go(func() {
-			if err := s.lookUpRange(h, helpers, total/helpers); err != nil {
-				once.Do(func() { failure = err })
-			}
-		})
+		wg.Go(func() { errs[h] = s.lookUpRange(h, helpers, total/helpers) })
 	}
 	wg.Wait()
-	return failure
+	return cmp.Or(errs...)
 }
 
 func (s *search[S]) lookUpRange(part, parts, about int) error {
@@ -115,9 +110,7 @@ func (s *search[S]) lookUpRange(part, parts, about int) error {
 	slices.SortFunc(list, func(a, b aside) int { return cmp.Compare(a.key, b.key) })
 	const batch = 1 << 14
 	keys, found := make([]uint64, 0, batch), make([]bool, batch)
-	for len(list) > 0 {
-		some := list[:min(batch, len(list))]
-		list = list[len(some):]
+	for some := range slices.Chunk(list, batch) {
 		keys = keys[:0]
 		for _, a := range some {
 			keys = append(keys, a.key)
@@ -141,7 +134,6 @@ func (s *search[S]) settle(by *worker[S]) {
 	}
 	for _, w := range s.workers {
 		w.suspects.each(by.admit)
-		s.disk.settled.Add(uint64(len(w.suspects.keys)))
 		w.suspects.clear()
 	}
 }
@@ -160,7 +152,6 @@ func (s *search[S]) settleLevel() error {
 			wg.Go(func() {
 				defer s.recoverInto()
 				w.suspects.each(w.admit)
-				s.disk.settled.Add(uint64(len(w.suspects.keys)))
 				w.suspects.clear()
 			})
 		}

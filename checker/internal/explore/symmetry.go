@@ -173,55 +173,33 @@ func reduce[S any](spec Spec[S], opt *Options, selected contract.Props, question
 // behaviour of the specification: each state of it is some image of the
 // representative, and the step to the next is the same image of the step there.
 func realEdges[S any](spec Spec[S], canon contract.SymmetricSpec[S], edges []uint32) ([]uint32, error) {
-	type step struct {
-		state    S
-		edge     uint32
-		action   contract.ActionID
-		violated contract.Props
-	}
-	successors := func(of *S) []step {
-		var list []step
-		sink := NewCollector(func(c Successor[S]) {
-			list = append(list, step{*c.State, c.Edge, c.Instance.Action, c.Violated})
-		})
-		sink.Plain = true
-		if of == nil {
-			spec.Init(sink)
-		} else {
-			spec.Next(of, sink)
-		}
-		return list
-	}
 	missing := func(k int) error {
 		return fmt.Errorf("%s: step %d of a counterexample has no counterpart: exchanging processes does not give a behaviour (is a field not permuted?)", spec.Info().Name, k)
 	}
-	finger, _ := spec.(contract.Fingerprinter[S])
+	finger := FingerprintOf(spec)
 	var representative, real *S
 	var out []uint32
 	for k, edge := range edges {
-		list := successors(representative)
+		list := successors(spec, representative, true)
 		if int(edge) >= len(list) {
 			return nil, missing(k)
 		}
 		want := list[edge]
-		first := want.state
-		canon.Canonical(&want.state)
-		if k == 0 {
-			out = append(out, edge)
-			representative, real = &want.state, &first
-			continue
+		canon.Canonical(want.State)
+		list = successors(spec, real, true)
+		at := int(edge) // the initial state is taken as it is
+		if k > 0 {
+			at = slices.IndexFunc(list, func(c Successor[S]) bool {
+				image := *c.State
+				canon.Canonical(&image)
+				return c.Instance.Action == want.Instance.Action && c.Violated == want.Violated && finger(&image) == finger(want.State)
+			})
 		}
-		at := slices.IndexFunc(successors(real), func(s step) bool {
-			canon.Canonical(&s.state)
-			return s.action == want.action && s.violated == want.violated &&
-				fingerprint(finger, &s.state) == fingerprint(finger, &want.state)
-		})
 		if at < 0 {
 			return nil, missing(k)
 		}
-		found := successors(real)[at]
-		out = append(out, found.edge)
-		representative, real = &want.state, &found.state
+		out = append(out, uint32(at))
+		representative, real = want.State, list[at].State
 	}
 	return out, nil
 }

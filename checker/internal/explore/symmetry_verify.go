@@ -146,19 +146,10 @@ func (v *verification[S]) run() error {
 func (v *verification[S]) explore() error {
 	v.states, v.after = map[string]*S{}, map[string][]verifiedStep[S]{}
 	var todo []string
-	successors := func(of *S) []verifiedStep[S] {
-		var list []verifiedStep[S]
-		sink := NewCollector(func(c Successor[S]) {
-			t := *c.State
-			list = append(list, verifiedStep[S]{&t, v.key(&t), c.Instance.Action, c.Violated, c.reached})
-		})
-		sink.Plain = true
-		if of == nil {
-			v.spec.Init(sink)
-		} else {
-			v.spec.Next(of, sink)
-		}
-		for _, n := range list {
+	visit := func(of *S) (list []verifiedStep[S]) {
+		for _, c := range successors(v.spec, of, true) {
+			n := verifiedStep[S]{c.State, v.key(c.State), c.Instance.Action, c.Violated, c.reached}
+			list = append(list, n)
 			if v.states[n.key] == nil {
 				v.states[n.key] = n.state
 				todo = append(todo, n.key)
@@ -166,13 +157,13 @@ func (v *verification[S]) explore() error {
 		}
 		return list
 	}
-	for _, n := range successors(nil) {
+	for _, n := range visit(nil) {
 		v.initial = append(v.initial, n.key)
 	}
 	for len(todo) > 0 {
 		key := todo[0]
 		todo = todo[1:]
-		v.after[key] = successors(v.states[key])
+		v.after[key] = visit(v.states[key])
 		if len(v.states) > v.limit {
 			return fmt.Errorf("%s: more than %d states", v.spec.Info().Name, v.limit)
 		}

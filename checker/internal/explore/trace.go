@@ -38,48 +38,27 @@ func (s *search[S]) Trace(r store.Ref) ([]report.TraceStep, error) {
 // successors of each state, the one with the next number.
 func Retrace[S any](spec Spec[S], info *contract.Info, edges []uint32) ([]report.TraceStep, error) {
 	var steps []report.TraceStep
-	var state S
-	for _, want := range edges {
-		found := false
-		var next report.TraceStep
-		var after S
-		var messages []Traffic
-		sink := NewCollector(func(c Successor[S]) {
-			if c.Edge != want {
-				return
-			}
-			found = true
-			after, messages = *c.State, c.Detail.traffic
+	var state *S
+	for _, edge := range edges {
+		list := Successors(spec, state)
+		if int(edge) >= len(list) {
+			return nil, fmt.Errorf("%s: successor %d of a state is not there the second time", info.Name, edge)
+		}
+		c := &list[edge]
+		next := report.TraceStep{Process: -1, Step: "initial state"}
+		if state == nil {
+			next.Sentence = Narrate(spec, c.State, c.State, &next, nil)
+		} else {
 			next = report.TraceStep{Process: c.Process, Instance: c.Instance, Message: c.Detail.Message, Kept: c.Detail.Kept, Sends: c.Detail.Sends, Inner: c.Detail.Inner}
-		})
-		if len(steps) == 0 {
-			spec.Init(sink)
-			next.Process = -1
-		} else {
-			spec.Next(&state, sink)
-		}
-		if !found {
-			return nil, fmt.Errorf("%s: successor %d of a state is not there the second time", info.Name, want)
-		}
-		before := state
-		state = after
-		if len(steps) == 0 {
-			next = report.TraceStep{Process: -1, Step: "initial state"}
-			next.Sentence = Narrate(spec, &after, &after, &next, nil)
-		} else {
-			next.Sentence = Narrate(spec, &before, &after, &next, messages)
+			next.Sentence = Narrate(spec, state, c.State, &next, c.Detail.traffic)
 			next.Actor = info.ProcessName(next.Process)
-			next.Step = info.StepText(next.Process, next.Instance)
+			next.Reword(info)
 		}
 		for j := range next.Inner {
-			in := &next.Inner[j]
-			in.Actor = info.ProcessName(in.Process)
-			if !in.Lost {
-				in.Step = info.StepText(in.Process, in.Instance)
-			}
+			next.Inner[j].Actor = info.ProcessName(next.Inner[j].Process)
 		}
-		next.State = after
-		next.Fields = spec.Describe(&after)
+		state = c.State
+		next.State, next.Fields = *state, spec.Describe(state)
 		steps = append(steps, next)
 	}
 	return steps, nil

@@ -22,6 +22,17 @@ func CheckInfo(info *contract.Info) error {
 	return nil
 }
 
+// CheckSpec is CheckInfo, and refuses states that cannot be told apart.
+func CheckSpec[S any](spec Spec[S]) error {
+	if err := CheckInfo(spec.Info()); err != nil {
+		return err
+	}
+	if _, ok := spec.(contract.Fingerprinter[S]); ok {
+		return nil
+	}
+	return CheckPlain[S]()
+}
+
 // CheckPlain refuses state types whose bytes are not their value.
 func CheckPlain[S any]() error {
 	t := reflect.TypeFor[S]()

@@ -1,7 +1,7 @@
 package explore
 
 import (
-	"math"
+	"time"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
@@ -22,10 +22,8 @@ type Walker[S any] struct {
 	// Kids are the successors of the state that was expanded last.
 	Kids []Kid[S]
 
-	generated, stuck, stopped uint64
-	bits                      [BoundBits]uint64
-	fired                     [math.MaxUint8 + 1]uint64
-	reached                   contract.Props
+	totals
+	reached contract.Props
 }
 
 // Kid is a successor: the state, and the step that leads to it.
@@ -40,7 +38,7 @@ type Kid[S any] struct {
 
 func NewWalker[S any](spec Spec[S], properties []string) (*Walker[S], error) {
 	info := spec.Info()
-	if err := CheckInfo(info); err != nil {
+	if err := CheckSpec(spec); err != nil {
 		return nil, err
 	}
 	opt := Options{Properties: properties}
@@ -48,22 +46,9 @@ func NewWalker[S any](spec Spec[S], properties []string) (*Walker[S], error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, ok := spec.(contract.Fingerprinter[S]); !ok {
-		if err := CheckPlain[S](); err != nil {
-			return nil, err
-		}
-	}
-	w := &Walker[S]{Info: info, spec: spec, Selected: selected}
-	if f, ok := spec.(Forker[S]); ok {
-		w.spec = f.Fork()
-	}
+	w := &Walker[S]{Info: info, spec: Fork(spec), Selected: selected, Restating: restating(info)}
 	w.finger, _ = w.spec.(contract.Fingerprinter[S])
 	w.hinted, _ = w.spec.(hinted[S])
-	for i, p := range info.Properties {
-		if p.Restates != "" {
-			w.Restating |= 1 << i
-		}
-	}
 	w.Sink = NewCollector(w.add)
 	w.Sink.Plain = true
 	return w, nil
@@ -72,19 +57,12 @@ func NewWalker[S any](spec Spec[S], properties []string) (*Walker[S], error) {
 func (w *Walker[S]) add(c Successor[S]) {
 	fp := c.Fp
 	if fp == 0 {
-		fp = w.fingerprint(c.State)
+		fp = fingerprint(w.finger, c.State)
 	}
 	w.Kids = append(w.Kids, Kid[S]{
-		State: *c.State, Fp: max(fp, 1), Violated: c.Violated & w.Selected, Reached: c.reached,
+		State: *c.State, Fp: fp, Violated: c.Violated & w.Selected, Reached: c.reached,
 		Instance: c.Instance, Process: int32(c.Process), Edge: c.Edge, hint: c.hint,
 	})
-}
-
-func (w *Walker[S]) fingerprint(s *S) uint64 {
-	if w.finger != nil {
-		return w.finger.Fingerprint(s)
-	}
-	return store.HashWords(store.WordsOf(s))
 }
 
 // Begin sets kids to the initial states.
@@ -100,19 +78,19 @@ func (w *Walker[S]) Begin() {
 func (w *Walker[S]) expand(s *S) {
 	w.Enumerate(s)
 	k := w.Sink
-	w.generated += uint64(len(w.Kids))
+	w.Generated += uint64(len(w.Kids))
 	if len(w.Kids) == 0 {
 		if k.Met == 0 {
-			w.stuck++
+			w.Stuck++
 		} else {
-			w.stopped++
+			w.Stopped++
 		}
 	}
 	for b, set := 0, k.Met; set != 0; b, set = b+1, set>>1 {
-		w.bits[b] += set & 1
+		w.Bits[b] += set & 1
 	}
 	for i := range w.Kids {
-		w.fired[w.Kids[i].Instance.Action]++
+		w.Fired[w.Kids[i].Instance.Action]++
 		w.reached |= w.Kids[i].Reached
 	}
 }
@@ -139,14 +117,9 @@ func (w *Walker[S]) Check(c *Kid[S]) (violated, reached contract.Props) {
 }
 
 // tell fills a result with what was counted.
-func (w *Walker[S]) tell(r *report.Result) {
-	r.Spec, r.Legend, r.Processes, r.Workers = w.Info.Name, w.Info.Legend, w.Info.Processes, 1
-	r.Generated, r.Stuck, r.Stopped = w.generated, w.stuck, w.stopped
-	for i, name := range w.Info.Actions {
-		r.Actions = append(r.Actions, report.ActionCount{Name: name, Fired: w.fired[i], Within: w.Sink.Within[i]})
-	}
-	r.Bounds = boundCounts(w.Info, &w.bits)
-	r.Omission = Omissions(r.Distinct, r.Generated)
+func (w *Walker[S]) tell(r *report.Result, began time.Time) {
+	r.Workers, w.Within = 1, w.Sink.Within
+	w.fill(r, w.Info, began)
 }
 
 // Violation is a violated property with the behaviour of these edges.
@@ -155,6 +128,5 @@ func (w *Walker[S]) Violation(property int, edges []uint32) (report.Violation, e
 	if err != nil {
 		return report.Violation{}, err
 	}
-	p := w.Info.Properties[property]
-	return report.Violation{Property: p.Name, Kind: p.Kind.String(), Doc: p.Doc, Restates: p.Restates, Trace: trace, Because: accuse(w.spec, property, trace)}, nil
+	return violation(w.spec, property, trace), nil
 }

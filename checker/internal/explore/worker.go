@@ -9,10 +9,6 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// Forker is implemented by specifications that keep scratch memory, of which
-// each worker needs its own.
-type Forker[S any] interface{ Fork() Spec[S] }
-
 // hinted is implemented by specifications that can check less of a state if
 // they know what changed in it, by the hint given to Sink.commit.
 type hinted[S any] interface {
