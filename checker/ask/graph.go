@@ -48,14 +48,14 @@ func (n *StateNode) ID() int64 { return n.Number }
 func (n *StateNode) Attributes() []encoding.Attribute {
 	text := n.changes
 	if n.Initial {
-		text = n.whole()
+		text = report.StateText(n.Fields)
 	}
 	for _, v := range n.Violates {
 		text += "violates " + v + "\n"
 	}
 	a := []encoding.Attribute{
 		{Key: "label", Value: label(fmt.Sprint(n.Number), text)},
-		{Key: "tooltip", Value: quote(n.whole())},
+		{Key: "tooltip", Value: quote(report.StateText(n.Fields))},
 	}
 	switch {
 	case len(n.Violates) > 0:
@@ -69,14 +69,6 @@ func (n *StateNode) Attributes() []encoding.Attribute {
 		a = append(a, encoding.Attribute{Key: "peripheries", Value: "2"})
 	}
 	return a
-}
-
-// whole is the state, a line for each part.
-func (n *StateNode) whole() string {
-	var b strings.Builder
-	p := &report.Printer{W: &b}
-	p.Whole(n.Fields)
-	return strings.ReplaceAll(b.String(), "         ", "")
 }
 
 // StepLine is a step.

@@ -1,6 +1,7 @@
 package ask
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -58,6 +59,14 @@ type WhyAttempt struct {
 	Step    string             `json:"step"`
 	Message string             `json:"message,omitempty"`
 	Refused []contract.Refusal `json:"refused,omitempty"`
+}
+
+func (at *WhyAttempt) text() string {
+	step := at.Actor + ": " + at.Step + report.Prefixed("  <- ", at.Message)
+	if len(at.Refused) == 0 {
+		return step + " is enabled"
+	}
+	return step + ": refused by " + refusalText(at.Refused)
 }
 
 // Why explores a specification and says what keeps its processes from an action. With
@@ -168,10 +177,7 @@ func lookEverywhere[S any](w *WhyResult, spec explore.Spec[S], e explore.Attempt
 	}
 	w.Conditions = t.conditions
 	slices.SortStableFunc(w.Conditions, func(a, b WhyCondition) int {
-		if a.Alone != b.Alone {
-			return int(b.Alone) - int(a.Alone)
-		}
-		return strings.Compare(a.Name, b.Name)
+		return cmp.Or(cmp.Compare(b.Alone, a.Alone), cmp.Compare(a.Name, b.Name))
 	})
 	switch {
 	case w.Enabled > 0:
@@ -253,11 +259,7 @@ func (w *WhyResult) write(p *report.Printer) error {
 		} else {
 			p.Line("%s of %s in the state", w.Action, w.Spec)
 		}
-		p.Line("")
-		p.Trace(w.Trace)
-		if p.Brief {
-			p.End(w.Trace)
-		}
+		p.Way(w.Trace)
 		p.Line("")
 	}
 	switch {
@@ -269,12 +271,7 @@ func (w *WhyResult) write(p *report.Printer) error {
 			p.Line("  nobody could take it there: the model offers it to none, or no message is there to handle")
 		}
 		for _, at := range w.At {
-			step := at.Actor + ": " + at.Step + report.Prefixed("  <- ", at.Message)
-			if len(at.Refused) == 0 {
-				p.Line("  %s is enabled", step)
-			} else {
-				p.Line("  %s: refused by %s", step, refusalText(at.Refused))
-			}
+			p.Line("  %s", at.text())
 		}
 		return p.Err
 	case w.Status == report.Found:
@@ -290,8 +287,7 @@ func (w *WhyResult) write(p *report.Printer) error {
 		return p.Err
 	}
 	p.Line("")
-	p.Table("what refuses it", len(w.Conditions), func(i int) string {
-		c := w.Conditions[i]
+	report.Table(p, "what refuses it", w.Conditions, func(c WhyCondition) string {
 		row := fmt.Sprintf("%s\tin %s states\talone in %s", c.Name, report.Thousands(c.States), report.Thousands(c.Alone))
 		if c.Bound {
 			row += "\ta bound of the model"
@@ -307,11 +303,7 @@ func (w *WhyResult) write(p *report.Printer) error {
 		}
 		p.Line("")
 		p.Line("  the nearest state in which only %s refuses it, after %s", c.Name, plural(len(c.Nearest)-1, "step"))
-		p.Line("")
-		p.Trace(c.Nearest)
-		if p.Brief {
-			p.End(c.Nearest)
-		}
+		p.Way(c.Nearest)
 		return p.Err // the others are alone less often
 	}
 	p.Line("  in no state is it one condition short")
@@ -330,12 +322,7 @@ func (w *WhyResult) Behaviours(title, legend string, processes []string) []repor
 	if w.Trace != nil {
 		var lines []string
 		for _, at := range w.At {
-			text := at.Actor + ": " + at.Step + report.Prefixed("  <- ", at.Message)
-			if len(at.Refused) == 0 {
-				lines = append(lines, text+" is enabled")
-			} else {
-				lines = append(lines, text+": refused by "+refusalText(at.Refused))
-			}
+			lines = append(lines, at.text())
 		}
 		if w.Unoffered != "" {
 			lines = append(lines, w.Action+" is never enabled: "+w.Unoffered)

@@ -90,22 +90,14 @@ func (r *Result) write(p *report.Printer) error {
 		}
 		p.Line("")
 		p.Line("  counterexample to %s, %s", v.Property, what)
-		if r.Legend != "" && !p.Brief {
-			p.Line("  (%s)", r.Legend)
-		}
-		p.Line("")
+		p.Legend(r.Legend)
 		p.Trace(v.Trace)
 		if loop == last {
 			p.Line("  The behaviour then stutters for ever: no step is taken that fairness asks for, as none is enabled.")
 		} else {
 			p.Line("  The behaviour then repeats from step %d: state %d is state %d again.", loop+1, last, loop)
 		}
-		if p.Brief {
-			p.Violates(&v, r.Legend)
-			continue
-		}
-		p.Line("")
-		p.Line("  violates %s (%s)%s", v.Property, v.Kind, report.Prefixed(": ", v.Doc))
+		p.Violates(&v, r.Legend)
 	}
 	if len(r.Violations) > 0 {
 		p.Line("")
@@ -127,8 +119,7 @@ func (r *Result) write(p *report.Printer) error {
 	if len(r.Idle) > 0 {
 		p.Line("  asks for nothing, since never enabled there: fairness of %s", strings.Join(r.Idle, ", "))
 	}
-	p.Table("properties", len(r.Properties), func(i int) string {
-		c := r.Properties[i]
+	report.Table(p, "properties", r.Properties, func(c PropertyResult) string {
 		row := c.Name + "\t" + c.Form + "\t" + c.Verdict
 		if c.Verdict == "vacuous" {
 			if r.Fair == 0 {

@@ -1,53 +1,33 @@
 package report
 
-import (
-	"io"
-	"strings"
-)
+import "strings"
 
-// WriteBrief writes the result for somebody who sees it for the first time: of a behaviour a
-// line for each step, in plain words if the specification has them, and what came of it.
-// A result without a behaviour is written as by [Result.WriteText].
-func (r *Result) WriteBrief(w io.Writer) error {
-	if len(r.Violations)+len(r.Witness)+len(r.Witnesses) == 0 {
-		return r.WriteText(w)
+// Legend ends the heading of a counterexample. In brief it is left to Violates.
+func (p *Printer) Legend(legend string) {
+	if legend != "" && !p.Brief {
+		p.Line("  (%s)", legend)
 	}
-	p := &Printer{W: w, Brief: true}
-	p.Line("%s: %s%s", r.Spec, r.Status, r.reason())
-	for i, v := range r.Violations {
-		if i > 0 && v.Restates != "" {
-			p.Line("  also violates %s, after %d steps, which restates the guard %s", v.Property, len(v.Trace)-1, v.Restates)
-			continue
-		}
-		p.Line("")
-		p.Line("  counterexample to %s, %d steps%s", v.Property, len(v.Trace)-1, Prefixed("; it restates the guard ", v.Restates))
-		p.Line("")
-		p.Behaviour(v.Trace, v.Loop)
-		p.Violates(&v, r.Legend)
-	}
-	if len(r.Witness) > 0 {
-		p.Line("")
-		p.Line("  a behaviour of %s", StepsText(len(r.Witness)-1))
-		p.Line("")
-		p.Trace(r.Witness)
-		p.End(r.Witness)
-	}
-	p.witnesses(r)
 	p.Line("")
-	p.Line("  %s distinct states, depth %d, %.2f s", Thousands(r.Distinct), r.Depth, r.Seconds)
-	p.notes(r)
-	p.coverage(r.Coverage)
-	if r.Explanation != nil {
-		p.explanation(r.Explanation)
+}
+
+// Way writes, below a heading, a behaviour of which the last state matters.
+func (p *Printer) Way(trace []TraceStep) {
+	p.Line("")
+	p.Trace(trace)
+	if p.Brief {
+		p.end(trace)
 	}
-	return p.Err
 }
 
 // Violates says what is wrong at the end of a behaviour: if the specification does not, its
 // last state has to. The legend is for those who are shown names of steps and fields.
 func (p *Printer) Violates(v *Violation, legend string) {
+	if !p.Brief {
+		p.Line("\n  violates %s (%s)%s", v.Property, v.Kind, Prefixed(": ", v.Doc))
+		return
+	}
 	if len(v.Because) == 0 {
-		p.End(v.Trace)
+		p.end(v.Trace)
 	}
 	p.Line("")
 	for _, why := range v.Because {
@@ -86,8 +66,8 @@ func (t *TraceStep) brief() string {
 	return strings.Join(text, "; ")
 }
 
-// End writes the last state of a behaviour.
-func (p *Printer) End(trace []TraceStep) {
+// end writes the last state of a behaviour.
+func (p *Printer) end(trace []TraceStep) {
 	p.Line("       then")
 	p.Whole(trace[len(trace)-1].Fields)
 }

@@ -53,8 +53,7 @@ func (p *Printer) coverage(c *Coverage) {
 	p.Line("  coverage: of the time %s went into the table and the judging of new states, %s into looking for steps that are not enabled",
 		percent(c.TableShare), percent(c.IdleShare))
 	p.Line("  (estimated from %s states that were timed)", Thousands(c.Sampled))
-	p.Table("actions: states with a step, steps taken, new states, depth of the first, time to make its steps, time in the table", len(c.Actions), func(i int) string {
-		a := c.Actions[i]
+	Table(p, "actions: states with a step, steps taken, new states, depth of the first, time to make its steps, time in the table", c.Actions, func(a ActionCoverage) string {
 		if a.Taken+a.Within == 0 {
 			return a.Name + "\tnever enabled"
 		}
@@ -64,8 +63,7 @@ func (p *Printer) coverage(c *Coverage) {
 		return fmt.Sprintf("%s\t%s\t%s\t%s\t%d\t%s\t%s", a.Name, Thousands(a.Enabled), Thousands(a.Taken), Thousands(a.New),
 			a.FirstDepth, percent(a.Share), percent(a.TableShare))
 	})
-	p.Table("guards: true, false, in the distinct local states where they were asked", len(c.Guards), func(i int) string {
-		g := c.Guards[i]
+	Table(p, "guards: true, false, in the distinct local states where they were asked", c.Guards, func(g contract.GuardCount) string {
 		return fmt.Sprintf("%s.%s\t%s\t%s", g.Action, g.Guard, Thousands(g.True), Thousands(g.False))
 	})
 	for _, w := range c.Warnings {

@@ -150,9 +150,7 @@ func draw(behaviour *Behaviour) *drawing {
 		}
 	}
 	a := &artist{d: d, out: &drawing{Title: d.Title, Bad: d.Bad, About: d.Verdict, Notation: d.Legend}}
-	for _, s := range d.Trace {
-		a.messages = a.messages || s.Message != "" || len(s.Sends) > 0
-	}
+	a.messages = hasMessages(d.Trace)
 	a.columns = len(d.Processes)
 	for n, s := range d.Trace {
 		if n > 0 && s.Process < 0 && s.Message == "" {
@@ -209,13 +207,7 @@ func changeText(name string, c Change) drawnText {
 	return drawnText{Runs: []drawnRun{{"path", name + " "}, {"old", c.Old}, {"arrow", " → "}, {"new", c.New}}}
 }
 
-func (t drawnText) Len() int {
-	n := 0
-	for _, r := range t.Runs {
-		n += utf8.RuneCountInString(r.Text)
-	}
-	return n
-}
+func (t drawnText) Len() int { return utf8.RuneCountInString(t.String()) }
 
 func (t drawnText) String() string {
 	var b strings.Builder
@@ -287,7 +279,7 @@ func (a *artist) measure() {
 
 func (a *artist) heading() {
 	a.y = drawMargin + 2*drawLine
-	a.out.Legend = fold(a.d.Legend, columnsOf(a.out.Width-2*drawMargin))
+	a.out.Legend = Fold(a.d.Legend, columnsOf(a.out.Width-2*drawMargin))
 	if len(a.out.Legend) > 0 {
 		a.y += len(a.out.Legend)*drawLine + 4
 	}
@@ -308,8 +300,8 @@ func (a *artist) heading() {
 	a.y += drawHead + 6
 }
 
-// fold breaks text into lines of so many characters.
-func fold(text string, width int) []string {
+// Fold breaks text into lines of so many characters.
+func Fold(text string, width int) []string {
 	var lines []string
 	for _, word := range strings.Fields(text) {
 		last := len(lines) - 1
@@ -404,7 +396,7 @@ func (a *artist) place(row *drawnStep, process int, title string, lines []drawnT
 	c := DrawnCard{X: a.center(process) - a.card/2, Y: y, Width: a.card, Class: class}
 	room := columnsOf(a.card - 2*drawPad)
 	at := y + drawPad/2
-	for _, t := range fold(title, room) {
+	for _, t := range Fold(title, room) {
 		at += drawLine
 		c.Title = append(c.Title, drawnText{X: c.X + drawPad, Y: at - 2, Runs: []drawnRun{{"title", t}}})
 	}
@@ -470,14 +462,11 @@ func cut(runs []drawnRun, room int) []drawnRun {
 
 // wholeText is a state as text, for a tooltip.
 func wholeText(s *TraceStep) string {
-	var b strings.Builder
-	p := &Printer{W: &b}
-	p.Whole(s.Fields)
 	head := s.Step
 	if s.Actor != "" {
 		head = s.Actor + ": " + head
 	}
-	return head + "\n" + strings.ReplaceAll(b.String(), "         ", "")
+	return head + "\n" + StateText(s.Fields)
 }
 
 func (a *artist) state(n int) drawnState {
@@ -534,7 +523,7 @@ func (a *artist) end() {
 		verdict = append([]string{"nothing happens any more"}, verdict...)
 	}
 	for _, text := range verdict {
-		for _, line := range fold(text, columnsOf(a.out.Width-2*drawMargin-2*drawPad)*11/12) {
+		for _, line := range Fold(text, columnsOf(a.out.Width-2*drawMargin-2*drawPad)*11/12) {
 			y += drawLine + 2
 			a.out.Verdict = append(a.out.Verdict, drawnText{X: drawMargin + drawPad, Y: y - 4, Runs: []drawnRun{{"verdict", line}}})
 		}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"unicode/utf8"
 )
 
@@ -20,14 +21,8 @@ func (a *artist) send(process int, sends []Sent) {
 
 // enter gives a message a lane that no other message in flight beside it has.
 func (a *artist) enter(f *inFlight) {
-	for taken := true; taken; {
-		taken = false
-		for _, other := range a.flight {
-			if other.from == f.from && other.right == f.right && other.lane == f.lane {
-				f.lane++
-				taken = true
-			}
-		}
+	for slices.ContainsFunc(a.flight, func(o *inFlight) bool { return o.from == f.from && o.right == f.right && o.lane == f.lane }) {
+		f.lane++
 	}
 	f.laneX = a.center(f.from) - a.card/2 - 8 - f.lane*drawLane
 	if f.right {
@@ -36,23 +31,16 @@ func (a *artist) enter(f *inFlight) {
 	a.flight = append(a.flight, f)
 }
 
-// find is the message in flight with this text that was sent first, and its place.
-func (a *artist) find(text string) (int, *inFlight) {
-	for i, f := range a.flight {
-		if f.text == text {
-			return i, f
-		}
-	}
-	return -1, nil
-}
-
 // receive draws the way of a message that a step takes or, if fate is set, what
 // became of it. It stays in flight if it is kept.
 func (a *artist) receive(row *drawnStep, part *InnerStep, fate, kept bool) {
 	y := a.y + drawBand - 6
-	i, f := a.find(part.Message)
-	if f != nil && !kept {
-		a.flight = append(a.flight[:i:i], a.flight[i+1:]...)
+	var f *inFlight // of several with this text the one that was sent first
+	if i := slices.IndexFunc(a.flight, func(f *inFlight) bool { return f.text == part.Message }); i >= 0 {
+		f = a.flight[i]
+		if !kept {
+			a.flight = slices.Delete(a.flight, i, i+1)
+		}
 	}
 	to := part.Process
 	if fate && f != nil {

@@ -130,21 +130,8 @@ func (c *Cut) text(x *Explanation) string {
 // others as far from the margin.
 func (p *Printer) paragraph(prefix, text string) {
 	const width = 92
-	line := prefix
 	indent := strings.Repeat(" ", len(prefix))
-	empty := true
-	for _, word := range strings.Fields(text) {
-		if !empty && len(line)+1+len(word) > width {
-			p.Line("%s", line)
-			line, empty = indent, true
-		}
-		if !empty {
-			line += " "
-		}
-		line += word
-		empty = false
-	}
-	p.Line("%s", line)
+	p.Line("%s%s", prefix, strings.Join(Fold(text, width-len(prefix)), "\n"+indent))
 }
 
 // Witness is a shortest behaviour that reaches a Sometimes property.
@@ -159,11 +146,7 @@ func (p *Printer) witnesses(r *Result) {
 	for _, w := range r.Witnesses {
 		p.Line("")
 		p.Line("  a shortest way to %s, %s%s", w.Property, StepsText(len(w.Trace)-1), Prefixed(": ", w.Doc))
-		p.Line("")
-		p.Trace(w.Trace)
-		if p.Brief {
-			p.End(w.Trace)
-		}
+		p.Way(w.Trace)
 	}
 	if len(r.Witnesses) > 0 {
 		for _, name := range r.Never() {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -11,33 +12,47 @@ import (
 
 // WriteText writes the result for a reader: the verdict, counterexamples, what
 // was counted, and what was not covered.
-func (r *Result) WriteText(w io.Writer) error {
-	p := &Printer{W: w}
+func (r *Result) WriteText(w io.Writer) error { return r.write(&Printer{W: w}) }
+
+// WriteBrief writes the result for somebody who sees it for the first time: of a behaviour a
+// line for each step, in plain words if the specification has them, and what came of it.
+// A result without a behaviour is written as by [Result.WriteText].
+func (r *Result) WriteBrief(w io.Writer) error {
+	return r.write(&Printer{W: w, Brief: r.HasBehaviour()})
+}
+
+// HasBehaviour says whether there is a counterexample or a witness.
+func (r *Result) HasBehaviour() bool { return len(r.Violations)+len(r.Witness)+len(r.Witnesses) > 0 }
+
+func (r *Result) write(p *Printer) error {
 	p.Line("%s: %s%s", r.Spec, r.Status, r.reason())
 	for i, v := range r.Violations {
-		p.Line("")
-		if i > 0 && v.Restates != "" {
+		also := i > 0 && v.Restates != ""
+		if !also || !p.Brief {
+			p.Line("")
+		}
+		if also {
 			p.Line("  also violates %s, after %d steps, which restates the guard %s", v.Property, len(v.Trace)-1, v.Restates)
 			continue
 		}
 		p.Line("  counterexample to %s, %d steps%s", v.Property, len(v.Trace)-1, Prefixed("; it restates the guard ", v.Restates))
-		if r.Legend != "" {
-			p.Line("  (%s)", r.Legend)
-		}
-		p.Line("")
+		p.Legend(r.Legend)
 		p.Behaviour(v.Trace, v.Loop)
-		p.Line("")
-		p.Line("  violates %s (%s)%s", v.Property, v.Kind, Prefixed(": ", v.Doc))
-		for _, why := range v.Because {
-			p.Line("    %s", why)
+		p.Violates(&v, r.Legend)
+		if !p.Brief {
+			for _, why := range v.Because {
+				p.Line("    %s", why)
+			}
 		}
 	}
 	if len(r.Witness) > 0 {
-		p.Line("")
-		p.Trace(r.Witness)
+		if p.Brief {
+			p.Line("\n  a behaviour of %s", StepsText(len(r.Witness)-1))
+		}
+		p.Way(r.Witness)
 	}
 	p.witnesses(r)
-	if len(r.Violations)+len(r.Witness)+len(r.Witnesses) > 0 {
+	if r.HasBehaviour() {
 		p.Line("")
 	}
 	p.counts(r)
@@ -129,7 +144,7 @@ func (p *Printer) Behaviour(trace []TraceStep, loop *int) {
 		p.oneShort(s.OneShort)
 	}
 	if p.again(trace, loop); len(trace) > 1 && (loop == nil || *loop == len(trace)-1) {
-		p.End(trace)
+		p.end(trace)
 	}
 }
 
@@ -171,7 +186,19 @@ func (p *Printer) Whole(fields []contract.Field) {
 	}
 }
 
+// StateText is a state as Whole writes it, at the margin.
+func StateText(fields []contract.Field) string {
+	var b strings.Builder
+	(&Printer{W: &b}).Whole(fields)
+	return strings.ReplaceAll(b.String(), "         ", "")
+}
+
 func (p *Printer) counts(r *Result) {
+	if p.Brief {
+		p.Line("  %s distinct states, depth %d, %.2f s", Thousands(r.Distinct), r.Depth, r.Seconds)
+		p.notes(r)
+		return
+	}
 	if r.Order == DepthFirst {
 		p.Line("  %s distinct states, %s steps, longest behaviour followed %d", Thousands(r.Distinct), Thousands(r.Generated), r.Depth-1)
 	} else {
@@ -197,28 +224,16 @@ func (p *Printer) counts(r *Result) {
 		p.Trace(r.StuckTrace)
 	}
 	// Beside a behaviour only what bears on it.
-	brief := len(r.Violations)+len(r.Witness)+len(r.Witnesses) > 0
+	brief := r.HasBehaviour()
 	properties := slices.DeleteFunc(slices.Clone(r.Properties), func(c PropertyResult) bool {
 		return brief && c.Verdict != "violated" && (len(r.Witnesses) == 0 || c.Verdict == "reached")
 	})
-	actions := slices.DeleteFunc(slices.Clone(r.Actions), func(a ActionCount) bool { return brief && a.Fired+a.Within == 0 })
 	bounds := slices.DeleteFunc(slices.Clone(r.Bounds), func(b BoundCount) bool { return brief && b.States == 0 })
-	p.Table("properties", len(properties), func(i int) string {
-		c := properties[i]
+	Table(p, "properties", properties, func(c PropertyResult) string {
 		return c.Name + "\t" + c.Kind + "\t" + c.Verdict + Prefixed("\trestates ", c.Restates)
 	})
-	p.Table("actions", len(actions), func(i int) string {
-		a := actions[i]
-		row := a.Name + "\t" + Thousands(a.Fired)
-		if a.Within > 0 {
-			row += "\twithin steps " + Thousands(a.Within)
-		} else if a.Fired == 0 {
-			row += "\tnever taken"
-		}
-		return row
-	})
-	p.Table("bounds, and in how many states they were met", len(bounds), func(i int) string {
-		b := bounds[i]
+	p.Actions("actions", "within steps", r.Actions, brief)
+	Table(p, "bounds, and in how many states they were met", bounds, func(b BoundCount) string {
 		limit := "-"
 		if b.Kind != "bound" {
 			limit = fmt.Sprint(b.Limit)
@@ -245,20 +260,31 @@ func (p *Printer) notes(r *Result) {
 	}
 }
 
-// Table writes rows whose columns are separated by tabs.
-func (p *Printer) Table(title string, n int, row func(int) string) {
-	if n == 0 {
+// Actions writes how often each was taken, and how often within other steps.
+func (p *Printer) Actions(title, within string, all []ActionCount, onlyTaken bool) {
+	actions := slices.DeleteFunc(slices.Clone(all), func(a ActionCount) bool { return onlyTaken && a.Fired+a.Within == 0 })
+	Table(p, title, actions, func(a ActionCount) string {
+		row := a.Name + "\t" + Thousands(a.Fired)
+		if a.Within > 0 {
+			row += "\t" + within + " " + Thousands(a.Within)
+		} else if a.Fired == 0 {
+			row += "\tnever taken"
+		}
+		return row
+	})
+}
+
+// Table writes a row for each of a list, whose columns are separated by tabs.
+func Table[T any](p *Printer, title string, list []T, row func(T) string) {
+	if len(list) == 0 {
 		return
 	}
 	p.Line("  %s", title)
-	if p.Err != nil {
-		return
-	}
 	tw := NewColumns(p.W)
-	for i := range n {
-		fmt.Fprintf(tw, "    %s\n", row(i))
+	for _, x := range list {
+		fmt.Fprintf(tw, "    %s\n", row(x))
 	}
-	p.Err = tw.Flush()
+	p.Err = cmp.Or(p.Err, tw.Flush())
 }
 
 // Thousands writes 1234567 as 1,234,567.

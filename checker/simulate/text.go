@@ -33,27 +33,15 @@ func (r *Result) write(p *report.Printer, reproduce func(behaviour uint64) strin
 		if steps != v.Found {
 			p.Line("  (found after %d steps; what it does not need was left out, and the rest taken again)", v.Found)
 		}
-		if r.Legend != "" && !p.Brief {
-			p.Line("  (%s)", r.Legend)
-		}
-		p.Line("")
+		p.Legend(r.Legend)
 		p.Trace(v.Trace)
-		if p.Brief {
-			p.Violates(&v.Violation, r.Legend)
-		} else {
-			p.Line("")
-			p.Line("  violates %s (%s)%s", v.Property, v.Kind, report.Prefixed(": ", v.Doc))
-		}
+		p.Violates(&v.Violation, r.Legend)
 		if reproduce != nil {
 			p.Line("  reproduce with: %s", reproduce(v.Behaviour))
 		}
 	}
 	if len(r.Behaviour) > 0 && len(r.Violations) == 0 {
-		p.Line("")
-		p.Trace(r.Behaviour)
-		if p.Brief {
-			p.End(r.Behaviour)
-		}
+		p.Way(r.Behaviour)
 	}
 	if len(r.Violations)+len(r.Behaviour) > 0 {
 		p.Line("")
@@ -89,25 +77,14 @@ func (r *Result) counts(p *report.Printer) {
 	// Beside a behaviour only what bears on it.
 	brief := len(r.Violations)+len(r.Behaviour) > 0
 	properties := slices.DeleteFunc(slices.Clone(r.Properties), func(c Property) bool { return brief && c.Behaviours == 0 })
-	actions := slices.DeleteFunc(slices.Clone(r.Actions), func(a report.ActionCount) bool { return brief && a.Fired+a.Within == 0 })
-	p.Table("properties, and how many "+behaviours+" came by them", len(properties), func(i int) string {
-		c := properties[i]
+	report.Table(p, "properties, and how many "+behaviours+" came by them", properties, func(c Property) string {
 		row := c.Name + "\t" + c.Kind + "\t" + c.Verdict + "\t"
 		if c.Behaviours > 0 {
 			row += fmt.Sprintf("%s, first %d", report.Thousands(c.Behaviours), c.First)
 		}
 		return row + report.Prefixed("\trestates ", c.Restates)
 	})
-	p.Table("actions taken", len(actions), func(i int) string {
-		a := actions[i]
-		row := a.Name + "\t" + report.Thousands(a.Fired)
-		if a.Within > 0 {
-			row += "\twithin steps judged " + report.Thousands(a.Within)
-		} else if a.Fired == 0 {
-			row += "\tnever taken"
-		}
-		return row
-	})
+	p.Actions("actions taken", "within steps judged", r.Actions, brief)
 }
 
 // quantiles says how a histogram is spread.
