@@ -48,10 +48,10 @@ protocol. Exits with 1 if a bug goes unnoticed. With -list they are only listed.
 			if list {
 				return nameBugs(cmd.OutOrStdout(), bugNames(modules), f.json)
 			}
-			return f.profile.Run(func() error { return p.tryBugs(cmd, f, modules) })
+			return p.tryBugs(cmd, f, modules)
 		},
 	}
-	f.profile.Register(cmd)
+	Profiled(cmd)
 	flags := cmd.Flags()
 	flags.IntVar(&f.workers, "workers", 0, "goroutines that expand states (default: one for each core)")
 	flags.BoolVar(&f.json, "json", false, "write JSON, one line for each bug")
@@ -82,16 +82,14 @@ func (p *Program) bugsShow() *cobra.Command {
 			}
 			return list, cobra.ShellCompDirectiveNoFileComp
 		},
+		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.check(); err != nil {
-				return err
-			}
-			return f.profile.Run(func() error { return p.showBug(cmd, f, args[0]) })
+			return p.showBug(cmd, f, args[0])
 		},
 	}
 	f.output.Register(cmd)
 	f.output.registerDetails(cmd)
-	f.profile.Register(cmd)
+	Profiled(cmd)
 	return cmd
 }
 
@@ -273,10 +271,8 @@ func (p *Program) showBug(cmd *cobra.Command, f *runFlags, id string) error {
 	if f.output.Format == formatJSON {
 		return f.output.result(cmd, gate.Of(in), module.Variant{Mutation: mu.ID}, a.Result)
 	}
-	if f.output.Draws() {
-		f.output.Behaviours = a.Result.Behaviours(titleOf(in.Name, module.Variant{Mutation: mu.ID}))
-	}
-	if err := f.output.behaviours(out, a.Result); err != nil {
+	f.output.Behaviours = a.Result.Behaviours(titleOf(in.Name, module.Variant{Mutation: mu.ID}))
+	if err := f.output.tell(out, a.Result.WriteText, a.Result.WriteBrief, a.Result.HasBehaviour()); err != nil {
 		return err
 	}
 	return f.output.Finish(cmd)

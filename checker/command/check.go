@@ -30,10 +30,8 @@ other tools (-format itf, Apalache's format). Several models end with a table;
 -report junit and -report json write what a CI system reads.`,
 		Example: p.example("check", "-model MODEL"),
 		Args:    cobra.NoArgs,
+		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := f.check(); err != nil {
-				return err
-			}
 			if (f.mutate != "" || c.explore.oneWorker()) && f.workers == 0 {
 				f.workers = 1 // among equally short counterexamples always the same
 			}
@@ -51,7 +49,7 @@ other tools (-format itf, Apalache's format). Several models end with a table;
 				return fmt.Errorf("-larger wants a time, as 5s, and a model. It prints text: -format, -report, -why, %s do not go with it", exploreNames)
 			}
 			if whole {
-				return f.profile.Run(func() error { return p.suite(cmd, f, c.deep) })
+				return p.suite(cmd, f, c.deep)
 			}
 			list, err := models.choose(f.variant())
 			if err != nil {
@@ -60,12 +58,12 @@ other tools (-format itf, Apalache's format). Several models end with a table;
 			if !models.named() && f.mutate == "" && !c.deep {
 				list = slices.DeleteFunc(list, func(e *gate.Case) bool { return e.Deep })
 			}
-			return f.profile.Run(func() error { return checkAll(cmd, list, f, &c, models.named()) })
+			return checkAll(cmd, list, f, &c, models.named())
 		},
 	}
 	f.register(cmd)
 	f.output.registerReport(cmd)
-	models.register(cmd)
+	models.register(cmd, "a model, a pattern as 'figure8*', or all; may be given several times")
 	cmd.Flags().StringSliceVar(&c.properties, "property", nil, "a property to judge; may be given several times (default: all)")
 	cmd.Flags().BoolVar(&c.keepGoing, "keep-going", false, "explore past violations")
 	cmd.Flags().BoolVar(&c.deep, "deep", false, "without -model: the big models too")
@@ -97,11 +95,7 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 	if err := c.explore.set(&opt); err != nil {
 		return err
 	}
-	names := make([]string, len(list))
-	for i, e := range list {
-		names[i] = e.Name
-	}
-	if err := f.store.checkResume(names); err != nil {
+	if err := f.store.checkResume(namesOf(list)); err != nil {
 		return err
 	}
 	worst, done := Holds, 0
@@ -112,9 +106,7 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 		switch {
 		case err == nil:
 			done++
-			if code == Violated || worst == Holds {
-				worst = code
-			}
+			worst = worst.Worse(code)
 		case errors.Is(err, module.ErrNoVariant) && !named:
 			other = cmp.Or(other, err)
 		default:
@@ -146,7 +138,7 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 		if err != nil {
 			return 0, err
 		}
-		return Verdict(w.Status.ExitCode()), showWhy(cmd, f, e, model, w)
+		return Verdict(w.Status.ExitCode()), showWhy(f, e, model, w)
 	}
 	if len(c.explore.witness) > 0 {
 		return c.explore.showWitnesses(cmd, e, f, model, opt)

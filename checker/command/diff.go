@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -55,10 +54,8 @@ reached before that could be said.`,
 			}
 			return nil
 		},
+		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.check(); err != nil {
-				return err
-			}
 			var base *gate.Case
 			if models.named() || len(models.set) > 0 {
 				e, err := models.one()
@@ -81,25 +78,14 @@ reached before that could be said.`,
 			}
 			opt.Options, opt.A, opt.B = f.options(cmd), names[0], names[1]
 			opt.Default = observedByDefault
-			return f.profile.Run(func() error {
-				c, err := ask.Diff(sides[0], sides[1], opt)
-				if err != nil {
-					return err
-				}
-				if f.output.Draws() {
-					f.output.Behaviours = c.Behaviours(sides[0].Info().Processes, sides[1].Info().Processes)
-				}
-				switch {
-				case f.json:
-					err = json.NewEncoder(cmd.OutOrStdout()).Encode(c)
-				case !f.output.quiet():
-					err = c.WriteText(cmd.OutOrStdout())
-				}
-				if err != nil {
-					return err
-				}
-				return f.output.End(cmd, Verdict(c.ExitCode()))
-			})
+			c, err := ask.Diff(sides[0], sides[1], opt)
+			if err != nil {
+				return err
+			}
+			if err := f.output.show(c, c.Behaviours(sides[0].Info().Processes, sides[1].Info().Processes), c.WriteText); err != nil {
+				return err
+			}
+			return f.output.End(cmd, Verdict(c.ExitCode()))
 		},
 	}
 	flags := cmd.Flags()
@@ -109,7 +95,7 @@ reached before that could be said.`,
 	flags.BoolVar(&opt.Count, "count", false, "explore both sides to the end and count what states they have in common")
 	f.registerLimits(cmd)
 	f.output.Register(cmd)
-	models.registerOne(cmd)
+	models.register(cmd, "the model")
 	return cmd
 }
 

@@ -42,27 +42,23 @@ anywhere. Behaviours are finite: what could follow the last state is not asked.`
 			}
 			return fmt.Errorf("one question at a time, in quotes: %q came besides %q", args[1:], args[0])
 		},
+		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.check(); err != nil {
-				return err
-			}
 			e, spec, err := f.one(models)
 			if err != nil {
 				return err
 			}
-			return f.profile.Run(func() error {
-				r, err := spec.Find(args[0], f.options(cmd))
-				if err != nil {
-					return err
-				}
-				if err := f.write(cmd, e, r); err != nil {
-					return err
-				}
-				return f.output.End(cmd, Verdict(r.Status.ExitCode()))
-			})
+			r, err := spec.Find(args[0], f.options(cmd))
+			if err != nil {
+				return err
+			}
+			if err := f.write(cmd, e, r); err != nil {
+				return err
+			}
+			return f.output.End(cmd, Verdict(r.Status.ExitCode()))
 		},
 	}
 	f.register(cmd)
-	models.registerOne(cmd)
+	models.register(cmd, "the model")
 	return cmd
 }

@@ -24,7 +24,6 @@ type runFlags struct {
 	json      bool
 	output    Output
 	store     storeFlags
-	profile   Profile
 	mutate    string
 	dropGuard string
 	on        string
@@ -51,7 +50,7 @@ func (f *runFlags) registerLimits(cmd *cobra.Command) {
 	flags.IntVar(&f.maxDepth, "max-depth", 0, "stop after so many levels, with exit code 3")
 	f.progress.Register(cmd)
 	flags.BoolVar(&f.json, "json", false, "write JSON")
-	f.profile.Register(cmd)
+	Profiled(cmd)
 }
 
 func (f *runFlags) registerVariant(cmd *cobra.Command) {
@@ -98,8 +97,8 @@ func (f *runFlags) variant() module.Variant {
 	return module.Variant{Mutation: f.mutate, DropGuard: f.dropGuard, On: f.on}
 }
 
-// check refuses what no run can mean.
-func (f *runFlags) check() error {
+// check refuses what no run can mean, before a command runs.
+func (f *runFlags) check(*cobra.Command, []string) error {
 	switch {
 	case f.workers < 0:
 		return fmt.Errorf("-workers %d: want a number from 1, or 0 for one for each core", f.workers)
@@ -138,35 +137,31 @@ func (f *runFlags) write(cmd *cobra.Command, e *gate.Case, r *checker.Result) er
 	return f.output.result(cmd, e, e.Under(f.variant()), r)
 }
 
-// Profile is the profile that a command writes of itself.
-type Profile struct{ mode string }
-
-// Register adds the flag.
-func (p *Profile) Register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&p.mode, "profile", "", "write a profile of the run to the working directory: cpu, mem, mutex, block, trace")
+// Profiled gives a command, which has its RunE, the flag that has it write a profile of itself.
+func Profiled(cmd *cobra.Command) {
+	name := cmd.Flags().String("profile", "", "write a profile of the run to the working directory: cpu, mem, mutex, block, trace")
 	Complete(cmd, "profile", Fixed("cpu", "mem", "mutex", "block", "trace"))
-}
-
-// Run runs work under the profile that was asked for.
-func (p *Profile) Run(work func() error) error {
 	modes := map[string]func(*profile.Profile){
 		"cpu": profile.CPUProfile, "mem": profile.MemProfile, "mutex": profile.MutexProfile,
 		"block": profile.BlockProfile, "trace": profile.TraceProfile,
 	}
-	if p.mode == "" {
-		return work()
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *name == "" {
+			return run(cmd, args)
+		}
+		mode, ok := modes[*name]
+		if !ok {
+			return fmt.Errorf("unknown profile %q; known: cpu, mem, mutex, block, trace", *name)
+		}
+		// The package ends the process if it cannot write, with the code of a violation.
+		probe, err := os.CreateTemp(".", ".profile-")
+		if err != nil {
+			return fmt.Errorf("-profile: %w", err)
+		}
+		probe.Close()
+		os.Remove(probe.Name())
+		defer profile.Start(mode, profile.ProfilePath("."), profile.NoShutdownHook, profile.Quiet).Stop()
+		return run(cmd, args)
 	}
-	mode, ok := modes[p.mode]
-	if !ok {
-		return fmt.Errorf("unknown profile %q; known: cpu, mem, mutex, block, trace", p.mode)
-	}
-	// The package ends the process if it cannot write, with the code of a violation.
-	probe, err := os.CreateTemp(".", ".profile-")
-	if err != nil {
-		return fmt.Errorf("-profile: %w", err)
-	}
-	probe.Close()
-	os.Remove(probe.Name())
-	defer profile.Start(mode, profile.ProfilePath("."), profile.NoShutdownHook, profile.Quiet).Stop()
-	return work()
 }

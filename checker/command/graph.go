@@ -54,7 +54,7 @@ single and truncation.`,
 		},
 	}
 	f.registerVariant(cmd)
-	models.registerOne(cmd)
+	models.register(cmd, "the model")
 	cmd.Flags().StringVar(&format, "format", "dot", "dot or json")
 	cmd.Flags().IntVar(&limit, "max-states", 10_000, "refuse models with more states")
 	Complete(cmd, "format", Fixed("dot", "json"))

@@ -38,23 +38,19 @@ Bugs that they are meant for:
 ` + wrapped(strings.Join(p.liveBugNames(), ", ")),
 		Example: p.example("live", ""),
 		Args:    cobra.NoArgs,
+		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := f.check(); err != nil {
-				return err
-			}
 			settings, err := parseSettings(set)
 			if err != nil {
 				return err
 			}
-			return f.profile.Run(func() error {
-				if len(models) == 0 && f.mutate == "" {
-					if settings != nil {
-						return errors.New("-set goes with -model or -mutate")
-					}
-					return p.liveAll(cmd, f, properties)
+			if len(models) == 0 && f.mutate == "" {
+				if settings != nil {
+					return errors.New("-set goes with -model or -mutate")
 				}
-				return p.liveSome(cmd, f, models, properties, settings)
-			})
+				return p.liveAll(cmd, f, properties)
+			}
+			return p.liveSome(cmd, f, models, properties, settings)
 		},
 	}
 	flags := cmd.Flags()
@@ -62,7 +58,7 @@ Bugs that they are meant for:
 	flags.BoolVar(&f.json, "json", false, "write JSON, one line for each model: as -format json")
 	f.output.Register(cmd)
 	f.output.registerDetails(cmd)
-	f.profile.Register(cmd)
+	Profiled(cmd)
 	flags.StringVar(&f.mutate, "mutate", "", "explore with this mutation of the protocol")
 	flags.StringSliceVar(&models, "model", nil, "a live model; may be given several times")
 	flags.StringArrayVar(&set, "set", nil, "set a constant of the model, as epochs=3; may be given several times")
@@ -158,9 +154,7 @@ func (p *Program) liveFor(of *module.Module, id string, names []string) (list []
 
 // liveReport is a result as JSON.
 type liveReport struct {
-	Model    string `json:"model"`
-	Module   string `json:"module"`
-	Mutation string `json:"mutation,omitempty"`
+	runName
 	*liveness.Result
 }
 
@@ -188,7 +182,7 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 		}
 		switch {
 		case f.json:
-			if err := json.NewEncoder(out).Encode(liveReport{l.Name, l.module.Name, f.mutate, r}); err != nil {
+			if err := json.NewEncoder(out).Encode(liveReport{runName{Model: l.Name, Module: l.module.Name, Mutation: f.mutate}, r}); err != nil {
 				return err
 			}
 		case f.output.Draws():
@@ -197,22 +191,11 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 			if f.mutate != "" {
 				fmt.Fprintf(out, "\nwith mutation %s, ", f.mutate)
 			}
-			write := r.WriteText
-			if !f.output.Details {
-				write = r.WriteBrief
-			}
-			if err := write(out); err != nil {
+			if err := f.output.tell(out, r.WriteText, r.WriteBrief, len(r.Violations) > 0); err != nil {
 				return err
 			}
-			if len(r.Violations) > 0 {
-				if err := f.output.more(out); err != nil {
-					return err
-				}
-			}
 		}
-		if code := Verdict(r.Status.ExitCode()); code == Violated || worst == Holds {
-			worst = code
-		}
+		worst = worst.Worse(Verdict(r.Status.ExitCode()))
 		if f.mutate == "" && properties == nil && set == nil && !f.output.quiet() && r.Status == checker.Holds && module.LivePinOf(r) != l.Pin {
 			fmt.Fprintf(out, "  NOT AS PINNED: %+v (%s)\n", l.Pin, l.module.LivePinned)
 			worst = Violated

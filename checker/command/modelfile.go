@@ -1,12 +1,12 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
@@ -56,10 +56,7 @@ type modelTable struct {
 
 // at says where a key stands.
 func (t *modelTable) at(key string) string {
-	if line := t.lines[key]; line > 0 {
-		return fmt.Sprintf("%s:%d", t.file, line)
-	}
-	return fmt.Sprintf("%s:%d", t.file, t.line)
+	return fmt.Sprintf("%s:%d", t.file, cmp.Or(t.lines[key], t.line))
 }
 
 // readModels reads the models that a file describes.
@@ -278,12 +275,8 @@ func (t *modelTable) settings(base *module.Model) ([]module.Setting, error) {
 // slashes between them.
 func settingText(value any) (string, error) {
 	switch v := value.(type) {
-	case string:
-		return v, nil
-	case int64:
-		return strconv.FormatInt(v, 10), nil
-	case bool:
-		return strconv.FormatBool(v), nil
+	case string, int64, bool:
+		return fmt.Sprint(v), nil
 	case []any:
 		var texts []string
 		nested := 0

@@ -83,19 +83,9 @@ type modelFlags struct {
 	set     []string
 }
 
-// register is for commands that take several models, registerOne for those that take
-// one.
-func (m *modelFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringSliceVar(&m.names, "model", nil, "a model, a pattern as 'figure8*', or all; may be given several times")
-	m.registerMore(cmd)
-}
-
-func (m *modelFlags) registerOne(cmd *cobra.Command) {
-	cmd.Flags().StringSliceVar(&m.names, "model", nil, "the model")
-	m.registerMore(cmd)
-}
-
-func (m *modelFlags) registerMore(cmd *cobra.Command) {
+// register adds the flags; usage is that of -model.
+func (m *modelFlags) register(cmd *cobra.Command, usage string) {
+	cmd.Flags().StringSliceVar(&m.names, "model", nil, usage)
 	cmd.Flags().StringArrayVar(&m.files, "file", nil, "a file that describes models, in TOML; see docs/models")
 	cmd.Flags().StringArrayVar(&m.set, "set", nil, "set a constant of the model, as epochs=3; may be given several times")
 	Complete(cmd, "model", m.program.completeModels)
@@ -154,13 +144,16 @@ func (m *modelFlags) one() (*gate.Case, error) {
 		return nil, err
 	}
 	if len(list) != 1 {
-		var names []string
-		for _, c := range list {
-			names = append(names, c.Name)
-		}
-		return nil, fmt.Errorf("one model at a time, of %s", strings.Join(names, ", "))
+		return nil, fmt.Errorf("one model at a time, of %s", strings.Join(namesOf(list), ", "))
 	}
 	return list[0], nil
+}
+
+func namesOf(list []*gate.Case) (names []string) {
+	for _, c := range list {
+		names = append(names, c.Name)
+	}
+	return names
 }
 
 // described are the models of the files, or those of them that are named.

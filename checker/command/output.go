@@ -58,10 +58,14 @@ func (o *Output) registerDetails(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.Details, "details", false, "show the fields that each step changes, its messages, and what was counted")
 }
 
-// more says how to see more of a behaviour that was shown in brief.
-func (o *Output) more(w io.Writer) error {
-	if o.Details || o.Format != formatText {
-		return nil
+// tell writes a text in brief, unless details are asked for, and says how to see more of a
+// behaviour that is in it.
+func (o *Output) tell(w io.Writer, full, brief func(io.Writer) error, behaviour bool) error {
+	if o.Details {
+		return full(w)
+	}
+	if err := brief(w); err != nil || !behaviour || o.Format != formatText {
+		return err
 	}
 	_, err := fmt.Fprintln(w, "  more: -details shows what each step changes, -format html -o FILE draws it")
 	return err
@@ -126,18 +130,21 @@ func writable(file string) error {
 	return f.Close()
 }
 
-// result shows a result, and keeps its behaviours for Finish.
+// show writes an answer as JSON or as text, and keeps its behaviours for Finish.
+func (o *Output) show(answer any, behaviours []report.Behaviour, text func(io.Writer) error) error {
+	o.Behaviours = append(o.Behaviours, behaviours...)
+	switch {
+	case o.Format == formatJSON:
+		return json.NewEncoder(o.stdout()).Encode(answer)
+	case o.quiet():
+		return nil // the picture is what goes to standard output
+	}
+	return text(o.stdout())
+}
+
+// result shows that of a run.
 func (o *Output) result(cmd *cobra.Command, e *gate.Case, v module.Variant, r *checker.Result) error {
-	if o.Draws() {
-		o.Behaviours = append(o.Behaviours, r.Behaviours(titleOf(e.Name, v))...)
-		if o.File == "" {
-			return nil // the picture is what goes to standard output
-		}
-	}
-	if o.Format == formatJSON {
-		return json.NewEncoder(cmd.OutOrStdout()).Encode(namedResult{e.Name, e.Module().Name, v.Mutation, v.DropGuard, v.On, r})
-	}
-	return o.text(cmd, e, v, r)
+	return o.show(namedResult{nameOf(e, v), r}, r.Behaviours(titleOf(e.Name, v)), func(io.Writer) error { return o.text(cmd, e, v, r) })
 }
 
 // titleOf names a model and its variant.
@@ -233,12 +240,21 @@ func writeWhole(file string, text []byte) error {
 
 // namedResult is a result as JSON: what was explored, and what came of it.
 type namedResult struct {
+	runName
+	*checker.Result
+}
+
+// runName says in JSON what was explored.
+type runName struct {
 	Model     string `json:"model"`
 	Module    string `json:"module"`
 	Mutation  string `json:"mutation,omitempty"`
 	DropGuard string `json:"drop_guard,omitempty"`
 	On        string `json:"on,omitempty"`
-	*checker.Result
+}
+
+func nameOf(e *gate.Case, v module.Variant) runName {
+	return runName{e.Name, e.Module().Name, v.Mutation, v.DropGuard, v.On}
 }
 
 // text writes a result for a reader.
@@ -254,7 +270,7 @@ func (o *Output) text(cmd *cobra.Command, c *gate.Case, v module.Variant, r *che
 	if v != (module.Variant{}) {
 		fmt.Fprintf(w, "%s, ", v)
 	}
-	if err := o.behaviours(w, r); err != nil {
+	if err := o.tell(w, r.WriteText, r.WriteBrief, r.HasBehaviour()); err != nil {
 		return err
 	}
 	if mutated && len(r.Violations) > 0 && mu.Steps > 0 && !slices.ContainsFunc(r.Violations, func(x report.Violation) bool { return x.Property == mu.Property }) {
@@ -264,34 +280,5 @@ func (o *Output) text(cmd *cobra.Command, c *gate.Case, v module.Variant, r *che
 	return nil
 }
 
-// behaviours writes a result, in brief unless details are asked for.
-func (o *Output) behaviours(w io.Writer, r *checker.Result) error {
-	if o.Details {
-		return r.WriteText(w)
-	}
-	if err := r.WriteBrief(w); err != nil || len(r.Violations)+len(r.Witness)+len(r.Witnesses) == 0 {
-		return err
-	}
-	return o.more(w)
-}
-
 // wrapped breaks a text into lines that fit a terminal.
-func wrapped(text string) string {
-	const width = 88
-	var b strings.Builder
-	column := 0
-	for _, word := range strings.Fields(text) {
-		switch {
-		case column == 0:
-		case column+1+len(word) > width:
-			b.WriteByte('\n')
-			column = 0
-		default:
-			b.WriteByte(' ')
-			column++
-		}
-		b.WriteString(word)
-		column += len(word)
-	}
-	return b.String()
-}
+func wrapped(text string) string { return strings.Join(report.Fold(text, 88), "\n") }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -169,10 +170,7 @@ read or written, 3 a limit was reached before the end.`,
 
 // about is the paragraph that a program has on a command, or else what is true of any.
 func (p *Program) about(command, general string) string {
-	if text := p.Help[command].About; text != "" {
-		return text
-	}
-	return general
+	return cmp.Or(p.Help[command].About, general)
 }
 
 // example has the examples of a command: those of the program, or else one with its first

@@ -2,7 +2,6 @@ package command
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -32,10 +31,8 @@ Exits with 0 if it is one, even if it violates a property, which is said; with 1
 is none.`,
 		Example: p.example("replay", "FILE.itf.json -model MODEL"),
 		Args:    cobra.ExactArgs(1),
+		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.check(); err != nil {
-				return err
-			}
 			if limit < 1 {
 				return fmt.Errorf("-max-states %d: want a number from 1", limit)
 			}
@@ -51,47 +48,37 @@ is none.`,
 			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
-			return f.profile.Run(func() error {
-				ctx := Context(cmd)
-				r, err := model.Replay(ctx, trace, limit)
-				if errors.Is(err, ask.ErrTooManyStates) || ctx.Err() != nil && err != nil {
-					fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", p.Name, err)
-					return Limit
-				}
-				if err != nil {
-					return fmt.Errorf("%s: %w", args[0], err)
-				}
-				return f.writeReplayed(cmd, r)
-			})
+			ctx := Context(cmd)
+			r, err := model.Replay(ctx, trace, limit)
+			if errors.Is(err, ask.ErrTooManyStates) || ctx.Err() != nil && err != nil {
+				fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", p.Name, err)
+				return Limit
+			}
+			if err != nil {
+				return fmt.Errorf("%s: %w", args[0], err)
+			}
+			return f.writeReplayed(cmd, r)
 		},
 	}
 	f.output.Register(cmd)
-	f.profile.Register(cmd)
+	Profiled(cmd)
 	f.registerVariant(cmd)
-	models.registerOne(cmd)
+	models.register(cmd, "the model")
 	cmd.Flags().StringSliceVar(&variables, "vars", nil, "the variables to compare (default: all that the trace has)")
 	cmd.Flags().IntVar(&limit, "max-states", 100_000, "give up, with exit code 3, if more states of the model fit one of the trace")
 	return cmd
 }
 
 func (f *runFlags) writeReplayed(cmd *cobra.Command, r *ask.Replayed) error {
-	out, o := cmd.OutOrStdout(), &f.output
-	var err error
-	switch {
-	case o.Format == formatJSON:
-		err = json.NewEncoder(out).Encode(r)
-	case !o.quiet():
-		err = r.WriteText(out)
+	var drawn []report.Behaviour
+	if len(r.Trace) > 0 {
+		drawn = append(drawn, r.Behaviour())
 	}
-	if err != nil {
+	if err := f.output.show(r, drawn, r.WriteText); err != nil {
 		return err
 	}
-	if o.Draws() && len(r.Trace) > 0 {
-		o.Behaviours = append(o.Behaviours, r.Behaviour())
-	}
-	v := Violated
 	if r.Accepted {
-		v = Holds
+		return f.output.End(cmd, Holds)
 	}
-	return o.End(cmd, v)
+	return f.output.End(cmd, Violated)
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"encoding/json"
 	"encoding/xml"
 	"fmt"
@@ -26,7 +27,7 @@ type runReport struct {
 // record keeps a run for the report and the summary.
 func (o *Output) record(e *gate.Case, v module.Variant, r *checker.Result, code Verdict, note string) {
 	o.runs = append(o.runs, &runReport{
-		namedResult: namedResult{e.Name, e.Module().Name, v.Mutation, v.DropGuard, v.On, r},
+		namedResult: namedResult{nameOf(e, v), r},
 		OK:          code == Holds, Cut: code == Limit, Note: note,
 	})
 }
@@ -137,28 +138,21 @@ func writeJUnit(w io.Writer, tool string, runs []*runReport) error {
 	all := junitSuites{Name: tool}
 	var seconds float64
 	for _, r := range runs {
-		s, err := r.junit()
-		if err != nil {
-			return err
-		}
+		s := r.junit()
 		all.Suites = append(all.Suites, s)
 		all.Tests, all.Failures, all.Skipped = all.Tests+s.Tests, all.Failures+s.Failures, all.Skipped+s.Skipped
 		seconds += r.Seconds
 	}
 	all.Time = fmt.Sprintf("%.3f", seconds)
-	if _, err := io.WriteString(w, xml.Header); err != nil {
+	text, err := xml.MarshalIndent(all, "", " ")
+	if err != nil {
 		return err
 	}
-	e := xml.NewEncoder(w)
-	e.Indent("", " ")
-	if err := e.Encode(all); err != nil {
-		return err
-	}
-	_, err := io.WriteString(w, "\n")
+	_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, text)
 	return err
 }
 
-func (r *runReport) junit() (junitSuite, error) {
+func (r *runReport) junit() junitSuite {
 	class := r.Module + "." + r.title()
 	s := junitSuite{Name: r.title(), Time: fmt.Sprintf("%.3f", r.Seconds)}
 	s.Properties = []junitProperty{
@@ -170,11 +164,7 @@ func (r *runReport) junit() (junitSuite, error) {
 	case r.Cut:
 		run.Skipped = &junitMessage{Message: r.outcome()}
 	case !r.OK:
-		message := r.outcome()
-		if r.Note != "" {
-			message = r.Note
-		}
-		run.Failure = &junitMessage{Message: message}
+		run.Failure = &junitMessage{Message: cmp.Or(r.Note, r.outcome())}
 	}
 	s.Cases = append(s.Cases, run)
 	for _, p := range r.Properties {
@@ -182,11 +172,7 @@ func (r *runReport) junit() (junitSuite, error) {
 		switch p.Verdict {
 		case "violated":
 			if !r.OK {
-				text, err := r.counterexample(p.Name)
-				if err != nil {
-					return s, err
-				}
-				c.Failure = &junitMessage{Message: p.Name + " is violated", Text: text}
+				c.Failure = &junitMessage{Message: p.Name + " is violated", Text: r.counterexample(p.Name)}
 			}
 		case "open":
 			c.Skipped = &junitMessage{Message: "the run ended before its end"}
@@ -204,17 +190,17 @@ func (r *runReport) junit() (junitSuite, error) {
 			s.Skipped++
 		}
 	}
-	return s, nil
+	return s
 }
 
 // counterexample is the way to a violation as text.
-func (r *runReport) counterexample(property string) (string, error) {
+func (r *runReport) counterexample(property string) string {
 	for _, v := range r.Violations {
 		if v.Property == property {
 			var b strings.Builder
-			err := report.WriteTrace(&b, v.Trace)
-			return "\n" + b.String(), err
+			(&report.Printer{W: &b}).Trace(v.Trace)
+			return "\n" + b.String()
 		}
 	}
-	return "", nil
+	return ""
 }

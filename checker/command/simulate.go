@@ -1,8 +1,8 @@
 package command
 
 import (
-	"encoding/json"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -15,17 +15,15 @@ import (
 
 // simulateFlags are those of simulate.
 type simulateFlags struct {
-	models     modelFlags
-	variant    runFlags // of which only what changes the protocol is registered
-	opt        simulate.Options
-	seconds    float64
-	behaviour  int64
-	swarm      bool
-	states     int
-	weights    []string
-	progress   Progress
-	profile    Profile
-	behaviours uint64
+	models    modelFlags
+	variant   runFlags // of which only what changes the protocol is registered
+	opt       simulate.Options
+	seconds   float64
+	behaviour int64
+	swarm     bool
+	states    int
+	weights   []string
+	progress  Progress
 }
 
 func (p *Program) simulate() *cobra.Command {
@@ -54,16 +52,16 @@ interrupted.`,
 			if err := f.options(cmd); err != nil {
 				return err
 			}
-			return f.profile.Run(func() error { return f.run(cmd, e) })
+			return f.run(cmd, e)
 		},
 	}
-	f.models.registerOne(cmd)
+	f.models.register(cmd, "the model")
 	f.variant.registerVariant(cmd)
 	f.progress.Register(cmd)
-	f.profile.Register(cmd)
+	Profiled(cmd)
 	flags := cmd.Flags()
 	flags.Uint64Var(&f.opt.Seed, "seed", 1, "what all random choices come from")
-	flags.Uint64Var(&f.behaviours, "behaviours", 0, "stop after so many behaviours (default: no limit)")
+	flags.Uint64Var(&f.opt.Behaviours, "behaviours", 0, "stop after so many behaviours (default: no limit)")
 	flags.Int64Var(&f.behaviour, "behaviour", -1, "take this behaviour alone, and show its steps")
 	flags.IntVar(&f.opt.Depth, "depth", 100, "end each behaviour after so many steps")
 	flags.Float64Var(&f.seconds, "seconds", 10, "stop after so many seconds; 0: no limit")
@@ -99,10 +97,9 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 	case changed("swarm-states") && (!f.swarm || f.states < 1):
 		return fmt.Errorf("-swarm-states %d: goes with -swarm, and wants a number from 1", f.states)
 	}
-	if err := f.variant.check(); err != nil {
+	if err := f.variant.check(cmd, nil); err != nil {
 		return err
 	}
-	f.opt.Behaviours = f.behaviours
 	if changed("behaviour") {
 		f.opt.First, f.opt.Behaviours, f.opt.Show = uint64(f.behaviour), 1, !f.swarm
 	}
@@ -138,30 +135,16 @@ func (f *simulateFlags) run(cmd *cobra.Command, e *gate.Case) error {
 		return err
 	}
 	out := &f.variant.output
-	if out.Draws() {
-		out.Behaviours = r.Drawings(titleOf(e.Name, e.Under(f.variant.variant())))
-	}
-	if out.Draws() && out.File == "" {
-		// the picture is what goes to standard output
-	} else if f.variant.json {
-		err = json.NewEncoder(cmd.OutOrStdout()).Encode(struct {
-			Model     string `json:"model"`
-			Module    string `json:"module"`
-			Mutation  string `json:"mutation,omitempty"`
-			DropGuard string `json:"drop_guard,omitempty"`
-			On        string `json:"on,omitempty"`
-			*simulate.Result
-		}{e.Name, e.Module().Name, f.variant.mutate, f.variant.dropGuard, f.variant.on, r})
-	} else {
-		write := r.WriteBrief
-		if out.Details {
-			write = r.WriteText
-		}
-		err = write(cmd.OutOrStdout(), func(k uint64) string { return f.again(e, k) })
-		if err == nil && len(r.Violations)+len(r.Behaviour) > 0 {
-			err = out.more(cmd.OutOrStdout())
-		}
-	}
+	answer := struct {
+		runName
+		*simulate.Result
+	}{nameOf(e, f.variant.variant()), r}
+	again := func(k uint64) string { return f.again(e, k) }
+	full := func(w io.Writer) error { return r.WriteText(w, again) }
+	brief := func(w io.Writer) error { return r.WriteBrief(w, again) }
+	err = out.show(answer, r.Drawings(titleOf(e.Name, e.Under(f.variant.variant()))), func(w io.Writer) error {
+		return out.tell(w, full, brief, len(r.Violations)+len(r.Behaviour) > 0)
+	})
 	if err != nil {
 		return err
 	}

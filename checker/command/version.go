@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"runtime/debug"
 
@@ -27,10 +28,7 @@ func version() string {
 	if !ok {
 		return "unknown"
 	}
-	text := info.Main.Version
-	if text == "" {
-		text = "(devel)"
-	}
+	text := cmp.Or(info.Main.Version, "(devel)")
 	settings := map[string]string{}
 	for _, s := range info.Settings {
 		settings[s.Key] = s.Value

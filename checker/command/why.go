@@ -1,8 +1,8 @@
 package command
 
 import (
-	"encoding/json"
 	"fmt"
+	"io"
 
 	"github.com/spf13/cobra"
 
@@ -32,6 +32,7 @@ with it.
 Exits with 0 if the action is enabled in a state that was asked about, 1 if it is not.`,
 		Example: p.example("why", "-model MODEL ACTION"),
 		Args:    cobra.ExactArgs(1),
+		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("step") && (step < 0 || at != "") {
 				return fmt.Errorf("-step wants the number of a state, from 0, and no -at")
@@ -39,28 +40,23 @@ Exits with 0 if the action is enabled in a state that was asked about, 1 if it i
 			if step >= 0 && f.workers == 0 {
 				f.workers = 1 // the counterexample that check shows
 			}
-			if err := f.check(); err != nil {
-				return err
-			}
 			e, spec, err := f.one(models)
 			if err != nil {
 				return err
 			}
-			return f.profile.Run(func() error {
-				var w *ask.WhyResult
-				if step >= 0 {
-					w, err = spec.WhyStep(args[0], step, f.options(cmd))
-				} else {
-					w, err = spec.Why(args[0], at, f.options(cmd))
-				}
-				if err != nil {
-					return err
-				}
-				if err := showWhy(cmd, f, e, spec, w); err != nil {
-					return err
-				}
-				return f.output.End(cmd, Verdict(w.Status.ExitCode()))
-			})
+			var w *ask.WhyResult
+			if step >= 0 {
+				w, err = spec.WhyStep(args[0], step, f.options(cmd))
+			} else {
+				w, err = spec.Why(args[0], at, f.options(cmd))
+			}
+			if err != nil {
+				return err
+			}
+			if err := showWhy(f, e, spec, w); err != nil {
+				return err
+			}
+			return f.output.End(cmd, Verdict(w.Status.ExitCode()))
 		},
 	}
 	cmd.ValidArgsFunction = p.of(actionsOf)
@@ -70,27 +66,12 @@ Exits with 0 if the action is enabled in a state that was asked about, 1 if it i
 	f.output.Register(cmd)
 	f.output.registerDetails(cmd)
 	f.registerVariant(cmd)
-	models.registerOne(cmd)
+	models.register(cmd, "the model")
 	return cmd
 }
 
 // showWhy shows an answer; its behaviours are kept for finish.
-func showWhy(cmd *cobra.Command, f *runFlags, e *gate.Case, spec checker.Runnable, w *ask.WhyResult) error {
-	if f.output.Draws() {
-		info := spec.Info()
-		f.output.Behaviours = append(f.output.Behaviours, w.Behaviours(titleOf(e.Name, e.Under(f.variant())), info.Legend, info.Processes)...)
-		if f.output.File == "" {
-			return nil
-		}
-	}
-	if f.json {
-		return json.NewEncoder(cmd.OutOrStdout()).Encode(w)
-	}
-	if f.output.Details {
-		return w.WriteText(cmd.OutOrStdout())
-	}
-	if err := w.WriteBrief(cmd.OutOrStdout()); err != nil || w.Trace == nil {
-		return err
-	}
-	return f.output.more(cmd.OutOrStdout())
+func showWhy(f *runFlags, e *gate.Case, spec checker.Runnable, w *ask.WhyResult) error {
+	drawn := w.Behaviours(titleOf(e.Name, e.Under(f.variant())), spec.Info().Legend, spec.Info().Processes)
+	return f.output.show(w, drawn, func(out io.Writer) error { return f.output.tell(out, w.WriteText, w.WriteBrief, w.Trace != nil) })
 }

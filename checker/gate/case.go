@@ -33,6 +33,15 @@ func (v Verdict) Err() error {
 	return v
 }
 
+// Worse is the one of two verdicts that counts more: a violation more than what was not tried,
+// and that more than a limit.
+func (v Verdict) Worse(w Verdict) Verdict {
+	if v == Holds || w == Holds {
+		return max(v, w)
+	}
+	return min(v, w)
+}
+
 // Case is a model to be run, and what must come of it.
 type Case struct {
 	*module.Model

@@ -184,5 +184,5 @@ func AtOnce[T any](workers, n int, work func(i int) (T, error)) ([]T, error) {
 	}
 	close(next)
 	wg.Wait()
-	return results, errors.Join(slices.DeleteFunc(errs, func(err error) bool { return err == nil })...)
+	return results, errors.Join(errs...)
 }

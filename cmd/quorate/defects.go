@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"regexp"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -13,7 +14,6 @@ import (
 func newDefects() *cobra.Command {
 	var o defects.Options
 	var only string
-	var prof command.Profile
 	cmd := &cobra.Command{
 		Use:   "defects",
 		Short: "Put defects into the implementation and show which check finds them",
@@ -29,10 +29,10 @@ not be tried.`,
   quorate defects -only candidate-unflushed`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return prof.Run(func() error { return runDefects(cmd, only, o) })
+			return runDefects(cmd, only, o)
 		},
 	}
-	prof.Register(cmd)
+	command.Profiled(cmd)
 	f := cmd.Flags()
 	f.IntVar(&o.Seeds, "seeds", 200, "the last seed to try for a defect of the core")
 	f.IntVar(&o.FlushSeeds, "flush-seeds", 40, "the last seed to try for a flush")
@@ -60,18 +60,8 @@ func runDefects(cmd *cobra.Command, only string, o defects.Options) error {
 	if err != nil {
 		return err
 	}
-	var flushes []defects.FlushResult
-	for _, p := range pairs {
-		if match.MatchString(p.Key()) {
-			flushes = append(flushes, p)
-		}
-	}
-	var list []defects.Defect
-	for _, d := range defects.Core {
-		if match.MatchString(d.Name) {
-			list = append(list, d)
-		}
-	}
+	flushes := slices.DeleteFunc(pairs, func(p defects.FlushResult) bool { return !match.MatchString(p.Key()) })
+	list := slices.DeleteFunc(slices.Clone(defects.Core), func(d defects.Defect) bool { return !match.MatchString(d.Name) })
 	if len(flushes)+len(list) == 0 {
 		return fmt.Errorf("nothing matches %q", only)
 	}

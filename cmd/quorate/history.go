@@ -29,7 +29,6 @@ func newHistoryCommand() *cobra.Command {
 
 func newHistoryCheck() *cobra.Command {
 	var c historyCheck
-	var prof command.Profile
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE...",
 		Short: "Say whether what the clients of runs saw is linearizable",
@@ -79,10 +78,10 @@ many operations it looked at, in which it found nothing wrong.`,
 				return err
 			}
 			c.out = cmd.OutOrStdout()
-			return prof.Run(func() error { return c.run(list) })
+			return c.run(list)
 		},
 	}
-	prof.Register(cmd)
+	command.Profiled(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&c.json, "json", false, "print a line of JSON for each run")
 	f.StringVar(&c.pictures, "picture", "", "a directory for porcupine's pages, one for each run that is not linearizable, with its marks beside the operations")
@@ -224,7 +223,7 @@ func (c *historyCheck) run(list []historyFile) error {
 				table.Flush()
 				return err
 			}
-			worst = worse(worst, exitOf(v))
+			worst = worst.Worse(exitOf(v))
 			if text != "" {
 				explained = append(explained, text)
 			}
@@ -238,7 +237,7 @@ func (c *historyCheck) run(list []historyFile) error {
 			}
 			return err
 		}
-		worst = worse(worst, exitOf(v))
+		worst = worst.Worse(exitOf(v))
 		if c.json {
 			if err := json.NewEncoder(c.out).Encode(r); err != nil {
 				return err

@@ -180,7 +180,7 @@ func TestHistoryExitCodes(t *testing.T) {
 		{exitHolds, exitHolds, exitHolds}, {exitHolds, exitLimit, exitLimit}, {exitHolds, exitViolated, exitViolated},
 		{exitLimit, exitViolated, exitViolated}, {exitLimit, exitLimit, exitLimit},
 	} {
-		require.Equal(t, row.both, worse(row.a, row.b), fmt.Sprint(row))
-		require.Equal(t, row.both, worse(row.b, row.a), fmt.Sprint(row))
+		require.Equal(t, row.both, row.a.Worse(row.b), fmt.Sprint(row))
+		require.Equal(t, row.both, row.b.Worse(row.a), fmt.Sprint(row))
 	}
 }

@@ -45,7 +45,6 @@ var program = &command.Program{
 
 const groupRuns = "runs"
 
-// verdict is an answer that is not an error, as an exit code.
 // one and some are for commands with one argument, and with at least one, or else this
 // error.
 func one(missing string) cobra.PositionalArgs {
@@ -85,17 +84,7 @@ func matching(cmd *cobra.Command) {
 	}
 }
 
-// worse is the one of two verdicts that counts more: a violation more than what was not tried,
-// and that more than a limit.
-func worse(a, b verdict) verdict {
-	for _, v := range []verdict{exitViolated, exitUsage, exitLimit} {
-		if a == v || b == v {
-			return v
-		}
-	}
-	return exitHolds
-}
-
+// verdict is an answer that is not an error, as an exit code.
 type verdict = command.Verdict
 
 // Exit codes.

@@ -32,7 +32,6 @@ type proveFlags struct {
 	without string
 	mutate  string
 	guard   string
-	profile command.Profile
 }
 
 func newProve() *cobra.Command {
@@ -54,9 +53,7 @@ is evidence, not proof: the argument for all states is the text.`,
   quorate prove leader-completeness -without VotedForIsDurable
   quorate prove -list`,
 		ValidArgs: proofNames(),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return f.profile.Run(func() error { return f.prove(cmd, args) })
-		},
+		RunE:      f.prove,
 	}
 	flags := cmd.Flags()
 	flags.IntVar(&f.samples, "samples", proof.DefaultSamples, "states drawn for each proof")
@@ -77,7 +74,7 @@ is evidence, not proof: the argument for all states is the text.`,
 	}
 	command.Complete(cmd, "mutate", command.Fixed(mutations...))
 	command.Complete(cmd, "drop-guard", command.Fixed(slices.Sorted(slices.Values(spec.Module().Guards))...))
-	f.profile.Register(cmd)
+	command.Profiled(cmd)
 	return cmd
 }
 
@@ -183,7 +180,7 @@ func (f *proveFlags) prove(cmd *cobra.Command, names []string) error {
 		if err != nil {
 			return err
 		}
-		worst = worse(worst, verdict(r.ExitCode()))
+		worst = worst.Worse(verdict(r.ExitCode()))
 	}
 	return worst.Err()
 }

@@ -42,7 +42,6 @@ func newTraceCheck() *cobra.Command {
 	var runFile string
 	var kafkaLog, stats bool
 	var out command.Output
-	var prof command.Profile
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE...",
 		Short: "Say whether recorded runs are behaviours of the specification",
@@ -92,10 +91,10 @@ read or written, 3 a search budget was used up before an answer.`,
 					run.Unlogged = recordings[0].Run.Unlogged
 				}
 			}
-			return prof.Run(func() error { return checkTraces(cmd, recordings, run, opt, asJSON, stats, &out) })
+			return checkTraces(cmd, recordings, run, opt, asJSON, stats, &out)
 		},
 	}
-	prof.Register(cmd)
+	command.Profiled(cmd)
 	out.Register(cmd)
 	f := cmd.Flags()
 	f.Lookup("format").Usage = "text, json, or the past of a rejected run as svg, html or itf"
@@ -221,7 +220,7 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, run *traces.Run, o
 			return errors.Join(show(), err)
 		}
 		res, beside, judged := report.Traces, report.Setup, report.Verdict()
-		worst = worse(worst, traceExits[judged])
+		worst = worst.Worse(traceExits[judged])
 		if res.Rejection != nil && out.Draws() {
 			out.Behaviours = append(out.Behaviours, res.Rejection.Behaviour(rec.Name))
 		}

@@ -91,15 +91,12 @@ func writeRecording(dir, kind string, run *traces.Run, events map[int32][]event.
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(dir, traces.RunFile)
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+	f, err := os.OpenFile(filepath.Join(dir, traces.RunFile), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
 	}
-	if _, err := f.Write(append(text, '\n')); err != nil {
-		return errors.Join(err, f.Close())
-	}
-	if err := f.Close(); err != nil {
+	_, err = f.Write(append(text, '\n'))
+	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
 	for id, list := range events {
@@ -120,13 +117,7 @@ func writeEvents(path string, list []event.Event) (err error) {
 	if err != nil {
 		return err
 	}
-	w := event.NewWriter(z, list[0].Node)
-	for i := range list {
-		if err := w.Write(&list[i]); err != nil {
-			return err
-		}
-	}
-	if err := w.Flush(); err != nil {
+	if err := event.NewWriter(z, list[0].Node).WriteGroup(list); err != nil {
 		return err
 	}
 	return z.Close()

@@ -43,7 +43,7 @@ before an answer.`,
 				if err != nil {
 					return err
 				}
-				worst = worse(worst, traceExits[s.Verdict])
+				worst = worst.Worse(traceExits[s.Verdict])
 				if asJSON {
 					err = json.NewEncoder(cmd.OutOrStdout()).Encode(struct {
 						Name string `json:"name"`
