@@ -67,18 +67,14 @@ func (v *validator) unrecorded(s *state) (list []*state) {
 			return s.nodes(d, func(n *clusterid.Node) bool { return v.ids.FlushMeta(n, min(d, 1)) })
 		})
 	}
-	try(func(s *state) bool {
-		w := s.controller()
-		ok := v.boot.DeleteZero(&w.Controller)
-		s.take(w.Controller)
-		return ok
-	})
-	try(func(s *state) bool {
-		w := s.controller()
-		ok := v.boot.DeleteLegacy(&w.Controller)
-		s.take(w.Controller)
-		return ok
-	})
+	for _, remove := range []func(*bootstrap.Controller) bool{v.boot.DeleteZero, v.boot.DeleteLegacy} {
+		try(func(s *state) bool {
+			w := s.controller()
+			ok := remove(&w.Controller)
+			s.take(w.Controller)
+			return ok
+		})
+	}
 	return list
 }
 

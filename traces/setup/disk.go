@@ -14,23 +14,21 @@ import (
 const maxDirs = 16
 
 // dir is a log directory, of which nothing need be known yet.
-func (s *state) dir(d int) (*directory, *refusal) {
-	if d >= maxDirs {
-		return nil, because("log directory %d: at most %d are looked at", d, maxDirs)
-	}
+func (s *state) dir(d int) *directory {
+	need(d < maxDirs, "log directory %d: at most %d are looked at", d, maxDirs)
 	for len(s.dirs) <= d {
 		s.dirs = append(s.dirs, directory{})
 	}
-	return &s.dirs[d], nil
+	return &s.dirs[d]
 }
 
 // meta is a file as the specification has it. What has no number yet gets one.
-func (v *validator) meta(s *state, m event.Meta) (out clusterid.Meta, r *refusal) {
+func (v *validator) meta(s *state, m event.Meta) (out clusterid.Meta) {
 	switch m.Form {
 	case event.Missing:
-		return clusterid.Meta{}, nil
+		return clusterid.Meta{}
 	case event.Unreadable:
-		return clusterid.Meta{Form: clusterid.Broken}, nil
+		return clusterid.Meta{Form: clusterid.Broken}
 	case event.V0: // with an id it says what version 1 says
 		if out.Form = clusterid.V1; m.Cluster == "" {
 			out.Form = clusterid.VersionZero
@@ -42,9 +40,9 @@ func (v *validator) meta(s *state, m event.Meta) (out clusterid.Meta, r *refusal
 	default:
 		out.Form = clusterid.V2
 	}
-	out.ID, r = v.cluster(m.Cluster)
+	out.ID = v.cluster(m.Cluster)
 	out.Dir = s.number(m.Directory)
-	return out, r
+	return out
 }
 
 // number is that of a directory id, 0 of none. One that nobody has seen before is, if the
@@ -102,51 +100,31 @@ func (s *state) formatted() {
 	s.c.Meta, s.c.MetaOld, s.c.MetaPending, s.c.MetaUnsynced = usable(s.dirs[0].now), 0, 0, 0
 }
 
-func (v *validator) beginFormat(_ *node, s *state, e *event.Event) *refusal {
-	d, r := s.dir(0)
-	if r != nil {
-		return r
-	}
+func (v *validator) beginFormat(_ *node, s *state, e *event.Event) {
+	d := s.dir(0)
 	d.known, s.zeroKnown = true, true
-	if !v.boot.BeginFormat(&s.c, 0xff) {
-		return v.not(e)
-	}
-	return nil
+	v.enabled(e, v.boot.BeginFormat(&s.c, 0xff))
 }
 
 // formatStep is a step on disk of format, in its order.
-func (v *validator) formatStep(_ *node, s *state, e *event.Event) *refusal {
-	if s.c.FormatStep == 0 {
-		return because("no run of format is under way")
-	}
-	if next := v.rules.Bootstrap.FormatSteps[s.c.FormatStep-1].String(); next != e.Action {
-		return because("the next step of format is %s", next)
-	}
-	if _, ok := v.boot.FormatStep(&s.c); !ok {
-		return v.not(e)
-	}
+func (v *validator) formatStep(_ *node, s *state, e *event.Event) {
+	need(s.c.FormatStep != 0, "no run of format is under way")
+	next := v.rules.Bootstrap.FormatSteps[s.c.FormatStep-1].String()
+	need(next == e.Action, "the next step of format is %s", next)
+	_, ok := v.boot.FormatStep(&s.c)
+	v.enabled(e, ok)
 	switch d := &s.dirs[0]; e.Action {
 	case bootstrap.RenameZero.String():
-		if e.Zero == nil {
-			return because("the event does not say what is in the zero checkpoint")
-		}
+		need(e.Zero != nil, "the event does not say what is in the zero checkpoint")
 		s.c.Zero = v.zero(e.Zero)
 	case bootstrap.RenameMeta.String():
-		if e.Meta == nil {
-			return because("the event does not say what is in meta.properties")
-		}
-		meta, r := v.meta(s, *e.Meta)
-		if r != nil {
-			return r
-		}
-		if r := differ(e.Action, "meta.unflushed", false, e.Meta.Unflushed); r != nil {
-			return r
-		}
+		need(e.Meta != nil, "the event does not say what is in meta.properties")
+		meta := v.meta(s, *e.Meta)
+		agree(e.Action, "meta.unflushed", false, e.Meta.Unflushed)
 		d.now = meta
 	case bootstrap.FlushMetaDirectory.String():
 		d.disk = d.now
 	}
-	return nil
 }
 
 // zero is the zero checkpoint as the specification has it.
@@ -162,146 +140,91 @@ func (v *validator) zero(f *event.File) bootstrap.ZeroFile {
 
 // format is a directory that format has given its file: one of data, or of a node that is no
 // controller.
-func (v *validator) format(_ *node, s *state, e *event.Event) *refusal {
-	d, r := s.dir(e.Dir)
-	if r != nil {
-		return r
-	}
-	if e.Meta == nil {
-		return because("the event does not say what is in meta.properties")
-	}
-	meta, r := v.meta(s, *e.Meta)
-	if r != nil {
-		return r
-	}
+func (v *validator) format(_ *node, s *state, e *event.Event) {
+	d := s.dir(e.Dir)
+	need(e.Meta != nil, "the event does not say what is in meta.properties")
+	meta := v.meta(s, *e.Meta)
 	n := s.n
-	if !v.ids.Format(&n, meta.ID) {
-		return v.not(e)
-	}
-	if r := differ(e.Action, "meta.clusterId", v.clusterName(n.Meta[0].ID), v.clusterName(meta.ID), "meta.unflushed", false, e.Meta.Unflushed); r != nil {
-		return r
-	}
+	v.enabled(e, v.ids.Format(&n, meta.ID))
+	agree(e.Action, "meta.clusterId", v.clusterName(n.Meta[0].ID), v.clusterName(meta.ID), "meta.unflushed", false, e.Meta.Unflushed)
 	d.now, d.known = meta, true
 	if e.Dir == 0 {
 		s.formatted()
 	}
-	return nil
 }
 
-func (v *validator) writeMeta(_ *node, s *state, e *event.Event) *refusal {
-	d, r := s.dir(e.Dir)
-	if r != nil {
-		return r
-	}
-	if e.Meta == nil {
-		return because("the event does not say what is in meta.properties")
-	}
+func (v *validator) writeMeta(_ *node, s *state, e *event.Event) {
+	d := s.dir(e.Dir)
+	need(e.Meta != nil, "the event does not say what is in meta.properties")
 	if d.now.ID != clusterid.NoID && d.now.Dir == 0 && d.now.Form != clusterid.Missing {
 		// A file without a directory id is completed, which says nothing of cluster ids.
-		meta, r := v.meta(s, *e.Meta)
-		if r != nil {
-			return r
-		}
+		meta := v.meta(s, *e.Meta)
 		d.now, s.idle = meta, true
-		return nil
+		return
 	}
 	missing := d.now.Form == clusterid.Missing
 	if missing && slices.Contains(s.names, e.Meta.Directory) && e.Meta.Directory != "" {
-		return differ(e.Action, "meta.directory", "a new one", e.Meta.Directory)
+		agree(e.Action, "meta.directory", "a new one", e.Meta.Directory)
 	}
-	if !s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.WriteMeta(n, min(e.Dir, 1)) }) {
-		return v.not(e)
-	}
+	v.enabled(e, s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.WriteMeta(n, min(e.Dir, 1)) }))
 	s.drawn()
 	was := v.metaText(s, d.now)
-	meta, r := v.meta(s, *e.Meta)
-	if r != nil {
-		return r
-	}
+	meta := v.meta(s, *e.Meta)
 	if meta == d.now {
 		was = v.metaText(s, d.now)
 	}
 	s.formatted()
-	return differ(e.Action, "meta", was, v.metaText(s, meta), "meta.unflushed", false, e.Meta.Unflushed)
+	agree(e.Action, "meta", was, v.metaText(s, meta), "meta.unflushed", false, e.Meta.Unflushed)
 }
 
-func (v *validator) flushMeta(_ *node, s *state, e *event.Event) *refusal {
-	d, r := s.dir(e.Dir)
-	if r != nil {
-		return r
-	}
+func (v *validator) flushMeta(_ *node, s *state, e *event.Event) {
+	d := s.dir(e.Dir)
 	if s.n.Stage == clusterid.Down || s.n.Stage == clusterid.Exited || d.now == d.disk { // format, or nothing to flush
 		s.idle = d.now == d.disk
 		d.disk = d.now
-		return nil
+		return
 	}
-	if !s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.FlushMeta(n, min(e.Dir, 1)) }) {
-		return v.not(e)
-	}
+	v.enabled(e, s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.FlushMeta(n, min(e.Dir, 1)) }))
 	s.formatted()
-	return nil
 }
 
 // failMeta: to the specification a flush that fails is a file that could not be written. What
 // a start finds may be the one or the other.
-func (v *validator) failMeta(_ *node, s *state, e *event.Event) *refusal {
-	d, r := s.dir(e.Dir)
-	if r != nil {
-		return r
-	}
+func (v *validator) failMeta(_ *node, s *state, e *event.Event) {
+	d := s.dir(e.Dir)
 	was := d.now
 	d.now = d.disk
-	if !s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.FailMeta(n, min(e.Dir, 1)) }) {
-		return v.not(e)
-	}
+	v.enabled(e, s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.FailMeta(n, min(e.Dir, 1)) }))
 	if d = &s.dirs[e.Dir]; was != d.disk {
 		d.now = was
 	}
-	return nil
 }
 
 // setMemory: the node's memory is in two places, the requests of its replica and its state
 // machine, which follow each other.
-func (v *validator) setMemory(_ *node, s *state, e *event.Event) *refusal {
-	if e.ID == nil {
-		return because("the event does not say which id")
-	}
-	id, r := v.cluster(*e.ID)
-	if r != nil {
-		return r
-	}
+func (v *validator) setMemory(_ *node, s *state, e *event.Event) {
+	need(e.ID != nil, "the event does not say which id")
+	id := v.cluster(*e.ID)
 	if s.n.Stage == clusterid.Known && id == s.n.Mem {
 		s.idle = true
-		return nil
+		return
 	}
-	if len(s.dirs) == 0 {
-		return because("nothing is known of the log directories")
-	}
-	if !s.nodes(0, func(n *clusterid.Node) bool { return v.ids.SetMemory(n) }) {
-		return v.not(e)
-	}
-	return differ(e.Action, "clusterId", v.clusterName(s.n.Mem), *e.ID)
+	need(len(s.dirs) != 0, "nothing is known of the log directories")
+	v.enabled(e, s.nodes(0, v.ids.SetMemory))
+	agree(e.Action, "clusterId", v.clusterName(s.n.Mem), *e.ID)
 }
 
-func (v *validator) adopt(_ *node, s *state, e *event.Event) *refusal {
-	if e.ID == nil {
-		return because("the event does not say which id")
-	}
-	if len(s.dirs) == 0 {
-		return because("nothing is known of the log directories")
-	}
-	if !s.nodes(0, func(n *clusterid.Node) bool { return v.ids.Adopt(n, &n.Log, n.HighWatermark, clusterid.NoID) }) {
-		return v.not(e)
-	}
-	return differ(e.Action, "clusterId", v.clusterName(s.n.Target), *e.ID)
+func (v *validator) adopt(_ *node, s *state, e *event.Event) {
+	need(e.ID != nil, "the event does not say which id")
+	need(len(s.dirs) != 0, "nothing is known of the log directories")
+	v.enabled(e, s.nodes(0, func(n *clusterid.Node) bool { return v.ids.Adopt(n, &n.Log, n.HighWatermark, clusterid.NoID) }))
+	agree(e.Action, "clusterId", v.clusterName(s.n.Target), *e.ID)
 }
 
 // fetch is the first fetch from another leader, for which a node that does not know its
 // cluster drops its log. The others are the replica's.
-func (v *validator) fetch(_ *node, s *state, e *event.Event) *refusal {
-	if !e.Drops {
-		return because("an event of a fetch that drops nothing")
-	}
+func (v *validator) fetch(_ *node, s *state, e *event.Event) {
+	need(e.Drops, "an event of a fetch that drops nothing")
 	s.n.Endpoints = 3
 	ok := s.nodes(0, func(n *clusterid.Node) bool {
 		if n.Stage != clusterid.Unknown {
@@ -310,40 +233,27 @@ func (v *validator) fetch(_ *node, s *state, e *event.Event) *refusal {
 		v.ids.Fetch(n, &clusterid.Cluster{}, 1, clusterid.NoID)
 		return true
 	})
-	if !ok {
-		return because("Fetch drops no log: the node knows its cluster")
-	}
+	need(ok, "Fetch drops no log: the node knows its cluster")
 	s.n.Endpoints = 1
 	s.forget()
 	s.c.Up, s.c.Phase, s.c.Image, s.claimed = 0, bootstrap.Standby, bootstrap.Image{}, 0 // another state machine
 	s.c.Zero, s.c.ZeroPending = bootstrap.NoZero, 0
-	return nil
 }
 
 // register: the active controller knows the id that its log has, or, below the metadata.version
 // that has ids, that of its own directories.
-func (v *validator) register(_ *node, s *state, e *event.Event) *refusal {
-	if e.ID == nil {
-		return because("the event does not say with which id")
-	}
-	id, r := v.cluster(*e.ID)
-	if r != nil {
-		return r
-	}
+func (v *validator) register(_ *node, s *state, e *event.Event) {
+	need(e.ID != nil, "the event does not say with which id")
+	id := v.cluster(*e.ID)
 	own := s.ownID(id)
-	if len(s.dirs) == 0 || !s.nodes(0, func(n *clusterid.Node) bool { return v.ids.Register(n, own) }) {
-		return v.not(e)
-	}
-	return differ(e.Action, "clusterId", v.clusterName(s.n.Mem), *e.ID)
+	v.enabled(e, len(s.dirs) > 0 && s.nodes(0, func(n *clusterid.Node) bool { return v.ids.Register(n, own) }))
+	agree(e.Action, "clusterId", v.clusterName(s.n.Mem), *e.ID)
 }
 
 // ownID is the cluster id that the leader has: that of the log, or, if there is none in it, one
 // of which nothing is known but this.
 func (s *state) ownID(otherwise clusterid.ID) clusterid.ID {
-	ids := s.baseIDs
-	for _, one := range s.log[:s.handed] {
-		_, ids = one.apply(bootstrap.Image{}, ids)
-	}
+	_, ids := s.applied()
 	if id := ids.Stable().ID; id != clusterid.NoID {
 		return id
 	}
@@ -351,7 +261,7 @@ func (s *state) ownID(otherwise clusterid.ID) clusterid.ID {
 }
 
 // join: the node finds itself among the voters, as it has asked for or an operator has.
-func (v *validator) join(_ *node, s *state, e *event.Event) *refusal {
+func (v *validator) join(_ *node, s *state, e *event.Event) {
 	own := s.ownID(s.n.Mem)
 	ok := len(s.dirs) > 0 && s.nodes(0, func(n *clusterid.Node) bool {
 		if n.Log[0] == 0 { // it has read the voters, which are no records of the machine
@@ -362,16 +272,10 @@ func (v *validator) join(_ *node, s *state, e *event.Event) *refusal {
 		}
 		return v.ids.AddVoter(n)
 	})
-	if !ok {
-		return v.not(e)
-	}
-	return nil
+	v.enabled(e, ok)
 }
 
-func (v *validator) timeout(_ *node, s *state, e *event.Event) *refusal {
-	if !s.nodes(0, func(n *clusterid.Node) bool { return v.ids.Timeout(n) }) {
-		return v.not(e)
-	}
+func (v *validator) timeout(_ *node, s *state, e *event.Event) {
+	v.enabled(e, s.nodes(0, v.ids.Timeout))
 	s.stopped = true
-	return nil
 }

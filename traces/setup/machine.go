@@ -12,7 +12,7 @@ import (
 // The state machine: what it begins with, what it applies, and its snapshots.
 
 // begin is the start of the state machine.
-func (v *validator) begin(_ *node, s *state, e *event.Event) *refusal {
+func (v *validator) begin(_ *node, s *state, e *event.Event) {
 	found := s.snapshot
 	if e.Snap != nil {
 		if s.n.Stage == clusterid.Down && found == 0 { // nothing was recorded of the process before
@@ -22,16 +22,11 @@ func (v *validator) begin(_ *node, s *state, e *event.Event) *refusal {
 			s.snapshot, s.loaded, found = e.Snap.End, e.Snap.End, e.Snap.End
 			s.base, s.baseIDs = bootstrap.Image{}, clusterid.Image{}
 		}
-		if r := differ(e.Action, "snapshot", found, e.Snap.End); r != nil {
-			return r
-		}
+		agree(e.Action, "snapshot", found, e.Snap.End)
 		if s.base == (bootstrap.Image{}) {
 			var id clusterid.ID
 			if e.Image != nil {
-				var r *refusal
-				if id, r = v.cluster(e.Image.Cluster); r != nil {
-					return r
-				}
+				id = v.cluster(e.Image.Cluster)
 			}
 			if s.base, s.baseIDs = v.snapshotAt(e.Snap.End, id); s.base == (bootstrap.Image{}) && e.Image != nil {
 				s.base.Version = v.ofLevel(e.Image.Level)
@@ -39,11 +34,9 @@ func (v *validator) begin(_ *node, s *state, e *event.Event) *refusal {
 			}
 		}
 	} else if found > 0 {
-		return differ(e.Action, "snapshot", found, 0)
+		agree(e.Action, "snapshot", found, 0)
 	}
-	if r := v.files(s, e); r != nil {
-		return r
-	}
+	v.files(s, e)
 	if len(s.dirs) == 0 || s.c.Meta == 0 {
 		s.c.Meta = 1 // the node would not run; what it found is the business of the other concern
 	}
@@ -53,33 +46,27 @@ func (v *validator) begin(_ *node, s *state, e *event.Event) *refusal {
 	if e.Old {
 		old = 1
 	}
-	if !v.boot.Start(&w.Controller, old) {
-		return v.not(e)
-	}
+	v.enabled(e, v.boot.Start(&w.Controller, old))
 	w.Loaded = loaded
 	s.take(w.Controller)
 	s.claimed, s.once = 0, nil
-	if r := v.image(s, w, e); r != nil {
-		return r
-	}
-	return v.rightID(s, e)
+	v.image(s, w, e)
+	v.rightID(s, e)
 }
 
 // files holds the bootstrap files against those that the specification knows.
-func (v *validator) files(s *state, e *event.Event) *refusal {
+func (v *validator) files(s *state, e *event.Event) {
 	switch {
 	case e.Old && e.Image != nil: // the state machine has it in a snapshot's place
 		s.c.Zero = v.zero(&event.File{Records: 1, Level: e.Image.Level})
 	case e.Zero != nil && s.c.Zero == bootstrap.NoZero && s.zeroKnown:
-		return differ(e.Action, "zero checkpoint", "none", "loaded")
+		agree(e.Action, "zero checkpoint", "none", "loaded")
 	case e.Zero != nil && s.zeroKnown && s.c.Zero != bootstrap.Torn:
-		if r := differ(e.Action, "zero checkpoint", v.fileText(v.file(s.c.Zero.Content())), v.fileText(*e.Zero)); r != nil {
-			return r
-		}
+		agree(e.Action, "zero checkpoint", v.fileText(v.file(s.c.Zero.Content())), v.fileText(*e.Zero))
 	case e.Zero != nil:
 		s.c.Zero, s.zeroKnown, s.c.HadZero = v.zero(e.Zero), true, 1
 	case e.Zero == nil && s.snapshot == 0 && s.c.Zero != bootstrap.NoZero:
-		return differ(e.Action, "zero checkpoint", "loaded", "none")
+		agree(e.Action, "zero checkpoint", "loaded", "none")
 	case e.Zero == nil && s.snapshot == 0:
 		s.zeroKnown = true
 	}
@@ -94,7 +81,6 @@ func (v *validator) files(s *state, e *event.Event) *refusal {
 	}
 	s.c.Legacy = legacy
 	s.legacyKnown = e.Legacy == nil || legacy != bootstrap.NoContent
-	return nil
 }
 
 func (v *validator) fileText(f event.File) string {
@@ -105,15 +91,13 @@ func (v *validator) fileText(f event.File) string {
 }
 
 // replay is records that matter, and those before them that do not.
-func (v *validator) replay(n *node, s *state, e *event.Event) *refusal {
+func (v *validator) replay(n *node, s *state, e *event.Event) {
 	if e.Base < s.loaded || e.End <= e.Base {
-		return differ(e.Action, "base", fmt.Sprintf("at least %d", s.loaded), e.Base)
+		agree(e.Action, "base", fmt.Sprintf("at least %d", s.loaded), e.Base)
 	}
-	if r := v.tie(n, e, e.End); r != nil {
-		return r
-	}
+	v.tie(n, e, e.End)
 	if n.replica.tied(e.Inc, e.After) && !n.replica.holds(e.Base, e.End, e.Epoch) {
-		return because("the log of the replica has no records of epoch %d from offset %d to %d", e.Epoch, e.Base, e.End)
+		panic(because("the log of the replica has no records of epoch %d from offset %d to %d", e.Epoch, e.Base, e.End))
 	}
 	w := s.controller()
 	if e.Base > s.loaded && s.loaded > 0 {
@@ -121,12 +105,9 @@ func (v *validator) replay(n *node, s *state, e *event.Event) *refusal {
 	}
 	leads := s.claimed > 0 && e.Epoch == s.claimed
 	for _, one := range v.batch(s, e) {
-		if one.r != nil {
-			return one.r
-		}
 		if leads {
 			if s.handed == len(s.log) || !one.same(s.log[s.handed]) {
-				return because("a record of its own epoch is applied that this leader has not handed over: %s", one.text)
+				panic(because("a record of its own epoch is applied that this leader has not handed over: %s", one.text))
 			}
 			one.record = s.log[s.handed]
 		} else {
@@ -143,25 +124,20 @@ func (v *validator) replay(n *node, s *state, e *event.Event) *refusal {
 		to++
 	}
 	if broken := bootstrap.EffectOf(&w.Log, w.at).Broken; broken {
-		return violated("TransactionClosed")
+		panic(violated("TransactionClosed"))
 	}
-	if !v.boot.Replay(&w.Controller, to) {
-		return v.not(e)
-	}
+	v.enabled(e, v.boot.Replay(&w.Controller, to))
 	s.loaded = e.End
-	if r := v.image(s, w, e); r != nil {
-		return r
-	}
+	v.image(s, w, e)
 	s.take(w.Controller)
 	v.fold(s)
-	return v.rightID(s, e)
+	v.rightID(s, e)
 }
 
 // part is a record of a batch as the specification has it.
 type part struct {
 	record
 	text string
-	r    *refusal
 }
 
 func (p part) same(r record) bool {
@@ -171,10 +147,7 @@ func (p part) same(r record) bool {
 // batch are the records of an event that matter. In a bootstrap without a transaction the
 // first is all of it.
 func (v *validator) batch(s *state, e *event.Event) (list []part) {
-	boot, ids := s.base, s.baseIDs
-	for _, r := range s.log[:s.handed] {
-		boot, ids = r.apply(boot, ids)
-	}
+	boot, ids := s.applied()
 	for _, one := range e.Records {
 		p := part{text: text(one)}
 		switch one.Kind {
@@ -187,7 +160,7 @@ func (v *validator) batch(s *state, e *event.Event) (list []part) {
 			}
 		case event.ClusterIDRec:
 			p.isID = true
-			p.id, p.r = v.cluster(one.Cluster)
+			p.id = v.cluster(one.Cluster)
 		default:
 			p.kind = kindOf(one.Kind)
 		}
@@ -198,20 +171,15 @@ func (v *validator) batch(s *state, e *event.Event) (list []part) {
 }
 
 // tie holds up to where a machine has applied against what the replica knew to be committed.
-func (v *validator) tie(n *node, e *event.Event, end int64) *refusal {
-	if !n.replica.tied(e.Inc, e.After) || end <= n.replica.committed {
-		return nil
+func (v *validator) tie(n *node, e *event.Event, end int64) {
+	if n.replica.tied(e.Inc, e.After) && end > n.replica.committed {
+		because("the machine has applied the log up to %d, and its replica knew it to be committed up to %d", end, n.replica.committed).raise("NoUncommittedReplay")
 	}
-	r := violated("NoUncommittedReplay")
-	r.why = fmt.Sprintf("the machine has applied the log up to %d, and its replica knew it to be committed up to %d", end, n.replica.committed)
-	return r
 }
 
 // takeSnapshot: there may be records before its end that nobody has told of.
-func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) *refusal {
-	if r := v.tie(n, e, e.End); r != nil {
-		return r
-	}
+func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) {
+	v.tie(n, e, e.End)
 	w := s.controller()
 	later := max(s.loaded, e.End)
 	if n.replica.tied(e.Inc, e.After) {
@@ -221,38 +189,25 @@ func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) *refusal {
 		w.others(earlier)
 		w.Loaded = w.at
 	}
-	if !v.boot.TakeSnapshot(&w.Controller) {
-		return v.not(e)
-	}
-	if r := v.image(s, w, e); r != nil {
-		r.properties = []string{"SnapshotStable"}
-		return r
-	}
+	v.enabled(e, v.boot.TakeSnapshot(&w.Controller))
+	v.image(s, w, e, "SnapshotStable")
 	s.older = append(s.older, taken{s.snapshot, s.base, s.baseIDs})
-	boot, ids := s.base, s.baseIDs
-	for _, r := range s.log[:s.handed] {
-		boot, ids = r.apply(boot, ids)
-	}
-	s.base, s.baseIDs = boot, ids
+	s.base, s.baseIDs = s.applied()
 	s.log, s.handed = slices.Clone(s.log[s.handed:]), 0
 	s.loaded = max(s.loaded, e.End)
 	s.snapshot = e.End
 	s.take(w.Controller)
-	return nil
 }
 
 // installSnapshot puts the state of a snapshot of another node in the place of what there was.
-func (v *validator) installSnapshot(_ *node, s *state, e *event.Event) *refusal {
+func (v *validator) installSnapshot(_ *node, s *state, e *event.Event) {
 	if e.Snap == nil || e.Image == nil {
-		return because("the event does not say which snapshot, and what it has")
+		panic(because("the event does not say which snapshot, and what it has"))
 	}
 	if e.Snap.End <= s.loaded {
-		return differ(e.Action, "snapshot.end", fmt.Sprintf("above %d", s.loaded), e.Snap.End)
+		agree(e.Action, "snapshot.end", fmt.Sprintf("above %d", s.loaded), e.Snap.End)
 	}
-	id, r := v.cluster(e.Image.Cluster)
-	if r != nil {
-		return r
-	}
+	id := v.cluster(e.Image.Cluster)
 	s.forget()
 	s.snapshot, s.loaded = e.Snap.End, e.Snap.End
 	if s.base, s.baseIDs = v.snapshotAt(e.Snap.End, id); s.base == (bootstrap.Image{}) {
@@ -262,31 +217,22 @@ func (v *validator) installSnapshot(_ *node, s *state, e *event.Event) *refusal 
 	w := s.controller()
 	w.Image = bootstrap.Image{Version: s.base.Version, Rest: s.base.Rest}
 	s.take(w.Controller)
-	if r := v.image(s, w, e); r != nil {
-		r.properties = []string{"SnapshotStable", "SnapshotCarriesID"}
-		return r
-	}
-	return v.rightID(s, e)
+	v.image(s, w, e, "SnapshotStable", "SnapshotCarriesID")
+	v.rightID(s, e)
 }
 
 // deleteZero: the snapshot that has replaced it is the one at which the log starts.
-func (v *validator) deleteZero(n *node, s *state, e *event.Event) *refusal {
+func (v *validator) deleteZero(n *node, s *state, e *event.Event) {
 	w := s.controller()
 	if n.replica.tied(e.Inc, e.After) && n.replica.logStart == 0 {
 		w.LogStart = 0
 	}
-	if !v.boot.DeleteZero(&w.Controller) {
-		return v.not(e)
-	}
+	v.enabled(e, v.boot.DeleteZero(&w.Controller))
 	s.take(w.Controller)
-	return nil
 }
 
-func (v *validator) deleteLegacy(_ *node, s *state, e *event.Event) *refusal {
+func (v *validator) deleteLegacy(_ *node, s *state, e *event.Event) {
 	w := s.controller()
-	if !v.boot.DeleteLegacy(&w.Controller) {
-		return v.not(e)
-	}
+	v.enabled(e, v.boot.DeleteLegacy(&w.Controller))
 	s.take(w.Controller)
-	return nil
 }

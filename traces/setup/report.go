@@ -49,6 +49,14 @@ func because(format string, args ...any) *refusal {
 	return &refusal{why: fmt.Sprintf(format, args...)}
 }
 
+// raise ends the step with a refusal, if there is one, which violates the properties.
+func (r *refusal) raise(properties ...string) {
+	if r != nil {
+		r.properties = properties
+		panic(r)
+	}
+}
+
 func violated(properties ...string) *refusal {
 	r := because("%s does not hold after it", strings.Join(properties, " and "))
 	r.properties = properties
@@ -125,10 +133,7 @@ func (v *validator) describe(s *state) string {
 	}
 	if s.c.Up == 1 {
 		add("%s", s.c.Phase)
-		m := s.base
-		for _, r := range s.log[:s.handed] {
-			m, _ = r.apply(m, clusterid.Image{})
-		}
+		m, _ := s.applied()
 		image := fmt.Sprintf("metadata.version %d", v.file(m.Stable().Version).Level)
 		if m.Tx != 0 {
 			image += ", in a transaction"

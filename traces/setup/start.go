@@ -17,20 +17,11 @@ var roles = map[string]clusterid.Role{
 
 // start holds what a process finds against what a crash can have left, and what it decides
 // against the table of starts.
-func (v *validator) start(_ *node, s *state, e *event.Event) *refusal {
+func (v *validator) start(_ *node, s *state, e *event.Event) {
 	f := e.Found
-	if f == nil {
-		return because("the event does not say what was found")
-	}
-	if r := v.find(s, f); r != nil {
-		return r
-	}
-	var r *refusal
-	snapID, r1 := v.cluster(f.SnapID)
-	zeroID, r2 := v.cluster(f.ZeroID)
-	if r = first(r1, r2); r != nil {
-		return r
-	}
+	need(f != nil, "the event does not say what was found")
+	v.find(s, f)
+	snapID, zeroID := v.cluster(f.SnapID), v.cluster(f.ZeroID)
 	s.n.Role = roles[f.Role]
 	s.n.Zero, s.n.ZeroID = 0, zeroID
 	if f.Zero && f.Role != event.Broker {
@@ -44,14 +35,12 @@ func (v *validator) start(_ *node, s *state, e *event.Event) *refusal {
 		n.SnapID = snapID // of the log itself nobody knows what is committed
 		return ids.Start(n, 1)
 	})
-	if !ok {
-		return v.not(e)
-	}
+	v.enabled(e, ok)
 	exits := s.n.Stage == clusterid.Exited
 	if e.Fatal != "" {
 		// For a reason that the specification does not have, too: to it that is a crash.
 		s.n.Stage, s.stopped = clusterid.Exited, true
-		return nil
+		return
 	}
 	id := ""
 	if e.ID != nil {
@@ -59,47 +48,26 @@ func (v *validator) start(_ *node, s *state, e *event.Event) *refusal {
 	}
 	target := s.n.Target
 	drops := f.Log && target == clusterid.NoID && v.rules.ClusterID.Discards && !rules.StaticMayDiscover
-	if r := differ(e.Action, "fatal", exits, false, "clusterId", v.clusterName(target), id, "drops", drops, e.Drops); r != nil {
-		return r
-	}
+	agree(e.Action, "fatal", exits, false, "clusterId", v.clusterName(target), id, "drops", drops, e.Drops)
 	if e.Drops {
 		s.forget()
 		s.c.Zero, s.c.ZeroPending = bootstrap.NoZero, 0 // it is below the directory of the log
 	}
 	s.formatted()
-	return nil
-}
-
-func first(list ...*refusal) *refusal {
-	for _, r := range list {
-		if r != nil {
-			return r
-		}
-	}
-	return nil
 }
 
 // find compares what a process finds with what the specification has on disk, as far as that
 // is known.
-func (v *validator) find(s *state, f *event.Found) *refusal {
-	if len(f.Dirs) == 0 {
-		return because("no log directory was found")
-	}
-	if _, r := s.dir(len(f.Dirs) - 1); r != nil {
-		return r
-	}
-	if len(s.dirs) > len(f.Dirs) {
-		return because("%d log directories were found, and there were %d", len(f.Dirs), len(s.dirs))
-	}
+func (v *validator) find(s *state, f *event.Found) {
+	need(len(f.Dirs) != 0, "no log directory was found")
+	s.dir(len(f.Dirs) - 1)
+	need(len(s.dirs) <= len(f.Dirs), "%d log directories were found, and there were %d", len(f.Dirs), len(s.dirs))
 	var fields []any
 	for i := range f.Dirs {
 		d := &s.dirs[i]
 		if d.known {
 			was, names := d.now, slices.Clone(s.names)
-			found, r := v.meta(s, f.Dirs[i])
-			if r != nil {
-				return r
-			}
+			found := v.meta(s, f.Dirs[i])
 			name := "meta.properties"
 			if i > 0 {
 				name = "meta.properties of a data directory"
@@ -113,10 +81,7 @@ func (v *validator) find(s *state, f *event.Found) *refusal {
 			}
 			continue
 		}
-		meta, r := v.meta(s, f.Dirs[i])
-		if r != nil {
-			return r
-		}
+		meta := v.meta(s, f.Dirs[i])
 		if i == 0 && s.c.FormatRun > 0 { // it was being formatted
 			fields = append(fields, "meta.properties is there", s.c.Meta != 0, meta.Form != clusterid.Missing)
 		}
@@ -135,32 +100,26 @@ func (v *validator) find(s *state, f *event.Found) *refusal {
 	}
 	if r := differ("Start", fields...); r != nil {
 		r.why = "a crash does not leave what was found"
-		return r
+		panic(r)
 	}
-	if r := v.findSnapshot(s, f); r != nil {
-		return r
-	}
+	v.findSnapshot(s, f)
 	if !f.Legacy {
 		s.c.Legacy, s.legacyKnown = bootstrap.NoContent, true
 	}
-	return nil
 }
 
 // findSnapshot: a start finds the latest snapshot that was taken, or one that was not whole
 // before is not there; or one that was installed, as its replica has recorded.
-func (v *validator) findSnapshot(s *state, f *event.Found) *refusal {
-	id, r := v.cluster(f.SnapID)
-	if r != nil {
-		return r
-	}
+func (v *validator) findSnapshot(s *state, f *event.Found) {
+	id := v.cluster(f.SnapID)
 	all := append(slices.Clone(s.older), taken{s.snapshot, s.base, s.baseIDs})
 	s.log, s.handed, s.older, s.loaded = nil, 0, nil, 0
 	s.base, s.baseIDs, s.snapshot = bootstrap.Image{}, clusterid.Image{}, f.Snapshot
 	if f.Snapshot == 0 {
 		if !slices.ContainsFunc(all, func(t taken) bool { return t.end == 0 }) && s.zeroKnown {
-			return differ("Start", "snapshot", all[len(all)-1].end, f.Snapshot)
+			agree("Start", "snapshot", all[len(all)-1].end, f.Snapshot)
 		}
-		return nil
+		return
 	}
 	s.loaded = f.Snapshot
 	at := slices.IndexFunc(all, func(t taken) bool { return t.end == f.Snapshot })
@@ -168,18 +127,14 @@ func (v *validator) findSnapshot(s *state, f *event.Found) *refusal {
 	case at >= 0:
 		s.base, s.baseIDs = all[at].boot, all[at].ids
 	case s.zeroKnown && all[0].end > f.Snapshot:
-		return differ("Start", "snapshot", all[0].end, f.Snapshot)
+		agree("Start", "snapshot", all[0].end, f.Snapshot)
 	default:
 		s.base, s.baseIDs = v.snapshotAt(f.Snapshot, id)
 		if last := all[len(all)-1]; s.base == (bootstrap.Image{}) && last.end > 0 && last.end < f.Snapshot {
 			s.base, s.baseIDs = last.boot, last.ids // nothing that matters was told of since
 		}
 	}
-	if r := differ("Start", "snapshot.clusterId", v.clusterName(s.baseIDs.ID), f.SnapID); r != nil {
-		r.properties = []string{"SnapshotCarriesID"}
-		return r
-	}
-	return nil
+	differ("Start", "snapshot.clusterId", v.clusterName(s.baseIDs.ID), f.SnapID).raise("SnapshotCarriesID")
 }
 
 // snapshotAt is what a snapshot holds: what all nodes have said of the records below its end,
@@ -200,8 +155,8 @@ func (v *validator) snapshotAt(end int64, id clusterid.ID) (bootstrap.Image, clu
 	case m.Level > 0:
 		ids.Version = 1
 	}
-	if known, r := v.cluster(m.Cluster); r == nil {
-		ids.ID = known
+	if v.numbers(m.Cluster) {
+		ids.ID = v.cluster(m.Cluster)
 	}
 	return bootstrap.Image{Version: content, Rest: content}, ids
 }

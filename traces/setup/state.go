@@ -135,19 +135,21 @@ func (v *validator) ofLevel(level int16) bootstrap.Content {
 	return v.content(event.File{Level: level})
 }
 
+// numbers says whether a cluster id has a number, or can get one.
+func (v *validator) numbers(id string) bool {
+	return id == "" || slices.Contains(v.clusters, id) || len(v.clusters) < int(clusterid.Drawn4)
+}
+
 // cluster gives a cluster id a number.
-func (v *validator) cluster(id string) (clusterid.ID, *refusal) {
+func (v *validator) cluster(id string) clusterid.ID {
+	need(v.numbers(id), "cluster id %q is one more than the %d that the specification can tell apart", id, len(v.clusters))
 	if id == "" {
-		return clusterid.NoID, nil
+		return clusterid.NoID
 	}
-	i := slices.Index(v.clusters, id)
-	if i < 0 {
-		if i = len(v.clusters); i == int(clusterid.Drawn4) {
-			return 0, because("cluster id %q is one more than the %d that the specification can tell apart", id, i)
-		}
+	if !slices.Contains(v.clusters, id) {
 		v.clusters = append(v.clusters, id)
 	}
-	return clusterid.ID(i + 1), nil
+	return clusterid.ID(slices.Index(v.clusters, id) + 1)
 }
 
 func (v *validator) clusterName(id clusterid.ID) string {
@@ -165,14 +167,20 @@ func (v *validator) fold(s *state) {
 	if s.handed < most {
 		return
 	}
-	boot, ids := s.base, s.baseIDs
-	for _, r := range s.log[:s.handed] {
-		boot, ids = r.apply(boot, ids)
-	}
+	boot, ids := s.applied()
 	if boot.Tx == 0 {
 		s.base, s.baseIDs = boot, ids
 		s.log, s.handed = slices.Clone(s.log[s.handed:]), 0
 	}
+}
+
+// applied is what all amounts to that the machine has applied.
+func (s *state) applied() (bootstrap.Image, clusterid.Image) {
+	boot, ids := s.base, s.baseIDs
+	for _, r := range s.log[:s.handed] {
+		boot, ids = r.apply(boot, ids)
+	}
+	return boot, ids
 }
 
 // apply replays a record as both specifications do.

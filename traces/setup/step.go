@@ -9,21 +9,29 @@ import (
 )
 
 // step takes an event as the action that it names. A refusal says why that cannot be.
-func (v *validator) step(n *node, s *state, e *event.Event) *refusal {
-	if s.stopped {
-		return because("the process has said that it ends")
-	}
+func (v *validator) step(n *node, s *state, e *event.Event) (r *refusal) {
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case *refusal:
+			r = p
+		default:
+			panic(p)
+		}
+	}()
+	need(!s.stopped, "the process has said that it ends")
 	take := v.actions()[e.Concern][e.Action]
-	if take == nil {
-		return because("there is no action of this name that a node takes")
-	}
+	need(take != nil, "there is no action of this name that a node takes")
 	if e.Concern == event.Bootstrap && len(s.dirs) == 0 && e.Action == "Start" {
 		s.dirs = []directory{{now: clusterid.Meta{Form: clusterid.V1}, known: false}}
 	}
-	return take(n, s, e)
+	take(n, s, e)
+	return nil
 }
 
-type action func(n *node, s *state, e *event.Event) *refusal
+// action changes a state as an event says. Where the event cannot be, it ends with a panic of a
+// refusal: by need, enabled and agree.
+type action func(n *node, s *state, e *event.Event)
 
 func (v *validator) actions() map[string]map[string]action {
 	format := map[string]action{
@@ -45,11 +53,19 @@ func (v *validator) actions() map[string]map[string]action {
 	}
 }
 
-// not says which guard has refused the action.
-func (v *validator) not(e *event.Event) *refusal {
-	if v.refused.Guard == 0 {
-		return because("%s changes nothing", e.Action)
+// need refuses the event unless something holds.
+func need(holds bool, format string, args ...any) {
+	if !holds {
+		panic(because(format, args...))
 	}
+}
+
+// enabled refuses the event unless its action was taken, and says by which guard.
+func (v *validator) enabled(e *event.Event, taken bool) {
+	if taken {
+		return
+	}
+	need(v.refused.Guard != 0, "%s changes nothing", e.Action)
 	name, action := "", ""
 	if e.Concern == event.Bootstrap {
 		name, action = bootstrap.GuardName(v.refused.Guard), bootstrap.Action(v.refused.Action).String()
@@ -58,8 +74,11 @@ func (v *validator) not(e *event.Event) *refusal {
 	}
 	r := because("%s is not enabled: guard %s is false", action, name)
 	r.guard = name
-	return r
+	panic(r)
 }
+
+// agree refuses the event if fields differ.
+func agree(action string, fields ...any) { differ(action, fields...).raise() }
 
 // differ compares fields, and says which are not the same: each is a name, what the
 // specification has, and what was recorded.
@@ -86,36 +105,30 @@ func show(x any) string {
 }
 
 // image compares what the machine has with what was observed of it.
-func (v *validator) image(s *state, w *view, e *event.Event) *refusal {
+// What differs violates the properties.
+func (v *validator) image(s *state, w *view, e *event.Event, properties ...string) {
 	if e.Image == nil {
-		return because("the event does not say what the state machine has")
+		because("the event does not say what the state machine has").raise(properties...)
 	}
 	if s.c.Old == 1 || w.Old == 1 {
-		return nil // what software before KIP-1170 loads as committed no log says
+		return // what software before KIP-1170 loads as committed no log says
 	}
 	m := w.ImageAt(w.Loaded)
-	ids := s.baseIDs
-	boot := s.base
-	for _, r := range s.log[:s.handed] {
-		boot, ids = r.apply(boot, ids)
-	}
-	return differ(e.Action,
+	_, ids := s.applied()
+	differ(e.Action,
 		"image.level", v.file(m.Stable().Version).Level, e.Image.Level,
 		"image.clusterId", v.clusterName(ids.Stable().ID), e.Image.Cluster,
-		"image.open", m.Tx != 0, e.Image.Open)
+		"image.open", m.Tx != 0, e.Image.Open).raise(properties...)
 }
 
 // rightID: what a node has applied of a cluster is of the cluster whose id it has.
-func (v *validator) rightID(s *state, e *event.Event) *refusal {
+func (v *validator) rightID(s *state, e *event.Event) {
 	if e.Fatal != "" {
 		s.stopped = true
-		return nil
+		return
 	}
 	own := v.clusterName(s.n.Mem)
-	if own == "" || e.Image == nil || e.Image.Cluster == "" || e.Image.Cluster == own {
-		return nil
+	if own != "" && e.Image != nil && e.Image.Cluster != "" && e.Image.Cluster != own {
+		because("a node of cluster %q has applied the id of cluster %q", own, e.Image.Cluster).raise("RightID")
 	}
-	r := violated("RightID")
-	r.why = fmt.Sprintf("a node of cluster %q has applied the id of cluster %q", own, e.Image.Cluster)
-	return r
 }
