@@ -40,20 +40,12 @@ func (s *specCast) snapshots(r *kraft.Replica) Snapshots {
 
 // Snapshot implements Cast.
 func (s *specCast) Snapshot(id kraft.ID, end kraft.Offset) error {
-	if !s.take(kraft.ActionTakeSnapshot, id, nil, kraft.Args{Count: int64(end)}) {
-		return fmt.Errorf("%s may not take a snapshot that ends at %d", id, end)
-	}
-	s.calm()
-	return nil
+	return s.command(kraft.ActionTakeSnapshot, id, int64(end), fmt.Sprintf("may not take a snapshot that ends at %d", end))
 }
 
 // AdvanceLogStart implements Cast.
 func (s *specCast) AdvanceLogStart(id kraft.ID, to kraft.Offset) error {
-	if !s.take(kraft.ActionAdvanceLogStart, id, nil, kraft.Args{Count: int64(to)}) {
-		return fmt.Errorf("%s holds no snapshot that ends at %d, or its log starts there", id, to)
-	}
-	s.calm()
-	return nil
+	return s.command(kraft.ActionAdvanceLogStart, id, int64(to), fmt.Sprintf("holds no snapshot that ends at %d, or its log starts there", to))
 }
 
 // Verified implements Cast.

@@ -158,6 +158,16 @@ func (s *specCast) calm() {
 	}
 }
 
+// command takes an action that a script asks for, and what must follow. The error says why the
+// replica cannot.
+func (s *specCast) command(a kraft.ActionID, id kraft.ID, count int64, cannot string) error {
+	if !s.take(a, id, nil, kraft.Args{Count: count}) {
+		return fmt.Errorf("%s %s", id, cannot)
+	}
+	s.calm()
+	return nil
+}
+
 // duty does one thing that a replica has to do.
 func (s *specCast) duty(id kraft.ID) bool {
 	r, w := s.at(id), &s.wants[id-1]
@@ -357,9 +367,13 @@ func (s *specCast) Timeout(id kraft.ID) error {
 	return nil
 }
 
-// resigned notes whom a leader that resigns would have as its successor: the voter
+// resign ends the lead of a replica, and notes whom it would have as its successor: the voter
 // with most of the log.
-func (s *specCast) resigned(id kraft.ID, ends [kraft.MaxReplicas]kraft.Offset) {
+func (s *specCast) resign(a kraft.ActionID, id kraft.ID, cannot string) error {
+	ends := s.at(id).End
+	if !s.take(a, id, nil, kraft.Args{}) {
+		return fmt.Errorf("%s %s", id, cannot)
+	}
 	best := kraft.Nobody
 	for i := 1; i <= len(s.replicas); i++ {
 		if v := kraft.ID(i); v != id && s.ctx.VotersOf(s.at(id)).Has(v) && (best == kraft.Nobody || ends[v-1] > ends[best-1]) {
@@ -367,6 +381,8 @@ func (s *specCast) resigned(id kraft.ID, ends [kraft.MaxReplicas]kraft.Offset) {
 		}
 	}
 	s.wants[id-1].successor = best
+	s.calm()
+	return nil
 }
 
 // Refused implements Cast. That the fetch timer fires at once, and then that of the pre-vote, is
@@ -382,20 +398,12 @@ func (s *specCast) Refused(id kraft.ID) error {
 
 // Flush implements Cast.
 func (s *specCast) Flush(id kraft.ID) error {
-	if !s.take(kraft.ActionFlush, id, nil, kraft.Args{Count: int64(s.at(id).Log.End())}) {
-		return fmt.Errorf("%s has nothing to flush", id)
-	}
-	s.calm()
-	return nil
+	return s.command(kraft.ActionFlush, id, int64(s.at(id).Log.End()), "has nothing to flush")
 }
 
 // Append implements Cast.
 func (s *specCast) Append(id kraft.ID, records int) error {
-	if !s.take(kraft.ActionAppend, id, nil, kraft.Args{Count: int64(records)}) {
-		return fmt.Errorf("%s does not lead", id)
-	}
-	s.calm()
-	return nil
+	return s.command(kraft.ActionAppend, id, int64(records), "does not lead")
 }
 
 // Read implements Cast.
@@ -426,22 +434,10 @@ func (s *specCast) Crash(id kraft.ID, keep kraft.Offset) error {
 
 // CheckQuorum implements Cast.
 func (s *specCast) CheckQuorum(id kraft.ID) error {
-	ends := s.at(id).End
-	if !s.take(kraft.ActionCheckQuorumResign, id, nil, kraft.Args{}) {
-		return fmt.Errorf("%s does not lead others", id)
-	}
-	s.resigned(id, ends)
-	s.calm()
-	return nil
+	return s.resign(kraft.ActionCheckQuorumResign, id, "does not lead others")
 }
 
 // Resign implements Cast.
 func (s *specCast) Resign(id kraft.ID) error {
-	ends := s.at(id).End
-	if !s.take(kraft.ActionResign, id, nil, kraft.Args{}) {
-		return fmt.Errorf("%s does not lead", id)
-	}
-	s.resigned(id, ends)
-	s.calm()
-	return nil
+	return s.resign(kraft.ActionResign, id, "does not lead")
 }
