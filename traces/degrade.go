@@ -103,6 +103,5 @@ var degradable = map[string]event.StateFields{
 
 // Degradable are the names of what Degrade can take away.
 func Degradable() []string {
-	names := slices.Sorted(maps.Keys(degradable))
-	return names
+	return slices.Sorted(maps.Keys(degradable))
 }

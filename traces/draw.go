@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/report"
@@ -21,23 +22,6 @@ type lastly struct {
 	line string // file:line
 }
 
-// history are the latest events that the next event of node n depends on, and what else
-// their nodes did since, in an order in which they may have happened.
-func (v *validator) history(n int) []lastly {
-	var list []lastly
-	for _, e := range v.causes(n, mostDrawn) {
-		i := v.who.Index(e.Node)
-		d := &v.queue.Nodes[i]
-		for k := max(0, d.Taken-order.RingSize); k < d.Taken; k++ {
-			if p := d.Ring[k%order.RingSize]; p.Inc == e.Inc && p.Seq == e.Seq {
-				list = append(list, lastly{p, fmt.Sprintf("%s:%d", short(e.File), e.Line)})
-			}
-		}
-	}
-	slices.SortFunc(list, func(a, b lastly) int { return cmp.Compare(a.Order, b.Order) })
-	return list
-}
-
 // Behaviour is the causal past of a rejection and the event itself, to be drawn: a lifeline
 // for each node, and as state what the events observed.
 func (r *Rejection) Behaviour(title string) report.Behaviour {
@@ -53,14 +37,16 @@ func (r *Rejection) Behaviour(title string) report.Behaviour {
 		lines[id] = len(b.Processes)
 		b.Processes = append(b.Processes, fmt.Sprint("node ", id))
 	}
-	seen := map[int32]event.State{}
-	state := func() []checker.Field {
-		var fields []checker.Field
+	seen := map[string]string{} // what was last observed, by path
+	state := func(node int32, s event.State) (fields []checker.Field) {
 		for _, id := range r.nodes {
-			s := seen[id]
 			add := func(has event.StateFields, name string, value any) {
-				if s.Has&has != 0 {
-					fields = append(fields, checker.Field{Path: fmt.Sprintf("node %d.%s", id, name), Value: fmt.Sprint(value)})
+				path := fmt.Sprintf("node %d.%s", id, name)
+				if id == node && s.Has&has != 0 {
+					seen[path] = fmt.Sprint(value)
+				}
+				if text, ok := seen[path]; ok {
+					fields = append(fields, checker.Field{Path: path, Value: text})
 				}
 			}
 			add(event.HasRole, "role", s.Role)
@@ -73,53 +59,42 @@ func (r *Rejection) Behaviour(title string) report.Behaviour {
 		}
 		return fields
 	}
-	b.Trace = append(b.Trace, report.TraceStep{Process: -1, Fields: state()})
+	b.Trace = append(b.Trace, report.TraceStep{Process: -1})
 	for _, p := range r.drawn {
 		step := report.TraceStep{Process: lines[p.Node], Actor: fmt.Sprint("node ", p.Node), Step: cmp.Or(p.Action, "(not logged)") + " " + p.line}
 		if p.Recv {
-			step.Message = p.Got
+			step.Message = p.GotID.Arrow(p.GotKind)
 		}
 		if p.Send != "" {
-			step.Sends = []report.Sent{{Message: p.Sent, To: lines[p.To]}}
+			step.Sends = []report.Sent{{Message: p.SentID.Arrow(p.Send), To: lines[p.To]}}
 		}
-		seen[p.Node] = merged(seen[p.Node], p.State)
-		step.Fields = state()
+		step.Fields = state(p.Node, p.State)
 		b.Trace = append(b.Trace, step)
 	}
 	return b
 }
 
-// merged is what is known after an event of what was observed before it and by it.
-func merged(old, now event.State) event.State {
-	for _, f := range []struct {
-		has  event.StateFields
-		copy func()
-	}{
-		{event.HasRole, func() { old.Role = now.Role }}, {event.HasEpoch, func() { old.Epoch = now.Epoch }},
-		{event.HasLeader, func() { old.Leader = now.Leader }}, {event.HasVoted, func() { old.Voted = now.Voted }},
-		{event.HasLogEnd, func() { old.LogEnd = now.LogEnd }}, {event.HasFlushed, func() { old.Flushed = now.Flushed }},
-		{event.HasHighWatermark, func() { old.HighWatermark = now.HighWatermark }},
-	} {
-		if now.Has&f.has != 0 {
-			f.copy()
-			old.Has |= f.has
-		}
-	}
-	return old
-}
-
-// draw keeps what a picture of a rejection needs.
-func (v *validator) draw(n int, r *Rejection) {
+// withPast adds to a rejection of the next event of node n the events that led there: the latest
+// for its text, and more for a picture, in an order in which they may have happened.
+func (v *validator) withPast(n int, r *Rejection) *Rejection {
 	r.nodes = v.who.IDs
-	r.drawn = v.history(n)
-	d := &v.queue.Nodes[n]
-	last := lastly{v.queue.PastOf(n, &d.Event), fmt.Sprintf("%s:%d", short(r.File), r.Line)}
-	if step.Receives(&d.Event) {
-		last.Recv, last.GotID, last.GotKind = true, step.IDOf(d.Event.Recv), d.Event.Recv.Kind
+	for _, p := range v.causes(n) {
+		e := PastEvent{Node: p.Node, Inc: p.Inc, Seq: p.Seq, Action: p.Action}
+		e.File, e.Line = v.queue.Nodes[v.who.Index(p.Node)].Input.At(p.Line)
+		var what []string
+		if p.Recv {
+			what = append(what, fmt.Sprintf("received from %d", p.From))
+		}
+		if p.Send != "" {
+			what = append(what, fmt.Sprintf("sent %s %s to %d", p.Send, step.Direction(p.Answers), p.To))
+		}
+		e.What = strings.Join(what, ", ")
+		if len(r.Past) < maxPast {
+			r.Past = append(r.Past, e)
+		}
+		r.drawn = append(r.drawn, lastly{p, fmt.Sprintf("%s:%d", short(e.File), e.Line)})
 	}
-	r.drawn = append(r.drawn, last)
-	for i := range r.drawn {
-		p := &r.drawn[i]
-		p.Got, p.Sent = p.GotID.Arrow(p.GotKind), p.SentID.Arrow(p.Send)
-	}
+	slices.SortFunc(r.drawn, func(a, b lastly) int { return cmp.Compare(a.Order, b.Order) })
+	r.drawn = append(r.drawn, lastly{v.queue.PastOf(n, &v.queue.Nodes[n].Event), fmt.Sprintf("%s:%d", short(r.File), r.Line)})
+	return r
 }

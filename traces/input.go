@@ -34,6 +34,12 @@ type Input struct {
 	Where func(line int64) (file string, at int64)
 }
 
+// ReadAll reads the whole trace.
+func (in Input) ReadAll() (list []event.Event, err error) {
+	err = queued([]Input{in})[0].Each(func(e *event.Event) { list = append(list, *e) })
+	return list, err
+}
+
 // queued are inputs as the queue of events takes them.
 func queued(inputs []Input) []order.Input {
 	var list []order.Input

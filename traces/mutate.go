@@ -3,7 +3,6 @@ package traces
 import (
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"reflect"
 	"slices"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
-	"github.com/quorate/quorate/traces/internal/order"
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
@@ -81,7 +79,7 @@ const (
 func MutateFields(inputs []Input, opt Options) (*MutationReport, error) {
 	var all []Input
 	for _, in := range inputs {
-		events, err := readAll(in)
+		events, err := in.ReadAll()
 		if err != nil {
 			return nil, err
 		}
@@ -115,47 +113,29 @@ func MutateFields(inputs []Input, opt Options) (*MutationReport, error) {
 			}
 		})
 	}
-	err = func() error {
-		for {
-			n := v.queue.Choose()
-			if n < 0 {
-				if v.end().Verdict != Accepted {
-					return errors.New("the run itself is not accepted")
-				}
-				return nil
-			}
-			jobs <- job{v.clone(), n}
-			if v.take(n) != nil {
-				return errors.New("the run itself is not accepted")
-			}
-			m.report.Events++
-			if err := v.queue.Next(n); err != nil {
-				return err
-			}
-		}
-	}()
+	err = m.deal(v, jobs)
 	close(jobs)
 	wait.Wait()
 	return m.report, err
 }
 
-func readAll(in Input) ([]event.Event, error) {
-	s, err := in.Open()
-	if err != nil {
-		return nil, err
-	}
-	defer order.CloseSource(s)
-	var list []event.Event
-	for {
-		var e event.Event
-		switch err := s.Read(&e); {
-		case err == io.EOF:
-			return list, nil
-		case err != nil:
-			return nil, order.Malformed(in.Name, err)
+// deal goes through the run, and makes a job of each event.
+func (m *mutator) deal(v *validator, jobs chan<- job) error {
+	rejected := errors.New("the run itself is not accepted")
+	for n := v.queue.Choose(); n >= 0; n = v.queue.Choose() {
+		jobs <- job{v.clone(), n}
+		if v.take(n) != nil {
+			return rejected
 		}
-		list = append(list, e)
+		m.report.Events++
+		if err := v.queue.Next(n); err != nil {
+			return err
+		}
 	}
+	if v.end().Verdict != Accepted {
+		return rejected
+	}
+	return nil
 }
 
 // clone is the validator at its present position; its sources must be in memory.
@@ -607,15 +587,13 @@ func copyEvent(e *event.Event) *event.Event {
 	c := *e
 	message := func(m event.Message) event.Message {
 		if m.Diverging != nil {
-			d := *m.Diverging
-			m.Diverging = &d
+			m.Diverging = new(*m.Diverging)
 		}
 		m.Records = slices.Clone(m.Records)
 		return m
 	}
 	if e.Recv != nil {
-		m := message(*e.Recv)
-		c.Recv = &m
+		c.Recv = new(message(*e.Recv))
 	}
 	c.Send = nil
 	for _, m := range e.Send {
@@ -627,8 +605,7 @@ func copyEvent(e *event.Event) *event.Event {
 		c.Log = &l
 	}
 	if e.Durable != nil {
-		d := *e.Durable
-		c.Durable = &d
+		c.Durable = new(*e.Durable)
 	}
 	return &c
 }

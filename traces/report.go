@@ -1,6 +1,7 @@
 package traces
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -74,11 +75,8 @@ type PastEvent struct {
 func (v *validator) about(n int) *Rejection {
 	d := &v.queue.Nodes[n]
 	e := &d.Event
-	r := &Rejection{Node: v.who.IDs[n], Inc: e.Inc, Seq: e.Seq, Action: e.Action}
+	r := &Rejection{Node: v.who.IDs[n], Inc: e.Inc, Seq: e.Seq, Action: cmp.Or(e.Action, "(not logged)")}
 	r.File, r.Line = d.Input.At(d.Source.Line())
-	if r.Action == "" {
-		r.Action = "(not logged)"
-	}
 	if e.Recv != nil {
 		r.Received = step.Describe(e.Recv)
 	}
@@ -145,9 +143,7 @@ func (v *validator) mismatch(n int) *Rejection {
 	if !v.queue.NewInc(n) && !in.Mute[n] && (best.Blocked || !best.Taken || e.Action == "") {
 		r.Nearest = v.nearest(in, n, e)
 	}
-	r.Past = v.causes(n, maxPast)
-	v.draw(n, r)
-	return r
+	return v.withPast(n, r)
 }
 
 // lineOf takes the line that says what differs, if the trace was made of a log in which
@@ -218,9 +214,7 @@ func (v *validator) violated(w *worlds.World, n int, bad checker.Props) *Rejecti
 	for i := range v.who.IDs {
 		r.Before += fmt.Sprintf("\n    node %d after it: %s, log %s", v.who.IDs[i], v.who.Replica(&w.Replicas[i]), v.who.LogText(&w.Replicas[i].Log))
 	}
-	r.Past = v.causes(n, maxPast)
-	v.draw(n, r)
-	return r
+	return v.withPast(n, r)
 }
 
 // rejection reports why the next event of node n cannot be.
@@ -255,16 +249,13 @@ func (v *validator) tooLong() *Rejection {
 // unsent reports that what node n receives next cannot have been sent by the silent node.
 func (v *validator) unsent(n int) *Rejection {
 	r := v.about(n)
-	r.Before = v.who.Replica(&v.worlds.List[0].Replicas[n])
 	id := v.who.IDs[v.scenes.Silent]
 	r.Why = "what it receives cannot have been sent"
 	if !step.Receives(&v.queue.Nodes[n].Event) || step.IDOf(v.queue.Nodes[n].Event.Recv).Sender() != id {
 		r.Why = "with it there is no way for what was received"
 	}
 	r.Why += " by node " + fmt.Sprint(id) + ", of which there is no trace, beside what else it sent; nor after up to " + fmt.Sprint(int32(v.budget.Hidden)) + " hidden steps"
-	r.Past = v.causes(n, maxPast)
-	v.draw(n, r)
-	return r
+	return v.withPast(n, r)
 }
 
 // stuck reports that every node waits for a message.
@@ -344,9 +335,7 @@ func (v *validator) stuck() *Rejection {
 	default:
 		r.Why = fmt.Sprintf("nobody can go on: the message that it handles was not sent before, and node %d waits too", id.Sender())
 	}
-	r.Past = v.causes(worst, maxPast)
-	v.draw(worst, r)
-	return r
+	return v.withPast(worst, r)
 }
 
 // unmatched is a message that was sent and not handled, in words; same: but for the
@@ -425,7 +414,7 @@ func (v *validator) handledToo(n int) int64 {
 const maxPast = 6
 
 // causes are the latest events that the next event of node n depends on.
-func (v *validator) causes(n, most int) []PastEvent {
+func (v *validator) causes(n int) (list []order.Past) {
 	type at struct {
 		n     int
 		index int64
@@ -439,8 +428,7 @@ func (v *validator) causes(n, most int) []PastEvent {
 		}
 	}
 	seen := map[at]bool{}
-	var list []PastEvent
-	for len(open) > 0 && len(list) < most {
+	for len(open) > 0 && len(list) < mostDrawn {
 		a := open[0]
 		open = open[1:]
 		d := &v.queue.Nodes[a.n]
@@ -448,22 +436,11 @@ func (v *validator) causes(n, most int) []PastEvent {
 			continue
 		}
 		seen[a] = true
-		p := &d.Ring[a.index%order.RingSize]
-		e := PastEvent{Node: p.Node, Inc: p.Inc, Seq: p.Seq, Action: p.Action}
-		e.File, e.Line = d.Input.At(p.Line)
-		if p.Recv {
-			e.What = fmt.Sprintf("received from %d", p.From)
-			if s := v.who.Index(p.From); s >= 0 {
-				open = append(open, at{s, p.FromIndex})
-			}
+		p := d.Ring[a.index%order.RingSize]
+		if s := v.who.Index(p.From); p.Recv && s >= 0 {
+			open = append(open, at{s, p.FromIndex})
 		}
-		if p.Send != "" {
-			if e.What != "" {
-				e.What += ", "
-			}
-			e.What += fmt.Sprintf("sent %s %s to %d", p.Send, step.Direction(p.Answers), p.To)
-		}
-		list = append(list, e)
+		list = append(list, p)
 		open = append(open, at{a.n, a.index - 1})
 	}
 	return list
@@ -500,10 +477,7 @@ func (r *Rejection) Text() string {
 	for _, p := range r.Waiting {
 		add("  waiting: node %d inc %d event %d %s %s (%s:%d)", p.Node, p.Inc, p.Seq, p.Action, p.What, short(p.File), p.Line)
 	}
-	for i, n := range r.Nearest {
-		if i == 2 {
-			break
-		}
+	for _, n := range r.Nearest[:min(2, len(r.Nearest))] {
 		switch n.Differences {
 		case 0:
 			add("  nearest enabled: %s, which the event is but for its name", n.Action)

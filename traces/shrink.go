@@ -52,7 +52,7 @@ func Shrink(inputs []Input, opt Options, hidden, tries int, watch func(tries, le
 	}
 	s := &shrinker{opt: opt, hidden: max(hidden, opt.Hidden), limit: tries, watch: watch, want: res.Rejection, all: map[int32][]event.Event{}}
 	for _, in := range inputs {
-		list, err := readAll(in)
+		list, err := in.ReadAll()
 		if err != nil {
 			return nil, err
 		}

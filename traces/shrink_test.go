@@ -28,7 +28,7 @@ func TestShrink(t *testing.T) {
 	var inputs []Input
 	changed := false
 	for _, in := range rec.Inputs {
-		events, err := readAll(in)
+		events, err := in.ReadAll()
 		require.NoError(t, err)
 		for i := range events {
 			e := &events[i]

@@ -1,6 +1,7 @@
 package traces
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sort"
@@ -72,10 +73,7 @@ func (v *validator) summary() Stats {
 	}
 	v.tell(&s)
 	for name, n := range c.ByName {
-		if name == "" {
-			name = "(not logged)"
-		}
-		s.Actions[name] = n
+		s.Actions[cmp.Or(name, "(not logged)")] = n
 	}
 	for n := range v.who.IDs {
 		s.Incarnations += v.queue.Nodes[n].Incs
@@ -85,12 +83,7 @@ func (v *validator) summary() Stats {
 			}
 		}
 	}
-	least := v.worlds.List[0]
-	for _, w := range v.worlds.List {
-		if worlds.Sum(w.Hidden[:]) < worlds.Sum(least.Hidden[:]) {
-			least = w
-		}
-	}
+	least := slices.MinFunc(v.worlds.List, func(a, b *worlds.World) int { return cmp.Compare(worlds.Sum(a.Hidden[:]), worlds.Sum(b.Hidden[:])) })
 	for _, l := range least.Bag {
 		for ; l != nil; l = l.Next {
 			if !l.Handled && !l.Parked {

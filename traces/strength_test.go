@@ -26,7 +26,7 @@ func TestStrength(t *testing.T) {
 
 	events := map[int32][]event.Event{}
 	for _, in := range list[0].Inputs {
-		list, err := readAll(in)
+		list, err := in.ReadAll()
 		require.NoError(t, err)
 		events[list[0].Node.ID] = list
 	}

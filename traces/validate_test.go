@@ -150,7 +150,7 @@ func TestReasons(t *testing.T) {
 func read(t testing.TB, inputs []Input) [][]event.Event {
 	var all [][]event.Event
 	for _, in := range inputs {
-		events, err := readAll(in)
+		events, err := in.ReadAll()
 		require.NoError(t, err)
 		all = append(all, events)
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -66,22 +65,12 @@ so; ` + "`quorate trace check -hidden N`" + ` looks for what is not shown.`,
 func readEvents(inputs []traces.Input) (map[int32][]event.Event, error) {
 	events := map[int32][]event.Event{}
 	for _, in := range inputs {
-		s, err := in.Open()
+		list, err := in.ReadAll()
 		if err != nil {
 			return nil, err
 		}
-		for {
-			var e event.Event
-			if err = s.Read(&e); err != nil {
-				break
-			}
+		for _, e := range list {
 			events[e.Node.ID] = append(events[e.Node.ID], e)
-		}
-		if c, ok := s.(io.Closer); ok {
-			c.Close()
-		}
-		if err != io.EOF {
-			return nil, err
 		}
 	}
 	return events, nil

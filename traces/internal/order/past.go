@@ -8,7 +8,6 @@ import (
 // Past is an event as the validator remembers it.
 type Past struct {
 	Node, Inc int32
-	index     int64 // among all events of the node, from 0
 	Line, Seq int64
 	Action    string
 	From      int32 // who sent what it received
@@ -22,13 +21,12 @@ type Past struct {
 	State         event.State
 	GotID, SentID step.MessageID
 	GotKind       string
-	Got, Sent     string // GotID and SentID in words, in a report
 }
 
 // PastOf is the next event of node n, as it will be remembered.
 func (q *Queue) PastOf(n int, e *event.Event) Past {
 	d := &q.Nodes[n]
-	p := Past{Node: q.Who.IDs[n], Inc: e.Inc, index: d.Taken, Line: d.Source.Line(), Seq: e.Seq, Action: e.Action, Order: q.Stats.Events, State: e.State}
+	p := Past{Node: q.Who.IDs[n], Inc: e.Inc, Line: d.Source.Line(), Seq: e.Seq, Action: e.Action, Order: q.Stats.Events, State: e.State}
 	switch {
 	case e.Action != "":
 	case e.Attach != nil:
@@ -40,16 +38,8 @@ func (q *Queue) PastOf(n int, e *event.Event) Past {
 		m := &e.Send[0]
 		p.Send, p.Answers, p.To, p.SentID = m.Kind, m.Response, step.IDOf(m).Receiver(), step.IDOf(m)
 	}
-	return p
-}
-
-// remember puts an event into the ring of its node.
-func (q *Queue) remember(n int, e *event.Event) {
-	p := q.PastOf(n, e)
 	if step.Receives(e) {
 		p.Recv, p.From, p.FromIndex, p.GotID, p.GotKind = true, step.IDOf(e.Recv).Sender(), q.LastFrom, step.IDOf(e.Recv), e.Recv.Kind
 	}
-	d := &q.Nodes[n]
-	d.Ring[d.Taken%RingSize] = p
-	d.Taken++
+	return p
 }

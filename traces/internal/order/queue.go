@@ -57,6 +57,25 @@ func (in *Input) At(line int64) (file string, at int64) {
 	return in.Where(line)
 }
 
+// Each reads the trace from its beginning. The event is only valid within see.
+func (in *Input) Each(see func(e *event.Event)) error {
+	s, err := in.Open()
+	if err != nil {
+		return err
+	}
+	defer CloseSource(s)
+	var e event.Event
+	for {
+		switch err := s.Read(&e); {
+		case err == io.EOF:
+			return nil
+		case err != nil:
+			return Malformed(in.Name, err)
+		}
+		see(&e)
+	}
+}
+
 // Node is the position in the trace of one node.
 type Node struct {
 	Input  Input
@@ -161,17 +180,9 @@ func (q *Queue) Close() { CloseAll(q.Nodes[:]) }
 func NeverSent(inputs []Input, see func(e *event.Event)) (map[step.MessageID]bool, error) {
 	sent, missing := map[step.MessageID]bool{}, map[step.MessageID]bool{}
 	for _, in := range inputs {
-		s, err := in.Open()
-		if err != nil {
-			return nil, err
-		}
-		var e event.Event
-		for {
-			if err = s.Read(&e); err != nil {
-				break
-			}
+		err := in.Each(func(e *event.Event) {
 			if see != nil {
-				see(&e)
+				see(e)
 			}
 			if m := e.Recv; m != nil && !m.External && !sent[step.IDOf(m)] {
 				missing[step.IDOf(m)] = true
@@ -182,10 +193,9 @@ func NeverSent(inputs []Input, see func(e *event.Event)) (map[step.MessageID]boo
 					delete(missing, id)
 				}
 			}
-		}
-		CloseSource(s)
-		if err != io.EOF {
-			return nil, Malformed(in.Name, err)
+		})
+		if err != nil {
+			return nil, err
 		}
 	}
 	return missing, nil
@@ -269,7 +279,8 @@ func (q *Queue) NewInc(n int) bool { return q.Nodes[n].Event.Inc != q.Nodes[n].I
 func (q *Queue) Done(n int) {
 	d := &q.Nodes[n]
 	e := &d.Event
-	q.remember(n, e)
+	d.Ring[d.Taken%RingSize] = q.PastOf(n, e)
+	d.Taken++
 	if e.Inc != d.Inc {
 		if d.Inc != 0 {
 			q.Stats.Crashes++
