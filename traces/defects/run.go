@@ -1,7 +1,6 @@
 package defects
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -171,18 +170,16 @@ func (m *mutant) run(ctx context.Context, pkg string, args ...string) (out strin
 	cmd.Dir = filepath.Join(m.root, filepath.FromSlash(pkg))
 	cmd.Env = append([]string{"GOGC=400"}, os.Environ()...) // a third less time, unless told otherwise
 	cmd.Env = append(cmd.Env, Switch+"="+m.defect)
-	var text bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &text, &text
 	cmd.WaitDelay = time.Second
-	err = cmd.Run()
+	text, err := cmd.CombinedOutput()
 	var failed *exec.ExitError
 	switch {
 	case err == nil:
-		return text.String(), true, true, nil
+		return string(text), true, true, nil
 	case ctx.Err() != nil:
-		return text.String(), false, false, nil
+		return string(text), false, false, nil
 	case errors.As(err, &failed):
-		return text.String(), false, true, nil
+		return string(text), false, true, nil
 	}
 	return "", false, false, err
 }
@@ -274,12 +271,7 @@ func (r *Report) First() *Finding {
 			first = f
 		}
 	}
-	if first == nil && r.By(Tests) == nil {
-		return r.By(Walk)
-	} else if first == nil {
-		return r.By(Tests)
-	}
-	return first
+	return cmp.Or(first, r.By(Tests), r.By(Walk))
 }
 
 // RunCore tries defects of the core. done is called as each is, if it is not nil.

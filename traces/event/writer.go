@@ -134,8 +134,6 @@ func (w *Writer) resume(f *os.File) error {
 					return fmt.Errorf("not a trace that can be continued: %w", err)
 				}
 			}
-		}
-		if found || whole {
 			break
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/internal/step"
 )
 
 // request is one that a node received, with the events that handle it.
@@ -159,11 +160,6 @@ func complete(m, request *event.Message) {
 	}
 }
 
-var sends = map[string]kraft.ActionID{
-	event.Vote: kraft.ActionSendVoteRequest, event.Fetch: kraft.ActionSendFetch,
-	event.BeginQuorumEpoch: kraft.ActionSendBeginQuorumEpoch, event.EndQuorumEpoch: kraft.ActionSendEndQuorumEpoch,
-}
-
 func (n *node) send(l *line, rest string) error {
 	env, err := payload(rest)
 	if errors.Is(err, errNotRaft) {
@@ -191,7 +187,7 @@ func (n *node) send(l *line, rest string) error {
 		n.end()
 		return nil
 	}
-	e, err := n.begin(l, sends[env.msg.Kind])
+	e, err := n.begin(l, step.SendActions[env.msg.Kind])
 	if err != nil {
 		return err
 	}

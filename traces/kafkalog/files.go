@@ -3,6 +3,7 @@ package kafkalog
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -126,15 +127,7 @@ func inOrder(paths []string) (files []file, unread, err error) {
 	}
 	files = slices.DeleteFunc(files, func(f file) bool { return f.skip })
 	if dated {
-		slices.SortStableFunc(files, func(a, b file) int {
-			switch {
-			case a.when < b.when:
-				return -1
-			case a.when > b.when:
-				return 1
-			}
-			return 0
-		})
+		slices.SortStableFunc(files, func(a, b file) int { return cmp.Compare(a.when, b.when) })
 	}
 	return files, unread, nil
 }

@@ -47,7 +47,11 @@ func Decode(line []byte, e *Event) error {
 		return err
 	}
 	// encoding/json takes names in any case, fields twice, null, and what is left out.
-	given, want, err := tokens(line, AppendJSON(nil, e))
+	given, err := flatten(line)
+	if err != nil {
+		return err
+	}
+	want, err := flatten(AppendJSON(nil, e))
 	if err != nil {
 		return err
 	}
@@ -55,14 +59,6 @@ func Decode(line []byte, e *Event) error {
 		return fmt.Errorf("the field %q is missing, there twice, or not written as the schema has it", field)
 	}
 	return nil
-}
-
-// tokens are the paths and values of two lines, in order of their paths.
-func tokens(a, b []byte) (as, bs []string, err error) {
-	if as, err = flatten(a); err == nil {
-		bs, err = flatten(b)
-	}
-	return as, bs, err
 }
 
 // flatten lists the fields of a line as path=value.
@@ -104,24 +100,14 @@ func flatten(line []byte) (list []string, err error) {
 
 // difference is the first path that is not the same in both, empty if there is none.
 func difference(a, b []string) string {
-	for i := 0; i < max(len(a), len(b)); i++ {
-		x, y := "", ""
-		if i < len(a) {
-			x = a[i]
-		}
-		if i < len(b) {
-			y = b[i]
-		}
-		if x == y {
-			continue
-		}
-		if x == "" || y != "" && y < x {
-			x = y
-		}
-		path, _, _ := strings.Cut(x, "=")
-		return strings.TrimPrefix(path, ".")
+	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
+		a, b = a[1:], b[1:]
 	}
-	return ""
+	if len(a)+len(b) == 0 {
+		return ""
+	}
+	path, _, _ := strings.Cut(slices.Min(slices.Concat(a, b)), "=")
+	return strings.TrimPrefix(path, ".")
 }
 
 // check holds values against the tags min, max, enum and pattern.

@@ -204,14 +204,7 @@ func (ss *Engine) withLetter(s *scene, n int) []*scene {
 	var list []*scene
 	for _, w := range ways {
 		c := s
-		if len(ways) > 1 {
-			c = s.clone()
-		} else if len(ss.list) == 1 {
-			c.nodes[from] = w.nodes
-			c.bag[id] = w.letter
-			return []*scene{c}
-		}
-		if c == s {
+		if len(ways) > 1 || len(ss.list) > 1 {
 			c = s.clone()
 		}
 		c.nodes[from], c.bag[id] = w.nodes, w.letter
@@ -391,23 +384,13 @@ func (ss *Engine) merged(list []*scene) []*scene {
 }
 
 func (ss *Engine) sameScene(a, b *scene) bool {
-	if len(a.bag) != len(b.bag) || len(a.digests) != len(b.digests) {
-		return false
-	}
 	for n := range ss.who.IDs {
 		if len(a.nodes[n].list) != len(b.nodes[n].list) {
 			return false
 		}
 	}
-	for id, l := range a.bag {
-		if o := b.bag[id]; o == nil || !step.SameLetter(o, l) {
-			return false
-		}
-	}
-	for k, d := range a.digests {
-		if o, ok := b.digests[k]; !ok || o.Digest != d.Digest {
-			return false
-		}
+	if !maps.EqualFunc(a.bag, b.bag, step.SameLetter) || !step.SameDigests(a.digests, b.digests) {
+		return false
 	}
 	for n := range ss.who.IDs {
 		for _, l := range a.nodes[n].list {

@@ -137,13 +137,7 @@ func Receives(e *event.Event) bool { return e.Recv != nil && !e.Recv.External }
 func Sends(e *event.Event) []event.Message {
 	for i := range e.Send {
 		if e.Send[i].External {
-			list := append([]event.Message(nil), e.Send[:i]...)
-			for _, m := range e.Send[i:] {
-				if !m.External {
-					list = append(list, m)
-				}
-			}
-			return list
+			return slices.DeleteFunc(slices.Clone(e.Send), func(m event.Message) bool { return m.External })
 		}
 	}
 	return e.Send

@@ -74,6 +74,12 @@ var ErrorCodes = [...]int16{
 	kraft.PositionOutOfRange:  99,
 }
 
+// SendActions are those that send requests, by their kinds.
+var SendActions = map[string]kraft.ActionID{
+	event.Vote: kraft.ActionSendVoteRequest, event.Fetch: kraft.ActionSendFetch, event.FetchSnapshot: kraft.ActionSendFetchSnapshot,
+	event.BeginQuorumEpoch: kraft.ActionSendBeginQuorumEpoch, event.EndQuorumEpoch: kraft.ActionSendEndQuorumEpoch,
+}
+
 var RecordKinds = [...]string{
 	kraft.LeaderChange: event.LeaderChange, kraft.Data: event.Data, kraft.KRaftVersion: event.KRaftVersion, kraft.KRaftVoters: event.KRaftVoters,
 }

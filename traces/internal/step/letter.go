@@ -3,6 +3,7 @@ package step
 import (
 	"cmp"
 	"fmt"
+	"maps"
 
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
@@ -78,6 +79,11 @@ type Noted struct {
 	Digest uint64
 	Node   int32
 	Line   int64
+}
+
+// SameDigests says whether the same records have the same digests, whoever noted them.
+func SameDigests(a, b map[DigestKey]Noted) bool {
+	return maps.EqualFunc(a, b, func(x, y Noted) bool { return x.Digest == y.Digest })
 }
 
 func DigestKeyOf(l *kraft.Log) DigestKey {

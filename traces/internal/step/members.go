@@ -89,12 +89,7 @@ func idsOf(nodes []event.Node) []int32 {
 }
 
 func HasVoters(runs []event.Run) bool {
-	for _, r := range runs {
-		if r.Kind == event.KRaftVoters {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(runs, func(r event.Run) bool { return r.Kind == event.KRaftVoters })
 }
 
 // MayVoters are those that may be voters at some time, mayVote says whether r is one.

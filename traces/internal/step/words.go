@@ -50,10 +50,8 @@ func (m *Members) Replica(r *kraft.Replica) string {
 	}
 	if r.Granted != 0 {
 		b.WriteString(", granted by")
-		for i, id := range m.IDs {
-			if r.Granted.Has(kraft.ID(i + 1)) {
-				fmt.Fprintf(&b, " %d", id)
-			}
+		for _, id := range m.nodeIDs(r.Granted) {
+			fmt.Fprintf(&b, " %d", id)
 		}
 	}
 	if r.Role == kraft.Follower {
@@ -129,11 +127,5 @@ func (v *Verifier) guarded(g kraft.Guard, r *kraft.Replica, args kraft.Args, m *
 
 // nodeIDs are the ids of the nodes in a set.
 func (m *Members) nodeIDs(set kraft.Set) []int32 {
-	ids := []int32{}
-	for i, id := range m.IDs {
-		if set.Has(kraft.ID(i + 1)) {
-			ids = append(ids, id)
-		}
-	}
-	return ids
+	return idsOf(m.RecordedVoters(set))
 }

@@ -226,18 +226,7 @@ func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Mess
 			}
 		}
 	} else {
-		switch want.Kind {
-		case event.Vote:
-			last.Action = kraft.ActionSendVoteRequest
-		case event.BeginQuorumEpoch:
-			last.Action = kraft.ActionSendBeginQuorumEpoch
-		case event.EndQuorumEpoch:
-			last.Action = kraft.ActionSendEndQuorumEpoch
-		case event.FetchSnapshot:
-			last.Action = kraft.ActionSendFetchSnapshot
-		default:
-			last.Action = kraft.ActionSendFetch
-		}
+		last.Action = step.SendActions[want.Kind]
 	}
 	if !ws.Step.Act(last.Action, &last.After, m, args) || len(ws.Step.Sent()) == 0 {
 		return last, nil
@@ -254,9 +243,7 @@ func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Mess
 		ws.Step.Tolerate(step.ParkedFetchRefused) // it may have been
 		l.Msg.Error = kraft.NotLeaderOrFollower
 	}
-	var c step.Comparison
-	ws.Step.Message(&c, "", &l.Msg, want)
-	if c.N > 0 {
+	if !ws.Step.IsSame(l, want) {
 		return last, nil
 	}
 	return last, l

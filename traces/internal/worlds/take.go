@@ -1,6 +1,8 @@
 package worlds
 
 import (
+	"maps"
+
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
@@ -164,17 +166,7 @@ func (ws *Engine) sameWorld(a, b *World) bool {
 		!a.ghost.Chosen.SameAs(&b.ghost.Chosen) || !a.ghost.ChosenIn.SameAs(&b.ghost.ChosenIn) || a.ghost.Starts != b.ghost.Starts {
 		return false
 	}
-	for id, l := range a.Bag {
-		if !step.SameLetter(b.Bag[id], l) {
-			return false
-		}
-	}
-	for k, d := range a.Digests {
-		if o, ok := b.Digests[k]; !ok || o.Digest != d.Digest {
-			return false
-		}
-	}
-	return true
+	return maps.EqualFunc(a.Bag, b.Bag, step.SameLetter) && step.SameDigests(a.Digests, b.Digests)
 }
 
 // commit makes an outcome of an event the state of its world.
