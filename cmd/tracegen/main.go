@@ -85,7 +85,7 @@ type mode interface {
 }
 
 // modes add their flags.
-var modes = []func(*flag.FlagSet) mode{newSim}
+var modes = []func(*flag.FlagSet) mode{newSim, newReal}
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/binary"
 	"io"
 	"math/rand/v2"
@@ -14,12 +15,9 @@ import (
 // each other that it may call. What goes through is frames of Kafka's protocol, a length of
 // four bytes and so many bytes, so that a message can be lost and the next one arrive.
 type network struct {
-	links     [][]*link // from, to
-	listeners []net.Listener
-	wg        sync.WaitGroup
-	mu        sync.Mutex
-	conns     map[net.Conn]struct{} // guarded by mu
-	closed    bool                  // guarded by mu
+	links [][]*link // from, to
+	wg    sync.WaitGroup
+	end   context.CancelFunc // closes listeners and connections
 	// What became of messages.
 	passed, dropped, delayed atomic.Int64
 }
@@ -55,7 +53,8 @@ const maxFrame = 64 << 20
 // newNetwork lets each node call each other through a proxy. addr[i][j] is where node i
 // finds node j, of which to is the true address.
 func newNetwork(to []string) (w *network, addr [][]string, err error) {
-	w = &network{conns: map[net.Conn]struct{}{}}
+	ctx, end := context.WithCancel(context.Background())
+	w = &network{end: end}
 	for from := range to {
 		w.links = append(w.links, nil)
 		addr = append(addr, nil)
@@ -74,9 +73,8 @@ func newNetwork(to []string) (w *network, addr [][]string, err error) {
 				w.close()
 				return nil, nil, err
 			}
-			w.listeners = append(w.listeners, l)
 			addr[from] = append(addr[from], l.Addr().String())
-			w.wg.Go(func() { w.serve(l, target, w.links[from][i], w.links[i][from]) })
+			w.wg.Go(func() { w.serve(ctx, l, target, w.links[from][i], w.links[i][from]) })
 		}
 	}
 	return w, addr, nil
@@ -92,57 +90,28 @@ func (w *network) heal() {
 }
 
 func (w *network) close() {
-	w.mu.Lock()
-	w.closed = true
-	for _, l := range w.listeners {
-		l.Close()
-	}
-	for c := range w.conns {
-		c.Close()
-	}
-	w.mu.Unlock()
+	w.end()
 	w.wg.Wait()
 }
 
-// track lists a connection, to be closed at the end; false if that has come.
-func (w *network) track(c net.Conn) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.closed {
-		return false
-	}
-	w.conns[c] = struct{}{}
-	return true
-}
-
-func (w *network) untrack(c net.Conn) {
-	c.Close()
-	w.mu.Lock()
-	delete(w.conns, c)
-	w.mu.Unlock()
-}
-
-func (w *network) serve(l net.Listener, target string, there, back *link) {
+func (w *network) serve(ctx context.Context, l net.Listener, target string, there, back *link) {
+	context.AfterFunc(ctx, func() { l.Close() })
 	for {
 		near, err := l.Accept()
 		if err != nil {
 			return
 		}
-		if !w.track(near) {
-			near.Close()
-			return
-		}
 		w.wg.Go(func() {
-			defer w.untrack(near)
+			defer near.Close()
 			far, err := net.DialTimeout("tcp", target, time.Second)
 			if err != nil {
 				return // the node is down
 			}
-			if !w.track(far) {
+			stop := context.AfterFunc(ctx, func() {
+				near.Close()
 				far.Close()
-				return
-			}
-			defer w.untrack(far)
+			})
+			defer stop()
 			var wg sync.WaitGroup
 			wg.Go(func() {
 				w.pump(near, far, there)

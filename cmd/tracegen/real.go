@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -29,7 +28,6 @@ import (
 const nodeVariable = "QUORATE_TRACEGEN_NODE"
 
 func init() {
-	modes = append(modes, newReal)
 	if os.Getenv(nodeVariable) == "" {
 		return
 	}
@@ -237,11 +235,7 @@ func (r *realRun) writeInfo(dir string) error {
 		info.Voters = append(info.Voters, int32(i+1))
 		info.Nodes = append(info.Nodes, nodeKey{ID: int32(i + 1)})
 	}
-	text, err := json.MarshalIndent(info, "", "  ")
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, "run.json"), append(text, '\n'), 0o644)
+	return info.write(dir)
 }
 
 // underLoad runs the processes, kills some, and lets them come to rest. broken is

@@ -32,6 +32,14 @@ type runInfo struct {
 	Nodes        []nodeKey `json:"nodes"`
 }
 
+func (info *runInfo) write(dir string) error {
+	text, err := json.MarshalIndent(info, "", "  ")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, traces.RunFile), append(text, '\n'), 0o644)
+}
+
 type nodeKey struct {
 	ID  int32  `json:"id"`
 	Dir string `json:"dir"`
@@ -91,11 +99,7 @@ func (s *simulation) newRecorder(out string, cfg sim.Config, setup sim.Setup) (*
 		r.nodes = append(r.nodes, event.NewWriter(f, node))
 		r.written = append(r.written, 0)
 	}
-	text, err := json.MarshalIndent(info, "", "  ")
-	if err != nil {
-		return nil, err
-	}
-	return r, os.WriteFile(filepath.Join(dir, "run.json"), append(text, '\n'), 0o644)
+	return r, info.write(dir)
 }
 
 // file is a buffered file, compressed or not.
@@ -250,12 +254,7 @@ func (r *recorder) close(now int64) error {
 	for _, w := range r.nodes {
 		errs = append(errs, w.Close())
 	}
-	w, err := history.Create(r.path, r.history.Header)
-	if err != nil {
-		return errors.Join(append(errs, err)...)
-	}
-	errs = append(errs, r.history.Write(w), w.Close())
-	return errors.Join(errs...)
+	return errors.Join(append(errs, writeHistory(r.path, &r.history))...)
 }
 
 // judge completes the committed log of a run that went to its end, writes it, and judges what
