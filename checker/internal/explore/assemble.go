@@ -62,7 +62,7 @@ func (s *search[S]) result() (*report.Result, error) {
 	}
 	totals := s.totals()
 	totals.fill(r, s.info, s.began)
-	s.countOrbits(r)
+	r.Symmetry, r.Unreduced = s.orbits()
 	if s.limitedBy != "" {
 		r.Checkpoint = s.last
 	}

@@ -54,7 +54,7 @@ type manifest struct {
 	Distinct uint64        `json:"distinct"`
 
 	totals
-	Initial, Widest uint64
+	Initial, Widest, Unreduced uint64
 
 	Depth          int
 	Levels         []uint64
@@ -260,6 +260,7 @@ func (s *search[S]) manifest() *manifest {
 		Known: s.known, Reached: s.reached, Chunks: len(s.level), Distinct: s.distinct(),
 		DeadEnd: s.deadEnd(), totals: s.totals(),
 	}
+	_, m.Unreduced = s.orbits()
 	for i, f := range s.found {
 		m.Found[i] = storedFinding{f.fp, f.tie, uint64(f.ref)}
 	}

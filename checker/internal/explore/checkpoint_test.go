@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -40,6 +41,20 @@ func TestResumeGivesTheSameCounts(t *testing.T) {
 			resumed(t, checkpointRelay, opt, []int{8})
 		})
 	}
+	t.Run("up to symmetry", func(t *testing.T) {
+		sys := maps.Collect(SymmetricRelays())["mutated"]
+		run := func(opt Options) report.Result {
+			opt.Symmetry, opt.KeepGoing = true, true
+			r, err := Run(Interned(sys), opt)
+			require.NoError(t, err)
+			return figures(r)
+		}
+		hasty(t)
+		dir := t.TempDir()
+		require.Equal(t, "depth", run(Options{Checkpoint: dir, MaxDepth: 4}).LimitedBy)
+		require.Equal(t, "depth", run(Options{Checkpoint: dir, Resume: dir, MaxDepth: 7}).LimitedBy)
+		assert.Equal(t, run(Options{}), run(Options{Resume: dir}))
+	})
 	t.Run("plain states, little memory", func(t *testing.T) {
 		resumed(t, func() Spec[loopState] { return &loops{size: 100_000, back: 99_990} }, Options{Mem: 3 * leastMem[loopState](t, 3)}, []int{9})
 	})

@@ -51,7 +51,7 @@ func (s *search[S]) count(m *manifest) {
 		s.found[i] = finding{fp: f.FP, tie: f.Tie, ref: store.Ref(f.Ref)}
 	}
 	w.generated, w.projected, w.stuck, w.stopped = m.Generated, m.Projected, m.Stuck, m.Stopped
-	w.deadEnd = m.DeadEnd
+	w.deadEnd, s.stoodFor = m.DeadEnd, m.Unreduced
 	w.sink.fired, w.sink.Within, w.bits = m.Fired, m.Within, m.Bits
 	w.generatedNow.Store(w.generated)
 	s.depthNow.Store(uint64(m.Depth))

@@ -65,6 +65,7 @@ type search[S any] struct {
 	spec       Spec[S]
 	others     []*store.ParentLog // of workers of the run that was resumed, beyond those of this
 	before     uint64             // states in them
+	stoodFor   uint64             // by all states of that run, up to symmetry
 	number     int                // of the last checkpoint
 	last       *report.SavedAt    // that checkpoint
 	saved      time.Time          // when that was

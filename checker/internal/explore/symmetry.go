@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/report"
 )
 
 // The limits of a group of permutations. Each value of a component of a System
@@ -210,13 +209,14 @@ type turner interface {
 	permutations() (order int, stoodFor uint64)
 }
 
-// countOrbits fills in what a search up to symmetry has stood for.
-func (s *search[S]) countOrbits(r *report.Result) {
+// orbits says up to how many permutations the search goes, and for how many states it has stood.
+func (s *search[S]) orbits() (order int, unreduced uint64) {
+	unreduced = s.stoodFor
 	for _, w := range s.workers {
 		if t, ok := w.spec.(turner); ok && w.canon != nil {
-			order, stoodFor := t.permutations()
-			r.Symmetry = order
-			r.Unreduced += stoodFor
+			n, stoodFor := t.permutations()
+			order, unreduced = n, unreduced+stoodFor
 		}
 	}
+	return order, unreduced
 }
