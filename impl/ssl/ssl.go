@@ -136,7 +136,7 @@ func (t *TLS) load() error {
 		}
 		key = chain
 	}
-	if len(key)+len(chain) > 0 {
+	if len(key)+len(chain) > 0 || t.cfg.Keystore != "" {
 		if k.certificate, err = keyPair(key, chain); err != nil {
 			return fmt.Errorf("TLS: key and certificates%s: %w", in(t.cfg.Keystore), err)
 		}
@@ -147,7 +147,7 @@ func (t *TLS) load() error {
 			return fmt.Errorf("TLS: %w", err)
 		}
 	}
-	if len(authorities) > 0 {
+	if len(authorities) > 0 || t.cfg.Truststore != "" {
 		if k.roots, err = pool(authorities); err != nil {
 			return fmt.Errorf("TLS: trusted authorities%s: %w", in(t.cfg.Truststore), err)
 		}

@@ -2,6 +2,7 @@ package ssl
 
 import (
 	"encoding/hex"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -59,5 +60,15 @@ func TestDistinguishedName(t *testing.T) {
 		b, err := hex.DecodeString(der)
 		require.NoError(t, err)
 		require.Equal(t, want, DistinguishedName(b))
+	}
+}
+
+// An empty file is not the same as none, with which the authorities of the system would be trusted.
+func TestEmptyFiles(t *testing.T) {
+	empty := filepath.Join(t.TempDir(), "empty.pem")
+	require.NoError(t, os.WriteFile(empty, nil, 0o600))
+	for _, cfg := range []Config{{Keystore: empty}, {Truststore: empty}} {
+		_, err := New(cfg)
+		require.ErrorContains(t, err, empty)
 	}
 }
