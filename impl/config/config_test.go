@@ -154,7 +154,7 @@ func TestRefused(t *testing.T) {
 		"listener.security.protocol.map=CONTROLLER:SASL_SSL":                                 "f:7: listener.security.protocol.map=CONTROLLER:SASL_SSL: SASL_SSL is not supported: want PLAINTEXT or SSL",
 		"listener.security.protocol.map=CONTROLLER:SSL":                                      "f: ssl.keystore.location: is required, since listener CONTROLLER is SSL",
 		"advertised.listeners=CONTROLLER://0.0.0.0:1":                                        `f:7: advertised.listeners=CONTROLLER://0.0.0.0:1: CONTROLLER: nobody can connect to "0.0.0.0:1"`,
-		"advertised.listeners=CONTROLLER://:1":                                               `f:7: advertised.listeners=CONTROLLER://:1: "CONTROLLER://:1" is not NAME://host:port`,
+		"advertised.listeners=CONTROLLER://:0":                                               `f:7: advertised.listeners=CONTROLLER://:0: "CONTROLLER://:0" is not NAME://host:port`,
 		"advertised.listeners=B://a:1":                                                       "f:7: advertised.listeners=B://a:1: B is not in controller.listener.names, and a controller has no others",
 		"advertised.listeners=B://a:1\ncontroller.listener.names=CONTROLLER,B":               "f:7: advertised.listeners=B://a:1: B is not one of listeners",
 		"controller.quorum.voters=":                                                          "f: controller.quorum.voters: is required: want id@host:port, separated by commas; or controller.quorum.bootstrap.servers, for a dynamic voter set",

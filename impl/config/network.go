@@ -141,7 +141,7 @@ func (r *reader) listeners(key string, protocols map[string]Protocol, c *Config)
 // splitListener takes NAME://host:port apart.
 func splitListener(item string, listen bool) (name, host string, port uint16, err error) {
 	name, addr, ok := strings.Cut(item, "://")
-	if host, port, err = splitAddr(addr, listen); !ok || name == "" || err != nil {
+	if host, port, err = splitAddr(addr, true); !ok || name == "" || err != nil || port == 0 && !listen {
 		return "", "", 0, fmt.Errorf("%q is not NAME://host:port", item)
 	}
 	return strings.ToUpper(name), host, port, nil
@@ -151,9 +151,9 @@ func (r *reader) advertised(c *Config, protocols map[string]Protocol) {
 	const key = "advertised.listeners"
 	c.Advertised = r.listeners(key, protocols, c)
 	for _, l := range c.Advertised {
-		host, _, _ := splitAddr(l.Addr, false)
+		host, _, _ := splitAddr(l.Addr, true)
 		switch {
-		case !Reachable(host):
+		case host != "" && !Reachable(host): // without one it is the machine's name
 			r.refuse(key, "%s: nobody can connect to %q", l.Name, l.Addr)
 		case named(c.Listeners, l.Name).Name == "":
 			r.refuse(key, "%s is not one of listeners", l.Name)

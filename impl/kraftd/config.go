@@ -66,7 +66,7 @@ func (o *options) load(name string) error {
 	}
 	for _, v := range c.Voters {
 		o.node.Voters = append(o.node.Voters, node.Voter{ID: core.ReplicaID(v.ID), Addr: v.Addr})
-		if static && v.ID == c.NodeID && c.Controller && c.IsSet("advertised.listeners") && c.Advertised[0].Addr != v.Addr {
+		if static && v.ID == c.NodeID && c.Controller && c.IsSet("advertised.listeners") && Reached(c.Advertised[0].Addr) != v.Addr {
 			o.warnings = append(o.warnings, fmt.Sprintf("advertised.listeners has %s, but the voters of a static quorum are told %s, as controller.quorum.voters says",
 				c.Advertised[0].Addr, v.Addr))
 		}

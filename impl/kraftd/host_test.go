@@ -22,10 +22,12 @@ func TestReached(t *testing.T) {
 	require.Equal(t, "9093", port)
 	require.NotEmpty(t, host)
 
-	file, _ := setup(t, "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=n1:1\nlisteners=C://:9093\n")
-	o, err := parse("x", []string{"-config", file}, nil)
-	require.NoError(t, err)
-	require.Equal(t, net.JoinHostPort(host, "9093"), o.node.Advertised)
+	for _, key := range []string{"listeners", "advertised.listeners"} {
+		file, _ := setup(t, "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=n1:1\n"+key+"=C://:9093\n")
+		o, err := parse("x", []string{"-config", file}, nil)
+		require.NoError(t, err)
+		require.Equal(t, net.JoinHostPort(host, "9093"), o.node.Advertised)
+	}
 }
 
 // Where the voters are in the log, controller.quorum.voters does not hide advertised.listeners.

@@ -72,6 +72,9 @@ func ReadLog(path string) ([]Record, error) {
 		if err != nil {
 			return nil, err
 		}
+		if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+			return nil, lines.Wrap(fmt.Errorf("want one object in each line, found %.20q", text))
+		}
 		dec := json.NewDecoder(bytes.NewReader(text))
 		dec.DisallowUnknownFields()
 		var l logLine

@@ -28,3 +28,10 @@ func TestDamagedLogFile(t *testing.T) {
 		require.ErrorContains(t, err, "committed.ndjson:2")
 	}
 }
+
+func TestLogFileAsArray(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "committed.ndjson")
+	require.NoError(t, os.WriteFile(path, []byte("[\n{\"value\":\"1\"}\n]\n"), 0o644))
+	_, err := ReadLog(path)
+	require.ErrorContains(t, err, `want one object in each line, found "["`)
+}

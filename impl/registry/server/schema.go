@@ -46,6 +46,7 @@ func sent(r *http.Request) (v state.Schema, err error) {
 		}
 		return v, invalid("the request is no JSON: %v", err)
 	}
+	b.Schema = strings.TrimPrefix(b.Schema, "\ufeff") // of a file that was saved on Windows
 	v = state.Schema{Type: strings.ToUpper(b.SchemaType), Text: b.Schema, References: b.References, ID: max(b.ID, 0), Version: max(b.Version, 0)}
 	if v.Type == "" {
 		v.Type = avroType
