@@ -223,12 +223,14 @@ SetMinISR(s, to) ==
 ---------------------------------------------------------------------------
 \* Steps, as system.go
 
-\* An unclean election gives up what the new leader does not have.
+\* An unclean election gives up what the new leader does not have. So does the end of its
+\* recovery: a deposed leader may have acknowledged more meanwhile.
 GiveUp(s, t) ==
     LET l == t.p.leader
-    IN IF /\ t.p.leaderEpoch # s.p.leaderEpoch /\ l \notin {None, s.p.leader}
-          /\ t.p.recovering /\ l \notin s.p.isr \cup s.p.elr
-       THEN [t EXCEPT !.acked = @ \cap Numbers(t.b[l].log)] ELSE t
+    IN IF \/ /\ t.p.leaderEpoch # s.p.leaderEpoch /\ l \notin {None, s.p.leader}
+             /\ t.p.recovering /\ l \notin s.p.isr \cup s.p.elr
+          \/ s.p.recovering /\ ~t.p.recovering
+       THEN [t EXCEPT !.acked = @ \cap UNION {Numbers(t.b[b].log) : b \in t.p.isr}] ELSE t
 
 Give(s, tag, all) == {[tag |-> tag, next |-> GiveUp(s, Spread(t, 0))] : t \in {t \in all : t.p.leaderEpoch <= Epochs}}
 Spend(s, tag, all, budget, limit) ==

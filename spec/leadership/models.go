@@ -59,6 +59,10 @@ var Models = []Model{
 		Brokers: 2, MinISR: 2, Messages: 2, Epochs: 5, Crashes: 2, Cuts: 1, MinISRs: 2, Alters: 2, Prefers: true,
 	},
 	{
+		Name: "leadership-recovery", Why: "a deposed leader acknowledges a message while one that was elected uncleanly recovers",
+		Brokers: 2, MinISR: 2, Messages: 2, Epochs: 5, Crashes: 2, Cuts: 1, MinISRs: 1, Alters: 3, Prefers: true,
+	},
+	{
 		Name: "leadership-without-elr", Why: "without eligible leader replicas the last one in the ISR leads, whatever it has lost",
 		Brokers: 2, MinISR: 2, Messages: 1, Epochs: 4, Crashes: 1, Cuts: 1, Alters: 1, Prefers: true, NoELR: true, Unsafe: "AckedSurvives",
 	},

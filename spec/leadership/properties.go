@@ -12,6 +12,7 @@ const (
 	LedIfPossible
 	ReplicasOnly
 	MoveEnds
+	MovedAsAsked
 
 	ElectedFromELR
 	LastKnownElected
@@ -22,6 +23,16 @@ const (
 	AckedByISRChange
 	LedAfterCleanStop
 	TailTruncated
+	AckedByFetch
+	AckedAlone
+	AckedAgain
+	Recovered
+	JoinedNewLeader
+	HandedOver
+	BackAfterCleanStop
+	PreferredLeads
+	CrashLosesAcked
+	CrashKeepsAcked
 )
 
 // Properties lists them, in the order of their bits.
@@ -34,6 +45,7 @@ var Properties = []contract.Property{
 	{Name: "LedIfPossible", Doc: "no partition is without a leader while a replica may lead that has everything, or, if there is none left, that led last"},
 	{Name: "ReplicasOnly", Doc: "ISR and ELR have replicas of the partition only, and none in both"},
 	{Name: "MoveEnds", Doc: "no reassignment waits for a replica that it removes, or when all are in sync"},
+	{Name: "MovedAsAsked", Kind: contract.Always, Doc: "the replicas that a partition has in the end change only when somebody names others"},
 
 	{Name: "ElectedFromELR", Kind: contract.Sometimes, Doc: "the ISR is empty, and an eligible leader replica is elected"},
 	{Name: "LastKnownElected", Kind: contract.Sometimes, Doc: "ISR and ELR are empty, and who led last is elected"},
@@ -44,6 +56,16 @@ var Properties = []contract.Property{
 	{Name: "AckedByISRChange", Kind: contract.Sometimes, Doc: "a message is acknowledged since the replica that it waited for has left the ISR"},
 	{Name: "LedAfterCleanStop", Kind: contract.Sometimes, Doc: "a broker stops cleanly, comes back, and leads although nobody else was there"},
 	{Name: "TailTruncated", Kind: contract.Sometimes, Doc: "a follower gives up messages that its leader does not have"},
+	{Name: "AckedByFetch", Kind: contract.Sometimes, Doc: "a message is acknowledged as soon as the last replica of the ISR has it"},
+	{Name: "AckedAlone", Kind: contract.Sometimes, Doc: "a leader that is all of the ISR acknowledges a message as it comes"},
+	{Name: "AckedAgain", Kind: contract.Sometimes, Doc: "a second message is acknowledged"},
+	{Name: "Recovered", Kind: contract.Sometimes, Doc: "a leader that was elected uncleanly has recovered"},
+	{Name: "JoinedNewLeader", Kind: contract.Sometimes, Doc: "a replica that has messages joins the ISR of a leader other than the first"},
+	{Name: "HandedOver", Kind: contract.Sometimes, Doc: "another broker leads as soon as the leader asks to shut down"},
+	{Name: "BackAfterCleanStop", Kind: contract.Sometimes, Doc: "a broker that has stopped cleanly registers again, with its messages"},
+	{Name: "PreferredLeads", Kind: contract.Sometimes, Doc: "the preferred replica takes over from a leader that could go on"},
+	{Name: "CrashLosesAcked", Kind: contract.Sometimes, Doc: "a crash takes an acknowledged message from a replica"},
+	{Name: "CrashKeepsAcked", Kind: contract.Sometimes, Doc: "a crash leaves a replica an acknowledged message"},
 }
 
 // Check implements module.Spec.
@@ -71,25 +93,59 @@ func (m *machine) judge(a Action, s, t *State) (bad, reached contract.Props) {
 		reached |= ElectedFromELR.If(inELR && !inISR && is.Recovering == 0)
 		if is.Recovering == 1 && !inISR && !inELR {
 			reached |= LastKnownElected.If(is.Leader == was.Last)
-			kept := t.B[is.Leader].Log.numbers(MaxLog)
-			bad |= UncleanAsPromised.If(t.Acked&^kept != 0 && Set(s.Failed).Len() < min(int(s.Least), was.Replicas.Len()))
-			t.Acked &= kept
+			bad |= giveUp(s, t)
 		}
 		reached |= LedAfterCleanStop.If(a == Unfence && was.Leader == None && s.Failed == 0)
 	}
+	if was.Recovering == 1 && is.Recovering == 0 { // a deposed leader may have acknowledged more meanwhile
+		bad |= giveUp(s, t)
+		reached |= Recovered
+	}
+	bad |= MovedAsAsked.If(a != Reassign && is.Replicas&^is.Removing != was.Replicas&^was.Removing)
 	reached |= Moved.If(is.Adding|is.Removing == 0 && was.Adding|was.Removing != 0)
 	for b := range MaxBrokers {
 		reached |= AckedWhileStopping.If(t.B[b].Up == 1 && s.Failed>>b&1 == 0 && t.C.Stopping>>b&1 == 1 && t.Acked&^s.Acked&^t.B[b].Log.numbers(MaxLog) != 0)
 	}
-	reached |= AckedByISRChange.If(a == Learn && t.Acked&^s.Acked != 0)
+	if t.Acked&^s.Acked != 0 {
+		reached |= AckedByISRChange.If(a == Learn) | AckedByFetch.If(a == Fetch) | AckedAlone.If(a == Produce) | AckedAgain.If(s.Acked != 0)
+	}
+	if was.Leader != None && is.Leader != None && is.Leader != was.Leader {
+		reached |= HandedOver.If(a == ShutDown && t.C.Owes == 0) | PreferredLeads.If(a == PreferLeader && s.C.active().Has(was.Leader))
+	}
 	switch a {
+	case Register:
+		for b := range MaxBrokers {
+			reached |= BackAfterCleanStop.If(s.B[b].Clean == 1 && t.B[b].Up == 1 && t.held(1<<b) != 0)
+		}
+	case Crash:
+		who := Set(t.Failed &^ s.Failed)
+		reached |= CrashLosesAcked.If(s.Acked&s.held(who)&^t.held(who) != 0) | CrashKeepsAcked.If(s.Acked&t.held(who) != 0)
 	case AlterPartition:
 		reached |= AlterRefused.If(*is == *was)
 		reached |= Rejoined.If(s.Failed&^t.Failed != 0)
+		reached |= JoinedNewLeader.If(was.Leader != m.model.replicas().First() && t.held(is.ISR&^was.ISR) != 0)
 	case Fetch:
 		for b := range MaxBrokers {
 			reached |= TailTruncated.If(s.B[b].Log.numbers(MaxLog)&^t.B[b].Log.numbers(MaxLog) != 0)
 		}
 	}
 	return bad, reached
+}
+
+// giveUp forgets acknowledged messages that the ISR lacks after an unclean election, and says whether
+// that was promised not to happen.
+func giveUp(s, t *State) contract.Props {
+	lost := t.Acked &^ t.held(t.C.P.ISR)
+	t.Acked &^= lost
+	return UncleanAsPromised.If(lost != 0 && Set(s.Failed).Len() < min(int(s.Least), s.C.P.Replicas.Len()))
+}
+
+// held are the messages that any of some brokers has, bit by bit.
+func (s *State) held(by Set) (all uint8) {
+	for b := range s.B {
+		if by.Has(int8(b)) {
+			all |= s.B[b].Log.numbers(MaxLog)
+		}
+	}
+	return all
 }
