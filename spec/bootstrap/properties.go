@@ -156,7 +156,7 @@ func (m *machine) checkOne(s *State, c *Controller, took Image) (bad contract.Pr
 			}
 		}
 	}
-	if m.model.Runs > 0 && c.Meta != 0 && c.FormatStep == 0 && c.Snap == 0 && (c.Zero.Content() == NoContent || c.ZeroRun != c.Meta) {
+	if m.model.Runs > 0 && c.Meta != 0 && c.FormatStep == 0 && c.Snap == 0 && (c.Zero != ZeroWith(OfZero) && c.Zero != ZeroWith(OfOther) || c.ZeroRun != c.Meta) {
 		bad |= FormatCommit
 	}
 	bad |= FormatWhole.If(c.Zero == Torn || c.Meta == tornMeta)
@@ -208,13 +208,13 @@ func (m *machine) judge(a Action, args, i int, s, t *State) (bad, reached contra
 		reached |= NothingLeftToWrite.If(now.Phase == Active && now.Image.Version != NoContent)
 		reached |= OtherZeroIgnored.If(now.Phase == Active && now.Zero.Content() != NoContent && now.Zero.Content() != now.Image.Version)
 		reached |= AncientIgnored.If(now.Phase == Active && now.Legacy == Ancient)
-		reached |= AncientRefused.If(now.Phase == Fatal && now.Legacy == Ancient)
+		reached |= AncientRefused.If(now.Phase == Fatal && now.Up == 0 && now.Legacy == Ancient)
 	case Start:
 		if now.Snap == 0 && now.Old == 0 && now.Zero.Content() != NoContent && now.Legacy != NoContent {
 			bad |= Warned.If(now.Warned == 0 && now.Up == 1)
 			reached |= WarnedOfTwo.If(now.Warned == 1)
 		}
-		reached |= StartedOnSnapshot.If(now.Up == 1 && now.Snap > 0 && now.Image.Version != NoContent)
+		reached |= StartedOnSnapshot.If(now.Up == 1 && now.Snap > 0 && now.Loaded == now.Snap && now.Image.Version != NoContent)
 		reached |= SoftwareUpgraded.If(old.Old == 1 && now.Old == 0)
 	case Commit:
 		bad |= CommittedStable.If(common(&s.Committed, &t.Committed) < s.HighWatermark)
@@ -231,7 +231,7 @@ func (m *machine) judge(a Action, args, i int, s, t *State) (bad, reached contra
 	case InstallSnapshot:
 		reached |= SnapshotInstalled.If(now.Image.Version != NoContent)
 	case FlushMetaDirectory:
-		reached |= FormatRedone.If(now.FormatRun > 1)
+		reached |= FormatRedone.If(now.FormatRun > 1 && now.Meta == now.FormatRun && now.MetaPending == 0)
 	case Crash:
 		reached |= ZeroBackAfterCrash.If(old.Zero == NoZero && old.Up == 1 && now.Zero != NoZero)
 		reached |= ZeroLostByCrash.If(old.Zero != NoZero && now.Zero == NoZero)

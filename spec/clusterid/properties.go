@@ -186,6 +186,10 @@ func (m *machine) checkNode(n *Node) (bad contract.Props) {
 		bad |= NoCrossing.If(r.Origin() != n.Log[0].Origin())
 		bad |= RightID.If((n.Mem == OfA || n.Mem == OfB) && ID(r.Origin()) != n.Mem)
 	}
+	if n.LogStart > 0 { // the copy that a node has fetched
+		at := ImageOf(&n.Log, 0, n.LogStart, Image{})
+		bad |= SnapshotCarriesID.If(at.ID != n.SnapID || at.Version != n.SnapVersion)
+	}
 	bad |= LeaderHasID.If(n.Stands == 1 && n.Mem == NoID && !m.model.R2)
 	bad |= RegisteredAfterKnown.If(n.In == 1 && n.Mem == NoID)
 	if n.Stage == Known || n.Stage == Unknown {
@@ -260,7 +264,7 @@ func (m *machine) judge(a Action, arg, p int, s, t *State) (bad, reached contrac
 		}
 	case AutoJoin:
 		bad |= RegisteredAfterKnown.If(now.Mem == NoID)
-		reached |= BecameVoter.If(now.Voter == 1)
+		reached |= BecameVoter.If(old.Role == Observer && old.Voter == 0 && now.Voter == 1)
 	case Stand:
 		reached |= VoterStands.If(now.Stands == 1)
 	case PeerError:
