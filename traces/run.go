@@ -169,6 +169,9 @@ func ReadRun(path string) (*Run, error) {
 	if _, err := d.Token(); err != io.EOF {
 		return nil, fmt.Errorf("%s: something follows the object", path)
 	}
+	if at := nullInList(text); at > 0 {
+		return nil, fmt.Errorf("%s: byte %d: null in a list, or as an id", path, at)
+	}
 	r := &file.Run
 	if len(r.Voters) == 0 {
 		return nil, fmt.Errorf("%s: no voters", path)
@@ -180,6 +183,22 @@ func ReadRun(path string) (*Run, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return r, nil
+}
+
+// nullInList is where a null ends that would be read as node 0, and 0 if there is none.
+func nullInList(text []byte) int64 {
+	d := json.NewDecoder(bytes.NewReader(text))
+	for last := json.Token(nil); ; {
+		from := d.InputOffset()
+		token, err := d.Token()
+		if err != nil {
+			return 0
+		}
+		if token == nil && (last == "id" || !bytes.ContainsRune(text[from:d.InputOffset()], ':')) {
+			return d.InputOffset()
+		}
+		last = token
+	}
 }
 
 // inJSON says what is wrong with a text in terms of JSON, and not of Go.

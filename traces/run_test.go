@@ -27,6 +27,8 @@ func TestReadRun(t *testing.T) {
 		`{"voters":[1],"nodes":[{"id":1},{"id":1}]}`:                                "node 1 is listed twice in nodes",
 		`{"voters":[1],"preVote":[2]}`:                                              "node 2 of preVote",
 		`{"voters":[1]} {}`:                                                         "something follows",
+		`{"voters":[1,null]}`:                                                       "byte 17: null in a list",
+		`{"voters":[0],"nodes":[{"id":null}]}`:                                      "or as an id",
 		`{"observers":[1]}`:                                                         "no voters",
 		`[`:                                                                         "the object ends too soon",
 		``:                                                                          "the file is empty",

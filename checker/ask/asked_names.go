@@ -7,8 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/quorate/quorate/checker/contract"
 )
 
 // namesOf lists what a question may name: of a part that has parts, their names too.
@@ -47,9 +45,8 @@ func partsOf(value any) (parts []string) {
 // noField is how the language of predicates says that a part has no such field.
 var noField = regexp.MustCompile(`type (\S+) has no field (\w+)`)
 
-// tellNames adds to the error of a question with an unknown name which names there are, and
-// which is meant if others call it so.
-func tellNames(err error, env map[string]any, info *contract.Info) error {
+// tellNames adds to the error of a question with an unknown name which names there are.
+func tellNames(err error, env map[string]any) error {
 	text := err.Error()
 	if strings.Contains(text, "unknown name ") {
 		return fmt.Errorf("%w\nThere are: %s", err, namesOf(env))
@@ -63,9 +60,6 @@ func tellNames(err error, env map[string]any, info *contract.Info) error {
 			continue
 		}
 		text = strings.Replace(text, "type "+found[1]+" has", "an element of "+name+" has", 1)
-		if meant := info.Synonyms[found[2]]; meant != "" {
-			text += fmt.Sprintf("\n%s is called %s here.", found[2], meant)
-		}
 		return fmt.Errorf("%s\nThere are: %s", text, strings.Join(partsOf(env[name]), ", "))
 	}
 	return err

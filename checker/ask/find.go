@@ -43,6 +43,7 @@ func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (*repor
 	if err != nil {
 		return nil, err
 	}
+	q.synonyms.Tell(opt.Notes)
 	if only == nil {
 		return q.find(opt)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
 	"github.com/quorate/quorate/checker/internal/sample"
 	"github.com/quorate/quorate/checker/report"
@@ -113,8 +112,8 @@ func TestFindTellsFields(t *testing.T) {
 	}
 	err := errors.New("predicate: type ask.part has no field term (1:12)")
 	env := map[string]any{"parts": []part{}, "n": 1}
-	got := tellNames(err, env, &contract.Info{Synonyms: map[string]string{"term": "epoch"}})
-	assert.EqualError(t, got, "predicate: an element of parts has no field term (1:12)\nterm is called epoch here.\nThere are: epoch, role")
+	got := tellNames(err, env)
+	assert.EqualError(t, got, "predicate: an element of parts has no field term (1:12)\nThere are: epoch, role")
 	other := errors.New("type x.y has no field z")
-	assert.Equal(t, other, tellNames(other, env, &contract.Info{}))
+	assert.Equal(t, other, tellNames(other, env))
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/expr-lang/expr"
@@ -41,6 +42,7 @@ type inquiry[S any] struct {
 	atoms     []*predicate
 	automaton *formula.Automaton
 	root      int
+	synonyms  formula.Synonyms
 }
 
 // predicate is a part of a question that is judged in one state.
@@ -64,6 +66,7 @@ func inquire[S any](spec explore.Spec[S], env contract.Environment[S], text stri
 	info := spec.Info()
 	q.words = map[string][]string{}
 	maps.Copy(q.words, info.Words)
+	q.synonyms = formula.Synonyms{Meant: info.Synonyms, Call: nameChanged}
 	if q.own(nameAction, types.String) {
 		q.words[nameAction] = info.Actions
 	}
@@ -79,7 +82,7 @@ func inquire[S any](spec explore.Spec[S], env contract.Environment[S], text stri
 	if p.Op == "" {
 		only, err := q.compile(p)
 		if err != nil {
-			return nil, nil, tellNames(fmt.Errorf("predicate: %w", err), first, info)
+			return nil, nil, tellNames(fmt.Errorf("predicate: %w", err), first)
 		}
 		if !only.step {
 			return q, only, nil
@@ -87,7 +90,7 @@ func inquire[S any](spec explore.Spec[S], env contract.Environment[S], text stri
 		p = &formula.Phrase{Op: "eventually", Parts: []*formula.Phrase{p}, At: p.At, Text: p.Text}
 	}
 	if err := q.build(p); err != nil {
-		return nil, nil, tellNames(err, first, info)
+		return nil, nil, tellNames(err, first)
 	}
 	return q, nil, nil
 }
@@ -150,7 +153,7 @@ func (q *inquiry[S]) compile(p *formula.Phrase) (*predicate, error) {
 	a := &predicate{text: p.Text}
 	uses := &stepNames{predicate: a, words: q.words}
 	var err error
-	a.program, err = expr.Compile(p.Text, expr.Env(q.names), expr.AsBool(), expr.Patch(uses))
+	a.program, err = expr.Compile(p.Text, expr.Env(q.names), expr.AsBool(), expr.Patch(&q.synonyms), expr.Patch(uses))
 	err = cmp.Or(err, uses.unknown)
 	if err == nil && len(uses.fields) > 0 {
 		err = q.knows(uses.fields)
@@ -192,7 +195,12 @@ func (u *stepNames) compared(field, word ast.Node) {
 	}
 	switch w := word.(type) {
 	case *ast.StringNode:
-		if u.unknown == nil && !slices.Contains(known, w.Value) {
+		if slices.Contains(known, w.Value) {
+			return
+		}
+		if i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, w.Value) }); i >= 0 {
+			w.Value = known[i]
+		} else if u.unknown == nil {
 			u.unknown = report.Unknown(name, w.Value, known)
 		}
 	case *ast.ArrayNode:

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
@@ -87,9 +89,17 @@ func (p *Program) readModels(file string) ([]*gate.Case, error) {
 func parseModels(file string, text []byte) ([]*modelTable, error) {
 	var whole map[string]any
 	if err := toml.Unmarshal(text, &whole); err != nil {
+		if nbsp := []byte("\u00a0"); bytes.Contains(text, nbsp) { // as text from a web page has them
+			return parseModels(file, bytes.ReplaceAll(text, nbsp, []byte(" ")))
+		}
 		var where *toml.DecodeError
 		if errors.As(err, &where) {
 			row, column := where.Position()
+			// The parser names only the first byte of a character, as of a curly quote.
+			if line := bytes.Split(text, []byte("\n"))[row-1]; column <= len(line) && line[column-1] >= utf8.RuneSelf {
+				c, _ := utf8.DecodeRune(line[column-1:])
+				err = fmt.Errorf("unexpected character %#U", c)
+			}
 			return nil, fmt.Errorf("%s:%d:%d: %w", file, row, column, err)
 		}
 		return nil, fmt.Errorf("%s: %w", file, err)

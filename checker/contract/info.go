@@ -94,7 +94,7 @@ type Info struct {
 	// the name of the field: a question about another word is an error.
 	Words map[string][]string
 	// Synonyms has, for names that others give to fields of predicates, what they are called
-	// here: an error about one says so.
+	// here: a question may use them. No field has such a name.
 	Synonyms map[string]string
 	// Hides says, in a sentence each, which behaviours of the real thing the model
 	// leaves out and no run reports as cut.

@@ -76,7 +76,7 @@ func TestExitCodes(t *testing.T) {
 		{"find -model elect3_2 leaders == 1", exitUsage, "in quotes"},
 		{"find -model commit any(replicas,.role==\"Leadr\")", exitUsage, `unknown role "Leadr", did you mean "Leader"?`},
 		{"find -model commit action==\"BecomeLeadr\"", exitUsage, `did you mean "BecomeLeader"?`},
-		{"find -model commit any(messages,.kind==\"fetch\")", exitUsage, `did you mean "Fetch"?`},
+		{"find -model commit any(messages,.kind==\"Fetc\")", exitUsage, `did you mean "Fetch"?`},
 		{"find -model commit any(replicas,.id==\"D\")", exitUsage, `unknown id "D"`},
 		{"check -model 2pc3 -resume=", exitUsage, "-resume wants the name of a directory"},
 		{"check -model 2pc3 -checkpoint=", exitUsage, "-checkpoint wants the name of a directory"},

@@ -31,6 +31,8 @@ func TestModelFilesThatAreWrong(t *testing.T) {
 		{"\n[[model]\nname = 'a'", `m.toml:2:`},
 		{"voters = 3\n[[model]]\nname = 'a'", `m.toml:1: "voters" stands outside of a [[model]]`},
 		{"[[modle]]\nname = 'a'", `m.toml:1: "modle" stands outside`},
+		{"[[model]]\nname\u00a0=\u00a0'a'\n\u00a0voters = 7", `m.toml:3: voters=7: want a number`},
+		{"[[model]]\nname = “a”", `m.toml:2:8: unexpected character U+201C '“'`},
 		{"model = [1, 2]", `something else than tables`},
 		{"\n[[model]]\nepochs = 1", `m.toml:2: name is ""`},
 		{"[[model]]\nname = 'a,b'", `m.toml:2: name is "a,b"; want letters`},
