@@ -30,7 +30,7 @@ help: ## List the targets
 build: ## Build the commands into bin/
 	go build -o bin/ ./cmd/...
 
-check: build ## Check models, bugs and recorded runs, and smoke the hot paths: 3 to 5 minutes
+check: build ## Check models, bugs and recorded runs, and smoke-test the benchmarks: 3 to 5 minutes
 	bin/quorate check
 	bin/quorate bugs
 	bin/quorate prove
@@ -40,7 +40,7 @@ check: build ## Check models, bugs and recorded runs, and smoke the hot paths: 3
 	@echo 'check: models, bugs, proofs, recorded runs and their histories are all as they should be.'
 	@echo 'check: not covered: larger models (make check-deep), fresh runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
-check-deep: build ## As check, with the large models, an hour of simulated runs (SIMTIME), a soak, and fuzzing
+check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME), a soak test and fuzzing
 	bin/quorate check -deep
 	bin/quorate live -model live-kafkasql-a-lock -set unread=6
 	bin/quorate bugs
@@ -55,26 +55,26 @@ check-deep: build ## As check, with the large models, an hour of simulated runs 
 	$(MAKE) fuzz
 
 # Every operation of every case, with any part of what was not flushed left behind.
-crash: ## Crash what keeps files at every operation, and the removal of two segments at once too
+crash: ## Crash-test storage at every operation, including the removal of two segments at once
 	@go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/log -segments && \
 	go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/snapshot ./impl/driver ./impl/quorumstate ./impl/metaprops
 
-walk: ## Have the replica take every step of models of the specification, larger ones than make test
+walk: ## Run the replica's model-based tests on larger models than make test
 	go test -count=1 -v -timeout 30m -run TestWalk ./traces/modelbased -modelbased.large
 
-soak: build ## Kill three processes under load for SOAK seconds, with snapshots, and judge all that they did
+soak: build ## Kill and restart three nodes under load for SOAK seconds, with snapshots, and validate the run
 	rm -rf out/soak
 	bin/tracegen -nodes 3 -seconds $(SOAK) -crashes $$(($(SOAK) / 4)) -workers 6 -snapshot-bytes 16000 -out out/soak
 	bin/quorate trace check -hidden 0 out/soak
 	bin/quorate history check out/soak
 
-chaos: build ## Kill, stop, cut off, slow down three processes and fill their disks for CHAOS seconds, and judge all that they did
+chaos: build ## Inject kills, pauses, network faults and full disks for CHAOS seconds, and validate the run
 	rm -rf out/chaos
 	bin/tracegen -nodes 3 -seconds $(CHAOS) -crashes $(CHAOS) -faults all -workers 6 -snapshot-bytes 16000 -seed $(CHAOSSEED) -out out/chaos
 	bin/quorate trace check -hidden 0 out/chaos
 	bin/quorate history check out/chaos
 
-upgrade: build ## Kill three processes under load that run the released version (RELEASED) and this one by turns, and judge all that they did
+upgrade: build ## Switch three nodes under load between the release (RELEASED) and this version, and validate the run
 	rm -rf out/upgrade out/released && mkdir -p out/upgrade out/released
 	git archive $(RELEASED) | tar -x -C out/released
 	cd out/released && go build -o ../upgrade/tracegen ./cmd/tracegen && rm -r ../released
@@ -90,14 +90,14 @@ test: ## Run the tests of every module (TESTFLAGS=-v, say)
 	(rc=0; for m in $(filter-out ./,$(MODULES)); do (cd $$m && go test $(AT_ONCE) $(TESTFLAGS) ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
 	rc=0; go test $(AT_ONCE) $(TESTFLAGS) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
 
-race: ## Run the tests of what runs concurrently under the race detector
+race: ## Test the concurrent packages with the race detector
 	@if [ "$$(go env CGO_ENABLED)" = 1 ]; then go test -race -short $(TESTFLAGS) $(RACED) && go test -race -short $(TESTFLAGS) -run TestStrength ./traces; \
 	else echo 'race: SKIPPED: the race detector needs cgo and a C compiler'; fi
 
 bench: ## Run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./bench/...
 
-trace: build ## Record fresh runs, simulated (SEEDS=1-20) and of real processes, and check them
+trace: build ## Record and validate simulated (SEEDS=1-20) and real runs
 	rm -rf out/sim out/real
 	bin/tracegen -sim -quiet -seeds $(SEEDS) -out out/sim
 	bin/tracegen -nodes 3 -crashes 3 -seconds 10 -out out/real
@@ -106,41 +106,41 @@ trace: build ## Record fresh runs, simulated (SEEDS=1-20) and of real processes,
 	bin/quorate history check out/sim
 	bin/quorate history check out/real
 
-simulate: build ## Make simulated runs (SIMSEEDS=1-2000), and hold each against the specification at once
+simulate: build ## Simulate clusters (SIMSEEDS=1-2000) and validate each run
 	rm -rf out/simulated
 	bin/tracegen -sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen -sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
 
-demo: build ## Three nodes on loopback: a failover, a snapshot, a disk that is lost, and the verdict on their traces. Then brokers, if there is Java
+demo: build ## Show failover, a snapshot and disk replacement on three local nodes; with Java, add Kafka brokers
 	go build -o bin/ ./examples/configs ./examples/brokers
 	examples/quickstart.sh
 	@printf '\n== brokers of Apache Kafka\n'
 	bin/brokers -dir out/demo/brokers
 
-five: ## Election, commit, bootstrap, snapshot and cluster-id discovery in one run of real processes, and the verdict on it
+five: ## Validate one real run covering election, commit, bootstrap, snapshot and cluster-id discovery
 	go test -count=1 -v -run TestFiveConcerns ./cmd/kraftd/scenarios
 
-defects: build ## Leave out each flush and break each rule of the core: which check notices
+defects: build ## Skip each flush, break each core rule, and show which check catches it
 	bin/quorate defects
 
 # What is done is kept in out/edits, and a second run goes on from there.
-edits: ## Edit rules of the specification and of the core by machine: which edits are noticed (EDITFLAGS='-module election')
+edits: ## Mutation-test the specification and the core (EDITFLAGS='-module election')
 	go run ./bench/edits $(EDITFLAGS)
 
-nearby: ## Try mistakes in the lines of a specification that you have changed (SINCE=HEAD): which do the models notice
+nearby: ## Mutation-test the specification lines you changed (SINCE=HEAD)
 	go run ./bench/edits -changed $(SINCE)
 
 # Kafka's jars come by Maven into a cache (docs/interop.md). What cannot be had is said.
-interop: ## Hold files and nodes against Apache Kafka itself (needs Java and Maven)
+interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
 	go vet -tags interop ./interop
 	go test -tags interop -count=1 -timeout 15m -v ./interop
 
 # Packages come by pip, npm and Maven into a cache (docs/registry-api.md). What cannot be had is said.
-clients: ## Hold the registry against its clients for Python and JavaScript, and against judges of schemas
+clients: ## Test the registry against Python and JavaScript clients and reference schema checkers
 	cd impl/registry && go vet -tags interop ./interop && go test -tags interop -count=1 -timeout 12m -v ./interop
 
 # TLC is given as TLA2TOOLS=/path/to/tla2tools.jar.
-tla: build ## Hold the specification to its twin in TLA+ by TLC (TLA2TOOLS=jar, TLAFLAGS)
+tla: build ## Cross-check the specification against its TLA+ version with TLC (TLA2TOOLS=jar, TLAFLAGS)
 	go run ./bench/tla -jar "$(TLA2TOOLS)" $(TLAFLAGS)
 
 peers: build ## Compare with Spin, rumur and TLC on small protocols (PEERFLAGS=-quick)
@@ -150,7 +150,7 @@ quorums: ## Compare commits with etcd's raft, hashicorp's and a bare log (QUORUM
 	cd bench/quorums && go run . $(QUORUMFLAGS)
 
 # Each figure stands beside a peer, or beside something that tells machines apart.
-figures: build ## Measure what docs/benchmarks.md says anew, in half an hour (TLA2TOOLS=jar: beside TLC too)
+figures: build ## Rerun the measurements of docs/benchmarks.md, in half an hour (TLA2TOOLS=jar adds TLC)
 	go run ./bench/peers -install -jar "$(TLA2TOOLS)" $(PEERFLAGS)
 	if [ -n "$(TLA2TOOLS)" ]; then go run ./bench/tla -jar "$(TLA2TOOLS)" -models prevote-exchanges,flush,reads,upgrade,four; fi
 	rm -rf out/million
@@ -163,7 +163,7 @@ figures: build ## Measure what docs/benchmarks.md says anew, in half an hour (TL
 	$(MAKE) quorums
 
 # Types are checked from source: compiling all that is imported takes minutes for a system.
-systems: bin/tools/vet ## Vet for the systems that the docs name and that are not this one
+systems: bin/tools/vet ## Run go vet for the other supported operating systems
 	GOOS=darwin GOARCH=arm64 bin/tools/vet ./...
 	cd impl/registry && GOOS=darwin GOARCH=arm64 $(CURDIR)/bin/tools/vet ./...
 	@for s in freebsd openbsd netbsd; do echo $$s; GOOS=$$s GOARCH=amd64 bin/tools/vet ./cmd/... ./impl/kraftd ./impl/lock ./impl/node/... || exit 1; done
@@ -175,7 +175,7 @@ dist: ## Build archives, packages and checksums into out/dist (SYSTEMS=linux: fo
 	sed '$(if $(SYSTEMS),s/goos: \[.*\]/goos: [$(SYSTEMS)]/; s/goarch: \[.*\]/goarch: [$(shell go env GOARCH)]/)' .goreleaser.yaml > out/goreleaser.yaml
 	goreleaser release --snapshot --clean --skip=docker -f out/goreleaser.yaml
 
-installed: ## Install from archives, packages and this clone as a git URL, and try what was installed
+installed: ## Test installation from archives, packages and this clone's git URL
 	$(MAKE) dist SYSTEMS=linux
 	packaging/try.sh
 
@@ -212,11 +212,11 @@ govulncheck: bin/tools/govulncheck
 bin/tools/%: tools/go.mod tools/go.sum
 	GOWORK=off go -C tools build -o ../bin/tools/ tool
 
-fuzz: ## Fuzz every target of every decoder for FUZZTIME each, and go on after a failure
+fuzz: ## Run every fuzz target for FUZZTIME, continuing after failures
 	@rc=0; for d in $$(for m in $(MODULES); do (cd $$m && go list -f '{{.Dir}}' ./...); done); do \
 		for f in $$(grep -shoE '^func Fuzz[[:alnum:]]+' $$d/*_test.go | sed 's/^func //'); do \
 		echo "fuzz: $${d#$(CURDIR)/} $$f"; \
 		(cd $$d && go test -run '^$$' -fuzz "^$$f\$$" -fuzztime $(FUZZTIME) .) || rc=1; done; done; exit $$rc
 
-clean: ## Remove what was built and recorded
+clean: ## Remove build output and recorded runs
 	rm -rf bin out

@@ -211,7 +211,7 @@ func BenchmarkEncode(b *testing.B) {
 }
 
 // BenchmarkHistory judges what the clients of the run saw: by offsets, given the
-// committed log, and by porcupine's search for an order of the register, without it.
+// committed log, and by a search for an order of the register, without it.
 func BenchmarkHistory(b *testing.B) {
 	r := record(b)
 	b.Run("log", func(b *testing.B) {

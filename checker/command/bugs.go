@@ -28,7 +28,7 @@ func (p *Program) bugs() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:   "bugs [-list] [show ID]",
-		Short: "Put every known bug back and show what catches it",
+		Short: "Reintroduce each known bug and show which property catches it",
 		Long: `Put each known bug back into the protocol, one overridden rule at a time, and
 explore the smallest model that catches it: by which property, in how many steps
 of the shortest counterexample, and where the counterexample leaves the clean
@@ -66,7 +66,7 @@ func (p *Program) bugsShow() *cobra.Command {
 	f := &runFlags{program: p}
 	cmd := &cobra.Command{
 		Use:     "show ID",
-		Short:   "Tell the story of a bug, with its shortest counterexample",
+		Short:   "Explain a bug and show its shortest counterexample",
 		Example: p.example("bugs show", "ID"),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {

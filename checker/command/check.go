@@ -20,7 +20,7 @@ func (p *Program) check() *cobra.Command {
 	var c checkFlags
 	cmd := &cobra.Command{
 		Use:   "check [-model NAME]... [-file FILE]... [-mutate ID] [-drop-guard Action.Guard]",
-		Short: "Explore all reachable states of models and judge their properties",
+		Short: "Check the properties of models in every reachable state",
 		Long: `Explore all reachable states of the named models and judge their properties.
 Without -model and -file: those that the mutation is meant for; without a mutation
 either, all of them, against their pinned numbers` + p.about("check", ".") + `

@@ -23,7 +23,7 @@ func (p *Program) diff() *cobra.Command {
 	var opt ask.DiffOptions
 	cmd := &cobra.Command{
 		Use:   "diff [-model NAME] SIDE SIDE",
-		Short: "Compare two variants: the shortest behaviour that only one of them has",
+		Short: "Find the shortest behaviour that distinguishes two variants",
 		Long: `Compare the behaviours of two variants of a specification, and show for each the
 shortest behaviour that it has and the other lacks: all but the last step both can
 take. What refuses the last step on the other side is said, or what it does instead.

@@ -10,7 +10,7 @@ func (p *Program) find() *cobra.Command {
 	f, models := p.flags()
 	cmd := &cobra.Command{
 		Use:   "find -model NAME 'question'",
-		Short: "Find a shortest behaviour that answers a question",
+		Short: "Find a shortest behaviour that matches a query",
 		Long: `Find a shortest way to a state that satisfies a predicate, which is written in
 the language of expr-lang.org, or a shortest behaviour in which predicates hold one
 after another. Exits with 1 if there is none.

@@ -16,7 +16,7 @@ func (p *Program) graph() *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "graph -model NAME -format dot|json",
-		Short: "Write the reachable states of a small model as a graph",
+		Short: "Export the state graph of a small model",
 		Long: `Write the reachable states of a small model as a graph. A node is a state, named
 by what it changed in the state before it on a shortest way; edges are steps. Models
 of more than -max-states states are refused, with exit code 3; small ones are 2pc3,

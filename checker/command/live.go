@@ -22,7 +22,7 @@ func (p *Program) live() *cobra.Command {
 	var models, properties, set []string
 	cmd := &cobra.Command{
 		Use:   "live [-model NAME]... [-mutate ID]",
-		Short: "Ask what comes about in the end, for ever",
+		Short: "Check liveness properties",
 		Long: `Judge the liveness properties of models` + p.about("live", ".") + ` A counterexample is a lasso: a way
 to some state, and a cycle that repeats for ever and is fair. Each model says what
 it assumes; a bound of the model that would decide the question is refused, with

@@ -52,7 +52,7 @@ func TestOutside(t *testing.T) {
 		code int
 		says string
 	}{
-		{"", 0, "Ask models:"},
+		{"", 0, "Model checking:"},
 		{"models", 0, "jugs  jugs  all reachable states"},
 		{"check", 0, "Models of jugs: one specification"},
 		{"check -model jugs", 0, "16 distinct states"},

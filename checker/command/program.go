@@ -140,17 +140,17 @@ func (p *Program) Command() *cobra.Command {
 		Long: p.Short + `: every reachable state of small models, with the
 shortest counterexample where a property does not hold.
 
-Exit codes: 0 it holds, 1 it is violated, 2 the question is malformed, or a file cannot be
-read or written, 3 a limit was reached before the end.`,
+Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O error,
+3 inconclusive: a limit was reached.`,
 		Example:       p.Example,
 		Version:       version(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
 	cmd.SetVersionTemplate("{{.Name}} {{.Version}}\n")
-	cmd.AddGroup(&cobra.Group{ID: GroupModels, Title: "Ask models:"})
+	cmd.AddGroup(&cobra.Group{ID: GroupModels, Title: "Model checking:"})
 	cmd.AddGroup(p.Groups...)
-	cmd.AddGroup(&cobra.Group{ID: GroupOther, Title: "And:"})
+	cmd.AddGroup(&cobra.Group{ID: GroupOther, Title: "Other commands:"})
 	cmd.SetHelpCommandGroupID(GroupOther)
 	cmd.SetCompletionCommandGroupID(GroupOther)
 	for _, sub := range []func() *cobra.Command{p.check, p.live, p.find, p.diff, p.why, p.simulate, p.graph, p.replay, p.models, p.bugs} {

@@ -17,7 +17,7 @@ func (p *Program) replay() *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "replay FILE.itf.json -model NAME",
-		Short: "Say whether a trace in Apalache's format is a behaviour of a model",
+		Short: "Validate a trace from Apalache, Quint or TLC against a model",
 		Long: `Say whether a trace in the Informal Trace Format (ITF) of Apalache and Quint, or in the
 JSON of TLC (-dumpTrace json), is a behaviour of a model, and if not, which state cannot
 be, and what the model has instead.

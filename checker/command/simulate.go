@@ -30,7 +30,7 @@ func (p *Program) simulate() *cobra.Command {
 	f := simulateFlags{models: modelFlags{program: p}, variant: runFlags{program: p}}
 	cmd := &cobra.Command{
 		Use:   "simulate -model NAME [-seed S] [-behaviours N] [-seconds T] [-swarm]",
-		Short: "Take random behaviours of a model that is too big to exhaust",
+		Short: "Sample random behaviours of a model too large to check exhaustively",
 		Long: `Take random behaviours of a model, and judge every state that is a step away from
 them. Behaviour K of seed S is always the same, whatever the number of workers; a
 counterexample is made as short as its steps allow, and ends with the command that

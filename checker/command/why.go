@@ -17,7 +17,7 @@ func (p *Program) why() *cobra.Command {
 	step := -1
 	cmd := &cobra.Command{
 		Use:   "why -model NAME ACTION [-at 'question' | -step K]",
-		Short: "Say what keeps replicas from an action",
+		Short: "Explain why an action is disabled",
 		Long: `Say what keeps replicas from an action: in how many states each guard, bound or
 budget refuses it, in how many it alone does so, and the nearest of these states. A
 guard that refuses is taken as granted to see whether another one would refuse too.

@@ -16,7 +16,7 @@ func newDefects() *cobra.Command {
 	var only string
 	cmd := &cobra.Command{
 		Use:   "defects",
-		Short: "Put defects into the implementation and show which check finds them",
+		Short: "Inject defects into the implementation and show which check catches each",
 		Long: `Put defects into the implementation and show which check finds each, and after how
 many simulated runs: every flush is left out in turn, and core and storage break their
 rules one at a time. The source stays as it is: changed copies are compiled in its place,

@@ -22,7 +22,7 @@ var examples = map[string]fs.FS{"docs/models": models.Files, "traces/recorded": 
 func newExamples() *cobra.Command {
 	return &cobra.Command{
 		Use:   "examples [DIR]",
-		Short: "Write the files that the examples in the help name",
+		Short: "Write the sample files used in the help examples",
 		Long: `Write the files that the examples in the help name below DIR, or else here: models in
 docs/models, and recorded runs in traces/recorded. What is there already stays as it is.`,
 		Example: `  quorate examples

@@ -22,7 +22,7 @@ import (
 )
 
 func newHistoryCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "history", Short: "Judge what clients saw, without a look at the protocol"}
+	cmd := &cobra.Command{Use: "history", Short: "Check client histories for linearizability"}
 	cmd.AddCommand(newHistoryCheck())
 	return cmd
 }
@@ -31,7 +31,7 @@ func newHistoryCheck() *cobra.Command {
 	var c historyCheck
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE...",
-		Short: "Say whether what the clients of runs saw is linearizable",
+		Short: "Check that recorded client operations are linearizable",
 		Long: `Say whether what the clients of runs saw is linearizable.
 
 A directory is searched for files named history*.ndjson, history*.edn, and these with .zst.

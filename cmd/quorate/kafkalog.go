@@ -14,7 +14,7 @@ func newKafkaLog() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "kafka-log FILE|DIR...",
-		Short: "Tell what happened to a quorum of Apache Kafka, by its controllers' logs",
+		Short: "Build a timeline of a Kafka quorum from its controller logs",
 		Long: `Tell what happened to a quorum of Apache Kafka, by its controllers' logs: elections, leaders
 and times without one, who was not reached, and the first thing that went wrong.
 

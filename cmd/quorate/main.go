@@ -30,7 +30,7 @@ var program = &command.Program{
   quorate check -mutate KAFKA-12619 -format html -o bug.html
   quorate find -model election 'count(replicas, .role == "Leader") > 1'`,
 	Modules: audit.Modules, Suite: audit.Suite, Help: help, Nearby: "make nearby",
-	Groups: []*cobra.Group{{ID: groupRuns, Title: "Judge recorded runs:"}},
+	Groups: []*cobra.Group{{ID: groupRuns, Title: "Recorded runs and logs:"}},
 	More: func() []*cobra.Command {
 		prove := newProve()
 		prove.GroupID = command.GroupModels

@@ -14,7 +14,7 @@ import (
 )
 
 func newMetadata() *cobra.Command {
-	cmd := &cobra.Command{Use: "metadata", Short: "Judge the metadata log of an Apache Kafka cluster"}
+	cmd := &cobra.Command{Use: "metadata", Short: "Analyze the metadata log of a Kafka cluster"}
 	cmd.AddCommand(newMetadataCheck())
 	return cmd
 }
@@ -24,7 +24,7 @@ func newMetadataCheck() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE...",
-		Short: "Say who led the partitions of a cluster, and whether its controllers kept the rules",
+		Short: "Show partition leadership changes and check them against the specification",
 		Long: `Say who led the partitions of a cluster, and whether its controllers kept the rules.
 
 Every controller and broker of Kafka 4 has the log in __cluster_metadata-0, below log.dirs

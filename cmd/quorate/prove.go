@@ -38,7 +38,7 @@ func newProve() *cobra.Command {
 	var f proveFlags
 	cmd := &cobra.Command{
 		Use:   "prove [PROOF]...",
-		Short: "Try the steps of the proofs of docs/proofs",
+		Short: "Test each step of the proofs in docs/proofs",
 		Long: `Try the steps of the proofs of docs/proofs, all or those that are named.
 
 Each is by an inductive invariant. States are drawn that satisfy it, reachable or not,

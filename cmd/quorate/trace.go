@@ -21,7 +21,7 @@ import (
 )
 
 func newTraceCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "trace", Short: "Hold recorded runs against the specification"}
+	cmd := &cobra.Command{Use: "trace", Short: "Validate recorded runs against the specification"}
 	cmd.AddCommand(newTraceCheck(), newTraceImport(), newTraceDegrade(), newTraceHard(), newTraceStrength(), newTraceShrink(), newTraceLines())
 	return cmd
 }
@@ -44,7 +44,7 @@ func newTraceCheck() *cobra.Command {
 	var out command.Output
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE...",
-		Short: "Say whether recorded runs are behaviours of the specification",
+		Short: "Check that the specification allows the recorded runs",
 		Long: `Say whether recorded runs are behaviours of the specification.
 
 A directory is a run: a file node-*.ndjson or node-*.events for each node, maybe

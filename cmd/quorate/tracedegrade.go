@@ -20,7 +20,7 @@ func newTraceDegrade() *cobra.Command {
 	var nodes []int32
 	cmd := &cobra.Command{
 		Use:   "degrade -o DIR [-without NAME,...] [-lose NODE,...] RUN",
-		Short: "Take away what a recorder might not have said",
+		Short: "Copy a run with some of its recorded data removed",
 		Long: `Take away what a recorder might not have said, to see what can still be decided.
 
 What can be left out of all events: ` + strings.Join(traces.Degradable(), ", ") + `.

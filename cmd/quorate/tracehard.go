@@ -25,7 +25,7 @@ func newTraceHard() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:    "hard",
 		Hidden: true, // for who works on the validator: docs/benchmarks.md
-		Short:  "Time the validator on short runs of which little was recorded",
+		Short:  "Benchmark the validator on short, sparsely recorded runs",
 		Long: fmt.Sprintf(`Time the validator on short runs of which little was recorded.
 
 A run of three voters is simulated for each seed, with a bad network and crashes. The file of

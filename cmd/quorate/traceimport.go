@@ -19,7 +19,7 @@ import (
 )
 
 func newTraceImport() *cobra.Command {
-	cmd := &cobra.Command{Use: "import", Short: "Turn what other programs record into traces"}
+	cmd := &cobra.Command{Use: "import", Short: "Convert other programs' logs to traces"}
 	cmd.AddCommand(newImportKafkaLog())
 	return cmd
 }
@@ -28,7 +28,7 @@ func newImportKafkaLog() *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:   "kafka-log -o DIR FILE...",
-		Short: "Read the logs of Apache Kafka's controllers",
+		Short: "Convert Kafka controller logs to traces",
 		Long: `Read the logs of Apache Kafka's controllers: what the logger org.apache.kafka.raft
 prints at TRACE, of all nodes in one file or in one for each, from the start of the
 processes. A folder is searched for logs, and several files of a node are one log, in the

@@ -12,7 +12,7 @@ import (
 func newTraceLines() *cobra.Command {
 	return &cobra.Command{
 		Use:   "lines FILE",
-		Short: "Print the events of a file, of either form, as lines of JSON",
+		Short: "Print a binary or JSON trace as JSON lines",
 		Long: `Print the events of a file as lines of JSON.
 
 Nodes record in a binary form where the file's name ends in .events; it says the same

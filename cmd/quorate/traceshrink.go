@@ -19,7 +19,7 @@ func newTraceShrink() *cobra.Command {
 	var progress command.Progress
 	cmd := &cobra.Command{
 		Use:   "shrink -o DIR RUN",
-		Short: "Look for the fewest events of a rejected run that still cannot be",
+		Short: "Minimize a rejected run",
 		Long: `Look for the fewest events of a rejected run that still cannot be.
 
 First only what the rejected event depends on is kept; then whole nodes are left out, then

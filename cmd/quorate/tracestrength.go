@@ -14,7 +14,7 @@ func newTraceStrength() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "strength DIR|FILE...",
-		Short: "Say what runs exercise of the specification, and which bugs they would show",
+		Short: "Report a run's coverage and which known bugs it would reveal",
 		Long: `Say what runs exercise of the specification, and which bugs they would show.
 
 Of each run: the actions that were taken, the branches of guards that were seen, and for each

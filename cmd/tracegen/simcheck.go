@@ -79,7 +79,7 @@ func (s *simulation) judge(cfg sim.Config) (j judged, err error) {
 	if err := r.close(int64(j.stats.VirtualTime)); err != nil {
 		return j, err
 	}
-	// The check of a history by offsets is exact. The second opinion, of porcupine, takes
+	// The check of a history by offsets is exact. The second opinion, a search for an order, takes
 	// longer the more operations it looks at together, and then more than all the rest.
 	j.compared = s.checking.twice > 0 && cfg.Seed%s.checking.twice == 0
 	limits := linear.Limits{Ops: 16}
