@@ -121,7 +121,7 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 	}
 	f.opt.Context = Context(cmd)
 	p := f.progress.Options(cmd)
-	f.opt.Progress, f.opt.ProgressAfter, f.opt.ProgressInPlace = p.Progress, p.ProgressAfter, p.ProgressInPlace
+	f.opt.Progress, f.opt.ProgressAfter, f.opt.ProgressEvery, f.opt.ProgressInPlace = p.Progress, p.ProgressAfter, p.ProgressEvery, p.ProgressInPlace
 	return nil
 }
 
