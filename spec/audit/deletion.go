@@ -1,8 +1,10 @@
 package audit
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -37,31 +39,37 @@ func (d Deletion) Name() string {
 // ever happened in the given models, and explores them, the first that notices
 // being enough. Models should be small, the smallest first. done is told of each.
 func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Deletion, error) {
-	guards, effects, clean, err := exercised(models, workers)
+	used, clean, err := exercised(models, workers)
 	if err != nil {
 		return nil, err
 	}
-	try := func(d Deletion, v kraft.Variant, in []*kraft.Model) (Deletion, error) {
-		for _, m := range in {
-			property, err := broken(m, v, clean[m].Never(), clean[m].Distinct)
-			if err != nil {
-				return d, err
+	list := slices.SortedFunc(maps.Keys(used), func(a, b Deletion) int {
+		if (a.Field == "") != (b.Field == "") {
+			return cmp.Compare(a.Field, b.Field) // guards first
+		}
+		return cmp.Or(cmp.Compare(a.Action, b.Action), cmp.Compare(a.Guard, b.Guard), cmp.Compare(a.Field, b.Field))
+	})
+	var outcomes []string // properties that do not restate a guard
+	for _, p := range kraft.Properties {
+		if p.Restates == "" {
+			outcomes = append(outcomes, p.Name)
+		}
+	}
+	all, err := gate.AtOnce(workers, len(list), func(i int) (Deletion, error) {
+		d := list[i]
+		for _, m := range used[d] {
+			opt := checker.Options{Workers: 1, Properties: outcomes, MaxDistinct: 5 * clean[m].Distinct}
+			res, err := checker.Run(checker.Interned(kraft.NewSystem(m, d.variant())), opt)
+			if d.Property, err = caughtBy(clean[m], res, err); err != nil {
+				return d, fmt.Errorf("model %s: %w", m.Name, err)
 			}
-			if property != "" {
-				d.Property, d.Model = property, m.Name
+			if d.Property != "" {
+				d.Model = m.Name
 				return d, nil
 			}
 		}
 		d.Reason = reason(d)
 		return d, nil
-	}
-	all, err := gate.AtOnce(workers, len(guards)+len(effects), func(i int) (Deletion, error) {
-		if i < len(guards) {
-			g := guards[i]
-			return try(Deletion{Action: g.action, Guard: g.guard}, kraft.Variant{DropAction: g.action, DropGuard: g.guard}, g.models)
-		}
-		e := effects[i-len(guards)]
-		return try(Deletion{Action: e.effect.Action, Field: e.effect.Field}, kraft.Variant{DropEffect: e.effect}, e.models)
 	})
 	if err != nil {
 		return nil, err
@@ -74,78 +82,44 @@ func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Delet
 	return all, nil
 }
 
-type usedGuard struct {
-	action kraft.ActionID
-	guard  kraft.Guard
-	models []*kraft.Model
-}
-
-type usedEffect struct {
-	effect kraft.Effect
-	models []*kraft.Model
+func (d Deletion) variant() kraft.Variant {
+	if d.Field == "" {
+		return kraft.Variant{DropAction: d.Action, DropGuard: d.Guard}
+	}
+	return kraft.Variant{DropEffect: kraft.Effect{Action: d.Action, Field: d.Field}}
 }
 
 // exercised explores the clean models and lists what they use, and in which.
-func exercised(models []*kraft.Model, workers int) ([]usedGuard, []usedEffect, map[*kraft.Model]*checker.Result, error) {
-	guards := map[[2]int]*usedGuard{}
-	effects := map[kraft.Effect]*usedEffect{}
+func exercised(models []*kraft.Model, workers int) (map[Deletion][]*kraft.Model, map[*kraft.Model]*checker.Result, error) {
+	used := map[Deletion][]*kraft.Model{}
 	clean := map[*kraft.Model]*checker.Result{}
 	for _, m := range models {
-		s := kraft.NewSystem(m, kraft.Variant{})
-		seen := &watcher{System: s, merged: m.MergeFlush, effects: map[kraft.Effect]bool{}}
+		seen := &watcher{System: kraft.NewSystem(m, kraft.Variant{}), merged: m.MergeFlush, used: map[Deletion]bool{}}
 		res, err := checker.Run(checker.Interned[kraft.Replica, kraft.Msg, kraft.Ghost](seen), checker.Options{Workers: workers})
 		if err != nil {
-			return nil, nil, nil, fmt.Errorf("model %s: %w", m.Name, err)
+			return nil, nil, fmt.Errorf("model %s: %w", m.Name, err)
 		}
 		clean[m] = res
-		for a, byGuard := range s.Coverage() {
+		for a, byGuard := range seen.Coverage() {
 			for g, n := range byGuard {
-				if n[0] == 0 {
-					continue
+				if n[0] > 0 {
+					seen.used[Deletion{Action: kraft.ActionID(a), Guard: kraft.Guard(g)}] = true
 				}
-				key := [2]int{a, g}
-				if guards[key] == nil {
-					guards[key] = &usedGuard{action: kraft.ActionID(a), guard: kraft.Guard(g)}
-				}
-				guards[key].models = append(guards[key].models, m)
 			}
 		}
-		for e := range seen.effects {
-			if effects[e] == nil {
-				effects[e] = &usedEffect{effect: e}
-			}
-			effects[e].models = append(effects[e].models, m)
+		for d := range seen.used {
+			used[d] = append(used[d], m)
 		}
 	}
-	var gs []usedGuard
-	for _, g := range guards {
-		gs = append(gs, *g)
-	}
-	slices.SortFunc(gs, func(a, b usedGuard) int {
-		return (int(a.action)-int(b.action))<<8 + int(a.guard) - int(b.guard)
-	})
-	var es []usedEffect
-	for _, e := range effects {
-		es = append(es, *e)
-	}
-	slices.SortFunc(es, func(a, b usedEffect) int {
-		if a.effect.Action != b.effect.Action {
-			return int(a.effect.Action) - int(b.effect.Action)
-		}
-		if a.effect.Field < b.effect.Field {
-			return -1
-		}
-		return 1
-	})
-	return gs, es, clean, nil
+	return used, clean, nil
 }
 
 // watcher notes which fields each action changes.
 type watcher struct {
 	*kraft.System
 	// merged: what the model flushes at once is not an effect of the action.
-	merged  bool
-	effects map[kraft.Effect]bool
+	merged bool
+	used   map[Deletion]bool
 }
 
 func (w *watcher) Local(r *kraft.Replica, b contract.Budget, out *contract.Steps[kraft.Replica, kraft.Msg]) {
@@ -171,33 +145,24 @@ func (w *watcher) note(r *kraft.Replica, steps []contract.Step[kraft.Replica, kr
 				continue
 			}
 			if !old.Field(f).Equal(now.Field(f)) {
-				w.effects[kraft.Effect{Action: a, Field: field}] = true
+				w.used[Deletion{Action: a, Field: field}] = true
 			}
 		}
 		if steps[i].SendN > 0 {
-			w.effects[kraft.Effect{Action: a, Field: "send"}] = true
+			w.used[Deletion{Action: a, Field: "send"}] = true
 		}
 	}
 }
 
-// broken explores a model under a variant, and returns what shows it: a property
-// that does not restate a guard, a sometimes property that is no longer reached,
-// or a value that no longer fits the model.
-func broken(m *kraft.Model, v kraft.Variant, never []string, distinct uint64) (string, error) {
-	var names []string
-	for _, p := range kraft.Properties {
-		if p.Restates == "" {
-			names = append(names, p.Name)
-		}
-	}
-	opt := checker.Options{Workers: 1, Properties: names, MaxDistinct: 5 * distinct}
-	res, err := checker.Run(checker.Interned(kraft.NewSystem(m, v)), opt)
+// caughtBy compares a run with the clean one, and returns what shows the deletion: a violated
+// property, a sometimes property that is no longer reached, or a value that no longer fits the model.
+func caughtBy(clean, res *checker.Result, err error) (string, error) {
 	var outside *checker.ModelError
 	if errors.As(err, &outside) {
 		return "model error", nil
 	}
 	if err != nil {
-		return "", fmt.Errorf("model %s: %w", m.Name, err)
+		return "", err
 	}
 	if len(res.Violations) > 0 {
 		return res.Violations[0].Property, nil
@@ -206,7 +171,7 @@ func broken(m *kraft.Model, v kraft.Variant, never []string, distinct uint64) (s
 		return "", nil // it is a larger protocol, and so far not a wrong one
 	}
 	for _, p := range res.Never() {
-		if !slices.Contains(never, p) {
+		if !slices.Contains(clean.Never(), p) {
 			return p + " never reached", nil
 		}
 	}

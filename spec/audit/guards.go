@@ -2,7 +2,6 @@ package audit
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -56,28 +55,14 @@ func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDele
 		for _, m := range models {
 			was := clean[m]
 			res, err := run(m, d.Guard, checker.Options{Workers: 1, MaxDistinct: 5 * was.Distinct})
-			var outside *checker.ModelError
-			switch {
-			case errors.As(err, &outside):
-				d.Property = "model error"
-			case err != nil:
+			if d.Property, err = caughtBy(was, res, err); err != nil {
 				return nil, fmt.Errorf("model %s without %s: %w", m, d.Guard, err)
-			case len(res.Violations) > 0:
-				d.Property = res.Violations[0].Property
-			case res.Status == checker.Limit:
-				differs = true // a larger protocol, and so far not a wrong one
-			default:
-				differs = differs || res.Distinct != was.Distinct || res.Generated != was.Generated
-				for _, p := range res.Never() {
-					if !slices.Contains(was.Never(), p) {
-						d.Property = p + " never reached"
-					}
-				}
 			}
 			if d.Property != "" {
 				d.Model = m
 				return d, nil
 			}
+			differs = differs || res.Distinct != was.Distinct || res.Generated != was.Generated
 		}
 		if !differs {
 			return nil, nil
