@@ -163,7 +163,7 @@ func (large) APIs() map[wire.API]wire.Versions {
 
 func (large) Handle(context.Context, kmsg.Request) kmsg.Response {
 	r := kmsg.NewPtrDescribeConfigsResponse()
-	r.Resources = []kmsg.DescribeConfigsResponseResource{{ErrorMessage: kmsg.StringPtr(strings.Repeat("x", 20<<10))}}
+	r.Resources = []kmsg.DescribeConfigsResponseResource{{ErrorMessage: kmsg.StringPtr(strings.Repeat("x", directBytes))}}
 	return r
 }
 
