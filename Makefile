@@ -18,7 +18,7 @@ MODULES  := $(dir $(shell find . -name go.mod -not -path './tools/*' -not -path 
 
 # What compiles, lints and tests allocates much and keeps little: to collect it less often saves a
 # quarter of the time.
-lint gofmt vet staticcheck govulncheck systems test race: export GOGC ?= 800
+lint gofmt vet staticcheck govulncheck systems test race check: export GOGC ?= 800
 lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
 
 .DEFAULT_GOAL := help
@@ -47,6 +47,7 @@ check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME
 	bin/quorate prove -deep
 	go test -count=1 -v -timeout 2h -run TestTriples ./spec/kraft/models -triples
 	go test -count=1 -run TestCounts ./checker/examples/twophase ./checker/examples/elect -large
+	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
 	$(MAKE) simulate SIMFLAGS='-for $(SIMTIME)'
 	$(MAKE) walk
 	$(MAKE) crash

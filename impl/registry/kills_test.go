@@ -166,9 +166,10 @@ func TestLinearizable(t *testing.T) {
 // What processes do that are killed and stopped again and again is, step by step, what the
 // specification allows, however long it goes on.
 func TestKilledProcesses(t *testing.T) {
-	records, faults := int64(10_000), 30
-	if testing.Short() {
-		records, faults = 1_000, 6
+	records, faults := int64(1_000), 6
+	long := os.Getenv("CI") != "" && !testing.Short() // and in make check-deep
+	if long {
+		records, faults = 10_000, 30
 	}
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(3))
 	require.NoError(t, err)
@@ -253,7 +254,7 @@ func TestKilledProcesses(t *testing.T) {
 		acknowledged.Load(), kills, stops, trace.Count(events, trace.Start), trace.Count(events, trace.Install), trace.Count(events, trace.AppendCommit),
 		trace.Count(events, trace.TrimJournal), trace.Count(events, trace.CollectGarbage), steps)
 	require.NotZero(t, trace.Count(events, trace.AppendCommit))
-	if !testing.Short() {
+	if long {
 		require.NotZero(t, trace.Count(events, trace.Install))
 		require.NotZero(t, trace.Count(events, trace.TrimJournal))
 	}
