@@ -24,6 +24,8 @@ type Figures struct {
 	Silences map[int32]time.Duration
 	// Decisions that were begun.
 	Decisions int
+	// Elections of partitions, since a snapshot was loaded.
+	Elections image.Elections
 }
 
 // BrokerState has the numbers of Kafka's BrokerRegistrationState.
@@ -48,7 +50,7 @@ func (c *Controller) Figures() (f Figures) {
 	}
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	f.Levels = maps.Clone(c.image.Features)
+	f.Levels, f.Elections = maps.Clone(c.image.Features), c.image.Elections
 	for id, b := range c.image.Brokers {
 		f.States[id] = Active
 		if b.InControlledShutdown {

@@ -21,6 +21,8 @@ type Image struct {
 	// Brokers and Controllers are those that have registered.
 	Brokers     map[int32]*Broker
 	Controllers map[int32]*records.RegisterControllerRecord
+	// Elections among the records replayed here. Neither a copy nor a snapshot has them.
+	Elections Elections
 
 	names   *btree.Map[string, *records.TopicRecord]
 	topics  *btree.BTreeG[*records.TopicRecord]

@@ -69,8 +69,12 @@ func (m *Image) Replay(r records.Record, offset int64) error {
 		if !m.changing(r.TopicID, r.PartitionID).read(r.PartitionID, &n) {
 			return errUnknown(r, fmt.Sprint(r.TopicID, "-", r.PartitionID))
 		}
+		was := n
 		merge(&n, r)
-		return m.put(&n)
+		if err := m.put(&n); err != nil {
+			return err
+		}
+		m.Elections.count(&was, &n)
 	case *records.ClearElrRecord:
 		return m.clearELR(r)
 	case *records.ConfigRecord:

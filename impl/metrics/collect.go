@@ -107,7 +107,7 @@ func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
 		unknownVoters, numberOfVoters, commitAvg, commitMax, electionAvg, electionMax, appendRate, fetchRate, pollIdle,
 		observerCount, uncommittedVoters, activeControllers, lastApplied, lastCommitted, lastTimestamp, lastLag, newControllers, metadataErrors, ignoredVoters,
 		fencedBrokers, activeBrokers, topicCount, partitionCount, offlinePartitions, imbalanced, currentVersion, currentController, finalizedLevel, snapshotsLoaded, snapshotBytes, snapshotAge,
-		stoppingBrokers, brokerState, brokerSilence, operationsStarted, t.waited.Desc(), t.took.Desc(),
+		stoppingBrokers, brokerState, brokerSilence, operationsStarted, uncleanElections, electionsFromELR, t.waited.Desc(), t.took.Desc(),
 		appendTotal, fetchTotal, electionTotal, flushedOffset, startOffset, appliedOffset, incarnation,
 		connections, voterConnections, requests, unsentBytes, refusedTotal,
 	} {

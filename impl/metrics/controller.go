@@ -14,7 +14,14 @@ var (
 	brokerState       = controllerOf("BrokerRegistrationState", "10 if a broker is fenced, else 20 if it shuts down, else 30.", "broker")
 	brokerSilence     = controllerOf("TimeSinceLastHeartbeatReceivedMs", "Milliseconds since the leader heard of a broker, at most the timeout of a session.", "broker")
 	operationsStarted = controllerOf("EventQueueOperationsStartedCount", "Decisions that were begun since the start.")
+	uncleanElections  = meterOf("UncleanLeaderElections", "Leaders of partitions that were elected from outside ISR and ELR.")
+	electionsFromELR  = meterOf("ElectionFromEligibleLeaderReplicas", "Leaders of partitions that were elected from the ELR.")
 )
+
+// meterOf is the count of a meter of Kafka's ControllerStats, whose name ends in PerSec.
+func meterOf(name, help string) *prometheus.Desc {
+	return prometheus.NewDesc("kafka_controller_controllerstats_"+strings.ToLower(name)+"_total", help, nil, nil)
+}
 
 // eventTimes is a histogram of Kafka's ControllerEventManager, with its quantiles.
 func eventTimes(name, help string) prometheus.Summary {
@@ -61,6 +68,8 @@ func (t *Tracker) collectController(c chan<- prometheus.Metric) {
 		gauge(finalizedLevel, int(level), camel(name))
 	}
 	gauge(operationsStarted, f.Decisions)
+	c <- prometheus.MustNewConstMetric(uncleanElections, prometheus.CounterValue, float64(f.Elections.Unclean))
+	c <- prometheus.MustNewConstMetric(electionsFromELR, prometheus.CounterValue, float64(f.Elections.FromELR))
 	c <- t.waited
 	c <- t.took
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -247,6 +248,7 @@ func TestControllerMetrics(t *testing.T) {
 	tr.Stepped(at(1), at(2), state(core.Follower, 3, 2, 7, 9))
 	tr.WatchController(func() controller.Figures {
 		return controller.Figures{
+			Elections:       image.Elections{Unclean: 9, FromELR: 10},
 			StoppingBrokers: 1, Decisions: 8, States: map[int32]controller.BrokerState{4: controller.Stopping}, Silences: map[int32]time.Duration{4: time.Second},
 			FencedBrokers: 2, ActiveBrokers: 3, Topics: 4, Partitions: 5, Offline: 6, Imbalanced: 7, Levels: map[string]int16{"metadata.version": 33, "group.version": 1},
 		}
@@ -261,6 +263,7 @@ func TestControllerMetrics(t *testing.T) {
 		of + "lastappliedrecordtimestamp": float64(at(0).UnixMilli()), of + "newactivecontrollerscount": 2,
 		of + "fencedbrokercount": 2, of + "activebrokercount": 3, of + "controlledshutdownbrokercount": 1, of + "eventqueueoperationsstartedcount": 8,
 		of + "globaltopiccount": 4, of + "globalpartitioncount": 5, of + "offlinepartitionscount": 6, of + "preferredreplicaimbalancecount": 7,
+		"kafka_controller_controllerstats_uncleanleaderelections_total": 9, "kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total": 10,
 		of + "metadataerrorcount": 0, of + "ignoredstaticvoters": 0,
 		"kafka_server_metadataloader_currentmetadataversion": 33, "kafka_server_metadataloader_currentcontrollerid": 2,
 		"kafka_server_metadataloader_handleloadsnapshotcount":       4,
