@@ -506,6 +506,15 @@ Model_voters_reads ==
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
      formed |-> TRUE]
 
+\* the same with four voters, so that two can elect a leader while the third confirms the old one.
+Model_removed_leader_reads ==
+    [voters |-> 4, observers |-> 0, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {3}>>,
+     records |-> 0, crashes |-> 0, disks |-> 0, reads |-> 1, resigns |-> 0,
+     late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {}, mergeFlush |-> TRUE,
+     staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
+     parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
+     formed |-> TRUE]
+
 \* a static quorum of one, and two replicas beside it that stay observers, however often they start.
 Model_one_voter ==
     [voters |-> 1, observers |-> 2, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {2}>>,
@@ -1038,6 +1047,7 @@ M == CASE Model = "single" -> Model_single
        [] Model = "voters-snapshot" -> Model_voters_snapshot
        [] Model = "voters-crash" -> Model_voters_crash
        [] Model = "voters-reads" -> Model_voters_reads
+       [] Model = "removed-leader-reads" -> Model_removed_leader_reads
        [] Model = "one-voter" -> Model_one_voter
        [] Model = "voters-1-with-pre-vote-A" -> Model_voters_1_with_pre_vote_A
        [] Model = "voters-1-with-snapshots-1" -> Model_voters_1_with_snapshots_1

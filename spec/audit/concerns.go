@@ -24,7 +24,7 @@ var sizes = map[string]size{
 	"bootstrap":  {models: 15, deep: 2, properties: 40, mutations: 37},
 	"snapshot":   {models: 13, deep: 1, properties: 18, mutations: 12},
 	"cluster-id": {models: 15, deep: 1, properties: 43, mutations: 35},
-	"membership": {models: 36, deep: 1, properties: 12, mutations: 16},
+	"membership": {models: 37, deep: 1, properties: 12, mutations: 17},
 }
 
 // paired are the concerns of which each two have a composed model. Membership is not among

@@ -68,6 +68,10 @@ var membershipModels = []kraft.Model{
 		Voters: 3, Epochs: 2, Removes: 1, Reads: 1, InFlight: 1, Immediate: atOnce, Stand: kraft.Stand(kraft.JustA, kraft.AOrC), MergeFlush: true, Formed: true,
 	},
 	{
+		Name: "removed-leader-reads", Why: "the same with four voters, so that two can elect a leader while the third confirms the old one",
+		Voters: 4, Epochs: 2, Removes: 1, Reads: 1, InFlight: 1, Immediate: atOnce, Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true, Formed: true,
+	},
+	{
 		Name: "one-voter", Why: "a static quorum of one, and two replicas beside it that stay observers, however often they start",
 		Voters: 1, Observers: 2, Epochs: 2, Crashes: 2, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustB),
 	},

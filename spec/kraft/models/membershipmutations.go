@@ -103,6 +103,18 @@ var membershipMutations = []kraft.Mutation{
 		Model: "remove-leader", Property: "CommittedStable", Steps: 8, Action: kraft.ActionHandleFetchRequest,
 	},
 	{
+		ID: "removed-leader-confirms", Title: "a leader that has left the voter set confirms its own reads",
+		Source: "KAFKA-16530, for reads",
+		Story:  "Of A, B, C and D, A takes itself out. C is elected and commits a record. A counts itself and the one voter that still follows it, two of three, and serves a read without that record.",
+		Override: func(r *kraft.Rules) {
+			r.IsConfirmed = func(c *kraft.Ctx, r *kraft.Replica) bool {
+				voters := c.VoterSet(r)
+				return (r.Confirmed & voters.With(r.ID)).Len() >= c.Rules.Majority(voters.Len())
+			}
+		},
+		Model: "removed-leader-reads", Property: "LinearizableRead", Steps: 12, Action: kraft.ActionServeRead, Guard: kraft.ReadConfirmed,
+	},
+	{
 		ID: "removed-leader-stops", Title: "a leader that has left the voter set commits nothing any more",
 		Source: "the opposite mistake to KAFKA-16530; KIP-853 lets the leader go on until its removal is committed",
 		Story:  "A takes itself out and does not lead on. Whether its record survives is a matter of luck: nobody is sure to have it. No safety property can see it; a Sometimes property is no longer reached.",

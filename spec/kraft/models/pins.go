@@ -62,6 +62,7 @@ var Pins = map[string]kraft.Pin{
 	"voters-snapshot":                   {Distinct: 464655, Projected: 461440, Depth: 28},
 	"voters-crash":                      {Distinct: 2701338, Projected: 1848497, Depth: 36},
 	"voters-reads":                      {Distinct: 13305, Projected: 10489, Depth: 22},
+	"removed-leader-reads":              {Distinct: 783706, Projected: 657324, Depth: 27},
 	"one-voter":                         {Distinct: 733, Projected: 327, Depth: 13},
 	"voters-1-with-pre-vote-A":          {Distinct: 13802, Projected: 7311, Depth: 32},
 	"voters-1-with-snapshots-1":         {Distinct: 8, Projected: 8, Depth: 4},
