@@ -163,9 +163,8 @@ func (c *Case) Changed() string {
 	}
 	return fmt.Sprintf(`The specification reaches other states than when these numbers were written.
   If you wanted no change of behaviour, that is a mistake. If you did, this model finds no
-  harm in it. More say all models of %s (%d, with %s states) and the live models,
-  which ask what comes about in the end: check without -model. If all hold, pin the new
-  numbers.`, c.Module().Name, models, Count(states))
+  harm in it. Run check without -model for all models of %s (%d, with %s states)
+  and for liveness. If all hold, pin the new numbers.`, c.Module().Name, models, Count(states))
 }
 
 // judge says whether a run that came to its end did so as it must; ok is false if

@@ -20,7 +20,7 @@ func TestKafkaLog(t *testing.T) {
 	code, stdout, stderr := quorate(logs...)
 	require.Equal(t, exitHolds, code, stderr)
 	require.Contains(t, stdout, "There was no leader once, for 3.1 s.")
-	require.Contains(t, stdout, "What went wrong first: 10:44:45.970  node 1 says its last")
+	require.Contains(t, stdout, "What went wrong first: 10:44:45.970  node 1 logs its last")
 
 	code, stdout, stderr = quorate(append(logs, "-json")...)
 	require.Equal(t, exitHolds, code, stderr)

@@ -77,7 +77,7 @@ func (a *Account) leaders() string {
 	case gaps == 0:
 		text = append(text, "There was a leader all the time.")
 	case len(a.Leaderless) == 1 && a.Leaderless[0].from == 0 && a.Leaderless[0].End:
-		text = append(text, "There was no leader in all that time.")
+		text = append(text, "These logs show no leader at any time.")
 	case a.From.IsZero():
 		text = append(text, fmt.Sprintf("There was no leader %s.", times(gaps)))
 	case gaps == 1:
@@ -142,7 +142,7 @@ func (s *Sign) says(all ...int32) string {
 	text := map[Kind]string{
 		Started:     who + " starts",
 		Stopped:     who + " is shut down",
-		Killed:      who + " says its last before it is started again: it was killed, or crashed",
+		Killed:      who + " logs its last line before a restart: it was killed, or crashed",
 		Resigned:    who + " is asked to lead no more",
 		Stood:       who + fmt.Sprintf(" stands for election in epoch %d", s.Epoch),
 		Unheard:     other + ", the leader, is not heard by " + who,
