@@ -87,7 +87,7 @@ func (r *run) nearby(of subject, lines map[string]bool) error {
 	fmt.Fprintln(table, "where\twas\tis\tthe models")
 	for i, v := range verdicts {
 		e, says := r.edits[i], "NOT NOTICED: "+v.By
-		if v.What != "" {
+		if v.noticed() {
 			noticed, says = noticed+1, fmt.Sprintf("%s: %s (%s)", v.By, v.What, cmp.Or(v.Model, "in any model"))
 		}
 		fmt.Fprintf(table, "%s\t%.50s\t%.50s\t%s\n", e.Where, oneLine(e.Old), cmp.Or(oneLine(e.New), "(nothing)"), says)

@@ -10,9 +10,8 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/quorate/quorate/bench/edits/on"
 	"github.com/quorate/quorate/impl/core"
@@ -47,31 +46,17 @@ const (
 	byNoRun      = "equivalent as far as these runs show"
 )
 
-var (
-	noticed     = []string{byTest, bySimulation, byTrace}
-	replicaWays = append(slices.Clone(noticed), bySteps, byNoRun)
-)
+var replicaWays = []string{byTest, bySimulation, byTrace, bySteps, byNoRun}
 
 // replica tries the edits, each by what is cheapest first.
 func (r *run) replica(s *source) error {
-	overlay := filepath.Join(r.dir, "overlay.json")
-	tests, err := filepath.Abs(filepath.Join(r.dir, "tests"))
-	if err != nil {
-		return err
-	}
 	if err := r.build(s); err != nil {
 		return err
 	}
-	cmd := exec.Command("go", "test", "-c", "-trimpath", "-vet=off", "-overlay", overlay, "-o", tests, "./"+s.dir)
-	cmd.Stderr = os.Stderr
-	if err := cmd.Run(); err != nil {
-		return err
-	}
-	b, err := os.ReadFile(tests)
+	tests, hash, err := r.compile(s.dir, ofTests...)
 	if err != nil {
 		return err
 	}
-	hash := fmt.Sprintf("%x", sha256.Sum256(b))[:12]
 	if v, err := r.test(tests, s.dir, 0, "-test.run=."); err != nil || v.By != "" {
 		return fmt.Errorf("tests of %s fail without an edit: %s %w", s.dir, v.What, err)
 	}
@@ -90,7 +75,7 @@ func (r *run) replica(s *source) error {
 	} {
 		err := r.each(len(r.edits), func(i int) error {
 			was := verdicts[i]
-			if slices.Contains(noticed, was.By) {
+			if was.noticed() {
 				return nil
 			}
 			v, err := kept(r, fmt.Sprint(try.name, "-", i+1), func() (verdict, error) { return try.by(i + 1) })
@@ -105,8 +90,8 @@ func (r *run) replica(s *source) error {
 		}
 	}
 	fmt.Printf("\n| | edits | %s | seconds |\n|---|---:|%s---:|\n", strings.Join(replicaWays, " | "), strings.Repeat("---:|", len(replicaWays)))
-	r.print(s.dir, verdicts, replicaWays, bySteps)
-	return nil
+	printRow(s.dir, verdicts, replicaWays)
+	return writeList(listOf(replica), r.edits, verdicts)
 }
 
 // limited runs a program that an edit may have made endless, or greedy. An error that is no exit
@@ -116,15 +101,34 @@ func limited(program string, args ...string) *exec.Cmd {
 	return exec.Command("sh", append([]string{"-c", script, program}, args...)...)
 }
 
+// failed says whether a program ended badly by itself, or at its limits. That somebody has ended it
+// says nothing of an edit.
+func failed(err error) bool {
+	var exit *exec.ExitError
+	if !errors.As(err, &exit) {
+		return false
+	}
+	status, _ := exit.Sys().(syscall.WaitStatus)
+	by := status.Signal()
+	return by != syscall.SIGINT && by != syscall.SIGTERM && by != syscall.SIGHUP
+}
+
+// ofTests is how the go command makes a program of tests.
+var ofTests = []string{"test", "-c", "-vet=off"}
+
 // test runs tests of the package under an edit. By is empty if they pass.
-func (r *run) test(tests, dir string, edit int, which string) (v verdict, err error) {
+func (r *run) test(tests, dir string, edit int, which string) (verdict, error) {
 	cmd := limited(tests, which, "-test.failfast", "-test.timeout=0")
 	cmd.Dir = dir
+	return underEdit(cmd, edit)
+}
+
+// underEdit runs a program with an edit in force. By is empty if it ends well.
+func underEdit(cmd *exec.Cmd, edit int) (v verdict, err error) {
 	cmd.Env = append(os.Environ(), fmt.Sprint(on.Variable, "=", edit), "GOGC=500")
 	out, err := cmd.CombinedOutput()
 	v.Seconds = cpu(cmd)
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
+	if failed(err) {
 		v.By, err = byTest, nil
 		for line := range strings.Lines(string(out)) {
 			if name, ok := strings.CutPrefix(line, "--- FAIL: "); ok {
@@ -152,8 +156,7 @@ func (r *run) simulate(edit int, clean []string) (v verdict, err error) {
 	cmd := limited(r.program, "child")
 	cmd.Stdin, cmd.Env = bytes.NewReader(in), append(os.Environ(), "GOGC=500")
 	out, err := cmd.Output()
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
+	if failed(err) {
 		v.By, v.What, err = bySimulation, "does not end", nil
 	} else if err == nil {
 		err = json.Unmarshal(out, &v)

@@ -8,11 +8,15 @@ import (
 	"go/token"
 	"go/types"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/checker/module"
 )
 
 const small = `package p
@@ -106,4 +110,43 @@ func TestChangedLines(t *testing.T) {
 	diff := "--- a/p/a.go\n+++ b/p/a.go\n@@ -3 +3 @@ func f() {\n-x\n+y\n@@ -9,0 +10,3 @@\n+x\n+y\n+z\n" +
 		"--- a/p/b.go\n+++ b/p/b.go\n@@ -5 +4,0 @@\n-x\n"
 	assert.Equal(t, []string{"a.go:10", "a.go:11", "a.go:12", "a.go:3", "b.go:4", "b.go:5"}, sorted(linesOf(diff)))
+}
+
+// What is written as unsettled is what is tried again, unless the sample is another by then.
+func TestList(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "p.tsv")
+	edits := sample(slices.Repeat([]edit{{Where: "p.go:1", Old: "a\n\tb"}}, 4))
+	require.NoError(t, writeList(file, edits, []verdict{{By: byWitness}, {By: byCounts}, {By: byWalks}, {By: byNothing}}))
+	again, err := listed(file, edits)
+	require.NoError(t, err)
+	assert.Equal(t, []edit{edits[1], edits[3]}, again)
+	edits[3].New = "c"
+	_, err = listed(file, edits)
+	assert.ErrorContains(t, err, "older than the source")
+}
+
+// A run that is ended leaves no verdict of a test that was under way, or in half a file.
+func TestEnded(t *testing.T) {
+	r := &run{dir: t.TempDir()}
+	try := func(script string) (verdict, error) {
+		return kept(r, "edit", func() (verdict, error) { return underEdit(exec.Command("sh", "-c", script), 1) })
+	}
+	_, err := try("kill -TERM $$")
+	require.Error(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(r.dir, "edit.json"), []byte(`{"By":`), 0o644))
+	v, err := try("exit 1")
+	require.NoError(t, err)
+	assert.Equal(t, byTest, v.By)
+}
+
+// An edit in a function that no model calls is not equivalent for that.
+func TestNotCalled(t *testing.T) {
+	r := &run{dir: t.TempDir(), parallel: 1, module: &module.Module{}, edits: make([]edit, 3)}
+	for i := range r.edits {
+		_, err := kept(r, fmt.Sprint("edit-", i+1), func() (verdict, error) { return verdict{By: byNothing}, nil })
+		require.NoError(t, err)
+	}
+	verdicts, err := r.judge(map[string]*reach{"m": {Called: []int{1, 2}, Differ: []int{2}}})
+	require.NoError(t, err)
+	assert.Equal(t, []verdict{{By: byWalks}, {By: byNothing}, {By: byNothing}}, verdicts)
 }

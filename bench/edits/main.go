@@ -2,18 +2,19 @@
 // models judge them. README.md says what the columns mean.
 //
 //	go run ./bench/edits -module election
+//	go run ./bench/edits -again
 //	go run ./bench/edits -list
 //	go run ./bench/edits -changed HEAD
 package main
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -50,7 +51,7 @@ var subjects = []subject{
 		[]string{"Crash", "Survivors", "LoseDisk", "lastVoters", "VotersBelow", "cutsBatch"}},
 	{"bootstrap", "spec/bootstrap", []string{"rules.go", "disk.go", "activation.go"}, nil},
 	{"clusterid", "spec/clusterid", []string{"rules.go", "node.go"}, nil},
-	{"kafkasql", "spec/kafkasql", []string{"rules.go", "follow.go", "checkpoint.go", "journal.go", "lock.go"}, nil},
+	{"kafkasql", "spec/kafkasql", []string{"rules.go", "instance.go", "checkpoint.go", "journal.go", "lock.go"}, nil},
 	{"leadership", "spec/leadership", []string{"rules.go", "broker.go", "controller.go", "change.go", "holds.go", "partition.go"}, nil},
 	replica,
 }
@@ -74,6 +75,7 @@ func main() {
 	out := flag.String("out", "out/edits", "where copies and results go; a run goes on from there")
 	only := flag.String("module", "", "one module; default: all")
 	list := flag.Bool("list", false, "list the edits and do nothing else")
+	again := flag.Bool("again", false, "try only the edits that are listed in "+lists)
 	parallel := flag.Int("parallel", 2, "edits that are tried at once")
 	since := flag.String("changed", "", "try all edits of the lines that differ from this commit, as HEAD, and no others")
 	flag.Parse()
@@ -84,7 +86,6 @@ func main() {
 		}
 		return
 	}
-	var unsettled strings.Builder
 	if !*list && *only != replica.module {
 		fmt.Printf("| module | edits | %s | seconds |\n|---|---:|%s---:|\n", strings.Join(ways, " | "), strings.Repeat("---:|", len(ways)))
 	}
@@ -93,14 +94,13 @@ func main() {
 			continue
 		}
 		r := &run{dir: filepath.Join(*out, subjects[i].module), parallel: *parallel}
-		if err := r.all(i, *list); err != nil {
+		if err := r.all(subjects[i], *list, *again); err != nil {
 			fmt.Fprintln(os.Stderr, "edits:", err)
 			os.Exit(1)
 		}
-		unsettled.WriteString(r.unsettled.String())
 	}
 	if !*list {
-		fmt.Print("\n| where | operator | was | is | what differs |\n|---|---|---|---|---|\n" + unsettled.String())
+		fmt.Printf("\nThe edits that are not settled are listed in %s.\n", lists)
 	}
 }
 
@@ -109,11 +109,10 @@ func main() {
 type run struct {
 	dir      string
 	program  string
+	overlay  string // the file that gives the go command the edited copies
 	parallel int
 	module   *module.Module
 	edits    []edit
-	// unsettled has a row for each edit that breaks nothing, and takes other steps.
-	unsettled strings.Builder
 }
 
 // edits are the source of a subject, and all edits of it.
@@ -126,16 +125,20 @@ func (of subject) edits() (*source, []edit, error) {
 	return s, all, err
 }
 
-func (r *run) all(i int, list bool) error {
-	subject := subjects[i]
+func (r *run) all(subject subject, list, again bool) error {
 	s, all, err := subject.edits()
 	if err != nil {
 		return err
 	}
 	r.edits = sample(all)
+	if again {
+		if r.edits, err = listed(listOf(subject), r.edits); err != nil {
+			return err
+		}
+	}
 	if list {
-		for i, e := range r.edits {
-			fmt.Printf("%d\t%s\t%s\t%s\t%s\t%s\n", i+1, e.Where, e.Func, e.Operator, oneLine(e.Old), oneLine(e.New))
+		for _, e := range r.edits {
+			fmt.Println(e.row())
 		}
 		return nil
 	}
@@ -143,10 +146,14 @@ func (r *run) all(i int, list bool) error {
 		return r.replica(s)
 	}
 	verdicts, err := r.verdicts(subject, s)
-	if err == nil {
-		r.print(subject.module, verdicts, ways, byCounts, byNothing)
+	if err != nil {
+		return err
 	}
-	return err
+	if err := r.hear(witnesses[subject.module], verdicts); err != nil {
+		return err
+	}
+	printRow(subject.module, verdicts, ways)
+	return writeList(listOf(subject), r.edits, verdicts)
 }
 
 // verdicts are those of the standing models of a specification on the edits.
@@ -185,8 +192,9 @@ func sample(all []edit) []edit {
 	}
 	slices.Sort(chosen)
 	var list []edit
-	for _, i := range chosen {
+	for n, i := range chosen {
 		list = append(list, all[i])
+		list[n].number = n + 1
 	}
 	return list
 }
@@ -218,21 +226,30 @@ func (r *run) build(s *source) error {
 	if err != nil {
 		return err
 	}
-	file := filepath.Join(r.dir, "overlay.json")
-	if err := os.WriteFile(file, b, 0o644); err != nil {
+	r.overlay = filepath.Join(r.dir, "overlay.json")
+	if err := os.WriteFile(r.overlay, b, 0o644); err != nil {
 		return err
 	}
-	r.program = filepath.Join(r.dir, "edited")
-	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-overlay", file, "-o", r.program, "./bench/edits")
+	var hash string
+	if r.program, hash, err = r.compile("bench/edits", "build"); err != nil {
+		return err
+	}
+	r.dir = filepath.Join(r.dir, hash)
+	return os.MkdirAll(r.dir, 0o755)
+}
+
+// compile makes a program of a package, or of its tests, with the edits.
+func (r *run) compile(dir string, how ...string) (program, hash string, err error) {
+	if program, err = filepath.Abs(filepath.Join(filepath.Dir(r.overlay), filepath.Base(dir))); err != nil {
+		return "", "", err
+	}
+	cmd := exec.Command("go", slices.Concat(how, []string{"-trimpath", "-buildvcs=false", "-overlay", r.overlay, "-o", program, "./" + dir})...)
 	cmd.Stderr = os.Stderr
 	if err := cmd.Run(); err != nil {
-		return err
+		return "", "", err
 	}
-	if b, err = os.ReadFile(r.program); err != nil {
-		return err
-	}
-	r.dir = filepath.Join(r.dir, fmt.Sprintf("%x", sha256.Sum256(b))[:12])
-	return os.MkdirAll(r.dir, 0o755)
+	b, err := os.ReadFile(program)
+	return program, fmt.Sprintf("%x", sha256.Sum256(b))[:12], err
 }
 
 // do hands a job to a process with the edits, unless its result is there.
@@ -241,18 +258,23 @@ func do[T any](r *run, name string, j job) (T, error) {
 		in, _ := json.Marshal(j)
 		cmd := exec.Command(r.program, "child")
 		cmd.Stdin, cmd.Stderr = bytes.NewReader(in), os.Stderr
+		cmd.Env = append(os.Environ(), "GOGC=500")
 		b, err := cmd.Output()
 		if err != nil {
 			return out, fmt.Errorf("%s: %w", name, err)
 		}
-		return out, json.Unmarshal(b, &out)
+		err = json.Unmarshal(b, &out)
+		if v, ok := any(&out).(*verdict); ok {
+			v.Seconds = cpu(cmd)
+		}
+		return out, err
 	})
 }
 
 // kept is what was found before, or else is found now.
 func kept[T any](r *run, name string, find func() (T, error)) (out T, err error) {
 	file := filepath.Join(r.dir, strings.ReplaceAll(name, " ", "-")+".json")
-	if b, err := os.ReadFile(file); err == nil {
+	if b, err := os.ReadFile(file); err == nil && json.Valid(b) { // not cut short
 		return out, json.Unmarshal(b, &out)
 	}
 	if out, err = find(); err != nil {
@@ -278,117 +300,92 @@ func (r *run) each(n int, f func(int) error) error {
 	return errors.Join(errs...)
 }
 
-// clean explores the standing models without an edit in force, cheapest first.
+// The steps of a model with more than large states are compared under a share of the edits at a time,
+// so that a run that is ended loses little.
+const large, share = 400_000, 50
+
+// clean explores the standing models without an edit in force.
 func (r *run) clean() (map[string]*reach, error) {
-	var standing []string
+	var jobs []job
 	for _, m := range r.module.Models {
-		if !m.Deep && m.Unsafe == "" {
-			standing = append(standing, m.Name)
+		n := len(r.edits)
+		if m.Distinct > large && r.module.Name != "election" {
+			n = share
+		}
+		for from := 0; from < len(r.edits) && !m.Deep; from += n {
+			jobs = append(jobs, job{Module: r.module.Name, Whole: m.Name, After: from, Edits: from + n})
 		}
 	}
-	results := make([]*reach, len(standing))
-	err := r.each(len(standing), func(i int) (err error) {
-		results[i], err = do[*reach](r, "model-"+standing[i], job{Module: r.module.Name, Whole: standing[i], Edits: len(r.edits)})
+	results := make([]*reach, len(jobs))
+	err := r.each(len(jobs), func(i int) (err error) {
+		results[i], err = do[*reach](r, fmt.Sprint("model-", jobs[i].Whole, "-", jobs[i].After), jobs[i])
 		return err
 	})
-	clean := map[string]*reach{}
-	for i, name := range standing {
-		if err == nil && results[i].Violated != "" { // then every edit would seem to be noticed
-			err = fmt.Errorf("%s is violated without any edit: quorate check -model %s", results[i].Violated, name)
-		}
-		clean[name] = results[i]
+	if err != nil {
+		return nil, err
 	}
-	return clean, err
+	clean := map[string]*reach{}
+	for _, found := range results {
+		if found.Violated != "" { // then every edit would seem to be noticed
+			return nil, fmt.Errorf("%s is violated without any edit: quorate check -model %s", found.Violated, found.Model)
+		}
+		if before := clean[found.Model]; before != nil {
+			found.Differ, found.Called = slices.Concat(before.Differ, found.Differ), before.Called
+		}
+		clean[found.Model] = found
+	}
+	return clean, nil
 }
 
-// judge tries each edit in the models in which it changes a step.
+// judge tries each edit in the models in which it is seen to change a step, the smallest first; if
+// there is none, in those that call its function.
 func (r *run) judge(clean map[string]*reach) ([]verdict, error) {
-	verdicts := make([]verdict, len(r.edits))
+	verdicts, standing := make([]verdict, len(r.edits)), sorted(clean)
+	slices.SortStableFunc(standing, func(a, b string) int { return cmp.Compare(clean[a].Distinct, clean[b].Distinct) })
 	err := r.each(len(r.edits), func(i int) (err error) {
-		var names []string
-		for _, name := range slices.SortedFunc(maps.Keys(clean), func(a, b string) int { return int(clean[a].Distinct) - int(clean[b].Distinct) }) {
+		var differ, call []string
+		for _, name := range standing {
 			if slices.Contains(clean[name].Differ, i+1) {
-				names = append(names, name)
+				differ = append(differ, name)
+			} else if slices.Contains(clean[name].Called, i+1) {
+				call = append(call, name)
 			}
 		}
-		if len(names) == 0 {
-			verdicts[i] = verdict{By: byNothing}
-			return nil
+		j := job{Module: r.module.Name, Edit: i + 1, Models: differ, Clean: clean}
+		if len(differ) == 0 {
+			j.Models = call
 		}
-		verdicts[i], err = do[verdict](r, fmt.Sprint("edit-", i+1), job{Module: r.module.Name, Edit: i + 1, Models: names, Clean: clean})
+		v, asked := verdict{By: byNothing}, r.module.Name == "election" || len(call) > 0
+		if len(j.Models) > 0 || !asked {
+			v, err = do[verdict](r, fmt.Sprint("edit-", i+1), j)
+		}
+		if v.By == byNothing && asked && len(differ) == 0 {
+			v.By = byWalks
+		}
+		verdicts[i] = v
 		return err
 	})
-	if err != nil {
-		return nil, err
+	if err != nil || r.module.Name != "election" {
+		return verdicts, err
 	}
-	same, err := r.walk(verdicts, sorted(clean))
-	if err != nil {
-		return nil, err
-	}
-	for i := range verdicts {
-		if slices.Contains(same, i+1) {
-			verdicts[i].By = byWalks
-		}
-	}
-	return verdicts, nil
+	return verdicts, r.walk(verdicts)
 }
 
-// print adds a row to the table of modules, and one for each edit that is unsettled to theirs.
-func (r *run) print(name string, verdicts []verdict, ways []string, unsettled ...string) {
-	count, seconds := map[string]int{}, 0.0
-	for i, v := range verdicts {
-		count[v.By]++
-		seconds += v.Seconds
-		if slices.Contains(unsettled, v.By) {
-			e := r.edits[i]
-			fmt.Fprintf(&r.unsettled, "| %s, `%s` | %s | %s | %s | %s |\n", e.Where, e.Func, e.Operator, code(e.Old), code(e.New), strings.TrimSpace(v.By+" "+v.Model))
-		}
+// walk takes back that an edit of KRaft is equivalent if it changes a step in models that nobody can exhaust.
+func (r *run) walk(verdicts []verdict) error {
+	if !slices.ContainsFunc(verdicts, func(v verdict) bool { return v.By == byWalks }) {
+		return nil
 	}
-	fmt.Printf("| %s | %d |", name, len(verdicts))
-	for _, by := range ways {
-		fmt.Printf(" %d |", count[by])
-	}
-	fmt.Printf(" %.0f |\n", seconds)
-}
-
-// code is source within a table.
-func code(s string) string {
-	if s = strings.ReplaceAll(oneLine(s), "|", "\\|"); s == "" {
-		return ""
-	}
-	return "`" + s + "`"
-}
-
-// walk looks for a step that an edit changes of which the standing models show nothing: for one of
-// KRaft in models that nobody can exhaust, else in the standing ones. It returns the edits that change none.
-func (r *run) walk(verdicts []verdict, standing []string) (same []int, err error) {
-	for i, v := range verdicts {
-		if v.By == byNothing {
-			same = append(same, i+1)
-		}
-	}
-	if len(same) == 0 {
-		return nil, nil
-	}
-	jobs := map[string]job{}
-	if r.module.Name == "election" {
-		for i := range wide {
-			jobs[fmt.Sprint("walk-", i+1)] = job{Module: r.module.Name, Walk: i + 1, Edits: len(r.edits)}
-		}
-	} else {
-		for _, name := range standing {
-			jobs["steps-"+name] = job{Module: r.module.Name, Whole: name, Same: same}
-		}
-	}
-	names, found := sorted(jobs), make([]*reach, len(jobs))
-	err = r.each(len(names), func(i int) (err error) {
-		found[i], err = do[*reach](r, names[i], jobs[names[i]])
+	differ := make([][]int, len(wide))
+	err := r.each(len(wide), func(i int) error {
+		found, err := do[reach](r, fmt.Sprint("walk-", i+1), job{Module: r.module.Name, Walk: i + 1, Edits: len(r.edits)})
+		differ[i] = found.Differ
 		return err
 	})
-	if err != nil {
-		return nil, err
+	for _, n := range slices.Concat(differ...) {
+		if v := &verdicts[n-1]; v.By == byWalks {
+			v.By = byNothing
+		}
 	}
-	return slices.DeleteFunc(same, func(n int) bool {
-		return slices.ContainsFunc(found, func(f *reach) bool { return slices.Contains(f.Differ, n) })
-	}), nil
+	return err
 }

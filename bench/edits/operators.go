@@ -16,6 +16,7 @@ type edit struct {
 	// Where is the file and line, Func the function.
 	Where, Func string
 	Old, New    string
+	number      int // in the sample, from 1
 
 	// The body that is edited, from its brace on, and the part of it, as offsets in the file.
 	file        string

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,7 +15,7 @@ import (
 )
 
 // The modules other than KRaft hand their steps to checker/module. In the program with the edits it
-// shows each state to on.Beside first.
+// shows each state to on.Beside first. Left out are steps that do nothing, and how arguments are numbered.
 const stepsFile = "checker/module/subject.go"
 
 var watch = [][2]string{
@@ -24,13 +25,15 @@ var watch = [][2]string{
 		on.Beside(l.Spec, func(spec any) (list []any) {
 			type taken struct {
 				process           int
-				instance          contract.Instance
+				action            contract.ActionID
 				next              S
 				violated, reached contract.Props
 			}
 			was := *s
 			spec.(Spec[S]).Next(&was, func(t Step[S]) {
-				list = append(list, taken{t.Process, t.Instance, *t.Next, t.Violated, t.Reached})
+				if any(*t.Next) != any(*s) || t.Violated|t.Reached != 0 {
+					list = append(list, taken{t.Process, t.Instance.Action, *t.Next, t.Violated, t.Reached})
+				}
 			}, func(b contract.Bound) { list = append(list, b) })
 			return append(list, spec.(Spec[S]).Check(&was))
 		})
@@ -68,26 +71,43 @@ func watchSteps(dir string, overlay map[string]string) error {
 // oneIn: of so many states the steps of one are compared, beyond the first.
 const oneIn = 10
 
-// steps explores a model, and notes which of some edits change a step.
-func steps(m *module.Module, name string, same []int) (*reach, error) {
-	model, _ := m.ModelNamed(name)
-	on.Met = map[int]bool{}
+// steps explores a model, and notes which edits stand in functions that it calls, and which of those
+// behind after and up to last change a step.
+func steps(model *module.Model, after, last int) (*reach, error) {
+	called := map[int]bool{}
+	on.Met = called
 	run, err := model.New(module.Variant{})
 	if err != nil {
 		return nil, err
 	}
-	made, met := map[int]any{}, on.Met // the specification as an edit of its rules makes it
 	on.Met = nil
-	for n := range met {
-		if on.Edit = n; slices.Contains(same, n) {
-			if _, err := model.New(module.Variant{}); err != nil {
-				return nil, err
+	made, differ := map[int]any{}, map[int]bool{} // the specification as an edit of its rules makes it
+	under := func(n int, differs func() bool) {
+		if n <= after || n > last || differ[n] {
+			return
+		}
+		on.Edit = n
+		defer func() {
+			if on.Edit = 0; recover() != nil {
+				differ[n] = true
 			}
-			made[n] = on.Spec
+		}()
+		if differs() {
+			differ[n] = true
 		}
 	}
-	on.Edit = 0
-	r, asked := &reach{Model: name}, 0
+	for n := range called {
+		under(n, func() bool {
+			_, err := model.New(module.Variant{})
+			made[n] = on.Spec
+			return err != nil
+		})
+	}
+	asked, all := 0, called
+	if after > 0 {
+		all = nil // the first share has noted every call
+	}
+	on.Met = all
 	on.Beside = func(spec any, take func(spec any) []any) {
 		if asked++; asked > often && asked%oneIn != 0 {
 			return
@@ -95,24 +115,28 @@ func steps(m *module.Module, name string, same []int) (*reach, error) {
 		on.Met = map[int]bool{}
 		want, met := take(spec), on.Met
 		on.Met = nil
-		same = slices.DeleteFunc(same, func(n int) (differs bool) {
-			if made[n] == nil && !met[n] {
-				return false
-			}
-			on.Edit = n
-			defer func() {
-				on.Edit = 0
-				if differs = differs || recover() != nil; differs {
-					r.Differ = append(r.Differ, n)
-				}
-			}()
-			return !slices.Equal(take(cmp.Or(made[n], spec)), want)
-		})
+		for n := range made {
+			met[n] = true
+		}
+		for n := range met {
+			called[n] = true
+			under(n, func() bool { return !sameSet(take(cmp.Or(made[n], spec)), want) })
+		}
+		on.Met = all
 	}
-	res, err := run.Run(checker.Options{Workers: 1, KeepGoing: true})
+	res, err := run.Run(checker.Options{Workers: 1, KeepGoing: model.Unsafe != ""})
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, fmt.Errorf("%s: %w", model.Name, err)
 	}
-	r.Distinct, r.Seconds = res.Distinct, res.Seconds
+	r := reachOf(model, slices.Sorted(maps.Keys(differ)), res)
+	r.Called = slices.Sorted(maps.Keys(called))
 	return r, nil
+}
+
+// sameSet says whether two lists have the same steps, in whatever order and however often.
+func sameSet(a, b []any) bool {
+	within := func(a, b []any) bool {
+		return !slices.ContainsFunc(a, func(x any) bool { return !slices.Contains(b, x) })
+	}
+	return slices.Equal(a, b) || within(a, b) && within(b, a)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/bench/edits/on"
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/simulate"
 	"github.com/quorate/quorate/spec/audit"
@@ -72,6 +73,7 @@ const often = 500
 type reach struct {
 	Model    string
 	Differ   []int
+	Called   []int // edits in functions that it calls; not of KRaft
 	Distinct uint64
 	Depth    int
 	Reached  []string
@@ -79,26 +81,26 @@ type reach struct {
 	Violated string // a property, if any
 }
 
-func reachOf(name string, differ []int, res *checker.Result) *reach {
-	r := &reach{name, differ, res.Distinct, res.Depth, reached(res), res.Seconds, ""}
-	if len(res.Violations) > 0 {
+func reachOf(m *module.Model, differ []int, res *checker.Result) *reach {
+	r := &reach{Model: m.Name, Differ: differ, Distinct: res.Distinct, Depth: res.Depth, Reached: reached(res), Seconds: res.Seconds}
+	if len(res.Violations) > 0 && m.Unsafe == "" {
 		r.Violated = res.Violations[0].Property
 	}
 	return r
 }
 
 // whole explores a model of KRaft with all edits beside it.
-func whole(name string, edits int) (*reach, error) {
-	m, ok := models.ModelNamed(name)
+func whole(model *module.Model, edits int) (*reach, error) {
+	m, ok := models.ModelNamed(model.Name)
 	if !ok {
-		return nil, fmt.Errorf("no model %q", name)
+		return nil, fmt.Errorf("no model %q", model.Name)
 	}
 	b := newBeside(m, edits)
-	res, err := checker.Run(checker.Interned(b), checker.Options{Workers: 1})
+	res, err := checker.Run(checker.Interned(b), checker.Options{Workers: 1, KeepGoing: model.Unsafe != ""})
 	if err != nil {
 		return nil, err
 	}
-	return reachOf(name, b.differ(edits), res), nil
+	return reachOf(model, b.differ(edits), res), nil
 }
 
 func newBeside(m *kraft.Model, edits int) *beside {
@@ -135,7 +137,13 @@ func walk(m *kraft.Model, edits int, long time.Duration) (*reach, error) {
 	return &reach{Model: m.Name, Differ: b.differ(edits), Distinct: res.Distinct, Seconds: res.Seconds}, nil
 }
 
+// reached are the sometimes properties that came about, and the actions that were taken.
 func reached(res *checker.Result) (list []string) {
+	for _, a := range res.Actions {
+		if a.Fired+a.Within > 0 {
+			list = append(list, "action "+a.Name)
+		}
+	}
 	for _, p := range res.Properties {
 		if p.Verdict == "reached" {
 			list = append(list, p.Name)
@@ -158,63 +166,83 @@ const (
 	byEnd      = "never comes about"
 	byError    = "a model fails"
 	byNever    = "never reached"
-	byCounts   = "only counts differ"
-	byNothing  = "nothing differs"
+	byWitness  = "a witness objects"
+	byCounts   = "not as pinned"
+	byNothing  = "nothing is said"
 	byWalks    = "equivalent" // nor does any step, in models that are walked at random
 )
 
-var ways = []string{byProperty, byEnd, byError, byNever, byCounts, byNothing, byWalks}
+var ways = []string{byProperty, byEnd, byError, byNever, byWitness, byWalks, byCounts, byNothing}
 
-// judge explores models of a module under an edit, until a property fails.
+// unsettled: the edit is neither known to be a mistake, nor to be none.
+func (v verdict) unsettled() bool { return v.By == byCounts || v.By == byNothing || v.By == bySteps }
+
+func (v verdict) noticed() bool {
+	return !v.unsettled() && v.By != "" && v.By != byWalks && v.By != byNoRun
+}
+
+// judge explores models of a module under an edit, until it is noticed.
 func judge(m *module.Module, edit int, names []string, clean map[string]*reach) (v verdict) {
 	on.Edit = edit
 	v.By = byNothing
-	began := time.Now()
-	defer func() { v.Seconds = time.Since(began).Seconds() }()
-	missing := map[string]int{} // sometimes properties, and in how many models
+	left := map[string]int{} // what is reached, and in how many models it may still be
+	for _, c := range clean {
+		for _, p := range c.Reached {
+			left[p]++
+		}
+	}
 	for _, name := range names {
 		if v.States >= enough {
 			break
 		}
-		res, err := explore(m, name, min(enough-v.States, 2*clean[name].Distinct+1000))
+		model, _ := m.ModelNamed(name)
+		res, err := explore(model, min(enough-v.States, 2*clean[name].Distinct+1000))
 		if err != nil {
-			if v.By != byError {
-				v.By, v.Model = byError, name
-				v.What, _, _ = strings.Cut(err.Error(), "\n")
-			}
-			continue
+			v.By, v.Model = byError, name
+			v.What, _, _ = strings.Cut(err.Error(), "\n")
+			return v
 		}
 		v.States += res.Distinct
-		if len(res.Violations) > 0 {
+		if len(res.Violations) > 0 && model.Unsafe == "" {
 			v.By, v.What, v.Model = byProperty, res.Violations[0].Property, name
 			return v
 		}
-		whole := res.Status == checker.Holds
+		whole := res.Status != checker.Limit && v.States < enough && res.Distinct < 2*clean[name].Distinct+1000
 		if v.By == byNothing && (whole || res.Distinct > clean[name].Distinct) && (res.Distinct != clean[name].Distinct || res.Depth != clean[name].Depth) {
 			v.By, v.Model = byCounts, name
 		}
-		if whole {
-			for _, p := range clean[name].Reached {
-				if !slices.Contains(reached(res), p) {
-					missing[p]++
+		for _, p := range reached(res) {
+			delete(left, p)
+		}
+		for _, p := range clean[name].Reached {
+			if whole && left[p] > 0 {
+				if left[p]--; left[p] == 0 {
+					v.By, v.What, v.Model = byNever, p, ""
+					return v
 				}
 			}
 		}
 	}
-	for _, p := range sorted(missing) {
-		for _, c := range clean {
-			if slices.Contains(c.Reached, p) {
-				missing[p]--
-			}
-		}
-		if missing[p] == 0 && v.By != byError {
-			v.By, v.What = byNever, p
-		}
+	if len(names) == 0 {
+		knownBugs(m, &v)
 	}
-	if v.By == byCounts || v.By == byNothing {
-		inTheEnd(m, &v)
-	}
+	inTheEnd(m, &v)
 	return v
+}
+
+// knownBugs asks them of an edit in a function that no model calls: it may be there for one of them.
+func knownBugs(m *module.Module, v *verdict) {
+	for i := range m.Mutations {
+		mu := &m.Mutations[i]
+		if m.OnlyInTheEnd(mu) {
+			continue
+		}
+		a, err := gate.Try(m, mu, checker.Options{Workers: 1, MaxDistinct: largest / 10})
+		if err != nil || a.Result.Status != checker.Limit && !a.AsPinned() {
+			v.By, v.Model = byCounts, mu.ID
+			return
+		}
+	}
 }
 
 // largest is the number of states of the largest live model that is asked.
@@ -242,15 +270,14 @@ func inTheEnd(m *module.Module, v *verdict) {
 	}
 }
 
-func explore(m *module.Module, name string, most uint64) (*checker.Result, error) {
+func explore(model *module.Model, most uint64) (*checker.Result, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), longest)
 	defer cancel()
-	model, _ := m.ModelNamed(name)
 	run, err := model.New(module.Variant{})
 	if err != nil {
 		return nil, err
 	}
-	return run.Run(checker.Options{Workers: 1, MaxDistinct: most, Context: ctx})
+	return run.Run(checker.Options{Workers: 1, MaxDistinct: most, Context: ctx, KeepGoing: model.Unsafe != ""})
 }
 
 // job is a piece of work for a process that has the edits.
@@ -261,8 +288,7 @@ type job struct {
 	Whole string
 	Walk  int
 	Edits int
-	// Same are edits of which Whole is asked whether they change a step.
-	Same []int
+	After int // so many of them are left out
 	// Edit is to be judged by Models; Clean are all standing ones without it.
 	Edit   int
 	Models []string
@@ -284,38 +310,15 @@ func child() error {
 	var out any
 	var err error
 	m := audit.Modules[slices.IndexFunc(audit.Modules, func(m *module.Module) bool { return m.Name == j.Module })]
-	switch {
+	switch model, _ := m.ModelNamed(j.Whole); {
 	case j.Whole != "" && m.Name == "election":
-		out, err = whole(j.Whole, j.Edits)
-	case len(j.Same) > 0:
-		out, err = steps(m, j.Whole, j.Same)
+		out, err = whole(model, j.Edits)
 	case j.Whole != "":
-		out, err = plain(m, j.Whole, j.Edits)
+		out, err = steps(model, j.After, j.Edits)
 	case j.Walk > 0:
 		out, err = walk(&wide[j.Walk-1], j.Edits, longest)
 	default:
 		out = judge(m, j.Edit, j.Models, j.Clean)
 	}
 	return cmp.Or(err, json.NewEncoder(os.Stdout).Encode(out))
-}
-
-// plain explores a model of another module. An edit may change a step where its function is called.
-func plain(m *module.Module, name string, edits int) (*reach, error) {
-	on.Met = map[int]bool{}
-	model, _ := m.ModelNamed(name)
-	run, err := model.New(module.Variant{})
-	if err != nil {
-		return nil, err
-	}
-	res, err := run.Run(checker.Options{Workers: 1})
-	if err != nil {
-		return nil, err
-	}
-	r := reachOf(name, nil, res)
-	for i := range edits {
-		if on.Met[i+1] {
-			r.Differ = append(r.Differ, i+1)
-		}
-	}
-	return r, nil
 }

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// lists is where the unsettled edits are kept, a file for each module.
+const lists = "bench/edits/unsettled"
+
+const heading = "number\twhere\tfunction\toperator\twas\tis\tverdict\tmodel\n"
+
+func listOf(s subject) string { return filepath.Join(lists, s.module+".tsv") }
+
+func (e edit) row() string {
+	return fmt.Sprintf("%d\t%s\t%s\t%s\t%s\t%s", e.number, e.Where, e.Func, e.Operator, oneLine(e.Old), oneLine(e.New))
+}
+
+// writeList lists the edits that are unsettled.
+func writeList(file string, edits []edit, verdicts []verdict) error {
+	text := []byte(heading)
+	for i, v := range verdicts {
+		if v.unsettled() {
+			text = fmt.Appendf(text, "%s\t%s\t%s\n", edits[i].row(), v.By, v.Model)
+		}
+	}
+	return os.WriteFile(file, text, 0o644)
+}
+
+// listed are the edits of a sample that a list has. Another source gives another sample, of which
+// the list says nothing.
+func listed(file string, sample []edit) (edits []edit, err error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("%w: run without -again", err)
+	}
+	for line := range strings.Lines(strings.TrimPrefix(string(text), heading)) {
+		i := slices.IndexFunc(sample, func(e edit) bool { return strings.HasPrefix(line, e.row()+"\t") })
+		if i < 0 {
+			return nil, fmt.Errorf("%s is older than the source, whose sample lacks %q: run without -again", file, oneLine(line))
+		}
+		edits = append(edits, sample[i])
+	}
+	return edits, nil
+}
+
+// printRow adds a row to the table of modules.
+func printRow(name string, verdicts []verdict, ways []string) {
+	count, seconds := map[string]int{}, 0.0
+	for _, v := range verdicts {
+		count[v.By]++
+		seconds += v.Seconds
+	}
+	fmt.Printf("| %s | %d |", name, len(verdicts))
+	for _, by := range ways {
+		fmt.Printf(" %d |", count[by])
+	}
+	fmt.Printf(" %.0f |\n", seconds)
+}
