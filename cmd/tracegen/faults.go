@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +34,7 @@ func isOfNetwork(fault string) bool { return slices.Contains(networkFaults, faul
 // parseFaults reads a list with commas, or all.
 func parseFaults(list string) ([]string, error) {
 	if list == "all" {
-		return allFaults, nil
+		return slices.Clone(allFaults), nil
 	}
 	var faults []string
 	for f := range strings.SplitSeq(list, ",") {
@@ -57,19 +58,15 @@ type chaos struct {
 	load   *load
 	long   bool // some processes stay down until they need a snapshot
 	counts map[string]int
-	// skipped are faults that cannot be made here, and why.
-	skipped map[string]string
 }
 
 // run makes count faults, spread over a time, in an order that the seed says.
 func (x *chaos) run(ctx context.Context, seed uint64, faults []string, count int, span time.Duration) error {
 	var process, network []string
 	for _, f := range faults {
-		switch {
-		case x.skipped[f] != "":
-		case isOfNetwork(f):
+		if isOfNetwork(f) {
 			network = append(network, f)
-		default:
+		} else {
 			process = append(process, f)
 		}
 	}
@@ -92,9 +89,7 @@ func (x *chaos) run(ctx context.Context, seed uint64, faults []string, count int
 			}
 			err := x.fault(ctx, kinds[i%len(kinds)], random, slot)
 			mu.Lock()
-			if err != nil && failed == nil {
-				failed = err
-			}
+			failed = cmp.Or(failed, err)
 			x.counts[kinds[i%len(kinds)]]++
 			mu.Unlock()
 			if err != nil {
@@ -190,47 +185,27 @@ func (x *chaos) disturb(kind string, random *rand.Rand) (note string) {
 			c = condition{delay: between(random, 20, 600)}
 			note = fmt.Sprintf("all messages, by up to %v", c.delay)
 		}
-		for a := range n {
-			for b := range n {
-				x.c.net.links[a][b].set(c)
-			}
-		}
+		x.c.net.set(c)
 		return note
 	}
 	// Every other time the leader is one of those that are cut off.
-	order := random.Perm(n)
-	size := 1 + random.IntN(max(1, n-1))
-	side := map[int]bool{}
-	for _, i := range order[:size] {
-		side[i] = true
-	}
-	out, in := true, true // from the side, and to it
-	switch random.IntN(3) {
-	case 0:
-		out = false
-	case 1:
-		in = false
-	}
+	side := random.Perm(n)[:1+random.IntN(max(1, n-1))]
+	way := random.IntN(3)
+	in, out := way != 1, way != 0 // to the side, and from it
 	var ids []string
 	for a := range n {
-		if side[a] {
-			ids = append(ids, fmt.Sprint(a+1))
+		if !slices.Contains(side, a) {
+			continue
 		}
+		ids = append(ids, fmt.Sprint(a+1))
 		for b := range n {
-			if side[a] != side[b] && (side[a] && out || side[b] && in) {
-				x.c.net.links[a][b].set(condition{cut: true})
+			if !slices.Contains(side, b) {
+				x.c.net.links[a][b].set(condition{cut: out})
+				x.c.net.links[b][a].set(condition{cut: in})
 			}
 		}
 	}
-	switch {
-	case !in:
-		note = "from nodes "
-	case !out:
-		note = "to nodes "
-	default:
-		note = "to and from nodes "
-	}
-	return note + strings.Join(ids, ", ")
+	return [...]string{"to", "from", "to and from"}[way] + " nodes " + strings.Join(ids, ", ")
 }
 
 // full leaves no space on the disk of a node for a time. The node ends by it, if it has

@@ -32,10 +32,6 @@ type load struct {
 	committed []history.Record
 }
 
-func newLoad(c *processes, seed uint64) *load {
-	return &load{c: c, seed: seed, began: time.Now()}
-}
-
 // now is the time of the history.
 func (l *load) now() int64 { return int64(time.Since(l.began)) }
 
@@ -259,30 +255,12 @@ func committed(ctx context.Context, addr string) (log []history.Record, err erro
 	}
 }
 
-// What stats counts.
-const (
-	appendAcked = iota
-	appendUnknown
-	appendFailed
-	readOK
-	readFailed
-)
-
-func (l *load) stats() (s [readFailed + 1]int) {
-	for i := range l.history.Ops {
-		op := &l.history.Ops[i]
-		switch {
-		case op.Kind == linear.Read && op.Outcome == linear.Known:
-			s[readOK]++
-		case op.Kind == linear.Read:
-			s[readFailed]++
-		case op.Outcome == linear.Known:
-			s[appendAcked]++
-		case op.Outcome == linear.Unknown:
-			s[appendUnknown]++
-		default:
-			s[appendFailed]++
+// count is how many operations of a kind had an outcome.
+func (l *load) count(kind linear.Kind, outcome linear.Outcome) (n int) {
+	for _, op := range l.history.Ops {
+		if op.Kind == kind && op.Outcome == outcome {
+			n++
 		}
 	}
-	return s
+	return n
 }

@@ -54,6 +54,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -73,51 +74,35 @@ const (
 	exitUsage    = 2
 )
 
-// mode is a way of recording runs. Each has a file of its own.
-type mode interface {
-	// asked says whether the flags ask for this mode.
-	asked() bool
-	// name is the flag that asks for it.
-	name() string
-	// run records, prints a line for each run, and returns an exit code. An error
-	// is exitUsage.
-	run(out string, stdout, stderr io.Writer) (int, error)
-}
-
-// modes add their flags.
-var modes = []func(*flag.FlagSet) mode{newSim, newReal}
-
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 
 // run is main without the process around it.
 func run(args []string, stdout, stderr io.Writer) int {
-	flags := flag.NewFlagSet("tracegen", flag.ContinueOnError)
-	flags.SetOutput(stderr)
-	out := flags.String("out", "", "directory for the runs (required)")
-	which := flags.Bool("version", false, "say which build this is")
-	prof := flags.Bool("profile", false, "write a CPU profile of this process to the directory of the runs")
-	var all []mode
-	owners := map[string]mode{}
-	for _, add := range modes {
-		before := map[string]bool{}
-		flags.VisitAll(func(f *flag.Flag) { before[f.Name] = true })
-		m := add(flags)
-		flags.VisitAll(func(f *flag.Flag) {
-			if !before[f.Name] {
-				owners[f.Name] = m
-			}
-		})
-		all = append(all, m)
-	}
-	code, err := dispatch(flags, all, owners, args, out, prof, which, stdout, stderr)
+	code, err := dispatch(args, stdout, stderr)
 	if err != nil {
 		fmt.Fprintf(stderr, "tracegen: %v\n", err)
 	}
 	return code
 }
 
-// dispatch runs the mode that is asked for. owners has the mode of each flag that is of one.
-func dispatch(flags *flag.FlagSet, all []mode, owners map[string]mode, args []string, out *string, prof, which *bool, stdout, stderr io.Writer) (int, error) {
+// dispatch runs the mode that is asked for: -sim or -nodes, each of which has a file of its own. It
+// records, prints a line for each run, and returns an exit code. An error comes with exitUsage.
+func dispatch(args []string, stdout, stderr io.Writer) (int, error) {
+	flags := flag.NewFlagSet("tracegen", flag.ContinueOnError)
+	flags.SetOutput(stderr)
+	owners := map[string]string{} // the mode of each flag that is of one
+	own := func(mode string) {
+		flags.VisitAll(func(f *flag.Flag) { owners[f.Name] = cmp.Or(owners[f.Name], mode) })
+	}
+	simulated := newSim(flags)
+	own("sim")
+	cluster := newReal(flags)
+	own("nodes")
+	out := flags.String("out", "", "directory for the runs (required)")
+	which := flags.Bool("version", false, "say which build this is")
+	prof := flags.Bool("profile", false, "write a CPU profile of this process to the directory of the runs")
+
+	mode, record := "sim", simulated.run
 	switch err := flags.Parse(args); {
 	case errors.Is(err, flag.ErrHelp):
 		return exitOK, nil
@@ -128,30 +113,23 @@ func dispatch(flags *flag.FlagSet, all []mode, owners map[string]mode, args []st
 	case *which:
 		version.Write(stdout, "tracegen")
 		return exitOK, nil
-	}
-	var asked mode
-	for _, m := range all {
-		if m.asked() && asked != nil {
-			return exitUsage, errors.New("-sim and -nodes exclude each other")
-		} else if m.asked() {
-			asked = m
-		}
-	}
-	if asked != nil {
-		var others []string
-		flags.Visit(func(f *flag.Flag) {
-			if m := owners[f.Name]; m != nil && m != asked {
-				others = append(others, "-"+f.Name)
-			}
-		})
-		if len(others) > 0 {
-			return exitUsage, fmt.Errorf("%s: not with -%s", strings.Join(others, ", "), asked.name())
-		}
-	}
-	switch {
-	case asked == nil:
+	case simulated.on && cluster.nodes != 0:
+		return exitUsage, errors.New("-sim and -nodes exclude each other")
+	case cluster.nodes != 0:
+		mode, record = "nodes", cluster.run
+	case !simulated.on:
 		return exitUsage, errors.New("nothing to do: give -sim or -nodes (see -help)")
-	case *out == "":
+	}
+	var others []string
+	flags.Visit(func(f *flag.Flag) {
+		if owner, ok := owners[f.Name]; ok && owner != mode {
+			others = append(others, "-"+f.Name)
+		}
+	})
+	if len(others) > 0 {
+		return exitUsage, fmt.Errorf("%s: not with -%s", strings.Join(others, ", "), mode)
+	}
+	if *out == "" {
 		return exitUsage, errors.New("-out is required")
 	}
 	if err := os.MkdirAll(*out, 0o755); err != nil {
@@ -160,9 +138,5 @@ func dispatch(flags *flag.FlagSet, all []mode, owners map[string]mode, args []st
 	if *prof {
 		defer profile.Start(profile.CPUProfile, profile.ProfilePath(*out), profile.NoShutdownHook, profile.Quiet).Stop()
 	}
-	code, err := asked.run(*out, stdout, stderr)
-	if err != nil {
-		return exitUsage, err
-	}
-	return code, nil
+	return record(*out, stdout, stderr)
 }

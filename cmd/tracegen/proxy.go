@@ -6,6 +6,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,7 +16,7 @@ import (
 // each other that it may call. What goes through is frames of Kafka's protocol, a length of
 // four bytes and so many bytes, so that a message can be lost and the next one arrive.
 type network struct {
-	links [][]*link // from, to
+	links [][]link // from, to
 	wg    sync.WaitGroup
 	end   context.CancelFunc // closes listeners and connections
 	// What became of messages.
@@ -23,10 +24,7 @@ type network struct {
 }
 
 // link is one direction between two nodes, whoever opened the connection.
-type link struct {
-	mu  sync.Mutex
-	now condition // guarded by mu
-}
+type link struct{ now atomic.Value }
 
 // condition is how a link is: nothing arrives, some of it does not, or all of it late.
 type condition struct {
@@ -35,16 +33,11 @@ type condition struct {
 	delay time.Duration // at most, of each message
 }
 
-func (l *link) set(c condition) {
-	l.mu.Lock()
-	l.now = c
-	l.mu.Unlock()
-}
+func (l *link) set(c condition) { l.now.Store(c) }
 
 func (l *link) get() condition {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.now
+	c, _ := l.now.Load().(condition) // all arrives until one is set
+	return c
 }
 
 // maxFrame is more than any message of a run has.
@@ -55,17 +48,12 @@ const maxFrame = 64 << 20
 func newNetwork(to []string) (w *network, addr [][]string, err error) {
 	ctx, end := context.WithCancel(context.Background())
 	w = &network{end: end}
-	for from := range to {
-		w.links = append(w.links, nil)
-		addr = append(addr, nil)
-		for range to {
-			w.links[from] = append(w.links[from], &link{})
-		}
+	for range to {
+		w.links, addr = append(w.links, make([]link, len(to))), append(addr, slices.Clone(to))
 	}
 	for from := range to {
 		for i, target := range to {
 			if i == from {
-				addr[from] = append(addr[from], target)
 				continue
 			}
 			l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -73,21 +61,24 @@ func newNetwork(to []string) (w *network, addr [][]string, err error) {
 				w.close()
 				return nil, nil, err
 			}
-			addr[from] = append(addr[from], l.Addr().String())
-			w.wg.Go(func() { w.serve(ctx, l, target, w.links[from][i], w.links[i][from]) })
+			addr[from][i] = l.Addr().String()
+			w.wg.Go(func() { w.serve(ctx, l, target, &w.links[from][i], &w.links[i][from]) })
 		}
 	}
 	return w, addr, nil
 }
 
-// heal lets everything through again.
-func (w *network) heal() {
+// set has all links be in a condition.
+func (w *network) set(c condition) {
 	for _, row := range w.links {
-		for _, l := range row {
-			l.set(condition{})
+		for i := range row {
+			row[i].set(c)
 		}
 	}
 }
+
+// heal lets everything through again.
+func (w *network) heal() { w.set(condition{}) }
 
 func (w *network) close() {
 	w.end()

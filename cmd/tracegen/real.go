@@ -16,7 +16,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/impl/kraftd"
+	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/history"
 	"github.com/quorate/quorate/traces/judge"
@@ -48,7 +50,7 @@ type realRun struct {
 	faults, other                    string
 }
 
-func newReal(flags *flag.FlagSet) mode {
+func newReal(flags *flag.FlagSet) *realRun {
 	r := &realRun{}
 	flags.IntVar(&r.nodes, "nodes", 0, "record a run of so many real processes, 1 to 8")
 	flags.IntVar(&r.crashes, "crashes", 3, "with -nodes: how many faults there are, spread over the run. A kill is of one node, every other time the leader, and one time in six of all")
@@ -60,10 +62,6 @@ func newReal(flags *flag.FlagSet) mode {
 	flags.Uint64Var(&r.seed, "seed", 1, "with -nodes: whom to kill and what to ask; names the directory real-SEED")
 	return r
 }
-
-func (r *realRun) asked() bool { return r.nodes != 0 }
-
-func (r *realRun) name() string { return "nodes" }
 
 const (
 	// spare is how much longer than asked a run may take, to start and to converge.
@@ -89,9 +87,9 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 	if err != nil {
 		return exitUsage, err
 	}
-	dir := filepath.Join(out, fmt.Sprintf("real-%d", r.seed))
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		return exitUsage, fmt.Errorf("%w (runs are not overwritten)", err)
+	dir, err := makeRunDir(out, "real", r.seed)
+	if err != nil {
+		return exitUsage, err
 	}
 	work, err := os.MkdirTemp("", "tracegen-")
 	if err != nil {
@@ -116,10 +114,10 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 			fmt.Fprintf(stderr, "tracegen: real %d: %v\n", r.seed, err)
 		}
 	}()
-	x := &chaos{c: c, long: r.snapshots > 0, counts: map[string]int{}, skipped: map[string]string{}}
+	x := &chaos{c: c, long: r.snapshots > 0, counts: map[string]int{}}
 	if slices.Contains(faults, faultFull) {
 		if err := c.newDisks(); errors.Is(err, errNoFault) {
-			x.skipped[faultFull] = err.Error()
+			faults = slices.DeleteFunc(faults, func(f string) bool { return f == faultFull })
 			fmt.Fprintf(stdout, "real %-4d SKIPPED: faults of kind full: %v\n", r.seed, err)
 		} else if err != nil {
 			return exitUsage, err
@@ -128,7 +126,7 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 	if err := r.writeInfo(dir); err != nil {
 		return exitUsage, err
 	}
-	load := newLoad(c, r.seed)
+	load := &load{c: c, seed: r.seed, began: time.Now()}
 	x.load = load
 	broken, err := r.underLoad(ctx, x, faults)
 	if err != nil {
@@ -161,9 +159,10 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 		}
 		broken, verdict = report.Broken(), fmt.Sprint(report.Clients.Verdict)
 	}
-	s := load.stats()
 	fmt.Fprintf(stdout, "real %-4d %d nodes: killed %d, started %d;%s committed %d; appends acked %d unknown %d failed %d; reads %d failed %d;%s %s\n",
-		r.seed, r.nodes, c.killed, c.started, x.text(c.net), len(load.committed), s[appendAcked], s[appendUnknown], s[appendFailed], s[readOK], s[readFailed], about, verdict)
+		r.seed, r.nodes, c.killed, c.started, x.text(c.net), len(load.committed),
+		load.count(linear.Append, linear.Known), load.count(linear.Append, linear.Unknown), load.count(linear.Append, linear.Failed),
+		load.count(linear.Read, linear.Known), load.count(linear.Read, linear.Failed), about, verdict)
 	if broken != nil {
 		fmt.Fprintf(stderr, "tracegen: real %d: %v\n", r.seed, broken)
 		return exitViolated, nil
@@ -215,7 +214,7 @@ func compressFile(path string) error {
 		return err
 	}
 	defer from.Close()
-	to, err := createFile(path+".zst", true)
+	to, err := createFile(path + ".zst")
 	if err != nil {
 		return err
 	}
@@ -233,7 +232,7 @@ func (r *realRun) writeInfo(dir string) error {
 	info := runInfo{Kind: "real", Seed: r.seed, PreVote: true}
 	for i := range r.nodes {
 		info.Voters = append(info.Voters, int32(i+1))
-		info.Nodes = append(info.Nodes, nodeKey{ID: int32(i + 1)})
+		info.Nodes = append(info.Nodes, traces.RunNode{ID: int32(i + 1)})
 	}
 	return info.write(dir)
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,8 +27,8 @@ type runInfo struct {
 	Observers []int32 `json:"observers,omitempty"`
 	PreVote   bool    `json:"preVote"`
 	// KRaftVersion is 1 where the voters are in the log.
-	KRaftVersion int16     `json:"kraftVersion,omitempty"`
-	Nodes        []nodeKey `json:"nodes"`
+	KRaftVersion int16            `json:"kraftVersion,omitempty"`
+	Nodes        []traces.RunNode `json:"nodes"`
 }
 
 func (info *runInfo) write(dir string) error {
@@ -40,17 +39,12 @@ func (info *runInfo) write(dir string) error {
 	return os.WriteFile(filepath.Join(dir, traces.RunFile), append(text, '\n'), 0o644)
 }
 
-type nodeKey struct {
-	ID  int32  `json:"id"`
-	Dir string `json:"dir"`
-}
-
 // recorder writes the files of one simulated run.
 type recorder struct {
 	nodes     []*event.Writer // by id - 1; nil: no files
 	written   []int
 	kept      [][]event.Event // by id - 1; nil: events are not kept
-	run       *traces.Run     // of what is kept
+	run       *traces.Run     // who takes part
 	history   history.History
 	pending   map[int64]sim.Operation
 	committed []history.Record
@@ -64,77 +58,66 @@ type recorder struct {
 	led      bool
 }
 
-func (s *simulation) newRecorder(out string, cfg sim.Config, setup sim.Setup) (*recorder, error) {
-	r := &recorder{pending: map[int64]sim.Operation{}, standing: -1}
+func newRecorder(cfg sim.Config, setup sim.Setup) *recorder {
+	r := &recorder{pending: map[int64]sim.Operation{}, standing: -1, run: &traces.Run{PreVote: traces.PreVote{All: setup.PreVote}}}
 	r.history.Header = history.Header{Run: fmt.Sprintf("seed %d", cfg.Seed), Clock: "us"}
-	if s.noEvents {
-		return r, nil
-	}
-	dir, err := makeRunDir(out, cfg.Seed)
-	if err != nil {
-		return nil, err
-	}
-	ext := ".ndjson.zst"
-	if s.plain {
-		ext = ".ndjson"
-	}
-	r.path, r.log = filepath.Join(dir, "history"+ext), filepath.Join(dir, history.LogFile+ext)
-	info := runInfo{Kind: "sim", Seed: cfg.Seed, PreVote: setup.PreVote}
 	if cfg.Members {
-		info.KRaftVersion = 1
+		r.run.KRaftVersion = 1
 	}
 	for i := range setup.Voters + setup.Observers {
 		id := int32(i + 1)
-		node := event.Node{ID: id, Dir: cfg.Directory(core.ReplicaID(id)).String()}
-		info.Nodes = append(info.Nodes, nodeKey{ID: id, Dir: node.Dir})
+		r.run.Nodes = append(r.run.Nodes, traces.RunNode{ID: id, Dir: cfg.Directory(core.ReplicaID(id)).String()})
 		if i < setup.Voters {
-			info.Voters = append(info.Voters, id)
+			r.run.Voters = append(r.run.Voters, id)
 		} else {
-			info.Observers = append(info.Observers, id)
+			r.run.Observers = append(r.run.Observers, id)
 		}
-		f, err := createFile(filepath.Join(dir, fmt.Sprintf("node-%d%s", id, ext)), !s.plain)
+	}
+	return r
+}
+
+// create has a recorder write files, in a new directory below out.
+func (r *recorder) create(out string, seed uint64, plain bool) error {
+	dir, err := makeRunDir(out, "seed", seed)
+	if err != nil {
+		return err
+	}
+	ext := ".ndjson.zst"
+	if plain {
+		ext = ".ndjson"
+	}
+	r.path, r.log = filepath.Join(dir, "history"+ext), filepath.Join(dir, history.LogFile+ext)
+	for _, n := range r.run.Nodes {
+		f, err := createFile(filepath.Join(dir, fmt.Sprintf("node-%d%s", n.ID, ext)))
 		if err != nil {
-			return nil, err
+			return err
 		}
-		r.nodes = append(r.nodes, event.NewWriter(f, node))
+		r.nodes = append(r.nodes, event.NewWriter(f, event.Node{ID: n.ID, Dir: n.Dir}))
 		r.written = append(r.written, 0)
 	}
-	return r, info.write(dir)
+	info := runInfo{"sim", seed, r.run.Voters, r.run.Observers, r.run.PreVote.All, r.run.KRaftVersion, r.run.Nodes}
+	return info.write(dir)
 }
 
-// file is a buffered file, compressed or not.
-type file struct {
-	io.Writer
-	layers []io.Closer
+// compressed is a file behind its compressor.
+type compressed struct {
+	*zstd.Encoder
+	file *os.File
 }
 
-func (f *file) Close() error {
-	var errs []error
-	for _, l := range f.layers {
-		errs = append(errs, l.Close())
-	}
-	return errors.Join(errs...)
-}
+func (c compressed) Close() error { return errors.Join(c.Encoder.Close(), c.file.Close()) }
 
-type flushCloser struct{ *bufio.Writer }
-
-func (f flushCloser) Close() error { return f.Flush() }
-
-func createFile(path string, compressed bool) (io.WriteCloser, error) {
+// createFile makes a new file, compressed if its name ends in .zst.
+func createFile(path string) (io.WriteCloser, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	if !compressed {
-		b := bufio.NewWriterSize(f, 1<<16)
-		return &file{Writer: b, layers: []io.Closer{flushCloser{b}, f}}, nil
+	if err != nil || filepath.Ext(path) != ".zst" {
+		return f, err
 	}
 	z, err := zstd.NewWriter(f, zstd.WithEncoderConcurrency(1))
 	if err != nil {
-		f.Close()
-		return nil, err
+		return nil, errors.Join(err, f.Close())
 	}
-	return &file{Writer: z, layers: []io.Closer{z, f}}, nil
+	return compressed{z, f}, nil
 }
 
 // flushEvery is how many events are handed over together. A simulated crash does
@@ -263,17 +246,11 @@ func (r *recorder) judge(stats *sim.Stats, register linear.Limits) (*judge.Repor
 	for int64(len(r.committed)) < stats.Committed {
 		r.committed = append(r.committed, history.Record{Internal: true})
 	}
-	if err := r.writeLog(); err != nil {
-		return nil, err
+	if r.nodes != nil {
+		if err := history.WriteLog(r.log, r.committed); err != nil {
+			return nil, err
+		}
 	}
 	return judge.Judge(judge.Run{Traces: r.inputs(), Clients: &r.history, Log: r.committed},
 		judge.Options{Traces: traces.Options{Run: r.run}, Clients: history.Options{Whole: true, Register: register}})
-}
-
-// writeLog writes the committed log, once all of it is known.
-func (r *recorder) writeLog() error {
-	if r.nodes == nil {
-		return nil
-	}
-	return history.WriteLog(r.log, r.committed)
 }

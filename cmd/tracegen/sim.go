@@ -5,6 +5,8 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"iter"
+	"math"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -16,38 +18,36 @@ import (
 
 // simulation is the mode that records simulated runs.
 type simulation struct {
-	on                         bool
-	seeds, preVote             string
-	voters, observers, clients int
-	ticks, steps               int64
-	noFaults, loseDisks        bool
-	noSnapshots, noPauses      bool
-	members                    bool
-	heals                      int
-	without, only, skip        string
-	script                     bool
-	plain, noEvents, quiet     bool
-	checking                   checking
-	flags                      *flag.FlagSet
+	on bool
+	// base has what flags say as a configuration does; config adds what the others say.
+	base                   sim.Config
+	seeds, preVote         string
+	ticks                  int64
+	noSnapshots, noPauses  bool
+	without, only, skip    string
+	script                 bool
+	plain, noEvents, quiet bool
+	checking               checking
+	flags                  *flag.FlagSet
 }
 
-func newSim(flags *flag.FlagSet) mode {
+func newSim(flags *flag.FlagSet) *simulation {
 	s := &simulation{flags: flags}
 	s.checking.register(flags)
 	flags.BoolVar(&s.on, "sim", false, "record simulated runs")
 	flags.StringVar(&s.seeds, "seeds", "1", "with -sim: seeds of the runs, as 7 or 1-20 or 1-5,9")
-	flags.IntVar(&s.voters, "voters", 0, "with -sim: number of voters, 1 to 9; 0: by seed")
-	flags.IntVar(&s.observers, "observers", 0, "with -sim: number of observers, up to 9, -1 for none; 0: by seed")
-	flags.IntVar(&s.clients, "clients", 0, "with -sim: number of clients; 0: by seed")
+	flags.IntVar(&s.base.Voters, "voters", 0, "with -sim: number of voters, 1 to 9; 0: by seed")
+	flags.IntVar(&s.base.Observers, "observers", 0, "with -sim: number of observers, up to 9, -1 for none; 0: by seed")
+	flags.IntVar(&s.base.Clients, "clients", 0, "with -sim: number of clients; 0: by seed")
 	flags.StringVar(&s.preVote, "prevote", "", "with -sim: on or off; empty: by seed")
 	flags.Int64Var(&s.ticks, "ticks", 0, "with -sim: virtual milliseconds with faults and clients; 0: by seed")
-	flags.Int64Var(&s.steps, "steps", 0, "with -sim: at most so many steps of replicas with faults and clients; 0: no limit")
-	flags.BoolVar(&s.noFaults, "no-faults", false, "with -sim: no crash, no loss, no delay")
-	flags.BoolVar(&s.loseDisks, "lose-disks", false, "with -sim: crashes may take the disk with them, which can break safety")
+	flags.Int64Var(&s.base.Steps, "steps", 0, "with -sim: at most so many steps of replicas with faults and clients; 0: no limit")
+	flags.BoolVar(&s.base.NoFaults, "no-faults", false, "with -sim: no crash, no loss, no delay")
+	flags.BoolVar(&s.base.LoseDisks, "lose-disks", false, "with -sim: crashes may take the disk with them, which can break safety")
 	flags.BoolVar(&s.noSnapshots, "no-snapshots", false, "with -sim: no snapshot is taken, and every log begins at 0")
 	flags.BoolVar(&s.noPauses, "no-pauses", false, "with -sim: no process stops and goes on, and no partition comes and goes quickly")
-	flags.BoolVar(&s.members, "members", false, "with -sim: the voters are in the log, and change (KIP-853)")
-	flags.IntVar(&s.heals, "heals", 1, "with -sim: how often, in between, all faults stop until the cluster has made progress")
+	flags.BoolVar(&s.base.Members, "members", false, "with -sim: the voters are in the log, and change (KIP-853)")
+	flags.IntVar(&s.base.Heals, "heals", 1, "with -sim: how often, in between, all faults stop until the cluster has made progress")
 	flags.StringVar(&s.without, "without", "", "with -sim: kinds of faults to leave out, with commas, as loss,crash")
 	flags.StringVar(&s.only, "only", "", "with -sim: leave out all kinds of faults but these; none: all")
 	flags.BoolVar(&s.script, "script", false, "with -sim: print the faults as they happen, with their numbers")
@@ -58,17 +58,9 @@ func newSim(flags *flag.FlagSet) mode {
 	return s
 }
 
-func (s *simulation) asked() bool { return s.on }
-
-func (s *simulation) name() string { return "sim" }
-
 func (s *simulation) config() (sim.Config, error) {
-	c := sim.Config{
-		Voters: s.voters, Observers: s.observers, Clients: s.clients, Steps: s.steps,
-		Duration: sim.Time(s.ticks) * 1000, NoFaults: s.noFaults, LoseDisks: s.loseDisks, Snapshots: !s.noSnapshots, Pauses: !s.noPauses,
-		Members: s.members,
-		Heals:   s.heals,
-	}
+	c := s.base
+	c.Duration, c.Snapshots, c.Pauses = sim.Time(s.ticks)*1000, !s.noSnapshots, !s.noPauses
 	var err error
 	if c.Without, err = sim.ParseKnobs(s.without); err != nil {
 		return c, fmt.Errorf("-without: %w", err)
@@ -100,7 +92,7 @@ func (s *simulation) config() (sim.Config, error) {
 	} else if ch.workers < 1 || ch.period < 0 || ch.shrink < 0 {
 		return c, errors.New("-parallel: want 1 or more, and -for and -shrink cannot be negative")
 	}
-	if s.ticks < 0 || s.steps < 0 || s.clients < 0 || s.heals < 0 {
+	if s.ticks < 0 || c.Steps < 0 || c.Clients < 0 || c.Heals < 0 {
 		return c, fmt.Errorf("-ticks, -steps, -clients and -heals cannot be negative")
 	}
 	_, err = c.Setup()
@@ -121,23 +113,18 @@ func (s *simulation) run(out string, stdout, stderr io.Writer) (int, error) {
 	}
 	code := exitOK
 	var total sim.Stats
-	for _, r := range seeds {
-		for seed := r[0]; ; seed++ {
-			cfg := base
-			cfg.Seed = seed
-			stats, broken, err := s.record(out, cfg, stdout)
-			if err != nil {
-				return exitUsage, err
-			}
-			if broken != nil {
-				code = exitViolated
-				fmt.Fprintf(stderr, "tracegen: %v\n", broken)
-			}
-			total.Add(&stats)
-			if seed == r[1] {
-				break
-			}
+	for seed := range seedsOf(seeds, func() bool { return false }) {
+		cfg := base
+		cfg.Seed = seed
+		stats, broken, err := s.record(out, cfg, stdout)
+		if err != nil {
+			return exitUsage, err
 		}
+		if broken != nil {
+			code = exitViolated
+			fmt.Fprintf(stderr, "tracegen: %v\n", broken)
+		}
+		total.Add(&stats)
 	}
 	printTotal(stdout, &total, base)
 	return code, nil
@@ -149,9 +136,11 @@ func (s *simulation) record(out string, cfg sim.Config, stdout io.Writer) (stats
 	if err != nil {
 		return stats, nil, err
 	}
-	rec, err := s.newRecorder(out, cfg, setup)
-	if err != nil {
-		return stats, nil, err
+	rec := newRecorder(cfg, setup)
+	if !s.noEvents {
+		if err := rec.create(out, cfg.Seed, s.plain); err != nil {
+			return stats, nil, err
+		}
 	}
 	sinks := rec.sinks()
 	if s.script {
@@ -223,8 +212,24 @@ func parseSeeds(text string) ([][2]uint64, error) {
 	return list, nil
 }
 
-func makeRunDir(out string, seed uint64) (string, error) {
-	dir := filepath.Join(out, fmt.Sprintf("seed-%d", seed))
+// seedsOf gives the seeds of ranges, and then those behind the last one for as long as more says so.
+func seedsOf(ranges [][2]uint64, more func() bool) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		for i, r := range ranges {
+			for seed := r[0]; seed <= r[1] || i == len(ranges)-1 && more(); seed++ {
+				if !yield(seed) {
+					return
+				}
+				if seed == math.MaxUint64 {
+					break
+				}
+			}
+		}
+	}
+}
+
+func makeRunDir(out, kind string, seed uint64) (string, error) {
+	dir := filepath.Join(out, fmt.Sprintf("%s-%d", kind, seed))
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return "", fmt.Errorf("%w (runs are not overwritten)", err)
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"math"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -17,12 +16,10 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/cmd/internal/cputime"
-	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/sim"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
-	"github.com/quorate/quorate/traces/history"
 )
 
 // checking is what -check asks for: runs are made and judged in memory, and only
@@ -70,7 +67,8 @@ func (s *simulation) judge(cfg sim.Config) (j judged, err error) {
 	if err != nil {
 		return j, err
 	}
-	r := keep(cfg, setup)
+	r := newRecorder(cfg, setup)
+	r.keep()
 	defer r.done()
 	j.stats, j.broken = sim.Run(cfg, r.sinks())
 	if j.broken != nil {
@@ -143,28 +141,12 @@ func hashing(h hash.Hash) sim.Sinks {
 	}
 }
 
-// keep is a recorder that has the events in memory.
-func keep(cfg sim.Config, setup sim.Setup) *recorder {
-	r := &recorder{pending: map[int64]sim.Operation{}, standing: -1}
-	r.history.Header = history.Header{Run: fmt.Sprintf("seed %d", cfg.Seed), Clock: "us"}
-	r.run = &traces.Run{PreVote: traces.PreVote{All: setup.PreVote}}
-	if cfg.Members {
-		r.run.KRaftVersion = 1
-	}
-	for i := range setup.Voters + setup.Observers {
-		dir := cfg.Directory(core.ReplicaID(i + 1)).String()
-		r.run.Nodes = append(r.run.Nodes, traces.RunNode{ID: int32(i + 1), Dir: dir})
-		if id := int32(i + 1); i < setup.Voters {
-			r.run.Voters = append(r.run.Voters, id)
-		} else {
-			r.run.Observers = append(r.run.Observers, id)
-		}
-	}
+// keep has a recorder keep the events in memory.
+func (r *recorder) keep() {
 	r.kept = *kept.Get().(*[][]event.Event)
-	for len(r.kept) < setup.Voters+setup.Observers {
+	for len(r.kept) < len(r.run.Nodes) {
 		r.kept = append(r.kept, nil)
 	}
-	return r
 }
 
 // kept is where runs that are over kept their events, by node: the next ones go there too.
@@ -202,54 +184,25 @@ type survey struct {
 	err            error
 }
 
-// seedsOf gives the seeds of ranges one by one, and then those behind the last one for as
-// long as more says so. It may be called by several at once.
-func seedsOf(ranges [][2]uint64, more func() bool) func() (uint64, bool) {
-	var mu sync.Mutex
-	at, next := 0, ranges[0][0]
-	last := ranges[len(ranges)-1][1]
-	return func() (uint64, bool) {
-		mu.Lock()
-		defer mu.Unlock()
-		if at == len(ranges) {
-			if last == math.MaxUint64 || !more() {
-				return 0, false
-			}
-			last++
-			return last, true
-		}
-		seed := next
-		if next == ranges[at][1] {
-			if at++; at < len(ranges) {
-				next = ranges[at][0]
-			}
-		} else {
-			next++
-		}
-		return seed, true
-	}
-}
-
 // check makes and judges the runs of all seeds.
 func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdout, stderr io.Writer) (int, error) {
 	// A run needs little memory, and leaves much behind: collect it less often.
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	began := time.Now()
-	next := seedsOf(ranges, func() bool { return time.Since(began) < s.checking.period })
 	v := survey{reached: map[string]int{}}
 	var wg sync.WaitGroup
-	for range max(s.checking.workers, 1) {
+	running := make(chan struct{}, s.checking.workers)
+	for seed := range seedsOf(ranges, func() bool { return time.Since(began) < s.checking.period }) {
+		running <- struct{}{}
+		if v.enough() {
+			break
+		}
 		wg.Go(func() {
-			for {
-				seed, ok := next()
-				if !ok || v.enough() {
-					return
-				}
-				cfg := base
-				cfg.Seed = seed
-				j, err := s.judge(cfg)
-				v.take(&j, err, func(first bool) error { return s.fail(out, cfg, &j, first, stdout, stderr) })
-			}
+			defer func() { <-running }()
+			cfg := base
+			cfg.Seed = seed
+			j, err := s.judge(cfg)
+			v.take(&j, err, func(first bool) error { return s.fail(out, cfg, &j, first, stdout, stderr) })
 		})
 	}
 	wg.Wait()
@@ -257,21 +210,21 @@ func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdo
 		return exitUsage, v.err
 	}
 	never := v.print(stdout, base, time.Since(began))
+	var missing []string
 	if s.checking.pairs {
 		fmt.Fprintf(stdout, "\n%s\n", &v.total.Pairs)
-		if missing := v.total.Pairs.Missing(base); len(missing) > 0 && v.failures == 0 {
-			fmt.Fprintf(stderr, "tracegen: in %d runs no replica ever: %s\n", v.runs, strings.Join(missing, ", "))
-			return exitViolated, nil
-		}
+		missing = v.total.Pairs.Missing(base)
 	}
 	switch {
 	case v.failures > 0:
-		return exitViolated, nil
+	case len(missing) > 0:
+		fmt.Fprintf(stderr, "tracegen: in %d runs no replica ever: %s\n", v.runs, strings.Join(missing, ", "))
 	case s.checking.allMet && len(never) > 0:
 		fmt.Fprintf(stderr, "tracegen: in %d runs there never was: %s\n", v.runs, strings.Join(never, ", "))
-		return exitViolated, nil
+	default:
+		return exitOK, nil
 	}
-	return exitOK, nil
+	return exitViolated, nil
 }
 
 func (v *survey) enough() bool {

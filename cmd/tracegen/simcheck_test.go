@@ -87,15 +87,8 @@ func TestSimCheckArgs(t *testing.T) {
 }
 
 func TestSeedsOf(t *testing.T) {
-	list := func(ranges [][2]uint64, more int) (all []uint64) {
-		next := seedsOf(ranges, func() bool { more--; return more >= 0 })
-		for {
-			seed, ok := next()
-			if !ok {
-				return all
-			}
-			all = append(all, seed)
-		}
+	list := func(ranges [][2]uint64, more int) []uint64 {
+		return slices.Collect(seedsOf(ranges, func() bool { more--; return more >= 0 }))
 	}
 	require.Equal(t, []uint64{7}, list([][2]uint64{{7, 7}}, 0))
 	require.Equal(t, []uint64{1, 2, 9, 4, 5, 6, 7}, list([][2]uint64{{1, 2}, {9, 9}, {4, 5}}, 2))
