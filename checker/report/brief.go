@@ -39,25 +39,12 @@ func (p *Printer) Violates(v *Violation, legend string) {
 	}
 }
 
-// steps writes a line for each step.
-func (p *Printer) steps(trace []TraceStep, loop *int) {
-	for n, s := range trace {
-		if loop != nil && n == *loop+1 {
-			p.Line("       for ever:")
-		}
-		if n > 0 || s.Sentence != "" {
-			p.Line("  %3d  %s", n, s.brief())
-		}
-		p.oneShort(s.OneShort)
-	}
-}
-
 // brief is the step in its specification's words, or else its name.
 func (t *TraceStep) brief() string {
 	if t.Sentence != "" {
 		return t.Sentence
 	}
-	text := []string{t.Actor + ": " + t.Step + Prefixed("  <- ", t.Message)}
+	text := []string{Taken(t.Actor, t.Step, t.Message)}
 	for _, in := range t.Inner {
 		if in.Lost {
 			text = append(text, "lost: "+in.Message)

@@ -2,7 +2,9 @@ package report
 
 import (
 	"bytes"
+	"encoding/json"
 	"io"
+	"strings"
 	"text/tabwriter"
 )
 
@@ -10,6 +12,15 @@ import (
 // ends in blanks. It writes when it is flushed.
 func NewColumns(w io.Writer) *tabwriter.Writer {
 	return tabwriter.NewWriter(&trimmer{w: w}, 0, 0, 2, ' ', 0)
+}
+
+// TextOrJSON is for what is written either as text or as lines of JSON: write both, and the one
+// that is not asked for is thrown away.
+func TextOrJSON(w io.Writer, asJSON bool) (text io.Writer, lines *json.Encoder) {
+	if asJSON {
+		return io.Discard, json.NewEncoder(w)
+	}
+	return w, json.NewEncoder(io.Discard)
 }
 
 // trimmer leaves out blanks before the end of a line.
@@ -27,9 +38,7 @@ func (t *trimmer) Write(b []byte) (int, error) {
 			continue
 		}
 		if c != '\n' {
-			for range t.blanks {
-				out.WriteByte(' ')
-			}
+			out.WriteString(strings.Repeat(" ", t.blanks))
 		}
 		t.blanks = 0
 		out.WriteByte(c)

@@ -83,16 +83,14 @@ func (c *Coverage) Warn(info *contract.Info, r *Result) {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("action %s is never enabled", a.Name))
 		}
 	}
+	judged := map[string]bool{}
 	for _, p := range r.Properties {
+		judged[p.Name] = true
 		if p.Kind == contract.Sometimes.String() {
 			if taken[p.Name] = p.Verdict == "reached"; p.Verdict == "never" {
 				c.Warnings = append(c.Warnings, fmt.Sprintf("%s is never reached", p.Name))
 			}
 		}
-	}
-	judged := map[string]bool{}
-	for _, p := range r.Properties {
-		judged[p.Name] = true
 	}
 	for _, p := range info.Properties {
 		if happens, known := taken[p.Subject]; judged[p.Name] && p.Subject != "" && known && !happens {

@@ -29,24 +29,19 @@ type Behaviour struct {
 func (r *Result) Behaviours(title string) []Behaviour {
 	title = cmp.Or(title, r.Spec)
 	list := Counterexamples(title, r.Legend, r.Processes, r.Violations)
-	if len(r.Witness) > 0 {
-		list = append(list, Behaviour{
-			Title: fmt.Sprintf("%s: found in %s", title, StepsText(len(r.Witness)-1)), Legend: r.Legend, Processes: r.Processes,
-			Trace: r.Witness, Verdict: []string{"the state that was looked for"},
-		})
+	add := func(what string, trace []TraceStep, verdict string) {
+		if len(trace) > 0 {
+			list = append(list, Behaviour{
+				Title: fmt.Sprintf("%s: %s %s", title, what, StepsText(len(trace)-1)), Legend: r.Legend, Processes: r.Processes,
+				Trace: trace, Verdict: []string{verdict},
+			})
+		}
 	}
+	add("found in", r.Witness, "the state that was looked for")
 	for _, w := range r.Witnesses {
-		list = append(list, Behaviour{
-			Title: fmt.Sprintf("%s: %s reached in %s", title, w.Property, StepsText(len(w.Trace)-1)), Legend: r.Legend, Processes: r.Processes,
-			Trace: w.Trace, Verdict: []string{fmt.Sprintf("reaches %s%s", w.Property, Prefixed(": ", w.Doc))},
-		})
+		add(w.Property+" reached in", w.Trace, "reaches "+w.Property+Prefixed(": ", w.Doc))
 	}
-	if n := len(r.StuckTrace); n > 0 {
-		list = append(list, Behaviour{
-			Title: fmt.Sprintf("%s: stuck after %s", title, StepsText(n-1)), Legend: r.Legend, Processes: r.Processes,
-			Trace: r.StuckTrace, Verdict: []string{"nothing can happen any more"},
-		})
-	}
+	add("stuck after", r.StuckTrace, "nothing can happen any more")
 	return list
 }
 

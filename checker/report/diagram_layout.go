@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -160,10 +161,17 @@ func draw(behaviour *Behaviour) *drawing {
 	a.measure()
 	a.heading()
 	for n := range d.Trace {
-		a.step(n)
+		a.out.States = append(a.out.States, a.state(n))
+		if n == 0 {
+			a.whole(n)
+		} else {
+			a.step(n)
+		}
 	}
 	a.stillInFlight()
-	a.last()
+	if last := len(d.Trace) - 1; last > 0 {
+		a.whole(last)
+	}
 	a.end()
 	return a.out
 }
@@ -290,12 +298,12 @@ func (a *artist) heading() {
 			name = a.d.Processes[i]
 		}
 		a.out.Lifelines = append(a.out.Lifelines, drawnLine{
-			Name: name, X: drawMargin + drawNumbers + a.card/2 + i*(a.card+drawGutter), Y1: a.y + drawHead - 6,
+			Name: name, X: a.center(i), Y1: a.y + drawHead - 6,
 			Width: max(48, TextWidth(utf8.RuneCountInString(name))+2*drawPad),
 		})
 	}
 	if a.notes > 0 {
-		a.out.Lifelines = append(a.out.Lifelines, drawnLine{Name: besideProcesses, X: a.notesX(), Y1: a.y, Notes: true})
+		a.out.Lifelines = append(a.out.Lifelines, drawnLine{Name: besideProcesses, X: a.notesX(), Y1: a.y + drawHead - 6, Notes: true})
 	}
 	a.y += drawHead + 6
 }
@@ -314,17 +322,37 @@ func Fold(text string, width int) []string {
 	return lines
 }
 
+// row places state n, with the cards that fill puts on the lifelines, and beside them those of the
+// lines that belong to no process.
+func (a *artist) row(n int, lines map[int][]drawnText, fill func(*drawnStep)) {
+	s := &a.d.Trace[n]
+	row := &drawnStep{N: n, Y: a.y, Width: a.out.Width, State: Taken(s.Actor, s.Step, "") + "\n" + StateText(s.Fields)}
+	a.out.Steps = append(a.out.Steps, row)
+	fill(row)
+	if notes := lines[-1]; len(notes) > 0 {
+		top := row.Y
+		if len(row.Cards) > 0 {
+			top = row.Cards[0].Y
+		}
+		a.y = max(a.y, a.placeNotes(row, notes, top))
+	}
+	row.Height = a.y - row.Y
+	a.y += drawGap
+}
+
+// whole places all of state n: the first, and once more that in which the behaviour ends.
+func (a *artist) whole(n int) {
+	fields := a.fields(n)
+	a.row(n, fields, func(row *drawnStep) {
+		row.End = n > 0
+		a.abreast(row, fields, a.y, "initial")
+	})
+}
+
 // step places state n and what led to it.
 func (a *artist) step(n int) {
-	s := &a.d.Trace[n]
-	row := &drawnStep{N: n, Y: a.y, Width: a.out.Width, State: wholeText(s)}
-	a.out.Steps = append(a.out.Steps, row)
-	a.out.States = append(a.out.States, a.state(n))
-	changes := a.changes(n)
-	top := a.y
-	if n == 0 {
-		a.whole(row, changes)
-	} else {
+	s, changes := &a.d.Trace[n], a.changes(n)
+	a.row(n, changes, func(row *drawnStep) {
 		parts := append([]InnerStep{{Process: s.Process, Step: s.Step, Message: s.Message, Sends: s.Sends}}, s.Inner...)
 		for k, part := range parts {
 			if part.Message != "" {
@@ -333,62 +361,25 @@ func (a *artist) step(n int) {
 			if k == 0 && s.Process < 0 && s.Message != "" || part.Lost {
 				continue
 			}
-			var lines []drawnText
-			if !slices.ContainsFunc(parts[k+1:], func(p InnerStep) bool { return p.Process == part.Process && !p.Lost }) {
+			var lines []drawnText // those of the environment are beside the processes
+			if part.Process >= 0 && !slices.ContainsFunc(parts[k+1:], func(p InnerStep) bool { return p.Process == part.Process && !p.Lost }) {
 				lines = changes[part.Process]
-				if part.Process < 0 {
-					lines = nil // they are beside the processes
-				} else {
-					delete(changes, part.Process)
-				}
+				delete(changes, part.Process)
 			}
 			a.y = a.place(row, part.Process, part.Step, lines, a.y, "step")
 			a.send(part.Process, part.Sends)
 		}
-		bottom := a.y
-		for process := range a.d.Processes { // changed without taking part
-			if lines := changes[process]; len(lines) > 0 {
-				bottom = max(bottom, a.place(row, process, "", lines, a.y+4, "changed"))
-			}
-		}
-		a.y = bottom
-	}
-	if lines := changes[-1]; len(lines) > 0 {
-		if len(row.Cards) > 0 {
-			top = row.Cards[0].Y
-		}
-		a.y = max(a.y, a.placeNotes(row, lines, top))
-	}
-	row.Height = a.y - row.Y
-	a.y += drawGap
+		a.abreast(row, changes, a.y+4, "changed") // without taking part
+	})
 }
 
-// last places the state in which the behaviour ends, as the first is placed.
-func (a *artist) last() {
-	n := len(a.d.Trace) - 1
-	if n < 1 {
-		return
-	}
-	row := &drawnStep{N: n, Y: a.y, Width: a.out.Width, State: wholeText(&a.d.Trace[n]), End: true}
-	a.out.Steps = append(a.out.Steps, row)
-	changes := a.fields(n)
-	a.whole(row, changes)
-	if lines := changes[-1]; len(lines) > 0 {
-		a.y = max(a.y, a.placeNotes(row, lines, row.Y))
-	}
-	row.Height = a.y - row.Y
-	a.y += drawGap
-}
-
-// whole places the state of each process, from changes that have all of it.
-func (a *artist) whole(row *drawnStep, changes map[int][]drawnText) {
-	bottom := a.y
+// abreast places a card for each process that has lines, all at one height.
+func (a *artist) abreast(row *drawnStep, lines map[int][]drawnText, y int, class string) {
 	for process := range a.d.Processes {
-		if lines := changes[process]; len(lines) > 0 {
-			bottom = max(bottom, a.place(row, process, "", lines, a.y, "initial"))
+		if len(lines[process]) > 0 {
+			a.y = max(a.y, a.place(row, process, "", lines[process], y, class))
 		}
 	}
-	a.y = bottom
 }
 
 // place puts a card on the lifeline of a process and returns where it ends.
@@ -460,24 +451,9 @@ func cut(runs []drawnRun, room int) []drawnRun {
 	return runs
 }
 
-// wholeText is a state as text, for a tooltip.
-func wholeText(s *TraceStep) string {
-	head := s.Step
-	if s.Actor != "" {
-		head = s.Actor + ": " + head
-	}
-	return head + "\n" + StateText(s.Fields)
-}
-
 func (a *artist) state(n int) drawnState {
 	s := &a.d.Trace[n]
-	out := drawnState{Step: s.Step}
-	if s.Actor != "" {
-		out.Step = s.Actor + ": " + s.Step
-	}
-	if s.Sentence != "" {
-		out.Step = s.Sentence
-	}
+	out := drawnState{Step: cmp.Or(s.Sentence, Taken(s.Actor, s.Step, ""))}
 	changed := map[string]string{}
 	var gone []Change
 	if n > 0 {
@@ -534,11 +510,8 @@ func (a *artist) end() {
 
 // loop draws the way back from the last state.
 func (a *artist) loop() {
-	if a.d.Loop == nil || *a.d.Loop >= len(a.d.Trace) || *a.d.Loop < 0 {
-		return
-	}
-	if *a.d.Loop == len(a.d.Trace)-1 {
-		return // nothing happens any more: no way back to draw
+	if a.d.Loop == nil || *a.d.Loop < 0 || *a.d.Loop >= len(a.d.Trace)-1 {
+		return // of a loop at the last state: nothing happens any more, so there is no way back to draw
 	}
 	to, last := a.out.Steps[*a.d.Loop], a.out.Steps[len(a.d.Trace)-1]
 	x := drawMargin + 4
@@ -555,18 +528,11 @@ func (a *artist) loop() {
 func (o *drawing) LegendY(i int) int { return drawMargin + 2*drawLine + 2 + i*drawLine }
 func (o *drawing) NumberX() int      { return drawMargin + drawNumbers - 14 }
 func (o *drawing) PlateWidth() int   { return o.Width - 2*drawMargin }
-func (l drawnLine) TextY() int       { return l.headY() + 16 }
+func (l drawnLine) TextY() int       { return l.Y1 - drawHead + 22 }
 func (l drawnLine) Left() int        { return l.X - l.Width/2 }
 func (s *drawnStep) RowY() int       { return s.Y - drawGap/2 }
 func (s *drawnStep) RowHeight() int  { return s.Height + drawGap }
 func (l *drawnLoop) TextX() int      { return l.X - 6 }
-
-func (l drawnLine) headY() int {
-	if l.Notes {
-		return l.Y1
-	}
-	return l.Y1 - drawHead + 6
-}
 
 // NumberY is the line of the first card, below the arrow that leads to it.
 func (s *drawnStep) NumberY() int {

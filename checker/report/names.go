@@ -13,8 +13,7 @@ func Unknown(kind, name string, known []string) error {
 	if len(known) == 0 {
 		return fmt.Errorf("unknown %s %q; there are none", kind, name)
 	}
-	hint := NearestOf(name, known)
-	hint = cmp.Or(hint, ".")
+	hint := cmp.Or(NearestOf(name, known), ".")
 	return fmt.Errorf("unknown %s %q%s Known: %s", kind, name, hint, strings.Join(known, ", "))
 }
 

@@ -65,15 +65,12 @@ func (r *Result) write(p *Printer) error {
 
 func (r *Result) reason() string {
 	switch {
-	case r.Partial && r.Order == DepthFirst:
+	case r.Partial && r.Order != DepthFirst:
+		return fmt.Sprintf(" (%s, within level %d)", r.LimitedBy, r.Depth)
+	case r.Partial || r.Status == Limit:
 		return " (" + r.LimitedBy + ")"
-	case r.Partial:
-		return " (" + r.LimitedBy + ", within level " + fmt.Sprint(r.Depth) + ")"
-	case r.Status == Limit:
-		return " (" + r.LimitedBy + ")"
-	default:
-		return ""
 	}
+	return ""
 }
 
 func Prefixed(prefix, s string) string {
@@ -81,6 +78,14 @@ func Prefixed(prefix, s string) string {
 		return ""
 	}
 	return prefix + s
+}
+
+// Taken says a step with who took it and the message that it took, where there are such.
+func Taken(actor, step, message string) string {
+	if actor != "" {
+		step = actor + ": " + step
+	}
+	return step + Prefixed("  <- ", message)
 }
 
 // WriteTrace writes a behaviour: a line for each step, then what it changed.
@@ -114,54 +119,47 @@ func (p *Printer) Line(format string, args ...any) {
 
 func (p *Printer) Trace(trace []TraceStep) { p.Behaviour(trace, nil) }
 
+// Behaviour writes the steps, and what happens for ever if there is a loop.
 func (p *Printer) Behaviour(trace []TraceStep, loop *int) {
-	if p.Brief {
-		p.steps(trace, loop)
-		p.again(trace, loop)
-		return
-	}
 	for n, s := range trace {
 		if loop != nil && n == *loop+1 {
 			p.Line("       for ever:")
 		}
-		if n == 0 {
+		switch {
+		case p.Brief:
+			if n > 0 || s.Sentence != "" {
+				p.Line("  %3d  %s", n, s.brief())
+			}
+		case n == 0:
 			p.Line("  %3d  %s", n, s.Step)
 			p.Whole(s.Fields)
-			p.oneShort(s.OneShort)
-			continue
-		}
-		p.Line("  %3d  %s: %s%s", n, s.Actor, s.Step, Prefixed("  <- ", s.Message))
-		for _, in := range s.Inner {
-			if in.Lost {
-				p.Line("       lost: %s", in.Message)
-			} else {
-				p.Line("       then %s: %s%s", in.Actor, in.Step, Prefixed("  <- ", in.Message))
+		default:
+			p.Line("  %3d  %s", n, Taken(s.Actor, s.Step, s.Message))
+			for _, in := range s.Inner {
+				if in.Lost {
+					p.Line("       lost: %s", in.Message)
+				} else {
+					p.Line("       then %s", Taken(in.Actor, in.Step, in.Message))
+				}
+			}
+			for _, c := range Changes(trace[n-1].Fields, s.Fields) {
+				p.Line("         %s", c)
 			}
 		}
-		for _, c := range Changes(trace[n-1].Fields, s.Fields) {
-			p.Line("         %s", c)
+		for _, o := range s.OneShort {
+			p.Line("         one guard short: %s: %s, of %s%s", o.Actor, o.Step, o.Guard, Prefixed("  <- ", o.Message))
 		}
-		p.oneShort(s.OneShort)
 	}
-	if p.again(trace, loop); len(trace) > 1 && (loop == nil || *loop == len(trace)-1) {
-		p.end(trace)
-	}
-}
-
-// again says what happens for ever.
-func (p *Printer) again(trace []TraceStep, loop *int) {
 	switch {
 	case loop == nil:
 	case *loop == len(trace)-1:
 		p.Line("       and nothing happens any more")
 	default:
 		p.Line("       and again from state %d", *loop)
+		return
 	}
-}
-
-func (p *Printer) oneShort(list []OneShort) {
-	for _, o := range list {
-		p.Line("         one guard short: %s: %s, of %s%s", o.Actor, o.Step, o.Guard, Prefixed("  <- ", o.Message))
+	if !p.Brief && len(trace) > 1 {
+		p.end(trace)
 	}
 }
 
@@ -289,15 +287,10 @@ func Table[T any](p *Printer, title string, list []T, row func(T) string) {
 
 // Thousands writes 1234567 as 1,234,567.
 func Thousands(n uint64) string {
-	s := fmt.Sprint(n)
-	var b strings.Builder
-	for i, d := range s {
-		if i > 0 && (len(s)-i)%3 == 0 {
-			b.WriteByte(',')
-		}
-		b.WriteRune(d)
+	if n < 1000 {
+		return fmt.Sprint(n)
 	}
-	return b.String()
+	return fmt.Sprintf("%s,%03d", Thousands(n/1000), n%1000)
 }
 
 // Reword says the steps as info has them.
