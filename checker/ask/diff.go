@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
@@ -340,7 +341,7 @@ func (d *differ[S]) compare(c *Comparison, opt *DiffOptions) error {
 		return nil
 	}
 	if opt.Count {
-		return countSides(d.a, d.b, c, opt)
+		return countSides(d, c, opt.Options)
 	}
 	return nil
 }
@@ -417,71 +418,50 @@ func blame[S any](v *Divergence, spec explore.Spec[S], l *lookout, states ...*S)
 	}
 }
 
-// countSides explores both sides to their ends, and compares the fingerprints of
-// their states.
-func countSides[S any](a, b explore.Spec[S], c *Comparison, opt *DiffOptions) error {
-	var sets [2]fingerprints
-	for i, spec := range []explore.Spec[S]{a, b} {
-		finger := explore.FingerprintOf(spec)
-		search := opt.Options
-		search.Exact, search.Projected, search.Properties = false, false, nil
-		r, err := explore.Search(spec, search, func(s *S) contract.Props {
-			sets[i].add(finger(s))
+// countSides explores both sides to their ends, and looks the fingerprints of the states of B up
+// among those of A.
+func countSides[S any](d *differ[S], c *Comparison, opt explore.Options) error {
+	opt.Exact, opt.Projected, opt.Properties = false, false, nil
+	visitAll := func(spec explore.Spec[S], visit func(*S)) (distinct uint64, ended bool, err error) {
+		r, err := explore.Search(spec, opt, func(s *S) contract.Props {
+			visit(s)
 			return 0
 		})
 		if err != nil {
-			return err
+			return 0, false, err
 		}
 		c.Seconds += r.Seconds
 		if r.Status == report.Limit {
 			c.LimitedBy = r.LimitedBy
-			return nil
 		}
+		return r.Distinct, r.Status != report.Limit, nil
 	}
-	common := sets[0].common(&sets[1])
-	c.Counts = &SideCounts{Common: common, OnlyA: sets[0].len() - common, OnlyB: sets[1].len() - common}
-	return nil
-}
-
-// fingerprints are those of distinct states, in lists that are locked one by one.
-type fingerprints [256]struct {
-	sync.Mutex
-	list []uint64
-}
-
-func (f *fingerprints) add(fp uint64) {
-	s := &f[fp>>56]
-	s.Lock()
-	s.list = append(s.list, fp)
-	s.Unlock()
-}
-
-func (f *fingerprints) len() uint64 {
-	n := 0
-	for i := range f {
-		n += len(f[i].list)
+	var ofA [256]struct { // lists that are locked one by one
+		sync.Mutex
+		list []uint64
 	}
-	return uint64(n)
-}
-
-// common counts what is in both. It sorts them.
-func (f *fingerprints) common(g *fingerprints) uint64 {
-	n := uint64(0)
-	for i := range f {
-		a, b := f[i].list, g[i].list
-		slices.Sort(a)
-		slices.Sort(b)
-		for len(a) > 0 && len(b) > 0 {
-			switch {
-			case a[0] < b[0]:
-				a = a[1:]
-			case a[0] > b[0]:
-				b = b[1:]
-			default:
-				n++
-				a, b = a[1:], b[1:]
-			}
+	a, ended, err := visitAll(d.a, func(s *S) {
+		fp := d.fa(s)
+		part := &ofA[fp>>56]
+		part.Lock()
+		part.list = append(part.list, fp)
+		part.Unlock()
+	})
+	if !ended {
+		return err
+	}
+	for i := range ofA {
+		slices.Sort(ofA[i].list)
+	}
+	var common atomic.Uint64
+	b, ended, err := visitAll(d.b, func(s *S) {
+		fp := d.fb(s)
+		if _, ok := slices.BinarySearch(ofA[fp>>56].list, fp); ok {
+			common.Add(1)
 		}
+	})
+	if n := common.Load(); ended {
+		c.Counts = &SideCounts{Common: n, OnlyA: a - n, OnlyB: b - n}
 	}
-	return n
+	return err
 }

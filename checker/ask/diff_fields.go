@@ -30,9 +30,12 @@ type outOfBudget string
 
 func compareOn(a, b observable, c *Comparison, opt *DiffOptions) (err error) {
 	began := time.Now()
-	l := &lookout{names: opt.On, actions: opt.Actions, seen: map[string]bool{}, known: map[string]bool{}}
+	l := newLookout(opt.On, opt.Actions)
 	c.On, c.Actions = opt.On, opt.Actions
-	f := &follower{opt: opt, c: c, sides: [2]*sets{newSets(a), newSets(b)}}
+	f := &follower{opt: opt, c: c, look: l, known: map[[2]int32]bool{}}
+	for i, side := range []observable{a, b} {
+		f.sides[i] = &sets{side: side, charge: f.charge, number: map[uint64][]int32{}}
+	}
 	defer func() {
 		c.Seconds = time.Since(began).Seconds()
 		if p := recover(); p != nil {
@@ -46,22 +49,17 @@ func compareOn(a, b observable, c *Comparison, opt *DiffOptions) (err error) {
 	}()
 	// A field that is asked for by name may be one that only one side ever shows.
 	named := !slices.Equal(opt.On, opt.Default)
-	for _, s := range f.sides {
-		s.charge = f.charge
+	for i, s := range f.sides {
 		if err := s.side.Observe(l); err != nil {
 			return err
 		}
-		if err := l.missing(s.side.Info()); err != nil && !named {
-			return err
-		}
-		if !named {
+		if !named || i == 1 {
+			if err := l.missing(s.side.Info()); err != nil {
+				return err
+			}
 			clear(l.seen)
 		}
 	}
-	if err := l.missing(b.Info()); err != nil && named {
-		return err
-	}
-	f.look = l
 	if err := f.search(); err != nil {
 		return err
 	}
@@ -78,7 +76,7 @@ type follower struct {
 	pairs   []followed
 	known   map[[2]int32]bool
 	members int
-	only    [2]bool // a difference is found
+	only    [2]*Divergence // of each side, if one is found
 }
 
 // followed is what the sides may be in after one sequence of observed changes, and
@@ -102,15 +100,20 @@ func (f *follower) charge(members int) {
 	}
 }
 
+// enough says that all differences are found that were asked for.
+func (f *follower) enough() bool {
+	a, b := f.only[0] != nil, f.only[1] != nil
+	return a && b || f.opt.First && (a || b)
+}
+
 func (f *follower) search() error {
-	f.known = map[[2]int32]bool{}
 	begin := [2]map[uint64]int32{f.sides[0].begin(), f.sides[1].begin()}
 	if err := f.expand(-1, begin); err != nil {
 		return err
 	}
 	depth, level := 0, len(f.pairs)
 	for i := 0; i < len(f.pairs); i++ {
-		if f.only[0] && f.only[1] || f.opt.First && (f.only[0] || f.only[1]) {
+		if f.enough() {
 			return nil
 		}
 		if i == level {
@@ -135,20 +138,18 @@ func (f *follower) expand(from int32, next [2]map[uint64]int32) error {
 	for _, e := range slices.Compact(events) {
 		a, okA := next[0][e]
 		b, okB := next[1][e]
-		switch {
-		case okA && okB:
-			if key := [2]int32{a, b}; !f.known[key] {
-				f.known[key] = true
-				f.pairs = append(f.pairs, followed{key, from, e})
-			}
-		case okA:
-			if err := f.found(0, from, e); err != nil {
-				return err
-			}
-		default:
-			if err := f.found(1, from, e); err != nil {
-				return err
-			}
+		var err error
+		switch key := [2]int32{a, b}; {
+		case !okB:
+			err = f.found(0, from, e)
+		case !okA:
+			err = f.found(1, from, e)
+		case !f.known[key]:
+			f.known[key] = true
+			f.pairs = append(f.pairs, followed{key, from, e})
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
@@ -157,29 +158,23 @@ func (f *follower) expand(from int32, next [2]map[uint64]int32) error {
 // found notes a sequence of changes that only one side has: up to pair from, and then
 // the event.
 func (f *follower) found(side int, from int32, event uint64) error {
-	if f.only[side] {
+	if f.only[side] != nil {
 		return nil
 	}
-	f.only[side] = true
 	events := []uint64{event}
 	for i := from; i >= 0; i = f.pairs[i].parent {
 		events = append(events, f.pairs[i].event)
 	}
 	slices.Reverse(events)
-	v := &Divergence{}
-	var err error
-	if v.Trace, err = behaviourThat(f.sides[side].side, events); err != nil {
+	trace, err := behaviourThat(f.sides[side].side, events)
+	if err != nil {
 		return err
 	}
-	v.Observed = f.look.told(v.Trace)
+	v := &Divergence{Trace: trace, Observed: f.look.told(trace)}
+	f.only[side] = v
 	if from >= 0 {
 		other := 1 - side
 		f.sides[other].side.blame(v, f.look, f.sides[other].list[f.pairs[from].set[other]].members)
-	}
-	if side == 0 {
-		f.c.OnlyA = v
-	} else {
-		f.c.OnlyB = v
 	}
 	return nil
 }
@@ -187,8 +182,9 @@ func (f *follower) found(side int, from int32, event uint64) error {
 func (f *follower) conclude() {
 	c := f.c
 	c.Compared = uint64(len(f.pairs))
-	open := c.LimitedBy != "" || f.opt.First && (f.only[0] || f.only[1])
-	c.OnlyAOpen, c.OnlyBOpen = open && !f.only[0], open && !f.only[1]
+	open := c.LimitedBy != "" || f.enough()
+	c.OnlyA, c.OnlyB = f.only[0], f.only[1]
+	c.OnlyAOpen, c.OnlyBOpen = open && c.OnlyA == nil, open && c.OnlyB == nil
 	c.Status = c.status()
 }
 
@@ -267,8 +263,6 @@ type set struct {
 	members []int32 // ascending
 	next    map[uint64]int32
 }
-
-func newSets(o observable) *sets { return &sets{side: o, number: map[uint64][]int32{}} }
 
 // begin has the sets of initial states, by what is seen of them.
 func (s *sets) begin() map[uint64]int32 {

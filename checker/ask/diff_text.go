@@ -3,6 +3,7 @@ package ask
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -14,7 +15,7 @@ func (c *Comparison) WriteText(w io.Writer) error {
 	p := &report.Printer{W: w}
 	p.Line("A: %s", c.A)
 	p.Line("B: %s", c.B)
-	p.Line("%s%s", c.verdict(), report.Prefixed(" on ", strings.Join(append(append([]string{}, c.On...), c.Actions...), ", ")))
+	p.Line("%s%s", c.verdict(), report.Prefixed(" on ", strings.Join(slices.Concat(c.On, c.Actions), ", ")))
 	c.writeSide(p, "A", "B", c.OnlyA, c.OnlyAOpen)
 	c.writeSide(p, "B", "A", c.OnlyB, c.OnlyBOpen)
 	p.Line("")

@@ -71,12 +71,11 @@ func (q *inquiry[S]) find(opt explore.Options) (*report.Result, error) {
 	if opt.Projected {
 		return nil, fmt.Errorf("states are not counted without budgets where the question is about time")
 	}
-	m := q.automaton
 	if err := explore.CheckParcel[S](); err != nil {
 		return nil, err
 	}
 	r, err := exploreAsked(newAsking(q).Fork(), opt, func(s *asked) contract.Props {
-		if m.Accepts(uint32(s.Q)) {
+		if q.automaton.Accepts(uint32(s.Q)) {
 			return 1
 		}
 		return 0

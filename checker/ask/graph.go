@@ -115,74 +115,69 @@ func Graph[S any](spec explore.Spec[S], limit int) (_ *StateGraph, err error) {
 		return nil, err
 	}
 	g := &StateGraph{DirectedGraph: multi.NewDirectedGraph(), Name: info.Name}
-	b := &graphBuilder[S]{graph: g, spec: spec, limit: limit, known: map[uint64]*StateNode{}}
-	b.finger, _ = spec.(contract.Fingerprinter[S])
-	spec.Init(explore.NewCollector(func(c explore.Successor[S]) { b.node(c.State, nil) }))
-	for i := 0; i < len(b.states) && !b.full; i++ {
-		from, state := g.Nodes[i], b.states[i]
-		spec.Next(&state, explore.NewCollector(func(c explore.Successor[S]) {
-			to := b.node(c.State, from)
-			if b.full {
-				return
-			}
-			line := &StepLine{
-				Line: g.NewLine(from, to), Source: from.Number, Target: to.Number,
-				Actor: info.ProcessName(c.Process), Action: info.Actions[c.Instance.Action],
-				Step: info.StepText(c.Process, c.Instance), Message: c.Detail.Message,
-			}
-			g.SetLine(line)
-			from.leaves = true
-			g.Steps = append(g.Steps, line)
-		}))
+	finger := func(s *S) uint64 { return store.HashBytes(store.BytesOf(s), 0) }
+	if f, ok := spec.(contract.Fingerprinter[S]); ok {
+		finger = f.Fingerprint
 	}
-	if b.full {
-		return nil, fmt.Errorf("%s has more than %d: %w", info.Name, limit, ErrTooManyStates)
+	known := map[uint64]*StateNode{}
+	var states []*S // of g.Nodes
+	// expand adds the steps of a state, and the states that they lead to; of nil the initial ones.
+	expand := func(from *StateNode, state *S) error {
+		for _, c := range explore.Successors(spec, state) {
+			fp := finger(c.State)
+			if known[fp] == nil {
+				if len(states) == limit {
+					return fmt.Errorf("%s has more than %d: %w", info.Name, limit, ErrTooManyStates)
+				}
+				violated, _ := spec.Check(c.State)
+				known[fp] = g.addState(from, spec.Describe(c.State), namesIn(info, violated))
+				states = append(states, c.State)
+			}
+			if to := known[fp]; from != nil {
+				line := &StepLine{
+					Line: g.NewLine(from, to), Source: from.Number, Target: to.Number,
+					Actor: info.ProcessName(c.Process), Action: info.Actions[c.Instance.Action],
+					Step: info.StepText(c.Process, c.Instance), Message: c.Detail.Message,
+				}
+				g.SetLine(line)
+				from.leaves = true
+				g.Steps = append(g.Steps, line)
+			}
+		}
+		return nil
+	}
+	if err := expand(nil, nil); err != nil {
+		return nil, err
+	}
+	for i := 0; i < len(states); i++ {
+		if err := expand(g.Nodes[i], states[i]); err != nil {
+			return nil, err
+		}
 	}
 	return g, nil
 }
 
-type graphBuilder[S any] struct {
-	graph  *StateGraph
-	spec   explore.Spec[S]
-	finger contract.Fingerprinter[S]
-	limit  int
-	full   bool
-	known  map[uint64]*StateNode
-	states []S // of graph.Nodes
-}
-
-func (b *graphBuilder[S]) node(s *S, from *StateNode) *StateNode {
-	var fp uint64
-	if b.finger != nil {
-		fp = b.finger.Fingerprint(s)
-	} else {
-		fp = store.HashBytes(store.BytesOf(s), 0)
-	}
-	if n := b.known[fp]; n != nil {
-		return n
-	}
-	if len(b.states) == b.limit || b.full {
-		b.full = true
-		return nil
-	}
-	n := &StateNode{Number: int64(len(b.states)), Initial: from == nil, Fields: b.spec.Describe(s)}
-	violated, _ := b.spec.Check(s)
-	for i, p := range b.spec.Info().Properties {
-		if violated>>i&1 == 1 {
-			n.Violates = append(n.Violates, p.Name)
-		}
-	}
+func (g *StateGraph) addState(from *StateNode, fields []contract.Field, violates []string) *StateNode {
+	n := &StateNode{Number: int64(len(g.Nodes)), Initial: from == nil, Fields: fields, Violates: violates}
 	if from != nil {
 		n.Depth = from.Depth + 1
 		for _, c := range report.Changes(from.Fields, n.Fields) {
 			n.changes += c.String() + "\n"
 		}
 	}
-	b.known[fp] = n
-	b.states = append(b.states, *s)
-	b.graph.Nodes = append(b.graph.Nodes, n)
-	b.graph.AddNode(n)
+	g.Nodes = append(g.Nodes, n)
+	g.AddNode(n)
 	return n
+}
+
+// namesIn are those of the properties in a set.
+func namesIn(info *contract.Info, set contract.Props) (names []string) {
+	for i, p := range info.Properties {
+		if set>>i&1 == 1 {
+			names = append(names, p.Name)
+		}
+	}
+	return names
 }
 
 // DOT encodes the graph for Graphviz: initial states have a double edge, those that

@@ -20,6 +20,10 @@ type lookout struct {
 	known   map[string]bool // names that states have, for an error
 }
 
+func newLookout(names, actions []string) *lookout {
+	return &lookout{names: names, actions: actions, seen: map[string]bool{}, known: map[string]bool{}}
+}
+
 // of hashes the observed fields of a state, or of a part of one: the whole is the sum
 // of its parts.
 func (l *lookout) of(fields []contract.Field) uint64 {
@@ -131,9 +135,9 @@ func (o *observedSide[S]) Observe(l *lookout) error {
 	info := o.Info()
 	o.actions = make([]bool, len(info.Actions))
 	for _, name := range l.actions {
-		i := slices.Index(info.Actions, name)
-		if i < 0 {
-			return fmt.Errorf("%s has no action %q; it has %s", info.Name, name, strings.Join(info.Actions, ", "))
+		i, err := actionNamed(info, name)
+		if err != nil {
+			return err
 		}
 		o.actions[i] = true
 	}

@@ -124,34 +124,29 @@ func (r *replay[S]) run() (*Replayed, error) {
 		if err != nil {
 			return nil, err
 		}
-		n := len(r.layers[i])
-		out.Fitting = append(out.Fitting, n)
-		if n == 0 {
+		out.Fitting = append(out.Fitting, len(r.layers[i]))
+		if len(r.layers[i]) == 0 {
 			out.Rejection = &Rejection{State: i, Nearest: near}
-			if i > 0 {
-				r.layers = r.layers[:i]
-				out.Trace, err = explore.Retrace(r.spec, r.info, r.edges(i-1, 0))
-			}
-			return out, err
+			r.layers = r.layers[:i]
+			break
 		}
 	}
 	last := len(r.layers) - 1
 	edges := r.edges(last, 0)
-	if l := r.f.Loop; l != nil {
-		closing, ok := r.close(*l)
-		if !ok {
+	if l := r.f.Loop; l != nil && out.Rejection == nil {
+		if closing, ok := r.close(*l); ok {
+			edges, out.Loop = closing, l
+		} else {
 			out.Rejection = &Rejection{State: last, Loop: true}
-			trace, err := explore.Retrace(r.spec, r.info, edges)
-			out.Trace = trace
-			return out, err
 		}
-		edges, out.Loop = closing, l
 	}
-	trace, err := explore.Retrace(r.spec, r.info, edges)
-	if err != nil {
+	var err error
+	if out.Trace, err = explore.Retrace(r.spec, r.info, edges); err != nil {
 		return nil, err
 	}
-	out.Accepted, out.Trace, out.Violated = true, trace, r.violated(edges)
+	if out.Rejection == nil {
+		out.Accepted, out.Violated = true, r.violated(edges)
+	}
 	return out, nil
 }
 
@@ -191,9 +186,8 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 	if i == 0 {
 		r.spec.Init(explore.NewCollector(take))
 	} else {
-		for p := range r.layers[i-1] {
-			parent = p
-			state := r.layers[i-1][p].state
+		for parent = range r.layers[i-1] {
+			state := r.layers[i-1][parent].state
 			r.spec.Next(&state, explore.NewCollector(take))
 			if err != nil || r.ctx.Err() != nil {
 				break
@@ -349,10 +343,8 @@ func (r *replay[S]) violated(edges []uint32) []ReplayViolation {
 		state = c.State
 		now, _ := r.spec.Check(state)
 		now |= c.Violated
-		for p, property := range r.info.Properties {
-			if now&^all>>p&1 == 1 {
-				list = append(list, ReplayViolation{property.Name, i})
-			}
+		for _, name := range namesIn(r.info, now&^all) {
+			list = append(list, ReplayViolation{name, i})
 		}
 		all |= now
 	}
@@ -384,20 +376,13 @@ func (r *Replayed) WriteText(w io.Writer) error {
 	if x := r.Rejection; x != nil {
 		p.Line("  %s", x.why())
 		for _, near := range x.Nearest {
-			p.Line("    nearest: %s%s%s", prefixedBy(near.Actor, ": "), near.Step, report.Prefixed("  <- ", near.Message))
+			p.Line("    nearest: %s", report.Taken(near.Actor, near.Step, near.Message))
 			for _, m := range near.Differs {
 				p.Line("      %s", m)
 			}
 		}
 	}
 	return p.Err
-}
-
-func prefixedBy(s, after string) string {
-	if s == "" {
-		return ""
-	}
-	return s + after
 }
 
 func (x *Rejection) where() string {

@@ -136,8 +136,8 @@ func (q *inquiry[S]) build(p *formula.Phrase) (err error) {
 
 // misplaced is an error of expr-lang as one of the whole question.
 func (q *inquiry[S]) misplaced(p *formula.Phrase, err error) *formula.QuestionError {
-	var e *file.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*file.Error](err)
+	if !ok {
 		return &formula.QuestionError{Text: q.text, At: p.At, Cause: err.Error()}
 	}
 	at := p.At
@@ -163,7 +163,7 @@ func (q *inquiry[S]) compile(p *formula.Phrase) (*predicate, error) {
 
 // knows refuses names of fields that no state has.
 func (q *inquiry[S]) knows(fields []string) error {
-	l := &lookout{names: fields, seen: map[string]bool{}, known: map[string]bool{}}
+	l := newLookout(fields, nil)
 	side := &observedSide[S]{Spec: q.spec}
 	if err := side.Observe(l); err != nil {
 		return err
@@ -375,41 +375,35 @@ func (w *askingWorker[S]) judge(c *explore.Successor[S]) uint64 {
 
 // addStep adds the names of the step to those of the state after it.
 func (w *askingWorker[S]) addStep(env map[string]any, c *explore.Successor[S], a *predicate) {
-	set := func(name string, value func() any) {
-		if _, taken := env[name]; !taken {
-			env[name] = value()
+	from, action, process := c.State, "", ""
+	if w.from != nil {
+		from, action, process = explore.Opened[S](&w.from.S), w.info.Actions[c.Instance.Action], w.info.ProcessName(c.Process)
+	} else {
+		w.before, w.fields = nil, nil // each initial state is its own state before
+	}
+	free := func(name string) bool {
+		_, taken := env[name]
+		return !taken
+	}
+	if free(nameAction) {
+		env[nameAction] = action
+	}
+	if free(nameProcess) {
+		env[nameProcess] = process
+	}
+	if a.before && free(nameBefore) {
+		if w.before == nil {
+			w.before = w.env.Env(from)
 		}
+		env[nameBefore] = w.before
 	}
-	first := w.from == nil
-	action, process := "", ""
-	if !first {
-		action, process = w.info.Actions[c.Instance.Action], w.info.ProcessName(c.Process)
-	}
-	set(nameAction, func() any { return action })
-	set(nameProcess, func() any { return process })
-	if a.before {
-		set(nameBefore, func() any {
-			if first {
-				return w.env.Env(c.State)
-			}
-			if w.before == nil {
-				w.before = w.env.Env(explore.Opened[S](&w.from.S))
-			}
-			return w.before
-		})
-	}
-	if a.changed {
-		set(nameChanged, func() any {
-			var changes []report.Change
-			if !first {
-				if w.fields == nil {
-					w.fields = w.spec.Describe(explore.Opened[S](&w.from.S))
-				}
-				changes = report.Changes(w.fields, w.spec.Describe(c.State))
-			}
-			return func(name string) bool {
-				return slices.ContainsFunc(changes, func(c report.Change) bool { return c.Path == name || lastPart(c.Path) == name })
-			}
-		})
+	if a.changed && free(nameChanged) {
+		if w.fields == nil {
+			w.fields = w.spec.Describe(from)
+		}
+		changes := report.Changes(w.fields, w.spec.Describe(c.State))
+		env[nameChanged] = func(name string) bool {
+			return slices.ContainsFunc(changes, func(c report.Change) bool { return c.Path == name || lastPart(c.Path) == name })
+		}
 	}
 }

@@ -62,7 +62,7 @@ type WhyAttempt struct {
 }
 
 func (at *WhyAttempt) text() string {
-	step := at.Actor + ": " + at.Step + report.Prefixed("  <- ", at.Message)
+	step := report.Taken(at.Actor, at.Step, at.Message)
 	if len(at.Refused) == 0 {
 		return step + " is enabled"
 	}
@@ -111,17 +111,25 @@ func WhyStep[S any](spec explore.Spec[S], action string, step int, opt explore.O
 	return w, nil
 }
 
+func actionNamed(info *contract.Info, name string) (contract.ActionID, error) {
+	i := slices.Index(info.Actions, name)
+	if i < 0 {
+		return 0, fmt.Errorf("%s has no action %q; it has %s", info.Name, name, strings.Join(info.Actions, ", "))
+	}
+	return contract.ActionID(i), nil
+}
+
 func askWhy[S any](spec explore.Spec[S], action string) (*WhyResult, explore.Attempter[S], contract.ActionID, error) {
 	info := spec.Info()
-	a := slices.Index(info.Actions, action)
-	if a < 0 {
-		return nil, nil, 0, fmt.Errorf("%s has no action %q; it has %s", info.Name, action, strings.Join(info.Actions, ", "))
+	a, err := actionNamed(info, action)
+	if err != nil {
+		return nil, nil, 0, err
 	}
 	e, ok := spec.(explore.Attempter[S])
 	if !ok || !e.CanExplain() {
 		return nil, nil, 0, fmt.Errorf("%s does not say why steps are refused: its actions have no named guards", info.Name)
 	}
-	return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, Unoffered: e.Unoffered(contract.ActionID(a))}, e, contract.ActionID(a), nil
+	return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, Unoffered: e.Unoffered(a)}, e, a, nil
 }
 
 // lookAt tells of the nearest state that answers a question.
