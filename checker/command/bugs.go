@@ -1,7 +1,6 @@
 package command
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -115,14 +114,12 @@ func bugNames(modules []*module.Module) (list []bugName) {
 }
 
 func nameBugs(w io.Writer, bugs []bugName, asJSON bool) error {
-	tw := report.NewColumns(w)
-	if !asJSON {
-		fmt.Fprintln(tw, "bug\tmodule\ttitle")
-	}
+	out, lines := report.TextOrJSON(w, asJSON)
+	tw := report.NewColumns(out)
+	fmt.Fprintln(tw, "bug\tmodule\ttitle")
 	for _, b := range bugs {
-		if !asJSON {
-			fmt.Fprintf(tw, "%s\t%s\t%s\n", b.ID, b.Module, b.Title)
-		} else if err := json.NewEncoder(w).Encode(b); err != nil {
+		fmt.Fprintf(tw, "%s\t%s\t%s\n", b.ID, b.Module, b.Title)
+		if err := lines.Encode(b); err != nil {
 			return err
 		}
 	}
@@ -161,17 +158,15 @@ func (p *Program) tryBugs(cmd *cobra.Command, f *runFlags, modules []*module.Mod
 // tryModule writes a table. Of a module whose counterexamples are replayed on the clean
 // protocol it says where they leave it, and of others where a bug was reported.
 func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) error {
-	out := g.Out
+	out, lines := report.TextOrJSON(g.Out, f.json)
 	tw := report.NewColumns(out)
 	last := "source"
 	if m.Parting != nil {
 		last = "leaves the clean protocol at"
-	} else if !f.json {
+	} else {
 		fmt.Fprintf(out, "\nBugs of %s\n\n", m.Name)
 	}
-	if !f.json {
-		fmt.Fprintf(tw, "bug\tcaught by\tsteps\tmodel\tdistinct\tseconds\t%s\n", last)
-	}
+	fmt.Fprintf(tw, "bug\tcaught by\tsteps\tmodel\tdistinct\tseconds\t%s\n", last)
 	opt := g.Options
 	if !f.progress.on {
 		opt.Progress = nil
@@ -180,7 +175,7 @@ func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) 
 	if err != nil {
 		return err
 	}
-	tried, harmless, missed := 0, "", 0
+	tried, harmless, missed := len(attempts), "", 0
 	for _, a := range attempts {
 		mu := a.Mutation
 		if a.Result.Status == checker.Limit {
@@ -188,7 +183,6 @@ func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) 
 			g.Cut = true
 			return tw.Flush()
 		}
-		tried++
 		if !a.AsPinned() {
 			missed++
 			g.Wrong++
@@ -197,11 +191,8 @@ func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) 
 			harmless += fmt.Sprintf("\n%s does no harm: %s\n", mu.ID, mu.Harmless)
 		}
 		b := bug{mu.ID, mu.Title, mu.Source, m.Name, mu.Model, mu.Property, a.Caught, a.Steps, a.Result.Distinct, a.Result.Seconds, a.Parting}
-		if f.json {
-			if err := json.NewEncoder(out).Encode(b); err != nil {
-				return err
-			}
-			continue
+		if err := lines.Encode(b); err != nil {
+			return err
 		}
 		if last = b.Source; m.Parting != nil {
 			last = b.Parting
@@ -211,10 +202,9 @@ func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) 
 	if err := tw.Flush(); err != nil {
 		return err
 	}
-	switch {
-	case m.Parting != nil && !f.json:
+	if m.Parting != nil {
 		fmt.Fprintf(out, "\n%d bugs, %d caught\n\n", tried, tried-missed)
-	case !f.json:
+	} else {
 		fmt.Fprintf(out, "%s\n%d bugs of %s, %d as they should be (%d of them harmless)\n", harmless, tried, m.Name, tried-missed, strings.Count(harmless, " does no harm: "))
 	}
 	return g.LiveBugs(m, f.json)
@@ -269,13 +259,13 @@ func (p *Program) showBug(cmd *cobra.Command, f *runFlags, id string) error {
 	}
 	fmt.Fprintln(out)
 	if f.output.Format == formatJSON {
-		return f.output.result(cmd, gate.Of(in), module.Variant{Mutation: mu.ID}, a.Result)
+		return f.output.result(gate.Of(in), module.Variant{Mutation: mu.ID}, a.Result)
 	}
 	f.output.Behaviours = a.Result.Behaviours(titleOf(in.Name, module.Variant{Mutation: mu.ID}))
 	if err := f.output.tell(out, a.Result.WriteText, a.Result.WriteBrief, a.Result.HasBehaviour()); err != nil {
 		return err
 	}
-	return f.output.Finish(cmd)
+	return f.output.Finish()
 }
 
 // propertyInTheEnd is the liveness property that a mutation breaks.

@@ -124,7 +124,7 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 			return err
 		}
 	}
-	return f.output.End(cmd, worst)
+	return f.output.End(worst)
 }
 
 // checkOne explores one model and shows what came of it.
@@ -141,7 +141,7 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 		return Verdict(w.Status.ExitCode()), showWhy(f, e, model, w)
 	}
 	if len(c.explore.witness) > 0 {
-		return c.explore.showWitnesses(cmd, e, f, model, opt)
+		return c.explore.showWitnesses(e, f, model, opt)
 	}
 	if x := e.Expect; x.Property != "" && x.Verdict == "violates" && opt.Properties == nil && f.variant() == (module.Variant{}) {
 		opt.Properties = []string{x.Property} // and not what is violated sooner
@@ -150,7 +150,7 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 	if err != nil {
 		return 0, err
 	}
-	if err := f.write(cmd, e, r); err != nil {
+	if err := f.write(e, r); err != nil {
 		return 0, err
 	}
 	code, note := e.Judge(f.variant(), r)
@@ -194,7 +194,7 @@ func (p *Program) suite(cmd *cobra.Command, f *runFlags, deep bool) error {
 	if err := explore(g); err != nil {
 		return err
 	}
-	if err := f.output.Finish(cmd); err != nil {
+	if err := f.output.Finish(); err != nil {
 		return err
 	}
 	v := g.Verdict()

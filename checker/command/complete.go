@@ -9,24 +9,19 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Completion is what a shell asks for: the values that a flag may have.
-type Completion = func(cmd *cobra.Command, args []string, text string) ([]string, cobra.ShellCompDirective)
-
 // Complete registers the values of a flag. It cannot fail: the flag is there, and has
 // no values yet.
-func Complete(cmd *cobra.Command, flag string, values Completion) {
+func Complete(cmd *cobra.Command, flag string, values cobra.CompletionFunc) {
 	_ = cmd.RegisterFlagCompletionFunc(flag, values)
 }
 
 // Fixed are always the same values.
-func Fixed(values ...string) Completion {
-	return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-		return values, cobra.ShellCompDirectiveNoFileComp
-	}
+func Fixed(values ...string) cobra.CompletionFunc {
+	return cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
 }
 
 // of completes with what there is of the module of -model, or else of the first.
-func (p *Program) of(values func(*module.Module) []string) Completion {
+func (p *Program) of(values func(*module.Module) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return values(p.asked(cmd)), cobra.ShellCompDirectiveNoFileComp
 	}

@@ -85,7 +85,7 @@ reached before that could be said.`,
 			if err := f.output.show(c, c.Behaviours(sides[0].Info().Processes, sides[1].Info().Processes), c.WriteText); err != nil {
 				return err
 			}
-			return f.output.End(cmd, Verdict(c.ExitCode()))
+			return f.output.End(Verdict(c.ExitCode()))
 		},
 	}
 	flags := cmd.Flags()

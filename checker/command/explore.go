@@ -62,7 +62,7 @@ func (x *exploreFlags) set(opt *checker.Options) error {
 }
 
 // showWitnesses finds and shows the witnesses that were asked for.
-func (x *exploreFlags) showWitnesses(cmd *cobra.Command, e *gate.Case, f *runFlags, model checker.Runnable, opt checker.Options) (Verdict, error) {
+func (x *exploreFlags) showWitnesses(e *gate.Case, f *runFlags, model checker.Runnable, opt checker.Options) (Verdict, error) {
 	names := x.witness
 	if len(names) == 1 && names[0] == "all" {
 		names = nil
@@ -71,7 +71,7 @@ func (x *exploreFlags) showWitnesses(cmd *cobra.Command, e *gate.Case, f *runFla
 	if err != nil {
 		return 0, err
 	}
-	if err := f.write(cmd, e, r); err != nil {
+	if err := f.write(e, r); err != nil {
 		return 0, err
 	}
 	code := Verdict(r.Status.ExitCode())

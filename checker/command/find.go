@@ -52,10 +52,10 @@ anywhere. Behaviours are finite: what could follow the last state is not asked.`
 			if err != nil {
 				return err
 			}
-			if err := f.write(cmd, e, r); err != nil {
+			if err := f.write(e, r); err != nil {
 				return err
 			}
-			return f.output.End(cmd, Verdict(r.Status.ExitCode()))
+			return f.output.End(Verdict(r.Status.ExitCode()))
 		},
 	}
 	f.register(cmd)

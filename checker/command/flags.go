@@ -133,8 +133,8 @@ func (f *runFlags) options(cmd *cobra.Command) checker.Options {
 }
 
 // write shows a result as it was asked for: at once, or in the file that finish writes.
-func (f *runFlags) write(cmd *cobra.Command, e *gate.Case, r *checker.Result) error {
-	return f.output.result(cmd, e, e.Under(f.variant()), r)
+func (f *runFlags) write(e *gate.Case, r *checker.Result) error {
+	return f.output.result(e, e.Under(f.variant()), r)
 }
 
 // Profiled gives a command, which has its RunE, the flag that has it write a profile of itself.

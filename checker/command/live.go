@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -201,16 +202,13 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 			worst = Violated
 		}
 	}
-	return f.output.End(cmd, worst)
+	return f.output.End(worst)
 }
 
 // explainLimit shows the way to the bound that leaves a model without a verdict.
 func explainLimit(w io.Writer, err error) error {
-	var limit *liveness.LimitError
-	if errors.As(err, &limit) {
-		if e := report.WriteTrace(w, limit.Trace); e != nil {
-			return e
-		}
+	if limit, ok := errors.AsType[*liveness.LimitError](err); ok {
+		return cmp.Or(report.WriteTrace(w, limit.Trace), err)
 	}
 	return err
 }

@@ -40,14 +40,14 @@ type Output struct {
 	Behaviours []report.Behaviour
 
 	report string // "junit", "json", or none
-	stdout func() io.Writer
+	cmd    *cobra.Command
 	runs   []*runReport
 }
 
 // Register adds the flags.
 func (o *Output) Register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	o.stdout = cmd.OutOrStdout
+	o.cmd = cmd
 	flags.StringVar(&o.Format, "format", formatText, "text, json, or the behaviour that was found as svg, html or itf")
 	flags.StringVarP(&o.File, "output", "o", "", "write the behaviour, or the report, to this file")
 	Complete(cmd, "format", Fixed(formats...))
@@ -106,10 +106,8 @@ func (o *Output) Check() error {
 	if err := writable(o.File); err != nil {
 		return fmt.Errorf("-o: %w", err)
 	}
-	if o.stdout != nil {
-		if p, ok := o.stdout().(*pipe); ok {
-			p.filed.Store(true)
-		}
+	if p, ok := o.cmd.OutOrStdout().(*pipe); ok {
+		p.filed.Store(true)
 	}
 	return nil
 }
@@ -135,16 +133,16 @@ func (o *Output) show(answer any, behaviours []report.Behaviour, text func(io.Wr
 	o.Behaviours = append(o.Behaviours, behaviours...)
 	switch {
 	case o.Format == formatJSON:
-		return json.NewEncoder(o.stdout()).Encode(answer)
+		return json.NewEncoder(o.cmd.OutOrStdout()).Encode(answer)
 	case o.quiet():
 		return nil // the picture is what goes to standard output
 	}
-	return text(o.stdout())
+	return text(o.cmd.OutOrStdout())
 }
 
 // result shows that of a run.
-func (o *Output) result(cmd *cobra.Command, e *gate.Case, v module.Variant, r *checker.Result) error {
-	return o.show(namedResult{nameOf(e, v), r}, r.Behaviours(titleOf(e.Name, v)), func(io.Writer) error { return o.text(cmd, e, v, r) })
+func (o *Output) result(e *gate.Case, v module.Variant, r *checker.Result) error {
+	return o.show(namedResult{nameOf(e, v), r}, r.Behaviours(titleOf(e.Name, v)), func(w io.Writer) error { return o.text(w, e, v, r) })
 }
 
 // titleOf names a model and its variant.
@@ -156,21 +154,21 @@ func titleOf(model string, v module.Variant) string {
 }
 
 // Finish writes the file. It is called once, when all runs have ended.
-func (o *Output) Finish(cmd *cobra.Command) error {
+func (o *Output) Finish() error {
 	switch {
 	case o.report != "":
-		return o.write(cmd, func(w io.Writer) error { return writeReport(w, cmd.Root().Name(), o.report, o.runs) })
+		return o.write(func(w io.Writer) error { return writeReport(w, o.cmd.Root().Name(), o.report, o.runs) })
 	case !o.Draws():
 		return nil
 	case len(o.Behaviours) == 0:
-		fmt.Fprintln(cmd.ErrOrStderr(), cmd.Root().Name()+": there is no behaviour to show")
+		fmt.Fprintln(o.cmd.ErrOrStderr(), o.cmd.Root().Name()+": there is no behaviour to show")
 		return nil
 	}
 	first := &o.Behaviours[0]
 	if n := len(o.Behaviours) - 1; n > 0 && o.Format != formatHTML {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s: not shown: %d more; -property chooses one, -format html has all\n", cmd.Root().Name(), n)
+		fmt.Fprintf(o.cmd.ErrOrStderr(), "%s: not shown: %d more; -property chooses one, -format html has all\n", o.cmd.Root().Name(), n)
 	}
-	return o.write(cmd, func(w io.Writer) error {
+	return o.write(func(w io.Writer) error {
 		switch o.Format {
 		case formatSVG:
 			return first.WriteSVG(w)
@@ -182,16 +180,16 @@ func (o *Output) Finish(cmd *cobra.Command) error {
 }
 
 // End is Finish, and then a verdict.
-func (o *Output) End(cmd *cobra.Command, v Verdict) error {
-	if err := o.Finish(cmd); err != nil {
+func (o *Output) End(v Verdict) error {
+	if err := o.Finish(); err != nil {
 		return err
 	}
 	return v.Err()
 }
 
-func (o *Output) write(cmd *cobra.Command, text func(io.Writer) error) error {
+func (o *Output) write(text func(io.Writer) error) error {
 	if o.File == "" {
-		return text(cmd.OutOrStdout())
+		return text(o.cmd.OutOrStdout())
 	}
 	var b bytes.Buffer
 	if err := text(&b); err != nil {
@@ -200,7 +198,7 @@ func (o *Output) write(cmd *cobra.Command, text func(io.Writer) error) error {
 	if err := writeWhole(o.File, b.Bytes()); err != nil {
 		return fmt.Errorf("-o: %w", err)
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "%s: wrote %s\n", cmd.Root().Name(), o.File)
+	fmt.Fprintf(o.cmd.ErrOrStderr(), "%s: wrote %s\n", o.cmd.Root().Name(), o.File)
 	return nil
 }
 
@@ -258,8 +256,7 @@ func nameOf(e *gate.Case, v module.Variant) runName {
 }
 
 // text writes a result for a reader.
-func (o *Output) text(cmd *cobra.Command, c *gate.Case, v module.Variant, r *checker.Result) error {
-	w := cmd.OutOrStdout()
+func (o *Output) text(w io.Writer, c *gate.Case, v module.Variant, r *checker.Result) error {
 	mu, mutated := c.Module().MutationNamed(v.Mutation)
 	if mutated && mu.Story != "" {
 		fmt.Fprintf(w, "%s: %s\n%s\n\n", mu.ID, mu.Title, wrapped(mu.Story))
@@ -274,7 +271,7 @@ func (o *Output) text(cmd *cobra.Command, c *gate.Case, v module.Variant, r *che
 		return err
 	}
 	if mutated && len(r.Violations) > 0 && mu.Steps > 0 && !slices.ContainsFunc(r.Violations, func(x report.Violation) bool { return x.Property == mu.Property }) {
-		_, err := fmt.Fprintf(w, "  %s is listed with %s, after %d steps: %s bugs show %s\n", mu.ID, mu.Property, mu.Steps, cmd.Root().Name(), mu.ID)
+		_, err := fmt.Fprintf(w, "  %s is listed with %s, after %d steps: %s bugs show %s\n", mu.ID, mu.Property, mu.Steps, o.cmd.Root().Name(), mu.ID)
 		return err
 	}
 	return nil

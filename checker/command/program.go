@@ -153,17 +153,14 @@ Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O e
 	cmd.AddGroup(&cobra.Group{ID: GroupOther, Title: "Other commands:"})
 	cmd.SetHelpCommandGroupID(GroupOther)
 	cmd.SetCompletionCommandGroupID(GroupOther)
-	for _, sub := range []func() *cobra.Command{p.check, p.live, p.find, p.diff, p.why, p.simulate, p.graph, p.replay, p.models, p.bugs} {
-		sub := sub()
+	for _, sub := range []*cobra.Command{p.check(), p.live(), p.find(), p.diff(), p.why(), p.simulate(), p.graph(), p.replay(), p.models(), p.bugs()} {
 		sub.GroupID = GroupModels
 		cmd.AddCommand(sub)
 	}
 	if p.More != nil {
 		cmd.AddCommand(p.More()...)
 	}
-	version := p.version()
-	version.GroupID = GroupOther
-	cmd.AddCommand(version)
+	cmd.AddCommand(p.version())
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return flagError(err) })
 	return cmd
 }

@@ -57,7 +57,7 @@ is none.`,
 			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
-			return f.writeReplayed(cmd, r)
+			return f.writeReplayed(r)
 		},
 	}
 	f.output.Register(cmd)
@@ -69,7 +69,7 @@ is none.`,
 	return cmd
 }
 
-func (f *runFlags) writeReplayed(cmd *cobra.Command, r *ask.Replayed) error {
+func (f *runFlags) writeReplayed(r *ask.Replayed) error {
 	var drawn []report.Behaviour
 	if len(r.Trace) > 0 {
 		drawn = append(drawn, r.Behaviour())
@@ -78,7 +78,7 @@ func (f *runFlags) writeReplayed(cmd *cobra.Command, r *ask.Replayed) error {
 		return err
 	}
 	if r.Accepted {
-		return f.output.End(cmd, Holds)
+		return f.output.End(Holds)
 	}
-	return f.output.End(cmd, Violated)
+	return f.output.End(Violated)
 }

@@ -16,14 +16,13 @@ import (
 // simulateFlags are those of simulate.
 type simulateFlags struct {
 	models    modelFlags
-	variant   runFlags // of which only what changes the protocol is registered
+	variant   runFlags // of which only some are registered
 	opt       simulate.Options
 	seconds   float64
 	behaviour int64
 	swarm     bool
 	states    int
 	weights   []string
-	progress  Progress
 }
 
 func (p *Program) simulate() *cobra.Command {
@@ -57,7 +56,7 @@ interrupted.`,
 	}
 	f.models.register(cmd, "the model")
 	f.variant.registerVariant(cmd)
-	f.progress.Register(cmd)
+	f.variant.progress.Register(cmd)
 	Profiled(cmd)
 	flags := cmd.Flags()
 	flags.Uint64Var(&f.opt.Seed, "seed", 1, "what all random choices come from")
@@ -72,7 +71,7 @@ interrupted.`,
 	flags.StringSliceVar(&f.opt.Properties, "property", nil, "a property to judge; may be given several times (default: all)")
 	flags.BoolVar(&f.opt.KeepGoing, "keep-going", false, "go on after a violation")
 	flags.BoolVar(&f.opt.Raw, "raw", false, "show counterexamples as they were found, not shortened")
-	flags.IntVar(&f.opt.Workers, "workers", 0, "goroutines that take behaviours (default: one for each core)")
+	flags.IntVar(&f.variant.workers, "workers", 0, "goroutines that take behaviours (default: one for each core)")
 	flags.BoolVar(&f.variant.json, "json", false, "write JSON: as -format json")
 	f.variant.output.Register(cmd)
 	f.variant.output.registerDetails(cmd)
@@ -84,8 +83,6 @@ interrupted.`,
 func (f *simulateFlags) options(cmd *cobra.Command) error {
 	changed := cmd.Flags().Changed
 	switch {
-	case f.opt.Workers < 0:
-		return fmt.Errorf("-workers %d: want a number from 1, or 0 for one for each core", f.opt.Workers)
 	case f.opt.Depth < 1:
 		return fmt.Errorf("-depth %d: want a number from 1", f.opt.Depth)
 	case !(f.seconds >= 0 && f.seconds < 1e9):
@@ -119,8 +116,8 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 		}
 		f.opt.Weights[name] = x
 	}
-	f.opt.Context = Context(cmd)
-	p := f.progress.Options(cmd)
+	f.opt.Context, f.opt.Workers = Context(cmd), f.variant.workers
+	p := f.variant.progress.Options(cmd)
 	f.opt.Progress, f.opt.ProgressAfter, f.opt.ProgressEvery, f.opt.ProgressInPlace = p.Progress, p.ProgressAfter, p.ProgressEvery, p.ProgressInPlace
 	return nil
 }
@@ -148,7 +145,7 @@ func (f *simulateFlags) run(cmd *cobra.Command, e *gate.Case) error {
 	if err != nil {
 		return err
 	}
-	return out.End(cmd, Verdict(r.Status.ExitCode()))
+	return out.End(Verdict(r.Status.ExitCode()))
 }
 
 // again is the command that takes a behaviour again.

@@ -13,6 +13,7 @@ func (p *Program) version() *cobra.Command {
 		Use:     "version",
 		Short:   "Print the version",
 		Example: "  " + p.Name + " version",
+		GroupID: GroupOther,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			_, err := fmt.Fprintln(cmd.OutOrStdout(), p.Name, version())

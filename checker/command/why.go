@@ -56,7 +56,7 @@ Exits with 0 if the action is enabled in a state that was asked about, 1 if it i
 			if err := showWhy(f, e, spec, w); err != nil {
 				return err
 			}
-			return f.output.End(cmd, Verdict(w.Status.ExitCode()))
+			return f.output.End(Verdict(w.Status.ExitCode()))
 		},
 	}
 	cmd.ValidArgsFunction = p.of(actionsOf)

@@ -111,19 +111,18 @@ func (c *Case) Explore(opt checker.Options) (*checker.Result, error) {
 // pinned. What flags change is held to nothing but its verdict.
 func (c *Case) Judge(asked module.Variant, r *checker.Result) (v Verdict, note string) {
 	v = Verdict(r.Status.ExitCode())
-	if asked == (module.Variant{}) && v != Limit {
-		if v, note, ok := c.Expect.judge(v, r); ok {
-			if v == Holds {
-				return c.pinned(r, v, note)
-			}
-			return v, note
+	switch {
+	case asked != (module.Variant{}) || v == Limit:
+	case c.Expect.Verdict != "":
+		if !c.Expect.met(r) {
+			return Violated, "NOT AS EXPECTED: " + strings.TrimSpace(c.Expect.Verdict+" "+c.Expect.Property)
 		}
-		if r.Status == checker.Holds {
-			if note := c.lost(r); note != "" {
-				return Violated, note
-			}
-			return c.pinned(r, v, "")
+		return c.pinned(r, "as expected"+report.Prefixed(": ", c.Expect.Why))
+	case r.Status == checker.Holds:
+		if note := c.lost(r); note != "" {
+			return Violated, note
 		}
+		return c.pinned(r, "")
 	}
 	if note := c.NeverReached(asked, r); note != "" {
 		return Violated, note
@@ -167,32 +166,15 @@ func (c *Case) Changed() string {
   and for liveness. If all hold, pin the new numbers.`, c.Module().Name, models, Count(states))
 }
 
-// judge says whether a run that came to its end did so as it must; ok is false if
-// nothing was expected.
-func (x Expectation) judge(v Verdict, r *checker.Result) (_ Verdict, note string, ok bool) {
-	var violated []string
-	for _, v := range r.Violations {
-		violated = append(violated, v.Property)
-	}
-	met := false
+// met says whether a run that came to its end did so as it must.
+func (x Expectation) met(r *checker.Result) bool {
 	switch x.Verdict {
-	case "":
-		return v, "", false
-	case "holds":
-		met = v == Holds
 	case "violates":
-		met = slices.Contains(violated, x.Property) || x.Property == "" && r.Caught()
+		return x.Property == "" && r.Caught() || slices.ContainsFunc(r.Violations, func(v report.Violation) bool { return v.Property == x.Property })
 	case "never":
-		met = len(violated) == 0 && slices.Contains(r.Never(), x.Property)
+		return len(r.Violations) == 0 && slices.Contains(r.Never(), x.Property)
 	}
-	if !met {
-		return Violated, "NOT AS EXPECTED: " + strings.TrimSpace(x.Verdict+" "+x.Property), true
-	}
-	note = "as expected"
-	if x.Why != "" {
-		note += ": " + x.Why
-	}
-	return Holds, note, true
+	return x.Verdict == "holds" && r.Status == checker.Holds
 }
 
 // Unmoved is said of a run with the numbers that are pinned to somebody who may have edited
@@ -205,7 +187,7 @@ const NotPinned = "NOT AS PINNED"
 
 // pinned holds the numbers of a run to those that the model must give; 0 is not held.
 // A run that a violation has ended has none.
-func (c *Case) pinned(r *checker.Result, v Verdict, note string) (Verdict, string) {
+func (c *Case) pinned(r *checker.Result, note string) (Verdict, string) {
 	distinct := r.Distinct
 	if r.Symmetry > 0 {
 		distinct = r.Unreduced
@@ -214,7 +196,7 @@ func (c *Case) pinned(r *checker.Result, v Verdict, note string) (Verdict, strin
 	if r.Status == checker.Holds && (p.Distinct != 0 && distinct != p.Distinct || p.Depth != 0 && r.Order == report.BreadthFirst && r.Depth != p.Depth) {
 		return Violated, fmt.Sprintf(NotPinned+": %s distinct states and depth %d (%s)", Count(p.Distinct), p.Depth, c.Pinned)
 	}
-	return v, note
+	return Holds, note
 }
 
 // Count prints a number with its thousands set apart.

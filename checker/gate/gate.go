@@ -254,15 +254,7 @@ func (g *Gate) Mark(res *checker.Result, now, then uint64) string {
 
 // Judge compares the verdict with what the model is for.
 func (g *Gate) Judge(m *module.Model, res *checker.Result) string {
-	held, violated := 0, []string{}
-	for _, p := range res.Properties {
-		switch p.Verdict {
-		case "holds":
-			held++
-		case "violated":
-			violated = append(violated, p.Name)
-		}
-	}
+	violated := judged(res, "violated")
 	switch {
 	case res.Status == checker.Limit:
 		g.Cut = true
@@ -277,18 +269,20 @@ func (g *Gate) Judge(m *module.Model, res *checker.Result) string {
 		g.breaks("check", m.Name, violated)
 		return "VIOLATED: " + strings.Join(violated, ", ")
 	}
-	return fmt.Sprintf("%d hold", held)
+	return fmt.Sprintf("%d hold", len(judged(res, "holds")))
+}
+
+// judged are the properties with a verdict.
+func judged(res *checker.Result, verdict string) (names []string) {
+	for _, p := range res.Properties {
+		if p.Verdict == verdict {
+			names = append(names, p.Name)
+		}
+	}
+	return names
 }
 
 func sometimes(res *checker.Result) string {
-	n, all := 0, 0
-	for _, p := range res.Properties {
-		if p.Kind == "sometimes" {
-			all++
-			if p.Verdict == "reached" {
-				n++
-			}
-		}
-	}
-	return fmt.Sprintf("%d of %d", n, all)
+	all := slices.DeleteFunc(slices.Clone(res.Properties), func(p report.PropertyResult) bool { return p.Kind != "sometimes" })
+	return fmt.Sprintf("%d of %d", len(judged(res, "reached")), len(all))
 }

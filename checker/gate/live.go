@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"runtime"
@@ -123,17 +122,13 @@ func (g *Gate) LiveBugs(m *module.Module, asJSON bool) error {
 	if err != nil || len(runs) == 0 {
 		return err
 	}
-	if !asJSON {
-		fmt.Fprintln(g.Out)
-	}
+	out, lines := report.TextOrJSON(g.Out, asJSON)
 	place := func(r liveRun) int {
 		return slices.IndexFunc(m.Mutations, func(mu module.Mutation) bool { return mu.ID == r.bug.ID })
 	}
 	slices.SortStableFunc(runs, func(a, b liveRun) int { return place(a) - place(b) })
-	tw := report.NewColumns(g.Out)
-	if !asJSON {
-		fmt.Fprintln(tw, "liveness bug\tcaught by\tstem\tcycle\tmodel\tstates\tseconds\twhat is wrong")
-	}
+	tw := report.NewColumns(out)
+	fmt.Fprintln(tw, "\nliveness bug\tcaught by\tstem\tcycle\tmodel\tstates\tseconds\twhat is wrong")
 	missed := 0
 	for _, r := range runs {
 		p, mu := r.Properties[0], m.Mutations[place(r)]
@@ -146,20 +141,14 @@ func (g *Gate) LiveBugs(m *module.Module, asJSON bool) error {
 				note = "NOT CAUGHT by "
 			}
 		}
-		if asJSON {
-			if err := json.NewEncoder(g.Out).Encode(b); err != nil {
-				return err
-			}
-			continue
+		if err := lines.Encode(b); err != nil {
+			return err
 		}
 		fmt.Fprintf(tw, "%s\t%s%s\t%d\t%d\t%s\t%s\t%.2f\t%s\n", b.ID, note, b.Property, b.Stem, b.Cycle, b.Model, Count(b.Distinct), b.Seconds, b.Title)
 	}
 	g.Wrong += missed
-	if err := tw.Flush(); err != nil || asJSON {
-		return err
-	}
-	_, err = fmt.Fprintf(g.Out, "\n%d liveness bugs of %s, %d caught as pinned\n", len(runs), m.Name, len(runs)-missed)
-	return err
+	fmt.Fprintf(tw, "\n%d liveness bugs of %s, %d caught as pinned\n", len(runs), m.Name, len(runs)-missed)
+	return tw.Flush()
 }
 
 // AtOnce runs n pieces of work, so many at once, 0 being one for each processor, and returns their

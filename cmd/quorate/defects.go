@@ -94,13 +94,13 @@ func runDefects(cmd *cobra.Command, only string, o defects.Options) error {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%v\n", err)
 		}
 	}
-	worst := verdict(exitHolds)
+	worst := command.Holds
 	note := func(missed int, err error) {
 		switch {
 		case err != nil:
-			worst = exitUsage
-		case missed > 0 && worst == exitHolds:
-			worst = exitViolated
+			worst = command.Usage
+		case missed > 0 && worst == command.Holds:
+			worst = command.Violated
 		}
 	}
 	if len(flushes) > 0 {

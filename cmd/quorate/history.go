@@ -29,6 +29,7 @@ func newHistoryCommand() *cobra.Command {
 
 func newHistoryCheck() *cobra.Command {
 	var c historyCheck
+	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE...",
 		Short: "Check that recorded client operations are linearizable",
@@ -77,13 +78,13 @@ many operations it looked at, in which it found nothing wrong.`,
 			if err != nil {
 				return err
 			}
-			c.out = cmd.OutOrStdout()
+			c.out, c.lines = report.TextOrJSON(cmd.OutOrStdout(), asJSON)
 			return c.run(list)
 		},
 	}
 	command.Profiled(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&c.json, "json", false, "print a line of JSON for each run")
+	f.BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
 	f.StringVar(&c.pictures, "picture", "", "a directory for porcupine's pages, one for each run that is not linearizable, with its marks beside the operations")
 	f.StringVar(&c.initial, "initial", "", "what each register or key holds at first, for histories of a key-value store (default: nothing)")
 	f.IntVar(&c.limits.Ops, "register-ops", 500, "how many operations to search for an order of the register")
@@ -140,23 +141,41 @@ func historyFiles(args []string) ([]historyFile, error) {
 // historyCheck is `quorate history check`.
 type historyCheck struct {
 	out      io.Writer
-	json     bool
+	lines    *json.Encoder
 	pictures string // a directory; empty: none
 	limits   linear.Limits
 	objects  linear.Limits
 	initial  string // of keys; empty: as the history says
 }
 
-// historyReport is the result of one run as JSON.
-type historyReport struct {
+// judgement is what is said of a history of any kind, as JSON.
+type judgement struct {
 	Name    string `json:"name"`
 	Run     string `json:"run"`
+	Object  string `json:"object,omitempty"` // none: a log
 	Verdict string `json:"verdict"`
 	Why     string `json:"why,omitempty"`
 	// Picture is where the page is, NoPicture why there is none.
 	Picture   string `json:"picture,omitempty"`
 	NoPicture string `json:"noPicture,omitempty"`
+}
 
+// drawn notes the page of a violation, or why there is none: the verdict stands without it.
+func (j *judgement) drawn(page string, violation *linear.Violation, err error) {
+	if err != nil {
+		j.NoPicture = err.Error()
+	} else if violation != nil {
+		j.Picture = page
+	}
+}
+
+func (j *judgement) pictureText() string {
+	return report.Prefixed("\n  picture: ", j.Picture) + report.Prefixed("\n  no picture: ", j.NoPicture)
+}
+
+// historyReport is the result of one run on a log, as JSON.
+type historyReport struct {
+	judgement
 	Operations      int `json:"operations"`
 	Clients         int `json:"clients"`
 	Appends         int `json:"appends"`
@@ -188,8 +207,8 @@ func partOf(r *linear.Result) historyPart {
 }
 
 // exitOf is the exit code of a verdict.
-func exitOf(v linear.Verdict) verdict {
-	return [...]verdict{linear.Linearizable: exitHolds, linear.NotLinearizable: exitViolated, linear.Undecided: exitLimit}[v]
+func exitOf(v linear.Verdict) command.Verdict {
+	return [...]command.Verdict{linear.Linearizable: command.Holds, linear.NotLinearizable: command.Violated, linear.Undecided: command.Limit}[v]
 }
 
 func (c *historyCheck) run(list []historyFile) error {
@@ -199,15 +218,8 @@ func (c *historyCheck) run(list []historyFile) error {
 		}
 	}
 	table := report.NewColumns(c.out)
-	headed := c.json
-	head := func() {
-		if headed {
-			return
-		}
-		headed = true
-		fmt.Fprintln(table, "run\toperations\tappends\treads\tknown\tunknown\tfailed\tin failover\treads beside appends\tlog\tregister\tverdict")
-	}
-	worst := verdict(exitHolds)
+	headed := false
+	worst := command.Holds
 	var explained []string
 	for i, file := range list {
 		object, err := history.ObjectOf(file.path)
@@ -224,12 +236,13 @@ func (c *historyCheck) run(list []historyFile) error {
 				return err
 			}
 			worst = worst.Worse(exitOf(v))
-			if text != "" {
-				explained = append(explained, text)
-			}
+			explained = append(explained, text)
 			continue
 		}
-		head()
+		if !headed {
+			headed = true
+			fmt.Fprintln(table, "run\toperations\tappends\treads\tknown\tunknown\tfailed\tin failover\treads beside appends\tlog\tregister\tverdict")
+		}
 		r, v, err := c.check(file, i)
 		if err != nil {
 			if i > 0 { // else there is nothing but the head
@@ -238,11 +251,8 @@ func (c *historyCheck) run(list []historyFile) error {
 			return err
 		}
 		worst = worst.Worse(exitOf(v))
-		if c.json {
-			if err := json.NewEncoder(c.out).Encode(r); err != nil {
-				return err
-			}
-			continue
+		if err := c.lines.Encode(r); err != nil {
+			return err
 		}
 		failover := "-" // no leader change is marked
 		if r.LeaderChanges > 0 {
@@ -292,18 +302,13 @@ func (c *historyCheck) check(file historyFile, n int) (*historyReport, linear.Ve
 	}
 	s := &res.Stats
 	r := &historyReport{
-		Name: file.name, Run: res.Run, Verdict: res.Verdict.String(), Why: res.Why,
+		judgement:  judgement{Name: file.name, Run: res.Run, Verdict: res.Verdict.String(), Why: res.Why},
 		Operations: s.Ops(), Clients: s.Clients, Appends: s.Appends, Reads: s.Reads,
 		Known: s.Known, Unknown: s.Unknown, Failed: s.Failed,
 		LeaderChanges: s.LeaderChanges, InFailover: s.InFailover, ConcurrentReads: s.ConcurrentReads,
 		Log: partOf(&res.Log), Register: partOf(&res.Register),
 	}
-	switch {
-	case err != nil: // the verdict stands without a picture
-		r.NoPicture = err.Error()
-	case res.Log.Violation != nil:
-		r.Picture = opt.Picture
-	}
+	r.drawn(opt.Picture, res.Log.Violation, err)
 	return r, res.Verdict, nil
 }
 
@@ -331,13 +336,7 @@ func (r *historyReport) explanation() string {
 	if r.Register.Verdict == linear.NotLinearizable.String() {
 		text += "\n  register: " + r.Register.Reason
 	}
-	if r.Picture != "" {
-		text += "\n  picture: " + r.Picture
-	}
-	if r.NoPicture != "" {
-		text += "\n  no picture: " + r.NoPicture
-	}
-	return text
+	return text + r.pictureText()
 }
 
 // named puts the file before an error that does not say where it is.

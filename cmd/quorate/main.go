@@ -83,14 +83,3 @@ func matching(cmd *cobra.Command) {
 		}
 	}
 }
-
-// verdict is an answer that is not an error, as an exit code.
-type verdict = command.Verdict
-
-// Exit codes.
-const (
-	exitHolds    = 0
-	exitViolated = 1
-	exitUsage    = 2
-	exitLimit    = 3
-)

@@ -18,6 +18,16 @@ import (
 
 var run = program.Run
 
+type verdict = gate.Verdict
+
+// Exit codes, as the documentation has them.
+const (
+	exitHolds    = 0
+	exitViolated = 1
+	exitUsage    = 2
+	exitLimit    = 3
+)
+
 // quorate runs the command and returns its exit code and outputs.
 func quorate(args ...string) (code int, stdout, stderr string) {
 	var out, errors bytes.Buffer

@@ -59,7 +59,7 @@ Exit codes: 0 accepted, 1 a rule is broken, 2 no log, or one that cannot be read
 				return err
 			}
 			if !r.Accepted() {
-				return verdict(exitViolated)
+				return command.Violated
 			}
 			return nil
 		},

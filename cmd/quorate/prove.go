@@ -159,7 +159,7 @@ func (f *proveFlags) prove(cmd *cobra.Command, names []string) error {
 	if f.list {
 		return listProofs(out, list)
 	}
-	worst := verdict(exitHolds)
+	worst := command.Holds
 	for i := range list {
 		o := proof.Options{Context: command.Context(cmd), Samples: f.samples, Seed: f.seed, Workers: f.workers, Only: f.step}
 		r, err := proof.Prove(&list[i], o)
@@ -180,7 +180,7 @@ func (f *proveFlags) prove(cmd *cobra.Command, names []string) error {
 		if err != nil {
 			return err
 		}
-		worst = worst.Worse(verdict(r.ExitCode()))
+		worst = worst.Worse(command.Verdict(r.ExitCode()))
 	}
 	return worst.Err()
 }

@@ -1,13 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -26,7 +26,7 @@ func newTraceCommand() *cobra.Command {
 	return cmd
 }
 
-var traceExits = [...]verdict{traces.Accepted: exitHolds, traces.Rejected: exitViolated, traces.OutOfBudget: exitLimit}
+var traceExits = [...]command.Verdict{traces.Accepted: command.Holds, traces.Rejected: command.Violated, traces.OutOfBudget: command.Limit}
 
 // traceReport is the result of one run as JSON.
 type traceReport struct {
@@ -62,9 +62,6 @@ read or written, 3 a search budget was used up before an answer.`,
   quorate trace check -kafka-log raft-1.log raft-2.log raft-3.log`,
 		Args: some("trace check: which runs? Give directories that hold files node-*.ndjson, or such files themselves"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if opt.Hidden < 0 {
-				return fmt.Errorf("trace check: --hidden %d: how many hidden steps there may be, from 0", opt.Hidden)
-			}
 			opt.NoInvariants = !invariants
 			if err := out.Check(); err != nil {
 				return err
@@ -82,16 +79,15 @@ read or written, 3 a search budget was used up before an answer.`,
 			if err != nil {
 				return err
 			}
-			var run *traces.Run
 			if runFile != "" {
-				if run, err = traces.ReadRun(runFile); err != nil {
+				if opt.Run, err = traces.ReadRun(runFile); err != nil {
 					return err
 				}
-				if kafkaLog && run.Unlogged == nil {
-					run.Unlogged = recordings[0].Run.Unlogged
+				if kafkaLog && opt.Run.Unlogged == nil {
+					opt.Run.Unlogged = recordings[0].Run.Unlogged
 				}
 			}
-			return checkTraces(cmd, recordings, run, opt, asJSON, stats, &out)
+			return checkTraces(cmd, recordings, opt, asJSON, stats, &out)
 		},
 	}
 	command.Profiled(cmd)
@@ -99,14 +95,25 @@ read or written, 3 a search budget was used up before an answer.`,
 	f := cmd.Flags()
 	f.Lookup("format").Usage = "text, json, or the past of a rejected run as svg, html or itf"
 	f.Lookup("output").Usage = "write the picture of a rejected run to this file; of an accepted run there is none"
-	f.IntVar(&opt.Hidden, "hidden", 0, "how many hidden steps there may be between two events of a node (default 0)")
-	f.Int32SliceVar(&opt.HiddenAt, "hidden-at", nil, "the nodes that may take hidden steps (default all)")
+	hiddenFlags(cmd, &opt)
 	f.BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
 	f.BoolVar(&stats, "stats", false, "print what it cost: events a second, memory, hidden steps")
 	f.BoolVar(&invariants, "invariants", true, "check the properties of the specification too")
 	f.BoolVar(&kafkaLog, "kafka-log", false, "the files are logs of one cluster of Apache Kafka (docs/kafka-logs.md)")
 	f.StringVar(&runFile, "run", "", "a run.json to use for all runs")
 	return cmd
+}
+
+// hiddenFlags gives a command the flags that allow hidden steps.
+func hiddenFlags(cmd *cobra.Command, opt *traces.Options) {
+	cmd.Flags().IntVar(&opt.Hidden, "hidden", 0, "how many hidden steps there may be between two events of a node (default 0)")
+	cmd.Flags().Int32SliceVar(&opt.HiddenAt, "hidden-at", nil, "the nodes that may take hidden steps (default all)")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		if opt.Hidden < 0 {
+			return fmt.Errorf("trace %s: --hidden %d: how many hidden steps there may be, from 0", cmd.Name(), opt.Hidden)
+		}
+		return nil
+	}
 }
 
 // kafkaLogs is the run of a cluster of Apache Kafka.
@@ -175,22 +182,21 @@ func recordings(args []string) ([]traces.Recording, error) {
 }
 
 // setupText is what came of what nodes recorded of the beginning of their cluster.
-func setupText(name string, r *setup.Result) string {
-	text := name + ": " + r.Verdict.String() + ": " + r.Text()
+func setupText(r *setup.Result) string {
 	if r.Rejection != nil {
-		text = name + ": " + r.Verdict.String() + "\n" + r.Rejection.Text()
+		return r.Verdict.String() + "\n" + r.Rejection.Text()
 	}
-	return text
+	return r.Verdict.String() + ": " + r.Text()
 }
 
-func checkTraces(cmd *cobra.Command, list []traces.Recording, run *traces.Run, opt traces.Options, asJSON, stats bool, out *command.Output) error {
+func checkTraces(cmd *cobra.Command, list []traces.Recording, opt traces.Options, asJSON, stats bool, out *command.Output) error {
 	w := cmd.OutOrStdout()
 	if out.Draws() && out.File == "" {
 		w = io.Discard // the picture is what goes to standard output
 	}
 	table := report.NewColumns(w)
 	header := "run\tnodes\tevents\tcrashes\tlost\thidden\tverdict\n" // with the first row
-	worst := verdict(exitHolds)
+	worst := command.Holds
 	var reports []string
 	show := func() error {
 		if err := table.Flush(); err != nil {
@@ -204,9 +210,7 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, run *traces.Run, o
 	for i := range list {
 		rec := &list[i]
 		o := opt
-		if o.Run = run; run == nil {
-			o.Run = rec.Run
-		}
+		o.Run = cmp.Or(opt.Run, rec.Run)
 		var cost measure
 		if stats {
 			cost.watch(&o)
@@ -234,40 +238,35 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, run *traces.Run, o
 		fmt.Fprint(table, header)
 		header = ""
 		fmt.Fprintf(table, "%s\t%d\t%s\t%d\t%d\t%s\t%s\n", rec.Name, len(s.Nodes), s.EventsText(), s.Crashes, s.Lost, s.HiddenText(), judged)
-		if text := s.PartialText(); text != "" {
-			reports = append(reports, rec.Name+": "+text)
+		note := func(text string) {
+			if text != "" {
+				reports = append(reports, rec.Name+": "+text)
+			}
 		}
-		if text := s.TornText(); text != "" {
-			reports = append(reports, rec.Name+": "+text)
-		}
-		if text := s.UndecidedText(); text != "" && (stats || res.Verdict == traces.OutOfBudget) {
-			reports = append(reports, rec.Name+": "+text)
+		note(s.PartialText())
+		note(s.TornText())
+		if stats || res.Verdict == traces.OutOfBudget {
+			note(s.UndecidedText())
 		}
 		if stats {
-			var b strings.Builder
-			cost.print(&b, s)
-			reports = append(reports, rec.Name+"\n"+strings.TrimSpace(b.String()))
+			reports = append(reports, rec.Name+"\n"+cost.text(s))
 		}
 		if res.Rejection != nil {
-			reports = append(reports, rec.Name+": "+res.Verdict.String()+"\n"+res.Rejection.Text())
+			note(res.Verdict.String() + "\n" + res.Rejection.Text())
 		}
 		if beside != nil {
-			reports = append(reports, setupText(rec.Name, beside))
+			note(setupText(beside))
 		}
 	}
 	if out.Draws() && len(out.Behaviours) == 0 {
 		why := "accepted"
-		if worst != exitHolds {
+		if worst != command.Holds {
 			why = "not rejected"
 		}
 		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %s: no picture was written\n", why)
-		if err := show(); err != nil {
-			return err
-		}
-	} else if err := errors.Join(show(), out.Finish(cmd)); err != nil {
-		return err
+		return cmp.Or(show(), worst.Err())
 	}
-	return worst.Err()
+	return cmp.Or(errors.Join(show(), out.Finish()), worst.Err())
 }
 
 // oneRecording is the run of a directory that has one, for a command.

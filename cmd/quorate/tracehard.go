@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/cmd/internal/cputime"
 	"github.com/quorate/quorate/impl/sim"
@@ -124,12 +125,8 @@ func timeHard(w io.Writer, first, last uint64, everywhere, each bool) error {
 		}
 	}
 	if each {
-		if err := table.Flush(); err != nil {
-			return err
-		}
-		fmt.Fprintln(w)
+		fmt.Fprintln(table) // which ends its columns
 	}
-	table = report.NewColumns(w)
 	fmt.Fprint(table, "case\truns\taccepted\trejected\tout of budget\tmedian CPU\t99 %\tlongest\n")
 	for _, s := range sums {
 		if len(s.took) == 0 {
@@ -149,7 +146,7 @@ func timeHard(w io.Writer, first, last uint64, everywhere, each bool) error {
 		fmt.Fprintf(w, "%d cases passed over: too few events, or none that could be changed\n", passed)
 	}
 	if sums[0].verdicts[traces.Rejected] > 0 || sums[0].verdicts[traces.OutOfBudget]+sums[1].verdicts[traces.OutOfBudget] > 0 {
-		return verdict(exitViolated)
+		return command.Violated
 	}
 	return nil
 }

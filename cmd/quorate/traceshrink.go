@@ -39,8 +39,6 @@ be read or written, 3 written after an interrupt.`,
 				return errors.New("trace shrink: to which directory? -o DIR")
 			case most < 1 || most > traces.MaxHidden:
 				return fmt.Errorf("trace shrink: --most %d: how many events of a node may be left out in a row, from 1 to %d", most, traces.MaxHidden)
-			case opt.Hidden < 0:
-				return fmt.Errorf("trace shrink: --hidden %d: how many hidden steps there may be, from 0", opt.Hidden)
 			case tries < 1:
 				return fmt.Errorf("trace shrink: --tries %d: how many runs to validate, from 1", tries)
 			}
@@ -52,7 +50,7 @@ be read or written, 3 written after an interrupt.`,
 			s, err := traces.Shrink(rec.Inputs, opt, most, tries, shrinking(cmd, &progress, tries))
 			if errors.Is(err, traces.ErrNotRejected) {
 				fmt.Fprintf(cmd.OutOrStdout(), "%s: %v\n", args[0], err)
-				return verdict(exitViolated)
+				return command.Violated
 			}
 			if err != nil {
 				return fmt.Errorf("trace shrink: %w", err)
@@ -69,7 +67,7 @@ be read or written, 3 written after an interrupt.`,
 			fmt.Fprintln(w, check, out)
 			if s.Stopped {
 				fmt.Fprintln(cmd.ErrOrStderr(), "quorate: interrupted: this is the smallest run that was found so far")
-				return verdict(exitLimit)
+				return command.Limit
 			}
 			return nil
 		},
@@ -77,8 +75,9 @@ be read or written, 3 written after an interrupt.`,
 	progress.Register(cmd)
 	f := cmd.Flags()
 	f.StringVarP(&out, "output", "o", "", "the directory to write, which must not hold a run (required)")
-	f.IntVar(&opt.Hidden, "hidden", 0, "how many hidden steps the run as it is may have between two events of a node (default 0)")
-	f.Int32SliceVar(&opt.HiddenAt, "hidden-at", nil, "the nodes that may take them (default all)")
+	hiddenFlags(cmd, &opt)
+	f.Lookup("hidden").Usage = "how many hidden steps the run as it is may have between two events of a node (default 0)"
+	f.Lookup("hidden-at").Usage = "the nodes that may take them (default all)"
 	f.IntVar(&most, "most", 4, "how many events of a node may be left out in a row")
 	f.IntVar(&tries, "tries", 1000, "how many runs to validate at most")
 	return cmd

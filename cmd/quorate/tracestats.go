@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"runtime"
 	"strconv"
@@ -41,9 +40,10 @@ func (m *measure) now(events int64) sample {
 	return sample{events, cputime.Used(), residentBytes()}
 }
 
-// print says what a run of so many events cost: the rate after each power of ten, by the
+// text says what a run of so many events cost: the rate after each power of ten, by the
 // CPU time of this process, and the memory at a tenth and at the end.
-func (m *measure) print(w io.Writer, s *traces.Stats) {
+func (m *measure) text(s *traces.Stats) string {
+	w := new(strings.Builder)
 	wall := time.Since(m.began)
 	end := m.now(s.Events)
 	first := m.samples[0]
@@ -59,7 +59,7 @@ func (m *measure) print(w io.Writer, s *traces.Stats) {
 	}
 	fmt.Fprintf(w, "%d events: %.0f events/s of CPU time (%.2f s), %.2f s in all; resident %.0f MB after %d events, %.0f MB at the end\n",
 		s.Events, rate(end), (end.cpu - first.cpu).Seconds(), wall.Seconds(), float64(tenth.rss)/1e6, tenth.events, float64(end.rss)/1e6)
-	fmt.Fprintf(w, "hidden steps: %s\n", s.HiddenText())
+	return w.String() + "hidden steps: " + s.HiddenText()
 }
 
 // residentBytes is the resident set of this process, where the system tells, and otherwise

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/traces"
 )
 
@@ -29,14 +30,11 @@ before an answer.`,
 		Example: "  quorate trace strength traces/recorded/seed-3",
 		Args:    some("trace strength: of which runs? Give directories that hold files node-*.ndjson, or such files themselves"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if opt.Hidden < 0 {
-				return fmt.Errorf("trace strength: --hidden %d: how many hidden steps there may be, from 0", opt.Hidden)
-			}
 			list, err := recordings(args)
 			if err != nil {
 				return err
 			}
-			worst := verdict(exitHolds)
+			worst := command.Holds
 			for i := range list {
 				opt.Run = list[i].Run
 				s, err := traces.Measure(list[i].Inputs, opt)
@@ -59,9 +57,7 @@ before an answer.`,
 			return worst.Err()
 		},
 	}
-	f := cmd.Flags()
-	f.IntVar(&opt.Hidden, "hidden", 0, "how many hidden steps there may be between two events of a node (default 0)")
-	f.Int32SliceVar(&opt.HiddenAt, "hidden-at", nil, "the nodes that may take hidden steps (default all)")
-	f.BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
+	hiddenFlags(cmd, &opt)
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
 	return cmd
 }
