@@ -53,14 +53,9 @@ func metaText(run uint8) string {
 
 // Describe implements module.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
-	var fields []contract.Field
+	var fields contract.Fields
 	for i := range m.model.Controllers {
-		c := &s.C[i]
-		add := func(path, value string, show bool) {
-			if show {
-				fields = append(fields, contract.Field{Path: name(i) + "." + path, Value: value})
-			}
-		}
+		c, at := &s.C[i], name(i)+"."
 		role := "down"
 		switch {
 		case c.Up == 0 && c.Phase == Fatal:
@@ -70,24 +65,24 @@ func (m *machine) Describe(s *State) []contract.Field {
 		case c.Up == 1:
 			role = "follower"
 		}
-		add("role", role, true)
-		add("phase", c.Phase.String(), c.Leading == 1)
-		add("epoch", fmt.Sprint(c.Epoch), true)
-		add("log", c.Log.text(c.LogStart), true)
-		add("metaProperties", pending(metaText(c.Meta), c.MetaPending), m.model.Runs > 0)
-		add("zeroCheckpoint", pending(c.Zero.String(), c.ZeroPending), true)
-		add("zeroCheckpointOf", metaText(c.ZeroRun), m.model.Runs > 0)
-		add("bootstrapCheckpoint", pending(c.Legacy.String(), c.LegacyPending), true)
-		add("snapshot", fmt.Sprintf("%d: version %s rest %s", c.Snap, c.SnapVersion, c.SnapRest), c.Snap > 0)
-		add("format", fmt.Sprintf("run %d", c.FormatRun), c.FormatStep > 0)
-		add("source", c.Source.String(), c.Source != NoContent)
-		add("software", "before KIP-1170", c.Old == 1)
-		add("loaded", fmt.Sprint(c.Loaded), c.Up == 1)
-		add("image", c.Image.text(), c.Up == 1)
+		fields.Add(at+"role", role, true)
+		fields.Add(at+"phase", c.Phase.String(), c.Leading == 1)
+		fields.Add(at+"epoch", fmt.Sprint(c.Epoch), true)
+		fields.Add(at+"log", c.Log.text(c.LogStart), true)
+		fields.Add(at+"metaProperties", pending(metaText(c.Meta), c.MetaPending), m.model.Runs > 0)
+		fields.Add(at+"zeroCheckpoint", pending(c.Zero.String(), c.ZeroPending), true)
+		fields.Add(at+"zeroCheckpointOf", metaText(c.ZeroRun), m.model.Runs > 0)
+		fields.Add(at+"bootstrapCheckpoint", pending(c.Legacy.String(), c.LegacyPending), true)
+		fields.Add(at+"snapshot", fmt.Sprintf("%d: version %s rest %s", c.Snap, c.SnapVersion, c.SnapRest), c.Snap > 0)
+		fields.Add(at+"format", fmt.Sprintf("run %d", c.FormatRun), c.FormatStep > 0)
+		fields.Add(at+"source", c.Source.String(), c.Source != NoContent)
+		fields.Add(at+"software", "before KIP-1170", c.Old == 1)
+		fields.Add(at+"loaded", fmt.Sprint(c.Loaded), c.Up == 1)
+		fields.Add(at+"image", c.Image.text(), c.Up == 1)
 	}
-	return append(fields,
-		contract.Field{Path: "committed", Value: s.Committed.text(0)},
-		contract.Field{Path: "crashes", Value: fmt.Sprint(s.Crashes)})
+	fields.Add("committed", s.Committed.text(0), true)
+	fields.Add("crashes", fmt.Sprint(s.Crashes), true)
+	return fields
 }
 
 // ControllerView is a controller as a predicate of find sees it.

@@ -35,18 +35,13 @@ func (m Meta) text() string {
 
 // Describe implements module.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
-	var fields []contract.Field
+	var fields contract.Fields
 	for i := range m.model.Nodes {
-		n := &s.N[i]
-		add := func(path, value string, show bool) {
-			if show {
-				fields = append(fields, contract.Field{Path: nodeName(i) + "." + path, Value: value})
-			}
-		}
-		add("role", n.Role.String(), true)
-		add("stage", n.Stage.String(), true)
-		add("clusterId", n.Mem.String(), true)
-		add("writing", n.Target.String(), n.Stage == Writing)
+		n, at := &s.N[i], nodeName(i)+"."
+		fields.Add(at+"role", n.Role.String(), true)
+		fields.Add(at+"stage", n.Stage.String(), true)
+		fields.Add(at+"clusterId", n.Mem.String(), true)
+		fields.Add(at+"writing", n.Target.String(), n.Stage == Writing)
 		for d, name := range []string{"metadataDirectory", "dataDirectory"} {
 			text := n.Meta[d].text()
 			if n.Disk[d] != n.Meta[d] {
@@ -55,19 +50,19 @@ func (m *machine) Describe(s *State) []contract.Field {
 			if n.Offline>>d&1 == 1 {
 				text += ", offline"
 			}
-			add(name, text, true)
+			fields.Add(at+name, text, true)
 		}
 		k := max(int(n.Leader)-1, 0)
-		add("log", n.Log.text(k, n.LogStart), true)
-		add("snapshotId", n.SnapID.String(), n.LogStart > 0)
-		add("highWatermark", fmt.Sprint(n.HighWatermark), n.Leader != 0)
-		add("fetchesFrom", clusterName(k), n.Leader != 0)
-		add("zeroCheckpoint", "id "+n.ZeroID.String(), n.Zero == 1)
-		add("registered", "yes", n.In == 1)
-		add("voter", "yes", n.Voter == 1)
-		add("stands", "yes", n.Stands == 1)
-		add("rejected", "yes", n.Rejected == 1)
-		add("lostItsDisk", "yes", n.Lost == 1)
+		fields.Add(at+"log", n.Log.text(k, n.LogStart), true)
+		fields.Add(at+"snapshotId", n.SnapID.String(), n.LogStart > 0)
+		fields.Add(at+"highWatermark", fmt.Sprint(n.HighWatermark), n.Leader != 0)
+		fields.Add(at+"fetchesFrom", clusterName(k), n.Leader != 0)
+		fields.Add(at+"zeroCheckpoint", "id "+n.ZeroID.String(), n.Zero == 1)
+		fields.Add(at+"registered", "yes", n.In == 1)
+		fields.Add(at+"voter", "yes", n.Voter == 1)
+		fields.Add(at+"stands", "yes", n.Stands == 1)
+		fields.Add(at+"rejected", "yes", n.Rejected == 1)
+		fields.Add(at+"lostItsDisk", "yes", n.Lost == 1)
 	}
 	for k := range m.model.clusters() {
 		c := &s.K[k]
@@ -79,13 +74,10 @@ func (m *machine) Describe(s *State) []contract.Field {
 		case c.Leader != External:
 			leader = nodeName(int(c.Leader) - 1)
 		}
-		fields = append(fields,
-			contract.Field{Path: at + "log", Value: c.Log.text(k, c.Start)},
-			contract.Field{Path: at + "leader", Value: fmt.Sprintf("%s, epoch %d", leader, c.Epoch)},
-			contract.Field{Path: at + "highWatermark", Value: fmt.Sprint(c.HighWatermark)})
-		if c.Start > 0 {
-			fields = append(fields, contract.Field{Path: at + "snapshotId", Value: c.SnapID.String()})
-		}
+		fields.Add(at+"log", c.Log.text(k, c.Start), true)
+		fields.Add(at+"leader", fmt.Sprintf("%s, epoch %d", leader, c.Epoch), true)
+		fields.Add(at+"highWatermark", fmt.Sprint(c.HighWatermark), true)
+		fields.Add(at+"snapshotId", c.SnapID.String(), c.Start > 0)
 	}
 	return fields
 }

@@ -44,7 +44,7 @@ func (c Contents) text() string {
 
 // DescribeProcess implements contract.System.
 func (s *System) DescribeProcess(p *Process) []contract.Field {
-	fields := kraft.Describe(&p.Replica)
+	fields := contract.Fields(kraft.Describe(&p.Replica))
 	for i := range fields {
 		switch fields[i].Path {
 		case "log":
@@ -53,36 +53,31 @@ func (s *System) DescribeProcess(p *Process) []contract.Field {
 			fields[i].Value = logText(&p.Disk)
 		}
 	}
-	add := func(path, value string, show bool) {
-		if show {
-			fields = append(fields, contract.Field{Path: path, Value: value})
-		}
-	}
 	c, n := &p.Controller, &p.Node
 	boot := s.model.Bootstraps && p.Controller.Meta != 0
-	add("phase", c.Phase.String(), boot && c.Phase != bootstrap.Standby)
-	add("claimed", fmt.Sprint("epoch ", p.Claimed), boot && c.Phase != bootstrap.Standby)
-	add("zeroCheckpoint", c.Zero.String(), boot)
-	add("bootstrapCheckpoint", c.Legacy.String(), boot && c.Legacy != bootstrap.NoContent)
-	add("loaded", fmt.Sprint(c.Loaded), boot)
+	fields.Add("phase", c.Phase.String(), boot && c.Phase != bootstrap.Standby)
+	fields.Add("claimed", fmt.Sprint("epoch ", p.Claimed), boot && c.Phase != bootstrap.Standby)
+	fields.Add("zeroCheckpoint", c.Zero.String(), boot)
+	fields.Add("bootstrapCheckpoint", c.Legacy.String(), boot && c.Legacy != bootstrap.NoContent)
+	fields.Add("loaded", fmt.Sprint(c.Loaded), boot)
 	image := fmt.Sprintf("version %s rest %s", c.Image.Version, c.Image.Rest)
 	if c.Image.Tx != 0 {
 		image += " in a transaction"
 	}
-	add("image", image, boot)
+	fields.Add("image", image, boot)
 	if s.model.ClusterID {
-		add("stage", n.Stage.String(), true)
-		add("clusterId", n.Mem.String(), true)
+		fields.Add("stage", n.Stage.String(), true)
+		fields.Add("clusterId", n.Mem.String(), true)
 		for d, m := range n.Meta {
 			t := fmt.Sprintf("V%d(%s, dir %d)", m.Form-clusterid.V1+1, m.ID, m.Dir)
 			if n.Disk[d] != m {
 				t += " (name not flushed)"
 			}
-			add("metaProperties"+[]string{"", "OfData"}[d], t, true)
+			fields.Add("metaProperties"+[]string{"", "OfData"}[d], t, true)
 		}
 	}
 	for _, h := range p.Held {
-		add("snapshotHolds", h.text(), h.End > 0)
+		fields.Add("snapshotHolds", h.text(), h.End > 0)
 	}
 	return fields
 }

@@ -51,35 +51,28 @@ func (s *State) journal() string {
 
 // Describe implements module.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
-	var fields []contract.Field
-	add := func(path, value string, show bool) {
-		if show {
-			fields = append(fields, contract.Field{Path: path, Value: value})
-		}
-	}
+	var fields contract.Fields
 	for i := range m.model.Instances {
 		n, at := &s.I[i], instanceName(i)+"."
-		add(at+"phase", n.Phase.String(), true)
-		add(at+"paused", "yes", n.Paused == 1)
-		add(at+"database", n.DB.text(), n.up() && n.Phase >= Installing || n.DB != (DB{}))
-		add(at+"reads", fmt.Sprintf("from offset %d", n.Pos), n.Phase >= Replaying && n.up())
-		add(at+"candidate", fmt.Sprintf("commit %d", n.Cand), n.Cand != 0)
-		add(at+"fetched", fmt.Sprintf("halves of images %d and %d%s", n.First, n.Second, []string{"", ", damaged"}[n.Bad]), n.Phase == Fetched)
-		add(at+"attempt", fmt.Sprintf("image %d, %s", n.Att, n.Step), n.Att != 0)
-		add(at+"lock", n.Step.String(), n.Att == 0 && n.Step != Idle)
-		add(at+"frozen", "yes", n.Frozen == 1)
-		add(at+"waits", fmt.Sprintf("for offset %d", n.Wait-1), n.Wait != 0)
-		add(at+"version", fmt.Sprint(n.Version), m.model.Versions != nil)
-		add(at+"clock", "ahead", n.Ahead == 1)
-		if m.model.Variant == A && n.up() {
-			add(at+"believes", believes(n), true)
-		}
+		fields.Add(at+"phase", n.Phase.String(), true)
+		fields.Add(at+"paused", "yes", n.Paused == 1)
+		fields.Add(at+"database", n.DB.text(), n.up() && n.Phase >= Installing || n.DB != (DB{}))
+		fields.Add(at+"reads", fmt.Sprintf("from offset %d", n.Pos), n.Phase >= Replaying && n.up())
+		fields.Add(at+"candidate", fmt.Sprintf("commit %d", n.Cand), n.Cand != 0)
+		fields.Add(at+"fetched", fmt.Sprintf("halves of images %d and %d%s", n.First, n.Second, []string{"", ", damaged"}[n.Bad]), n.Phase == Fetched)
+		fields.Add(at+"attempt", fmt.Sprintf("image %d, %s", n.Att, n.Step), n.Att != 0)
+		fields.Add(at+"lock", n.Step.String(), n.Att == 0 && n.Step != Idle)
+		fields.Add(at+"frozen", "yes", n.Frozen == 1)
+		fields.Add(at+"waits", fmt.Sprintf("for offset %d", n.Wait-1), n.Wait != 0)
+		fields.Add(at+"version", fmt.Sprint(n.Version), m.model.Versions != nil)
+		fields.Add(at+"clock", "ahead", n.Ahead == 1)
+		fields.Add(at+"believes", believes(n), m.model.Variant == A && n.up())
 	}
 	name := "journal"
 	if s.Journal > 1 {
 		name = "journal (another of this name)"
 	}
-	add(name, s.journal(), true)
+	fields.Add(name, s.journal(), true)
 	for i, c := range s.Commits[:s.NCommits] {
 		text := "of nothing"
 		if c.Att != 0 {
@@ -88,7 +81,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 				text += ", by one who did not hold the lock any more"
 			}
 		}
-		add(fmt.Sprintf("commit %d", i+1), text, true)
+		fields.Add(fmt.Sprintf("commit %d", i+1), text, true)
 	}
 	for i := range s.NAtts {
 		a, o := &s.Atts[i], &s.Objects[i]
@@ -101,15 +94,15 @@ func (m *machine) Describe(s *State) []contract.Field {
 		} else if a.To > 0 {
 			text += fmt.Sprintf(", data records %d to %d", a.From, a.To-1)
 		}
-		add(fmt.Sprintf("image %d", i+1), text, true)
+		fields.Add(fmt.Sprintf("image %d", i+1), text, true)
 	}
 	if m.model.Variant == A {
-		add("coordination", s.coordination(), true)
+		fields.Add("coordination", s.coordination(), true)
 		var data []string
 		for _, d := range s.Data[:s.NData] {
 			data = append(data, fmt.Sprintf("half %d of image %d", d&1+1, d>>1))
 		}
-		add("data", "["+strings.Join(data, ", ")+"]", true)
+		fields.Add("data", "["+strings.Join(data, ", ")+"]", true)
 	}
 	return fields
 }

@@ -220,21 +220,16 @@ func bits(b uint8) string {
 
 // Describe implements module.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
-	var fields []contract.Field
-	add := func(path, value string, show bool) {
-		if show {
-			fields = append(fields, contract.Field{Path: path, Value: value})
-		}
-	}
+	var fields contract.Fields
 	for i := range m.model.Instances {
 		n, at := &s.I[i], instanceName(i)+"."
-		add(at+"phase", n.Phase.String(), true)
-		add(at+"database", bits(n.Has), n.Phase >= Scanned)
-		add(at+"reads", fmt.Sprintf("from offset %d", max(n.Pos, s.LogStart)), n.Phase >= Booted)
-		add(at+"skips", fmt.Sprintf("up to the marker of snapshot %d", n.Skip), n.Skip != 0)
-		add(at+"files", bits(n.Files), n.Files != 0)
-		add(at+"requests", "wait for "+bits(n.Waits), n.Waits != 0)
-		add(at+"remembers", bits(n.Slot), n.Slot != 0)
+		fields.Add(at+"phase", n.Phase.String(), true)
+		fields.Add(at+"database", bits(n.Has), n.Phase >= Scanned)
+		fields.Add(at+"reads", fmt.Sprintf("from offset %d", max(n.Pos, s.LogStart)), n.Phase >= Booted)
+		fields.Add(at+"skips", fmt.Sprintf("up to the marker of snapshot %d", n.Skip), n.Skip != 0)
+		fields.Add(at+"files", bits(n.Files), n.Files != 0)
+		fields.Add(at+"requests", "wait for "+bits(n.Waits), n.Waits != 0)
+		fields.Add(at+"remembers", bits(n.Slot), n.Slot != 0)
 	}
 	var j []string
 	for off := range s.N {
@@ -245,10 +240,10 @@ func (m *machine) Describe(s *State) []contract.Field {
 		}
 		j = append(j, text)
 	}
-	add("journal", "["+strings.Join(j[:s.LogStart], ", ")+"| "+strings.Join(j[s.LogStart:], ", ")+"]", true)
-	add("snapshots topic", fmt.Sprint(s.Topic[:s.NTopic]), true)
+	fields.Add("journal", "["+strings.Join(j[:s.LogStart], ", ")+"| "+strings.Join(j[s.LogStart:], ", ")+"]", true)
+	fields.Add("snapshots topic", fmt.Sprint(s.Topic[:s.NTopic]), true)
 	for id := range s.Asked {
-		add(fmt.Sprintf("snapshot %d", id+1), "operations "+bits(s.Image[id]), true)
+		fields.Add(fmt.Sprintf("snapshot %d", id+1), "operations "+bits(s.Image[id]), true)
 	}
 	return fields
 }

@@ -111,7 +111,7 @@ func (l *Log) String() string {
 
 // Describe lists the parts of a replica for a reader.
 func Describe(r *Replica) []contract.Field {
-	fields := []contract.Field{
+	fields := contract.Fields{
 		{Path: "role", Value: r.Role.String()},
 		{Path: "epoch", Value: fmt.Sprint(r.Election.Epoch)},
 		{Path: "leader", Value: r.Election.Leader.String()},
@@ -120,20 +120,15 @@ func Describe(r *Replica) []contract.Field {
 		{Path: "flushed", Value: offsetText(r.FlushedEnd())},
 		{Path: "highWatermark", Value: offsetText(r.HighWatermark)},
 	}
-	add := func(path, value string, show bool) {
-		if show {
-			fields = append(fields, contract.Field{Path: path, Value: value})
-		}
-	}
-	add("quorumState", fmt.Sprintf("epoch %d leader %s voted %s", r.Stored.Epoch, r.Stored.Leader, r.Stored.Voted), r.Stored != r.Election)
-	add("disk", r.Disk.String(), r.TruncationPending())
-	add("voters", r.Voters.String(), r.Voters != 0)
-	add("granted", r.Granted.String(), r.Granted != 0)
-	add("directory", "another than in the voter set", r.NewDirectory)
-	add("hasFetched", "yes", r.HasFetched)
-	add("logStart", offsetText(r.LogStart), r.LogStart > 0)
-	add("snapshots", r.Snapshots.String(), len(r.Snapshots.All()) > 0)
-	add("fetching", r.Fetching.String(), r.Fetching.Snapshot.End > 0)
+	fields.Add("quorumState", fmt.Sprintf("epoch %d leader %s voted %s", r.Stored.Epoch, r.Stored.Leader, r.Stored.Voted), r.Stored != r.Election)
+	fields.Add("disk", r.Disk.String(), r.TruncationPending())
+	fields.Add("voters", r.Voters.String(), r.Voters != 0)
+	fields.Add("granted", r.Granted.String(), r.Granted != 0)
+	fields.Add("directory", "another than in the voter set", r.NewDirectory)
+	fields.Add("hasFetched", "yes", r.HasFetched)
+	fields.Add("logStart", offsetText(r.LogStart), r.LogStart > 0)
+	fields.Add("snapshots", r.Snapshots.String(), len(r.Snapshots.All()) > 0)
+	fields.Add("fetching", r.Fetching.String(), r.Fetching.Snapshot.End > 0)
 	if r.Role == Leader {
 		var ends []string
 		for i, e := range r.End {
@@ -141,9 +136,9 @@ func Describe(r *Replica) []contract.Field {
 				ends = append(ends, fmt.Sprintf("%s:%d", ID(i+1), e))
 			}
 		}
-		add("endOffsets", strings.Join(ends, " "), true)
-		add("epochStartOffset", offsetText(r.EpochStart), true)
-		add("reading", fmt.Sprintf("round %d at %d, confirmed by %s", r.ReadRound, r.ReadOffset, r.Confirmed), r.Reading)
+		fields.Add("endOffsets", strings.Join(ends, " "), true)
+		fields.Add("epochStartOffset", offsetText(r.EpochStart), true)
+		fields.Add("reading", fmt.Sprintf("round %d at %d, confirmed by %s", r.ReadRound, r.ReadOffset, r.Confirmed), r.Reading)
 	}
 	return fields
 }

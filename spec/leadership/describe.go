@@ -63,33 +63,28 @@ func (m *machine) formatStep(_ int, i contract.Instance) string {
 
 // Describe implements module.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
-	var fields []contract.Field
-	add := func(path, value string, show bool) {
-		if show {
-			fields = append(fields, contract.Field{Path: path, Value: value})
-		}
-	}
+	var fields contract.Fields
 	p := &s.C.P
-	add("leader", fmt.Sprintf("%s, leader epoch %d", name(p.Leader), p.LeaderEpoch), true)
-	add("isr", p.ISR.String(), true)
-	add("elr", p.ELR.String(), p.ELR != 0)
-	add("lastKnownLeader", name(p.Last), p.Last != None)
-	add("recovering", "yes", p.Recovering == 1)
-	add("replicas", p.Replicas.String(), true)
-	add("adding", p.Adding.String(), p.Adding != 0)
-	add("removing", p.Removing.String(), p.Removing != 0)
-	add("fenced", Set(s.C.Fenced).String(), s.C.Fenced != 0)
-	add("controlledShutdown", Set(s.C.Stopping).String(), s.C.Stopping != 0)
-	add("withoutSession", Set(s.C.Unwatched).String(), s.C.Unwatched != 0)
-	add("minISR", fmt.Sprint(s.C.MinISR), true)
+	fields.Add("leader", fmt.Sprintf("%s, leader epoch %d", name(p.Leader), p.LeaderEpoch), true)
+	fields.Add("isr", p.ISR.String(), true)
+	fields.Add("elr", p.ELR.String(), p.ELR != 0)
+	fields.Add("lastKnownLeader", name(p.Last), p.Last != None)
+	fields.Add("recovering", "yes", p.Recovering == 1)
+	fields.Add("replicas", p.Replicas.String(), true)
+	fields.Add("adding", p.Adding.String(), p.Adding != 0)
+	fields.Add("removing", p.Removing.String(), p.Removing != 0)
+	fields.Add("fenced", Set(s.C.Fenced).String(), s.C.Fenced != 0)
+	fields.Add("controlledShutdown", Set(s.C.Stopping).String(), s.C.Stopping != 0)
+	fields.Add("withoutSession", Set(s.C.Unwatched).String(), s.C.Unwatched != 0)
+	fields.Add("minISR", fmt.Sprint(s.C.MinISR), true)
 	for b := range m.model.Brokers {
 		n, at := &s.B[b], name(int8(b))+"."
-		add(at+"log", n.Log.String(), true)
-		add(at+"process", "down", n.Up == 0)
-		add(at+"knows", fmt.Sprintf("%s leads in epoch %d, ISR %s", name(n.Leader), n.LeaderEpoch, Set(n.ISR)), n.Up == 1 && n.LeaderEpoch != 0)
-		add(at+"highWatermark", fmt.Sprint(n.HighWatermark), n.Up == 1)
+		fields.Add(at+"log", n.Log.String(), true)
+		fields.Add(at+"process", "down", n.Up == 0)
+		fields.Add(at+"knows", fmt.Sprintf("%s leads in epoch %d, ISR %s", name(n.Leader), n.LeaderEpoch, Set(n.ISR)), n.Up == 1 && n.LeaderEpoch != 0)
+		fields.Add(at+"highWatermark", fmt.Sprint(n.HighWatermark), n.Up == 1)
 	}
-	add("alterPartition", fmt.Sprintf("%s wants ISR %s, in leader epoch %d", name(int8(s.A.From)), Set(s.A.ISR), s.A.LeaderEpoch), s.A.LeaderEpoch != 0)
+	fields.Add("alterPartition", fmt.Sprintf("%s wants ISR %s, in leader epoch %d", name(int8(s.A.From)), Set(s.A.ISR), s.A.LeaderEpoch), s.A.LeaderEpoch != 0)
 	acked := Set(s.Acked)
 	list := []string{}
 	for i := range int8(8) {
@@ -97,7 +92,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 			list = append(list, fmt.Sprint(i))
 		}
 	}
-	add("acknowledged", strings.Join(list, " "), s.Acked != 0)
+	fields.Add("acknowledged", strings.Join(list, " "), s.Acked != 0)
 	return fields
 }
 
