@@ -17,7 +17,7 @@ func Module() *module.Module { return module.Of(&listing) }
 // listing has a Variant for rules: which rule, on which replicas.
 var listing = module.Listing[kraft.Model, kraft.Variant]{
 	Name: "election", Doc: "KRaft: elections, commits, snapshots and changes of the voter set",
-	Actions: actionNames(), Guards: kraft.GuardNames[:], GuardsOf: guardsOfAction, Example: "BecomeLeader.HasMajority", Properties: kraft.Properties,
+	Actions: kraft.ActionNames(), Guards: kraft.GuardNames[:], GuardsOf: guardsOfAction, Example: "BecomeLeader.HasMajority", Properties: kraft.Properties,
 	Models: models.Models, Blank: &kraft.Model{Voters: 3, Epochs: 1, InFlight: 1},
 	About: func(m *kraft.Model) module.Model {
 		return module.Model{Name: m.Name, Why: m.Why, Constants: m.Constants(), Deep: m.Deep, Unsafe: m.Unsafe}
@@ -42,13 +42,6 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 func Without(guard string) (kraft.Variant, error) {
 	d, err := listing.GuardNamed(guard)
 	return kraft.Variant{DropAction: kraft.ActionID(d.Action), DropGuard: kraft.Guard(d.Guard)}, err
-}
-
-func actionNames() (list []string) {
-	for a := range kraft.NumActions {
-		list = append(list, a.String())
-	}
-	return list
 }
 
 func guardsOfAction(a uint8) (list []module.Guard) {

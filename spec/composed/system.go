@@ -33,16 +33,9 @@ const (
 	Refuse
 )
 
-var ownNames = []string{
+var actionNames = append(kraft.ActionNames(),
 	"Replay", "Claim", "StepDown", "Activate", "AppendChunk", "DeleteZero", "WriteMeta", "FlushMeta", "SetMemory", "Adopt", "UpgradeFeatures", "Refuse",
-}
-
-var actionNames = func() (list []string) {
-	for a := range kraft.NumActions {
-		list = append(list, a.String())
-	}
-	return append(list, ownNames...)
-}()
+)
 
 // String is the name of the action.
 func (a Action) String() string { return actionNames[a] }
@@ -209,7 +202,7 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 			s.discover(p, out)
 		}
 	}
-	if !s.ready(p) && b != budgetCrashes {
+	if !s.ready(p) && b != kraft.BudgetCrashes {
 		return
 	}
 	if b == 0 {
@@ -244,9 +237,6 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 		s.pass(p, &next, from, out)
 	}
 }
-
-// budgetCrashes is that of package spec.
-const budgetCrashes contract.Budget = 2
 
 // install puts what was received in the place of what was there.
 func (s *System) install(p *Process) {

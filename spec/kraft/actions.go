@@ -57,46 +57,59 @@ type actionInfo struct {
 	handler Handler
 	Kind    Kind // of the message that the handler handles
 	Answer  bool // which is a response
+	guards  []Guard
 }
 
+func local(name string, a Action, guards ...Guard) actionInfo {
+	return actionInfo{name: name, local: a, guards: guards}
+}
+
+const ofRequest, ofResponse = false, true
+
+func handler(name string, h Handler, k Kind, answer bool, guards ...Guard) actionInfo {
+	return actionInfo{name: name, handler: h, Kind: k, Answer: answer, guards: guards}
+}
+
+// ActionTable has each action with the guards that it may ask for, which a test compares
+// with its text.
 var ActionTable = [NumActions]actionInfo{
-	ActionBecomeProspective:              {name: "BecomeProspective", local: BecomeProspective},
-	ActionBecomeCandidate:                {name: "BecomeCandidate", local: BecomeCandidate},
-	ActionAbandonPreVote:                 {name: "AbandonPreVote", local: AbandonPreVote},
-	ActionSendVoteRequest:                {name: "SendVoteRequest", local: SendVoteRequest},
-	ActionBecomeLeader:                   {name: "BecomeLeader", local: BecomeLeader},
-	ActionAppendLeaderChange:             {name: "AppendLeaderChange", local: AppendLeaderChange},
-	ActionSendBeginQuorumEpoch:           {name: "SendBeginQuorumEpoch", local: SendBeginQuorumEpoch},
-	ActionAppend:                         {name: "Append", local: Append},
-	ActionFlush:                          {name: "Flush", local: Flush},
-	ActionSendFetch:                      {name: "SendFetch", local: SendFetch},
-	ActionCheckQuorumResign:              {name: "CheckQuorumResign", local: CheckQuorumResign},
-	ActionResign:                         {name: "Resign", local: Resign},
-	ActionSendEndQuorumEpoch:             {name: "SendEndQuorumEpoch", local: SendEndQuorumEpoch},
-	ActionLeaveResigned:                  {name: "LeaveResigned", local: LeaveResigned},
-	ActionStartRead:                      {name: "StartRead", local: StartRead},
-	ActionServeRead:                      {name: "ServeRead", local: ServeRead},
-	ActionTakeSnapshot:                   {name: "TakeSnapshot", local: TakeSnapshot},
-	ActionAdvanceLogStart:                {name: "AdvanceLogStart", local: AdvanceLogStart},
-	ActionSendFetchSnapshot:              {name: "SendFetchSnapshot", local: SendFetchSnapshot},
-	ActionInstallSnapshot:                {name: "InstallSnapshot", local: InstallSnapshot},
-	ActionAbandonSnapshot:                {name: "AbandonSnapshot", local: AbandonSnapshot},
-	ActionAddVoter:                       {name: "AddVoter", local: AddVoter},
-	ActionRemoveVoter:                    {name: "RemoveVoter", local: RemoveVoter},
-	ActionUpdateVoter:                    {name: "UpdateVoter", local: UpdateVoter},
-	ActionCrash:                          {name: "Crash", local: Crash},
-	ActionLoseDisk:                       {name: "LoseDisk", local: LoseDisk},
-	ActionRestart:                        {name: "Restart", local: Restart},
-	ActionHandleVoteRequest:              {name: "HandleVoteRequest", handler: HandleVoteRequest, Kind: Vote},
-	ActionHandleVoteResponse:             {name: "HandleVoteResponse", handler: HandleVoteResponse, Kind: Vote, Answer: true},
-	ActionHandleBeginQuorumEpochRequest:  {name: "HandleBeginQuorumEpochRequest", handler: HandleBeginQuorumEpochRequest, Kind: BeginQuorumEpoch},
-	ActionHandleBeginQuorumEpochResponse: {name: "HandleBeginQuorumEpochResponse", handler: HandleBeginQuorumEpochResponse, Kind: BeginQuorumEpoch, Answer: true},
-	ActionHandleEndQuorumEpochRequest:    {name: "HandleEndQuorumEpochRequest", handler: HandleEndQuorumEpochRequest, Kind: EndQuorumEpoch},
-	ActionHandleEndQuorumEpochResponse:   {name: "HandleEndQuorumEpochResponse", handler: HandleEndQuorumEpochResponse, Kind: EndQuorumEpoch, Answer: true},
-	ActionHandleFetchRequest:             {name: "HandleFetchRequest", handler: HandleFetchRequest, Kind: Fetch},
-	ActionHandleFetchResponse:            {name: "HandleFetchResponse", handler: HandleFetchResponse, Kind: Fetch, Answer: true},
-	ActionHandleFetchSnapshotRequest:     {name: "HandleFetchSnapshotRequest", handler: HandleFetchSnapshotRequest, Kind: FetchSnapshot},
-	ActionHandleFetchSnapshotResponse:    {name: "HandleFetchSnapshotResponse", handler: HandleFetchSnapshotResponse, Kind: FetchSnapshot, Answer: true},
+	ActionBecomeProspective:              local("BecomeProspective", BecomeProspective, IsVoter, SupportsPreVote, MayStand),
+	ActionBecomeCandidate:                local("BecomeCandidate", BecomeCandidate, IsVoter, MayStand, HasPreVotes, IsProspective),
+	ActionAbandonPreVote:                 local("AbandonPreVote", AbandonPreVote, IsProspective),
+	ActionSendVoteRequest:                local("SendVoteRequest", SendVoteRequest, IsNominee, NotGranted, ToOtherVoter, LogFlushed, ToPreVoter),
+	ActionBecomeLeader:                   local("BecomeLeader", BecomeLeader, IsCandidate, HasMajority),
+	ActionAppendLeaderChange:             local("AppendLeaderChange", AppendLeaderChange, IsLeader, LeaderChangeMissing, TruncationFlushed),
+	ActionSendBeginQuorumEpoch:           local("SendBeginQuorumEpoch", SendBeginQuorumEpoch, IsLeader, ToOtherVoter),
+	ActionAppend:                         local("Append", Append, IsLeader, LeaderChangePresent),
+	ActionFlush:                          local("Flush", Flush, IsUp, SomethingToFlush, FlushInRange),
+	ActionSendFetch:                      local("SendFetch", SendFetch, IsFetcher, ToOther, ToLeader, LogFlushed),
+	ActionCheckQuorumResign:              local("CheckQuorumResign", CheckQuorumResign, IsLeader, OthersVote),
+	ActionResign:                         local("Resign", Resign, IsLeader),
+	ActionSendEndQuorumEpoch:             local("SendEndQuorumEpoch", SendEndQuorumEpoch, IsResigned, ToOtherVoter),
+	ActionLeaveResigned:                  local("LeaveResigned", LeaveResigned, SupportsPreVote, IsResigned),
+	ActionStartRead:                      local("StartRead", StartRead, IsLeader, NotReading, EpochCommitted),
+	ActionServeRead:                      local("ServeRead", ServeRead, IsLeader, IsReading, ReadConfirmed),
+	ActionTakeSnapshot:                   local("TakeSnapshot", TakeSnapshot, IsUp, SnapshotIsLater, SnapshotInLog, BelowHighWatermark, BelowFlushed),
+	ActionAdvanceLogStart:                local("AdvanceLogStart", AdvanceLogStart, IsUp, LogStartIsLater, SnapshotHeld),
+	ActionSendFetchSnapshot:              local("SendFetchSnapshot", SendFetchSnapshot, IsFollower, ToLeader, IsReceiving, LogFlushed),
+	ActionInstallSnapshot:                local("InstallSnapshot", InstallSnapshot, IsFollower, SnapshotReceived, SnapshotWanted, LogFlushed),
+	ActionAbandonSnapshot:                local("AbandonSnapshot", AbandonSnapshot, IsReceiving),
+	ActionAddVoter:                       local("AddVoter", AddVoter, IsLeader, EpochCommitted, NoUncommittedChange, NotInVoterSet),
+	ActionRemoveVoter:                    local("RemoveVoter", RemoveVoter, IsLeader, EpochCommitted, NoUncommittedChange, InVoterSet, NotLastVoter),
+	ActionUpdateVoter:                    local("UpdateVoter", UpdateVoter, IsLeader, EpochCommitted, NoUncommittedChange, InVoterSet),
+	ActionCrash:                          local("Crash", Crash, IsUp, KeepInRange),
+	ActionLoseDisk:                       local("LoseDisk", LoseDisk, IsUp),
+	ActionRestart:                        local("Restart", Restart, IsDown),
+	ActionHandleVoteRequest:              handler("HandleVoteRequest", HandleVoteRequest, Vote, ofRequest, IsUp, NotStale, NewerEpoch, VoteAllowed, FirstVote),
+	ActionHandleVoteResponse:             handler("HandleVoteResponse", HandleVoteResponse, Vote, ofResponse, IsUp, NotStale, NewerEpoch, NoError, NamesLeader, Tallying, WasGranted),
+	ActionHandleBeginQuorumEpochRequest:  handler("HandleBeginQuorumEpochRequest", HandleBeginQuorumEpochRequest, BeginQuorumEpoch, ofRequest, IsUp, NotStale, NewerEpoch),
+	ActionHandleBeginQuorumEpochResponse: handler("HandleBeginQuorumEpochResponse", HandleBeginQuorumEpochResponse, BeginQuorumEpoch, ofResponse, IsUp, NotStale, NewerEpoch, NoError, NamesLeader, FromReader),
+	ActionHandleEndQuorumEpochRequest:    handler("HandleEndQuorumEpochRequest", HandleEndQuorumEpochRequest, EndQuorumEpoch, ofRequest, IsUp, NotStale, NewerEpoch),
+	ActionHandleEndQuorumEpochResponse:   handler("HandleEndQuorumEpochResponse", HandleEndQuorumEpochResponse, EndQuorumEpoch, ofResponse, IsUp, NotStale, NewerEpoch, NoError, NamesLeader),
+	ActionHandleFetchRequest:             handler("HandleFetchRequest", HandleFetchRequest, Fetch, ofRequest, IsUp, PrefixInRange, ServesFetch, NotBelowLog, FetchIsValid, OfVoter),
+	ActionHandleFetchResponse:            handler("HandleFetchResponse", HandleFetchResponse, Fetch, ofResponse, IsUp, TruncationFlushed, NotStale, NewerEpoch, NoError, NamesLeader, FromLeader, AnswersFetch, NamesSnapshot, SnapshotWanted, FetchDiverges, MovesForward),
+	ActionHandleFetchSnapshotRequest:     handler("HandleFetchSnapshotRequest", HandleFetchSnapshotRequest, FetchSnapshot, ofRequest, IsUp, ServesFetch, SnapshotHeld, PositionInSnapshot, PartInRange),
+	ActionHandleFetchSnapshotResponse:    handler("HandleFetchSnapshotResponse", HandleFetchSnapshotResponse, FetchSnapshot, ofResponse, IsUp, NotStale, NewerEpoch, NoError, NamesLeader, FromLeader, IsReceiving, PartFits),
 	ActionDrop:                           {name: "Drop"},
 	ActionDuplicate:                      {name: "Duplicate"},
 	ActionCloseConnection:                {name: "CloseConnection"},
@@ -104,6 +117,14 @@ var ActionTable = [NumActions]actionInfo{
 
 // String is the name of the action.
 func (a ActionID) String() string { return ActionTable[a].name }
+
+// ActionNames has the names of all actions, by number.
+func ActionNames() (names []string) {
+	for a := range NumActions {
+		names = append(names, a.String())
+	}
+	return names
+}
 
 // ActionNamed finds an action of a replica by its name.
 func ActionNamed(name string) (ActionID, bool) {

@@ -237,45 +237,4 @@ const _ = uint(128 - NumGuards) // all guards fit a set
 
 // GuardsOf are the guards that an action may ask for, its own and those of what it
 // has in common with others, in order.
-func GuardsOf(a ActionID) []Guard { return guardsOf[a] }
-
-// guardsOf is compared with the text of the actions by a test.
-var guardsOf = map[ActionID][]Guard{
-	ActionBecomeProspective:              {IsVoter, SupportsPreVote, MayStand},
-	ActionBecomeCandidate:                {IsVoter, MayStand, HasPreVotes, IsProspective},
-	ActionAbandonPreVote:                 {IsProspective},
-	ActionSendVoteRequest:                {IsNominee, NotGranted, ToOtherVoter, LogFlushed, ToPreVoter},
-	ActionBecomeLeader:                   {IsCandidate, HasMajority},
-	ActionAppendLeaderChange:             {IsLeader, LeaderChangeMissing, TruncationFlushed},
-	ActionSendBeginQuorumEpoch:           {IsLeader, ToOtherVoter},
-	ActionAppend:                         {IsLeader, LeaderChangePresent},
-	ActionFlush:                          {IsUp, SomethingToFlush, FlushInRange},
-	ActionSendFetch:                      {IsFetcher, ToOther, ToLeader, LogFlushed},
-	ActionCheckQuorumResign:              {IsLeader, OthersVote},
-	ActionResign:                         {IsLeader},
-	ActionSendEndQuorumEpoch:             {IsResigned, ToOtherVoter},
-	ActionLeaveResigned:                  {SupportsPreVote, IsResigned},
-	ActionStartRead:                      {IsLeader, NotReading, EpochCommitted},
-	ActionServeRead:                      {IsLeader, IsReading, ReadConfirmed},
-	ActionTakeSnapshot:                   {IsUp, SnapshotIsLater, SnapshotInLog, BelowHighWatermark, BelowFlushed},
-	ActionAdvanceLogStart:                {IsUp, LogStartIsLater, SnapshotHeld},
-	ActionSendFetchSnapshot:              {IsFollower, ToLeader, IsReceiving, LogFlushed},
-	ActionInstallSnapshot:                {IsFollower, SnapshotReceived, SnapshotWanted, LogFlushed},
-	ActionAbandonSnapshot:                {IsReceiving},
-	ActionAddVoter:                       {IsLeader, EpochCommitted, NoUncommittedChange, NotInVoterSet},
-	ActionRemoveVoter:                    {IsLeader, EpochCommitted, NoUncommittedChange, InVoterSet, NotLastVoter},
-	ActionUpdateVoter:                    {IsLeader, EpochCommitted, NoUncommittedChange, InVoterSet},
-	ActionCrash:                          {IsUp, KeepInRange},
-	ActionLoseDisk:                       {IsUp},
-	ActionRestart:                        {IsDown},
-	ActionHandleVoteRequest:              {IsUp, NotStale, NewerEpoch, VoteAllowed, FirstVote},
-	ActionHandleVoteResponse:             {IsUp, NotStale, NewerEpoch, NoError, NamesLeader, Tallying, WasGranted},
-	ActionHandleBeginQuorumEpochRequest:  {IsUp, NotStale, NewerEpoch},
-	ActionHandleBeginQuorumEpochResponse: {IsUp, NotStale, NewerEpoch, NoError, NamesLeader, FromReader},
-	ActionHandleEndQuorumEpochRequest:    {IsUp, NotStale, NewerEpoch},
-	ActionHandleEndQuorumEpochResponse:   {IsUp, NotStale, NewerEpoch, NoError, NamesLeader},
-	ActionHandleFetchRequest:             {IsUp, PrefixInRange, ServesFetch, NotBelowLog, FetchIsValid, OfVoter},
-	ActionHandleFetchResponse:            {IsUp, TruncationFlushed, NotStale, NewerEpoch, NoError, NamesLeader, FromLeader, AnswersFetch, NamesSnapshot, SnapshotWanted, FetchDiverges, MovesForward},
-	ActionHandleFetchSnapshotRequest:     {IsUp, ServesFetch, SnapshotHeld, PositionInSnapshot, PartInRange},
-	ActionHandleFetchSnapshotResponse:    {IsUp, NotStale, NewerEpoch, NoError, NamesLeader, FromLeader, IsReceiving, PartFits},
-}
+func GuardsOf(a ActionID) []Guard { return ActionTable[a].guards }

@@ -11,18 +11,24 @@ var lesser = Guards(IsUp, IsDown, IsVoter, SupportsPreVote, MayStand, IsProspect
 // Attempts implements contract.Explainer.
 func (s *System) Attempts(action contract.ActionID, r *Replica, m *Msg, yield func(contract.Attempt)) {
 	a := ActionID(action)
-	if a >= NumReplicaActions || s.Unoffered(action) != "" {
+	if a >= NumReplicaActions || s.Unoffered(action) != "" || a.Handles() != (m != nil) || m != nil && HandlerOf(m) != a {
 		return
+	}
+	b := costs[a]
+	if a == ActionResign && s.leaves(r) {
+		b = 0
 	}
 	trial := new(Trial)
 	c := &Ctx{Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, Old: s.Ctx.Old, Trial: trial}
 	s.Software(c, r.ID)
-	s.instances(a, r, m, func(args Args, b contract.Budget) {
+	s.instances(a, r, m, func(args Args) {
 		at := contract.Attempt{Instance: contract.Instance{Action: action, Args: Pack(args)}, Budget: b}
 		for _, g := range refusals(c, a, r, m, args) {
 			at.Refused = append(at.Refused, contract.Refusal{Name: g.String(), Lesser: lesser.has(g)})
 		}
-		at.Refused = append(at.Refused, s.beyond(a, r)...)
+		if bound, met := s.beyond(a, r); met {
+			at.Refused = append(at.Refused, contract.Refusal{Name: s.About.Bounds[bound], Bound: true})
+		}
 		if args.Park && len(at.Refused) == 0 && parkedAlready(c, r, m, args) {
 			at.Refused = []contract.Refusal{{Name: "parked already", Lesser: true}}
 		}
@@ -61,51 +67,11 @@ func refusals(c *Ctx, a ActionID, r *Replica, m *Msg, args Args) (list []Guard) 
 	}
 }
 
-// beyond are the bounds of the model that keep r from an action.
-func (s *System) beyond(a ActionID, r *Replica) []contract.Refusal {
-	if a != ActionBecomeCandidate && a != ActionLeaveResigned {
-		return nil
-	}
-	next := r.Election.Epoch + 1
-	switch {
-	case next > s.model.Epochs:
-		return []contract.Refusal{{Name: s.About.Bounds[boundEpochs], Bound: true}}
-	case a == ActionBecomeCandidate && !s.model.MayStand(next, r.ID):
-		return []contract.Refusal{{Name: s.About.Bounds[boundStand], Bound: true}}
-	}
-	return nil
-}
-
-// budgetOf is what an action costs.
-func budgetOf(a ActionID) contract.Budget {
-	switch a {
-	case ActionAppend:
-		return BudgetRecords
-	case ActionTakeSnapshot:
-		return budgetSnapshots
-	case ActionCrash:
-		return BudgetCrashes
-	case ActionLoseDisk:
-		return budgetDisks
-	case ActionStartRead:
-		return budgetReads
-	case ActionResign, ActionCheckQuorumResign:
-		return budgetResigns
-	case ActionAddVoter:
-		return budgetAdds
-	case ActionRemoveVoter:
-		return budgetRemoves
-	case ActionUpdateVoter:
-		return budgetUpdates
-	}
-	return 0
-}
-
 // Unoffered implements contract.Explainer.
 func (s *System) Unoffered(action contract.ActionID) string {
 	m := s.model
 	a := ActionID(action)
-	if b := budgetOf(a); b != 0 && s.About.Budgets[b].Limit == 0 && !(a == ActionResign && m.Dynamic()) {
+	if b := costs[a]; b != 0 && s.About.Budgets[b].Limit == 0 && !(a == ActionResign && m.Dynamic()) {
 		return "the model allows no " + s.About.Budgets[b].Name
 	}
 	switch {
@@ -126,64 +92,4 @@ func (s *System) Unoffered(action contract.ActionID) string {
 		return "the model loses every answer to " + k.Kind.String() + " (Silent)"
 	}
 	return ""
-}
-
-// instances lists the parameters with which the model offers an action to r.
-func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args, contract.Budget)) {
-	if a.Handles() != (m != nil) || m != nil && HandlerOf(m) != a {
-		return
-	}
-	b := budgetOf(a)
-	if a == ActionResign && s.leaves(r) {
-		b = 0
-	}
-	switch a {
-	case ActionHandleFetchRequest:
-		for k := int64(0); k <= int64(r.Log.End()); k++ {
-			if !r.Log.cutsBatch(m.Offset + Offset(k)) {
-				yield(Args{Count: k}, b)
-			}
-		}
-		if s.model.Park {
-			yield(Args{Park: true}, b)
-		}
-	case ActionHandleFetchSnapshotRequest:
-		for k := range s.model.parts() + 1 {
-			yield(Args{Count: k, Size: s.model.parts()}, b)
-		}
-	case ActionTakeSnapshot, ActionAdvanceLogStart:
-		for end := int64(1); end <= int64(r.Log.End()); end++ {
-			if !r.Log.cutsBatch(Offset(end)) {
-				yield(Args{Count: end}, b)
-			}
-		}
-	case ActionSendFetchSnapshot:
-		yield(Args{Dst: r.Election.Leader}, b)
-	case ActionFlush:
-		s.flushes(r, func(end int64) { yield(Args{Count: end}, b) })
-	case ActionAppend:
-		yield(Args{Count: 1}, b)
-	case ActionAddVoter, ActionRemoveVoter, ActionUpdateVoter:
-		for i := range s.model.Size() {
-			if id := ID(i + 1); s.model.changing().Has(id) {
-				yield(Args{Voter: id}, b)
-			}
-		}
-	case ActionLoseDisk:
-		s.disks(r, func(end int64) { yield(Args{Count: end}, b) })
-	case ActionCrash:
-		for k := range s.survivors(r) {
-			yield(Args{Keep: k}, b)
-		}
-	case ActionSendVoteRequest, ActionSendBeginQuorumEpoch, ActionSendEndQuorumEpoch, ActionSendFetch:
-		for i := range s.model.Size() {
-			dst := ID(i + 1)
-			if a == ActionSendBeginQuorumEpoch && !s.announces(r, dst) || a == ActionSendFetch && !s.asks(r, dst) {
-				continue
-			}
-			yield(Args{Dst: dst}, b)
-		}
-	default:
-		yield(Args{}, b)
-	}
 }

@@ -67,8 +67,8 @@ func (w *watched) Deliver(r *kraft.Replica, m *kraft.Msg, out *contract.Steps[kr
 	w.compare(r, m, 0, out)
 }
 
-// What is said to refuse a step and what the model does are written twice, and must
-// not drift apart.
+// What is said to refuse a step and what the model does are put together in two places,
+// and must not drift apart.
 func TestAttemptsAreTheStepsOfTheModel(t *testing.T) {
 	for _, name := range []string{"single", "truncation", "vote-restart", "flush", "reads", "observer", "prevote-exchanges", "check-quorum", "parked"} {
 		t.Run(name, func(t *testing.T) {

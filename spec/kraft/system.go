@@ -56,6 +56,20 @@ const (
 	numBudgets
 )
 
+// costs has the budget that an action uses up, if any.
+var costs = [NumActions]contract.Budget{
+	ActionAppend:            BudgetRecords,
+	ActionCrash:             BudgetCrashes,
+	ActionLoseDisk:          budgetDisks,
+	ActionStartRead:         budgetReads,
+	ActionResign:            budgetResigns,
+	ActionCheckQuorumResign: budgetResigns,
+	ActionTakeSnapshot:      budgetSnapshots,
+	ActionAddVoter:          budgetAdds,
+	ActionRemoveVoter:       budgetRemoves,
+	ActionUpdateVoter:       budgetUpdates,
+}
+
 // Bounds of a model other than budgets.
 const (
 	boundEpochs contract.Bound = iota
@@ -72,6 +86,7 @@ func NewSystem(m *Model, v Variant) *System {
 	s.About = &contract.Info{
 		Name:        m.Name,
 		Constants:   []contract.Constant{{Name: "model", Value: m.Constants()}},
+		Actions:     ActionNames(),
 		Properties:  Properties,
 		Bounds:      []string{"epochs", "who may stand"},
 		MaxInFlight: m.InFlight,
@@ -84,9 +99,6 @@ func NewSystem(m *Model, v Variant) *System {
 			{Name: "snapshots", Limit: m.Snapshots}, {Name: "voters added", Limit: m.Adds}, {Name: "voters removed", Limit: m.Removes},
 			{Name: "voters updated", Limit: m.Updates},
 		},
-	}
-	for a := ActionID(0); a < NumActions; a++ {
-		s.About.Actions = append(s.About.Actions, a.String())
 	}
 	for i := 0; i < m.Size(); i++ {
 		s.About.Processes = append(s.About.Processes, ID(i+1).String())
@@ -235,59 +247,91 @@ func (s *System) Take(a ActionID, r *Replica, m *Msg, args Args) bool {
 
 // Local implements contract.System.
 func (s *System) Local(r *Replica, b contract.Budget, out *Steps) {
-	m := s.model
-	switch b {
-	case 0:
+	switch {
+	case b == 0:
 		s.free(r, out)
-	case BudgetRecords:
-		s.Try(r, nil, ActionAppend, Args{Count: 1}, out)
-	case BudgetCrashes:
-		for k := range s.survivors(r) {
-			s.Try(r, nil, ActionCrash, Args{Keep: k}, out)
-		}
-	case budgetDisks:
-		s.disks(r, func(end int64) { s.Try(r, nil, ActionLoseDisk, Args{Count: end}, out) })
-	case budgetReads:
-		s.Try(r, nil, ActionStartRead, Args{}, out)
-	case budgetSnapshots:
-		for end := int64(1); end <= int64(r.Log.End()); end++ {
-			if !r.Log.cutsBatch(Offset(end)) {
-				s.Try(r, nil, ActionTakeSnapshot, Args{Count: end}, out)
-			}
-		}
-	case budgetAdds, budgetRemoves, budgetUpdates:
-		for i := range m.Size() {
-			if id := ID(i + 1); m.changing().Has(id) {
-				s.Try(r, nil, changes[b-budgetAdds], Args{Voter: id}, out)
-			}
-		}
-	case budgetResigns:
-		if m.CheckQuorum {
-			s.Try(r, nil, ActionCheckQuorumResign, Args{}, out)
-		} else {
-			s.Try(r, nil, ActionResign, Args{}, out)
+	case b == budgetResigns && s.model.CheckQuorum:
+		s.Try(r, nil, ActionCheckQuorumResign, Args{}, out)
+	case b == budgetResigns:
+		s.Try(r, nil, ActionResign, Args{}, out)
+	default:
+		if a := slices.Index(costs[:], b); a >= 0 {
+			s.tryAll(r, ActionID(a), out)
 		}
 	}
 }
 
-// disks shows how far the log goes with which a replica comes back that has lost its disk.
-func (s *System) disks(r *Replica, yield func(end int64)) {
-	yield(0)
-	for end := Offset(1); s.model.OldDisks && end < r.Disk.End(); end++ {
-		if !r.Disk.cutsBatch(end) {
-			yield(int64(end))
+// tryAll lists each instance of an action that r takes by itself.
+func (s *System) tryAll(r *Replica, a ActionID, out *Steps) {
+	s.instances(a, r, nil, func(args Args) { s.Try(r, nil, a, args, out) })
+}
+
+// instances lists the parameters with which the model offers an action to r: as the handler
+// of m, if it is one.
+func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
+	// ends yields the offsets in a range at which a batch of the log ends.
+	ends := func(l *Log, from, to Offset) {
+		for end := from; end <= to; end++ {
+			if !l.cutsBatch(end) {
+				yield(Args{Count: int64(end)})
+			}
 		}
 	}
+	switch a {
+	case ActionHandleFetchRequest:
+		for k := range r.Log.End() + 1 {
+			if !r.Log.cutsBatch(m.Offset + k) {
+				yield(Args{Count: int64(k)})
+			}
+		}
+		if s.model.Park {
+			yield(Args{Park: true})
+		}
+	case ActionHandleFetchSnapshotRequest:
+		for k := range s.model.parts() + 1 {
+			yield(Args{Count: k, Size: s.model.parts()})
+		}
+	case ActionTakeSnapshot, ActionAdvanceLogStart:
+		ends(&r.Log, 1, r.Log.End())
+	case ActionSendFetchSnapshot:
+		yield(Args{Dst: r.Election.Leader})
+	case ActionFlush:
+		// A flush that ends has come up to all that is written, or, if it takes time, what was when
+		// it began. That may be on disk before the replica hears of it.
+		if s.model.SlowFlush {
+			ends(&r.Log, r.FlushedEnd(), r.Log.End()-1)
+		}
+		yield(Args{Count: int64(r.Log.End())})
+	case ActionAppend:
+		yield(Args{Count: 1})
+	case ActionAddVoter, ActionRemoveVoter, ActionUpdateVoter:
+		for i := range s.model.Size() {
+			if id := ID(i + 1); s.model.changing().Has(id) {
+				yield(Args{Voter: id})
+			}
+		}
+	case ActionLoseDisk: // how far the log goes with which it comes back
+		yield(Args{})
+		if s.model.OldDisks {
+			ends(&r.Disk, 1, r.Disk.End()-1)
+		}
+	case ActionCrash: // which log a crash leaves to the software of r
+		s.Software(&s.Ctx, r.ID)
+		for k := range s.Ctx.Rules.Survivors(r) {
+			yield(Args{Keep: k})
+		}
+	case ActionSendVoteRequest, ActionSendBeginQuorumEpoch, ActionSendEndQuorumEpoch, ActionSendFetch:
+		for i := range s.model.Size() {
+			dst := ID(i + 1)
+			if a == ActionSendBeginQuorumEpoch && !s.announces(r, dst) || a == ActionSendFetch && !s.asks(r, dst) {
+				continue
+			}
+			yield(Args{Dst: dst})
+		}
+	default:
+		yield(Args{})
+	}
 }
-
-// survivors are the logs that a crash may leave to the software of r.
-func (s *System) survivors(r *Replica) []Log {
-	s.Software(&s.Ctx, r.ID)
-	return s.Ctx.Rules.Survivors(r)
-}
-
-// changes of the voter set, in the order of their budgets.
-var changes = [...]ActionID{ActionAddVoter, ActionRemoveVoter, ActionUpdateVoter}
 
 // leaves says whether a leader has to give up: it is no voter, and that is committed.
 func (s *System) leaves(r *Replica) bool {
@@ -303,7 +347,7 @@ func (s *System) free(r *Replica, out *Steps) {
 	s.Try(r, nil, ActionBecomeLeader, Args{}, out)
 	s.Try(r, nil, ActionAppendLeaderChange, Args{}, out)
 	if !m.MergeFlush {
-		s.flushes(r, func(end int64) { s.Try(r, nil, ActionFlush, Args{Count: end}, out) })
+		s.tryAll(r, ActionFlush, out)
 	}
 	s.raiseEpoch(r, ActionLeaveResigned, out)
 	s.Try(r, nil, ActionServeRead, Args{}, out)
@@ -327,28 +371,11 @@ func (s *System) free(r *Replica, out *Steps) {
 	}
 }
 
-// flushes shows the offsets up to which a flush may have come that ends: all that is written, or,
-// if it takes time, what was when it began. That may be on disk before the replica hears of it.
-func (s *System) flushes(r *Replica, yield func(end int64)) {
-	if s.model.SlowFlush {
-		for end := r.FlushedEnd(); end < r.Log.End(); end++ {
-			if !r.Log.cutsBatch(end) {
-				yield(int64(end))
-			}
-		}
-	}
-	yield(int64(r.Log.End()))
-}
-
 // snapshots lists what else replicas do with snapshots.
 func (s *System) snapshots(r *Replica, out *Steps) {
-	for to := int64(1); to <= int64(r.Log.End()); to++ {
-		if !r.Log.cutsBatch(Offset(to)) {
-			s.Try(r, nil, ActionAdvanceLogStart, Args{Count: to}, out)
-		}
-	}
+	s.tryAll(r, ActionAdvanceLogStart, out)
 	if r.Fetching.Snapshot.End > 0 {
-		s.Try(r, nil, ActionSendFetchSnapshot, Args{Dst: r.Election.Leader}, out)
+		s.tryAll(r, ActionSendFetchSnapshot, out)
 		s.Try(r, nil, ActionInstallSnapshot, Args{}, out)
 		s.Try(r, nil, ActionAbandonSnapshot, Args{}, out)
 	}
@@ -374,15 +401,19 @@ func (s *System) raiseEpoch(r *Replica, a ActionID, out *Steps) {
 	if !s.Try(r, nil, a, Args{}, out) {
 		return
 	}
-	next := r.Election.Epoch + 1
-	switch {
-	case next > s.model.Epochs:
+	if b, met := s.beyond(a, r); met {
 		out.List = out.List[:n]
-		out.Stopped(boundEpochs)
-	case a == ActionBecomeCandidate && !s.model.MayStand(next, r.ID):
-		out.List = out.List[:n]
-		out.Stopped(boundStand)
+		out.Stopped(b)
 	}
+}
+
+// beyond is the bound of the model that keeps r from an action, if one does.
+func (s *System) beyond(a ActionID, r *Replica) (contract.Bound, bool) {
+	next := r.Election.Epoch + 1
+	if next > s.model.Epochs {
+		return boundEpochs, a == ActionBecomeCandidate || a == ActionLeaveResigned
+	}
+	return boundStand, a == ActionBecomeCandidate && !s.model.MayStand(next, r.ID)
 }
 
 // Deliver implements contract.System.
@@ -392,21 +423,12 @@ func (s *System) Deliver(r *Replica, m *Msg, out *Steps) {
 		s.parts(r, m, out)
 		return
 	}
-	if a != ActionHandleFetchRequest {
-		s.Try(r, m, a, Args{}, out)
-		return
-	}
-	for k := int64(0); k <= int64(r.Log.End()); k++ {
-		if !r.Log.cutsBatch(m.Offset + Offset(k)) {
-			s.Try(r, m, a, Args{Count: k}, out)
-		}
-	}
-	if s.model.Park {
+	s.instances(a, r, m, func(args Args) {
 		n := len(out.List)
-		if s.Try(r, m, a, Args{Park: true}, out) && out.List[n].Next == *r {
+		if s.Try(r, m, a, args, out) && args.Park && out.List[n].Next == *r {
 			out.List = out.List[:n] // parked again: nothing happens
 		}
-	}
+	})
 }
 
 // parts lists the answers to a request for a part of a snapshot: any that is not empty, or

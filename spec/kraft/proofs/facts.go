@@ -214,14 +214,7 @@ func takeEveryStep(actions []kraft.ActionID, v kraft.Variant, f func(s *localSte
 
 // stepLemma is the step facts, over every step.
 func stepLemma(v kraft.Variant) contract.Lemma {
-	l := contract.Lemma{}
-	for a := range kraft.NumReplicaActions {
-		name := a.String()
-		if !proofsTry(a) {
-			name = ""
-		}
-		l.Actions = append(l.Actions, name)
-	}
+	l := contract.Lemma{Actions: proofActionNames()[:kraft.NumReplicaActions]}
 	for _, f := range stepFacts {
 		l.Facts = append(l.Facts, contract.Fact{Name: f.name, Doc: f.doc})
 	}

@@ -39,13 +39,11 @@ func Proofs(v kraft.Variant) []contract.Proof[ProofState] {
 // proofActionNames has the names of the actions that proofs try, by number, and
 // nothing for the others.
 func proofActionNames() []string {
-	var names []string
-	for a := range kraft.NumActions {
-		if a < kraft.NumReplicaActions && !proofsTry(a) {
-			names = append(names, "")
-			continue
+	names := kraft.ActionNames()
+	for a := range kraft.NumReplicaActions {
+		if !proofsTry(a) {
+			names[a] = ""
 		}
-		names = append(names, a.String())
 	}
 	return names
 }
