@@ -28,7 +28,7 @@ func (s *System) Because(property int, old, now []*Replica, before, after *Ghost
 	}
 	for i := range old {
 		if *old[i] != *now[i] {
-			becauseOfStep(p, old[i], now[i], before, after, say)
+			becauseOfStep(p, old[i], now[i], before, say)
 		}
 	}
 	return list
@@ -63,16 +63,13 @@ func becauseOf(p contract.Props, r *Replica, g *Ghost, say func(string, ...any))
 		at := CommonPrefix(&r.Log, &g.Exposed)
 		say("%s holds %s at offset %d, below its high watermark %d, where %s was exposed", r.ID, recordAt(&r.Log, at), at, r.HighWatermark, recordAt(&g.Exposed, at))
 	case UniqueEpochOffset:
-		for n := range r.Log.Runs() {
-			end := Offset(0)
-			for _, run := range r.Log.Runs()[:n+1] {
-				end += Offset(run.Count)
-			}
+		end := Offset(0)
+		for _, run := range r.Log.Runs() {
+			end += Offset(run.Count)
 			l := r.Log.Slice(0, end)
 			if g.follows(&l) {
 				continue
 			}
-			run := r.Log.Runs()[n]
 			say("in the log %s of %s epoch %d begins at offset %d, and not where its leader began it", r.Log.String(), r.ID, run.Epoch, end-Offset(run.Count))
 			for _, s := range g.Starts.all() {
 				if s.Epoch == run.Epoch {
@@ -118,8 +115,7 @@ func recordAt(l *Log, at Offset) string {
 	if at >= l.End() {
 		return "nothing"
 	}
-	one := l.Slice(at, at+1)
-	return one.String()
+	return piece(l, at, at+1)
 }
 
 func becauseOfTwo(p contract.Props, a, b *Replica, say func(string, ...any)) {
@@ -134,7 +130,7 @@ func becauseOfTwo(p contract.Props, a, b *Replica, say func(string, ...any)) {
 	}
 }
 
-func becauseOfStep(p contract.Props, old, now *Replica, before, after *Ghost, say func(string, ...any)) {
+func becauseOfStep(p contract.Props, old, now *Replica, before *Ghost, say func(string, ...any)) {
 	switch p {
 	case ElectionSafety:
 		for _, s := range before.Starts.all() {

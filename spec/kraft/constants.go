@@ -75,12 +75,10 @@ func kinds(name string, of func(*Model) *KindSet) Constant {
 // resized sets a number of replicas. If all knew pre-votes before, all do after.
 func resized(of func(*Model) *int, least int) func(*Model, string) error {
 	return func(m *Model, v string) error {
-		n, err := parseNumber(v, least, contract.MaxProcesses)
-		if err != nil {
+		all := m.PreVote != 0 && m.PreVote == All(m.Size())
+		if err := module.Number("", least, contract.MaxProcesses, of).Set(m, v); err != nil {
 			return err
 		}
-		all := m.PreVote != 0 && m.PreVote == All(m.Size())
-		*of(m) = n
 		if all {
 			m.PreVote = All(m.Size())
 		}
@@ -136,14 +134,6 @@ func (m *Model) Check() error {
 		}
 	}
 	return nil
-}
-
-func parseNumber(v string, least, most int) (int, error) {
-	n, err := strconv.Atoi(v)
-	if err != nil || n < least || n > most {
-		return 0, fmt.Errorf("want a number from %d to %d", least, most)
-	}
-	return n, nil
 }
 
 // parseSet reads replicas, as A,B, all or none, of the first n.
@@ -217,13 +207,18 @@ func (s KindSet) String() string {
 	if s == 0 {
 		return "none"
 	}
+	return s.join(",")
+}
+
+// join lists the names of the kinds.
+func (s KindSet) join(between string) string {
 	var names []string
 	for k := Vote; k < numKinds; k++ {
 		if s.has(k) {
 			names = append(names, k.String())
 		}
 	}
-	return strings.Join(names, ",")
+	return strings.Join(names, between)
 }
 
 func parseKinds(v string) (KindSet, error) {

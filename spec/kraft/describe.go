@@ -30,34 +30,34 @@ func UnpackArgs(i contract.Instance) Args {
 // FormatStep prints a step as a reader of the KIPs would say it.
 func FormatStep(m *Model, who int, i contract.Instance) string {
 	a, args := ActionID(i.Action), UnpackArgs(i)
-	var with []string
+	with := ""
 	switch a {
 	case ActionSendVoteRequest, ActionSendBeginQuorumEpoch, ActionSendEndQuorumEpoch, ActionSendFetch, ActionSendFetchSnapshot:
-		with = append(with, "to "+args.Dst.String())
+		with = "to " + args.Dst.String()
 	case ActionFlush:
-		with = append(with, fmt.Sprintf("up to %d", args.Count))
+		with = fmt.Sprintf("up to %d", args.Count)
 	case ActionTakeSnapshot:
-		with = append(with, fmt.Sprintf("of all below %d", args.Count))
+		with = fmt.Sprintf("of all below %d", args.Count)
 	case ActionAdvanceLogStart:
-		with = append(with, fmt.Sprintf("to %d", args.Count))
+		with = fmt.Sprintf("to %d", args.Count)
 	case ActionHandleFetchSnapshotRequest:
-		with = append(with, fmt.Sprintf("%d of %d parts", args.Count, args.Size))
+		with = fmt.Sprintf("%d of %d parts", args.Count, args.Size)
 	case ActionAppend:
-		with = append(with, fmt.Sprintf("%d record", args.Count))
+		with = fmt.Sprintf("%d record", args.Count)
 	case ActionHandleFetchRequest:
 		if args.Park {
-			with = append(with, "parked")
+			with = "parked"
 		} else {
-			with = append(with, fmt.Sprintf("%d records", args.Count))
+			with = fmt.Sprintf("%d records", args.Count)
 		}
 	case ActionAddVoter, ActionRemoveVoter, ActionUpdateVoter:
-		with = append(with, args.Voter.String())
+		with = args.Voter.String()
 	case ActionLoseDisk:
 		if args.Count > 0 {
-			with = append(with, fmt.Sprintf("an old copy, up to %d", args.Count))
+			with = fmt.Sprintf("an old copy, up to %d", args.Count)
 		}
 	case ActionCrash:
-		with = append(with, fmt.Sprintf("survivor %d", args.Keep))
+		with = fmt.Sprintf("survivor %d", args.Keep)
 	}
 	name := a.String()
 	if (a == ActionCrash || a == ActionLoseDisk) && !m.StaysDown {
@@ -66,10 +66,10 @@ func FormatStep(m *Model, who int, i contract.Instance) string {
 	if m.MergeFlush && (a == ActionAppend || a == ActionAppendLeaderChange || a == ActionHandleFetchResponse || a.AboutMembership()) {
 		name += " and Flush"
 	}
-	if len(with) == 0 {
+	if with == "" {
 		return name
 	}
-	return name + "(" + strings.Join(with, ", ") + ")"
+	return name + "(" + with + ")"
 }
 
 func offsetText(o Offset) string {
@@ -85,14 +85,7 @@ func offsetText(o Offset) string {
 func (l *Log) String() string {
 	var out []string
 	for _, r := range l.Runs() {
-		who := r.Origin.String()
-		if r.Origin == Nobody {
-			who = ""
-		}
-		t := fmt.Sprintf("%d%s", r.Epoch, who)
-		if r.Life > 0 {
-			t += strings.Repeat("'", int(r.Life))
-		}
+		t := fmt.Sprintf("%d%s%s", r.Epoch, name(r.Origin), strings.Repeat("'", int(r.Life)))
 		switch r.Kind {
 		case LeaderChange:
 			t = "L" + t
@@ -149,12 +142,11 @@ func (m *Msg) String() string {
 	if m.PreVote {
 		name = "Pre" + name
 	}
-	var b strings.Builder
 	if m.Response {
-		fmt.Fprintf(&b, "%sResponse %s->%s epoch %d", name, m.Src, m.Dst, m.Epoch)
-	} else {
-		fmt.Fprintf(&b, "%s %s->%s epoch %d", name, m.Src, m.Dst, m.Epoch)
+		name += "Response"
 	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s %s->%s epoch %d", name, m.Src, m.Dst, m.Epoch)
 	switch {
 	case m.Error != NoErrorCode:
 		fmt.Fprintf(&b, " %s", m.Error)

@@ -11,10 +11,10 @@ func (m *Model) Hides() []string {
 	var list []string
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	if m.Immediate != 0 {
-		add("Immediate: a request %s is handled, and its answer taken or lost, in the step that sends it. Hidden is what happens while one is under way: requests that overtake each other, answers that come late, a replica that changes its role in between.", m.Immediate.words())
+		add("Immediate: a request %s is handled, and its answer taken or lost, in the step that sends it. Hidden is what happens while one is under way: requests that overtake each other, answers that come late, a replica that changes its role in between.", m.Immediate.join(", "))
 	}
 	if m.Silent != 0 {
-		add("Silent: no answer to %s ever arrives. Hidden is what such an answer changes: what a leader learns from an acknowledgement, and what a replica learns from an error.", m.Silent.words())
+		add("Silent: no answer to %s ever arrives. Hidden is what such an answer changes: what a leader learns from an acknowledgement, and what a replica learns from an error.", m.Silent.join(", "))
 	}
 	if m.MergeFlush {
 		add("MergeFlush: what is written is flushed in the same step. Hidden are replicas that have records which are not on their disks, and so what a crash may take (KAFKA-10533); nothing crashes here.")
@@ -70,15 +70,4 @@ func (m *Model) Hides() []string {
 		add("All replicas know pre-votes (KIP-996): hidden are clusters in the middle of an upgrade.")
 	}
 	return list
-}
-
-// words lists the kinds.
-func (s KindSet) words() string {
-	var names []string
-	for k := Vote; k < numKinds; k++ {
-		if s.has(k) {
-			names = append(names, k.String())
-		}
-	}
-	return strings.Join(names, ", ")
 }

@@ -1,6 +1,11 @@
 package kraft
 
-import "github.com/quorate/quorate/checker/contract"
+import (
+	"slices"
+	"sort"
+
+	"github.com/quorate/quorate/checker/contract"
+)
 
 // Ghost is what properties remember of the past. No action sees it.
 type Ghost struct {
@@ -72,10 +77,7 @@ func (s *Starts) add(e EpochStart) {
 	if s.large == 0 {
 		panic(modelError("more than %d epochs with a leader", MaxStarts))
 	}
-	grown := make([]EpochStart, 0, len(all)+1)
-	grown = append(grown, all[:at]...)
-	grown = append(grown, e)
-	grown = append(grown, all[at:]...)
+	grown := slices.Concat(all[:at], []EpochStart{e}, all[at:])
 	*s = Starts{large: s.large, more: &grown}
 }
 
@@ -171,15 +173,7 @@ func (g *Ghost) follows(l *Log) bool {
 
 // startsAfter are the starts of the epochs after one.
 func startsAfter(starts []EpochStart, e Epoch) []EpochStart {
-	lo, hi := 0, len(starts)
-	for lo < hi {
-		if mid := (lo + hi) / 2; starts[mid].Epoch <= e {
-			lo = mid + 1
-		} else {
-			hi = mid
-		}
-	}
-	return starts[lo:]
+	return starts[sort.Search(len(starts), func(i int) bool { return starts[i].Epoch > e }):]
 }
 
 // noteChosen looks for a majority in the epoch of now that have flushed a record

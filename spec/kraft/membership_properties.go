@@ -1,6 +1,10 @@
 package kraft
 
-import "github.com/quorate/quorate/checker/contract"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+)
 
 // Overlap says whether any majority of one voter set meets any of another.
 func Overlap(a, b Set) bool {
@@ -51,12 +55,7 @@ func (l *Log) firstVoters() (first Set) {
 // those of the protocol.
 func (r *Replica) commitsData(from Offset) bool {
 	news := r.Log.Slice(max(from, r.EpochStart), r.HighWatermark)
-	for _, run := range news.Runs() {
-		if run.Kind == Data {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(news.Runs(), func(run Run) bool { return run.Kind == Data })
 }
 
 // reachMembership returns the sometimes properties of voter sets that a step reaches.

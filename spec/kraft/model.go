@@ -186,12 +186,7 @@ func (m *Model) Constants() string {
 	}
 	s += fmt.Sprintf(", in flight %d", m.InFlight)
 	if m.Immediate != 0 {
-		s += ", exchanges at once:"
-		for k := Vote; k < numKinds; k++ {
-			if m.Immediate.has(k) {
-				s += " " + k.String()
-			}
-		}
+		s += ", exchanges at once: " + m.Immediate.join(" ")
 	}
 	if m.MergeFlush {
 		s += ", writes flushed at once"

@@ -9,7 +9,6 @@ const (
 	ReplicaB
 	ReplicaC
 	ReplicaD
-	replicaE
 )
 
 // Who may stand in an epoch.

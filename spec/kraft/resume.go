@@ -1,5 +1,7 @@
 package kraft
 
+import "slices"
+
 // Histories that are taken up in their middle, from what replicas are by then: traces may
 // begin so. The checker never does.
 
@@ -28,12 +30,9 @@ func (g *Ghost) NoteStarts(r *Replica) {
 }
 
 func (g *Ghost) noteStart(e EpochStart) {
-	for _, s := range g.Starts.all() {
-		if s.Epoch == e.Epoch {
-			return
-		}
+	if !slices.ContainsFunc(g.Starts.all(), func(s EpochStart) bool { return s.Epoch == e.Epoch }) {
+		g.Starts.add(e)
 	}
-	g.Starts.add(e)
 }
 
 // Resume begins a history with replicas at a consistent cut. What any of them knows to be

@@ -2,6 +2,7 @@ package kraft
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -88,12 +89,7 @@ func (s *Snapshots) find(name Snapshot) Snapshot {
 
 // endsAt says whether a snapshot ends there.
 func (s *Snapshots) endsAt(o Offset) bool {
-	for _, held := range s.All() {
-		if held.End == o {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.All(), func(held Snapshot) bool { return held.End == o })
 }
 
 func (s *Snapshots) set(all []Snapshot) {
@@ -111,15 +107,12 @@ func (s *Snapshots) set(all []Snapshot) {
 
 // add puts a snapshot in its place.
 func (s *Snapshots) add(one Snapshot) {
-	all := append([]Snapshot(nil), s.All()...)
+	all := s.All()
 	at := len(all)
 	for at > 0 && all[at-1].End > one.End {
 		at--
 	}
-	all = append(all, Snapshot{})
-	copy(all[at+1:], all[at:])
-	all[at] = one
-	s.set(all)
+	s.set(slices.Concat(all[:at], []Snapshot{one}, all[at:]))
 }
 
 func (s *Snapshots) dropBelow(end Offset) {
@@ -147,18 +140,7 @@ func (s *Snapshots) losePower() {
 }
 
 // Same says whether the same snapshots are held.
-func (s *Snapshots) Same(other *Snapshots) bool {
-	a, b := s.All(), other.All()
-	if len(a) != len(b) {
-		return false
-	}
-	for i := range a {
-		if a[i] != b[i] {
-			return false
-		}
-	}
-	return true
-}
+func (s *Snapshots) Same(other *Snapshots) bool { return slices.Equal(s.All(), other.All()) }
 
 // Fetching is a snapshot on its way from the leader of an epoch: it is forgotten with the
 // epoch, since the bytes of another replica's snapshot of that name may be others, and by a

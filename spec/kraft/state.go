@@ -1,6 +1,9 @@
 package kraft
 
-import "fmt"
+import (
+	"fmt"
+	"math/bits"
+)
 
 // ID names a replica: 1 is A, 2 is B, and so on. IDs are compared, never counted
 // with.
@@ -41,13 +44,7 @@ func (s Set) With(i ID) Set { return s | 1<<i.Index() }
 func (s Set) Has(i ID) bool { return i != Nobody && s>>i.Index()&1 == 1 }
 
 // Len is how many are in the set.
-func (s Set) Len() int {
-	n := 0
-	for ; s != 0; s &= s - 1 {
-		n++
-	}
-	return n
-}
+func (s Set) Len() int { return bits.OnesCount8(uint8(s)) }
 
 // String lists the set as letters.
 func (s Set) String() string {

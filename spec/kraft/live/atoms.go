@@ -29,7 +29,6 @@ const (
 	groupKeeps              // it leads, and a majority may follow
 	groupProspective        // it asks for pre-votes
 	groupCalm               // it does not
-	numGroups
 )
 
 var (
@@ -60,13 +59,6 @@ func (s *LiveSystem) Atoms(replicas []*LiveReplica, network []*kraft.Msg, _ *uin
 	voters := s.inner.Ctx.Voters
 	majority := voters.Len()/2 + 1
 	var set contract.Atoms
-	either := func(holds bool, yes, no int) {
-		if holds {
-			set |= atom(yes)
-		} else {
-			set |= atom(no)
-		}
-	}
 	early, up := true, 0
 	for _, r := range replicas {
 		early = early && r.Election.Epoch <= m.Prefix
@@ -103,9 +95,9 @@ func (s *LiveSystem) Atoms(replicas []*LiveReplica, network []*kraft.Msg, _ *uin
 		}
 		set |= atom(atomCaughtUp).If(caughtUp(replicas, l))
 	}
-	either(led, atomLed, atomUnled)
-	either(unfinished, atomUnfinished, atomFinished)
-	either(stale, atomStale, atomNoStale)
+	set |= atom(atomLed).If(led) | atom(atomUnled).If(!led)
+	set |= atom(atomUnfinished).If(unfinished) | atom(atomFinished).If(!unfinished)
+	set |= atom(atomStale).If(stale) | atom(atomNoStale).If(!stale)
 	set |= atom(atomSettled).If(settled)
 	for _, r := range replicas {
 		set |= m.of(groupDeserted, r.ID).If(r.Role == kraft.Follower && !s.hears(replicas, r))

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -51,8 +52,8 @@ func (s *LiveSystem) Liveness() *contract.Liveness {
 		}
 	}
 	l.Limits = append(l.Limits,
-		contract.StepLimit{Bound: s.info.Budgets[kraft.BudgetRecords].Name, Steps: stepsOfAll(kraft.ActionAppend)},
-		contract.StepLimit{Bound: s.info.Budgets[kraft.BudgetCrashes].Name, Steps: stepsOfAll(kraft.ActionCrash)},
+		contract.StepLimit{Bound: s.info.Budgets[kraft.BudgetRecords].Name, Steps: module.Steps(kraft.ActionAppend)},
+		contract.StepLimit{Bound: s.info.Budgets[kraft.BudgetCrashes].Name, Steps: module.Steps(kraft.ActionCrash)},
 	)
 	for _, p := range LiveProperties {
 		if slices.Contains(m.Claims, p.Name) {
@@ -72,16 +73,8 @@ func (s *LiveSystem) Liveness() *contract.Liveness {
 	return l
 }
 
-func stepsOfAll(actions ...kraft.ActionID) contract.StepSet {
-	var s contract.StepSet
-	for _, a := range actions {
-		s.Actions = append(s.Actions, contract.ActionID(a))
-	}
-	return s
-}
-
 func stepsOfReplica(i kraft.ID, actions ...kraft.ActionID) contract.StepSet {
-	s := stepsOfAll(actions...)
+	s := module.Steps(actions...)
 	s.Processes = []int{i.Index()}
 	return s
 }
@@ -91,11 +84,11 @@ func (m *LiveModel) finally() contract.Finally {
 	f := contract.Finally{From: atom(atomEarly), Always: atom(atomSound), FromEnds: true}
 	f.Never = []contract.StepSet{
 		{Lost: true},
-		stepsOfAll(kraft.ActionCrash, kraft.ActionAppend, kraft.ActionDrop),
+		module.Steps(kraft.ActionCrash, kraft.ActionAppend, kraft.ActionDrop),
 	}
 	if m.CutOff {
 		f.Always = atom(atomCutOff)
-		f.Never = append(f.Never, stepsOfAll(kraft.ActionRestart))
+		f.Never = append(f.Never, module.Steps(kraft.ActionRestart))
 	}
 	timers := stepsOfReplica(m.First, kraft.ActionBecomeProspective, kraft.ActionAbandonPreVote)
 	if !m.PreVote.Has(m.First) {

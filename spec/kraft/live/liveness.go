@@ -214,10 +214,8 @@ func (s *LiveSystem) CheckPair(_, _ *LiveReplica) contract.Props { return 0 }
 
 // DescribeProcess implements contract.System.
 func (s *LiveSystem) DescribeProcess(r *LiveReplica) []contract.Field {
-	fields := kraft.Describe(&r.Replica)
-	if r.Asked != 0 {
-		fields = append(fields, contract.Field{Path: "asked", Value: r.Asked.String()})
-	}
+	fields := contract.Fields(kraft.Describe(&r.Replica))
+	fields.Add("asked", r.Asked.String(), r.Asked != 0)
 	return fields
 }
 
@@ -228,10 +226,6 @@ func (s *LiveSystem) DescribeMessage(m *kraft.Msg) string { return m.String() }
 func (s *LiveSystem) DescribeGhost(*uint64) []contract.Field { return nil }
 
 // Env implements contract.System.
-func (s *LiveSystem) Env(replicas []*LiveReplica, network []*kraft.Msg, _ *uint64) map[string]any {
-	var all []*kraft.Replica
-	for _, r := range replicas {
-		all = append(all, &r.Replica)
-	}
-	return s.inner.Env(all, network, &kraft.Ghost{})
+func (s *LiveSystem) Env(all []*LiveReplica, network []*kraft.Msg, _ *uint64) map[string]any {
+	return s.inner.Env(replicas(all), network, &kraft.Ghost{})
 }

@@ -235,9 +235,8 @@ func stepLemma(v kraft.Variant) contract.Lemma {
 // messageLemma: what the environment does to a message in flight changes none of what
 // it says.
 func messageLemma(v kraft.Variant) contract.Lemma {
-	return contract.Lemma{
-		Facts: []contract.Fact{{Name: "MessagesKeepWhatTheySay", Doc: "the network loses, copies and delays messages, and changes nothing in them"}},
-		Cases: func(f func(contract.ActionID, uint64, func() string) bool) {
+	return valueLemma("MessagesKeepWhatTheySay", "the network loses, copies and delays messages, and changes nothing in them",
+		func(try func(bool, string, ...any) bool) {
 			sys := kraft.NewSystem(&roomy, v)
 			for _, a := range actionsOfProof() {
 				if !a.Handles() {
@@ -247,19 +246,16 @@ func messageLemma(v kraft.Variant) contract.Lemma {
 					var fates contract.Fates[kraft.Msg]
 					sys.Network(&m, &fates)
 					for _, fate := range fates.List {
-						failed := uint64(0)
+						same := true
 						for _, b := range fate.Becomes[:fate.N] {
 							b.Late = m.Late
-							if b != m {
-								failed = 1
-							}
+							same = same && b == m
 						}
-						if !f(0, failed, func() string { return m.String() + ": " + kraft.ActionID(fate.Instance.Action).String() }) {
+						if !try(same, "%s: %s", &m, kraft.ActionID(fate.Instance.Action)) {
 							return
 						}
 					}
 				}
 			}
-		},
-	}
+		})
 }
