@@ -43,13 +43,7 @@ func Conform(run Run) (steps int, why error) {
 	for range run.Records {
 		model.Script = append(model.Script, Touch)
 	}
-	rules := CleanRules(T, run.Keep)
-	trimTo := rules.TrimTo
-	rules.TrimTo = func(s *State) uint8 {
-		to := trimTo(s)
-		return max(to, 1) - 1
-	}
-	m := newMachine(model, rules, module.Drop{})
+	m := newMachine(model, recordedRules(run.Keep), module.Drop{})
 	states := map[State]bool{}
 	m.Init(func(s *State) { states[*s] = true })
 	for i, step := range run.Steps {
@@ -79,10 +73,7 @@ func Conform(run Run) (steps int, why error) {
 // appends adds to states those that appends lead to.
 func (m *machine) appends(states map[State]bool) {
 	for s := range states {
-		for {
-			if !m.write(&s) {
-				break
-			}
+		for m.write(&s) {
 			states[s] = true
 		}
 	}
@@ -97,16 +88,13 @@ func matches(r Recorded, instances int, s *State, t module.Step[State]) bool {
 	if r.Offset < 0 {
 		return true
 	}
-	at := -1
 	switch a {
 	case Apply, Install, BecomeReady:
-		at = int(t.Next.I[r.Process].Pos)
+		return int(t.Next.I[r.Process].Pos) == r.Offset
 	case FinishCapture:
-		at = int(t.Next.Atts[s.I[r.Process].Att-1].Off)
+		return int(t.Next.Atts[s.I[r.Process].Att-1].Off) == r.Offset
 	case TrimJournal:
-		at = int(t.Next.LogStart)
-	default:
-		return true
+		return int(t.Next.LogStart) == r.Offset
 	}
-	return at == r.Offset
+	return true
 }

@@ -94,11 +94,14 @@ func (f *follower) step(i int, e Event) error {
 	case "Crash", "Pause", "Resume":
 		return nil // a life that ends says no more, and one that stands still says nothing
 	case "DamageObject":
-		return f.hurt(e, func(m *followedImage) { m.bad = true })
+		id, err := f.under(e.Key)
+		if err == nil {
+			f.images[id].bad = true
+		}
+		return err
 	case "TrimJournal", "CollectGarbage":
 		return f.tidies(e)
-	}
-	if e.Action == "Start" {
+	case "Start":
 		return f.start(e)
 	}
 	l := f.lives[e.Life]
@@ -236,7 +239,7 @@ func (f *follower) take(x *small, action string, want func(t *State) bool) error
 	m := newMachine(&Model{
 		Name: "followed", Variant: T, Instances: 1, Up: 1, Fine: true, Attempts: MaxAttempts, Keep: f.keep,
 		Crashes: often, Trims: often, Damages: often, Collections: often, Failures: often,
-	}, f.rules(), module.Drop{})
+	}, recordedRules(f.keep), module.Drop{})
 	why := fmt.Errorf("it is not possible here")
 	ok := false
 	m.Next(&x.s, func(t module.Step[State]) {
@@ -259,14 +262,11 @@ func (f *follower) take(x *small, action string, want func(t *State) bool) error
 	return why
 }
 
-// rules are those of T, but that the record may stay with which the oldest image ends.
-func (f *follower) rules() *Rules {
-	r := CleanRules(T, f.keep)
+// recordedRules are those of T, but that the record may stay with which the oldest image ends.
+func recordedRules(keep int) *Rules {
+	r := CleanRules(T, keep)
 	trimTo := r.TrimTo
-	r.TrimTo = func(s *State) uint8 {
-		to := trimTo(s)
-		return max(to, 1) - 1
-	}
+	r.TrimTo = func(s *State) uint8 { return max(trimTo(s), 1) - 1 }
 	return r
 }
 
@@ -284,11 +284,8 @@ func (f *follower) start(e Event) error {
 		return err
 	}
 	f.lives[e.Life] = l
-	if err := f.take(x, "Start", func(t *State) bool { return t.I[0].Phase == Choosing }); err != nil {
-		return err
-	}
 	l.phase = Choosing
-	return nil
+	return f.take(x, "Start", func(t *State) bool { return t.I[0].Phase == Choosing })
 }
 
 // known are images that a life certainly knows, and has not tried.
@@ -304,7 +301,7 @@ func (f *follower) known(l *followed) (ids []string) {
 
 // candidates has a life choose between each image that it knows and the one that it has
 // chosen, or none.
-func (f *follower) candidates(l *followed, action, chosen string, want func(x *small) func(t *State) bool) error {
+func (f *follower) candidates(l *followed, action, chosen string, want func(x *small, t *State) bool) error {
 	ids := f.known(l)
 	try := func(images ...string) error {
 		x, err := f.project(l, l.start, l.end, images)
@@ -312,7 +309,7 @@ func (f *follower) candidates(l *followed, action, chosen string, want func(x *s
 			return err
 		}
 		x.commit(images...)
-		return f.take(x, action, want(x))
+		return f.take(x, action, func(t *State) bool { return want(x, t) })
 	}
 	if chosen == "" && len(ids) == 0 {
 		return try()
@@ -354,28 +351,18 @@ func (f *follower) restores(l *followed, e Event) error {
 		if l.tried[e.Image] {
 			return fmt.Errorf("%s was rejected", e.Image)
 		}
-		err := f.candidates(l, e.Action, e.Image, func(x *small) func(t *State) bool {
-			return func(t *State) bool { return t.I[0].Phase == Chosen && t.Commits[t.I[0].Cand-1].Att == x.image(e.Image) }
+		err := f.candidates(l, e.Action, e.Image, func(x *small, t *State) bool {
+			return t.I[0].Phase == Chosen && t.Commits[t.I[0].Cand-1].Att == x.image(e.Image)
 		})
-		if err == nil {
-			l.phase, l.cand = Chosen, e.Image
-		}
+		l.phase, l.cand = Chosen, e.Image
 		return err
 	case "ReplayAll":
-		err := f.candidates(l, e.Action, "", func(*small) func(t *State) bool {
-			return func(t *State) bool { return t.I[0].Phase == Replaying && t.I[0].Pos == 0 }
-		})
-		if err == nil {
-			l.phase, l.pos = Replaying, 0
-		}
+		err := f.candidates(l, e.Action, "", func(_ *small, t *State) bool { return t.I[0].Phase == Replaying && t.I[0].Pos == 0 })
+		l.phase, l.pos = Replaying, 0
 		return err
 	case "GiveUp":
-		err := f.candidates(l, e.Action, "", func(*small) func(t *State) bool {
-			return func(t *State) bool { return t.I[0].Phase == GaveUp }
-		})
-		if err == nil {
-			l.phase = GaveUp
-		}
+		err := f.candidates(l, e.Action, "", func(_ *small, t *State) bool { return t.I[0].Phase == GaveUp })
+		l.phase = GaveUp
 		return err
 	}
 	if l.cand != e.Image || l.cand == "" {
@@ -410,10 +397,10 @@ func (f *follower) restores(l *followed, e Event) error {
 		return f.take(x, e.Action, func(t *State) bool { return t.I[0].Phase == Choosing })
 	}
 	// It may have been fetched before it was collected.
-	if m := f.images[e.Image]; m.gone && !m.bad {
+	m := f.images[e.Image]
+	if m.gone && !m.bad {
 		n.First, n.Second = 1, 1
 	}
-	m := f.images[e.Image]
 	if e.Offset != m.off || e.Epoch != m.epoch {
 		return fmt.Errorf("it is of offset %d in epoch %d", m.off, m.epoch)
 	}
@@ -481,36 +468,29 @@ func (f *follower) captures(l *followed, e Event) error {
 		return fmt.Errorf("its attempt is %q", l.att)
 	}
 	m := f.images[l.att]
-	x := func() (*small, error) {
-		ids := []string{l.att}
-		for m.gone && len(ids) <= f.keep {
-			// It was collected, for which there had to be better ones.
-			b := f.better(l.att, ids)
-			if b == "" {
-				break
-			}
-			ids = append(ids, b)
-		}
-		x, err := f.project(l, l.start, max(l.pos, f.end(ids)), ids)
-		if err == nil {
-			x.commit(ids[1:]...)
-			n := &x.s.I[0]
-			n.Att, n.Step = 1, l.step
-			if l.step == HalfUploaded {
-				x.s.Objects[0] = Object{First: 1}
-			}
-			if l.step == Uploaded {
-				x.s.Objects[0] = Object{First: 1, Second: 1, Bad: bit(m.bad)}
-			}
-		}
-		return x, err
-	}
 	if e.Action == "FinishCapture" {
 		return f.captured(l, e, m)
 	}
-	s, err := x()
+	ids := []string{l.att}
+	for m.gone && len(ids) <= f.keep {
+		// It was collected, for which there had to be better ones.
+		b := f.better(l.att, ids)
+		if b == "" {
+			break
+		}
+		ids = append(ids, b)
+	}
+	x, err := f.project(l, l.start, max(l.pos, f.end(ids)), ids)
 	if err != nil {
 		return err
+	}
+	x.commit(ids[1:]...)
+	x.s.I[0].Att, x.s.I[0].Step = 1, l.step
+	switch l.step {
+	case HalfUploaded:
+		x.s.Objects[0] = Object{First: 1}
+	case Uploaded:
+		x.s.Objects[0] = Object{First: 1, Second: 1, Bad: bit(m.bad)}
 	}
 	next := map[string]map[Step]Step{
 		"UploadChunk":    {Captured: HalfUploaded, HalfUploaded: Uploaded},
@@ -522,7 +502,7 @@ func (f *follower) captures(l *followed, e Event) error {
 	if !ok {
 		return fmt.Errorf("its attempt is %s", l.step)
 	}
-	if err := f.take(s, e.Action, func(t *State) bool { return t.I[0].Step == to }); err != nil {
+	if err := f.take(x, e.Action, func(t *State) bool { return t.I[0].Step == to }); err != nil {
 		return err
 	}
 	switch l.step = to; {
@@ -597,14 +577,9 @@ func (f *follower) tidies(e Event) error {
 		f.trimTo = max(f.trimTo, e.Offset)
 		return err
 	}
-	key := ""
-	for id, m := range f.images {
-		if m.key == e.Key {
-			key = id
-		}
-	}
-	if key == "" {
-		return fmt.Errorf("there is no image under %s", e.Key)
+	key, err := f.under(e.Key)
+	if err != nil {
+		return err
 	}
 	if slices.Contains(kept, key) {
 		return fmt.Errorf("%s is kept", key)
@@ -638,12 +613,12 @@ func (f *follower) end(ids []string) (end int64) {
 	return end
 }
 
-func (f *follower) hurt(e Event, how func(*followedImage)) error {
-	for _, m := range f.images {
-		if m.key == e.Key {
-			how(m)
-			return nil
+// under is the image that is stored under a key.
+func (f *follower) under(key string) (string, error) {
+	for id, m := range f.images {
+		if m.key == key {
+			return id, nil
 		}
 	}
-	return fmt.Errorf("there is no image under %s", e.Key)
+	return "", fmt.Errorf("there is no image under %s", key)
 }

@@ -14,7 +14,7 @@ func (m *machine) judge(a Action, arg uint32, p int, s, t *State) (bad, reached 
 		case Start, Choose, FetchImage, RejectImage, Install, ReplayAll, GiveUp, BecomeReady, OutOfRange, Apply:
 			j.starts(a)
 		case Append, RetryAppend:
-			j.see(RetryKnown, a == RetryAppend && t.N == s.N)
+			j.reached |= RetryKnown.If(a == RetryAppend && t.N == s.N)
 		default:
 			j.works(a, p)
 		}
@@ -22,17 +22,17 @@ func (m *machine) judge(a Action, arg uint32, p int, s, t *State) (bad, reached 
 	}
 	switch a {
 	case TrimJournal, RetentionByTime:
-		j.breaks(TrimCovered, !s.covers(t.LogStart))
-		j.see(Trimmed, true)
-		j.see(TrimmedAgain, s.LogStart > 0)
+		j.bad |= TrimCovered.If(!s.covers(t.LogStart))
+		j.reached |= Trimmed
+		j.reached |= TrimmedAgain.If(s.LogStart > 0)
 	case CollectGarbage:
 		key := uint8(arg & 0xf)
 		list, count := s.kept(m.model.Keep)
 		for _, c := range list[:count] {
-			j.breaks(LiveImageKept, c.Key == key)
+			j.bad |= LiveImageKept.If(c.Key == key)
 		}
-		j.see(GarbageCollected, s.committed(key))
-		j.see(OrphanCollected, !s.committed(key))
+		j.reached |= GarbageCollected.If(s.committed(key))
+		j.reached |= OrphanCollected.If(!s.committed(key))
 	}
 	return j.bad, j.reached
 }
@@ -43,18 +43,6 @@ type judgement struct {
 	old, now     *Instance
 	arg          uint32
 	bad, reached contract.Props
-}
-
-func (j *judgement) see(p contract.Props, ok bool) {
-	if ok {
-		j.reached |= p
-	}
-}
-
-func (j *judgement) breaks(p contract.Props, broken bool) {
-	if broken {
-		j.bad |= p
-	}
 }
 
 // covers says whether a committed and complete image has everything before an offset.
@@ -75,39 +63,39 @@ func (j *judgement) starts(a Action) {
 	refused := false
 	switch a {
 	case Start:
-		j.see(StartedOnLocal, now.Phase == Replaying)
-		j.see(LocalRejected, now.Phase == Choosing && old.DB.Off > 0)
-		j.see(OldLockRead, m.model.Variant == A && now.Holder != 0 && !m.alive(s, now.Holder))
+		j.reached |= StartedOnLocal.If(now.Phase == Replaying)
+		j.reached |= LocalRejected.If(now.Phase == Choosing && old.DB.Off > 0)
+		j.reached |= OldLockRead.If(m.model.Variant == A && now.Holder != 0 && !m.alive(s, now.Holder))
 	case Choose, ReplayAll:
 		for c := range int(old.CkEnd) {
 			j.passedOver(s, old, s.Commits[c])
 		}
-		j.see(ReplayedAll, a == ReplayAll)
+		j.reached |= ReplayedAll.If(a == ReplayAll)
 	case FetchImage:
-		j.see(FetchedNothing, now.First == 0)
+		j.reached |= FetchedNothing.If(now.First == 0)
 	case RejectImage:
-		j.see(DamageRejected, old.Bad == 1)
+		j.reached |= DamageRejected.If(old.Bad == 1)
 		refused = now.Phase == GaveUp
 	case GiveUp:
-		j.see(RefusedWithHole, true)
+		j.reached |= RefusedWithHole
 		refused = true
 	case OutOfRange:
-		j.see(FellOutOfRange, now.Phase == GaveUp)
+		j.reached |= FellOutOfRange.If(now.Phase == GaveUp)
 		refused = now.Phase == GaveUp && old.Phase != Ready
 	case Install:
 		if now.Phase == Replaying {
 			j.installed()
 		}
 	case BecomeReady:
-		j.breaks(ReadyCaughtUp, old.Pos < old.Must)
-		j.see(RestoredAndServed, s.Best != 0 && s.N > s.Atts[s.Commits[s.Best-1].Att-1].Off)
-		j.see(RestoredWhileWritten, s.N > old.Must)
+		j.bad |= ReadyCaughtUp.If(old.Pos < old.Must)
+		j.reached |= RestoredAndServed.If(s.Best != 0 && s.N > s.Atts[s.Commits[s.Best-1].Att-1].Off)
+		j.reached |= RestoredWhileWritten.If(s.N > old.Must)
 	case Apply:
-		j.see(StoppedAtUnknown, now.Phase == GaveUp)
-		j.see(CapturedBehind, old.Step == Capturing && old.Att != 0 && now.Pos > old.Pos && m.model.Variant != A)
-		j.see(AnsweredWaiter, old.Wait != 0 && now.Wait == 0)
+		j.reached |= StoppedAtUnknown.If(now.Phase == GaveUp)
+		j.reached |= CapturedBehind.If(old.Step == Capturing && old.Att != 0 && now.Pos > old.Pos && m.model.Variant != A)
+		j.reached |= AnsweredWaiter.If(old.Wait != 0 && now.Wait == 0)
 	}
-	j.breaks(NoNeedlessRefusal, refused && old.Lagged == 0 && s.suits(old.Version) && !s.sawNewer(old))
+	j.bad |= NoNeedlessRefusal.If(refused && old.Lagged == 0 && s.suits(old.Version) && !s.sawNewer(old))
 }
 
 // sawNewer says whether an instance knows of an image that only another version can use:
@@ -130,13 +118,13 @@ func (j *judgement) passedOver(s *State, n *Instance, c Commit) {
 	switch {
 	case c.Fenced == 1:
 	case a.Journal != s.Journal:
-		j.see(OtherJournalRejected, true)
+		j.reached |= OtherJournalRejected
 	case a.Off > s.N:
-		j.see(TailLostImageRejected, true)
+		j.reached |= TailLostImageRejected
 	case !s.lineage(a.Journal, a.Off, a.Epoch):
-		j.see(GrownPastImageRejected, true)
+		j.reached |= GrownPastImageRejected
 	case a.Img.Schema > n.Version:
-		j.see(NewerImageRejected, true)
+		j.reached |= NewerImageRejected
 	}
 }
 
@@ -154,33 +142,33 @@ func (j *judgement) installed() {
 	if s.Best != 0 {
 		best := s.Commits[s.Best-1]
 		b := &s.Atts[best.Att-1]
-		j.breaks(ChosenNeverBack, s.Best-1 < old.CkEnd && s.usable(best) && b.Img.Schema <= old.Version && off < b.Off)
+		j.bad |= ChosenNeverBack.If(s.Best-1 < old.CkEnd && s.usable(best) && b.Img.Schema <= old.Version && off < b.Off)
 	}
-	j.see(FellBack, old.Tried != 0)
-	j.see(LateCommitPassedOver, old.CkEnd > old.Cand && s.Commits[old.CkEnd-1].Att != c.Att && s.Atts[s.Commits[old.CkEnd-1].Att-1].Off < off)
-	j.see(MigratedImage, s.Atts[c.Att-1].Img.Schema < now.DB.Schema)
-	j.see(RejectedInImage, off > 0 && s.J[off-1].Kind == Delete && sameContent(s.replay(off), s.replay(off-1)))
+	j.reached |= FellBack.If(old.Tried != 0)
+	j.reached |= LateCommitPassedOver.If(old.CkEnd > old.Cand && s.Commits[old.CkEnd-1].Att != c.Att && s.Atts[s.Commits[old.CkEnd-1].Att-1].Off < off)
+	j.reached |= MigratedImage.If(s.Atts[c.Att-1].Img.Schema < now.DB.Schema)
+	j.reached |= RejectedInImage.If(off > 0 && s.J[off-1].Kind == Delete && sameContent(s.replay(off), s.replay(off-1)))
 	for i := range m.model.Instances {
 		n := &s.I[i]
-		j.see(RestoredWhileUploading, n.Step == HalfUploaded || n.Step == Uploaded)
+		j.reached |= RestoredWhileUploading.If(n.Step == HalfUploaded || n.Step == Uploaded)
 	}
 	if m.model.Variant == A {
 		for at := a.From; at < a.To; at++ {
-			j.see(ForeignChunkPassedOver, s.Data[at]>>1 != c.Att)
+			j.reached |= ForeignChunkPassedOver.If(s.Data[at]>>1 != c.Att)
 		}
 	}
 	newest := old.Cand - 1
 	for x := range old.CkEnd {
-		if s.Commits[x].Att != 0 && m.newer(s, int(x), int(newest)) {
+		if s.Commits[x].Att != 0 && newer(s, int(x), int(newest)) {
 			newest = x
 		}
 	}
 	stamped := &s.Atts[s.Commits[newest].Att-1]
-	j.see(ClockAheadOlder, stamped.Ahead == 1 && stamped.Off < off)
+	j.reached |= ClockAheadOlder.If(stamped.Ahead == 1 && stamped.Off < off)
 }
 
 // newer says whether one commit has a later time than another.
-func (m *machine) newer(s *State, x, y int) bool {
+func newer(s *State, x, y int) bool {
 	ax, ay := s.Atts[s.Commits[x].Att-1].Ahead, s.Atts[s.Commits[y].Att-1].Ahead
 	return ax > ay || ax == ay && x > y
 }
@@ -195,27 +183,25 @@ func (j *judgement) works(a Action, p int) {
 	s, t, old, now, m := j.s, j.t, j.old, j.now, j.m
 	switch a {
 	case BeginCapture, SendRequest:
-		if m.model.Scheduled {
-			j.breaks(NoNeedlessAttempt, s.everythingCommitted(old))
-		}
+		j.bad |= NoNeedlessAttempt.If(m.model.Scheduled && s.everythingCommitted(old))
 	case AbandonAttempt:
-		j.see(HalfUploadAbandoned, j.arg>>12 == 0)
+		j.reached |= HalfUploadAbandoned.If(j.arg>>12 == 0)
 	case AppendCommit, SendCommit:
-		j.see(CommittedTwice, old.Step == Unacknowledged)
+		j.reached |= CommittedTwice.If(old.Step == Unacknowledged)
 		if t.NCommits > s.NCommits {
 			j.committed()
 		}
 	case Crash:
-		j.see(AttemptLost, old.Att != 0)
+		j.reached |= AttemptLost.If(old.Att != 0)
 	case SendLock:
-		j.see(LockTakenOver, s.CoordHolder != 0 && s.CoordHolder != author(p, old))
+		j.reached |= LockTakenOver.If(s.CoordHolder != 0 && s.CoordHolder != author(p, old))
 	case ObserveCoord:
-		j.see(LostLockAborted, old.Step >= Locked && now.Step == Idle)
-		j.see(RequestWithdrawn, old.Step == Requested && now.Step == Idle)
+		j.reached |= LostLockAborted.If(old.Step >= Locked && now.Step == Idle)
+		j.reached |= RequestWithdrawn.If(old.Step == Requested && now.Step == Idle)
 	case LeaseExpires:
 		by := max(old.Holder, old.FirstBy)
 		n := &s.I[instanceOf(by)-1]
-		j.see(WaitedForNobody, m.alive(s, by) && n.Step == Idle)
+		j.reached |= WaitedForNobody.If(m.alive(s, by) && n.Step == Idle)
 	}
 }
 
@@ -247,12 +233,12 @@ func (j *judgement) committed() {
 	superseded := s.better(c) >= m.model.Keep
 	first, second, _ := m.bytesOf(t, c)
 	whole := first == c.Att && second == c.Att
-	j.breaks(CommitNamesComplete, !whole && !superseded && c.Fenced == 0)
+	j.bad |= CommitNamesComplete.If(!whole && !superseded && c.Fenced == 0)
 	for _, other := range s.Commits[:s.NCommits] {
-		j.see(MadeAfterDamage, other.Att != 0 && other.Fenced == 0 && s.Atts[other.Att-1].Off >= a.Off && !s.available(other))
-		j.see(LateCommit, other.Att != 0 && s.Atts[other.Att-1].Off > a.Off)
+		j.reached |= MadeAfterDamage.If(other.Att != 0 && other.Fenced == 0 && s.Atts[other.Att-1].Off >= a.Off && !s.available(other))
+		j.reached |= LateCommit.If(other.Att != 0 && s.Atts[other.Att-1].Off > a.Off)
 	}
-	j.see(LateCommitAfterTrim, a.Off < s.LogStart)
-	j.see(LostLockCommitted, c.Fenced == 1)
-	j.see(AttemptFailed, s.Failures > 0 && m.model.Instances == 1)
+	j.reached |= LateCommitAfterTrim.If(a.Off < s.LogStart)
+	j.reached |= LostLockCommitted.If(c.Fenced == 1)
+	j.reached |= AttemptFailed.If(s.Failures > 0 && m.model.Instances == 1)
 }

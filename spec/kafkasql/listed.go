@@ -16,10 +16,6 @@ var listing = module.Listing[Model, Change]{
 	Actions: actionNames, Mutants: mutants, Properties: Properties,
 	Guards: guardNames, GuardsOf: func(a uint8) []module.Guard { return guardsOf[Action(a)] },
 	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/kafkasql/pins.go", Lives: Lives, LivePinned: "spec/kafkasql/live.go",
-	Clean: func() *Change {
-		none := Change(func(*Rules) {})
-		return &none
-	},
 	About: func(m *Model) module.Model {
 		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Deep: m.Deep, Unsafe: m.Unsafe}
 	},
@@ -44,7 +40,9 @@ var listing = module.Listing[Model, Change]{
 		if m.Decides != nil {
 			m.Decides(rules)
 		}
-		(*c)(rules)
+		if mutate := *c; mutate != nil {
+			mutate(rules)
+		}
 		return module.Stepped[State](newMachine(m, rules, d))
 	},
 }

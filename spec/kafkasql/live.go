@@ -21,24 +21,12 @@ var atomNames = []string{
 }
 
 // Atoms implements module.Judge.
-func (m *machine) Atoms(s *State) (atoms contract.Atoms) {
+func (m *machine) Atoms(s *State) contract.Atoms {
 	if m.model.LockOnly {
 		return m.lockAtoms(s)
 	}
 	b := &s.I[1]
-	for _, x := range []struct {
-		atom contract.Atoms
-		ok   bool
-	}{
-		{Covered, s.covers(s.N)},
-		{RestoringB, b.restoring()},
-		{ServingB, b.Phase == Ready || b.Phase == GaveUp},
-	} {
-		if x.ok {
-			atoms |= x.atom
-		}
-	}
-	return atoms
+	return Covered.If(s.covers(s.N)) | RestoringB.If(b.restoring()) | ServingB.If(b.Phase == Ready || b.Phase == GaveUp)
 }
 
 // inTheEnd: nothing fails any more, and whoever can go on with its own work for ever does.

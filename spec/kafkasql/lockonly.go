@@ -9,10 +9,7 @@ import "github.com/quorate/quorate/checker/contract"
 func (m *machine) lockOnly(g *give, i int) {
 	g.by(i, NoteOffsets, 0, m.freeze(&g.t, i))
 	g.by(i, WriteDataChunk, 0, m.dump(&g.t, i))
-	held := uint32(0)
-	if g.s.CoordHolder == author(i, &g.s.I[i]) {
-		held = 1
-	}
+	held := uint32(bit(g.s.CoordHolder == author(i, &g.s.I[i])))
 	g.by(i, SendCommit, held, m.endDump(&g.t, i))
 	g.by(i, ProbeKill, 0, m.rules.ProbeKills && g.s.I[i].Frozen == 1 && m.crash(&g.t, i))
 }

@@ -105,10 +105,7 @@ var Models = []Model{
 	{
 		Name: "kafkasql-t-schedule", Why: "T: an image is made only if there is none of everything, and clocks are wrong",
 		Variant: T, Instances: 2, Up: 2, Script: []Kind{Create, Create}, Written: 1, Attempts: 3, Keep: 1,
-		Crashes: 1, Damages: 1, Jumps: 1, Scheduled: true,
-		Decides: func(r *Rules) {
-			r.Wants = func(s *State, i int) bool { return !s.everythingCommitted(&s.I[i]) && s.idle() }
-		},
+		Crashes: 1, Damages: 1, Jumps: 1, Scheduled: true, Decides: ifNone,
 	},
 	{
 		Name: "kafkasql-b", Why: "B: the cut is made on the thread that applies, and what B leaves open is decided as in T",

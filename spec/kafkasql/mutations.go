@@ -114,20 +114,10 @@ var Mutations = []module.Mutated[Change]{
 		"kafkasql-a-clock", "OneDumper", 11, func(r *Rules) { r.ForgetsOld = true }),
 	mutation("counter-left-out", "the counter is not in the image", "",
 		"The row with the highest id was deleted. The restored instance gives that id again, and the others do not.",
-		"kafkasql-t", "RestoredIsReplay", 9, func(r *Rules) {
-			r.Image = func(db DB) DB {
-				db.Counter = db.highest()
-				return db
-			}
-		}),
+		"kafkasql-t", "RestoredIsReplay", 9, func(r *Rules) { r.Image = withoutCounter }),
 	mutation("export-without-counter", "A's dump is an export, which lacks the counter", "",
 		"As counter-left-out: analogous to an export is not equal to a replay.",
-		"kafkasql-a-export", "RestoredIsReplay", 12, func(r *Rules) {
-			r.Image = func(db DB) DB {
-				db.Counter = db.highest()
-				return db
-			}
-		}),
+		"kafkasql-a-export", "RestoredIsReplay", 12, func(r *Rules) { r.Image = withoutCounter }),
 	mutation("wall-clock", "rows have the time at which they were applied", "",
 		"Two instances apply the same record at different times.",
 		"kafkasql-t", "ServingIsReplay", 2, func(r *Rules) { r.Stamp = func(i int) uint8 { return uint8(i) << 3 } }),
@@ -294,11 +284,12 @@ func standstill(id, title, source, story, model, live string, override func(*Rul
 func chooseLast(r *Rules) { r.Better = func(_ *State, x, y int) bool { return x > y } }
 
 // chooseNewest tries the commit with the newest time first.
-func chooseNewest(r *Rules) {
-	r.Better = func(s *State, x, y int) bool {
-		ax, ay := s.Atts[s.Commits[x].Att-1].Ahead, s.Atts[s.Commits[y].Att-1].Ahead
-		return ax > ay || ax == ay && x > y
-	}
+func chooseNewest(r *Rules) { r.Better = newer }
+
+// withoutCounter is an image that takes the counter from its rows.
+func withoutCounter(db DB) DB {
+	db.Counter = db.highest()
+	return db
 }
 
 // acceptAll installs whatever was fetched.

@@ -160,7 +160,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	g := give{m: m, s: s, t: *s, yield: yield, bounded: bounded}
 	for i := range m.model.Instances {
 		if s.I[i].Paused == 1 {
-			g.budget(i, Resume, 0, nil, 0, 0, m.resume(&g.t, i))
+			g.by(i, Resume, 0, m.resume(&g.t, i))
 			continue
 		}
 		m.starts(&g, i)
@@ -201,8 +201,6 @@ func (g *give) by(p int, a Action, arg uint32, ok bool) {
 // budget is a step that a model allows so often.
 func (g *give) budget(p int, a Action, arg uint32, used *uint8, limit uint8, b contract.Bound, ok bool) {
 	switch {
-	case used == nil:
-		g.by(p, a, arg, ok)
 	case limit == 0 || !ok:
 		g.t = *g.s
 	case *used == limit:
@@ -241,22 +239,23 @@ func image(s *State, c Commit) uint32 {
 	return uint32(c.Att) | uint32(s.Atts[c.Att-1].Off)<<4
 }
 
+// record packs a record and its offset.
+func record(off uint8, r Record) uint32 { return uint32(off) | uint32(r.Kind)<<4 | uint32(r.Number)<<8 }
+
 func (m *machine) works(g *give, i int) {
 	n := &g.s.I[i]
 	if n.Pos < g.s.N {
-		r := g.s.J[n.Pos]
-		g.by(i, Apply, uint32(n.Pos)|uint32(r.Kind)<<4|uint32(r.Number)<<8, m.apply(&g.t, i))
+		g.by(i, Apply, record(n.Pos, g.s.J[n.Pos]), m.apply(&g.t, i))
 	}
 	if n.Pos+1 < g.s.N {
-		r := g.s.J[n.Pos+1]
-		g.by(i, Apply, uint32(n.Pos+1)|uint32(r.Kind)<<4|uint32(r.Number)<<8, m.applyOther(&g.t, i))
+		g.by(i, Apply, record(n.Pos+1, g.s.J[n.Pos+1]), m.applyOther(&g.t, i))
 	}
 	g.by(i, CleanUp, 0, m.cleanUp(&g.t, i))
 	if !m.model.Clients {
 		return
 	}
 	r, _ := m.operation(g.s)
-	arg := uint32(g.s.N) | uint32(r.Kind)<<4 | uint32(r.Number)<<8
+	arg := record(g.s.N, r)
 	g.by(i, Append, arg, m.request(&g.t, i, false))
 	g.budget(i, Append, arg|1<<12, &g.t.Lost, m.model.Lost, boundLost, m.request(&g.t, i, true))
 	g.by(i, RetryAppend, uint32(n.Unsure), m.retryAppend(&g.t, i))
@@ -277,10 +276,7 @@ func (m *machine) captures(g *give, i int) {
 		g.by(i, FinishCapture, uint32(n.Att)|uint32(g.t.Atts[n.Att-1].Off)<<4, true)
 	}
 	g.t = *g.s
-	half := uint32(1)
-	if n.Step == HalfUploaded {
-		half = 2
-	}
+	half := 1 + uint32(bit(n.Step == HalfUploaded))
 	g.by(i, UploadChunk, arg|half<<8, m.uploadChunk(&g.t, i, false))
 	g.budget(i, UploadChunk, arg|half<<8|1<<12, &g.t.Damages, m.model.Damages, boundDamages, m.model.LosesUploads && m.uploadChunk(&g.t, i, true))
 	g.by(i, VerifyUpload, arg, m.verifyUpload(&g.t, i))
@@ -324,10 +320,7 @@ func (m *machine) locks(g *give, i int) {
 		return
 	}
 	arg := uint32(n.Att) | uint32(g.s.Atts[n.Att-1].Off)<<4
-	half := uint32(1)
-	if n.Step == HalfUploaded {
-		half = 2
-	}
+	half := 1 + uint32(bit(n.Step == HalfUploaded))
 	g.by(i, WriteDataChunk, arg|half<<8, m.writeDataChunk(&g.t, i, false))
 	if !m.rules.Idempotent {
 		g.budget(i, WriteDataChunk, arg|half<<8|1<<12, &g.t.Lost, m.model.Lost, boundLost, m.writeDataChunk(&g.t, i, true))
@@ -360,7 +353,7 @@ func (m *machine) others(g *give) {
 		g.bounded(boundJournal)
 	}
 	if !m.model.Clients {
-		g.by(clients, Append, uint32(g.s.N)|uint32(r.Kind)<<4|uint32(r.Number)<<8, m.write(&g.t))
+		g.by(clients, Append, record(g.s.N, r), m.write(&g.t))
 	}
 	g.budget(operator, TrimJournal, uint32(min(m.rules.TrimTo(g.s), g.s.N)), &g.t.Trims, m.model.Trims, boundTrims, m.trimJournal(&g.t))
 	g.budget(operator, RetentionByTime, uint32(g.s.LogStart+1), &g.t.Trims, m.model.Trims, boundTrims, m.retentionByTime(&g.t))
