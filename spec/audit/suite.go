@@ -24,9 +24,6 @@ func Suite(g *gate.Gate) error {
 // replication is the first module; the others of Kafka are those behind it.
 func replication() *module.Module { return Modules[0] }
 
-// overLogs are the modules of the project but for KRaft itself and the checker's examples.
-func overLogs() []*module.Module { return Specifications[1:] }
-
 // explored explores the models of KRaft.
 func explored(g *gate.Gate) error {
 	wrong := g.Wrong
@@ -41,7 +38,7 @@ func explored(g *gate.Gate) error {
 
 // abstract explores the models of the others.
 func abstract(g *gate.Gate) error {
-	for _, m := range overLogs() {
+	for _, m := range Specifications[1:] {
 		log := "over an abstract log"
 		if len(m.Models[0].Of) > 0 {
 			log = "over the log of the specification"

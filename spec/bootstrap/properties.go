@@ -139,8 +139,8 @@ func (m *machine) checkOne(s *State, c *Controller, took Image) (bad contract.Pr
 	end := c.Log.end()
 	own := EffectOf(&c.Log, end)
 	if c.Up == 1 && c.Image.Version != NoContent {
-		known := c.Image.Version == took.Version || sets(&s.Committed, s.HighWatermark, c.Image.Version)
-		bad |= NoUncommittedReplay.If(!known && !(c.Leading == 1 && sets(&c.Log, end, c.Image.Version)))
+		known := c.Image.Version == took.Version || s.Committed.Sets(s.HighWatermark, c.Image.Version)
+		bad |= NoUncommittedReplay.If(!known && !(c.Leading == 1 && c.Log.Sets(end, c.Image.Version)))
 	}
 	bad |= TransactionClosed.If(own.Broken)
 	if c.Snap > 0 {
@@ -175,8 +175,8 @@ func (m *machine) checkOne(s *State, c *Controller, took Image) (bad contract.Pr
 	return bad
 }
 
-// sets says whether a record of the log sets that metadata.version.
-func sets(l *Log, end uint8, c Content) bool {
+// Sets says whether a record below end sets that metadata.version.
+func (l *Log) Sets(end uint8, c Content) bool {
 	for _, r := range l[:end] {
 		if k := r.Kind(); (k == Version || k == Whole) && r.Content() == c {
 			return true

@@ -2,6 +2,8 @@ package bootstrap
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
@@ -77,8 +79,6 @@ type machine struct {
 	info  *contract.Info
 }
 
-var _ module.Spec[State] = (*machine)(nil)
-
 // newMachine is a model under rules, without a guard.
 func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 	x := &machine{Ctx: Ctx{Rules: r, Transactions: m.Transactions, Dynamic: m.Dynamic, Drop: d}, model: m}
@@ -131,23 +131,12 @@ func formatStep(_ int, i contract.Instance) string {
 
 // lost says what a loss of power took.
 func lost(way int) string {
-	text := ""
-	for _, part := range []struct {
-		now  int
-		what [3]string
-	}{
-		{way % 3, [3]string{"", "the change of the zero checkpoint's name", "the bytes of the zero checkpoint"}},
-		{way / 3 % 3, [3]string{"", "the change of meta.properties' name", "the bytes of meta.properties"}},
-		{way / 9, [3]string{"", "the removal of bootstrap.checkpoint", ""}},
-	} {
-		if part.now > 0 {
-			if text != "" {
-				text += " and "
-			}
-			text += part.what[part.now]
-		}
+	what := []string{
+		[]string{"", "the change of the zero checkpoint's name", "the bytes of the zero checkpoint"}[way%3],
+		[]string{"", "the change of meta.properties' name", "the bytes of meta.properties"}[way/3%3],
+		[]string{"", "the removal of bootstrap.checkpoint"}[way/9],
 	}
-	return text + " lost"
+	return strings.Join(slices.DeleteFunc(what, func(s string) bool { return s == "" }), " and ") + " lost"
 }
 
 // Info implements module.Spec.
@@ -190,7 +179,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		return true
 	}
 	// budget lists a step of one controller that the model allows so often.
-	budget := func(i int, a Action, args int, used, limit uint8, b contract.Bound, count *uint8, step func(c *Controller) bool) {
+	budget := func(i int, a Action, args int, used *uint8, limit uint8, b contract.Bound, step func(c *Controller) bool) {
 		if limit == 0 {
 			return
 		}
@@ -199,10 +188,10 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			t.C[i] = s.C[i]
 			return
 		}
-		if used == limit {
+		if *used == limit {
 			bounded(b)
 		} else {
-			*count++
+			*used++
 			give(i, a, args)
 		}
 		t = *s
@@ -214,10 +203,8 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			if !by(i, BeginFormat, 0, func(c *Controller) bool { return m.BeginFormat(c, m.model.Runs) }) && c.FormatRun == m.model.Runs && c.Meta == 0 {
 				bounded(boundRuns)
 			}
-			var step Action
-			ok := false
 			t.C[i] = *c
-			if step, ok = m.FormatStep(&t.C[i]); ok {
+			if step, ok := m.FormatStep(&t.C[i]); ok {
 				give(i, step, 0)
 			}
 			t = *s
@@ -236,7 +223,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		case !full:
 			by(i, AppendLeaderChange, 0, m.appendLeaderChange)
 			by(i, AppendChunk, 0, m.AppendChunk)
-			budget(i, AppendOrdinary, 0, s.Others, m.model.Others, boundOthers, &t.Others, m.AppendOrdinary)
+			budget(i, AppendOrdinary, 0, &t.Others, m.model.Others, boundOthers, m.AppendOrdinary)
 		case c.Leading == 1 && (c.lastEpoch() != c.Epoch || c.Phase == Writing):
 			bounded(boundLog)
 		}
@@ -244,7 +231,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			by(i, Replay, 0, func(c *Controller) bool { return m.Replay(c, known) })
 		}
 		if m.model.Snapshots > 0 {
-			budget(i, TakeSnapshot, 0, s.Snapshots, m.model.Snapshots, boundSnapshots, &t.Snapshots, m.TakeSnapshot)
+			budget(i, TakeSnapshot, 0, &t.Snapshots, m.model.Snapshots, boundSnapshots, m.TakeSnapshot)
 			by(i, AdvanceLogStart, 0, m.AdvanceLogStart)
 		}
 		if m.model.Deletions {
@@ -253,10 +240,10 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		}
 		if m.model.Crashes > 0 {
 			for way := range Survivors {
-				budget(i, Crash, way, s.Crashes, m.model.Crashes, boundCrashes, &t.Crashes, func(c *Controller) bool { return m.Crash(c, way) })
+				budget(i, Crash, way, &t.Crashes, m.model.Crashes, boundCrashes, func(c *Controller) bool { return m.Crash(c, way) })
 			}
 		}
-		budget(i, Reformat, int(bit(m.model.Wipes)), s.Reformats, m.model.Reformats, boundReformats, &t.Reformats, func(c *Controller) bool { return m.Reformat(c, m.model.Wipes) })
+		budget(i, Reformat, int(bit(m.model.Wipes)), &t.Reformats, m.model.Reformats, boundReformats, func(c *Controller) bool { return m.Reformat(c, m.model.Wipes) })
 		if m.commit(&t, &t.C[i]) {
 			give(i, Commit, 0)
 			t = *s

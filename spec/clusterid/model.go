@@ -115,11 +115,9 @@ func (n *Node) set(metas ...Meta) {
 		if meta.usable() {
 			n.Draws++
 			meta.Dir = n.Draws
-		}
-		n.Meta[d], n.Disk[d] = meta, meta
-		if meta.usable() {
 			n.Ever |= everBit(meta.ID)
 		}
+		n.Meta[d], n.Disk[d] = meta, meta
 	}
 }
 
@@ -188,12 +186,7 @@ func everyStart(s *State, yield func()) {
 }
 
 // cleaned is a static voter whose zero checkpoint was removed by retention.
-func cleaned(s *State, yield func()) {
-	n := Node{Role: StaticVoter}
-	n.set(Meta{Form: V1, ID: OfA}, Meta{Form: V1, ID: OfA})
-	s.N[0] = n
-	yield()
-}
+var cleaned = formatted(StaticVoter, OfA)
 
 // Models are all models.
 var Models = []Model{

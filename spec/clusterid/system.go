@@ -72,8 +72,6 @@ type machine struct {
 	info  *contract.Info
 }
 
-var _ module.Spec[State] = (*machine)(nil)
-
 // newMachine is a model under rules, without a guard.
 func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 	r.StaticMayDiscover = r.StaticMayDiscover || m.R2
@@ -82,7 +80,7 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames,
 		Constants:  []contract.Constant{{Name: "model", Value: m.constants()}},
 		Legend:     "[L1 begin1 new-version1 id1(A) end1] is a log, with epochs and ids; a record of another cluster than expected has its letter in front; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1",
-		FormatStep: func(_ int, i contract.Instance) string { return formatStep(i) },
+		FormatStep: formatStep,
 		Hides:      hides,
 	}
 	for i := range m.Nodes {
@@ -105,7 +103,7 @@ var hides = []string{
 func nodeName(i int) string    { return fmt.Sprintf("n%d", i+1) }
 func clusterName(k int) string { return string(rune('A' + k)) }
 
-func formatStep(i contract.Instance) string {
+func formatStep(_ int, i contract.Instance) string {
 	a, arg := Action(i.Action), int(i.Args)
 	dir := []string{"metadata directory", "data directory"}
 	switch a {
@@ -170,17 +168,12 @@ func (s *State) leads(i int) int {
 // Next implements module.Spec.
 func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(contract.Bound)) {
 	t := *s
-	give := func(p int, a Action, arg int) {
-		violated, reached := m.judge(a, arg, p, s, &t)
-		yield(module.Step[State]{Process: p, Instance: contract.Instance{Action: contract.ActionID(a), Args: uint32(arg)}, Next: &t, Violated: violated, Reached: reached})
-		t = *s
-	}
 	by := func(p int, a Action, arg int, ok bool) {
 		if ok {
-			give(p, a, arg)
-		} else {
-			t = *s
+			violated, reached := m.judge(a, arg, p, s, &t)
+			yield(module.Step[State]{Process: p, Instance: contract.Instance{Action: contract.ActionID(a), Args: uint32(arg)}, Next: &t, Violated: violated, Reached: reached})
 		}
+		t = *s
 	}
 	budget := func(p int, a Action, arg int, used *uint8, limit uint8, b contract.Bound, ok bool) {
 		switch {
@@ -191,7 +184,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			t = *s
 		default:
 			*used++
-			give(p, a, arg)
+			by(p, a, arg, true)
 		}
 	}
 	for i := range m.model.Nodes {

@@ -1,6 +1,8 @@
 package composed
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
@@ -79,10 +81,7 @@ func (s *System) appendChunk(p *Process, out *stepList) {
 		return
 	}
 	r := c.Log[p.Log.End()]
-	kind := map[bootstrap.Kind]kraft.RecordKind{
-		bootstrap.Begin: beginRecord, bootstrap.End: endRecord, bootstrap.Abort: abortRecord,
-		bootstrap.Version: versionRecord, bootstrap.Rest: restRecord, bootstrap.Whole: wholeRecord,
-	}[r.Kind()]
+	kind := kraft.RecordKind(slices.Index(metadataKinds[:], r.Kind()))
 	s.append(p, AppendChunk, recordOf(kind, uint8(r.Content())), func(next *Process) { next.takeController(c) }, out)
 }
 

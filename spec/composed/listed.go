@@ -54,5 +54,5 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("no-snapshot", func(m *Model) *bool { return &m.NoSnapshot }),
 		module.Switch("no-cluster-id", func(m *Model) *bool { return &m.NoClusterID }),
 	},
-	New: func(m *Model, r *Rules, d module.Drop) module.Subject { return module.Interned(newSystem(m, r, d)) },
+	New: func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },
 }

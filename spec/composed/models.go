@@ -76,19 +76,7 @@ func (m *Model) constants() string {
 	return t
 }
 
-const (
-	a kraft.ID = iota + 1
-	b
-	c
-)
-
-func stand(sets ...kraft.Set) []kraft.Set { return sets }
-
 var (
-	justA = kraft.SetOf(a)
-	justC = kraft.SetOf(c)
-	aOrC  = kraft.SetOf(a, c)
-
 	requests = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch)
 	all      = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch, kraft.FetchSnapshot)
 	silent   = kraft.Kinds(kraft.BeginQuorumEpoch)
@@ -102,63 +90,63 @@ var Models = []Model{
 	{
 		Model: kraft.Model{
 			Name: "pair-election-commit", Why: "A and C lead by turns, and commit what the other has left",
-			Voters: 3, Epochs: 4, InFlight: 1, Immediate: requests, Silent: silent, Stand: stand(justA, justC, justA, justC), MergeFlush: true,
+			Voters: 3, Epochs: 4, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustC, kraft.JustA, kraft.JustC), MergeFlush: true,
 		},
 		Of: []string{Election, Commit}, Meets: "CommittedByLaterEpoch", Controllers: 3,
 	},
 	{
 		Model: kraft.Model{
 			Name: "pair-election-bootstrap", Why: "a bootstrap transaction while A, C and A lead",
-			Voters: 3, Epochs: 3, InFlight: 1, Immediate: requests, Silent: silent, Stand: stand(justA, justC, justA), MergeFlush: true,
+			Voters: 3, Epochs: 3, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustC, kraft.JustA), MergeFlush: true,
 		},
 		Of: []string{Election, Bootstrap}, Meets: "BootstrapCut", Controllers: 3, Bootstraps: true, Files: fresh, LazyStandbys: true,
 	},
 	{
 		Model: kraft.Model{
 			Name: "pair-election-snapshot", Why: "a new leader while a snapshot is on its way in two parts",
-			Voters: 3, Epochs: 2, Snapshots: 2, Parts: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: stand(justA, justC), MergeFlush: true,
+			Voters: 3, Epochs: 2, Snapshots: 2, Parts: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true,
 		},
 		Of: []string{Election, Snapshot}, Meets: "TransferOvertaken", Controllers: 3,
 	},
 	{
 		Model: kraft.Model{
 			Name: "pair-election-cluster-id", Why: "a voter of another cluster stands, and an observer learns its id over a change of leader",
-			Voters: 3, Observers: 1, Epochs: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: stand(aOrC, kraft.SetOf(b, c)), MergeFlush: true,
+			Voters: 3, Observers: 1, Epochs: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.AOrC, kraft.SetOf(kraft.ReplicaB, kraft.ReplicaC)), MergeFlush: true,
 		},
-		Of: []string{Election, ClusterID}, Meets: "FollowedAnotherLeader", Controllers: 3, ClusterID: true, Foreign: kraft.SetOf(c),
+		Of: []string{Election, ClusterID}, Meets: "FollowedAnotherLeader", Controllers: 3, ClusterID: true, Foreign: kraft.JustC,
 	},
 	{
 		Model: kraft.Model{
 			Name: "pair-commit-bootstrap", Why: "a bootstrap transaction that is flushed, committed and lost record by record",
-			Voters: 2, Epochs: 1, Crashes: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: stand(justA),
+			Voters: 2, Epochs: 1, Crashes: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA),
 		},
 		Of: []string{Commit, Bootstrap}, Meets: "CommittedInTransaction", Controllers: 2, Bootstraps: true, Files: fresh, Transactions: true,
 	},
 	{
 		Model: kraft.Model{
 			Name: "pair-commit-snapshot", Why: "snapshots while records are on their way to a majority",
-			Voters: 3, Epochs: 1, Records: 1, Snapshots: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: stand(justA),
+			Voters: 3, Epochs: 1, Records: 1, Snapshots: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA),
 		},
 		Of: []string{Commit, Snapshot}, Meets: "SnapshotBelowEnd", Controllers: 3,
 	},
 	{
 		Model: kraft.Model{
 			Name: "pair-commit-cluster-id", Why: "a voter of another cluster fetches, and an observer learns its id as it is committed",
-			Voters: 3, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: stand(justA), Bootstrap: true,
+			Voters: 3, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA), Bootstrap: true,
 		},
-		Of: []string{Commit, ClusterID}, Meets: "IDSeenUncommitted", Controllers: 3, ClusterID: true, Foreign: kraft.SetOf(c), ForeignLog: true,
+		Of: []string{Commit, ClusterID}, Meets: "IDSeenUncommitted", Controllers: 3, ClusterID: true, Foreign: kraft.JustC, ForeignLog: true,
 	},
 	{
 		Model: kraft.Model{
 			Name: "pair-bootstrap-snapshot", Why: "snapshots of a state machine that is behind, and the zero checkpoint that they replace",
-			Voters: 1, Observers: 1, Epochs: 2, Records: 1, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: stand(justA, justA),
+			Voters: 1, Observers: 1, Epochs: 2, Records: 1, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustA),
 		},
 		Of: []string{Bootstrap, Snapshot}, Meets: "ZeroSuperseded", Controllers: 1, Bootstraps: true, Files: fresh,
 	},
 	{
 		Model: kraft.Model{
 			Name: "pair-bootstrap-cluster-id", Why: "an observer learns its id from a bootstrap; a controller has nothing to bootstrap from",
-			Voters: 2, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: stand(kraft.SetOf(a, b)), MergeFlush: true,
+			Voters: 2, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.AOrB), MergeFlush: true,
 		},
 		Of: []string{Bootstrap, ClusterID}, Meets: "LearnedFromBootstrap", Controllers: 2, Bootstraps: true, Transactions: true, ClusterID: true, LazyStandbys: true,
 		Files: []bootstrap.Files{fresh[0], none[0]},
@@ -166,21 +154,21 @@ var Models = []Model{
 	{
 		Model: kraft.Model{
 			Name: "pair-snapshot-cluster-id", Why: "an observer learns its id from a snapshot, or drops one that has none",
-			Voters: 1, Observers: 1, Epochs: 2, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: stand(justA, justA),
+			Voters: 1, Observers: 1, Epochs: 2, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustA),
 		},
 		Of: []string{Snapshot, ClusterID}, Meets: "LearnedFromSnapshot", Controllers: 1, ClusterID: true,
 	},
 	{
 		Model: kraft.Model{
 			Name: "five-concerns", Why: "all five: A and B lead, one of them bootstraps, one takes a snapshot, and an observer learns its id",
-			Voters: 2, Observers: 1, Epochs: 2, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: stand(justA, kraft.SetOf(b)), MergeFlush: true,
+			Voters: 2, Observers: 1, Epochs: 2, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustB), MergeFlush: true,
 		},
 		Of: Five, Meets: "FiveMet", Controllers: 2, Bootstraps: true, Files: fresh, Transactions: true, ClusterID: true, LazyStandbys: true,
 	},
 	{
 		Model: kraft.Model{
 			Name: "five-concerns-deep", Why: "all five with three voters and two snapshots",
-			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 2, InFlight: 1, Immediate: all, Silent: silent, Stand: stand(justA, justC), MergeFlush: true,
+			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 2, InFlight: 1, Immediate: all, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true,
 			Deep: true,
 		},
 		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
@@ -188,7 +176,7 @@ var Models = []Model{
 	{
 		Model: kraft.Model{
 			Name: "election-bootstrap-transaction", Why: "a bootstrap transaction that is cut, or aborted, by the next leader",
-			Voters: 3, Epochs: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: stand(justA, justC), MergeFlush: true,
+			Voters: 3, Epochs: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true,
 		},
 		Of: []string{Election, Bootstrap}, Meets: "OpenTransactionCut", Controllers: 3, Bootstraps: true, Files: fresh, Transactions: true, LazyStandbys: true,
 	},

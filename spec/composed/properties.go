@@ -120,23 +120,13 @@ func (s *System) checkController(p *Process, exposed *kraft.Log) (bad contract.P
 	mine := bootstrap.EffectOf(&own, uint8(p.Log.End()))
 	bad |= TransactionClosed.If(mine.Broken)
 	c := &p.Controller
-	if c.Up == 1 && c.Image.Version != bootstrap.NoContent && c.Phase == bootstrap.Standby && !sets(&committed, exposed.End(), c.Image.Version) {
+	if c.Up == 1 && c.Image.Version != bootstrap.NoContent && c.Phase == bootstrap.Standby && !committed.Sets(uint8(exposed.End()), c.Image.Version) {
 		bad |= NoUncommittedReplay
 	}
 	if c.Phase == bootstrap.Active && p.Role == kraft.Leader && p.Claimed == uint8(p.Election.Epoch) && (mine.Tx != 0 || mine.Version == bootstrap.NoContent) {
 		bad |= ActiveHasVersion
 	}
 	return bad
-}
-
-// sets says whether a record of the log sets that metadata.version.
-func sets(l *bootstrap.Log, end kraft.Offset, c bootstrap.Content) bool {
-	for _, r := range l[:end] {
-		if k := r.Kind(); (k == bootstrap.Version || k == bootstrap.Whole) && r.Content() == c {
-			return true
-		}
-	}
-	return false
 }
 
 func (s *System) checkNode(p *Process, exposed *kraft.Log) (bad contract.Props) {
@@ -183,7 +173,7 @@ func follows(f, l *Process) bool {
 func (s *System) judge(a Action, old, now *Process) (bad, reached contract.Props) {
 	if now.Role == kraft.Leader && old.Role == kraft.Leader && now.HighWatermark > now.EpochStart && now.EpochStart > max(old.HighWatermark, 0) &&
 		now.Log.At(now.EpochStart-1).Epoch < now.Election.Epoch {
-		reached |= CommittedByLaterEpoch.If(true)
+		reached |= CommittedByLaterEpoch
 	}
 	if now.Log.End() < old.Log.End() && now.LogStart == old.LogStart && s.model.Bootstraps {
 		l := metadata(&old.Log)

@@ -84,26 +84,19 @@ func idIn(c bootstrap.Content) clusterid.ID {
 // before it has written does not.
 func knowsIDs(c bootstrap.Content) bool { return c != bootstrap.OfLegacy }
 
+// metadataKinds are what records are to a controller; the others are ordinary ones.
+var metadataKinds = [16]bootstrap.Kind{
+	kraft.LeaderChange: bootstrap.LeaderChange, beginRecord: bootstrap.Begin, endRecord: bootstrap.End, abortRecord: bootstrap.Abort,
+	versionRecord: bootstrap.Version, restRecord: bootstrap.Rest, wholeRecord: bootstrap.Whole,
+}
+
 // metadata is the log as a controller sees it.
 func metadata(l *kraft.Log) (out bootstrap.Log) {
 	at := 0
 	for _, run := range l.Runs() {
-		kind, says := bootstrap.Ordinary, bootstrap.NoContent
-		switch run.Kind & 0xf {
-		case kraft.LeaderChange:
-			kind = bootstrap.LeaderChange
-		case beginRecord:
-			kind = bootstrap.Begin
-		case endRecord:
-			kind = bootstrap.End
-		case abortRecord:
-			kind = bootstrap.Abort
-		case versionRecord:
-			kind, says = bootstrap.Version, bootstrap.Content(run.Kind>>4)
-		case restRecord:
-			kind, says = bootstrap.Rest, bootstrap.Content(run.Kind>>4)
-		case wholeRecord:
-			kind, says = bootstrap.Whole, bootstrap.Content(run.Kind>>4)
+		kind, says := metadataKinds[run.Kind&0xf], bootstrap.Content(run.Kind>>4)
+		if kind == bootstrap.NoRecord {
+			kind, says = bootstrap.Ordinary, bootstrap.NoContent
 		}
 		for range run.Count {
 			out[at] = bootstrap.NewRecord(kind, uint8(run.Epoch), says)

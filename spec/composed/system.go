@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/kraft"
@@ -57,7 +56,7 @@ type System struct {
 }
 
 // newSystem is a model under rules.
-func newSystem(m *Model, r *Rules, _ module.Drop) *System {
+func newSystem(m *Model, r *Rules) *System {
 	m = m.without()
 	s := &System{model: m, rules: r, boot: bootstrap.Ctx{Rules: r.Bootstrap, Transactions: m.Transactions}, ids: clusterid.Ctx{Rules: r.ClusterID}}
 	s.replicas = kraft.NewSystem(&m.Model, kraft.Variant{Mutation: &kraft.Mutation{Override: func(to *kraft.Rules) { *to = *r.Spec }}})

@@ -2,9 +2,7 @@ package leadership
 
 import "github.com/quorate/quorate/checker/module"
 
-func bug(id, title, source, story, model, property string, steps int, override func(*Rules)) module.Mutated[Rules] {
-	return module.Bug(id, title, source, story, model, property, steps, override)
-}
+var bug = module.Bug[Rules]
 
 // Mutations are bugs that Kafka had, put back. Each breaks one rule, and is caught by what comes of
 // it.

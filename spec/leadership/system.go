@@ -61,8 +61,6 @@ type machine struct {
 	info  *contract.Info
 }
 
-var _ module.Spec[State] = (*machine)(nil)
-
 func newMachine(model *Model, r *Rules) *machine {
 	m := &machine{model: model, rules: r}
 	m.info = &contract.Info{
