@@ -51,11 +51,24 @@ func each(paths []string, see func(l *line), done func(f *file, lines int64)) er
 	return unread
 }
 
+// maxHole is how many zero bytes a log may begin with.
+const maxHole = 4 << 30
+
+// open opens a log behind its hole: where logrotate's copytruncate has cut a file, a writer
+// that does not append goes on where it was, and all before is zeros.
+func open(path string) (*ndjson.Lines, error) {
+	lines, err := ndjson.Open(path)
+	if err != nil || lines.SkipZeros(maxHole) {
+		return lines, err
+	}
+	return nil, errors.Join(fmt.Errorf("%s: it begins with more than %d GiB of zero bytes: if it is a log, `tr -d '\\0'` removes them", path, maxHole>>30), lines.Close())
+}
+
 func (f *file) each(see func(l *line), done func(f *file, lines int64)) error {
 	in := f.once
 	if in == nil {
 		var err error
-		if in, err = ndjson.Open(f.path); err != nil {
+		if in, err = open(f.path); err != nil {
 			return err
 		}
 	}
@@ -66,15 +79,23 @@ func (f *file) each(see func(l *line), done func(f *file, lines int64)) error {
 func (f *file) entries(lines *ndjson.Lines, see func(l *line), done func(f *file, lines int64)) error {
 	var last int64
 	turns := 0
+	begun := pieces{}
 	for {
-		text, err := lines.Next()
+		piece, err := lines.Next()
 		if err == io.EOF {
 			break
 		}
 		if err != nil {
 			return err
 		}
-		l, ok := find(string(text))
+		text, whole := begun.join(piece)
+		if !whole {
+			continue
+		}
+		if several(text) {
+			return &Error{f.path, lines.Line(), errors.New("several entries are on this line of JSON: `jq .` gives each its own")}
+		}
+		l, ok := find(text)
 		if !ok {
 			continue
 		}
@@ -92,6 +113,33 @@ func (f *file) entries(lines *ndjson.Lines, see func(l *line), done func(f *file
 	f.backward = turns > 0
 	done(f, lines.Line())
 	return nil
+}
+
+// pieces are the lines that have begun and not ended, by stream, in a log of CRI. There
+// "TIME stdout P text" is a piece of a line, and "TIME stdout F text" its end.
+type pieces map[string][]byte
+
+// join gives the line that b is, or ends. A line that never ends is lost, as what a process
+// was writing when it was killed.
+func (p pieces) join(b []byte) (text string, whole bool) {
+	_, rest, _ := bytes.Cut(b, []byte(" "))
+	if !bytes.HasPrefix(rest, []byte("stdout ")) && !bytes.HasPrefix(rest, []byte("stderr ")) {
+		return string(b), true
+	}
+	stream, rest := string(rest[:len("stdout")]), bytes.TrimRight(rest[len("stdout "):], "\r\n")
+	tag, rest, _ := bytes.Cut(rest, []byte(" "))
+	line, begun := p[stream]
+	if !begun {
+		line = bytes.Clone(bytes.TrimRight(b, "\r\n"))
+	} else if len(line) < ndjson.MaxLine {
+		line = append(line, rest...)
+	}
+	if string(tag) == "P" {
+		p[stream] = line
+		return "", false
+	}
+	delete(p, stream)
+	return string(line), true
 }
 
 // inOrder finds the files, and puts them in the order in which they were written. unread is what is
@@ -157,7 +205,7 @@ func search(folder string) (files []file, unread error) {
 
 // begin looks for the first date of a file.
 func (f *file) begin() error {
-	lines, err := ndjson.Open(f.path)
+	lines, err := open(f.path)
 	if err != nil {
 		return err
 	}
@@ -165,8 +213,10 @@ func (f *file) begin() error {
 	if err != nil && err != io.EOF && err != bufio.ErrBufferFull {
 		return errors.Join(fmt.Errorf("%s: %w", f.path, err), lines.Close())
 	}
-	for text := range bytes.Lines(head) {
-		if l, _ := find(string(text)); l.when != 0 {
+	begun := pieces{}
+	for piece := range bytes.Lines(head) {
+		text, _ := begun.join(piece)
+		if l, _ := find(text); l.when != 0 {
 			f.when = l.when
 			break
 		}

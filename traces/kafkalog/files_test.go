@@ -2,6 +2,7 @@ package kafkalog_test
 
 import (
 	"compress/gzip"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -186,4 +187,89 @@ func TestFileWithoutALine(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{empty}, a.Unread)
 	require.Contains(t, a.Text(), empty+" is left out")
+}
+
+// What logrotate and the runtime of a container do to a log leaves what it says as it is.
+func TestCutAndPieced(t *testing.T) {
+	for name, form := range map[string]func(lines []string) (older, newer []string){
+		// The file was cut by copytruncate, and its writer went on where it had been.
+		"a hole": func(lines []string) ([]string, []string) {
+			half := len(lines) / 2
+			return lines[:half], append([]string{strings.Repeat("\x00", 17<<20) + lines[half]}, lines[half+1:]...)
+		},
+		// CRI-O writes what it has, whether or not the line has ended.
+		"pieces": func(lines []string) (_, pieces []string) {
+			const at = "2026-11-30T10:43:55.123456789Z "
+			for _, line := range lines {
+				for ; len(line) > 70; line = line[70:] {
+					pieces = append(pieces, at+"stdout P "+line[:70], at+"stderr F something else")
+				}
+				pieces = append(pieces, at+"stdout P "+line, at+"stdout F")
+			}
+			return nil, pieces
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			for _, name := range released {
+				older, newer := form(linesOf(t, name))
+				save(t, filepath.Join(dir, name+".log.1"), older)
+				save(t, filepath.Join(dir, name+".log"), newer)
+			}
+			res := validate(t, nil, dir)
+			require.Equal(t, traces.Accepted, res.Verdict)
+			require.EqualValues(t, 639, res.Stats.Events)
+		})
+	}
+}
+
+// Wherever a copy of a log begins, it adds nothing to the account.
+func TestOverlap(t *testing.T) {
+	lines, dir := linesOf(t, "night-2"), t.TempDir()
+	whole := save(t, filepath.Join(dir, "server.log"), lines)
+	want, err := kafkalog.Tell(whole)
+	require.NoError(t, err)
+	for from := range lines {
+		got, err := kafkalog.Tell(whole, save(t, filepath.Join(dir, "copy.log"), lines[from:]))
+		require.NoError(t, err)
+		require.Equal(t, want.Signs, got.Signs, "from line %d", from+1)
+	}
+}
+
+// The answer of a search has all entries on one line, which is not taken for its first entry.
+func TestEntriesOnOneLine(t *testing.T) {
+	lines := linesOf(t, "night-2")
+	var events, pairs []any
+	for _, line := range lines {
+		events, pairs = append(events, map[string]any{"message": line}), append(pairs, []string{"1700000000000000000", line})
+	}
+	want, err := kafkalog.Tell(write(t, "server.log", lines))
+	require.NoError(t, err)
+	same := func(lines []string) {
+		got, err := kafkalog.Tell(write(t, "answer.json", lines))
+		require.NoError(t, err)
+		require.Len(t, got.Signs, len(want.Signs))
+		require.Equal(t, want.Elections, got.Elections)
+	}
+	for name, answer := range map[string]any{
+		"a list":     events,
+		"CloudWatch": map[string]any{"events": events},
+		"Loki":       map[string]any{"data": map[string]any{"result": []any{map[string]any{"values": pairs}}}},
+	} {
+		text, err := json.Marshal(answer)
+		require.NoError(t, err)
+		_, err = kafkalog.Tell(write(t, "answer.json", []string{string(text)}))
+		require.ErrorContains(t, err, "answer.json:1: several entries are on this line of JSON: `jq .` gives each its own", name)
+		text, err = json.MarshalIndent(answer, "", "  ")
+		require.NoError(t, err)
+		same([]string{string(text)})
+	}
+	// Logstash has one entry twice.
+	var twice []string
+	for _, line := range lines {
+		text, err := json.Marshal(map[string]any{"message": line, "event": map[string]any{"original": line}, "fields": []string{line, line}})
+		require.NoError(t, err)
+		twice = append(twice, string(text))
+	}
+	same(twice)
 }

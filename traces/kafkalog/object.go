@@ -75,6 +75,42 @@ func values(object map[string]any, see func(key, value string)) {
 	}
 }
 
+// several says whether a line is JSON with a list of entries, as searches answer. Collectors
+// may have one entry in several fields, so only a list of different ones counts.
+func several(s string) bool {
+	const mark = "[RaftManager "
+	if strings.Count(s, mark) < 2 {
+		return false
+	}
+	var all any
+	if json.Unmarshal([]byte(s), &all) != nil {
+		return false
+	}
+	found := false
+	var entry func(v any) string // one of those in v
+	entry = func(v any) (one string) {
+		switch v := v.(type) {
+		case string:
+			if strings.Contains(v, mark) {
+				return v
+			}
+		case map[string]any:
+			for _, field := range v {
+				one = max(one, entry(field))
+			}
+		case []any:
+			for _, element := range v {
+				other := entry(element)
+				found = found || one != "" && other != "" && other != one
+				one = max(one, other)
+			}
+		}
+		return one
+	}
+	entry(all)
+	return found
+}
+
 // dates are the fields in which collectors and layouts say when an entry was written.
 var dates = []string{"timestamp", "time", "ts", "date", "timemillis", "epochsecond", "realtime_timestamp"}
 

@@ -246,14 +246,34 @@ func (t *teller) controller(l *line, f *fact) {
 
 // begin notes that a process begins, of which several lines speak.
 func (t *teller) begin(n *told, l *line) {
-	if n.began && !n.ran && !n.stopped {
-		return
-	}
-	if n.ran && !n.stopped && n.last.when <= l.when {
-		t.add(&n.last, &fact{node: l.node, peer: -1, kind: Killed})
+	if starting := n.began && !n.ran && !n.stopped; !t.copied(l, l.node, Started) && !starting {
+		if n.ran && !n.stopped && n.last.when <= l.when {
+			t.add(&n.last, &fact{node: l.node, peer: -1, kind: Killed})
+		}
+		t.add(l, &fact{node: l.node, peer: -1, kind: Started})
 	}
 	n.began, n.ran, n.stopped = true, false, false
-	t.add(l, &fact{node: l.node, peer: -1, kind: Started})
+}
+
+// copied says whether another file had the same line, and else notes that this one has it.
+func (t *teller) copied(l *line, node int32, kind Kind) bool {
+	if l.when == 0 || len(t.files) >= maxSaid {
+		return false
+	}
+	var h maphash.Hash
+	h.SetSeed(t.seed)
+	maphash.WriteComparable(&h, struct {
+		when int64
+		node int32
+		kind Kind
+		text string
+	}{l.when, node, kind, l.text})
+	file := unique.Make(l.file)
+	if first, seen := t.files[h.Sum64()]; seen {
+		return first != file
+	}
+	t.files[h.Sum64()] = file
+	return false
 }
 
 // longestText is how much is kept of what a node says.
@@ -265,20 +285,8 @@ func (t *teller) add(l *line, f *fact) {
 		t.more = true
 		return
 	}
-	if l.when != 0 {
-		var h maphash.Hash
-		h.SetSeed(t.seed)
-		maphash.WriteComparable(&h, struct {
-			when int64
-			node int32
-			kind Kind
-			text string
-		}{l.when, f.node, f.kind, l.text})
-		file := unique.Make(l.file)
-		if first, seen := t.files[h.Sum64()]; seen && first != file {
-			return
-		}
-		t.files[h.Sum64()] = file
+	if t.copied(l, f.node, f.kind) {
+		return
 	}
 	f.when, f.last, f.count, f.file, f.line = l.when, l.when, 1, l.file, l.at
 	f.text = strings.Clone(f.text[:min(len(f.text), longestText)])

@@ -70,6 +70,23 @@ func (l *Lines) Peek(n int) ([]byte, error) { return l.in.Peek(n) }
 // Read reads bytes of a file that proves to have no lines. It and Next exclude each other.
 func (l *Lines) Read(b []byte) (int, error) { return l.in.Read(b) }
 
+// SkipZeros passes over the zero bytes that come next, and says whether there were no more than most.
+func (l *Lines) SkipZeros(most int64) bool {
+	for from := l.next; l.next-from <= most; {
+		if first, _ := l.in.Peek(1); len(first) == 0 || first[0] != 0 { // what fails, fails again in Next
+			return true
+		}
+		b, _ := l.in.Peek(l.in.Buffered())
+		n := len(b)
+		if bytes.Count(b, []byte{0}) < n {
+			n -= len(bytes.TrimLeft(b, "\x00"))
+		}
+		l.in.Discard(n) // never fails after Peek
+		l.next += int64(n)
+	}
+	return false
+}
+
 // NewLines reads from r. It is decompressed and made UTF-8 as its first bytes say, or as .zst at the
 // end of the name does, which is otherwise for errors.
 func NewLines(r io.Reader, name string) (*Lines, error) {
