@@ -186,6 +186,8 @@ type Error struct {
 
 func (e *Error) Error() string {
 	switch {
+	case e.Key == "" && e.Line == 0:
+		return fmt.Sprintf("%s: %s", e.File, e.Reason)
 	case e.Key == "":
 		return fmt.Sprintf("%s:%d: %s", e.File, e.Line, e.Reason)
 	case e.Line == 0:
@@ -220,6 +222,9 @@ func Parse(name string, content []byte) (*Config, error) {
 		return nil, err
 	}
 	r := &reader{file: name, values: map[string]properties.Entry{}, used: map[string]bool{}, unfilled: map[string]string{}}
+	if len(entries) == 0 {
+		r.errs = append(r.errs, &Error{File: name, Reason: "is empty, or has only comments"})
+	}
 	c := &Config{File: name, set: map[string]int{}}
 	for _, e := range entries {
 		e.Value = strings.TrimSpace(e.Value)
@@ -265,15 +270,16 @@ func entriesOf(name string, content []byte) ([]properties.Entry, error) {
 
 func (r *reader) node(c *Config) {
 	// broker.id is what node.id was called before KRaft.
+	key := "node.id"
 	if old, ok := r.values["broker.id"]; ok {
 		r.used["broker.id"] = true
 		if now, ok := r.values["node.id"]; !ok {
-			r.values["node.id"] = old
+			r.values["node.id"], key = old, "broker.id"
 		} else if now.Value != old.Value {
 			r.refuse("broker.id", "is not node.id, which is %s: want one of them, or the same", now.Value)
 		}
 	}
-	c.NodeID = int32(r.integer("node.id", required, 0, math.MaxInt32))
+	c.NodeID = int32(r.integer(key, required, 0, math.MaxInt32))
 	r.roles(c)
 	c.UnstableFeatures = r.boolean("unstable.feature.versions.enable")
 	c.MinInsyncReplicas = int(r.integer("min.insync.replicas", 1, 1, math.MaxInt32))

@@ -81,3 +81,17 @@ func TestBrokerID(t *testing.T) {
 	_, err = Parse("f", []byte("broker.id=1\nnode.id=2\n"+rest))
 	assert.EqualError(t, err, "f:1: broker.id=1: is not node.id, which is 2: want one of them, or the same")
 }
+
+// What is wrong is said of the key that the file has, and a file without keys is called so.
+func TestRealCause(t *testing.T) {
+	rest := strings.Replace(with("node.id=none"), "node.id=none\n", "", 1)
+	for text, want := range map[string]string{
+		"broker.id=x\n" + rest:         "f:1: broker.id=x: want a number",
+		"broker.id=${env:ID}\n" + rest: `f:1: broker.id=${env:ID}: ${env:ID} is a placeholder, and config.providers does not name "env"`,
+		"":                             "f: is empty, or has only comments",
+		"# node.id=1\n":                "f: is empty, or has only comments",
+	} {
+		_, err := Parse("f", []byte(text))
+		assert.ErrorContains(t, err, want)
+	}
+}

@@ -81,6 +81,8 @@ func (s Set) Decide(o Start, newID func() DirectoryID) (Decision, error) {
 			d.Offline = append(d.Offline, dir)
 		case !dir.Formatted:
 			missing = append(missing, dir.Path)
+		case dir.ClusterID == "" && dir.NodeID == NoNode && dir.Directory == DirectoryID{} && len(dir.Other) == 0: // row 12
+			return Decision{}, fmt.Errorf("%s is empty, or names neither cluster nor node: it cannot be told whose it is", path.Join(dir.Path, FileName))
 		case dir.Version == 0 && dir.ClusterID == "": // row 12
 			return Decision{}, fmt.Errorf("%s has version 0 and no cluster.id: it cannot be told whose it is", path.Join(dir.Path, FileName))
 		case dir.ClusterID == "":

@@ -68,6 +68,7 @@ func TestTable(t *testing.T) {
 		{row: "10", meta: v1, data: v1X, says: "m/meta.properties: cluster.id is missing"},
 		{row: "12", meta: v0, data: v1X, says: "m/meta.properties has version 0 and no cluster.id"},
 		{row: "12", meta: v1X, data: v0, says: "a/meta.properties has version 0 and no cluster.id"},
+		{row: "12", meta: "\n", data: v1X, says: "m/meta.properties is empty"},
 		{row: "13", meta: v1X, data: other, says: "a/meta.properties is of node 2, and the configuration has node.id 1"},
 		{row: "13", meta: other, says: "m/meta.properties is of node 2"},
 		{row: "14", meta: withDirectory(v1X, 1), data: withDirectory(v1X, 1), says: "have the same directory.id"},

@@ -1,6 +1,7 @@
 package kafkalog
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -153,6 +154,9 @@ func (n *node) next(l *line) (known bool, err error) {
 		return true, n.failed
 	}
 	err = h.take(n, l, l.text[len(h.prefix):])
+	if e := (*Error)(nil); errors.As(err, &e) && e.Line == l.at && strings.Count(l.text, "(") > strings.Count(l.text, ")") {
+		e.Err = fmt.Errorf("%w: the line is cut short, as by syslog's limit on its length or by a kill", e.Err)
+	}
 	if err != nil && (!n.traced && n.moved != nil || n.observed(n.id)) {
 		n.failed, err = err, nil
 	}

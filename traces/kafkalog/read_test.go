@@ -396,3 +396,13 @@ func TestOneVoter(t *testing.T) {
 	require.Equal(t, traces.Rejected, res.Verdict)
 	require.EqualValues(t, len(lines), res.Rejection.Line)
 }
+
+// Syslog keeps only so many bytes of a line.
+func TestLinesCutShort(t *testing.T) {
+	lines := linesOf(t, released[1])
+	for i, line := range lines {
+		lines[i] = line[:min(len(line), 990)]
+	}
+	_, err := kafkalog.Read(write(t, "syslog", lines))
+	require.ErrorContains(t, err, "the line is cut short")
+}
