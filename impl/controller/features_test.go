@@ -192,3 +192,20 @@ func TestCordonedDirectories(t *testing.T) {
 	require.NoError(t, c.Apply(node.Batch{Base: 100, End: 101, Records: []node.Record{{Offset: 100, Value: mv(metadata.CordonsDirectories - 1)}}}))
 	require.EqualValues(t, invalidConfig, set(true, "= /a"))
 }
+
+// `kafka-features upgrade --release-version 4.4` names all of Kafka's features in one request.
+func TestUpdateAllFeatures(t *testing.T) {
+	c := New(Config{})
+	require.NoError(t, c.LoadBootstrap(memory{mv(v13)}))
+	lead(t, c)
+	want := map[string]int16{
+		"metadata.version": 33, "eligible.leader.replicas.version": 1, "group.version": 1, "share.version": 2, "streams.version": 1, "transaction.version": 2,
+	}
+	r := kmsg.NewPtrUpdateFeaturesRequest()
+	r.Version = 2
+	for feature, to := range want {
+		r.FeatureUpdates = append(r.FeatureUpdates, kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: feature, MaxVersionLevel: to, UpgradeType: upgrade})
+	}
+	require.Zero(t, c.Handle(context.Background(), r).(*kmsg.UpdateFeaturesResponse).ErrorCode)
+	require.Equal(t, want, c.levels())
+}

@@ -203,6 +203,9 @@ func TestFetchSays(t *testing.T) {
 	g.answer(o, Message{Epoch: 4, Leader: 2, HighWatermark: 2})
 	want.HighWatermark = 2
 	require.Equal(t, want, g.request(2, Fetch).Message)
+
+	g = newRig(t, logOf(2, EpochStart{1, 0}), func(c *Config) { c.MaxFetchBytes = 1001 }).follow(4)
+	require.EqualValues(t, 1001, g.request(2, Fetch).Message.MaxBytes)
 }
 
 // TestObserverAsksOthers: as soon as its leader has not answered in time.

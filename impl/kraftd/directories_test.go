@@ -236,3 +236,11 @@ func TestSecondSignal(t *testing.T) {
 type blocked chan struct{}
 
 func (b blocked) Stepped(time.Time, time.Time, node.State) { <-b }
+
+func TestSizesOfFetches(t *testing.T) {
+	file, _ := setup(t, "controller.quorum.fetch.max.bytes=1001\ncontroller.quorum.fetch.snapshot.max.bytes=1002\n")
+	o, err := parse("x", []string{"-config", file}, nil)
+	require.NoError(t, err)
+	require.EqualValues(t, 1001, o.node.Core.MaxFetchBytes)
+	require.EqualValues(t, 1002, o.node.Core.MaxSnapshotBytes)
+}
