@@ -7,12 +7,14 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -50,13 +52,13 @@ func TestLargeRequests(t *testing.T) {
 	}
 	c := connect()
 	alter := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	set := func(name, value string) {
+	set := func(name, key, value string) {
 		r := kmsg.NewIncrementalAlterConfigsRequestResource()
 		r.ResourceType, r.ResourceName = kmsg.ConfigResourceTypeBroker, name
-		r.Configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "a", Value: &value}}
+		r.Configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: key, Value: &value}}
 		alter.Resources = append(alter.Resources, r)
 	}
-	set("", strings.Repeat("x", 30_000))
+	set("", "metric.reporters", strings.Repeat("x", 30_000)) // no secret, so its value is answered
 	require.Eventually(t, func() bool {
 		r, err := c.do(alter, 1)
 		require.NoError(t, err)
@@ -70,6 +72,7 @@ func TestLargeRequests(t *testing.T) {
 		describe.Resources = append(describe.Resources, r)
 	}
 	describe.SetVersion(4)
+	describe.IncludeSynonyms = true
 	for range 6 { // who do not read
 		other := connect()
 		_, err := other.Write(other.format.AppendRequest(nil, describe, 1))
@@ -79,11 +82,15 @@ func TestLargeRequests(t *testing.T) {
 	require.NoError(t, err)
 	all := r.(*kmsg.DescribeConfigsResponse).Resources
 	require.Zero(t, all[0].ErrorCode)
-	require.Contains(t, *all[len(all)-1].ErrorMessage, "at most 8388608 bytes")
+	require.Len(t, *all[0].Configs[0].Value, 30_000)
+	assert.Less(t, len(r.AppendTo(nil)), 8<<20+2*len(describe.AppendTo(nil)))
+	first := slices.IndexFunc(all, func(r kmsg.DescribeConfigsResponseResource) bool { return r.ErrorCode != 0 })
+	require.Contains(t, *all[first].ErrorMessage, "at most 8388608 bytes")
+	require.Equal(t, all[first].ErrorCode, all[len(all)-1].ErrorCode)
 
 	alter.Resources, alter.ValidateOnly = nil, true
 	for i := range 50_000 {
-		set(fmt.Sprint(i), "x")
+		set(fmt.Sprint(i), "a", "x")
 	}
 	r, err = c.do(alter, 1)
 	require.NoError(t, err)

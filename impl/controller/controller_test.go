@@ -275,10 +275,10 @@ func TestDescribeIsBounded(t *testing.T) {
 			q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: 4, ResourceName: name, ConfigNames: names})
 		}
 		for _, of := range c.Handle(context.Background(), q).(*kmsg.DescribeConfigsResponse).Resources {
-			codes = append(codes, of.ErrorCode)
-			if of.ErrorCode != 0 {
+			if of.ErrorCode != 0 && !slices.Contains(codes, of.ErrorCode) {
 				require.Contains(t, *of.ErrorMessage, fmt.Sprintf("at most %d bytes", most))
 			}
+			codes = append(codes, of.ErrorCode)
 		}
 		return codes
 	}

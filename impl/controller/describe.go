@@ -46,7 +46,7 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 		out := kmsg.NewDescribeConfigsResponseResource()
 		out.ResourceType, out.ResourceName = r.ResourceType, r.ResourceName
 		of := resource{int8(r.ResourceType), r.ResourceName}
-		wrong := refused
+		wrong, full := refused, left < 0
 		if wrong == nil {
 			wrong = checkResource(of)
 		}
@@ -55,7 +55,12 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 				out.Configs, wrong = nil, tooMuch
 			}
 		}
-		out.ErrorCode, out.ErrorMessage = wrong.fields()
+		// Messages count too, and the first that is too much is the last.
+		if out.ErrorCode, out.ErrorMessage = wrong.fields(); full {
+			out.ErrorMessage = nil
+		} else if out.ErrorMessage != nil {
+			left -= len(*out.ErrorMessage)
+		}
 		resp.Resources = append(resp.Resources, out)
 	}
 	return resp
@@ -102,12 +107,13 @@ func (c *Controller) configs(of resource, q *kmsg.DescribeConfigsRequest, names 
 		if r.ConfigSynonyms == nil { // it is not set
 			continue
 		}
+		if r.Value = r.ConfigSynonyms[0].Value; !q.IncludeSynonyms {
+			r.ConfigSynonyms = nil
+		} else if r.Value != nil { // it is in the answer twice
+			*left -= len(name) + len(*r.Value)
+		}
 		if *left < 0 {
 			return nil
-		}
-		r.Value = r.ConfigSynonyms[0].Value
-		if !q.IncludeSynonyms {
-			r.ConfigSynonyms = nil
 		}
 		r.ConfigType = kmsg.ConfigType(configdef.TypeOf(of.kind, name))
 		out = append(out, r)

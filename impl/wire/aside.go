@@ -33,7 +33,31 @@ func (c *Codec) AppendBody(dst []byte, h Header, r kmsg.Response) []byte {
 	r.SetVersion(h.Version)
 	dst, start := beginFrame(dst)
 	dst = appendResponseHeader(dst, h)
-	return endFrame(r.AppendTo(dst), start)
+	return endFrame(r.AppendTo(slices.Grow(dst, room(r))), start)
+}
+
+// room is about the size of an answer that a small request can make large, else 0. A buffer that
+// grows to it step by step takes five times as much.
+func room(r kmsg.Response) (size int) {
+	described, ok := r.(*kmsg.DescribeConfigsResponse)
+	if !ok {
+		return 0
+	}
+	field := func(name string, value *string) {
+		if size += 12 + len(name); value != nil {
+			size += len(*value)
+		}
+	}
+	for _, of := range described.Resources {
+		field(of.ResourceName, of.ErrorMessage)
+		for _, c := range of.Configs {
+			field(c.Name, c.Value)
+			for _, s := range c.ConfigSynonyms {
+				field(s.Name, s.Value)
+			}
+		}
+	}
+	return size
 }
 
 // AppendBodyRequest appends the frame of a request of kmsg, of its version.
