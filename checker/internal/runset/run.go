@@ -56,6 +56,7 @@ type file interface {
 // run is an open run.
 type run struct {
 	Run
+	path   string
 	f      file
 	first  []uint64 // first key of each page
 	synced bool
@@ -70,10 +71,6 @@ type runWriter struct {
 	first []uint64
 	keys  uint64
 	last  uint64
-}
-
-func newRunWriter(path string, f file) *runWriter {
-	return &runWriter{path: path, f: f, out: bufio.NewWriterSize(f, 1<<20)}
 }
 
 // add takes the next key, not smaller than the one before it. Equal ones are one.
@@ -124,7 +121,7 @@ func (w *runWriter) finish() (*run, error) {
 	if err := w.out.Flush(); err != nil {
 		return nil, named("write", w.path, err)
 	}
-	return &run{f: w.f, first: w.first, Run: Run{
+	return &run{path: w.path, f: w.f, first: w.first, Run: Run{
 		File: filepath.Base(w.path), Keys: w.keys, Checksum: sum,
 		Bytes: int64(len(w.first))*pageSize + int64(len(index)),
 	}}, nil
@@ -148,7 +145,7 @@ func openRun(dir string, want Run) (*run, error) {
 		f.Close()
 		return nil, err
 	}
-	return &run{Run: want, f: f, first: first, synced: true}, nil
+	return &run{Run: want, path: path, f: f, first: first, synced: true}, nil
 }
 
 func readIndex(f *os.File, path string) ([]uint64, Run, error) {
@@ -199,7 +196,6 @@ const (
 // span is a part of a run in memory.
 type span struct {
 	r     *run
-	path  string
 	from  int // page
 	pages int
 	buf   []byte
@@ -213,9 +209,9 @@ func (s *span) read(from, pages int) error {
 	}
 	_, err := s.r.f.ReadAt(s.buf[:pages*pageSize], int64(from)*pageSize)
 	if errors.Is(err, io.EOF) {
-		return &CorruptError{s.path, from, "the file is too short"}
+		return &CorruptError{s.r.path, from, "the file is too short"}
 	}
-	return named("read", s.path, err)
+	return named("read", s.r.path, err)
 }
 
 // decode gives the keys of a page of the span.
@@ -226,15 +222,15 @@ func (s *span) decode(page int) ([]uint64, error) {
 		damage = "it is another page than the index says"
 	}
 	if damage != "" {
-		return nil, &CorruptError{s.path, page, damage}
+		return nil, &CorruptError{s.r.path, page, damage}
 	}
 	s.keys = keys
 	return keys, nil
 }
 
 // lookup sets found[i] for each keys[i] that the run has. keys is sorted.
-func (r *run) lookup(path string, keys []uint64, found []bool) error {
-	s := span{r: r, path: path}
+func (r *run) lookup(keys []uint64, found []bool) error {
+	s := span{r: r}
 	page, i := 0, 0
 	for i < len(keys) {
 		page = r.pageOf(page, keys[i])
@@ -288,20 +284,19 @@ func (r *run) worthReading(page int, keys []uint64) int {
 		for next+1 < limit && r.first[next+1] <= key {
 			next++
 		}
-		if next-last > gapPages+1 || next+1 == limit {
-			if next-last <= gapPages+1 {
-				last = next
-			}
+		if next-last > gapPages+1 {
 			break
 		}
-		last = next
+		if last = next; last+1 == limit {
+			break
+		}
 	}
 	return last - page + 1
 }
 
 // all yields the keys in order.
-func (r *run) all(path string, yield func(uint64) bool) error {
-	s := span{r: r, path: path}
+func (r *run) all(yield func(uint64) bool) error {
+	s := span{r: r}
 	for from := 0; from < len(r.first); from += spanPages {
 		if err := s.read(from, min(spanPages, len(r.first)-from)); err != nil {
 			return err
@@ -322,11 +317,7 @@ func (r *run) all(path string, yield func(uint64) bool) error {
 }
 
 func named(verb, path string, err error) error {
-	if err == nil {
-		return nil
-	}
-	var p *os.PathError
-	if errors.As(err, &p) {
+	if _, ok := errors.AsType[*os.PathError](err); ok || err == nil {
 		return err
 	}
 	return fmt.Errorf("%s %s: %w", verb, path, err)

@@ -1,6 +1,7 @@
 package runset
 
 import (
+	"bufio"
 	"container/heap"
 	"errors"
 	"fmt"
@@ -82,13 +83,13 @@ func (s *Set) open(runs []Run) error {
 		}
 		s.runs = append(s.runs, r)
 		keys := uint64(0)
-		err = r.all(s.path(r), func(key uint64) bool {
+		err = r.all(func(key uint64) bool {
 			s.filter.add(key)
 			keys++
 			return true
 		})
 		if err == nil && keys != want.Keys {
-			err = &CorruptError{s.path(r), -1, fmt.Sprintf("its pages have %d keys, its index says %d", keys, want.Keys)}
+			err = &CorruptError{r.path, -1, fmt.Sprintf("its pages have %d keys, its index says %d", keys, want.Keys)}
 		}
 		if err != nil {
 			return err
@@ -107,8 +108,6 @@ func (s *Set) open(runs []Run) error {
 
 func fileName(number int) string { return fmt.Sprintf("run-%06d", number) }
 
-func (s *Set) path(r *run) string { return filepath.Join(s.dir, r.File) }
-
 // Add adds keys, which come in order. After an error the set has what it had, and a
 // filter that lets more keys pass.
 func (s *Set) Add(keys iter.Seq[uint64]) error {
@@ -126,7 +125,7 @@ func (s *Set) Add(keys iter.Seq[uint64]) error {
 	}
 	if r.Keys == 0 {
 		r.f.Close()
-		return os.Remove(s.path(r))
+		return os.Remove(r.path)
 	}
 	s.runs = append(s.runs, r)
 	if len(s.runs) > s.opt.MaxRuns {
@@ -143,7 +142,7 @@ func (s *Set) write(fill func(*runWriter) error) (*run, error) {
 		return nil, err
 	}
 	s.next++
-	w := newRunWriter(path, f)
+	w := &runWriter{path: path, f: f, out: bufio.NewWriterSize(f, 1<<20)}
 	err = fill(w)
 	var r *run
 	if err == nil {
@@ -164,7 +163,7 @@ func (s *Set) merge() error {
 		var h mergeHeap
 		for _, r := range s.runs {
 			next, stop := iter.Pull(func(yield func(uint64) bool) {
-				if err := r.all(s.path(r), yield); err != nil {
+				if err := r.all(yield); err != nil {
 					failed = err
 				}
 			})
@@ -194,7 +193,7 @@ func (s *Set) merge() error {
 	s.runs = []*run{merged}
 	for _, r := range old {
 		r.f.Close()
-		err = errors.Join(err, os.Remove(s.path(r)))
+		err = errors.Join(err, os.Remove(r.path))
 	}
 	return err
 }
@@ -226,7 +225,7 @@ func (s *Set) Touch(key uint64) uint64 { return s.filter.line(key)[0] }
 // Lookup sets found[i] for each keys[i] that is in the set. keys is sorted.
 func (s *Set) Lookup(keys []uint64, found []bool) error {
 	for _, r := range s.runs {
-		if err := r.lookup(s.path(r), keys, found); err != nil {
+		if err := r.lookup(keys, found); err != nil {
 			return err
 		}
 	}
@@ -255,7 +254,7 @@ func (s *Set) Sync() ([]Run, error) {
 	for _, r := range s.runs {
 		if !r.synced {
 			if err := r.f.Sync(); err != nil {
-				return nil, named("sync", s.path(r), err)
+				return nil, named("sync", r.path, err)
 			}
 			r.synced = true
 		}
