@@ -223,7 +223,7 @@ func TestKeysOfATableAscend(t *testing.T) {
 			table.Add(r.Uint64() | high | 1)
 		}
 		got := slices.Collect(ascending(table.Slots))
-		require.Equal(t, table.Keys(), got)
+		require.Equal(t, keysOf(table), got)
 		for key := range ascending(table.Slots) { // may be left early
 			require.Equal(t, got[0], key)
 			break

@@ -2,7 +2,6 @@ package explore
 
 import (
 	"bytes"
-	"sync"
 	"sync/atomic"
 
 	"github.com/quorate/quorate/checker/internal/store"
@@ -47,23 +46,7 @@ func (w *worker[S]) insertExact(n int) (fresh uint64) {
 // the order in which they lie, which is much faster than to ask for the key of one
 // slot after the other.
 func (s *search[S]) refill() {
-	last := s.archive.Pages.Load()
-	var next atomic.Uint64
-	work := func() {
-		for {
-			number := next.Add(1)
-			if number > last {
-				return
-			}
-			s.refillPage(number)
-		}
-	}
-	var wg sync.WaitGroup
-	for range s.seen.Helpers(int(last)*store.GrowPart) - 1 {
-		wg.Go(work)
-	}
-	work()
-	wg.Wait()
+	s.seen.Share(1, int(s.archive.Pages.Load())+1, 1, func(number, _ int) { s.refillPage(uint64(number)) })
 }
 
 func (s *search[S]) refillPage(number uint64) {

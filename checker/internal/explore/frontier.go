@@ -51,7 +51,6 @@ type chunkPool struct {
 	most  int // bytes in memory, if there is a disk; 0: no limit
 	held  int
 	free  []*chunk
-	bare  []*chunk // without memory, for chunks on disk
 	slabs [][]uint64
 }
 
@@ -60,26 +59,14 @@ func chunkRoom(mostPacked int) int {
 	return min(max(chunkBytes, 4*mostPacked+7)&^7, slabBytes)
 }
 
-func newChunkPool(room int) *chunkPool { return &chunkPool{room: room, slab: slabBytes} }
-
-// get returns an empty chunk, or nil if there is none and no memory for more.
-func (p *chunkPool) get() *chunk {
+// get returns an empty chunk. If there is none and no memory for more, it returns nil,
+// unless it must have one.
+func (p *chunkPool) get(must bool) *chunk {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.free) == 0 && p.most > 0 && p.held+p.slab > p.most {
+	if len(p.free) == 0 && !must && p.most > 0 && p.held+p.slab > p.most {
 		return nil
 	}
-	return p.take()
-}
-
-// must is get, whatever it takes.
-func (p *chunkPool) must() *chunk {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.take()
-}
-
-func (p *chunkPool) take() *chunk {
 	if len(p.free) == 0 {
 		p.more()
 	}
@@ -89,42 +76,19 @@ func (p *chunkPool) take() *chunk {
 	return c
 }
 
-// put takes back a chunk that is no longer needed.
+// put takes back the memory of a chunk that is no longer needed; one on disk has none.
 func (p *chunkPool) put(c *chunk) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if c.file != nil {
-		p.bare = append(p.bare, c)
-	} else {
+	if c.file == nil {
 		p.free = append(p.free, c)
 	}
-}
-
-// moved takes the memory of a chunk whose bytes are on disk now, and returns what
-// stands for it.
-func (p *chunkPool) moved(c *chunk, file *store.SpillFile, part store.Piece) *chunk {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.bare) == 0 {
-		list := make([]chunk, 256)
-		for i := range list {
-			p.bare = append(p.bare, &list[i])
-		}
-	}
-	d := p.bare[len(p.bare)-1]
-	p.bare = p.bare[:len(p.bare)-1]
-	*d = chunk{base: c.base, n: c.n, file: file, part: part}
-	p.free = append(p.free, c)
-	return d
 }
 
 // more makes chunks of one slab of memory.
 func (p *chunkPool) more() {
 	if p.room == 0 {
-		list := make([]chunk, 256)
-		for i := range list {
-			p.free = append(p.free, &list[i])
-		}
+		p.free = append(p.free, new(chunk))
 		return
 	}
 	words := store.AllocWords(p.slab / 8)
@@ -138,14 +102,11 @@ func (p *chunkPool) more() {
 	}
 }
 
-// bytes is the memory of all chunks.
-func (p *chunkPool) bytes() uint64 { return uint64(p.held) }
-
 func (p *chunkPool) release() {
 	for _, s := range p.slabs {
 		store.FreeWords(s)
 	}
-	p.slabs, p.free, p.bare = nil, nil, nil
+	p.slabs, p.free = nil, nil
 }
 
 // spillBytes is how much of the frontier is written at once.
@@ -167,7 +128,8 @@ func (w *worker[S]) spillChunks() {
 	for i, c := range w.next[from:n] {
 		part := store.Piece{At: at, Size: uint32(len(c.data)), Sum: store.SumOf(c.data)}
 		at += int64(part.Size)
-		w.next[from+i] = w.run.chunks.moved(c, w.out, part)
+		w.next[from+i] = &chunk{base: c.base, n: c.n, file: w.out, part: part}
+		w.run.chunks.put(c)
 	}
 	w.spilled = n
 }

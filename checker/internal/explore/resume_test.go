@@ -67,12 +67,12 @@ func TestKeysOfACheckpointSpreadOut(t *testing.T) {
 			require.Less(t, farthest(table.Slots), 1000)
 		}}, 1<<12)
 		require.NoError(t, table.Restore(in, uint64(len(keys))))
-		require.Equal(t, keys, table.Keys())
+		require.Equal(t, keys, keysOf(table))
 		h := table.Handles[0]
 		for n := range uint64(100_000) { // goes on to grow as if they had been inserted
 			table.Insert(h, []uint64{n*store.Spread + 1})
 		}
-		assert.LessOrEqual(t, int64(len(table.Keys())), store.Room(len(table.Slots)))
+		assert.LessOrEqual(t, int64(len(keysOf(table))), store.Room(len(table.Slots)))
 		table.Free()
 	}
 	for n, want := range map[uint64]string{49_999: "one too many", 50_001: "1 keys are missing"} {
@@ -127,7 +127,7 @@ func TestKeysGoToDiskOnResume(t *testing.T) {
 	m, err := readManifest(dir)
 	require.NoError(t, err)
 	assert.Equal(t, m.Distinct, s.disk.runs.Len())
-	assert.Empty(t, s.seen.Keys())
+	assert.Empty(t, keysOf(s.seen))
 	assert.Zero(t, s.seen.Claimed.Load())
 }
 

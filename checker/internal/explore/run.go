@@ -200,7 +200,7 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 		first = 1 << opt.tableBits
 	}
 	s.mostPacked = store.Codec[S]{}.Most()
-	s.chunks = newChunkPool(chunkRoom(s.mostPacked))
+	s.chunks = &chunkPool{room: chunkRoom(s.mostPacked), slab: slabBytes}
 	if opt.Mem > 0 {
 		budget, err := store.NewBudget(opt.Mem, opt.workers(), s.chunks.room)
 		if err != nil {

@@ -3,6 +3,7 @@ package explore
 import (
 	"math/bits"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -98,4 +99,9 @@ func TestHashSeesEveryByte(t *testing.T) {
 			}
 		}
 	}
+}
+
+// keysOf gives all keys of a table in ascending order.
+func keysOf(t *store.Table) []uint64 {
+	return slices.DeleteFunc(slices.Sorted(slices.Values(t.Slots)), func(key uint64) bool { return key == 0 })
 }

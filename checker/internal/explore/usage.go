@@ -3,7 +3,7 @@ package explore
 import "github.com/quorate/quorate/checker/report"
 
 func (s *search[S]) noteMemory() {
-	now := report.Memory{Tables: s.seen.Bytes(), Frontier: s.chunks.bytes()}
+	now := report.Memory{Tables: s.seen.Bytes(), Frontier: uint64(s.chunks.held)}
 	if s.seenToo != nil {
 		now.Tables += s.seenToo.Bytes()
 	}

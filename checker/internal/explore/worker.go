@@ -212,9 +212,9 @@ func (w *worker[S]) openChunk() {
 	if n := len(w.spare); n > 0 {
 		w.cur, w.spare = w.spare[n-1], w.spare[:n-1]
 		w.cur.n, w.cur.data = 0, w.cur.data[:0]
-	} else if w.cur = w.run.chunks.get(); w.cur == nil {
+	} else if w.cur = w.run.chunks.get(false); w.cur == nil {
 		w.spillChunks()
-		w.cur = w.run.chunks.must()
+		w.cur = w.run.chunks.get(true)
 	}
 	w.cur.base = store.MakeOrdinal(w.id, uint32(w.log.Used))
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
-	"unsafe"
 )
 
 // In an exact search a slot of the table holds the place of a packed state, below
@@ -29,7 +28,6 @@ type Archive struct {
 	mu    sync.Mutex
 	dir   [1 << (placeBits - PageShift - 10)]*[1 << 10]*StatePage
 	Pages atomic.Uint64 // in use; number 0 is not, so that no place is 0
-	words [][]uint64
 }
 
 type StatePage struct {
@@ -55,9 +53,7 @@ func (a *Archive) Add() uint64 {
 	if a.dir[number>>10] == nil {
 		a.dir[number>>10] = new([1 << 10]*StatePage)
 	}
-	words := AllocWords(StateRoom / 8)
-	a.words = append(a.words, words)
-	a.dir[number>>10][number&(1<<10-1)] = &StatePage{Bytes: (*[StateRoom]byte)(unsafe.Pointer(&words[0]))}
+	a.dir[number>>10][number&(1<<10-1)] = &StatePage{Bytes: (*[StateRoom]byte)(BytesOfWords(AllocWords(StateRoom / 8)))}
 	a.Pages.Store(number)
 	return number
 }
@@ -65,10 +61,9 @@ func (a *Archive) Add() uint64 {
 func (a *Archive) Bytes() uint64 { return a.Pages.Load() * StateRoom }
 
 func (a *Archive) Free() {
-	for _, w := range a.words {
-		FreeWords(w)
+	for i := range a.Pages.Swap(0) {
+		FreeWords(wordsOfBytes(a.Page(i + 1).Bytes[:]))
 	}
-	a.words = nil
 }
 
 // AddExact inserts a place unless there is one of the same state.

@@ -3,7 +3,6 @@ package store
 import (
 	"math/bits"
 	"runtime"
-	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -64,12 +63,6 @@ func (t *Table) extend(n int) {
 	t.Slots = slots
 }
 
-// Helpers is the number of goroutines that share a pass over the table. Whoever
-// has the handles of all workers has their cores too.
-func (t *Table) Helpers(work int) int {
-	return max(1, min(len(t.Handles), runtime.GOMAXPROCS(0), work/GrowPart))
-}
-
 const GrowPart = 1 << 16 // slots that a helper takes at once
 
 // spreadOut moves the keys of the first old slots to their places in all of them,
@@ -90,7 +83,7 @@ func (t *Table) spreadOut(old int) {
 	top := old // from here on every key is at its new place
 	for top > LeastSlots/4 {
 		from := Home(leastAt(top, n), old) // keys from there on have places from top on
-		t.share(from, top, func(first, end int) {
+		t.Share(from, top, GrowPart, func(first, end int) {
 			// The places that no key of another part has.
 			low, high := max(top, Home(leastAt(first, old), n)), n
 			if end < old {
@@ -145,35 +138,24 @@ next:
 	return rest
 }
 
-// share has helpers work on parts of what is between from and to.
-func (t *Table) share(from, to int, work func(first, end int)) {
+// Share has helpers work on what is between from and to, in parts of a size. Whoever has
+// the handles of all workers has their cores too.
+func (t *Table) Share(from, to, size int, work func(first, end int)) {
 	var next atomic.Int64
 	next.Store(int64(from))
 	all := func() {
 		for {
-			at := int(next.Add(GrowPart)) - GrowPart
+			at := int(next.Add(int64(size))) - size
 			if at >= to {
 				return
 			}
-			work(at, min(at+GrowPart, to))
+			work(at, min(at+size, to))
 		}
 	}
 	var wg sync.WaitGroup
-	for range t.Helpers(to-from) - 1 {
+	for range min(len(t.Handles), runtime.GOMAXPROCS(0), (to-from)/size) - 1 {
 		wg.Go(all)
 	}
 	all()
 	wg.Wait()
-}
-
-// Keys gives all keys in ascending order, for tests and small tables.
-func (t *Table) Keys() []uint64 {
-	var keys []uint64
-	for _, key := range t.Slots {
-		if key != 0 {
-			keys = append(keys, key)
-		}
-	}
-	slices.Sort(keys)
-	return keys
 }

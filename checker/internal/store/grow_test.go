@@ -48,11 +48,11 @@ func TestTableGrowsInPlace(t *testing.T) {
 					}
 					slices.Sort(want)
 					table.GrowTo(n * percent / 100)
-					require.Equal(t, want, table.Keys())
+					require.Equal(t, want, keysOf(table))
 					for _, k := range want {
 						require.False(t, table.Add(k), "%x is not found from its place on", k)
 					}
-					assert.Len(t, table.Keys(), len(want))
+					assert.Len(t, keysOf(table), len(want))
 				})
 			}
 		}
@@ -70,4 +70,9 @@ func TestScrambleIsABijection(t *testing.T) {
 		require.Equal(t, fp, back^back>>32)
 	}
 	assert.Zero(t, Scramble(0))
+}
+
+// keysOf gives all keys of a table in ascending order.
+func keysOf(t *Table) []uint64 {
+	return slices.DeleteFunc(slices.Sorted(slices.Values(t.Slots)), func(key uint64) bool { return key == 0 })
 }

@@ -2,8 +2,4 @@
 
 package store
 
-import "syscall"
-
-const noReserve = syscall.MAP_NORESERVE
-
 func advise([]byte) {}

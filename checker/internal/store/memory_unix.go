@@ -7,7 +7,6 @@ import (
 	"os"
 	"sync"
 	"syscall"
-	"unsafe"
 )
 
 // AllocWords gives n zero words outside the heap, so that the collector does
@@ -19,7 +18,7 @@ func AllocWords(n int) []uint64 {
 		panic(&Fault{fmt.Errorf("map %d bytes of memory: %w", n*8, err)})
 	}
 	advise(b)
-	return unsafe.Slice((*uint64)(unsafe.Pointer(&b[0])), n)
+	return wordsOfBytes(b)
 }
 
 // spareBytes of the addresses that a process may have (ulimit -v) are left to Go: its heap takes
@@ -29,7 +28,7 @@ const spareBytes = 192 << 20
 
 func mapBytes(n, protection, flags int) ([]byte, error) {
 	flags |= syscall.MAP_ANON | syscall.MAP_PRIVATE
-	room, err := syscall.Mmap(-1, 0, n+spareBytes, syscall.PROT_NONE, flags|noReserve)
+	room, err := syscall.Mmap(-1, 0, n+spareBytes, syscall.PROT_NONE, flags|syscall.MAP_NORESERVE)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +38,7 @@ func mapBytes(n, protection, flags int) ([]byte, error) {
 
 func FreeWords(w []uint64) {
 	if len(w) > 0 {
-		_ = syscall.Munmap(unsafe.Slice((*byte)(unsafe.Pointer(&w[0])), len(w)*8))
+		_ = syscall.Munmap(BytesOfWords(w))
 	}
 }
 
@@ -76,7 +75,7 @@ func (r *Region) Extend(n int) ([]uint64, error) {
 		r.usable = need
 		advise(r.reserved[:need])
 	}
-	return unsafe.Slice((*uint64)(unsafe.Pointer(&r.reserved[0])), n), nil
+	return wordsOfBytes(r.reserved[:n*8]), nil
 }
 
 // reserve finds a range for at least need bytes, and moves what there is to it.
@@ -86,7 +85,7 @@ func (r *Region) reserve(need int) error {
 		size = need
 	}
 	for ; ; size = max(size/4, need) {
-		b, err := mapBytes(size, syscall.PROT_NONE, noReserve)
+		b, err := mapBytes(size, syscall.PROT_NONE, syscall.MAP_NORESERVE)
 		if err != nil && size > need {
 			continue
 		}

@@ -103,15 +103,13 @@ func appendFar(b []byte, step uint64, edge uint32) []byte {
 func (l *ParentLog) turn() {
 	if l.page != nil {
 		l.ended = append(l.ended, Piece{l.size - int64(len(l.page)), uint32(len(l.page)), SumOf(l.page)})
-	}
-	if l.page != nil && l.File != nil {
-		if err := l.File.Write(l.page); err != nil {
-			panic(&Fault{err})
+		if l.File != nil {
+			if err := l.File.Write(l.page); err != nil {
+				panic(&Fault{err})
+			}
+			l.page = l.page[:0]
+			return
 		}
-		l.page = l.page[:0]
-		return
-	}
-	if l.page != nil {
 		l.full = append(l.full, l.page)
 	}
 	l.page = BytesOfWords(AllocWords(logPage / 8))[:0]
@@ -177,19 +175,22 @@ func (l *ParentLog) read(from, to int64) ([]byte, error) {
 		return cmp.Compare(p.At+int64(p.Size), from+1)
 	})
 	for i := first; i < len(l.ended) && l.ended[i].At < to; i++ {
-		page := []byte(nil)
-		if l.File == nil {
-			page = l.full[i]
-		} else {
-			var err error
-			if page, err = l.File.Read(nil, l.ended[i]); err != nil {
-				return nil, err
-			}
+		page, err := l.endedPage(i, nil)
+		if err != nil {
+			return nil, err
 		}
 		take(page, l.ended[i].At)
 	}
 	take(l.page, l.size-int64(len(l.page)))
 	return b, nil
+}
+
+// endedPage gives a page before the last, read into dst if it is on disk.
+func (l *ParentLog) endedPage(i int, dst []byte) ([]byte, error) {
+	if l.File == nil {
+		return l.full[i], nil
+	}
+	return l.File.Read(dst, l.ended[i])
 }
 
 // Bytes is the memory that the log takes.
@@ -219,17 +220,11 @@ func (l *ParentLog) Save(w *bufio.Writer) error {
 			return err
 		}
 	}
-	var buffer []byte
-	for i, p := range l.ended {
-		page := []byte(nil)
-		if l.File == nil {
-			page = l.full[i]
-		} else {
-			var err error
-			if page, err = l.File.Read(buffer, p); err != nil {
-				return err
-			}
-			buffer = page
+	buffer := make([]byte, logPage)
+	for i := range l.ended {
+		page, err := l.endedPage(i, buffer)
+		if err != nil {
+			return err
 		}
 		if _, err := w.Write(page); err != nil {
 			return err
@@ -252,21 +247,17 @@ func (l *ParentLog) Restore(r *bufio.Reader) error {
 			return err
 		}
 	}
-	for _, size := range sizes {
+	for l.size < int64(head[1]) {
+		size := int64(head[1]) - l.size // of the last page
+		if len(sizes) > 0 {
+			size, sizes = int64(sizes[0]), sizes[1:]
+		}
 		l.turn()
 		l.page = l.page[:size]
 		if _, err := io.ReadFull(r, l.page); err != nil {
 			return err
 		}
-		l.size += int64(size)
-	}
-	if rest := int64(head[1]) - l.size; rest > 0 {
-		l.turn()
-		l.page = l.page[:rest]
-		if _, err := io.ReadFull(r, l.page); err != nil {
-			return err
-		}
-		l.size += rest
+		l.size += size
 	}
 	return nil
 }
