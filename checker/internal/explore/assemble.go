@@ -3,7 +3,7 @@ package explore
 import (
 	"fmt"
 	"math"
-	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -58,7 +58,7 @@ func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
 func (s *search[S]) result() (*report.Result, error) {
 	r := &report.Result{
 		LimitedBy: s.limitedBy, Partial: s.partial, Exact: s.opt.Exact, Memory: s.memory, TableBytes: s.memory.Tables,
-		Distinct: s.distinct(), Initial: s.initial, Depth: s.depth, Widest: s.widest, Levels: s.levels, Workers: len(s.workers),
+		Distinct: s.distinct(), Initial: s.levels[0], Depth: s.depth, Widest: slices.Max(s.levels), Levels: s.levels, Workers: len(s.workers),
 	}
 	totals := s.totals()
 	totals.fill(r, s.info, s.began)
@@ -98,25 +98,16 @@ func (s *search[S]) result() (*report.Result, error) {
 func (s *search[S]) judge(r *report.Result) error {
 	known := s.known & s.selected
 	r.Properties = verdicts(s.info, s.selected, known, s.reached, s.limitedBy != "" || s.endedByViolation())
-	if known == 0 {
-		return nil
-	}
-	r.Status = report.Violated
-	for _, set := range []contract.Props{known &^ s.restating, known & s.restating} {
-		for ; set != 0; set &= set - 1 {
-			i := bits.TrailingZeros64(uint64(set))
-			if i >= len(s.info.Properties) {
-				return fmt.Errorf("%s: property %d is violated and has no name", s.info.Name, i)
-			}
-			trace, err := s.Trace(s.found[i].ref)
-			if err != nil {
-				return err
-			}
-			if s.opt.Explain {
-				noteOneShort(s.workers[0].spec, trace)
-			}
-			r.Violations = append(r.Violations, violation(s.workers[0].spec, i, trace))
+	for i := range each(known&^s.restating, known&s.restating) {
+		r.Status = report.Violated
+		if i >= len(s.info.Properties) {
+			return fmt.Errorf("%s: property %d is violated and has no name", s.info.Name, i)
 		}
+		trace, err := s.Trace(s.found[i].Ref)
+		if err != nil {
+			return err
+		}
+		r.Violations = append(r.Violations, violation(s.workers[0].spec, i, trace))
 	}
 	return nil
 }
@@ -147,16 +138,12 @@ func verdicts(info *contract.Info, selected, known, reached contract.Props, earl
 }
 
 func (s *search[S]) judgeGoal(r *report.Result) error {
-	if s.known == 0 {
-		if r.Status != report.Limit {
-			r.Status = report.Absent
-		}
-		return nil
+	if r.Status != report.Limit {
+		r.Status = report.Absent
 	}
-	r.Status = report.Found
-	for known := s.known; known != 0; known &= known - 1 {
-		i := bits.TrailingZeros64(uint64(known))
-		trace, err := s.Trace(s.found[i].ref)
+	for i := range each(s.known) {
+		r.Status = report.Found
+		trace, err := s.Trace(s.found[i].Ref)
 		if err != nil {
 			return err
 		}

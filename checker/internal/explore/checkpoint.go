@@ -2,6 +2,7 @@ package explore
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 	"unsafe"
@@ -59,13 +61,11 @@ type manifest struct {
 	Depth          int
 	Levels         []uint64
 	Known, Reached contract.Props
-	Found          [64]storedFinding
+	Found          [64]finding
 	DeadEnd        deadEnd
 	Chunks         int
 	ArchivePages   uint64
 }
-
-type storedFinding struct{ FP, Tie, Ref uint64 }
 
 // maxManifest is more than a manifest can have: some numbers for each level, file and action.
 const maxManifest = 64 << 20
@@ -256,14 +256,11 @@ func (m *manifest) dir() string { return fmt.Sprintf("checkpoint-%06d", m.Number
 func (s *search[S]) manifest() *manifest {
 	m := &manifest{
 		Format: checkpointFormat, Model: s.identity(), Number: s.number + 1, Workers: len(s.workers) + len(s.others),
-		Elapsed: time.Since(s.began), Initial: s.initial, Widest: s.widest, Depth: s.depth, Levels: s.levels,
+		Elapsed: time.Since(s.began), Initial: s.levels[0], Widest: slices.Max(s.levels), Depth: s.depth, Levels: s.levels,
 		Known: s.known, Reached: s.reached, Chunks: len(s.level), Distinct: s.distinct(),
-		DeadEnd: s.deadEnd(), totals: s.totals(),
+		DeadEnd: s.deadEnd(), totals: s.totals(), Found: s.found,
 	}
 	_, m.Unreduced = s.orbits()
-	for i, f := range s.found {
-		m.Found[i] = storedFinding{f.fp, f.tie, uint64(f.ref)}
-	}
 	if s.archive != nil {
 		m.ArchivePages = s.archive.Pages.Load()
 	}
@@ -347,16 +344,13 @@ func merged(a, b iter.Seq[uint64]) iter.Seq[uint64] {
 
 // saveLevel writes the chunks of the level that is next to be expanded.
 func (s *search[S]) saveLevel(w *bufio.Writer) error {
-	var buffer []byte
+	buffer := make([]byte, s.chunks.room)
 	for _, c := range s.level {
 		var data []byte // of an exact search: none, place says where it is
 		if s.archive == nil {
 			var err error
 			if data, err = c.load(buffer); err != nil {
 				return err
-			}
-			if c.file != nil {
-				buffer = data
 			}
 		}
 		if err := binary.Write(w, binary.LittleEndian, []uint64{uint64(c.base), uint64(c.n), c.place, uint64(len(data))}); err != nil {
@@ -376,33 +370,13 @@ func writePart(path string, fill func(w *bufio.Writer) error) (part, error) {
 		return part{}, err
 	}
 	defer f.Close()
-	sum := &summing{w: f}
-	w := bufio.NewWriterSize(sum, 1<<20)
-	err = fill(w)
-	if err == nil {
-		err = w.Flush()
+	sum := crc32.New(store.Castagnoli)
+	w := bufio.NewWriterSize(io.MultiWriter(f, sum), 1<<20)
+	if err := cmp.Or(fill(w), w.Flush()); err != nil {
+		return part{}, err
 	}
-	if err == nil {
-		err = durable.sync(f)
-	}
-	if err == nil {
-		err = f.Close()
-	}
-	return part{filepath.Base(path), sum.size, sum.sum}, err
-}
-
-// summing counts and sums what goes through it.
-type summing struct {
-	w    io.Writer
-	size int64
-	sum  uint32
-}
-
-func (s *summing) Write(b []byte) (int, error) {
-	n, err := s.w.Write(b)
-	s.size += int64(n)
-	s.sum = crc32.Update(s.sum, store.Castagnoli, b[:n])
-	return n, err
+	size, err := f.Seek(0, io.SeekCurrent)
+	return part{filepath.Base(path), size, sum.Sum32()}, cmp.Or(err, durable.sync(f), f.Close())
 }
 
 // write puts the manifest in its place.
@@ -469,14 +443,13 @@ func (p part) check(dir string) error {
 		return err
 	}
 	defer f.Close()
-	sum := &summing{w: io.Discard}
-	if _, err := io.Copy(sum, f); err != nil {
+	sum := crc32.New(store.Castagnoli)
+	switch size, err := io.Copy(sum, f); {
+	case err != nil:
 		return fmt.Errorf("%s: %w", path, err)
-	}
-	switch {
-	case sum.size != p.Size:
-		return fmt.Errorf("%s: it has %d bytes, and had %d when it was written", path, sum.size, p.Size)
-	case sum.sum != p.Sum:
+	case size != p.Size:
+		return fmt.Errorf("%s: it has %d bytes, and had %d when it was written", path, size, p.Size)
+	case sum.Sum32() != p.Sum:
 		return fmt.Errorf("%s: it is damaged", path)
 	}
 	return nil

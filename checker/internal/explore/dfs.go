@@ -150,15 +150,14 @@ func (d *dive[S]) push(depth uint32) (fresh int) {
 		if violated &^= d.known; violated != 0 {
 			d.note(violated, k.Edge)
 		}
-		if d.seen.Values == nil {
-			if isNew {
-				d.stack.Push(Entry[S]{State: k.State, Fp: k.Fp, Edge: k.Edge, Depth: depth})
+		wanted := isNew
+		if d.seen.Values != nil {
+			if old := d.seen.Value(place); isNew || depth < old&depthOf {
+				d.seen.SetValue(place, depth|old&^depthOf)
+				wanted = true
 			}
-			continue
 		}
-		old := d.seen.Value(place)
-		if isNew || depth < old&depthOf {
-			d.seen.SetValue(place, depth|old&^depthOf)
+		if wanted {
 			d.stack.Push(Entry[S]{State: k.State, Fp: k.Fp, Edge: k.Edge, Depth: depth})
 		}
 	}
@@ -167,10 +166,8 @@ func (d *dive[S]) push(depth uint32) (fresh int) {
 
 func (d *dive[S]) note(violated contract.Props, edge uint32) {
 	edges := append(d.stack.Path(), edge)
-	for i := range d.found {
-		if violated>>i&1 == 1 {
-			d.found[i] = edges
-		}
+	for i := range each(violated) {
+		d.found[i] = edges
 	}
 	d.known |= violated
 	d.done = violated&^d.Restating != 0 && !d.opt.KeepGoing
@@ -187,18 +184,13 @@ func (d *dive[S]) result(initial int) (*report.Result, error) {
 	}
 	d.tell(r, d.began)
 	r.Properties = verdicts(d.Info, d.Selected, d.known, d.reached, d.limitedBy != "" || d.done)
-	for _, set := range []contract.Props{d.known &^ d.Restating, d.known & d.Restating} {
-		for i := range d.Info.Properties {
-			if set>>i&1 == 0 {
-				continue
-			}
-			r.Status = report.Violated
-			v, err := d.Violation(i, d.found[i])
-			if err != nil {
-				return nil, err
-			}
-			r.Violations = append(r.Violations, v)
+	known := d.known & (1<<len(d.Info.Properties) - 1)
+	for i := range each(known&^d.Restating, known&d.Restating) {
+		v, err := d.Violation(i, d.found[i])
+		if err != nil {
+			return nil, err
 		}
+		r.Status, r.Violations = report.Violated, append(r.Violations, v)
 	}
 	return r, nil
 }

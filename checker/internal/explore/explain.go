@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// explain says what a result covers. The tallies are those of the workers; nil: nobody
-// counted.
+// explain says what a result covers, and notes in its counterexamples what was one condition
+// short. The tallies are those of the workers; nil: nobody counted.
 func explain[S any](spec Spec[S], opt *Options, selected contract.Props, r *report.Result, tallies []*cutTally[S]) *report.Explanation {
 	info := spec.Info()
 	x := &report.Explanation{Hides: info.Hides, Counted: len(tallies) > 0}
@@ -43,6 +43,9 @@ func explain[S any](spec Spec[S], opt *Options, selected contract.Props, r *repo
 			never.Why = e.Unoffered(contract.ActionID(i))
 		}
 		x.Never = append(x.Never, never)
+	}
+	for _, v := range r.Violations {
+		noteOneShort(spec, v.Trace)
 	}
 	x.Notes = notes(info, opt, selected, r)
 	return x

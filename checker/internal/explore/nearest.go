@@ -96,10 +96,8 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 	var order []int
 	missing := wanted
 	s.run(func(k *Kid[S], way store.Ref, _, reached contract.Props) (follow, more bool) {
-		for i := range s.Info.Properties {
-			if (reached|k.Reached)&missing>>i&1 == 1 {
-				ways[i], order, missing = way, append(order, i), missing&^(1<<i)
-			}
+		for i := range each((reached | k.Reached) & missing) {
+			ways[i], order, missing = way, append(order, i), missing&^(1<<i)
 		}
 		return true, missing != 0
 	})

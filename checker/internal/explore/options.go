@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"iter"
+	"math/bits"
 	"os"
 	"runtime"
 	"slices"
@@ -148,4 +150,17 @@ func restating(info *contract.Info) (set contract.Props) {
 		}
 	}
 	return set
+}
+
+// each gives the numbers of the properties of some sets, set by set.
+func each(sets ...contract.Props) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for _, set := range sets {
+			for ; set != 0; set &= set - 1 {
+				if !yield(bits.TrailingZeros64(uint64(set))) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -137,12 +137,13 @@ func (s *search[S]) reportProgress() (stop func()) {
 		}
 		distinct := s.distinctNow()
 		perSecond, newPerSecond := rate.Read(now, generated), fresh.Read(now, distinct)
-		text := ""
+		level, width, text := 0, uint64(0), ""
 		if levels := s.levelsNow.Load(); levels != nil {
-			text = forecastText(*levels, distinct, newPerSecond)
+			level = len(*levels)
+			width, text = (*levels)[level-1], forecastText(*levels, distinct, newPerSecond)
 		}
 		return fmt.Sprintf("%s: level %d of %s states, %s distinct, %s generated, %s/s%s, %.0f s%s",
-			s.info.Name, s.depthNow.Load(), Round(float64(s.widthNow.Load())), Round(float64(distinct)),
+			s.info.Name, level, Round(float64(width)), Round(float64(distinct)),
 			Round(float64(generated)), Round(perSecond), MemoryText(), now.Sub(s.began).Seconds(), text)
 	})
 }

@@ -35,7 +35,6 @@ func (s *search[S]) resume() (more bool, err error) {
 	if err := s.line(); err != nil {
 		return false, err
 	}
-	s.levelSize = len(s.level)
 	s.saved = time.Now()
 	s.last = &report.SavedAt{Dir: s.opt.Resume, Depth: m.Depth, Distinct: m.Distinct}
 	s.limitedBy = s.limit(m.Distinct)
@@ -45,16 +44,13 @@ func (s *search[S]) resume() (more bool, err error) {
 // count takes over what was counted. Worker 0 gets the counts of all.
 func (s *search[S]) count(m *manifest) {
 	w := s.workers[0]
-	s.number, s.initial, s.widest, s.depth, s.levels = m.Number, m.Initial, m.Widest, m.Depth, m.Levels
+	s.number, s.depth, s.levels, s.found = m.Number, m.Depth, m.Levels, m.Found
 	s.known, s.reached, s.began = m.Known, m.Reached, time.Now().Add(-m.Elapsed)
-	for i, f := range m.Found {
-		s.found[i] = finding{fp: f.FP, tie: f.Tie, ref: store.Ref(f.Ref)}
-	}
 	w.generated, w.projected, w.stuck, w.stopped = m.Generated, m.Projected, m.Stuck, m.Stopped
 	w.deadEnd, s.stoodFor = m.DeadEnd, m.Unreduced
 	w.sink.fired, w.sink.Within, w.bits = m.Fired, m.Within, m.Bits
 	w.generatedNow.Store(w.generated)
-	s.depthNow.Store(uint64(m.Depth))
+	s.levelsNow.Store(&m.Levels)
 }
 
 func (s *search[S]) readParts(m *manifest, dir string) error {

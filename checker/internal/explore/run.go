@@ -44,9 +44,6 @@ func Run[S any](spec Spec[S], opt Options) (*report.Result, error) {
 	if err != nil || !opt.Explain {
 		return r, err
 	}
-	for i := range r.Violations {
-		noteOneShort(spec, r.Violations[i].Trace)
-	}
 	selected, err := opt.selected(spec.Info())
 	r.Explanation = explain[S](spec, &opt, selected, r, nil)
 	return r, err
@@ -80,28 +77,24 @@ type search[S any] struct {
 	known      contract.Props // violated on an earlier level
 	found      [64]finding
 	reached    contract.Props
-	initial    uint64
 	depth      int
-	widest     uint64
 	levels     []uint64
 	levelsNow  atomic.Pointer[[]uint64] // for the progress report
 	began      time.Time
 	limitedBy  string
 	partial    bool
 
-	level     []*chunk
-	shares    [2][]share // of the chunks in memory, and of those on disk
-	taken     atomic.Int64
-	halt      atomic.Bool
-	overfull  atomic.Bool
-	levelSize int
+	level    []*chunk
+	shares   [2][]share // of the chunks in memory, and of those on disk
+	taken    atomic.Int64
+	halt     atomic.Bool
+	overfull atomic.Bool
 	// for stop
 	levelBegan, sizeNow atomic.Int64
-	// of the level being expanded, for the progress report
-	depthNow, widthNow atomic.Uint64
-	ended              context.Context
-	failure            error
-	failed             sync.Once
+
+	ended   context.Context
+	failure error
+	failed  sync.Once
 }
 
 func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (result *report.Result, err error) {
@@ -165,8 +158,7 @@ func (s *search[S]) begin() (more bool, err error) {
 	if err := s.settleLevel(); err != nil {
 		return false, err
 	}
-	s.initial = w.log.Used
-	if s.initial == 0 {
+	if w.log.Used == 0 {
 		return false, fmt.Errorf("%s has no initial state", s.info.Name)
 	}
 	return s.nextLevel()
@@ -208,16 +200,12 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 		}
 		first = min(first, budget.Slots)
 	}
-	if opt.Exact {
-		if err := CheckPlain[S](); err != nil {
-			return nil, err
-		}
-		s.archive = &store.Archive{}
-		s.chunks.room = 0
+	if err := CheckPlain[S](); opt.Exact && err != nil {
+		return nil, err
 	}
 	s.seen = store.NewTable(first)
 	if opt.Exact {
-		s.seen.Refill = s.refill
+		s.archive, s.chunks.room, s.seen.Refill = &store.Archive{}, 0, s.refill
 	}
 	if opt.Projected {
 		s.seenToo = store.NewTable(first)
@@ -288,21 +276,16 @@ func (s *search[S]) nextLevel() (bool, error) {
 	s.collectFindings()
 	if width > 0 {
 		s.depth++
-		s.widest = max(s.widest, width)
 		s.levels = append(s.levels, width)
-		levels := s.levels
-		s.levelsNow.Store(&levels)
-		s.depthNow.Store(uint64(s.depth))
-		s.widthNow.Store(width)
+		s.levelsNow.Store(new(s.levels))
 	}
-	if s.halt.Load() && s.taken.Load() < int64(s.levelSize) {
+	if s.halt.Load() && s.taken.Load() < s.sizeNow.Load() {
 		s.partial = true
 		s.limitedBy = "canceled"
 		if s.overfull.Load() {
 			s.limitedBy = "states"
 		}
 	}
-	s.levelSize = len(s.level)
 	if s.partial || s.endedByViolation() || width == 0 {
 		return false, nil
 	}
@@ -333,10 +316,7 @@ func (s *search[S]) limit(distinct uint64) string {
 func (s *search[S]) collectFindings() {
 	var now contract.Props
 	for _, w := range s.workers {
-		for p := range 64 {
-			if w.foundNow>>p&1 == 0 {
-				continue
-			}
+		for p := range each(w.foundNow) {
 			if now>>p&1 == 0 || w.findings[p].less(s.found[p]) {
 				s.found[p] = w.findings[p]
 			}

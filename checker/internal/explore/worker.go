@@ -62,18 +62,14 @@ type worker[S any] struct {
 
 // finding is a violation: the fingerprint of the state, that of the state
 // before it if the step counts too, and how it was reached. Of several in one
-// level the least is kept, so that it does not matter who finds which first.
+// level the least is kept, so that it does not matter who finds which first. A checkpoint
+// has it by these names.
 type finding struct {
-	fp, tie uint64
-	ref     store.Ref
+	FP, Tie uint64
+	Ref     store.Ref
 }
 
-func (f finding) less(g finding) bool {
-	if f.fp != g.fp {
-		return f.fp < g.fp
-	}
-	return f.tie < g.tie
-}
+func (f finding) less(g finding) bool { return f.FP < g.FP || f.FP == g.FP && f.Tie < g.Tie }
 
 func (w *worker[S]) fingerprint(s *S) uint64 { return fingerprint(w.finger, s) }
 
@@ -229,7 +225,7 @@ func (w *worker[S]) closeChunk() {
 func (w *worker[S]) check(s *S, fp uint64, r store.Ref, hint uint32) {
 	if w.run.goal != nil {
 		if answers := w.run.goal(s); answers != 0 {
-			w.note(answers, finding{fp: fp, ref: r})
+			w.note(answers, finding{FP: fp, Ref: r})
 		}
 		return
 	}
@@ -241,7 +237,7 @@ func (w *worker[S]) check(s *S, fp uint64, r store.Ref, hint uint32) {
 	}
 	w.sink.reached |= reached
 	if violated != 0 {
-		w.note(violated, finding{fp: fp, ref: r})
+		w.note(violated, finding{FP: fp, Ref: r})
 	}
 }
 
@@ -255,7 +251,7 @@ func (w *worker[S]) stepViolates(violated contract.Props, fp uint64, process int
 	if k.current != nil {
 		tie = store.Mix(tie^w.fingerprint(k.current), store.HashK3)
 	}
-	w.note(violated, finding{fp: fp, tie: tie, ref: store.MakeRef(k.parent, k.Edge)})
+	w.note(violated, finding{FP: fp, Tie: tie, Ref: store.MakeRef(k.parent, k.Edge)})
 }
 
 func (w *worker[S]) note(violated contract.Props, f finding) {
