@@ -180,16 +180,10 @@ func (l *liveRun[S]) refuse(opt *explore.Options) error {
 
 // boundBit finds a bound or budget by name; "messages" is MaxInFlight.
 func (l *liveRun[S]) boundBit(name string) (int, bool) {
-	if i := slices.Index(l.info.Bounds, name); i >= 0 {
-		return i, true
-	}
-	for i, b := range l.info.Budgets {
-		if i > 0 && b.Name == name {
-			return explore.BudgetBit + i, true
+	for _, limit := range explore.Limits(l.info) {
+		if limit.Name == name {
+			return limit.Bit, true
 		}
-	}
-	if name == "messages" && l.info.MaxInFlight > 0 {
-		return explore.InFlightBit, true
 	}
 	return 0, false
 }

@@ -43,7 +43,10 @@ func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
 	for i, name := range info.Actions {
 		r.Actions[i] = report.ActionCount{Name: name, Fired: c.Fired[i], Within: c.Within[i]}
 	}
-	r.Bounds = boundCounts(info, &c.Bits)
+	for _, l := range Limits(info) {
+		l.States = c.Bits[l.Bit]
+		r.Bounds = append(r.Bounds, l.BoundCount)
+	}
 	if !r.Exact {
 		r.Omission = Omissions(r.Distinct, r.Generated)
 	}
@@ -155,22 +158,24 @@ func (s *search[S]) judgeGoal(r *report.Result) error {
 	return nil
 }
 
-func boundCounts(info *contract.Info, bitten *[BoundBits]uint64) []report.BoundCount {
-	var list []report.BoundCount
+// Limit is a bound of a model, a budget, or the room for messages, and its bit in Sink.Met.
+type Limit struct {
+	report.BoundCount
+	Bit int
+}
+
+// Limits are those of a model, in the order of Result.Bounds.
+func Limits(info *contract.Info) (list []Limit) {
 	for i, name := range info.Bounds {
-		list = append(list, report.BoundCount{Name: name, Kind: "bound", States: bitten[i]})
+		list = append(list, Limit{report.BoundCount{Name: name, Kind: "bound"}, i})
 	}
 	for i, b := range info.Budgets {
 		if i > 0 {
-			list = append(list, report.BoundCount{
-				Name: b.Name, Kind: "budget", Limit: int(b.Limit), States: bitten[BudgetBit+i],
-			})
+			list = append(list, Limit{report.BoundCount{Name: b.Name, Kind: "budget", Limit: int(b.Limit)}, BudgetBit + i})
 		}
 	}
 	if info.MaxInFlight > 0 {
-		list = append(list, report.BoundCount{
-			Name: "messages", Kind: "in flight", Limit: info.MaxInFlight, States: bitten[InFlightBit],
-		})
+		list = append(list, Limit{report.BoundCount{Name: "messages", Kind: "in flight", Limit: info.MaxInFlight}, InFlightBit})
 	}
 	return list
 }
@@ -179,10 +184,6 @@ func boundCounts(info *contract.Info, bitten *[BoundBits]uint64) []report.BoundC
 // another: each of the generated states that is not new had the chance to be
 // new and be taken for an old one. It is TLC's optimistic estimate.
 func Omissions(distinct, generated uint64) float64 {
-	repeated := float64(0)
-	if generated > distinct {
-		repeated = float64(generated - distinct)
-	}
-	n := float64(distinct)
+	n, repeated := float64(distinct), float64(max(generated, distinct)-distinct)
 	return (n*n/2 + n*repeated) / (1 << 63) / 2
 }

@@ -16,6 +16,9 @@ type Attempter[S any] interface {
 	// Attempts calls yield for each instance of an action in s, with the text of the
 	// message that it would take.
 	Attempts(s *S, a contract.ActionID, yield func(process int, message string, at *contract.Attempt))
+	// cuts calls yield for each step of s that nothing but a limit of the model keeps from
+	// being taken, with the bit of that limit. The same pair may come several times.
+	cuts(s *S, yield func(limit int, a contract.ActionID))
 }
 
 // Names of what keeps a step from being taken that is neither a guard nor a bound of
@@ -24,8 +27,6 @@ const (
 	refusedInFlight   = "messages in flight"
 	refusedConnection = "connection in use"
 )
-
-func refusedBudget(b contract.BudgetInfo) string { return "budget of " + b.Name }
 
 func (s *interned[R, M, G]) CanExplain() bool {
 	_, ok := s.sys.(contract.Explainer[R, M])
@@ -37,35 +38,57 @@ func (s *interned[R, M, G]) Unoffered(a contract.ActionID) string {
 }
 
 func (s *interned[R, M, G]) Attempts(t *Tuple, a contract.ActionID, yield func(process int, message string, at *contract.Attempt)) {
-	_, network, _ := s.parts(t)
-	conns := make([]uint16, 0, contract.MaxMessages)
-	for _, m := range network {
-		conns = append(conns, s.sys.Route(m).Conn)
-	}
-	for i := range s.processes {
-		for _, at := range s.attemptsOf(a, t[i], 0) {
-			yield(i, "", s.limited(t, conns, &at))
+	s.offers(t, func(process int, message uint32) {
+		list, text := s.attemptsOf(a, t[process], message), ""
+		if message != 0 && len(list) > 0 {
+			text = s.sys.DescribeMessage(s.messages.Values.At(message))
 		}
-	}
-	for x, m := range network {
-		id := t[tupleNet+x]
-		if x > 0 && id == t[tupleNet+x-1] {
-			continue
-		}
-		dst := int(s.sys.Route(m).Dst)
-		list := s.attemptsOf(a, t[dst], id)
-		if len(list) == 0 {
-			continue
-		}
-		text := s.sys.DescribeMessage(m)
 		for _, at := range list {
-			others := slices.Clone(conns)
-			if !at.keep {
-				others = slices.Delete(others, x, x+1)
-			}
-			yield(dst, text, s.limited(t, others, &at))
+			yield(process, text, s.limited(t, message, &at))
+		}
+	})
+}
+
+// offers calls yield for each process by itself, with message 0, and then with each distinct
+// message that is in flight to it.
+func (e *tuples) offers(t *Tuple, yield func(process int, message uint32)) {
+	for i := range e.processes {
+		yield(i, 0)
+	}
+	for x := tupleNet; x < tupleGhost && t[x] != 0; x++ {
+		if x == tupleNet || t[x] != t[x-1] {
+			yield(int(e.ways.At(t[x]).route.Dst), t[x])
 		}
 	}
+}
+
+// sending is the ways of what a step would send, and whether its message stays in flight.
+type sending struct {
+	sends []contract.Route
+	keep  bool
+}
+
+// hinders says what keeps a step that takes a message, 0 for none, from sending in t: a
+// connection in use, or else too many messages in flight.
+func (e *tuples) hinders(t *Tuple, message uint32, step *sending) (busy, full bool) {
+	conns := make([]uint16, 0, contract.MaxMessages+2)
+	for _, m := range t[tupleNet : tupleNet+t.messages()] {
+		if m == message && !step.keep {
+			message = 0 // a second copy stays
+		} else {
+			conns = append(conns, e.ways.At(m).route.Conn)
+		}
+	}
+	flying := len(conns)
+	for _, way := range step.sends {
+		if way.Conn != 0 && slices.Contains(conns, way.Conn) {
+			return true, false
+		}
+		if conns = append(conns, way.Conn); !way.Immediate {
+			flying++
+		}
+	}
+	return false, flying > e.maxFlight
 }
 
 // attemptKey is what the attempts of one process depend on.
@@ -77,8 +100,7 @@ type attemptKey struct {
 // remembered is an attempt, and the ways of what it would send.
 type remembered struct {
 	contract.Attempt
-	sends []contract.Route
-	keep  bool
+	sending
 }
 
 // attemptsOf asks the System once for each process and message.
@@ -123,28 +145,19 @@ func (s *interned[R, M, G]) attemptsOf(a contract.ActionID, id, message uint32) 
 }
 
 // limited adds what only the whole state shows: a used-up budget, and, of a step that
-// nothing else refuses, a connection in use or too many messages in flight. The
-// connections are those of the messages that stay in flight.
-func (s *interned[R, M, G]) limited(t *Tuple, conns []uint16, r *remembered) *contract.Attempt {
+// nothing else refuses, a connection in use or too many messages in flight.
+func (s *interned[R, M, G]) limited(t *Tuple, message uint32, r *remembered) *contract.Attempt {
 	at := &r.Attempt
 	at.Refused = slices.Clip(at.Refused) // which the memo keeps
 	if b := at.Budget; b != 0 && t.budget(b) >= s.limits[b] {
-		at.Refused = append(at.Refused, contract.Refusal{Name: refusedBudget(s.info.Budgets[b]), Bound: true})
+		at.Refused = append(at.Refused, contract.Refusal{Name: "budget of " + s.info.Budgets[b].Name, Bound: true})
 	}
 	if len(at.Refused) > 0 {
 		return at
 	}
-	n := len(conns)
-	for _, way := range r.sends {
-		if way.Conn != 0 && slices.Contains(conns, way.Conn) {
-			at.Refused = []contract.Refusal{{Name: refusedConnection}}
-			return at
-		}
-		if !way.Immediate {
-			n++
-		}
-	}
-	if n > s.maxFlight {
+	if busy, full := s.hinders(t, message, &r.sending); busy {
+		at.Refused = []contract.Refusal{{Name: refusedConnection}}
+	} else if full {
 		at.Refused = []contract.Refusal{{Name: refusedInFlight, Bound: true}}
 	}
 	return at

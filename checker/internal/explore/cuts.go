@@ -6,15 +6,6 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// cutter is implemented by specifications that can say which steps nothing but a limit
-// of the model keeps from being taken: those of a System that is an Explainer.
-type cutter[S any] interface {
-	CanExplain() bool
-	// cuts calls yield for each such step of s, with the number of the limit, as in
-	// Sink.bounded. The same pair may come several times.
-	cuts(s *S, yield func(limit int, a contract.ActionID))
-}
-
 // cutting is an action that a limit keeps from being taken.
 type cutting struct {
 	limit  uint8
@@ -24,13 +15,13 @@ type cutting struct {
 // cutTally counts, for each limit and action, in how many states it is cut. Each worker
 // has one.
 type cutTally[S any] struct {
-	of     cutter[S]
+	of     Attempter[S]
 	states map[cutting]uint64
 	now    []cutting // of the state that is looked at
 }
 
 func newCutTally[S any](spec Spec[S]) *cutTally[S] {
-	of, ok := spec.(cutter[S])
+	of, ok := spec.(Attempter[S])
 	if !ok || !of.CanExplain() {
 		return nil
 	}
@@ -53,8 +44,7 @@ type cuttable struct {
 	action contract.ActionID
 	bound  int // that refuses it; -1: none does
 	budget contract.Budget
-	sends  []contract.Route
-	keep   bool
+	sending
 }
 
 // cutKey is what the cuttable steps of one process depend on: itself and a message, or,
@@ -62,57 +52,28 @@ type cuttable struct {
 type cutKey struct{ process, message uint32 }
 
 func (s *interned[R, M, G]) cuts(t *Tuple, yield func(limit int, a contract.ActionID)) {
-	var buffer [contract.MaxMessages]uint16
-	conns := buffer[:0]
-	n := t.messages()
-	for x := range n {
-		conns = append(conns, s.sys.Route(s.messages.Values.At(t[tupleNet+x])).Conn)
-	}
-	for i := range s.processes {
-		s.cutSome(t, s.cuttableBy(t[i], 0), conns, conns, yield)
-	}
-	for x := range n {
-		id := t[tupleNet+x]
-		if x > 0 && id == t[tupleNet+x-1] {
-			continue
+	s.offers(t, func(process int, message uint32) {
+		s.cutSome(t, s.cuttableBy(t[process], message), message, yield)
+		if message != 0 {
+			s.cutSome(t, s.cuttableFates(message), message, yield)
 		}
-		var rest [contract.MaxMessages]uint16
-		others := append(append(rest[:0], conns[:x]...), conns[x+1:]...)
-		dst := s.sys.Route(s.messages.Values.At(id)).Dst
-		s.cutSome(t, s.cuttableBy(t[dst], id), conns, others, yield)
-		s.cutSome(t, s.cuttableFates(id), conns, others, yield)
-	}
+	})
 }
 
-// cutSome says which steps of a list are cut in t. The connections in use are those of
-// all, for a step that keeps its message, or else of the others.
-func (s *interned[R, M, G]) cutSome(t *Tuple, list []cuttable, all, others []uint16, yield func(limit int, a contract.ActionID)) {
+// cutSome says which steps of a list, which take a message unless that is 0, are cut in t.
+func (s *interned[R, M, G]) cutSome(t *Tuple, list []cuttable, message uint32, yield func(limit int, a contract.ActionID)) {
 	for k := range list {
 		c := &list[k]
-		spent := c.budget != 0 && t.budget(c.budget) >= s.limits[c.budget]
-		switch {
-		case spent && c.bound < 0:
-			yield(BudgetBit+int(c.budget), c.action)
-			continue
+		switch spent := c.budget != 0 && t.budget(c.budget) >= s.limits[c.budget]; {
+		case spent && c.bound >= 0: // two limits refuse it
 		case spent:
-			continue // two limits refuse it
+			yield(BudgetBit+int(c.budget), c.action)
 		case c.bound >= 0:
 			yield(c.bound, c.action)
-			continue
-		}
-		conns := others
-		if c.keep {
-			conns = all
-		}
-		flying, busy := len(conns), false
-		for x, way := range c.sends {
-			busy = busy || way.Conn != 0 && (slices.Contains(conns, way.Conn) || x == 1 && way.Conn == c.sends[0].Conn)
-			if !way.Immediate {
-				flying++
+		default:
+			if _, full := s.hinders(t, message, &c.sending); full {
+				yield(InFlightBit, c.action)
 			}
-		}
-		if !busy && flying > s.maxFlight {
-			yield(InFlightBit, c.action)
 		}
 	}
 }
@@ -126,7 +87,7 @@ func (s *interned[R, M, G]) cuttableBy(process, message uint32) []cuttable {
 	list := []cuttable{}
 	for a := range s.info.Actions {
 		for _, at := range s.attemptsOf(contract.ActionID(a), process, message) {
-			c := cuttable{action: contract.ActionID(a), bound: -1, budget: at.Budget, sends: at.sends, keep: at.keep}
+			c := cuttable{action: contract.ActionID(a), bound: -1, budget: at.Budget, sending: at.sending}
 			if len(at.Refused) > 0 {
 				if c.bound = slices.Index(s.info.Bounds, at.Refused[0].Name); c.bound < 0 || len(at.Refused) > 1 {
 					continue

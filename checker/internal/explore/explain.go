@@ -22,11 +22,10 @@ func explain[S any](spec Spec[S], opt *Options, selected contract.Props, r *repo
 			total[c] += n
 		}
 	}
-	for i, b := range r.Bounds {
-		limit := limitNumber(info, i)
-		line := report.Cut{BoundCount: b}
+	for i, limit := range Limits(info) {
+		line := report.Cut{BoundCount: r.Bounds[i]}
 		for a, name := range info.Actions {
-			if n := total[cutting{uint8(limit), contract.ActionID(a)}]; n > 0 {
+			if n := total[cutting{uint8(limit.Bit), contract.ActionID(a)}]; n > 0 {
 				line.Actions = append(line.Actions, report.ActionCut{Name: name, States: n})
 			}
 		}
@@ -49,18 +48,6 @@ func explain[S any](spec Spec[S], opt *Options, selected contract.Props, r *repo
 	}
 	x.Notes = notes(info, opt, selected, r)
 	return x
-}
-
-// limitNumber is the number, as in Sink.bounded, of entry i of what boundCounts lists.
-func limitNumber(info *contract.Info, i int) int {
-	if i < len(info.Bounds) {
-		return i
-	}
-	i -= len(info.Bounds)
-	if i+1 < len(info.Budgets) {
-		return BudgetBit + i + 1
-	}
-	return InFlightBit
 }
 
 // notes say how far a verdict goes.
