@@ -117,15 +117,9 @@ func (f *flat[R, M, G]) Next(s *FlatState[R, M, G], out *Sink[FlatState[R, M, G]
 		if x > 0 && m == s.Network[x-1] {
 			continue
 		}
-		text := ""
-		if out.Explains() {
-			text = f.sys.DescribeMessage(&m)
-		}
+		text := f.text(out, &m)
 		rest := *s
-		copy(rest.Network[x:], rest.Network[x+1:s.Messages])
-		var zero M
-		rest.Messages--
-		rest.Network[rest.Messages] = zero
+		rest.Messages = uint8(len(slices.Delete(rest.network(), x, x+1)))
 		dst := int(f.sys.Route(&m).Dst)
 		var steps contract.Steps[R, M]
 		f.sys.Deliver(&s.Processes[dst], &m, &steps)
@@ -155,34 +149,39 @@ func (f *flat[R, M, G]) environment(out *Sink[FlatState[R, M, G]], m *M, rest Fl
 			t.Spent[a.Budget]++
 		}
 		becomes := a.Becomes[:a.N]
-		if !f.connectionsFree(&t, becomes) {
+		if !f.connectionsFree(&t, becomes) || !f.send(out, &t, becomes) {
 			continue
 		}
-		if int(t.Messages)+len(becomes) > f.info.MaxInFlight {
-			out.Met |= 1 << InFlightBit
-			continue
-		}
-		for _, b := range becomes {
-			t.send(b)
-		}
-		out.Detail.Message = text
-		if out.Explains() {
-			out.Detail.Sends = f.sent(becomes)
-		}
+		out.Detail.Message, out.Detail.Sends = text, f.sent(out, becomes)
 		*out.Slot() = t
 		out.Commit(-1, a.Instance, 0, 0)
 	}
 }
 
-func (s *FlatState[R, M, G]) send(m M) {
-	s.Network[s.Messages] = m
-	s.Messages++
+// send puts messages in flight, if there is room for all.
+func (f *flat[R, M, G]) send(out *Sink[FlatState[R, M, G]], s *FlatState[R, M, G], messages []M) bool {
+	if int(s.Messages)+len(messages) > f.info.MaxInFlight {
+		out.Met |= 1 << InFlightBit
+		return false
+	}
+	s.Messages += uint8(copy(s.Network[s.Messages:], messages))
 	s.sort()
+	return true
 }
 
-// sent describes messages that a step sends.
-func (f *flat[R, M, G]) sent(messages []M) []report.Sent {
-	var list []report.Sent
+// text describes a message, if details are wanted.
+func (f *flat[R, M, G]) text(out *Sink[FlatState[R, M, G]], m *M) string {
+	if !out.Explains() {
+		return ""
+	}
+	return f.sys.DescribeMessage(m)
+}
+
+// sent describes messages that a step sends, if details are wanted.
+func (f *flat[R, M, G]) sent(out *Sink[FlatState[R, M, G]], messages []M) (list []report.Sent) {
+	if !out.Explains() {
+		return nil
+	}
 	for i := range messages {
 		list = append(list, report.Sent{Message: f.sys.DescribeMessage(&messages[i]), To: int(f.sys.Route(&messages[i]).Dst)})
 	}
@@ -212,9 +211,7 @@ type flatPending[M any] struct {
 
 func (f *flat[R, M, G]) start(out *Sink[FlatState[R, M, G]], a flatStep[R, M, G], e *contract.Step[R, M]) {
 	if waiting, ok := f.apply(out, &a, a.process, e, false); ok {
-		if out.Explains() {
-			a.detail.Sends = f.sent(e.Sends[:e.SendN])
-		}
+		a.detail.Sends = f.sent(out, e.Sends[:e.SendN])
 		f.finish(out, a, waiting, 0)
 	}
 }
@@ -236,12 +233,8 @@ func (f *flat[R, M, G]) apply(out *Sink[FlatState[R, M, G]], a *flatStep[R, M, G
 			queued = append(queued, m)
 		}
 	}
-	if int(t.Messages)+len(queued) > f.info.MaxInFlight {
-		out.Met |= 1 << InFlightBit
+	if !f.send(out, t, queued) {
 		return nil, false
-	}
-	for _, m := range queued {
-		t.send(m)
 	}
 	old := t.Processes[i]
 	t.Processes[i] = e.Next
@@ -279,10 +272,7 @@ func (f *flat[R, M, G]) finish(out *Sink[FlatState[R, M, G]], a flatStep[R, M, G
 	}
 	p, rest := waiting[0], waiting[1:]
 	dst := int(f.sys.Route(&p.message).Dst)
-	text := ""
-	if out.Explains() {
-		text = f.sys.DescribeMessage(&p.message)
-	}
+	text := f.text(out, &p.message)
 	with := func(in report.InnerStep) flatStep[R, M, G] {
 		next := a
 		next.detail.Inner = append(slices.Clone(a.detail.Inner), in)
@@ -295,11 +285,8 @@ func (f *flat[R, M, G]) finish(out *Sink[FlatState[R, M, G]], a flatStep[R, M, G
 	f.sys.Deliver(&a.state.Processes[dst], &p.message, &steps)
 	out.Met |= uint64(steps.Bounded)
 	for _, e := range steps.List {
-		next := with(report.InnerStep{Process: dst, Instance: e.Instance, Message: text})
+		next := with(report.InnerStep{Process: dst, Instance: e.Instance, Message: text, Sends: f.sent(out, e.Sends[:e.SendN])})
 		if more, ok := f.apply(out, &next, dst, &e, true); ok {
-			if out.Explains() {
-				next.detail.Inner[len(next.detail.Inner)-1].Sends = f.sent(e.Sends[:e.SendN])
-			}
 			f.finish(out, next, append(more, rest...), deep+1)
 		}
 	}

@@ -1,8 +1,6 @@
 package explore
 
 import (
-	"bytes"
-
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
 )
@@ -26,14 +24,13 @@ func (f *flat[R, M, G]) reduced() (Spec[FlatState[R, M, G]], error) {
 
 // Canonical implements SymmetricSpec.
 func (f *flatReduced[R, M, G]) Canonical(s *FlatState[R, M, G]) {
-	best := *s
+	given, least := *s, f.key(s)
 	for _, p := range f.group.perms {
-		t := f.image(p, s)
-		if f.less(&t, &best) {
-			best = t
+		t := f.image(p, &given)
+		if key := f.key(&t); key < least {
+			*s, least = t, key
 		}
 	}
-	*s = best
 }
 
 func (f *flatReduced[R, M, G]) image(p contract.Perm, s *FlatState[R, M, G]) FlatState[R, M, G] {
@@ -49,16 +46,14 @@ func (f *flatReduced[R, M, G]) image(p contract.Perm, s *FlatState[R, M, G]) Fla
 	return t
 }
 
-func (f *flatReduced[R, M, G]) less(a, b *FlatState[R, M, G]) bool {
+// key is the bytes of all parts of a state.
+func (f *flatReduced[R, M, G]) key(s *FlatState[R, M, G]) string {
+	all := append(make([]byte, 0, len(store.BytesOf(s))), s.Spent[:]...)
 	for i := range f.info.Processes {
-		if c := bytes.Compare(store.BytesOf(&a.Processes[i]), store.BytesOf(&b.Processes[i])); c != 0 {
-			return c < 0
-		}
+		all = append(all, store.BytesOf(&s.Processes[i])...)
 	}
-	for i := range a.network() {
-		if c := bytes.Compare(store.BytesOf(&a.Network[i]), store.BytesOf(&b.Network[i])); c != 0 {
-			return c < 0
-		}
+	for i := range s.network() {
+		all = append(all, store.BytesOf(&s.Network[i])...)
 	}
-	return bytes.Compare(store.BytesOf(&a.Ghost), store.BytesOf(&b.Ghost)) < 0
+	return string(append(all, store.BytesOf(&s.Ghost)...))
 }

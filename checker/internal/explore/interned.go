@@ -79,7 +79,7 @@ type interned[R, M, G comparable] struct {
 
 func (s *interned[R, M, G]) Fork() Spec[Tuple] {
 	return &internedWorker[R, M, G]{
-		interned: s, w: newTupleWorker(&s.tuples, s.dictionary, &eyes[R, M, G]{dictionary: s.dictionary}),
+		interned: s, w: &tupleWorker{tuples: &s.tuples, components: s.dictionary, observer: &eyes[R, M, G]{dictionary: s.dictionary}},
 	}
 }
 
@@ -138,7 +138,7 @@ func (s *interned[R, M, G]) FingerprintWithoutBudgets(t *Tuple) uint64 {
 // Describe implements Spec.
 func (s *interned[R, M, G]) Describe(t *Tuple) []contract.Field {
 	processes, network, ghost := s.parts(t)
-	return describe(s.sys, processes, network, ghost, func(b contract.Budget) uint8 { return t.budget(b) })
+	return describe(s.sys, processes, network, ghost, t.budget)
 }
 
 // GuardCounts implements GuardCounter, if the System does.

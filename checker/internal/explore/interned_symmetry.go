@@ -44,7 +44,7 @@ func (s *dictionary[R, M, G]) processFamily(process int) *family[R] {
 	return &family[R]{
 		name: "process", in: s.procs, orbits: &s.sym.processes, permute: s.permuter.PermuteProcess,
 		hash:  func(p contract.Perm, r *R) uint64 { return processHash(int(p[process]), r) },
-		enter: func(id uint32, _ contract.Perm, r *R, h uint64) { s.enterProcess(id, r, h) },
+		enter: s.enterProcess,
 	}
 }
 
@@ -52,7 +52,7 @@ func (s *dictionary[R, M, G]) messageFamily() *family[M] {
 	return &family[M]{
 		name: "message", in: s.messages, orbits: &s.sym.messages, permute: s.permuter.PermuteMessage,
 		hash:  func(_ contract.Perm, m *M) uint64 { return store.HashBytes(store.BytesOf(m), seedMessage) },
-		enter: func(id uint32, _ contract.Perm, m *M, h uint64) { s.enterMessage(id, m, h) },
+		enter: s.enterMessage,
 	}
 }
 
@@ -60,7 +60,7 @@ func (s *dictionary[R, M, G]) ghostFamily() *family[G] {
 	return &family[G]{
 		name: "ghost", in: s.ghosts, orbits: &s.sym.ghosts, permute: s.permuter.PermuteGhost,
 		hash:  func(_ contract.Perm, g *G) uint64 { return ghostHash(g) },
-		enter: func(uint32, contract.Perm, *G, uint64) {},
+		enter: func(uint32, *G, uint64) {},
 	}
 }
 

@@ -38,7 +38,7 @@ type family[T any] struct {
 	hash    func(p contract.Perm, x *T) uint64
 	// enter writes what else the engine must know of a value before its number is
 	// known to others.
-	enter func(id uint32, p contract.Perm, x *T, h uint64)
+	enter func(id uint32, x *T, h uint64)
 }
 
 // intern numbers x, which is not known, and all its images at once: so that
@@ -84,7 +84,7 @@ func (f *family[T]) intern(y *symmetry, x *T) uint32 {
 		for a, i := range y.moved {
 			o.mark[y.place(m.by[i])] = mark[a]
 		}
-		f.enter(id, m.by, &m.value, m.hash)
+		f.enter(id, &m.value, m.hash)
 	}
 	for j := range members {
 		f.in.Put(members[j].hash, &members[j].value)

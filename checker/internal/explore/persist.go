@@ -54,39 +54,37 @@ func (s *dictionary[R, M, G]) Restore(r *bufio.Reader) error {
 	if err := binary.Read(r, binary.LittleEndian, n); err != nil {
 		return err
 	}
-	position := make([]byte, 1)
 	for id := range n[0] {
-		var p R
-		if _, err := io.ReadFull(r, position); err != nil {
+		position, err := r.ReadByte()
+		if err != nil {
 			return err
 		}
-		if int(position[0]) >= s.processes {
-			return fmt.Errorf("process state %d is of process %d of %d", id+1, position[0], s.processes)
+		if int(position) >= s.processes {
+			return fmt.Errorf("process state %d is of process %d of %d", id+1, position, s.processes)
 		}
-		if err := restoreOne(r, "process state", id+1, &p, func() uint32 { return s.internProcess(int(position[0]), &p) }); err != nil {
+		if err := restoreOne(r, "process state", id+1, func(p *R) uint32 { return s.internProcess(int(position), p) }); err != nil {
 			return err
 		}
 	}
 	for id := range n[1] {
-		var m M
-		if err := restoreOne(r, "message", id+1, &m, func() uint32 { return s.internMessage(&m) }); err != nil {
+		if err := restoreOne(r, "message", id+1, s.internMessage); err != nil {
 			return err
 		}
 	}
 	for id := range n[2] {
-		var g G
-		if err := restoreOne(r, "ghost", id+1, &g, func() uint32 { return s.internGhostLocked(&g) }); err != nil {
+		if err := restoreOne(r, "ghost", id+1, s.internGhostLocked); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func restoreOne[T any](r io.Reader, what string, id uint32, x *T, intern func() uint32) error {
+func restoreOne[T any](r io.Reader, what string, id uint32, intern func(*T) uint32) error {
+	x := new(T)
 	if _, err := io.ReadFull(r, store.BytesOf(x)); err != nil {
 		return err
 	}
-	if got := intern(); got != id {
+	if got := intern(x); got != id {
 		return fmt.Errorf("%s %d has become number %d", what, id, got)
 	}
 	return nil

@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -22,19 +21,7 @@ func VerifySymmetry[R, M, G comparable](sys contract.System[R, M, G], limit int)
 		return 0, err
 	}
 	plain := &flatReduced[R, M, G]{f, permuter, y}
-	v := verification[FlatState[R, M, G]]{
-		spec: f, canon: plain, limit: limit,
-		key: func(s *FlatState[R, M, G]) string {
-			all := bytes.Clone(s.Spent[:])
-			for i := range f.info.Processes {
-				all = append(all, store.BytesOf(&s.Processes[i])...)
-			}
-			for i := range s.network() {
-				all = append(all, store.BytesOf(&s.Network[i])...)
-			}
-			return string(append(all, store.BytesOf(&s.Ghost)...))
-		},
-	}
+	v := verification[FlatState[R, M, G]]{spec: f, canon: plain, limit: limit, key: plain.key}
 	for _, p := range y.perms {
 		v.images = append(v.images, func(s *FlatState[R, M, G]) FlatState[R, M, G] { return plain.image(p, s) })
 		v.names = append(v.names, fmt.Sprint("permutation ", p))
@@ -99,7 +86,7 @@ type verification[S any] struct {
 
 	states  map[string]*S
 	after   map[string][]verifiedStep[S]
-	initial []string
+	initial map[string]bool
 	orbits  int
 	steps   uint64 // from one state of each orbit
 }
@@ -115,13 +102,9 @@ func (v *verification[S]) run() error {
 	if err := v.explore(); err != nil {
 		return err
 	}
-	closed := map[string]bool{}
-	for _, k := range v.initial {
-		closed[k] = true
-	}
-	for _, k := range v.initial {
+	for k := range v.initial {
 		for p, image := range v.images {
-			if t := image(v.states[k]); !closed[v.key(&t)] {
+			if t := image(v.states[k]); !v.initial[v.key(&t)] {
 				return fmt.Errorf("%s: %s of an initial state is not initial", v.spec.Info().Name, v.names[p])
 			}
 		}
@@ -144,7 +127,7 @@ func (v *verification[S]) run() error {
 
 // explore finds all states.
 func (v *verification[S]) explore() error {
-	v.states, v.after = map[string]*S{}, map[string][]verifiedStep[S]{}
+	v.states, v.after, v.initial = map[string]*S{}, map[string][]verifiedStep[S]{}, map[string]bool{}
 	var todo []string
 	visit := func(of *S) (list []verifiedStep[S]) {
 		for _, c := range successors(v.spec, of, true) {
@@ -158,7 +141,7 @@ func (v *verification[S]) explore() error {
 		return list
 	}
 	for _, n := range visit(nil) {
-		v.initial = append(v.initial, n.key)
+		v.initial[n.key] = true
 	}
 	for len(todo) > 0 {
 		key := todo[0]

@@ -171,10 +171,6 @@ type tupleWorker struct {
 	stack [maxInner + 2]level
 }
 
-func newTupleWorker(e *tuples, c components, o observer) *tupleWorker {
-	return &tupleWorker{tuples: e, components: c, observer: o}
-}
-
 // begin makes t the state that is expanded.
 func (w *tupleWorker) begin(t *Tuple) {
 	f := &w.base
