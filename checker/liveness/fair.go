@@ -19,7 +19,9 @@ type fairComponents struct {
 	// all counts the strongly connected components of the given states, before any
 	// is taken apart, and loops those with a step inside.
 	all, loops uint64
-	next       uint32
+	// stutter counts the fair components without a step: their behaviour has ended.
+	stutter uint64
+	next    uint32
 	// order has the given states by component, what a component leads to before it;
 	// ends has where each component ends in it.
 	order, ends []uint32
@@ -67,6 +69,9 @@ func findFair(g *liveGraph, states []uint32, cut func(s, e uint32) bool) *fairCo
 				f.next++
 				f.name(c, f.next)
 				f.list = append(f.list, slices.Clone(c))
+				if !loop {
+					f.stutter++
+				}
 			}
 		})
 	}
@@ -135,18 +140,4 @@ func (f *fairComponents) hopeless(suffix func(s, e uint32) bool) uint64 {
 		}
 	}
 	return count
-}
-
-// stutters says that a fair component has no step: its behaviour has ended.
-func (f *fairComponents) stutters(c []uint32) bool {
-	if len(c) > 1 {
-		return false
-	}
-	g := f.scc.g
-	for e := g.first[c[0]]; e < g.first[c[0]+1]; e++ {
-		if f.scc.inside(c[0], e) {
-			return false
-		}
-	}
-	return true
 }

@@ -230,9 +230,6 @@ func (l *liveRun[S]) build(opt *explore.Options) error {
 	if opt.Exact && !l.exact {
 		return plain
 	}
-	if b, ok := l.spec.(budgeted[S]); ok {
-		l.spent = b.SpentOf
-	}
 	table := &liveTable[S]{run: l}
 	final := l.live.Finally
 	number := func(c *explore.Successor[S], wanted func(a contract.Atoms) bool) uint32 {

@@ -3,7 +3,6 @@ package liveness
 import (
 	"math/bits"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
@@ -17,10 +16,6 @@ type question struct {
 	// constrained: once the premise holds, Q and Steps are avoided, from there on.
 	// The other forms avoid them in the cycle only.
 	constrained bool
-}
-
-func ask(p *contract.LivenessProperty) question {
-	return question{p, p.Form == contract.Eventually || p.Form == contract.LeadsTo}
 }
 
 // anything is asked to find all behaviours that are judged.
@@ -129,12 +124,7 @@ func (l *liveRun[S]) judgeAll(r *Result, selected []string) error {
 		return err
 	}
 	all := findFair(&l.liveGraph, suffix, nil)
-	r.Components, r.NonTrivial, r.Fair = all.all, all.loops, uint64(len(all.list))
-	for _, c := range all.list {
-		if all.stutters(c) {
-			r.FairEnds++
-		}
-	}
+	r.Components, r.NonTrivial, r.Fair, r.FairEnds = all.all, all.loops, uint64(len(all.list)), all.stutter
 	r.Hopeless = all.hopeless(func(_, e uint32) bool { return !l.never(e) && region.seen[l.to[e]]>>layerJudged&1 == 1 })
 	r.Idle = l.idle(suffix)
 	for i := range l.live.Properties {
@@ -177,7 +167,7 @@ func (l *liveRun[S]) idle(suffix []uint32) []string {
 }
 
 func (l *liveRun[S]) judge(r *Result, p *contract.LivenessProperty, all *fairComponents) error {
-	q := ask(p)
+	q := question{p, p.Form == contract.Eventually || p.Form == contract.LeadsTo}
 	verdict := PropertyResult{Name: p.Name, Form: p.Form.String(), Doc: p.Doc, Verdict: "holds"}
 	defer func() { r.Properties = append(r.Properties, verdict) }()
 	if l.vacuous(q, all) {
@@ -245,16 +235,14 @@ func (l *liveRun[S]) checkBounds(suffix []uint32) error {
 			continue
 		}
 		if !l.excused(bit) {
-			e := &LimitError{Spec: l.info.Name, Bound: l.boundName(bit), States: states}
-			way, hit := l.spreadOut(anything, func(s uint32) bool { return l.masks[l.bounded[s]]>>bit&1 == 1 })
-			var err error
-			if e.Trace, err = explore.Retrace[S](l.spec, l.info, way.back(hit)); err != nil {
+			trace, err := l.wayTo(func(s uint32) bool { return l.masks[l.bounded[s]]>>bit&1 == 1 })
+			if err != nil {
 				return err
 			}
-			return e
+			return &LimitError{Spec: l.info.Name, Bound: l.boundName(bit), States: states, Trace: trace}
 		}
-		if bit >= explore.BudgetBit && bit < explore.InFlightBit && l.spent != nil {
-			if err := l.checkSpending(suffix, contract.Budget(bit-explore.BudgetBit)); err != nil {
+		if spec, ok := l.spec.(budgeted[S]); ok && bit >= explore.BudgetBit && bit < explore.InFlightBit {
+			if err := l.checkSpending(spec, suffix, contract.Budget(bit-explore.BudgetBit)); err != nil {
 				return err
 			}
 		}
@@ -262,13 +250,13 @@ func (l *liveRun[S]) checkBounds(suffix []uint32) error {
 	return nil
 }
 
-func (l *liveRun[S]) checkSpending(suffix []uint32, b contract.Budget) error {
+func (l *liveRun[S]) checkSpending(spec budgeted[S], suffix []uint32, b contract.Budget) error {
 	for _, s := range suffix {
 		for e := l.first[s]; e < l.first[s+1]; e++ {
-			if l.never(e) || l.spent(l.states.at(s), b) == l.spent(l.states.at(l.to[e]), b) {
+			if l.never(e) || spec.SpentOf(l.states.at(s), b) == spec.SpentOf(l.states.at(l.to[e]), b) {
 				continue
 			}
-			trace, err := explore.Retrace[S](l.spec, l.info, l.wayTo(s, e))
+			trace, err := l.wayTo(func(t uint32) bool { return t == s }, e-l.first[s])
 			if err != nil {
 				return err
 			}
@@ -281,14 +269,8 @@ func (l *liveRun[S]) checkSpending(suffix []uint32, b contract.Budget) error {
 	return nil
 }
 
-// wayTo is a shortest way to state s of the suffix, and then edge e.
-func (l *liveRun[S]) wayTo(s, e uint32) []uint32 {
-	way, hit := l.spreadOut(anything, func(t uint32) bool { return t == s })
-	return append(way.back(hit), e-l.first[s])
-}
-
-func (l *liveRun[S]) finish(r *Result) *Result {
-	r.Bytes = l.bytes()
-	r.Seconds = time.Since(l.began).Seconds()
-	return r
+// wayTo is a shortest way to a state of the suffix for which goal holds, and then more steps.
+func (l *liveRun[S]) wayTo(goal func(s uint32) bool, more ...uint32) ([]report.TraceStep, error) {
+	way, hit := l.spreadOut(anything, goal)
+	return explore.Retrace[S](l.spec, l.info, append(way.back(hit), more...))
 }

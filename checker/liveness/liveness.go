@@ -39,7 +39,8 @@ import (
 // memory: a state of size n with e steps costs about n+30+6e bytes.
 func Run[S any](spec explore.LiveSpec[S], opt explore.Options) (result *Result, err error) {
 	defer explore.Recover(&err)
-	l := &liveRun[S]{spec: spec, info: spec.Info(), live: spec.Liveness(), began: time.Now()}
+	began := time.Now()
+	l := &liveRun[S]{spec: spec, info: spec.Info(), live: spec.Liveness()}
 	if err := l.refuse(&opt); err != nil {
 		return nil, err
 	}
@@ -56,12 +57,11 @@ func Run[S any](spec explore.LiveSpec[S], opt explore.Options) (result *Result, 
 	}
 	if l.canceled {
 		r.Status, r.LimitedBy = report.Limit, "canceled"
-		return l.finish(r), nil
-	}
-	if err := l.judgeAll(r, opt.Properties); err != nil {
+	} else if err := l.judgeAll(r, opt.Properties); err != nil {
 		return nil, err
 	}
-	return l.finish(r), nil
+	r.Bytes, r.Seconds = l.bytes(), time.Since(began).Seconds()
+	return r, nil
 }
 
 // LimitError says that a liveness model has no verdict, since a bound of the model
@@ -87,15 +87,13 @@ func (e *LimitError) Error() string {
 // liveRun is one run.
 type liveRun[S any] struct {
 	liveGraph
-	spec  explore.LiveSpec[S]
-	info  *contract.Info
-	live  *contract.Liveness
-	began time.Time
+	spec explore.LiveSpec[S]
+	info *contract.Info
+	live *contract.Liveness
 
 	states   pagedStates[S]
 	exact    bool
 	canceled bool
-	spent    func(s *S, b contract.Budget) uint8 // nil: the specification has no budgets
 }
 
 // refuse returns an error for what cannot be judged.
@@ -232,9 +230,7 @@ func (l *liveRun[S]) ruledOut(s contract.StepSet) bool {
 	for _, a := range actions {
 		for _, p := range processes {
 			if !slices.ContainsFunc(l.live.Finally.Never, func(n contract.StepSet) bool {
-				return n.Mask == 0 && n.When == 0 && n.Unless == 0 && !n.Lost &&
-					(n.Actions == nil || slices.Contains(n.Actions, a)) &&
-					(n.Processes == nil || slices.Contains(n.Processes, p))
+				return n.Mask == 0 && n.When == 0 && n.Unless == 0 && passes(&n, liveStep{process: p, action: a})
 			}) {
 				return false
 			}
