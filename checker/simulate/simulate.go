@@ -146,7 +146,6 @@ type simulation[S any] struct {
 	result   *Result
 	sketch   sketch
 	edges    map[int][]uint32
-	failed   error
 	sketches sync.Pool
 	// for the progress report
 	behaviours, steps, judged atomic.Uint64
@@ -159,6 +158,7 @@ type simulator[S any] struct {
 	// of the behaviour under way
 	character uint64
 	off       [math.MaxUint8 + 1]bool
+	path      []uint32 // its edges, of a walk
 	swarm     *swarm[S]
 }
 
@@ -180,11 +180,11 @@ func Run[S any](spec explore.Spec[S], opt Options) (*Result, error) {
 		n = int(opt.Behaviours)
 	}
 	run.result.Workers = n
-	cancel := context.CancelFunc(func() {})
 	if opt.Duration > 0 {
-		run.ctx, cancel = context.WithTimeout(run.ctx, opt.Duration)
+		ctx, cancel := context.WithTimeout(run.ctx, opt.Duration)
+		defer cancel()
+		run.ctx = ctx
 	}
-	defer cancel()
 	walks := make([]*simulator[S], n)
 	for i := range walks {
 		w, err := explore.NewWalker(spec, opt.Properties)
@@ -193,19 +193,24 @@ func Run[S any](spec explore.Spec[S], opt Options) (*Result, error) {
 		}
 		walks[i] = &simulator[S]{Walker: w, run: run}
 		if opt.Swarm > 0 {
-			walks[i].swarm = newSwarm[S](opt.Swarm)
-			defer walks[i].swarm.free()
+			walks[i].swarm = &swarm[S]{memory: newBounded(opt.Swarm)}
+			defer store.FreeWords(walks[i].swarm.memory.slots)
 		}
 	}
 	stop := run.report()
 	var wg sync.WaitGroup
-	for _, w := range walks {
-		wg.Go(w.work)
+	errs := make([]error, n)
+	for i, w := range walks {
+		wg.Go(func() {
+			if errs[i] = w.work(); errs[i] != nil {
+				run.last.Store(0) // the others end too
+			}
+		})
 	}
 	wg.Wait()
 	stop()
-	if run.failed != nil {
-		return nil, run.failed
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
 	}
 	return run.finish(walks)
 }
@@ -249,6 +254,7 @@ func newSimulation[S any](spec explore.Spec[S], opt Options) (*simulation[S], er
 			PropertyResult: report.PropertyResult{Name: p.Name, Kind: p.Kind.String(), Restates: p.Restates, Verdict: "open"},
 		})
 	}
+	run.sketches.New = func() any { return new(sketch) }
 	run.next.Store(opt.First)
 	run.last.Store(math.MaxUint64)
 	if opt.Behaviours > 0 {
@@ -258,11 +264,7 @@ func newSimulation[S any](spec explore.Spec[S], opt Options) (*simulation[S], er
 }
 
 func (run *simulation[S]) newOutcome() *outcome {
-	o := &outcome{fired: make([]uint32, len(run.info.Actions)), edges: map[int][]uint32{}}
-	if o.sketch, _ = run.sketches.Get().(*sketch); o.sketch == nil {
-		o.sketch = new(sketch)
-	}
-	return o
+	return &outcome{fired: make([]uint32, len(run.info.Actions)), edges: map[int][]uint32{}, sketch: run.sketches.Get().(*sketch)}
 }
 
 // actionWeights gives each action its weight.
@@ -282,22 +284,13 @@ func actionWeights(info *contract.Info, named map[string]float64) ([]float64, er
 }
 
 // work takes behaviours until there are none left.
-func (w *simulator[S]) work() {
+func (w *simulator[S]) work() (err error) {
+	defer explore.Recover(&err)
 	run := w.run
-	defer func() {
-		if p := recover(); p != nil {
-			run.mu.Lock()
-			if run.failed == nil {
-				run.failed = explore.AsError(p)
-			}
-			run.mu.Unlock()
-			run.last.Store(0)
-		}
-	}()
 	for {
 		k := run.next.Add(1) - 1
 		if k > run.last.Load() || run.ctx.Err() != nil {
-			return
+			return nil
 		}
 		var o *outcome
 		if w.swarm != nil {
@@ -306,7 +299,7 @@ func (w *simulator[S]) work() {
 			o = w.walk(k)
 		}
 		if o == nil {
-			return // interrupted
+			return nil // interrupted
 		}
 		run.take(k, o)
 	}
@@ -431,8 +424,8 @@ func (run *simulation[S]) finish(walks []*simulator[S]) (*Result, error) {
 	}
 	r.Properties = kept
 	if run.opt.Show {
-		edges := walks[0].alone(run.opt.First)
-		trace, err := explore.Retrace(run.spec, run.info, edges)
+		walks[0].walk(run.opt.First)
+		trace, err := explore.Retrace(run.spec, run.info, walks[0].path)
 		if err != nil {
 			return nil, err
 		}
@@ -442,64 +435,51 @@ func (run *simulation[S]) finish(walks []*simulator[S]) (*Result, error) {
 	return r, nil
 }
 
-// walk takes behaviour k; nil if it was interrupted.
+// walk takes behaviour k, and ends it after a step that violates a property; nil if it was
+// interrupted.
 func (w *simulator[S]) walk(k uint64) *outcome {
 	o := w.run.newOutcome()
-	edges := make([]uint32, 0, w.run.opt.Depth+1)
-	if !w.follow(k, o, &edges) {
-		return nil
-	}
-	return o
-}
-
-// alone takes behaviour k for its edges.
-func (w *simulator[S]) alone(k uint64) []uint32 {
-	var edges []uint32
-	w.follow(k, w.run.newOutcome(), &edges)
-	return edges
-}
-
-// follow takes behaviour k, and ends it after a step that violates a property.
-func (w *simulator[S]) follow(k uint64, o *outcome, edges *[]uint32) bool {
 	random := chance(w.run.opt.Seed, k)
-	w.character = random
+	w.character, w.path = random, w.path[:0]
+	soFar := func() []uint32 { return slices.Clone(w.path) }
 	w.Begin()
 	if len(w.Kids) == 0 {
 		panic(fmt.Errorf("%s has no initial state", w.Info.Name))
 	}
-	choice := w.anyOf(random)
+	choice := w.anyOf(random, func(*explore.Kid[S]) bool { return true })
 	for n := 0; ; n++ {
 		if n%64 == 0 && w.run.ctx.Err() != nil {
-			return false
+			return nil
 		}
-		if end := w.judge(o, *edges); end {
-			return true
+		if end := w.judge(o, soFar); end {
+			return o
 		}
-		*edges = append(*edges, choice.Edge)
+		w.path = append(w.path, choice.Edge)
 		if n > 0 {
 			o.steps++
 			o.length++
 			o.fired[choice.Instance.Action]++
 		}
 		if n == w.run.opt.Depth {
-			return true
+			return o
 		}
 		state := choice.State
 		w.Enumerate(&state)
 		random = chance(random, uint64(n))
 		if len(w.Kids) == 0 {
 			o.stuck, o.stopped = w.Sink.Met == 0, w.Sink.Met != 0
-			return true
+			return o
 		}
 		if choice = w.draw(random); choice == nil { // all are switched off
 			o.stopped = true
-			return true
+			return o
 		}
 	}
 }
 
-// judge judges every kid, and says whether one violates a property.
-func (w *simulator[S]) judge(o *outcome, edges []uint32) (end bool) {
+// judge judges every kid, and says whether one violates a property. The behaviour so far is only
+// put together if it is needed.
+func (w *simulator[S]) judge(o *outcome, soFar func() []uint32) (end bool) {
 	var by [64]*explore.Kid[S]
 	for i := range w.Kids {
 		k := &w.Kids[i]
@@ -518,7 +498,7 @@ func (w *simulator[S]) judge(o *outcome, edges []uint32) (end bool) {
 	for p, k := range by {
 		if k != nil {
 			o.violated |= 1 << p
-			o.edges[p] = append(slices.Clone(edges), k.Edge)
+			o.edges[p] = append(soFar(), k.Edge)
 		}
 	}
 	return o.violated&^w.Restating != 0
@@ -560,26 +540,19 @@ func (w *simulator[S]) draw(random uint64) *explore.Kid[S] {
 			best, action = key, a
 		}
 	}
-	var chosen *explore.Kid[S]
-	least := uint64(math.MaxUint64)
+	return w.anyOf(random, func(k *explore.Kid[S]) bool { return int(k.Instance.Action) == action })
+}
+
+// anyOf draws one of the kids that are wanted; nil if none is.
+func (w *simulator[S]) anyOf(random uint64, wanted func(*explore.Kid[S]) bool) (chosen *explore.Kid[S]) {
+	var least uint64
 	for i := range w.Kids {
 		k := &w.Kids[i]
-		if int(k.Instance.Action) != action {
+		if !wanted(k) {
 			continue
 		}
 		if h := w.lot(k, random); chosen == nil || h < least {
 			least, chosen = h, k
-		}
-	}
-	return chosen
-}
-
-// anyOf draws one of the kids.
-func (w *simulator[S]) anyOf(random uint64) *explore.Kid[S] {
-	chosen := &w.Kids[0]
-	for i := range w.Kids {
-		if k := &w.Kids[i]; w.lot(k, random) < w.lot(chosen, random) {
-			chosen = k
 		}
 	}
 	return chosen

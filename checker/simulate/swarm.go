@@ -43,15 +43,8 @@ func (c *SwarmCounts) add(o *SwarmCounts) {
 type swarm[S any] struct {
 	memory bounded
 	stack  explore.Stack[S]
-	states int
 	list   []explore.Entry[S] // scratch
 }
-
-func newSwarm[S any](states int) *swarm[S] {
-	return &swarm[S]{memory: newBounded(states), states: states}
-}
-
-func (s *swarm[S]) free() { s.memory.free() }
 
 // search is a depth-first search of at most so many states, with a depth, an order
 // and some actions switched off that are drawn from its number; nil if interrupted.
@@ -59,16 +52,16 @@ func (s *swarm[S]) free() { s.memory.free() }
 func (w *simulator[S]) search(k uint64) *outcome {
 	o := w.run.newOutcome()
 	s := w.swarm
-	s.memory.clear()
+	clear(s.memory.slots)
 	s.stack.N = 0
-	o.swarm.Bytes = s.memory.bytes()
+	o.swarm.Bytes = uint64(len(s.memory.slots)) * 8
 	random := chance(w.run.opt.Seed^store.HashK2, k)
 	w.character = random
 	o.swarm.Off = w.switchOff(random)
 	depth := w.searchDepth(random)
 
 	w.Begin()
-	if w.judge(o, nil) {
+	if w.judge(o, s.stack.Path) {
 		return o
 	}
 	w.pushKids(&o.swarm, 1, random)
@@ -78,7 +71,7 @@ func (w *simulator[S]) search(k uint64) *outcome {
 			s.stack.Pop()
 			continue
 		}
-		if int(o.swarm.Expanded) == s.states {
+		if int(o.swarm.Expanded) == w.run.opt.Swarm {
 			return o
 		}
 		if o.swarm.Expanded%64 == 0 && w.run.ctx.Err() != nil {
@@ -91,7 +84,7 @@ func (w *simulator[S]) search(k uint64) *outcome {
 		if len(w.Kids) == 0 {
 			continue
 		}
-		if w.judgeOnPath(o) {
+		if w.judge(o, s.stack.Path) {
 			return o
 		}
 		for i := range w.Kids {
@@ -104,19 +97,6 @@ func (w *simulator[S]) search(k uint64) *outcome {
 	}
 	o.swarm.Exhausted = 1
 	return o
-}
-
-// judgeOnPath is judge with the stack as the behaviour so far, which is only put
-// together if it is needed.
-func (w *simulator[S]) judgeOnPath(o *outcome) (end bool) {
-	before := o.violated
-	end = w.judge(o, nil)
-	for p := range o.edges {
-		if before>>p&1 == 0 {
-			o.edges[p] = append(w.swarm.stack.Path(), o.edges[p]...)
-		}
-	}
-	return end
 }
 
 // switchOff draws the actions that a search does without, and says how many.
@@ -201,7 +181,3 @@ func (b *bounded) add(fp uint64) (fresh, forgot bool) {
 	bucket[fp>>7&7] = fp
 	return true, true
 }
-
-func (b *bounded) clear()        { clear(b.slots) }
-func (b *bounded) bytes() uint64 { return uint64(len(b.slots)) * 8 }
-func (b *bounded) free()         { store.FreeWords(b.slots); b.slots = nil }
