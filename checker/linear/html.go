@@ -40,12 +40,13 @@ func WriteRegisterHTML(path string, ops []RegisterOp, v *Violation, name func(ui
 	if v.Later >= 0 {
 		until = ops[v.Later].Return
 	}
-	all := RegisterOperations(ops, until)
-	slices.SortStableFunc(all, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
-	if len(all) > pictured {
-		all = all[len(all)-pictured:]
-	}
-	return draw(path, RegisterModel(name), all, v, nil)
+	return draw(path, RegisterModel(name), latest(RegisterOperations(ops, until)), v, nil)
+}
+
+// latest are the operations that were called last, as many as a picture has.
+func latest(ops []porcupine.Operation) []porcupine.Operation {
+	slices.SortStableFunc(ops, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
+	return ops[max(0, len(ops)-pictured):]
 }
 
 // neighbours are the two operations of a violation and those closest to them.
@@ -64,12 +65,9 @@ func neighbours(ops []Op, v *Violation) []Op {
 		}
 		return d
 	}
-	index := make([]int, len(ops))
-	for i := range index {
+	index, near := make([]int, len(ops)), make([]int64, len(ops))
+	for i := range ops {
 		index[i] = i
-	}
-	near := make([]int64, len(ops))
-	for i := range near {
 		if near[i] = distance(i); slices.Contains(must, i) {
 			near[i] = -1
 		}

@@ -1,7 +1,6 @@
 package linear
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -45,26 +44,11 @@ type ObjectOp struct {
 
 func (o *Object) model() porcupine.Model {
 	return porcupine.Model{
-		Partition: func(ops []porcupine.Operation) (parts [][]porcupine.Operation) {
-			byKey := make(map[string]int)
-			for _, op := range ops {
-				key := op.Input.(*ObjectOp).Key
-				i, ok := byKey[key]
-				if !ok {
-					i, parts = len(parts), append(parts, nil)
-					byKey[key] = i
-				}
-				parts[i] = append(parts[i], op)
-			}
-			slices.SortFunc(parts, func(a, b []porcupine.Operation) int { // pictures of one history are equal
-				return cmp.Compare(a[0].Input.(*ObjectOp).Key, b[0].Input.(*ObjectOp).Key)
-			})
-			return parts
-		},
-		Init:  func() any { return o.Init },
-		Step:  func(state, input, _ any) (bool, any) { return o.Step(state, input.(*ObjectOp)) },
-		Equal: o.Equal,
-		Hash:  o.Hash,
+		Partition: partition(func(op *ObjectOp) string { return op.Key }),
+		Init:      func() any { return o.Init },
+		Step:      func(state, input, _ any) (bool, any) { return o.Step(state, input.(*ObjectOp)) },
+		Equal:     o.Equal,
+		Hash:      o.Hash,
 		DescribeOperation: func(input, _ any) string {
 			op := input.(*ObjectOp)
 			text := o.Describe(op)
@@ -98,17 +82,6 @@ func (o *Object) divided(ops []ObjectOp) []ObjectOp {
 		ops[i].Key = part
 	}
 	return ops
-}
-
-// largest is the number of operations of the part that has most.
-func largest(ops []porcupine.Operation) (n int) {
-	of := make(map[string]int)
-	for _, op := range ops {
-		key := op.Input.(*ObjectOp).Key
-		of[key]++
-		n = max(n, of[key])
-	}
-	return n
 }
 
 // objectOperations are those that were called by a time; what had not returned by then is
@@ -153,8 +126,12 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 	model := o.model()
 	all := objectOperations(ops, never)
 	res.Searched = len(all)
-	if n := largest(all); n > l.ops() {
-		res.Reason = fmt.Sprintf("%d operations of one part to search among, the limit is %d", n, l.ops())
+	largest := 0
+	for _, part := range model.Partition(all) {
+		largest = max(largest, len(part))
+	}
+	if largest > l.ops() {
+		res.Reason = fmt.Sprintf("%d operations of one part to search among, the limit is %d", largest, l.ops())
 		return res, nil
 	}
 	l.Ops = max(len(all), 1)
@@ -182,18 +159,8 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 func WriteObjectHTML(path string, ops []ObjectOp, o Object, v *Violation, notes []Note) error {
 	ops = o.divided(ops)
 	key, until := ops[v.Later].Key, ops[v.Later].Return
-	var of []ObjectOp
-	for i := range ops {
-		if ops[i].Key == key {
-			of = append(of, ops[i])
-		}
-	}
-	all := objectOperations(of, until)
-	slices.SortStableFunc(all, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
-	if len(all) > pictured {
-		all = all[len(all)-pictured:]
-	}
-	return draw(path, o.model(), all, v, notes)
+	of := slices.DeleteFunc(slices.Clone(ops), func(op ObjectOp) bool { return op.Key != key })
+	return draw(path, o.model(), latest(objectOperations(of, until)), v, notes)
 }
 
 // hashText folds a text into a hash.

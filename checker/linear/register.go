@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -29,20 +30,8 @@ func RegisterModel(name func(uint64) string) porcupine.Model {
 		name = func(v uint64) string { return fmt.Sprint(v) }
 	}
 	return porcupine.Model{
-		Partition: func(ops []porcupine.Operation) [][]porcupine.Operation {
-			byKey := make(map[string][]porcupine.Operation)
-			for _, op := range ops {
-				key := op.Input.(*RegisterOp).Key
-				byKey[key] = append(byKey[key], op)
-			}
-			keys := slices.Sorted(maps.Keys(byKey)) // pictures of one history are equal
-			parts := make([][]porcupine.Operation, 0, len(keys))
-			for _, key := range keys {
-				parts = append(parts, byKey[key])
-			}
-			return parts
-		},
-		Init: func() any { return uint64(0) },
+		Partition: partition(func(op *RegisterOp) string { return op.Key }),
+		Init:      func() any { return uint64(0) },
 		Step: func(state, input, _ any) (bool, any) {
 			if op := input.(*RegisterOp); op.Write {
 				return true, op.Value
@@ -66,6 +55,21 @@ func RegisterModel(name func(uint64) string) porcupine.Model {
 			return fmt.Sprintf("%s %s", verb, name(op.Value))
 		},
 		DescribeState: func(state any) string { return name(state.(uint64)) },
+	}
+}
+
+// partition divides operations by the keys of their inputs.
+func partition[T any](key func(*T) string) func([]porcupine.Operation) [][]porcupine.Operation {
+	return func(ops []porcupine.Operation) (parts [][]porcupine.Operation) {
+		byKey := make(map[string][]porcupine.Operation)
+		for _, op := range ops {
+			k := key(op.Input.(*T))
+			byKey[k] = append(byKey[k], op)
+		}
+		for _, k := range slices.Sorted(maps.Keys(byKey)) { // pictures of one history are equal
+			parts = append(parts, byKey[k])
+		}
+		return parts
 	}
 }
 
@@ -168,11 +172,9 @@ func registerViolation(ops []RegisterOp, model porcupine.Model, ends []int64, l 
 // firstReturn is the first of the returns, ascending, with which a history stops being
 // linearizable; upTo has the operations until one.
 func firstReturn(ends []int64, model porcupine.Model, in insight, l Limits, upTo func(end int64) []porcupine.Operation) int64 {
-	n, _ := slices.BinarySearchFunc(ends, true, func(end int64, _ bool) int {
-		if v, _ := findOrder(model, in, upTo(end), l); v == NotLinearizable {
-			return 0
-		}
-		return -1
+	n := sort.Search(len(ends), func(i int) bool {
+		v, _ := findOrder(model, in, upTo(ends[i]), l)
+		return v == NotLinearizable
 	})
 	return ends[min(n, len(ends)-1)]
 }

@@ -21,29 +21,12 @@ type Limits struct {
 	Orders int
 }
 
-func (l Limits) orders() int {
-	if l.Orders == 0 {
-		return 500_000
-	}
-	return l.Orders
-}
+func (l Limits) orders() int { return cmp.Or(l.Orders, 500_000) }
 
-func (l Limits) ops() int {
-	if l.Ops == 0 {
-		return 2000
-	}
-	return l.Ops
-}
+func (l Limits) ops() int { return cmp.Or(l.Ops, 2000) }
 
-func (l Limits) time() time.Duration {
-	switch {
-	case l.Time == 0:
-		return 5 * time.Second
-	case l.Time < 0:
-		return 0 // porcupine: without end
-	}
-	return l.Time
-}
+// time is 0 for a search without end, as porcupine has it.
+func (l Limits) time() time.Duration { return max(0, cmp.Or(l.Time, 5*time.Second)) }
 
 // run asks porcupine.
 func run(model porcupine.Model, ops []porcupine.Operation, l Limits) (Verdict, string) {
@@ -183,10 +166,7 @@ func LogModel(ops []Op, opt Options) porcupine.Model {
 			next, ok := m.step(state.(State), input.(*Op))
 			return ok, next
 		},
-		Hash: func(state any) uint64 {
-			s := state.(State)
-			return s.hash()
-		},
+		Hash:              func(state any) uint64 { return state.(State).hash() },
 		DescribeOperation: func(input, _ any) string { return opt.describe(input.(*Op)) },
 		DescribeState: func(state any) string {
 			s := state.(State)
