@@ -24,6 +24,7 @@ type formula struct {
 	text string
 }
 
+// formulaKind says what a node is. Kinds come in pairs, each the dual of the other.
 type formulaKind uint8
 
 const (
@@ -104,79 +105,70 @@ func (m *Automaton) Build(p *Phrase, negated bool, atom func(*Phrase) int) int {
 	if m.built++; m.built > maxProgress {
 		panic(&PredicateError{errors.New("the question is too large")})
 	}
-	const yes, no = 0, 1
 	sub := func(i int) int { return m.Build(p.Parts[i], negated, atom) }
-	pick := func(positive, negative formulaKind) formulaKind {
+	// The cases below say what a phrase is. Its negation has the dual of each node.
+	join := func(f formula) int {
 		if negated {
-			return negative
+			f.kind ^= 1
 		}
-		return positive
+		return m.node(f)
+	}
+	yes, no := join(formula{kind: formulaTrue}), join(formula{kind: formulaFalse})
+	eventually := func(node int, text string) int {
+		if negated {
+			text = "" // what is never to be is not waited for
+		}
+		return join(formula{kind: formulaUntil, a: yes, b: node, text: text})
 	}
 	not := func(p *Phrase) *Phrase { return &Phrase{Op: "not", Parts: []*Phrase{p}, Text: p.Text} }
 	and := func(a, b *Phrase) *Phrase { return &Phrase{Op: "and", Parts: []*Phrase{a, b}, Text: a.Text} }
 	switch p.Op {
 	case "":
-		return m.node(formula{kind: pick(formulaAtom, formulaNotAtom), atom: atom(p), text: p.Text})
+		return join(formula{kind: formulaAtom, atom: atom(p), text: p.Text})
 	case "not":
 		return m.Build(p.Parts[0], !negated, atom)
 	case "and", "or":
-		kind := pick(formulaAnd, formulaOr)
+		kind := formulaAnd
 		if p.Op == "or" {
-			kind = pick(formulaOr, formulaAnd)
+			kind = formulaOr
 		}
 		n := sub(0)
 		for i := 1; i < len(p.Parts); i++ {
-			n = m.node(formula{kind: kind, a: n, b: sub(i)})
+			n = join(formula{kind: kind, a: n, b: sub(i)})
 		}
 		return n
 	case "next":
-		return m.node(formula{kind: pick(formulaNext, formulaWeakNext), a: sub(0)})
-	case "eventually": // its negation: never
-		if negated {
-			return m.node(formula{kind: formulaRelease, a: no, b: sub(0)})
-		}
-		return m.node(formula{kind: formulaUntil, a: yes, b: sub(0), text: p.Parts[0].Text})
+		return join(formula{kind: formulaNext, a: sub(0)})
+	case "eventually":
+		return eventually(sub(0), p.Parts[0].Text)
 	case "always":
 		return m.Build(&Phrase{Op: "eventually", Parts: []*Phrase{not(p.Parts[0])}, Text: p.Text}, !negated, atom)
 	case "never":
 		return m.Build(&Phrase{Op: "eventually", Parts: p.Parts, Text: p.Text}, !negated, atom)
 	case "finally":
-		last := m.node(formula{kind: formulaWeakNext, a: no})
-		if negated { // at every state that is the last
-			n := m.node(formula{kind: formulaOr, a: m.node(formula{kind: formulaNext, a: yes}), b: sub(0)})
-			return m.node(formula{kind: formulaRelease, a: no, b: n})
-		}
-		n := m.node(formula{kind: formulaAnd, a: last, b: sub(0)})
-		return m.node(formula{kind: formulaUntil, a: yes, b: n, text: p.Parts[0].Text + " in the last state"})
+		last := join(formula{kind: formulaWeakNext, a: no})
+		return eventually(join(formula{kind: formulaAnd, a: last, b: sub(0)}), p.Parts[0].Text+" in the last state")
 	case "until":
-		return m.node(formula{kind: pick(formulaUntil, formulaRelease), a: sub(0), b: sub(1), text: p.Parts[1].Text})
+		return join(formula{kind: formulaUntil, a: sub(0), b: sub(1), text: p.Parts[1].Text})
 	case "before": // P, while Q has not been
 		q := not(p.Parts[1])
 		return m.Build(&Phrase{Op: "until", Parts: []*Phrase{q, and(p.Parts[0], q)}, Text: p.Text}, negated, atom)
 	case "since": // Q, and from the next state on P
 		rest := m.Build(&Phrase{Op: "always", Parts: p.Parts[:1]}, negated, atom)
-		n := m.node(formula{kind: pick(formulaWeakNext, formulaNext), a: rest})
-		if negated {
-			n = m.node(formula{kind: formulaOr, a: sub(1), b: n})
-			return m.node(formula{kind: formulaRelease, a: no, b: n})
-		}
-		n = m.node(formula{kind: formulaAnd, a: sub(1), b: n})
-		return m.node(formula{kind: formulaUntil, a: yes, b: n, text: p.Parts[1].Text})
+		n := join(formula{kind: formulaWeakNext, a: rest})
+		return eventually(join(formula{kind: formulaAnd, a: sub(1), b: n}), p.Parts[1].Text)
 	case "then":
 		n := -1
 		for i := len(p.Parts) - 1; i >= 0; i-- {
 			here := sub(i)
 			if n >= 0 {
-				here = m.node(formula{kind: pick(formulaAnd, formulaOr), a: here, b: m.node(formula{kind: pick(formulaNext, formulaWeakNext), a: n})})
+				here = join(formula{kind: formulaAnd, a: here, b: join(formula{kind: formulaNext, a: n})})
 			}
 			holding := yes
-			if negated {
-				holding = no
-			}
 			if h := p.Holding[i]; h != nil {
 				holding = m.Build(h, negated, atom)
 			}
-			n = m.node(formula{kind: pick(formulaUntil, formulaRelease), a: holding, b: here, text: p.Parts[i].Text})
+			n = join(formula{kind: formulaUntil, a: holding, b: here, text: p.Parts[i].Text})
 		}
 		return n
 	}
@@ -260,15 +252,7 @@ func bothOf(a, b choice) choice {
 
 // least leaves out sets that have another one in them.
 func (c choice) least() choice {
-	slices.SortFunc(c, func(a, b uint64) int {
-		if n := bits.OnesCount64(a) - bits.OnesCount64(b); n != 0 {
-			return n
-		}
-		if a < b {
-			return -1
-		}
-		return 1
-	})
+	slices.SortFunc(c, func(a, b uint64) int { return cmp.Or(bits.OnesCount64(a)-bits.OnesCount64(b), cmp.Compare(a, b)) })
 	var out choice
 	for _, x := range c {
 		if !slices.ContainsFunc(out, func(y uint64) bool { return x&y == y }) {
@@ -357,10 +341,7 @@ func (m *Automaton) Waits(q uint32) []string {
 		return node
 	}
 	set := slices.MinFunc(m.states[q], func(a, b uint64) int {
-		if n := bits.OnesCount64(a&m.strong) - bits.OnesCount64(b&m.strong); n != 0 {
-			return n
-		}
-		return latest(a) - latest(b)
+		return cmp.Or(bits.OnesCount64(a&m.strong)-bits.OnesCount64(b&m.strong), latest(a)-latest(b))
 	})
 	for rest := set & m.strong; rest != 0; rest &= rest - 1 {
 		n := m.nodes[m.oblige[bits.TrailingZeros64(rest)].node]

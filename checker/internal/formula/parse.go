@@ -34,16 +34,13 @@ func (e *QuestionError) Error() string {
 	at := min(e.At, len(e.Text))
 	line := strings.Count(e.Text[:at], "\n") + 1
 	start := strings.LastIndexByte(e.Text[:at], '\n') + 1
-	end := len(e.Text)
-	if i := strings.IndexByte(e.Text[start:], '\n'); i >= 0 {
-		end = start + i
-	}
+	shown, _, _ := strings.Cut(e.Text[start:], "\n")
 	column := utf8.RuneCountInString(e.Text[start:at])
 	where := fmt.Sprintf("column %d", column+1)
 	if strings.Contains(e.Text, "\n") {
 		where = fmt.Sprintf("line %d, %s", line, where)
 	}
-	return fmt.Sprintf("question: %s (%s)\n | %s\n | %s^", e.Cause, where, e.Text[start:end], strings.Repeat(".", column))
+	return fmt.Sprintf("question: %s (%s)\n | %s\n | %s^", e.Cause, where, shown, strings.Repeat(".", column))
 }
 
 // token is a piece of a question, as far as words about time and brackets need it.
@@ -73,11 +70,8 @@ func scan(text string) ([]token, error) {
 			i += size
 			continue
 		case strings.HasPrefix(text[i:], "//"):
-			if n := strings.IndexByte(text[i:], '\n'); n >= 0 {
-				i += n
-			} else {
-				i = len(text)
-			}
+			comment, _, _ := strings.Cut(text[i:], "\n")
+			i += len(comment)
 			continue
 		case strings.HasPrefix(text[i:], "/*"):
 			n := strings.Index(text[i:], "*/")
@@ -109,6 +103,7 @@ func scan(text string) ([]token, error) {
 			name := len(list) > 0 && strings.HasSuffix(list[len(list)-1].text, ".")
 			t.time = !name && slices.Contains(timeWords, text[i:t.end])
 		case strings.ContainsRune("([{", c):
+			t.text = string(c)
 			open = append(open, t)
 			if len(open) > maxNesting {
 				return fail(i, "more than %d brackets within each other", maxNesting)
@@ -131,9 +126,6 @@ func scan(text string) ([]token, error) {
 			}
 		}
 		t.text = text[t.at:t.end]
-		if strings.ContainsAny(t.text, "([{") && t.end-t.at == 1 {
-			open[len(open)-1].text = t.text
-		}
 		list = append(list, t)
 		i = t.end
 	}
@@ -185,10 +177,6 @@ func (p *parser) place(i int) int {
 	return len(p.text)
 }
 
-func (p *parser) timeless(lo, hi int) bool {
-	return !slices.ContainsFunc(p.list[lo:hi], func(t token) bool { return t.time })
-}
-
 // splits are the places of operators in a range, outside of brackets.
 func (p *parser) splits(lo, hi int, ops ...string) []int {
 	var at []int
@@ -209,8 +197,9 @@ func (p *parser) question(lo, hi int) (*Phrase, error) {
 	if lo >= hi {
 		return nil, p.missing(lo)
 	}
-	if p.timeless(lo, hi) {
-		return p.predicate(lo, hi), nil
+	word := lo + slices.IndexFunc(p.list[lo:hi], func(t token) bool { return t.time })
+	if word < lo {
+		return p.phrase("", lo, hi), nil
 	}
 	for _, i := range p.splits(lo, hi, "?", ";") {
 		return nil, p.fail(p.place(i), "beside a word about time, put what has %q in it in parentheses", p.list[i].text)
@@ -248,12 +237,7 @@ func (p *parser) question(lo, hi int) (*Phrase, error) {
 	case first.text == "(" && p.closes(lo) == hi-1:
 		return p.question(lo+1, hi-1)
 	}
-	for i := lo; i < hi; i++ {
-		if p.list[i].time {
-			return nil, p.fail(p.place(i), "%q cannot stand within a predicate", p.list[i].text)
-		}
-	}
-	panic("unreachable: the range has a word about time")
+	return nil, p.fail(p.place(word), "%q cannot stand within a predicate", p.list[word].text)
 }
 
 func (p *parser) missing(at int) error {
@@ -276,8 +260,6 @@ func (p *parser) closes(i int) int {
 func (p *parser) phrase(op string, lo, hi int, parts ...*Phrase) *Phrase {
 	return &Phrase{Op: op, Parts: parts, At: p.place(lo), Text: p.text[p.place(lo):p.list[hi-1].end]}
 }
-
-func (p *parser) predicate(lo, hi int) *Phrase { return p.phrase("", lo, hi) }
 
 func (p *parser) joined(op string, lo, hi int, at []int) (*Phrase, error) {
 	out := p.phrase(op, lo, hi)
