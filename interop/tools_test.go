@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/stretchr/testify/require"
 )
 
@@ -89,6 +91,19 @@ func TestTools(t *testing.T) {
 	require.NoError(t, os.WriteFile(damaged, b, 0o644))
 	out, _ = tryTool(t, dumpTool, "--cluster-metadata-decoder", "--files", damaged)
 	require.Regexp(t, complaints, out)
+}
+
+// TestPadding: Kafka reads all of a segment that an embedded node still writes to.
+func TestPadding(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), metadataLogDir)
+	l, _, err := log.Open(fs.OS{}, dir, log.Config{PadBytes: 4096})
+	require.NoError(t, err)
+	defer l.Close()
+	_, err = l.AppendData(1, [][]byte{[]byte("the last record")}, 0)
+	require.NoError(t, err)
+	out := tool(t, dumpTool, "--print-data-log", "--files", filepath.Join(dir, "00000000000000000000.log"))
+	require.Contains(t, out, "payload: the last record")
+	require.Equal(t, []string{"invalid bytes"}, complaints.FindAllString(out, -1), out)
 }
 
 func files(t *testing.T, m *member, pattern string) []string {

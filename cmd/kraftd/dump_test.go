@@ -117,6 +117,13 @@ func TestDumpCheckpoint(t *testing.T) {
 	require.Contains(t, out, "KRaft bootstrap snapshot\n")
 }
 
+func TestDumpPadding(t *testing.T) {
+	segment := append(batch(0, 1, false, record(nil, []byte("x"))), bytes.Repeat([]byte{0x7f}, 100)...)
+	code, out, errs := command("dump", write(t, "00000000000000000000.log", segment))
+	require.Equal(t, 0, code, out+errs)
+	require.Contains(t, out, "isvalid: true")
+}
+
 func TestDumpDamage(t *testing.T) {
 	good := batch(0, 1, false, record(nil, []byte("x")))
 	flipped := bytes.Clone(good)

@@ -69,6 +69,9 @@ func (d *dumper) batchesIn(f io.ReaderAt, size int64, name, base string) error {
 		if d.most > 0 && at+int64(len(b)) > d.most {
 			return nil
 		}
+		if b == nil && strings.HasSuffix(base, ".log") && padded(f, at, size) {
+			return nil
+		}
 		if b == nil {
 			d.bad = true
 			fmt.Fprintf(d.out, "Found %d invalid bytes at the end of %s\n", size-at, base)
@@ -133,6 +136,13 @@ func readBatch(f io.ReaderAt, at, size int64) ([]byte, error) {
 	b := make([]byte, n)
 	_, err := f.ReadAt(b, at)
 	return b, err
+}
+
+// padded says whether only padding follows, as in the segment that an embedded node writes to.
+func padded(f io.ReaderAt, at, size int64) bool {
+	rest := make([]byte, min(size-at, 1<<20))
+	n, _ := f.ReadAt(rest, at)
+	return int64(n) == size-at && log.IsPadding(rest)
 }
 
 // batch prints a batch as kafka-dump-log does, and its records.

@@ -59,6 +59,7 @@ func (o *options) load(name string) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
+	o.node.Log.PadBytes = -1 // operators run Kafka's tools on the files of a node that is up
 	o.node.Log.SegmentBytes, o.node.Log.SegmentMs = c.Log.SegmentBytes, c.Log.SegmentAge.Milliseconds()
 	o.node.LoadsZeroAsSnapshot = c.Quorate.BeforeKIP1170
 	if c.Broker {

@@ -100,9 +100,13 @@ func (l *Log) append(b []byte) (Appended, error) {
 		return done, fmt.Errorf("append at %d: %w", l.end, ErrNotFlushed)
 	}
 	seg := l.active()
-	if _, err := seg.file.WriteAt(b, seg.size); err != nil {
+	_, err := seg.file.WriteAt(b, seg.size)
+	if err == nil {
+		err = l.pad(seg, int64(len(b)))
+	}
+	if err != nil {
 		// A full disk may have taken the first batches, of which nobody has been told.
-		_ = seg.file.Truncate(seg.size)
+		_ = seg.cut(seg.size)
 		return done, l.failLocked("write "+seg.name, err)
 	}
 	for _, batch := range l.batches {
@@ -172,7 +176,7 @@ func (l *Log) roll(n int64) error {
 	if l.truncated {
 		return fmt.Errorf("append at %d: %w", l.end, ErrNotFlushed)
 	}
-	if err := l.flush(); err != nil {
+	if err := l.finish(); err != nil {
 		return err
 	}
 	if err := l.writeIndex(seg); err != nil {

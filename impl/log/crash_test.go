@@ -211,7 +211,12 @@ func crashCases(deep bool) (all []crashtest.Case[used]) {
 			all = append(all, crashCase(c.name+", rare recovery points", rare, c.before, c.do))
 		}
 	}
+	pads := Config{SegmentBytes: 2000, IndexIntervalBytes: 300, PadBytes: 2048}
 	return append(all,
+		crashCase("overwrite padding", pads, one, list(tData(1, 400), tData(1, 20), tData(1, 500), tFlush)),
+		crashCase("roll with padding", pads, list(tChange(1), tData(1, 900), tFlush), list(tData(1, 1100), tFlush)),
+		crashCase("truncate with padding", pads, one, list(tTruncate(1), tFlush, tData(1, 40), tFlush)),
+		crashCase("close with padding", pads, one, list(tData(1, 20), tClose)),
 		foreignCase("go on after Kafka", exact, list(tChange(3), tFlush)),
 		foreignCase("go on after Kafka and reset", exact, list(tReset(3), tChange(4), tFlush)),
 		foreignCase("go on after Kafka and advance", exact, list(tAdvance(0), tChange(4), tFlush)))

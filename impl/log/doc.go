@@ -38,8 +38,8 @@
 // the entries of .index and the segment does (BenchmarkLookup).
 //
 // Compression and transactions are not supported, and no segment is preallocated: a
-// flush is not faster for it (BenchmarkPreallocate), and hardly if it is filled with
-// zeros, at which Kafka's tools stop. Kafka ignores recovery-point and
+// flush is not faster for it (BenchmarkPreallocate), but it is for padding
+// (Config.PadBytes). Kafka ignores recovery-point and
 // log-start; where Kafka has used a log since, remove both before opening it here:
 // Kafka truncates below the one and deletes above the other, and writes
 // leader-epoch-checkpoint before the batches that it speaks of. The package does not

@@ -31,6 +31,10 @@ type Config struct {
 	// IndexIntervalBytes: the index files have an entry for about so many bytes. 0 is
 	// 4096 (index.interval.bytes).
 	IndexIntervalBytes int64
+	// PadBytes, if it is above 0, is the size of a block of the file system. The last segment is
+	// padded to the end of its block while the log is open, which makes small flushes quicker.
+	// Kafka's tools report the padding as invalid bytes at the end of the file.
+	PadBytes int64
 	// TopicID is in partition.metadata. All zeros is [MetadataTopicID].
 	TopicID [16]byte
 }
@@ -49,6 +53,7 @@ func (c Config) withDefaults() Config {
 	if c.IndexIntervalBytes <= 0 {
 		c.IndexIntervalBytes = 4096
 	}
+	c.PadBytes += -c.PadBytes & (fs.SectorSize - 1) // so that a sector has padding or zeros, and not both
 	if c.TopicID == [16]byte{} {
 		c.TopicID = MetadataTopicID
 	}
@@ -146,8 +151,10 @@ type segment struct {
 	start uint64 // digest at base
 	name  string
 	file  fs.File
-	size  int64
+	size  int64 // of its batches
 	index []entry
+	// padded is where its padding ends; it has none unless that is beyond size.
+	padded int64
 
 	sparse sparse // what Kafka's index files hold
 }
@@ -325,7 +332,7 @@ func (l *Log) failLocked(what string, err error) error {
 // the files. An error is of either.
 func (l *Log) Close() error {
 	l.flushing.Lock()
-	err := l.flush()
+	err := l.finish()
 	if err == nil && l.point.offset != l.end { // the writer is who closes
 		if err = l.point.save(l.end, l.written); err != nil {
 			err = l.fail("write "+l.point.name, err)

@@ -40,8 +40,8 @@ type Recovered struct {
 //   - where epochs are not those of leader-epoch-checkpoint, or go down: the
 //     checksum of a batch does not cover its epoch;
 //   - where a valid batch with a fitting offset follows, unless whole sectors of
-//     zeros before it show writes that never reached the disk: a crash may lose
-//     the first of two writes and keep the second.
+//     zeros or padding before it show writes that never reached the disk: a crash
+//     may lose the first of two writes and keep the second.
 //
 // What stays undecided is damage above these, in the last batch, or with zeroed
 // sectors. Config.RecoveryPointBytes says how much that can be; after Close it is
@@ -332,8 +332,8 @@ func (l *Log) repair(found Recovered) error {
 		l.segments = append(l.segments, seg)
 	}
 	seg := l.active()
-	if found.CutBytes > 0 {
-		if err := seg.file.Truncate(seg.size); err != nil {
+	if found.CutBytes > 0 || seg.padded > 0 {
+		if err := seg.cut(seg.size); err != nil {
 			return fmt.Errorf("cut %s: %w", seg.name, err)
 		}
 	}

@@ -35,6 +35,10 @@ func (l *Log) scanSegment(seg *segment, last bool) (Recovered, error) {
 	if err := readFull(seg.file, rest, seg.size); err != nil {
 		return Recovered{}, fmt.Errorf("read %s: %w", seg.name, err)
 	}
+	if IsPadding(rest) {
+		seg.padded = size
+		return Recovered{}, nil
+	}
 	if b, reason, _ := parse(rest); reason == "" && b.Base == l.end {
 		// No write that was lost leaves a batch that is right but for its epoch, which
 		// the checksum does not cover.
@@ -123,16 +127,16 @@ func findBatch(b []byte, end int64, epoch int32) int {
 
 // lostSector says whether a sector was never written that holds some of the n
 // bytes between a log that ends at file position pos with the given end offset,
-// and a valid batch: all zeros, where the log has something else. b is what is in
-// the file from pos on. A disk holds each sector as it was at one moment, and
+// and a valid batch: all zeros or padding, where the log has something else. b is what
+// is in the file from pos on. A disk holds each sector as it was at one moment, and
 // what was not written since the file grew reads as zeros.
 func lostSector(b []byte, n int, pos, end int64) bool {
 	for at := 0; at < n; {
 		next := at + fs.SectorSize - int((pos+int64(at))%fs.SectorSize)
 		// Where it holds the start of the valid batch too, these are the zeros that
 		// an offset starts with.
-		lost := allZero(b[at:min(next, len(b))])
-		if lost && (at > 0 || headNotZero(next, end)) {
+		sector := b[at:min(next, len(b))]
+		if IsPadding(sector) || allZero(sector) && (at > 0 || headNotZero(next, end)) {
 			return true
 		}
 		at = next
@@ -148,11 +152,4 @@ func headNotZero(n int, base int64) bool {
 	return n >= posEpoch || !allZero(head[:min(n, len(head))])
 }
 
-func allZero(b []byte) bool {
-	for _, c := range b {
-		if c != 0 {
-			return false
-		}
-	}
-	return true
-}
+func allZero(b []byte) bool { return filledWith(b, 0) }

@@ -54,7 +54,7 @@ func (l *Log) TruncateTo(offset int64) (int64, error) {
 		return l.end, l.failLocked("remove index of "+seg.name, err)
 	}
 	size := int64(seg.index[i].pos)
-	if err := seg.file.Truncate(size); err != nil {
+	if err := seg.cut(size); err != nil {
 		return l.end, l.failLocked("truncate "+seg.name, err)
 	}
 	l.digest = seg.digestBefore(i)

@@ -88,7 +88,8 @@ type Config struct {
 	// Core has timeouts and limits. What this Config says elsewhere is ignored in it;
 	// Seed 0 is one that differs from start to start.
 	Core core.Config
-	Log  log.Config
+	// Log is how the log is kept. PadBytes 0 is 4096 here; -1: no padding.
+	Log log.Config
 	// MaxConnections bounds the accepted connections, but for those of voters. 0: 256.
 	MaxConnections int
 	// TLS, if not nil, is what the quorum's listener and connections to peers speak.
@@ -120,6 +121,9 @@ func (c *Config) defaults() {
 	}
 	if c.Retention == (snapshot.Retention{}) {
 		c.Retention = snapshot.Retention{MaxBytes: 100 << 20, MaxMs: 7 * 24 * 3600 * 1000}
+	}
+	if c.Log.PadBytes == 0 {
+		c.Log.PadBytes = 4096
 	}
 	if c.RetentionCheck <= 0 {
 		c.RetentionCheck = time.Minute

@@ -49,8 +49,10 @@ func TestTornTailIsReported(t *testing.T) {
 	c.append("a")
 	c.kill(0)
 	segment := filepath.Join(c.config(0).Dir, logDir, "00000000000000000000.log")
-	whole, err := os.ReadFile(segment)
+	padded, err := os.ReadFile(segment)
 	require.NoError(t, err)
+	require.Len(t, padded, 4096)
+	whole := bytes.TrimRight(padded, "\x7f")
 	require.NoError(t, os.WriteFile(segment, append(bytes.Clone(whole), "torn"...), 0o644))
 	var said bytes.Buffer
 	before := slog.Default()

@@ -69,6 +69,8 @@ func (r *Reader) Next() (*Batch, error) {
 	switch {
 	case size == 0 && binary.BigEndian.Uint64(head) == 0:
 		return nil, fmt.Errorf("%w: zeros from byte %d on", ErrTorn, r.Position)
+	case bytes.Count(head, []byte{0x7f}) == lengthSize: // of a node that is embedded in a program
+		return nil, fmt.Errorf("%w: padding from byte %d on", ErrTorn, r.Position)
 	case size < headerSize-lengthSize || size > maxBatch:
 		return nil, fmt.Errorf("byte %d: not a batch: its length is %d", r.Position, size)
 	}

@@ -116,6 +116,7 @@ func TestBatches(t *testing.T) {
 		"cut":        {log[:len(log)-1], ErrTorn.Error()},
 		"cut header": {log[:5], ErrTorn.Error()},
 		"zeros":      {make([]byte, 100), "zeros from byte 0 on"},
+		"padding":    {bytes.Repeat([]byte{0x7f}, 100), "padding from byte 0 on"},
 		"damaged":    {append(bytes.Clone(log[:len(log)-1]), 0xff), "offset 5: the checksum is"},
 		"text":       {bytes.Repeat([]byte("no log"), 50), "byte 0: not a batch"},
 	} {

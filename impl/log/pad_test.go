@@ -1,0 +1,65 @@
+package log
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/stretchr/testify/require"
+)
+
+// padded is an open log with two small batches, and their bytes.
+func padded(t *testing.T, d *fs.Double) (*Log, []byte) {
+	l, _, err := Open(d, testDir, Config{SegmentBytes: 5000, PadBytes: 4000})
+	require.NoError(t, err)
+	var batches []byte
+	for base := range int64(2) {
+		batches = AppendDataBatch(batches, base, 1, values(1), 0)
+		_, err = l.AppendData(1, values(1), 0)
+		require.NoError(t, err)
+	}
+	require.NoError(t, l.Flush())
+	return l, batches
+}
+
+func firstSegment(t *testing.T, d *fs.Double) []byte {
+	b, err := fs.ReadFile(d.Crash(fs.KeepNone), testDir+"/"+segmentName(0))
+	require.NoError(t, err)
+	return b
+}
+
+// Padding is there while a segment grows, in whole sectors, and never after.
+func TestPadding(t *testing.T) {
+	for name, leave := range map[string]func(*fs.Double, *Log) error{
+		"close": func(_ *fs.Double, l *Log) error { return l.Close() },
+		"roll": func(_ *fs.Double, l *Log) error {
+			_, err := l.AppendData(1, values(50), 0)
+			return err
+		},
+		"kill, and open without padding": func(d *fs.Double, l *Log) error {
+			require.NoError(t, l.Abandon())
+			_, found, err := Open(d, testDir, Config{})
+			require.Equal(t, Recovered{End: 2}, found, "it is no torn tail")
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := fs.NewDouble()
+			l, batches := padded(t, d)
+			require.Equal(t, append(batches, bytes.Repeat([]byte{padByte}, 4096-len(batches))...), firstSegment(t, d))
+			require.NoError(t, leave(d, l))
+			require.Equal(t, batches, firstSegment(t, d))
+		})
+	}
+}
+
+// Bytes that look like padding do not hide that flushed batches are gone.
+func TestPaddingOverWhatWasFlushed(t *testing.T) {
+	d := fs.NewDouble()
+	l, batches := padded(t, d)
+	require.NoError(t, l.Close())
+	copy(batches[len(batches)/2:], bytes.Repeat([]byte{padByte}, len(batches)))
+	require.NoError(t, fs.WriteFile(d, testDir+"/"+segmentName(0), batches))
+	_, _, err := Open(d, testDir, Config{})
+	require.ErrorContains(t, err, "was flushed up to offset 2")
+}
