@@ -225,7 +225,7 @@ var Mutations = []Mutation{
 		"bootstrap-retention-one", "SnapshotStable", 11, func(r *Rules) {
 			r.MaySnapshot = func(m Image) bool { return m.Version != NoContent }
 		}),
-	mutation("snapshot-without-version", "a snapshot may be taken of a log without a metadata.version", "docs/findings.md: a snapshot of nothing",
+	mutation("snapshot-without-version", "a snapshot may be taken of a log without a metadata.version", "docs/findings.md",
 		"The LeaderChange is committed, the leader is lost before it writes its bootstrap. A snapshot at offset 1 holds nothing, and is newer than the zero checkpoint, which is then neither loaded nor kept.",
 		"bootstrap-retention-one", "ZeroDeletedSafe", 8, func(r *Rules) {
 			r.MaySnapshot = func(m Image) bool { return m.Tx == 0 }

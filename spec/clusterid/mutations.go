@@ -59,7 +59,7 @@ var Mutations = []Mutation{
 		"cluster-id-discovery", "CommittedOnly", 16, func(r *Rules) {
 			r.Seen = func(n *Node, l *Log, hw uint8, _ ID) ID { return n.image(l, hw).ID }
 		}),
-	mutation("id-from-local-log", "a start takes an id that it finds in the local log", "docs/findings.md: what a log says of itself",
+	mutation("id-from-local-log", "a start takes an id that it finds in the local log", "docs/findings.md",
 		"Nobody stores the high watermark, so a start cannot know whether the record was committed; it may be of a transaction that was aborted.",
 		"cluster-id-discovery", "CommittedOnly", 16, func(r *Rules) {
 			r.LocalID = func(n *Node) ID { return n.image(&n.Log, n.Log.end()).ID }
