@@ -1,6 +1,7 @@
 package quorate
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -56,6 +57,47 @@ func TestLinks(t *testing.T) {
 			assert.NoError(t, err, "%s links to %s", page, l[1])
 			if anchor != "" && strings.HasSuffix(target, ".md") {
 				assert.True(t, anchors[target][anchor], "%s links to %s, which has no such heading", page, l[1])
+			}
+		}
+	}
+}
+
+// TestNamesOfTheManual: the tests, benchmarks and targets of make that pages name exist. go test
+// succeeds with a name that does not, and many of these commands take too long to be run here.
+func TestNamesOfTheManual(t *testing.T) {
+	makefile, err := os.ReadFile("Makefile")
+	require.NoError(t, err)
+	pages := map[string]string{}
+	var functions strings.Builder
+	declared := regexp.MustCompile(`(?m)^func (Test|Benchmark)\w+`)
+	require.NoError(t, filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if d.IsDir() && (path == "out" || path == "bin" || path == ".git") {
+			return fs.SkipDir
+		}
+		page := filepath.Ext(path) == ".md"
+		if !page && !strings.HasSuffix(path, "_test.go") {
+			return nil
+		}
+		b, err := os.ReadFile(path)
+		if page {
+			pages[path] = string(b)
+		} else {
+			functions.WriteString(strings.Join(declared.FindAllString(string(b), -1), "\n"))
+		}
+		return err
+	}))
+	for _, kind := range []struct{ named, declared, in string }{
+		{`\b(Test[A-Z]\w+)`, "func %s", functions.String()},
+		{`-bench '?(\w+)`, "func Benchmark%s", functions.String()},
+		{"(?m)(?:^|`)make ([a-z-]+)", "\n%s:", string(makefile)},
+	} {
+		named := regexp.MustCompile(kind.named)
+		for page, text := range pages {
+			for _, m := range named.FindAllStringSubmatch(text, -1) {
+				assert.True(t, strings.Contains(kind.in, fmt.Sprintf(kind.declared, m[1])), "%s names %s", page, m[0])
 			}
 		}
 	}

@@ -32,7 +32,7 @@ func TestCommandsOfTheDocuments(t *testing.T) {
 }
 
 // TestCommandsOfTheManual runs the other commands of all pages, in their order. Long ones are cut
-// short. Those that want the reader's own input, or have no short form, are only parsed.
+// short, and the reader's own input is a sample. Those that need more, or have no short form, are only parsed.
 func TestCommandsOfTheManual(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
@@ -47,7 +47,21 @@ func TestCommandsOfTheManual(t *testing.T) {
 		pages = append(pages, found...)
 	}
 	command := regexp.MustCompile("(?m)(?:^ *|`|=1 )(?:go run \\./cmd/|bin/)?quorate ((?:'[^']*'|[^'`\n])+?)(?:`|  |$)")
-	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| (DIR|FILE|ID|NAME|controller-1|out/(run|plain|million))\b|^(defects|live|trace strength) `)
+	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json |^defects `)
+	const (
+		run      = "traces/recorded/seed-19"
+		kafkaLog = "traces/kafkalog/testdata/initial-election.log.zst"
+	)
+	samples := strings.NewReplacer("-o DIR RUN", "-o out/shrunk "+run, "-o DIR FILE...", "-o out/imported "+kafkaLog,
+		"FILE…", kafkaLog, "lines FILE", "lines "+run+"/node-1.ndjson.zst", "FILE", run+"/history.ndjson.zst",
+		"DIR", run, "out/run", run, "out/million", run, " ID", " KAFKA-10533", "NAME", "commit")
+	metadata, err := os.ReadFile("traces/metadatalog/testdata/KAFKA-13173.log")
+	require.NoError(t, err)
+	for _, node := range []string{"controller-1", "controller-2", "controller-3"} {
+		dir := filepath.Join(node, "__cluster_metadata-0")
+		require.NoError(t, os.MkdirAll(dir, 0o755))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "00000000000000000000.log"), metadata, 0o644))
+	}
 	short := map[string]string{"check ": "-max-depth 1", "bugs -module": "-list", "prove ": "-list", "trace hard": "-seeds 1"}
 	seen := map[string]bool{}
 	for _, page := range pages {
@@ -59,6 +73,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 				continue
 			}
 			seen[line] = true
+			line = samples.Replace(line)
 			for begin, flags := range short {
 				if strings.HasPrefix(line, begin) {
 					line += " " + flags
