@@ -176,7 +176,7 @@ func (l *Log) roll(n int64) error {
 	if l.truncated {
 		return fmt.Errorf("append at %d: %w", l.end, ErrNotFlushed)
 	}
-	if err := l.finish(); err != nil {
+	if err := l.flushUnpadded(); err != nil {
 		return err
 	}
 	if err := l.writeIndex(seg); err != nil {

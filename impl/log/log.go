@@ -332,7 +332,7 @@ func (l *Log) failLocked(what string, err error) error {
 // the files. An error is of either.
 func (l *Log) Close() error {
 	l.flushing.Lock()
-	err := l.finish()
+	err := l.flushUnpadded()
 	if err == nil && l.point.offset != l.end { // the writer is who closes
 		if err = l.point.save(l.end, l.written); err != nil {
 			err = l.fail("write "+l.point.name, err)

@@ -31,8 +31,8 @@ func (l *Log) pad(seg *segment, n int64) error {
 	return nil
 }
 
-// finish flushes the last segment without its padding. It needs flushing.
-func (l *Log) finish() error {
+// flushUnpadded cuts off the padding, and flushes. It needs flushing.
+func (l *Log) flushUnpadded() error {
 	l.mu.Lock()
 	if seg := l.active(); l.err == nil && seg.padded > seg.size {
 		if err := seg.cut(seg.size); err != nil {

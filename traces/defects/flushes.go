@@ -31,7 +31,7 @@ type Site struct {
 func (s *Site) Key() string { return s.File + ": " + s.Call }
 
 // flushing are the names of functions of impl that make something durable.
-var flushing = []string{"Sync", "SyncDir", "WriteFile", "Flush", "flush", "Save", "save", "rewriteTail", "writeStart", "writeDerived"}
+var flushing = []string{"Sync", "Fdatasync", "SyncDir", "WriteFile", "Flush", "flush", "flushUnpadded", "Save", "save", "rewriteTail", "writeStart", "writeDerived"}
 
 // notCode are the packages of impl that only tests and simulations use.
 var notCode = []string{"impl/sim"}
@@ -143,12 +143,13 @@ type Flush struct {
 // Flushes are all sites.
 var Flushes = []Flush{
 	{Site: "impl/fs/os.go: d.Sync()", What: "a directory, in the kernel", NoSeeds: true, Machine: "TestKernel"},
+	{Site: "impl/fs/sync_linux.go: syscall.Fdatasync(int(fd))", What: "a file, in the kernel", NoSeeds: true, Machine: "TestKernel"},
 	{Site: "impl/fs/fs.go: fsys.SyncDir(path.Dir(at))", What: "the name of a directory that a process before made, before anything is made in it", Tests: "TestMkdirAll", NoSeeds: true},
 	{Site: "impl/fs/fs.go: fsys.SyncDir(path.Dir(made))", What: "the name of a directory, before anything is made in it", Tests: "TestMkdirAll", NoSeeds: true},
 	{Site: "impl/fs/fs.go: fsys.SyncDir(path.Dir(name))", What: "the new name of a file that was replaced", Tests: "TestWriteFile"},
 	{Site: "impl/fs/fs.go: f.Sync()", What: "the content of a file that replaces another", Tests: "TestWriteFile"},
 
-	{Site: "impl/log/append.go: l.flush()", What: "a segment, before the next one is begun", Tests: "TestCrashSweep|TestFailureSweep|TestEveryCrash"},
+	{Site: "impl/log/append.go: l.flushUnpadded()", What: "a segment, before the next one is begun", Tests: "TestCrashSweep|TestFailureSweep|TestEveryCrash"},
 	{Site: "impl/log/derived.go: p.file.Sync()", What: "the recovery point", Tests: "TestFlushCounts|TestDecay|TestCrashSweep|TestEveryCrash"},
 	{Site: "impl/log/derived.go: fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(l.epochs))", What: "the epochs, when a log is opened", Tests: "TestCrashSweep|TestFailureSweep|TestEveryCrash"},
 	{Site: "impl/log/derived.go: fs.WriteFile(l.fsys, l.point.name, renderPoint(l.end))", What: "the recovery point, when a log is opened", Tests: "TestCrashSweep|TestFailureSweep|TestEveryCrash"},
@@ -158,7 +159,7 @@ var Flushes = []Flush{
 	{Site: "impl/log/flush.go: fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(epochs))", What: "the epochs", Tests: "TestFlushCounts"},
 	{Site: "impl/log/flush.go: l.point.save(end, written)", What: "the recovery point, now and then", Tests: "TestFlushCounts"},
 	{Site: "impl/log/foreign.go: l.fsys.SyncDir(l.dir)", What: "that nothing tells of Kafka any more, before the log begins anew", Tests: "TestEveryCrash"},
-	{Site: "impl/log/log.go: l.flush()", What: "the log, when it is closed", Tests: "TestClose"},
+	{Site: "impl/log/log.go: l.flushUnpadded()", What: "the log, when it is closed", Tests: "TestClose"},
 	{Site: "impl/log/log.go: l.point.save(l.end, l.written)", What: "the recovery point, when the log is closed", Tests: "TestClose"},
 	{Site: "impl/log/open.go: l.fsys.SyncDir(path.Dir(l.dir))", What: "the name of the directory of the log", Tests: "TestFiles|TestOpenSweep|TestCrashSweep|TestEveryCrash"},
 	{Site: "impl/log/open.go: fs.WriteFile(l.fsys, name, []byte(want))", What: "partition.metadata", Tests: "TestFiles"},
@@ -167,6 +168,7 @@ var Flushes = []Flush{
 	{Site: "impl/log/open.go: l.fsys.SyncDir(l.dir)", What: "the names of the segments that recovery keeps", Tests: "TestOpenSweep|TestEveryCrash"},
 	{Site: "impl/log/open.go: l.writeDerived()", What: "epochs and recovery point, when a log is opened", Tests: "TestCrashSweep|TestFailureSweep|TestEveryCrash"},
 	{Site: "impl/log/open.go: l.writeStart(l.start)", What: "where a log starts that only Kafka has used", Tests: "TestAdopt"},
+	{Site: "impl/log/pad.go: l.flush()", What: "a segment that is left, and that its padding is gone", Tests: "TestPadding", NoSeeds: true},
 	{Site: "impl/log/start.go: l.flush()", What: "the record before the start of the log", Tests: "TestStartSweep|TestEveryCrash"},
 	{Site: "impl/log/start.go: fs.WriteFile(l.fsys, path.Join(l.dir, startFile), s.render())", What: "where the log starts (the whole of the next ones)", Tests: "TestStartSweep|TestEveryCrash"},
 	{Site: "impl/log/start.go: l.writeStart(next)", What: "where the log starts, before segments below can be deleted", Tests: "TestStartSweep|TestEveryCrash"},
