@@ -3,6 +3,7 @@
 package protobuf
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
@@ -88,6 +89,7 @@ func serialized(text string) *descriptorpb.FileDescriptorProto {
 		return nil
 	}
 	nameFields(d.MessageType)
+	keepPlaces(d)
 	return d
 }
 
@@ -123,7 +125,7 @@ func normal(file protoreflect.FileDescriptor) (string, error) {
 	var sort func([]*descriptorpb.DescriptorProto)
 	sort = func(all []*descriptorpb.DescriptorProto) {
 		for _, m := range all {
-			slices.SortStableFunc(m.Field, func(a, b *descriptorpb.FieldDescriptorProto) int { return int(a.GetNumber() - b.GetNumber()) })
+			sortFields(m.Field)
 			sort(m.NestedType)
 		}
 	}
@@ -137,6 +139,24 @@ func normal(file protoreflect.FileDescriptor) (string, error) {
 		return "", err
 	}
 	return (&protoprint.Printer{Compact: true, OmitComments: protoprint.CommentsAll}).PrintProtoToString(sorted)
+}
+
+// sortFields sorts by number. Those of a oneof must stay together, and stand where its first does.
+func sortFields(fields []*descriptorpb.FieldDescriptorProto) {
+	slices.SortFunc(fields, func(a, b *descriptorpb.FieldDescriptorProto) int { return cmp.Compare(a.GetNumber(), b.GetNumber()) })
+	first := map[int32]int32{}
+	for _, f := range slices.Backward(fields) {
+		if f.OneofIndex != nil {
+			first[f.GetOneofIndex()] = f.GetNumber()
+		}
+	}
+	place := func(f *descriptorpb.FieldDescriptorProto) int32 {
+		if f.OneofIndex != nil {
+			return first[f.GetOneofIndex()]
+		}
+		return f.GetNumber()
+	}
+	slices.SortStableFunc(fields, func(a, b *descriptorpb.FieldDescriptorProto) int { return cmp.Compare(place(a), place(b)) })
 }
 
 // register registers files with all that they import.

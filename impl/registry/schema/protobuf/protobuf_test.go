@@ -126,3 +126,26 @@ func TestLongLines(t *testing.T) {
 	_, err := Language{}.Parse(message+strings.Repeat(" ", maxLine)+"}", nil)
 	require.ErrorContains(t, err, "lines of up to 100131 bytes, which take too long to read: break them")
 }
+
+// The numbers of a oneof's fields may lie on both sides of others.
+func TestOneofNumbers(t *testing.T) {
+	a := parse(t, `syntax = "proto3"; message A { oneof o { int32 a = 1; int32 d = 4; } int32 b = 2; oneof p { int32 e = 5; int32 c = 3; } }`)
+	b := parse(t, `syntax = "proto3"; message A { int32 b = 2; oneof o { int32 d = 4; int32 a = 1; } oneof p { int32 c = 3; int32 e = 5; } }`)
+	require.Equal(t, a.Normal(), b.Normal())
+}
+
+// Writers name a nested message by its place, among which the entries of maps count: the text
+// that is kept of a descriptor has them all where they were.
+func TestNestedPlaces(t *testing.T) {
+	for _, body := range []string{
+		`message In {} map<string, string> m = 1; message After {}`,
+		`int32 a = 9; map<string, string> m = 2; message In { message Deep {} map<int32, int32> d = 1; } oneof o { int32 x = 4; int32 y = 3; } map<string, In> n = 1; optional int32 z = 5; enum E { NONE = 0; }`,
+	} {
+		sent, err := parse(t, `syntax = "proto3"; message Z { `+body+` } message A {}`).As("serialized")
+		require.NoError(t, err)
+		kept := parse(t, sent).Text()
+		served, err := parse(t, kept).As("serialized")
+		require.NoError(t, err)
+		require.Equal(t, sent, served, kept)
+	}
+}
