@@ -144,6 +144,10 @@ type ecma struct{ *regexp2.Regexp }
 func expression(text string) (jsonschema.Regexp, error) {
 	re, err := regexp2.Compile(text, regexp2.ECMAScript|regexp2.Unicode)
 	if err != nil {
+		// Needless escapes, and a dash after \w: most validators take them, so schemas have them.
+		re, err = regexp2.Compile(text, regexp2.ECMAScript)
+	}
+	if err != nil {
 		return nil, err
 	}
 	re.MatchTimeout = time.Second

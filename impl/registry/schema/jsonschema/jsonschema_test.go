@@ -266,3 +266,12 @@ func TestCompatibleWithDocuments(t *testing.T) {
 	require.Greater(t, compatible, pairs/4)
 	require.Greater(t, witnessed*100, (pairs-compatible)*75)
 }
+
+// Patterns are taken that JavaScript without its flag u, Java and Python take.
+func TestLoosePatterns(t *testing.T) {
+	for pattern, matches := range map[string]string{`^[a-z\-\_]+$`: "a-_", `^[\w-.]+\@x$`: "a-.@x", `^\p{L}$`: "é"} {
+		s := parse(t, schema.JSON(map[string]any{"pattern": pattern}))
+		require.NoError(t, s.Validate(matches), pattern)
+		require.Error(t, s.Validate("!"), pattern)
+	}
+}
