@@ -53,9 +53,16 @@ not whole, 4 the journal is not that of the checkpoints.`,
 		Args: subcommand, RunE: needsSubcommand,
 	}
 	root.PersistentFlags().StringVar(&c.tls, "tls", "", "file with security.protocol=SSL and ssl.* as kraftd has them: registries are reached by TLS, and so are the nodes of their quorum")
-	root.AddCommand(c.run(), c.checkpoint(), c.restore(), c.trim(), c.judge())
+	root.AddCommand(c.run(), c.checkpoint(), c.restore(), c.trim(), c.judge(), versionCommand())
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	return root
+}
+
+func versionCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "version", Short: "Print the version", Args: noArgs,
+		Run: func(*cobra.Command, []string) { fmt.Println("registry version", version()) },
+	}
 }
 
 // subcommand refuses what is no command below one.

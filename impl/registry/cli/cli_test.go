@@ -194,3 +194,7 @@ func TestUsage(t *testing.T) {
 	require.Contains(t, do(t, exitFailed, "checkpoint", "now", "--url", "http://127.0.0.1:1"), "connection refused")
 	require.Contains(t, do(t, exitFailed, "run", "--dir", t.TempDir(), "--brokers", "127.0.0.1:1"), "127.0.0.1:1")
 }
+
+func TestVersion(t *testing.T) {
+	require.Equal(t, "registry version "+version()+"\n", do(t, 0, "version"))
+}
