@@ -147,3 +147,28 @@ func TestKRaftRestart(t *testing.T) {
 	_, err = k.EpochAt(ctx, start-1)
 	require.NoError(t, err, "of the record before the start too")
 }
+
+// flaky is a journal that cannot be asked for an epoch, so many times.
+type flaky struct {
+	journal.Journal
+	failures int
+}
+
+func (f *flaky) EpochAt(context.Context, int64) (int32, error) {
+	if f.failures--; f.failures >= 0 {
+		return 0, net.ErrClosed
+	}
+	return 7, nil
+}
+
+// An error of the network says nothing of a record's epoch.
+func TestEpochOf(t *testing.T) {
+	epoch, known, err := journal.EpochOf(t.Context(), &flaky{failures: 2}, 0)
+	require.NoError(t, err)
+	require.True(t, known)
+	require.EqualValues(t, 7, epoch)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, _, err = journal.EpochOf(ctx, &flaky{failures: 2}, 0)
+	require.ErrorIs(t, err, context.Canceled)
+}
