@@ -21,6 +21,7 @@ const (
 	register = "register"
 	latest   = "latest"
 	byID     = "by-id"
+	deletion = "delete"
 
 	answered = "ok"
 	unknown  = "unknown"
@@ -38,6 +39,8 @@ type call struct {
 	Schema  string `json:"schema,omitempty"`
 	ID      int    `json:"id,omitempty"`
 	Version int    `json:"version,omitempty"`
+
+	Permanent bool `json:"permanent,omitempty"`
 }
 
 // answer is what a registry answers, as far as it is kept.
@@ -79,9 +82,11 @@ func (f *fleet) keep(op call) {
 // write registers schemas with whatever process answers, two versions of each subject, until
 // a context ends, and counts those that were acknowledged. After some of them it reads its
 // subject, and the id that it was told, where it wrote: a registry promises that who wrote
-// reads what it wrote there, and who writes a subject is alone.
+// reads what it wrote there, and who writes a subject is alone. It deletes every fifth subject,
+// and every tenth for good.
 func (f *fleet) write(ctx context.Context, client int, acknowledged *atomic.Int64) {
 	c := &http.Client{Timeout: 2 * time.Second}
+	whole := false // no registration of the subject may still be under way
 	for k := 0; ctx.Err() == nil; k++ {
 		f.mu.Lock()
 		url := f.urls[(client+k/50)%len(f.urls)]
@@ -96,6 +101,16 @@ func (f *fleet) write(ctx context.Context, client int, acknowledged *atomic.Int6
 			acknowledged.Add(1)
 		}
 		f.keep(op)
+		whole = op.Outcome == answered && (k%2 == 0 || whole)
+		if whole && k%10 == 9 {
+			if gone := (call{Type: deletion, Client: client, Subject: op.Subject}); f.delete(c, gone, url) {
+				f.read(c, call{Type: latest, Client: client, Subject: op.Subject}, url+"/subjects/"+op.Subject+"/versions/latest")
+				if gone.Permanent = k%20 == 19; gone.Permanent {
+					f.delete(c, gone, url)
+				}
+			}
+			continue
+		}
 		switch {
 		case status == 0:
 			time.Sleep(5 * time.Millisecond) // it is down, or stands still
@@ -104,6 +119,45 @@ func (f *fleet) write(ctx context.Context, client int, acknowledged *atomic.Int6
 			f.read(c, call{Type: byID, Client: client, ID: op.ID}, fmt.Sprint(url, "/schemas/ids/", op.ID))
 		}
 	}
+}
+
+// delete deletes a subject, and says whether that was acknowledged.
+func (f *fleet) delete(c *http.Client, op call, url string) bool {
+	r, err := http.NewRequest(http.MethodDelete, fmt.Sprintf("%s/subjects/%s?permanent=%t", url, op.Subject, op.Permanent), nil)
+	require.NoError(f.t, err)
+	op.Call, op.Outcome = int64(time.Since(f.began)), unknown
+	if resp, err := c.Do(r); err == nil {
+		_, _ = io.Copy(io.Discard, resp.Body)
+		resp.Body.Close()
+		if resp.StatusCode == http.StatusOK {
+			op.Outcome = answered
+		}
+	}
+	op.Return = int64(time.Since(f.began))
+	f.keep(op)
+	return op.Outcome == answered
+}
+
+// requireSubjects wants of a list of subjects, with the deleted ones or without, that it has what
+// was registered, and not what was deleted. It counts the deletions that were acknowledged.
+func (f *fleet) requireSubjects(subjects []string, withDeleted bool) (deletions int) {
+	there, asked := map[string]bool{}, map[string]bool{}
+	for _, s := range subjects {
+		there[s] = true
+	}
+	for _, op := range f.history {
+		if op.Type == deletion && op.Permanent == withDeleted {
+			asked[op.Subject] = true
+			if op.Outcome == answered {
+				require.False(f.t, there[op.Subject], "%+v", op)
+				deletions++
+			}
+		}
+	}
+	for _, op := range f.history {
+		require.True(f.t, op.ID == 0 || op.Type != register || there[op.Subject] || asked[op.Subject], "%+v", op)
+	}
+	return deletions
 }
 
 func (f *fleet) read(c *http.Client, op call, url string) {

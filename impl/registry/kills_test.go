@@ -221,23 +221,21 @@ func TestKilledProcesses(t *testing.T) {
 	// Nothing that was acknowledged is missing, on a disk that is new.
 	require.NoError(t, os.RemoveAll(filepath.Join(f.dir, "node0")))
 	f.launch(0)
-	var subjects []string
-	require.Eventually(t, func() bool {
-		resp, err := http.Get(f.urls[0] + "/subjects")
-		if err != nil {
-			return false
-		}
-		defer resp.Body.Close()
-		return resp.StatusCode == http.StatusOK && json.NewDecoder(resp.Body).Decode(&subjects) == nil
-	}, patience, 10*time.Millisecond)
+	deletions := 0
+	for _, withDeleted := range []bool{false, true} {
+		var subjects []string
+		require.Eventually(t, func() bool {
+			resp, err := http.Get(fmt.Sprint(f.urls[0], "/subjects?deleted=", withDeleted))
+			if err != nil {
+				return false
+			}
+			defer resp.Body.Close()
+			return resp.StatusCode == http.StatusOK && json.NewDecoder(resp.Body).Decode(&subjects) == nil
+		}, patience, 10*time.Millisecond)
+		deletions += f.requireSubjects(subjects, withDeleted)
+	}
+	require.NotZero(t, deletions)
 	f.end(0, syscall.SIGTERM)
-	there := map[string]bool{}
-	for _, s := range subjects {
-		there[s] = true
-	}
-	for _, op := range f.history {
-		require.True(t, op.ID == 0 || op.Type != register || there[op.Subject], "%+v", op)
-	}
 	lines, err := os.Open(f.trace.Name())
 	require.NoError(t, err)
 	defer lines.Close()
@@ -250,8 +248,8 @@ func TestKilledProcesses(t *testing.T) {
 	}
 	steps, err := kafkasql.Follow(followable(events), 2)
 	require.NoError(t, err, "%d of %d steps", steps, len(events))
-	t.Logf("%d writes acknowledged by 3 processes; %d kills, %d stops; %d starts, %d from an image, %d commits, %d trims, %d collected; all %d steps are of the specification",
-		acknowledged.Load(), kills, stops, trace.Count(events, trace.Start), trace.Count(events, trace.Install), trace.Count(events, trace.AppendCommit),
+	t.Logf("%d registrations and %d deletions acknowledged by 3 processes; %d kills, %d stops; %d starts, %d from an image, %d commits, %d trims, %d collected; all %d steps are of the specification",
+		acknowledged.Load(), deletions, kills, stops, trace.Count(events, trace.Start), trace.Count(events, trace.Install), trace.Count(events, trace.AppendCommit),
 		trace.Count(events, trace.TrimJournal), trace.Count(events, trace.CollectGarbage), steps)
 	require.NotZero(t, trace.Count(events, trace.AppendCommit))
 	if long {
