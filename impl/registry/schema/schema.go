@@ -17,6 +17,20 @@ type Language interface {
 	Parse(text string, refs []Reference) (Schema, error)
 }
 
+// Tolerant is a [Language] in which other registries have let mistakes pass.
+type Tolerant interface {
+	// ParseFlawed is Parse that takes those too.
+	ParseFlawed(text string, refs []Reference) (Schema, error)
+}
+
+// Flaw is the mistake in a schema that only [Tolerant.ParseFlawed] takes, nil if it has none.
+func Flaw(s Schema) error {
+	if f, ok := s.(interface{ Flaw() error }); ok {
+		return f.Flaw()
+	}
+	return nil
+}
+
 // Reference is a schema that others refer to by a name. Of two in a list, the one that the
 // other refers to is first.
 type Reference struct{ Name, Text string }

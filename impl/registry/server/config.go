@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -30,7 +31,7 @@ var settings = map[string]setting{
 
 // setConfig changes what is given, and leaves the rest; null takes a setting away.
 func (s *Server) setConfig(r *http.Request) (any, error) {
-	subject, err := subjectOf(r)
+	subject, err := scopeOf(r)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +51,9 @@ func (s *Server) setConfig(r *http.Request) (any, error) {
 			if value != "" && !slices.Contains(state.Levels, value) {
 				return nil, &state.Refusal{Code: 42203, Message: fmt.Sprintf("Invalid compatibility level %v. Valid values are %s", b[name], strings.Join(state.Levels, ", "))}
 			}
-			op.Level, b[name] = value, value
+			if op.Level = value; value != "" {
+				b[name] = value
+			}
 		case known:
 			if name == normalizeSetting {
 				value = strings.ToLower(value)
@@ -73,16 +76,16 @@ func (s *Server) setConfig(r *http.Request) (any, error) {
 }
 
 func (s *Server) deleteConfig(r *http.Request) (any, error) {
-	subject, err := subjectOf(r)
+	subject, err := scopeOf(r)
 	if err != nil {
 		return nil, err
 	}
 	result, err := s.do(r.Context(), state.Op{Type: state.OpDeleteConfig, Subject: subject})
-	return map[string]string{"compatibility": result.Level}, err
+	return map[string]string{"compatibility": result.Level, "compatibilityLevel": result.Level}, err
 }
 
 func (s *Server) setMode(r *http.Request) (any, error) {
-	subject, err := subjectOf(r)
+	subject, err := scopeOf(r)
 	if err != nil {
 		return nil, err
 	}
@@ -99,10 +102,13 @@ func (s *Server) setMode(r *http.Request) (any, error) {
 }
 
 func (s *Server) deleteMode(r *http.Request) (any, error) {
-	subject, err := subjectOf(r)
+	subject, err := scopeOf(r)
 	if err != nil {
 		return nil, err
 	}
+	if subject == "" && flagOf(r, "recursive") {
+		return nil, &state.Refusal{Code: 42205, Message: "recursive is not served: delete the mode of each subject"}
+	}
 	result, err := s.do(r.Context(), state.Op{Type: state.OpDeleteMode, Subject: subject})
-	return map[string]string{"mode": result.Level}, err
+	return map[string]string{"mode": cmp.Or(result.Level, state.ReadWrite)}, err
 }

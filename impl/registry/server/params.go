@@ -10,18 +10,38 @@ import (
 )
 
 func flagOf(r *http.Request, name string) bool {
-	ok, _ := strconv.ParseBool(r.URL.Query().Get(name))
+	ok, _ := strconv.ParseBool(strings.ToLower(r.URL.Query().Get(name)))
 	return ok
 }
 
 // deletedOnly is told by the client for Python with another name, and would list the living.
-func deletedOnly(r *http.Request) bool { return flagOf(r, "deletedOnly") || flagOf(r, "deleted_only") }
+// So would a value that is not understood.
+func deletedOnly(r *http.Request) (only bool, err error) {
+	for _, name := range []string{"deletedOnly", "deleted_only"} {
+		text := r.URL.Query().Get(name)
+		is, err := strconv.ParseBool(strings.ToLower(text))
+		if err != nil && text != "" {
+			return false, &state.Refusal{Code: http.StatusBadRequest, Message: fmt.Sprintf("%s is %q, and must be true or false", name, text)}
+		}
+		only = only || is
+	}
+	return only, nil
+}
 
 // defaultContext is what a subject, or a prefix of some, may begin with.
 const defaultContext = ":.:"
 
-// subjectOf is the subject in the path, "" if there is none.
-func subjectOf(r *http.Request) (string, error) { return plain(r.PathValue("subject")) }
+// scopeOf is the subject in the path of a configuration or a mode, "" for all.
+func scopeOf(r *http.Request) (string, error) { return plain(r.PathValue("subject")) }
+
+// subjectOf is the subject in the path.
+func subjectOf(r *http.Request) (string, error) {
+	subject, err := scopeOf(r)
+	if err == nil && subject == "" {
+		err = &state.Refusal{Code: 42208, Message: fmt.Sprintf("%s is a context, and no subject", r.PathValue("subject"))}
+	}
+	return subject, err
+}
 
 // plain is the name of a subject without the context that it is in.
 func plain(subject string) (string, error) {
@@ -45,9 +65,13 @@ func versionOf(r *http.Request) (int, error) {
 	}
 	n, err := strconv.ParseInt(v, 10, 32)
 	if err != nil || n < 1 {
-		return 0, &state.Refusal{Code: 42202, Message: fmt.Sprintf("The specified version '%s' is not a valid version id. Allowed values are between [1, 2^31-1] and the string \"latest\"", v)}
+		return 0, badVersion(v)
 	}
 	return int(n), nil
+}
+
+func badVersion(v string) error {
+	return &state.Refusal{Code: 42202, Message: fmt.Sprintf("The specified version '%s' is not a valid version id. Allowed values are between [1, 2^31-1] and the string \"latest\"", v)}
 }
 
 func idOf(r *http.Request) (int, error) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/impl/registry/state"
 )
@@ -26,6 +27,9 @@ type schemaBody struct {
 
 // wire is a schema for a client, in the form that was asked for.
 func (s *Server) wire(r *http.Request, v state.Schema) (schemaBody, error) {
+	if r.URL.Query().Get("findTags") != "" {
+		return schemaBody{}, &state.Refusal{Code: http.StatusUnprocessableEntity, Message: "findTags is not served: the tags are in the schema and its metadata"}
+	}
 	b := schemaBody{
 		Subject: v.Subject, Version: v.Version, ID: v.ID, SchemaType: v.Type, Schema: v.Text, References: v.References, Metadata: v.Metadata, RuleSet: v.RuleSet, Deleted: v.Deleted,
 	}
@@ -67,7 +71,9 @@ func (s *Server) subjects(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if deletedOnly(r) {
+	if only, err := deletedOnly(r); err != nil {
+		return nil, err
+	} else if only {
 		all, err := s.db().DeletedSubjects(r.Context(), prefix)
 		return page(r, all, err)
 	}
@@ -80,7 +86,9 @@ func (s *Server) versions(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if deletedOnly(r) {
+	if only, err := deletedOnly(r); err != nil {
+		return nil, err
+	} else if only {
 		all, err := s.db().DeletedVersions(r.Context(), subject)
 		return page(r, all, err)
 	}
@@ -122,7 +130,11 @@ func (s *Server) referencedBy(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	ids, err := s.db().Referrers(r.Context(), v.Subject, v.Version)
+	referrers := s.db().LiveReferrers
+	if flagOf(r, "deleted") {
+		referrers = s.db().Referrers
+	}
+	ids, err := referrers(r.Context(), v.Subject, v.Version)
 	return page(r, ids, err)
 }
 
@@ -176,6 +188,9 @@ func (s *Server) schemas(r *http.Request) (any, error) {
 		if flagOf(r, "latestOnly") && i+1 < len(all) && all[i+1].Subject == v.Subject {
 			continue
 		}
+		if ruleType := r.URL.Query().Get("ruleType"); ruleType != "" && !hasRule(v, ruleType) {
+			continue
+		}
 		b, err := s.wire(r, v)
 		if err != nil {
 			return nil, err
@@ -188,6 +203,10 @@ func (s *Server) schemas(r *http.Request) (any, error) {
 func (s *Server) byID(r *http.Request) (state.Schema, error) {
 	id, err := idOf(r)
 	if err != nil {
+		return state.Schema{}, err
+	}
+	// In another context the same id is another schema.
+	if _, err := plain(r.URL.Query().Get("subject")); err != nil {
 		return state.Schema{}, err
 	}
 	return s.db().SchemaByID(r.Context(), id)
@@ -270,7 +289,7 @@ func (s *Server) versionsOfID(r *http.Request) (any, error) {
 }
 
 func (s *Server) config(r *http.Request) (any, error) {
-	subject, err := subjectOf(r)
+	subject, err := scopeOf(r)
 	if err != nil {
 		return nil, err
 	}
@@ -298,12 +317,19 @@ func (s *Server) config(r *http.Request) (any, error) {
 }
 
 func (s *Server) mode(r *http.Request) (any, error) {
-	subject, err := subjectOf(r)
+	subject, err := scopeOf(r)
 	if err != nil {
 		return nil, err
 	}
 	mode, err := s.db().Mode(r.Context(), subject, flagOf(r, "defaultToGlobal"))
 	return map[string]string{"mode": mode}, err
+}
+
+func (s *Server) contexts(r *http.Request) (any, error) {
+	if !strings.HasPrefix(".", r.URL.Query().Get("contextPrefix")) {
+		return []string{}, nil
+	}
+	return page(r, []string{"."}, nil)
 }
 
 func (s *Server) identity(r *http.Request) (any, error) {

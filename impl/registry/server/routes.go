@@ -16,6 +16,7 @@ type Route struct {
 // Routes of the API that are served; all others are refused with an error in JSON.
 var Routes = []Route{
 	{"GET", "/{$}", nil, "returns an empty object", func(*Server, *http.Request) (any, error) { return struct{}{}, nil }},
+	{"POST", "/{$}", nil, "returns an empty object", func(*Server, *http.Request) (any, error) { return struct{}{}, nil }},
 
 	{"GET", "/subjects", []string{"subjectPrefix", "deleted", "deletedOnly", "offset", "limit"}, "lists subjects", (*Server).subjects},
 	{"POST", "/subjects/{subject}", []string{"normalize", "deleted", "format"}, "looks up a schema under a subject", (*Server).lookup},
@@ -25,10 +26,10 @@ var Routes = []Route{
 	{"GET", "/subjects/{subject}/versions/{version}", []string{"deleted", "format"}, "returns a version, by number or `latest`", (*Server).version},
 	{"DELETE", "/subjects/{subject}/versions/{version}", []string{"permanent"}, "deletes a version", (*Server).deleteVersion},
 	{"GET", "/subjects/{subject}/versions/{version}/schema", []string{"deleted", "format"}, "returns only the schema text", (*Server).versionText},
-	{"GET", "/subjects/{subject}/versions/{version}/referencedby", []string{"offset", "limit"}, "lists the ids of schemas that reference the version", (*Server).referencedBy},
+	{"GET", "/subjects/{subject}/versions/{version}/referencedby", []string{"deleted", "offset", "limit"}, "lists the ids of schemas that reference the version", (*Server).referencedBy},
 	{"GET", "/subjects/{subject}/metadata", []string{"key", "value", "deleted", "format"}, "returns the latest version with the given metadata properties", (*Server).withMetadata},
 
-	{"GET", "/schemas", []string{"subjectPrefix", "deleted", "latestOnly", "offset", "limit"}, "lists the versions of all subjects", (*Server).schemas},
+	{"GET", "/schemas", []string{"subjectPrefix", "deleted", "latestOnly", "ruleType", "offset", "limit"}, "lists the versions of all subjects", (*Server).schemas},
 	{"GET", "/schemas/types", nil, "lists the schema types: AVRO, JSON and PROTOBUF", func(*Server, *http.Request) (any, error) { return schemaTypes, nil }},
 	{"GET", "/schemas/ids/{id}", []string{"format", "fetchMaxId"}, "returns a schema by id", (*Server).schemaByID},
 	{"GET", "/schemas/ids/{id}/schema", []string{"format"}, "returns only the schema text", (*Server).schemaTextByID},
@@ -54,7 +55,7 @@ var Routes = []Route{
 	{"PUT", "/mode/{subject}", []string{"force"}, "sets a subject's mode", (*Server).setMode},
 	{"DELETE", "/mode/{subject}", nil, "resets a subject's mode", (*Server).deleteMode},
 
-	{"GET", "/contexts", nil, "lists the default context, `.`; subjects in other contexts are rejected", func(*Server, *http.Request) (any, error) { return []string{"."}, nil }},
+	{"GET", "/contexts", []string{"contextPrefix", "offset", "limit"}, "lists the default context, `.`; subjects in other contexts are rejected", (*Server).contexts},
 	{"GET", "/v1/metadata/id", nil, "returns the journal's id", (*Server).identity},
 	{"GET", "/v1/metadata/version", nil, "returns the program version", func(s *Server, _ *http.Request) (any, error) {
 		return map[string]string{"version": s.cfg.Registry.Version(), "commitId": ""}, nil

@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/impl/registry/schema"
@@ -35,14 +37,19 @@ func invalid(format string, args ...any) error {
 }
 
 // sent is a schema that a client sent, with what it said beside it.
-func sent(r *http.Request) (v state.Schema, err error) {
-	var b schemaBody
+func (s *Server) sent(r *http.Request) (v state.Schema, err error) {
+	var b struct {
+		schemaBody
+		TagsToAdd    []json.RawMessage `json:"schemaTagsToAdd"`
+		TagsToRemove []json.RawMessage `json:"schemaTagsToRemove"`
+		Propagate    bool              `json:"propagateSchemaTags"`
+	}
 	if err := json.NewDecoder(r.Body).Decode(&b); err != nil {
 		if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
 			return v, err
 		}
 		if is := (*json.UnmarshalTypeError)(nil); errors.As(err, &is) {
-			return v, invalid("%s of the request cannot be of JSON's type %s", cmp.Or(is.Field, "the body"), is.Value)
+			return v, invalid("%s of the request cannot be of JSON's type %s", cmp.Or(strings.TrimPrefix(is.Field, "schemaBody."), "the body"), is.Value)
 		}
 		return v, invalid("the request is no JSON: %v", err)
 	}
@@ -57,44 +64,55 @@ func sent(r *http.Request) (v state.Schema, err error) {
 	if strings.TrimSpace(b.Schema) == "" {
 		return v, invalid("it is empty")
 	}
-	if v.Metadata, err = object("metadata", b.Metadata); err == nil {
-		v.RuleSet, err = object("ruleSet", b.RuleSet)
+	switch {
+	case len(b.TagsToAdd)+len(b.TagsToRemove) > 0 || b.Propagate:
+		return v, invalid("schemaTagsToAdd, schemaTagsToRemove and propagateSchemaTags are not served: write the tags into the schema")
+	case v.ID > math.MaxInt32:
+		return v, invalid("id %d is greater than 2^31-1", v.ID)
+	case v.Version > math.MaxInt32:
+		return v, badVersion(strconv.Itoa(v.Version))
 	}
-	return v, err
+	if v.Metadata, err = metadata(b.Metadata); err != nil {
+		return v, err
+	}
+	if v.RuleSet, err = ruleSet(b.RuleSet); err != nil {
+		return v, err
+	}
+	return v, s.pin(r.Context(), v.References)
 }
 
-// object is a JSON object with sorted keys, nil for null.
-func object(name string, raw json.RawMessage) (json.RawMessage, error) {
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.UseNumber()
-	var v map[string]any
-	if len(raw) == 0 {
-		return nil, nil
+// pin has references name subjects as they are kept, and the latest version (-1) by its number.
+func (s *Server) pin(ctx context.Context, refs []state.Reference) (err error) {
+	for i := range refs {
+		r := &refs[i]
+		if r.Subject, err = plain(r.Subject); err != nil {
+			return err
+		}
+		if r.Version != -1 {
+			continue
+		}
+		latest, err := s.db().Version(ctx, r.Subject, 0, false)
+		if refused := (*state.Refusal)(nil); errors.As(err, &refused) {
+			continue // parse says that there is none
+		}
+		if err != nil {
+			return err
+		}
+		r.Version = latest.Version
 	}
-	if err := d.Decode(&v); err != nil {
-		return nil, invalid("%s: %v", name, err)
-	}
-	if v == nil {
-		return nil, nil
-	}
-	return json.RawMessage(schema.JSON(v)), nil
+	return nil
 }
 
 // maxParsed is how many bytes of schemas are kept parsed, with what they refer to. There they take
 // ten times as many, or more.
 const maxParsed = 8 << 20
 
-// parse parses a schema with what it refers to.
+// parse parses a schema with what it refers to. It may have a [schema.Flaw], with which it can be
+// imported and used, and cannot be a new version.
 func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, error) {
-	guid, err := v.GUID()
+	key, err := v.GUID()
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
-	}
-	s.mu.Lock()
-	p := s.parsed[guid]
-	s.mu.Unlock()
-	if p != nil {
-		return p, nil
 	}
 	var all []schema.Reference
 	seen := map[state.Reference]bool{}
@@ -122,12 +140,23 @@ func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, erro
 			if err := load(to.References, depth+1); err != nil {
 				return err
 			}
+			guid, err := to.GUID() // an import can put another schema in the place of one that is gone
+			if err != nil {
+				return err
+			}
+			key += guid
 			all = append(all, schema.Reference{Name: r.Name, Text: to.Text})
 		}
 		return nil
 	}
 	if err := load(v.References, 0); err != nil {
 		return nil, err
+	}
+	s.mu.Lock()
+	p := s.parsed[key]
+	s.mu.Unlock()
+	if p != nil {
+		return p, nil
 	}
 	select { // it takes many times the memory of its text
 	case s.parsing <- struct{}{}:
@@ -136,6 +165,9 @@ func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, erro
 	}
 	p, err = func() (schema.Schema, error) {
 		defer func() { <-s.parsing }()
+		if l, ok := languages[v.Type].(schema.Tolerant); ok {
+			return l.ParseFlawed(v.Text, all)
+		}
 		return languages[v.Type].Parse(v.Text, all)
 	}()
 	if err != nil {
@@ -151,7 +183,7 @@ func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, erro
 		clear(s.parsed)
 		s.bytes = size
 	}
-	s.parsed[guid] = p
+	s.parsed[key] = p
 	return p, nil
 }
 
@@ -178,7 +210,7 @@ func (s *Server) lookup(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := sent(r)
+	v, err := s.sent(r)
 	if err != nil {
 		return nil, err
 	}
@@ -249,7 +281,7 @@ func (s *Server) compatible(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := sent(r)
+	v, err := s.sent(r)
 	if err != nil {
 		return nil, err
 	}
@@ -264,6 +296,11 @@ func (s *Server) compatible(r *http.Request) (any, error) {
 	versions, err := s.db().Schemas(ctx, subject, "", false)
 	if err != nil {
 		return nil, err
+	}
+	if err := schema.Flaw(p); err != nil {
+		if _, known := s.same(ctx, v, p, versions); !known {
+			return nil, invalid("%v", err)
+		}
 	}
 	if n, err := versionOf(r); err != nil {
 		return nil, err

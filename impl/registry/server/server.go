@@ -56,7 +56,7 @@ type Server struct {
 	parsing chan struct{} // holds a token for each schema that is being parsed
 
 	mu     sync.Mutex
-	parsed map[string]schema.Schema // by GUID
+	parsed map[string]schema.Schema // by GUID, with those of what it refers to
 	bytes  int                      // of their texts
 }
 

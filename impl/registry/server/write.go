@@ -1,11 +1,14 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/quorate/quorate/impl/registry/schema"
 	"github.com/quorate/quorate/impl/registry/state"
@@ -24,7 +27,10 @@ func (s *Server) register(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := sent(r)
+	if !utf8.ValidString(subject) { // its record would name another
+		return nil, &state.Refusal{Code: 42208, Message: fmt.Sprintf("Subject %q is not UTF-8", subject)}
+	}
+	v, err := s.sent(r)
 	if err != nil {
 		return nil, err
 	}
@@ -41,8 +47,7 @@ func (s *Server) register(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if op.ID != 0 {
-		v.Text = p.Text()
-		op.Schema = v.Text
+		op.Schema = p.Text()
 		return s.registered(r.Context(), op, v)
 	}
 	for {
@@ -79,7 +84,10 @@ func (s *Server) next(r *http.Request, subject string, v state.Schema, p schema.
 		}
 	}
 	if old, ok := s.same(ctx, v, p, versions); ok {
-		return registered(old, old.ID, old.Version)
+		return registered(old, v.Text)
+	}
+	if err := schema.Flaw(p); err != nil {
+		return nil, invalid("%v", err)
 	}
 	level, err := s.db().Level(ctx, subject, true)
 	if err != nil {
@@ -92,10 +100,10 @@ func (s *Server) next(r *http.Request, subject string, v state.Schema, p schema.
 	if len(bad) > 0 {
 		return nil, &state.Refusal{Code: http.StatusConflict, Message: fmt.Sprintf("Schema being registered is incompatible with an earlier schema for subject \"%s\": %s", subject, strings.Join(bad, "; "))}
 	}
-	if v.Text, err = s.kept(r, subject, v, p); err != nil {
+	op := registration(subject, v)
+	if op.Schema, err = s.kept(r, subject, v, p); err != nil {
 		return nil, err
 	}
-	op := registration(subject, v)
 	op.Checked, op.Level = latest.Version, level
 	return s.registered(ctx, op, v)
 }
@@ -125,13 +133,43 @@ func (s *Server) registered(ctx context.Context, op state.Op, v state.Schema) (a
 	if err != nil {
 		return nil, err
 	}
-	return registered(v, result.ID, result.Version)
+	given := v.Text
+	v.Text, v.ID, v.Version = op.Schema, result.ID, result.Version
+	return registered(v, given)
 }
 
-// registered tells a client what its schema became.
-func registered(v state.Schema, id, version int) (any, error) {
+// registered tells a client what its schema became. A client remembers under the id what it sent,
+// unless it is told more; so rules and metadata, which may be inherited, are told, with the text
+// in the form that it gave.
+func registered(v state.Schema, given string) (any, error) {
 	guid, err := v.GUID()
-	return map[string]any{"id": id, "version": version, "guid": guid}, err
+	if v.Metadata == nil && v.RuleSet == nil {
+		return map[string]any{"id": v.ID, "version": v.Version, "guid": guid}, err
+	}
+	return schemaBody{ID: v.ID, Version: v.Version, GUID: guid, SchemaType: v.Type, Schema: given, References: v.References, Metadata: v.Metadata, RuleSet: v.RuleSet}, err
+}
+
+// delete deletes a subject or a version. Only where deleted schemas alone stand in its way does it
+// write a record that older binaries do not know.
+func (s *Server) delete(ctx context.Context, op state.Op) (state.Result, error) {
+	result, err := s.do(ctx, op)
+	if op.Permanent || result.Refused == nil || result.Refused.Code != state.CodeReferenced {
+		return result, err
+	}
+	versions, e := s.db().Versions(ctx, op.Subject, false)
+	if e != nil {
+		return result, e
+	}
+	if op.Type == state.OpDeleteVersion {
+		versions = []int{cmp.Or(op.Version, slices.Max(versions))}
+	}
+	for _, v := range versions {
+		if live, e := s.db().LiveReferrers(ctx, op.Subject, v); e != nil || len(live) > 0 {
+			return result, cmp.Or(e, err)
+		}
+	}
+	op.PastDeleted = true
+	return s.do(ctx, op)
 }
 
 func (s *Server) deleteSubject(r *http.Request) (any, error) {
@@ -139,7 +177,7 @@ func (s *Server) deleteSubject(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	result, err := s.do(r.Context(), state.Op{Type: state.OpDeleteSubject, Subject: subject, Permanent: flagOf(r, "permanent")})
+	result, err := s.delete(r.Context(), state.Op{Type: state.OpDeleteSubject, Subject: subject, Permanent: flagOf(r, "permanent")})
 	return result.Versions, err
 }
 
@@ -152,6 +190,6 @@ func (s *Server) deleteVersion(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	result, err := s.do(r.Context(), state.Op{Type: state.OpDeleteVersion, Subject: subject, Version: v, Permanent: flagOf(r, "permanent")})
+	result, err := s.delete(r.Context(), state.Op{Type: state.OpDeleteVersion, Subject: subject, Version: v, Permanent: flagOf(r, "permanent")})
 	return result.Version, err
 }

@@ -32,7 +32,7 @@ func (d *DB) deleteVersion(ctx context.Context, op *Op) (Result, error) {
 	case op.Permanent && !deleted:
 		return Result{}, errVersionNotSoftDeleted(op.Subject, version)
 	}
-	if err := d.unreferenced(ctx, op.Subject, version); err != nil {
+	if err := d.unreferenced(ctx, op, version); err != nil {
 		return Result{}, err
 	}
 	if !op.Permanent {
@@ -60,13 +60,18 @@ func (d *DB) drop(ctx context.Context, subject string, version, schema int) erro
 	return err
 }
 
-func (d *DB) unreferenced(ctx context.Context, subject string, version int) error {
+func (d *DB) unreferenced(ctx context.Context, op *Op, version int) error {
 	var n int
-	if err := d.stmts.referenced.QueryRowContext(ctx, subject, version).Scan(&n); err != nil {
+	if err := d.stmts.referenced.QueryRowContext(ctx, op.Subject, version).Scan(&n); err != nil {
 		return err
 	}
+	if n > 0 && op.PastDeleted && !op.Permanent {
+		if err := d.conn.QueryRowContext(ctx, `SELECT count(*) FROM (`+liveReferrers+`)`, op.Subject, version).Scan(&n); err != nil {
+			return err
+		}
+	}
 	if n > 0 {
-		return errReferenced(subject, version)
+		return errReferenced(op.Subject, version)
 	}
 	return nil
 }
@@ -108,7 +113,7 @@ func (d *DB) deleteSubject(ctx context.Context, op *Op) (Result, error) {
 		if !op.Permanent && e.deleted {
 			continue
 		}
-		if err := d.unreferenced(ctx, op.Subject, e.version); err != nil {
+		if err := d.unreferenced(ctx, op, e.version); err != nil {
 			return Result{}, err
 		}
 	}

@@ -13,7 +13,8 @@ import (
 
 // Vocabulary is the highest version of operations that this binary knows. The second has
 // rules and metadata of schemas, ids that come with them, modes, and settings beside the level.
-const Vocabulary = 2
+// The third has [Op.PastDeleted].
+const Vocabulary = 3
 
 // The operations.
 const (
@@ -60,6 +61,9 @@ type Op struct {
 	// Of the deletions. Version 0 is the latest.
 	Version   int  `json:"version,omitempty"`
 	Permanent bool `json:"permanent,omitempty"`
+	// PastDeleted: schemas whose versions are all deleted do not stand in the way of a deletion
+	// that is not permanent, although they refer to what it deletes.
+	PastDeleted bool `json:"pastDeleted,omitempty"`
 
 	// Of OpRegister when it is decoded: what is stored beside the text, why that is none, and what
 	// makes two schemas the same one.
@@ -85,6 +89,9 @@ func (o *Op) Encode() ([]byte, error) {
 	o.Vocabulary = 1
 	if o.Metadata != "" || o.RuleSet != "" || o.ID != 0 || len(o.Settings) > 0 || o.Type == OpSetMode || o.Type == OpDeleteMode {
 		o.Vocabulary = 2
+	}
+	if o.PastDeleted {
+		o.Vocabulary = 3
 	}
 	return json.Marshal(o)
 }
@@ -167,7 +174,7 @@ func errNoMode(subject string) *Refusal {
 }
 func errNotPermitted(format string, args ...any) *Refusal { return refuse(42205, format, args...) }
 func errReferenced(subject string, version int) *Refusal {
-	return refuse(42206, "One or more references exist to the schema {subject=%s,version=%d}.", subject, version)
+	return refuse(CodeReferenced, "One or more references exist to the schema {subject=%s,version=%d}.", subject, version)
 }
 func errBadReference(r Reference) *Refusal {
 	return refuse(42201, "Invalid schema: no schema reference found for subject \"%s\" and version %d", r.Subject, r.Version)
@@ -182,3 +189,6 @@ const DefaultLevel = "BACKWARD"
 // CodeChanged is the code of a registration that was checked against versions which have
 // changed meanwhile; who sees it checks again.
 const CodeChanged = 40999
+
+// CodeReferenced is the code of a deletion of what other schemas refer to.
+const CodeReferenced = 42206

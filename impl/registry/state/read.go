@@ -243,6 +243,14 @@ func (d *DB) Referrers(ctx context.Context, subject string, version int) ([]int,
 	return list[int](ctx, d.read, `SELECT schema FROM refs WHERE subject = ? AND version = ? ORDER BY schema`, subject, version)
 }
 
+const liveReferrers = `SELECT schema FROM refs r WHERE subject = ? AND version = ?
+	AND EXISTS (SELECT 1 FROM versions v WHERE v.schema = r.schema AND v.deleted = 0) ORDER BY schema`
+
+// LiveReferrers are those of [DB.Referrers] that have a version which is not deleted.
+func (d *DB) LiveReferrers(ctx context.Context, subject string, version int) ([]int, error) {
+	return list[int](ctx, d.read, liveReferrers, subject, version)
+}
+
 // Level is the compatibility set for a subject ("": for all). Without orDefault, one that
 // has none is a [*Refusal].
 func (d *DB) Level(ctx context.Context, subject string, orDefault bool) (level string, err error) {

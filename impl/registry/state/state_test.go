@@ -195,7 +195,7 @@ func TestNoRoom(t *testing.T) {
 func TestUnknownOperation(t *testing.T) {
 	ctx := context.Background()
 	d, j := open(t, t.TempDir()), &journal{t: t}
-	for _, value := range []string{`{"v":3,"type":"register"}`, `{"v":1,"type":"set-mode"}`, `{"v":1,"type":"what"}`, `x`, `{}`} {
+	for _, value := range []string{`{"v":4,"type":"register"}`, `{"v":1,"type":"set-mode"}`, `{"v":1,"type":"what"}`, `x`, `{}`} {
 		results, err := d.Apply(ctx, []Record{j.add(register("a", value)), {Offset: j.records[len(j.records)-1].Offset + 1, Value: []byte(value)}})
 		require.ErrorIs(t, err, ErrUnknownOp)
 		require.Len(t, results, 1)
@@ -321,4 +321,24 @@ func BenchmarkApply(b *testing.B) {
 			}
 		})
 	}
+}
+
+// A deletion that deleted schemas stood in the way of stays refused when its record is replayed.
+func TestDeletedReferrers(t *testing.T) {
+	d, j := open(t, t.TempDir()), &journal{t: t}
+	require.NoError(t, d.Begin(t.Context(), "j"))
+	ref := register("b", `"x"`)
+	ref.References = []Reference{{Name: "x", Subject: "a", Version: 1}}
+	past := Op{Type: OpDeleteVersion, Subject: "a", Version: 1, PastDeleted: true}
+	j.do(d, register("a", `"int"`))
+	j.do(d, ref)
+	require.Equal(t, CodeReferenced, j.do(d, past).Refused.Code)
+	require.Nil(t, j.do(d, Op{Type: OpDeleteSubject, Subject: "b"}).Refused)
+	require.Equal(t, CodeReferenced, j.do(d, Op{Type: OpDeleteVersion, Subject: "a", Version: 1}).Refused.Code)
+	require.Nil(t, j.do(d, past).Refused)
+	past.Permanent = true
+	require.Equal(t, CodeReferenced, j.do(d, past).Refused.Code)
+	at, err := d.Position(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, 3, at.Vocabulary, "older binaries would refuse what was done")
 }

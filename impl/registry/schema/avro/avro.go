@@ -14,22 +14,32 @@ type Language struct{}
 type parsed struct {
 	*avro.Schema
 	text string
+	flaw error
 }
 
 // Parse implements [schema.Language].
 func (Language) Parse(text string, refs []schema.Reference) (schema.Schema, error) {
+	p, err := parse(text, refs, func(text string) string { return text })
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// parse parses what mend makes of the texts, and keeps the text as it was.
+func parse(text string, refs []schema.Reference, mend func(string) string, options ...avro.SchemaOpt) (*parsed, error) {
 	var cache avro.SchemaCache
 	for _, r := range refs {
-		if _, err := cache.Parse(r.Text); err != nil {
+		if _, err := cache.Parse(mend(r.Text), options...); err != nil {
 			return nil, fmt.Errorf("reference %s: %w", r.Name, err)
 		}
 	}
-	s, err := cache.Parse(text)
+	s, err := cache.Parse(mend(text), options...)
 	if err != nil {
 		return nil, err
 	}
 	printed, err := printed(text)
-	return &parsed{s, printed}, err
+	return &parsed{Schema: s, text: printed}, err
 }
 
 // Text implements [schema.Schema].
@@ -42,6 +52,9 @@ func (p *parsed) Normal() string { return p.text }
 func (p *parsed) As(form string) (string, error) {
 	if form != "resolved" {
 		return "", schema.NoForm(form)
+	}
+	if p.flaw != nil {
+		return "", p.flaw
 	}
 	whole, err := p.Root().Schema()
 	if err != nil {

@@ -44,3 +44,25 @@ func TestCompatible(t *testing.T) {
 	require.Empty(t, parse(`"long"`).CannotRead(parse(`"int"`), false))
 	require.Len(t, parse(`"int"`).CannotRead(parse(`"long"`), false), 1)
 }
+
+// A mistake that other registries let pass costs a schema no default that is right.
+func TestFlawed(t *testing.T) {
+	record := func(fields string) string {
+		return `{"type":"record","name":"A","namespace":"my-db","fields":[` + fields + `]}`
+	}
+	parse := func(text string) schema.Schema {
+		s, err := Language{}.ParseFlawed(text, nil)
+		require.NoError(t, err, text)
+		require.Error(t, schema.Flaw(s))
+		require.Equal(t, text, s.Text())
+		return s
+	}
+	const wrong = `{"name":"a","type":"int","default":null}`
+	require.Empty(t, parse(record(wrong+`,{"name":"b","type":["null","int"],"default":null}`)).CannotRead(parse(record(wrong)), false))
+	require.NotEmpty(t, parse(record(wrong)).CannotRead(parse(record(``)), false))
+	parse(record(`{"name":"a","type":"boolean","default":"false"}`))
+	for _, bad := range []string{`{`, `"int" x`, record(`{"name":"a","type":"what"}`)} {
+		_, err := Language{}.ParseFlawed(bad, nil)
+		require.Error(t, err, bad)
+	}
+}
