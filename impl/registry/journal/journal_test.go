@@ -172,3 +172,54 @@ func TestEpochOf(t *testing.T) {
 	_, _, err = journal.EpochOf(ctx, &flaky{failures: 2}, 0)
 	require.ErrorIs(t, err, context.Canceled)
 }
+
+// silent are peers that take a write, say so, and never answer.
+type silent struct {
+	journal.Peers
+	took chan int32
+}
+
+func (s silent) Propose(ctx context.Context, leader int32, _ byte, _ []byte) (int64, error) {
+	s.took <- leader
+	<-ctx.Done()
+	return 0, journal.ErrUnknown
+}
+
+// A write does not wait for a leader that stands still once another leads.
+func TestWriteToReplacedLeader(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	var voters []node.Voter
+	var listeners []net.Listener
+	for id := range 3 {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		require.NoError(t, err)
+		listeners, voters = append(listeners, l), append(voters, node.Voter{ID: core.ReplicaID(id), Addr: l.Addr().String()})
+	}
+	peers := silent{took: make(chan int32, 1)}
+	var nodes []*journal.KRaft
+	for i, v := range voters {
+		k, err := journal.OpenKRaft(node.Config{
+			ID: v.ID, Dir: t.TempDir(), ClusterID: "j", Listener: listeners[i], Voters: voters, Core: core.Config{ElectionTimeout: 300, FetchTimeout: 1000},
+		}, peers)
+		require.NoError(t, err)
+		t.Cleanup(k.Kill)
+		nodes = append(nodes, k)
+	}
+	for i := 0; ; i++ { // until it is one that does not lead
+		done := make(chan error, 1)
+		go func() {
+			_, err := nodes[i%len(nodes)].Append(ctx, []byte("x"))
+			done <- err
+		}()
+		select {
+		case <-done:
+			require.NoError(t, ctx.Err())
+		case leader := <-peers.took:
+			nodes[leader].Kill()
+			require.ErrorIs(t, <-done, journal.ErrUnknown)
+			require.NoError(t, ctx.Err(), "it waited for as long as it could")
+			return
+		}
+	}
+}

@@ -276,7 +276,7 @@ func (k *KRaft) propose(ctx context.Context, kind byte, value []byte) (int64, er
 			return offset, err
 		}
 		if notLeader.Leader >= 0 && k.peers != nil {
-			if offset, err = k.peers.Propose(ctx, notLeader.Leader, kind, value); !errors.As(err, &notLeader) {
+			if offset, err = k.forward(ctx, notLeader.Leader, kind, value); !errors.As(err, &notLeader) {
 				return offset, err
 			}
 		}
@@ -285,6 +285,22 @@ func (k *KRaft) propose(ctx context.Context, kind byte, value []byte) (int64, er
 			return 0, errors.Join(err, e)
 		}
 	}
+}
+
+// lastWord is how long a leader that was replaced has to say what became of a record.
+const lastWord = time.Second
+
+// forward has the leader append. One that stands still is waited for until another leads.
+func (k *KRaft) forward(ctx context.Context, leader int32, kind byte, value []byte) (int64, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		replaced := func() bool { now := int32(k.n.Leader()); return now >= 0 && now != leader }
+		if k.until(ctx, replaced) == nil {
+			time.AfterFunc(lastWord, cancel)
+		}
+	}()
+	return k.peers.Propose(ctx, leader, kind, value)
 }
 
 // ProposeAsLeader appends a record if this node leads. Errors: those of Append.
