@@ -115,6 +115,8 @@ Model_flush ==
 
 \* slow-flush is not here: the twin has no SlowFlush.
 
+\* queue is not here: the twin has no Queue.
+
 \* KAFKA-13141: a follower with records that its leader never had.
 Model_divergence ==
     [voters |-> 3, observers |-> 0, preVote |-> {}, epochs |-> 3, stand |-> <<{1}, {3}, {1}>>,
@@ -458,6 +460,8 @@ Model_update_voter ==
      formed |-> TRUE]
 
 \* new-directory is not here: the twin has no directory ids.
+
+\* replace-disk is not here: the twin has no Rejoins.
 
 \* old-disk is not here: the twin has no OldDisks.
 

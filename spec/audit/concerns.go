@@ -20,11 +20,11 @@ type size struct{ models, deep, properties, mutations int }
 // sizes are pinned: a model or a property that goes missing shows here.
 var sizes = map[string]size{
 	"election":   {models: 13, deep: 5, properties: 17, mutations: 7},
-	"commit":     {models: 38, deep: 4, properties: 17, mutations: 16},
+	"commit":     {models: 39, deep: 4, properties: 17, mutations: 17},
 	"bootstrap":  {models: 15, deep: 2, properties: 40, mutations: 37},
 	"snapshot":   {models: 13, deep: 1, properties: 18, mutations: 12},
 	"cluster-id": {models: 15, deep: 1, properties: 43, mutations: 35},
-	"membership": {models: 37, deep: 1, properties: 12, mutations: 17},
+	"membership": {models: 38, deep: 1, properties: 12, mutations: 19},
 }
 
 // paired are the concerns of which each two have a composed model. Membership is not among

@@ -156,6 +156,9 @@ func (a ActionID) Handles() bool { return ActionTable[a].handler != nil }
 
 // HandlerOf is the action that handles m.
 func HandlerOf(m *Msg) ActionID {
+	if m.Kind == queued {
+		return ActionAppend
+	}
 	for a := ActionHandleVoteRequest; a < NumReplicaActions; a++ {
 		if t := &ActionTable[a]; t.Kind == m.Kind && t.Answer == m.Response {
 			return a

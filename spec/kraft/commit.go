@@ -20,11 +20,20 @@ func AppendLeaderChange(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// Append: a client hands records to the leader. RaftClient.prepareAppend.
-func Append(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
+// Append: a client hands records to the leader, which writes them at once or from its queue
+// (queue.go). RaftClient.prepareAppend.
+func Append(c *Ctx, r *Replica, a Args, out *Outbox) bool {
+	if a.Accepted != 0 {
+		c.drain(r, a)
+		return true
+	}
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(LeaderChangePresent, r.LeaderChangeWritten) {
 		return false
+	}
+	if a.Park {
+		enqueue(r, out)
+		return true
 	}
 	r.Log.Append(ownRun(r, max(a.Kind, Data), max(a.Count, 1)))
 	return true

@@ -35,6 +35,7 @@ var Constants = []Constant{
 	count("records", func(m *Model) *uint8 { return &m.Records }),
 	count("lost-disks", func(m *Model) *uint8 { return &m.Disks }),
 	choice("old-disks", func(m *Model) *bool { return &m.OldDisks }),
+	choice("rejoins", func(m *Model) *bool { return &m.Rejoins }),
 	count("reads", func(m *Model) *uint8 { return &m.Reads }),
 	count("resignations", func(m *Model) *uint8 { return &m.Resigns }),
 	count("late", func(m *Model) *uint8 { return &m.Late }),
@@ -46,6 +47,7 @@ var Constants = []Constant{
 	choice("formed", func(m *Model) *bool { return &m.Formed }),
 	choice("merge-flush", func(m *Model) *bool { return &m.MergeFlush }),
 	choice("slow-flush", func(m *Model) *bool { return &m.SlowFlush }),
+	choice("queue", func(m *Model) *bool { return &m.Queue }),
 	choice("stays-down", func(m *Model) *bool { return &m.StaysDown }),
 	choice("bootstrap", func(m *Model) *bool { return &m.Bootstrap }),
 	choice("check-quorum", func(m *Model) *bool { return &m.CheckQuorum }),
@@ -123,6 +125,8 @@ func (m *Model) Check() error {
 		return fmt.Errorf("snapshots in %d parts, and none are taken", m.Parts)
 	case m.OldDisks && m.Disks == 0:
 		return fmt.Errorf("old-disks puts old copies in the place of lost disks: not with lost-disks=0")
+	case m.Rejoins && (m.Disks != 1 || m.Adds == 0 || m.Removes == 0 || m.Observers > 0):
+		return fmt.Errorf("rejoins replaces the disk of one voter: it needs lost-disks=1, removes, adds and observers=0")
 	case m.MergeFlush && m.SlowFlush:
 		return fmt.Errorf("merge-flush ends a flush in the step that writes: not with slow-flush")
 	case m.MergeFlush && m.Crashes > 0:

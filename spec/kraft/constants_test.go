@@ -51,6 +51,7 @@ func TestConstantsThatDoNotFitEachOther(t *testing.T) {
 		{"commit", "observers", "4", "6 replicas fit"},
 		{"election", "crashes", "1", "merge-flush hides"},
 		{"figure8", "voters", "2", "{C} may stand in epoch 2; the voters are {AB}"},
+		{"new-directory", "rejoins", "true", "it needs lost-disks=1, removes, adds"},
 		{"upgrade", "voters", "3", ""},
 		{"prevote", "voters", "2", ""},
 	} {

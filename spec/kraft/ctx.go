@@ -14,8 +14,10 @@ type Args struct {
 	Size int64
 	// Kind of the records that are appended; Data if it is 0.
 	Kind RecordKind
-	// Park leaves a fetch with the leader, to be answered later.
+	// Park leaves a fetch with the leader, to be answered later, or an append, to be written later.
 	Park bool
+	// Accepted is the epoch in which an append was parked that is to be written now.
+	Accepted Epoch
 	// Keep chooses what a crash leaves of the log, see Survivors.
 	Keep int
 	// Voter is who joins or leaves the voter set, or is described anew in it.
@@ -42,6 +44,8 @@ type Ctx struct {
 	// Directories: voters are known by id and directory, so that one that has lost its disk is no
 	// voter any more.
 	Directories bool
+	// Rejoins: a voter is added with its new directory (directories.go).
+	Rejoins bool
 	// Old are replicas whose software does not know pre-votes. Whoever opens a
 	// connection to one learns it (ApiVersions), which is not modelled.
 	Old Set
@@ -72,10 +76,11 @@ func (c *Ctx) sometimes(p contract.Props) { c.Reached |= p }
 type Quorum struct {
 	Voters  Set
 	Dynamic bool
+	Rejoins bool
 }
 
 // Quorum of the model.
-func (c *Ctx) Quorum() Quorum { return Quorum{c.Voters, c.Dynamic} }
+func (c *Ctx) Quorum() Quorum { return Quorum{c.Voters, c.Dynamic, c.Rejoins} }
 
 // voters is the voter set in force at r.
 func (c *Ctx) VoterSet(r *Replica) Set {
@@ -88,7 +93,10 @@ func (c *Ctx) VoterSet(r *Replica) Set {
 // VotersOf is the voter set in force at r.
 func (c *Ctx) VotersOf(r *Replica) Set { return c.VoterSet(r) }
 
-func (c *Ctx) IsVoter(r *Replica) bool { return r.In(c.VoterSet(r)) }
+// IsVoter says whether r is in its own voter set, by id and directory.
+func (c *Ctx) IsVoter(r *Replica) bool {
+	return c.VoterSet(r).Has(r.ID) && r.NewDirectory == c.knowsAnew(r, r.ID)
+}
 
 // Trial watches guards, or drops one.
 type Trial struct {

@@ -9,7 +9,7 @@ import (
 
 // Pack fits the parameters of a step of a model into 32 bits.
 func Pack(a Args) uint32 {
-	p := uint32(a.Dst|a.Voter)&0xff | uint32(a.Keep)&0xff<<8 | uint32(a.Count)&0x7ff<<16 | uint32(a.Size)&0xf<<27
+	p := uint32(a.Dst|a.Voter)&0xff | (uint32(a.Keep)|uint32(a.Accepted))&0xff<<8 | uint32(a.Count)&0x7ff<<16 | uint32(a.Size)&0xf<<27
 	if a.Park {
 		p |= 1 << 31
 	}
@@ -20,6 +20,9 @@ func Pack(a Args) uint32 {
 func UnpackArgs(i contract.Instance) Args {
 	if ActionID(i.Action).AboutMembership() {
 		return Args{Voter: ID(i.Args & 0xff)}
+	}
+	if ActionID(i.Action) == ActionAppend {
+		return Args{Accepted: Epoch(i.Args >> 8 & 0xff), Count: int64(i.Args >> 16 & 0x7ff), Park: i.Args>>31 == 1}
 	}
 	return Args{
 		Dst: ID(i.Args & 0xff), Keep: int(i.Args >> 8 & 0xff),
@@ -44,6 +47,11 @@ func FormatStep(m *Model, who int, i contract.Instance) string {
 		with = fmt.Sprintf("%d of %d parts", args.Count, args.Size)
 	case ActionAppend:
 		with = fmt.Sprintf("%d record", args.Count)
+		if args.Park {
+			return "Append(" + with + ", into the queue)"
+		} else if args.Accepted != 0 {
+			with += fmt.Sprintf(", from the queue of epoch %d", args.Accepted)
+		}
 	case ActionHandleFetchRequest:
 		if args.Park {
 			with = "parked"
@@ -117,7 +125,8 @@ func Describe(r *Replica) []contract.Field {
 	fields.Add("disk", r.Disk.String(), r.TruncationPending())
 	fields.Add("voters", r.Voters.String(), r.Voters != 0)
 	fields.Add("granted", r.Granted.String(), r.Granted != 0)
-	fields.Add("directory", "another than in the voter set", r.NewDirectory)
+	fields.Add("directory", "new", r.NewDirectory)
+	fields.Add("votedDirectory", "new", r.Election.VotedNew)
 	fields.Add("hasFetched", "yes", r.HasFetched)
 	fields.Add("logStart", offsetText(r.LogStart), r.LogStart > 0)
 	fields.Add("snapshots", r.Snapshots.String(), len(r.Snapshots.All()) > 0)
@@ -172,6 +181,9 @@ func (m *Msg) String() string {
 	}
 	if m.Read != 0 {
 		fmt.Fprintf(&b, " read %d", m.Read)
+	}
+	if m.ToNewDirectory {
+		b.WriteString(" for the new directory")
 	}
 	if m.Late {
 		b.WriteString(" (late)")

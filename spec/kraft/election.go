@@ -68,7 +68,7 @@ func SendVoteRequest(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 		return false
 	}
 	m := request(r, Vote, a.Dst)
-	m.PreVote = r.Role == Prospective
+	m.PreVote, m.ToNewDirectory = r.Role == Prospective, c.knowsAnew(r, a.Dst)
 	m.Offset, m.LastEpoch = r.Log.End(), r.Log.LastEpoch()
 	out.send(m)
 	return true
@@ -95,7 +95,7 @@ func HandleVoteRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
 	if granted && !m.PreVote {
 		if c.Require(FirstVote, r.Election.Voted == Nobody) {
 			e := r.Election
-			e.Voted = m.Src
+			e.Voted, e.VotedNew = m.Src, m.NewDirectory
 			c.elect(r, e)
 		}
 	}
@@ -196,7 +196,7 @@ func HandleBeginQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbo
 	if !c.learn(r, m) {
 		return true
 	}
-	if c.Require(FromReader, r.Role == Leader && r.Reading && m.Read == r.ReadRound && !m.NewDirectory) {
+	if c.Require(FromReader, r.Role == Leader && r.Reading && m.Read == r.ReadRound && c.Rules.KnowsDirectory(c, r, m)) {
 		r.Confirmed = r.Confirmed.With(m.Src)
 	}
 	return true

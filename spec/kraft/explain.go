@@ -11,15 +11,15 @@ var lesser = Guards(IsUp, IsDown, IsVoter, SupportsPreVote, MayStand, IsProspect
 // Attempts implements contract.Explainer.
 func (s *System) Attempts(action contract.ActionID, r *Replica, m *Msg, yield func(contract.Attempt)) {
 	a := ActionID(action)
-	if a >= NumReplicaActions || s.Unoffered(action) != "" || a.Handles() != (m != nil) || m != nil && HandlerOf(m) != a {
+	if a >= NumReplicaActions || s.Unoffered(action) != "" || m == nil && a.Handles() || m != nil && HandlerOf(m) != a {
 		return
 	}
 	b := costs[a]
-	if a == ActionResign && s.leaves(r) {
+	if m != nil || a == ActionResign && s.Leaves(r) {
 		b = 0
 	}
 	trial := new(Trial)
-	c := &Ctx{Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, Old: s.Ctx.Old, Trial: trial}
+	c := &Ctx{Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, Rejoins: s.Ctx.Rejoins, Old: s.Ctx.Old, Trial: trial}
 	s.Software(c, r.ID)
 	s.instances(a, r, m, func(args Args) {
 		at := contract.Attempt{Instance: contract.Instance{Action: action, Args: Pack(args)}, Budget: b}
@@ -29,7 +29,7 @@ func (s *System) Attempts(action contract.ActionID, r *Replica, m *Msg, yield fu
 		if bound, met := s.beyond(a, r); met {
 			at.Refused = append(at.Refused, contract.Refusal{Name: s.About.Bounds[bound], Bound: true})
 		}
-		if args.Park && len(at.Refused) == 0 && parkedAlready(c, r, m, args) {
+		if args.Park && m != nil && len(at.Refused) == 0 && parkedAlready(c, r, m, args) {
 			at.Refused = []contract.Refusal{{Name: "parked already", Lesser: true}}
 		}
 		yield(at)

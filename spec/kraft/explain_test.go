@@ -70,7 +70,7 @@ func (w *watched) Deliver(r *kraft.Replica, m *kraft.Msg, out *contract.Steps[kr
 // What is said to refuse a step and what the model does are put together in two places,
 // and must not drift apart.
 func TestAttemptsAreTheStepsOfTheModel(t *testing.T) {
-	for _, name := range []string{"single", "truncation", "vote-restart", "flush", "reads", "observer", "prevote-exchanges", "check-quorum", "parked"} {
+	for _, name := range []string{"single", "truncation", "vote-restart", "flush", "reads", "observer", "prevote-exchanges", "check-quorum", "parked", "queue", "replace-disk"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			m, ok := models.ModelNamed(name)

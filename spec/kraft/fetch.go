@@ -53,7 +53,7 @@ func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 		out.send(answer)
 		return true
 	}
-	if c.Require(FetchIsValid, c.Rules.CountsAsProgress(r, m, valid)) {
+	if c.Require(FetchIsValid, c.Rules.CountsAsProgress(r, m, valid) && c.Rules.KnowsDirectory(c, r, m)) {
 		ofVoter := c.Require(OfVoter, c.VoterSet(r).Has(m.Src))
 		if ofVoter || c.Dynamic { // an observer that becomes a voter counts at once
 			r.End[m.Src.Index()] = m.Offset

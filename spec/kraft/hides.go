@@ -22,6 +22,9 @@ func (m *Model) Hides() []string {
 	if !m.MergeFlush && !m.SlowFlush {
 		add("SlowFlush is off: a flush takes no time. Hidden are records that are written while one is under way.")
 	}
+	if m.Records > 0 && !m.Queue {
+		add("Queue is off: a leader writes a client's record in the step that takes it. Hidden are records that wait while it changes its role.")
+	}
 	if m.Crashes+m.Disks > 0 && !m.StaysDown {
 		add("StaysDown is off: a replica that crashes restarts in the same step. Hidden is what the others do while one is down, but for messages to it that are lost.")
 	}
@@ -56,8 +59,10 @@ func (m *Model) Hides() []string {
 	}
 	if m.Dynamic() {
 		add("Hidden is what a leader asks before it adds a voter: whether that is caught up, and knows the version.")
-		if m.Disks > 0 {
-			add("A voter that has lost its disk never votes again: its new directory does not join the voter set (KIP-853).")
+		if m.Rejoins {
+			add("Rejoins: only who may be added loses its disk, and it is added with its new directory. Hidden are other lost disks, and a voter that comes back with the directory that it had.")
+		} else if m.Disks > 0 {
+			add("Rejoins is off. A voter that has lost its disk never votes again: its new directory does not join the voter set (KIP-853).")
 		}
 	}
 	if m.Formed {

@@ -98,7 +98,7 @@ func (g *Ghost) Observe(q Quorum, replicas []*Replica, who int, old *Replica) co
 		bad |= g.noteLeader(now)
 	}
 	if q.Dynamic {
-		g.noteChosenBySets(q.Voters, replicas, now)
+		g.noteChosenBySets(q, replicas, now)
 	} else {
 		g.noteChosen(q.Voters, replicas, now)
 	}
@@ -193,7 +193,7 @@ func (g *Ghost) noteChosen(voters Set, replicas []*Replica, now *Replica) {
 // disks, by flushed end, descending.
 func holdersIn(e Epoch, of Set, replicas []*Replica) (holders [MaxReplicas]*Replica, n int) {
 	for _, r := range replicas {
-		if !r.In(of) || r.Election.Epoch != e || r.Disk.LastEpoch() != e {
+		if !of.Has(r.ID) || r.Election.Epoch != e || r.Disk.LastEpoch() != e {
 			continue
 		}
 		at := n
@@ -218,7 +218,7 @@ func (g *Ghost) choose(l *Log, to Offset, e Epoch) {
 // noteChosenBySets is noteChosen where sets change: a prefix is chosen by a majority of the
 // set that its last KRaftVoters record has. So it may end where somebody's disk does, or
 // before a record that brings another set.
-func (g *Ghost) noteChosenBySets(initial Set, replicas []*Replica, now *Replica) {
+func (g *Ghost) noteChosenBySets(q Quorum, replicas []*Replica, now *Replica) {
 	e := now.Election.Epoch
 	holders, n := holdersIn(e, All(MaxReplicas), replicas)
 	for i := range n {
@@ -226,11 +226,11 @@ func (g *Ghost) noteChosenBySets(initial Set, replicas []*Replica, now *Replica)
 		for end := l.End(); end > g.Chosen.End() && l.At(end-1).Epoch == e; {
 			voters, at := l.VotersBelow(end)
 			if voters == 0 {
-				voters = initial
+				voters = q.Voters
 			}
 			have := 0
 			for _, h := range holders[:n] {
-				if voters.Has(h.ID) && h.Disk.End() >= end {
+				if q.counts(h, voters, l, end) && h.Disk.End() >= end {
 					have++
 				}
 			}
@@ -258,7 +258,7 @@ func flushedByMajority(q Quorum, replicas []*Replica, leader *Replica) bool {
 	}
 	n := 0
 	for _, r := range replicas {
-		if r.In(voters) && CommonPrefix(&r.Disk, &leader.Log) >= hw {
+		if q.counts(r, voters, &leader.Log, leader.Log.End()) && CommonPrefix(&r.Disk, &leader.Log) >= hw {
 			n++
 		}
 	}

@@ -6,8 +6,7 @@ package kraft
 // may be in force at different replicas, and are safe since any majority of the one meets any
 // of the other. More than two are not: hence the guards of a change.
 //
-// The specification knows a replica by its id alone. A node that has lost its disk has
-// another directory id, and is another replica (KIP-853 "Replica Key"). The requests that ask
+// A node that has lost its disk is another replica (directories.go). The requests that ask
 // for a change come from outside, and what a leader asks of a new voter beforehand, that it
 // is caught up and knows the version, is a matter of progress.
 
@@ -21,6 +20,7 @@ func AddVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 		!c.Require(NotInVoterSet, a.Voter != Nobody && !c.VoterSet(r).Has(a.Voter)) {
 		return false
 	}
+	c.forgetDirectory(r, a.Voter)
 	c.appendVoters(r, c.Rules.With(r, c.Rules.Base(c, r), a.Voter))
 	return true
 }
@@ -101,7 +101,7 @@ func VotersFrom(r *Replica, after Happened) Set {
 // vote does not count then. Kafka lets voters stand alone, and has such a quorum without a
 // leader for ever (docs/divergence.md). Ongaro 2014, 4.2.2.
 func electable(c *Ctx, r *Replica) bool {
-	if r.NewDirectory {
+	if r.NewDirectory != c.knowsAnew(r, r.ID) {
 		return false
 	}
 	if c.IsVoter(r) {

@@ -72,7 +72,7 @@ func reachMembership(a ActionID, old, now *Replica) contract.Props {
 	}
 	switch a {
 	case ActionBecomeLeader:
-		reached |= AddedVoterElected.If(now.Role == Leader && !now.Log.firstVoters().Has(now.ID))
+		reached |= AddedVoterElected.If(now.Role == Leader && !now.In(now.Log.firstVoters()))
 		reached |= ElectedFromOutside.If(now.Role == Leader && !inSet)
 	case ActionResign:
 		if _, at := now.Log.lastVoters(); now.Role == Resigned && !inSet && at < old.HighWatermark {

@@ -11,11 +11,19 @@ const (
 	Fetch
 	FetchSnapshot
 	numKinds
+
+	// queued is no API: records that wait at a leader (queue.go).
+	queued = numKinds
 )
 
 var kindNames = [...]string{"", "Vote", "BeginQuorumEpoch", "EndQuorumEpoch", "Fetch", "FetchSnapshot"}
 
-func (k Kind) String() string { return kindNames[k] }
+func (k Kind) String() string {
+	if k == queued {
+		return "Append"
+	}
+	return kindNames[k]
+}
 
 // Error is the error code of a response.
 type Error uint8
@@ -72,10 +80,10 @@ type Msg struct {
 	// Late: its connection has been closed, or it is a copy. It may still
 	// arrive, and no longer keeps the sender from sending another.
 	Late bool
-	// NewDirectory of the sender.
-	NewDirectory bool
+	// NewDirectory of the sender. ToNewDirectory: a Vote request is for that of the receiver.
+	NewDirectory, ToNewDirectory bool
 	//lint:ignore U1000 what is interned has no padding
-	spare [2]uint8
+	spare uint8
 }
 
 // Outbox is what an action sends.

@@ -25,6 +25,8 @@ type Model struct {
 	Records, Crashes, Disks, Reads, Resigns, Late uint8
 	// OldDisks: in place of a lost disk there may be an old copy of it.
 	OldDisks bool
+	// Rejoins: the disk that is lost is one of Changing, and who is added is added with its new directory.
+	Rejoins bool
 	// Snapshots is how many are taken, 0: none, and nothing that goes with them; Parts in
 	// how many parts one is transferred (1 if 0).
 	Snapshots, Parts uint8
@@ -46,6 +48,8 @@ type Model struct {
 	MergeFlush bool
 	// SlowFlush: a flush takes time, and records may be written while it is under way.
 	SlowFlush bool
+	// Queue: a client's record waits at the leader before it is written. It counts as in flight.
+	Queue bool
 	// StaysDown: Restart is a step of its own after Crash.
 	StaysDown bool
 	// Bootstrap: voters without a leader fetch to find it, as observers do.
@@ -178,6 +182,9 @@ func (m *Model) Constants() string {
 	if m.OldDisks {
 		s += ", old copies of disks"
 	}
+	if m.Rejoins {
+		s += ", added with a new directory"
+	}
 	if m.Parts > 0 {
 		s += fmt.Sprintf(" in %d parts", m.Parts)
 	}
@@ -193,6 +200,9 @@ func (m *Model) Constants() string {
 	}
 	if m.SlowFlush {
 		s += ", slow flushes"
+	}
+	if m.Queue {
+		s += ", appends queued"
 	}
 	return s
 }

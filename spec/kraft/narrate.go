@@ -105,6 +105,14 @@ var sentences = [NumActions]func(t *telling) string{
 		return fmt.Sprintf("tells %s that it leads epoch %d", t.Dst, t.now.Election.Epoch)
 	},
 	ActionAppend: func(t *telling) string {
+		switch {
+		case t.Park:
+			return fmt.Sprintf("takes a client's record into its queue, in epoch %d", t.now.Election.Epoch)
+		case t.Accepted != 0 && t.now.Log.End() == t.old.Log.End():
+			return fmt.Sprintf("drops the record that it took in epoch %d", t.Accepted)
+		case t.Accepted != 0:
+			return fmt.Sprintf("writes the record that it took in epoch %d, as %s at offset %d", t.Accepted, t.appended(), t.old.Log.End())
+		}
 		return fmt.Sprintf("writes %s for a client at offset %d", t.appended(), t.old.Log.End())
 	},
 	ActionFlush: func(t *telling) string {

@@ -14,6 +14,10 @@ type Rules struct {
 	// Hears: an answer to a fetch, with an error or with some records, begins the fetch timer of
 	// the follower anew.
 	Hears func(e Error, records Offset) bool
+	// KeepsQuorum: the check-quorum timer of a leader begins anew if these others fetch.
+	KeepsQuorum func(c *Ctx, r *Replica, fetching Set) bool
+	// TimesOut: r stops waiting for an answer that does not come, and may use the connection again.
+	TimesOut func(r *Replica) bool
 	// MayAbandon: r gives up asking for pre-votes.
 	MayAbandon func(r *Replica) bool
 	// Tally notes that src granted.
@@ -55,12 +59,16 @@ type Rules struct {
 	MayExpose func(r *Replica, hw Offset) bool
 	// CountsAsProgress: the leader notes the fetch offset of m.
 	CountsAsProgress func(r *Replica, m *Msg, valid bool) bool
+	// KnowsDirectory: m comes from the directory that a leader knows under the id of its sender.
+	KnowsDirectory func(c *Ctx, r *Replica, m *Msg) bool
 	// Tells is the high watermark that a leader names to a follower.
 	Tells func(r *Replica, m *Msg) Offset
 	// TruncationPoint is where a follower told that it has diverged cuts its log.
 	TruncationPoint func(r *Replica, m *Msg) Offset
 	// MayAppend: nothing stands in the way of an append.
 	MayAppend func(r *Replica) bool
+	// MayDrain: r writes the records that it took into its queue in an epoch.
+	MayDrain func(r *Replica, accepted Epoch) bool
 	// TakesLate: a response is taken whatever has become of the follower since.
 	TakesLate func(r *Replica, m *Msg) bool
 	// MayRead: a leader may begin a linearizable read.
@@ -113,6 +121,8 @@ func CleanRules() *Rules {
 		},
 		Electable:          electable,
 		Hears:              func(e Error, _ Offset) bool { return e == NoErrorCode },
+		KeepsQuorum:        keepsQuorum,
+		TimesOut:           func(*Replica) bool { return true },
 		MayAbandon:         func(r *Replica) bool { return r.Role == Prospective },
 		AnswersStale:       func(*Replica, *Msg) bool { return true },
 		Heeds:              func(*Ctx, *Replica, *Msg) bool { return true },
@@ -144,9 +154,11 @@ func CleanRules() *Rules {
 		OwnEnd:           func(r *Replica) Offset { return r.FlushedEnd() },
 		FlushEnded:       func(*Replica) {},
 		MayExpose:        func(r *Replica, hw Offset) bool { return hw > r.EpochStart },
-		CountsAsProgress: func(_ *Replica, m *Msg, valid bool) bool { return valid && !m.NewDirectory },
+		CountsAsProgress: func(_ *Replica, _ *Msg, valid bool) bool { return valid },
+		KnowsDirectory:   func(c *Ctx, r *Replica, m *Msg) bool { return m.NewDirectory == c.knowsAnew(r, m.Src) },
 		TruncationPoint:  truncationPoint,
 		MayAppend:        func(r *Replica) bool { return !r.TruncationPending() },
+		MayDrain:         func(r *Replica, accepted Epoch) bool { return r.Role == Leader && r.Election.Epoch == accepted },
 		TakesLate:        func(*Replica, *Msg) bool { return false },
 		MayRead:          func(r *Replica) bool { return r.HighWatermark != Unknown },
 		IsConfirmed: func(c *Ctx, r *Replica) bool {
@@ -183,8 +195,8 @@ func CleanRules() *Rules {
 // mayGrant is the table of KIP-595 and KIP-996: EpochState.canGrantVote and
 // canGrantPreVote of each role. The epoch of m is ours by now.
 func mayGrant(_ *Ctx, r *Replica, m *Msg) bool {
-	if r.NewDirectory {
-		return false // asked is the voter of the directory that is lost
+	if r.NewDirectory != m.ToNewDirectory {
+		return false // asked is the voter of another directory
 	}
 	upToDate := m.LastEpoch > r.Log.LastEpoch() ||
 		m.LastEpoch == r.Log.LastEpoch() && m.Offset >= r.Log.End()
@@ -194,7 +206,7 @@ func mayGrant(_ *Ctx, r *Replica, m *Msg) bool {
 		case m.PreVote:
 			return upToDate
 		case r.Election.Voted != Nobody:
-			return r.Election.Voted == m.Src
+			return r.Election.Voted == m.Src && r.Election.VotedNew == m.NewDirectory
 		}
 		return r.Election.Leader == Nobody && upToDate
 	case Follower:
@@ -203,6 +215,12 @@ func mayGrant(_ *Ctx, r *Replica, m *Msg) bool {
 		return m.PreVote && upToDate
 	}
 	return false
+}
+
+// keepsQuorum: a leader counts itself only if it is a voter. KAFKA-15489, KAFKA-16531.
+func keepsQuorum(c *Ctx, r *Replica, fetching Set) bool {
+	voters := c.VoterSet(r)
+	return (fetching.With(r.ID) & voters).Len() > voters.Len()/2
 }
 
 // truncationPoint: ReplicatedLog.truncateToEndOffset. If the epoch that the

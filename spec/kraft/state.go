@@ -73,7 +73,12 @@ const (
 
 var roleNames = [...]string{"Unattached", "Prospective", "Candidate", "Leader", "Follower", "Resigned", "Down"}
 
-func (r Role) String() string { return roleNames[r] }
+func (r Role) String() string {
+	if int(r) >= len(roleNames) {
+		return fmt.Sprintf("Role(%d)", uint8(r))
+	}
+	return roleNames[r]
+}
 
 // Version says what a replica's software can do.
 type Version uint16
@@ -86,8 +91,10 @@ type Election struct {
 	Epoch  Epoch
 	Leader ID
 	Voted  ID
+	// VotedNew: the vote went to the new directory of another replica (KIP-853 votedDirectoryId).
+	VotedNew bool
 	//lint:ignore U1000 what is interned has no padding
-	spare uint16
+	spare uint8
 }
 
 // Replica is the state of one replica. Fields that belong to one role are zero
@@ -131,7 +138,7 @@ type Replica struct {
 	// epoch. Kafka never does that (KAFKA-10527), so it stays 0.
 	Life uint8
 	// NewDirectory: a voter that has lost its disk, where voters are known by id and directory
-	// (KIP-853). The voter sets have another directory under its id, so it is none of them.
+	// (KIP-853). It is no voter of a set that has its first directory (directories.go).
 	NewDirectory bool
 	Version      Version
 	Role         Role
@@ -164,7 +171,7 @@ func (r *Replica) FlushedEnd() Offset { return CommonPrefix(&r.Log, &r.Disk) }
 // TruncationPending says whether a truncation has not been flushed.
 func (r *Replica) TruncationPending() bool { return r.FlushedEnd() < r.Disk.End() }
 
-// In says whether a replica is one of a voter set.
+// In says whether a replica is one of a voter set that names first directories.
 func (r *Replica) In(voters Set) bool { return voters.Has(r.ID) && !r.NewDirectory }
 
 // Flushed says whether log and disk are the same.

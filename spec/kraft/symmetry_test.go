@@ -41,6 +41,9 @@ var symmetricModels = []kraft.Model{
 		Name: "snapshots", Voters: 1, Observers: 2, Epochs: 1, InFlight: 1, Snapshots: 1, Parts: 2, MergeFlush: true, Immediate: kraft.Kinds(kraft.Fetch),
 	},
 	{
+		Name: "queue", Voters: 2, Epochs: 2, InFlight: 1, Records: 1, Queue: true, MergeFlush: true, Immediate: kraft.Kinds(kraft.Vote, kraft.Fetch, kraft.BeginQuorumEpoch),
+	},
+	{
 		Name: "who may stand", Voters: 3, Epochs: 1, InFlight: 1, MergeFlush: true, Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch),
 		Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: []kraft.Set{kraft.SetOf(a, c)},
 	},

@@ -70,6 +70,9 @@ var costs = [NumActions]contract.Budget{
 	ActionUpdateVoter:       budgetUpdates,
 }
 
+// Budget is that which an action uses up, 0 if it is free.
+func (a ActionID) Budget() contract.Budget { return costs[a] }
+
 // Bounds of a model other than budgets.
 const (
 	boundEpochs contract.Bound = iota
@@ -82,7 +85,7 @@ func NewSystem(m *Model, v Variant) *System {
 	if v.Mutation != nil {
 		v.Mutation.Override(s.changed)
 	}
-	s.Ctx = Ctx{Rules: s.changed, Voters: m.VoterSet(), Dynamic: m.Dynamic(), Directories: m.Dynamic(), Old: m.old(), Trial: &s.trial}
+	s.Ctx = Ctx{Rules: s.changed, Voters: m.VoterSet(), Dynamic: m.Dynamic(), Directories: m.Dynamic(), Rejoins: m.Rejoins, Old: m.old(), Trial: &s.trial}
 	s.About = &contract.Info{
 		Name:        m.Name,
 		Constants:   []contract.Constant{{Name: "model", Value: m.Constants()}},
@@ -104,12 +107,16 @@ func NewSystem(m *Model, v Variant) *System {
 		s.About.Processes = append(s.About.Processes, ID(i+1).String())
 	}
 	all := s.About.Processes
+	kinds := kindNames[1:]
+	if m.Queue {
+		kinds = append(slices.Clone(kinds), queued.String())
+	}
 	orNone := append(slices.Clone(all), "")
 	s.About.Synonyms = map[string]string{ // of Raft
 		"term": "epoch", "currentTerm": "epoch", "state": "role", "votedFor": "voted", "commitIndex": "hw", "lastIndex": "end", "lastTerm": "lastEpoch", "leaderId": "leader",
 	}
 	s.About.Words = map[string][]string{
-		"role": roleNames[:], "kind": kindNames[1:], "error": errorNames[:],
+		"role": roleNames[:], "kind": kinds, "error": errorNames[:],
 		"id": all, "from": all, "to": all, "leader": orNone, "voted": orNone,
 	}
 	return s
@@ -192,7 +199,7 @@ func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool
 		step.Sends[step.SendN] = m
 		step.SendN++
 	}
-	step.Keep = args.Park
+	step.Keep = args.Park && m != nil
 	step.Violated, step.Reached = violated, reached
 	step.Observe = Concerns(r, &next)
 	return true
@@ -303,14 +310,22 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 		}
 		yield(Args{Count: int64(r.Log.End())})
 	case ActionAppend:
-		yield(Args{Count: 1})
+		if m != nil {
+			yield(Args{Count: 1, Accepted: m.Epoch})
+		} else {
+			yield(Args{Count: 1, Park: s.model.Queue})
+		}
 	case ActionAddVoter, ActionRemoveVoter, ActionUpdateVoter:
 		for i := range s.model.Size() {
-			if id := ID(i + 1); s.model.changing().Has(id) {
+			// A leader that still has its first directory has no new one to add.
+			if id := ID(i + 1); s.model.changing().Has(id) && !(a == ActionAddVoter && s.model.Rejoins && id == r.ID && !r.NewDirectory) {
 				yield(Args{Voter: id})
 			}
 		}
 	case ActionLoseDisk: // how far the log goes with which it comes back
+		if s.model.Rejoins && !s.model.changing().Has(r.ID) {
+			return
+		}
 		yield(Args{})
 		if s.model.OldDisks {
 			ends(&r.Disk, 1, r.Disk.End()-1)
@@ -333,8 +348,8 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 	}
 }
 
-// leaves says whether a leader has to give up: it is no voter, and that is committed.
-func (s *System) leaves(r *Replica) bool {
+// Leaves says whether a leader has to give up: it is no voter, and that is committed.
+func (s *System) Leaves(r *Replica) bool {
 	return s.Ctx.Dynamic && r.Role == Leader && !s.Ctx.IsVoter(r) && r.HighWatermark != Unknown && s.clean.ChangeCommitted(r)
 }
 
@@ -366,7 +381,7 @@ func (s *System) free(r *Replica, out *Steps) {
 	if m.Snapshots > 0 {
 		s.snapshots(r, out)
 	}
-	if s.leaves(r) {
+	if s.Leaves(r) {
 		s.Try(r, nil, ActionResign, Args{}, out)
 	}
 }
@@ -445,6 +460,9 @@ func (s *System) parts(r *Replica, m *Msg, out *Steps) {
 
 // Network implements contract.System.
 func (s *System) Network(m *Msg, out *contract.Fates[Msg]) {
+	if m.Kind == queued {
+		return
+	}
 	add := func(a ActionID, b contract.Budget, becomes ...Msg) {
 		f := contract.Fate[Msg]{Instance: contract.Instance{Action: contract.ActionID(a)}, Budget: b}
 		f.N = uint8(copy(f.Becomes[:], becomes))
@@ -491,7 +509,7 @@ func (s *System) CheckPair(a, b *Replica) contract.Props { return CheckPair(a, b
 // Refusal is the guard that keeps r from taking an instance, NoGuard if none does.
 func (s *System) Refusal(r *Replica, m *Msg, i contract.Instance) Guard {
 	trial := Trial{}
-	c := Ctx{Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, Old: s.Ctx.Old, Trial: &trial}
+	c := Ctx{Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, Rejoins: s.Ctx.Rejoins, Old: s.Ctx.Old, Trial: &trial}
 	s.Software(&c, r.ID)
 	next := *r
 	var out Outbox

@@ -98,7 +98,7 @@ func stepsOf(s *System, p place) contract.Steps[Replica, Msg] {
 // What a replica may do depends on itself and its message alone: asked in another
 // order, after everything else about the system was stirred, it is the same.
 func TestActionsAreLocal(t *testing.T) {
-	for _, name := range []string{"pair", "resign", "late", "reads", "snapshot-late"} {
+	for _, name := range []string{"pair", "resign", "late", "reads", "snapshot-late", "queue"} {
 		m := modelOf(t, name)
 		places := wander(m, 1, 40, 60)
 		first := NewSystem(m, Variant{})
@@ -124,7 +124,7 @@ func TestActionsAreLocal(t *testing.T) {
 // it was, and no message is changed by being handled.
 func TestRefusedActionsChangeNothing(t *testing.T) {
 	refused := 0
-	for _, name := range []string{"pair", "resign", "late", "reads", "snapshot-late"} {
+	for _, name := range []string{"pair", "resign", "late", "reads", "snapshot-late", "queue"} {
 		m := modelOf(t, name)
 		c := Ctx{Rules: CleanRules(), Voters: m.VoterSet()}
 		var out Outbox

@@ -33,7 +33,7 @@ func (c *Ctx) becomeFollower(r *Replica, e Epoch, leader ID) {
 	r.Role = Follower
 	next := Election{Epoch: e, Leader: leader}
 	if e == r.Election.Epoch {
-		next.Voted = r.Election.Voted
+		next.Voted, next.VotedNew = r.Election.Voted, r.Election.VotedNew
 	}
 	c.elect(r, next)
 }

@@ -44,6 +44,10 @@ var membershipModels = []kraft.Model{
 		Voters: 3, Epochs: 2, Removes: 1, Changing: kraft.JustB, Records: 1, Disks: 1, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true, Formed: true,
 	},
 	{
+		Name: "replace-disk", Why: "a voter loses its disk, is taken out of the set and added with its new directory, with which it votes, counts and leads",
+		Voters: 3, Epochs: 2, Adds: 1, Removes: 1, Changing: kraft.JustB, Records: 1, Disks: 1, Rejoins: true, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.SetOf(kraft.ReplicaB, kraft.ReplicaC)), MergeFlush: true, Formed: true,
+	},
+	{
 		Name: "old-disk", Why: "a voter is given an old copy of its disk, with the directory id",
 		Voters: 3, Epochs: 2, Removes: 1, Changing: kraft.JustB, Disks: 1, OldDisks: true, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true, Formed: true, Unsafe: "CommittedStable",
 	},

@@ -1,6 +1,10 @@
 package models
 
-import "github.com/quorate/quorate/spec/kraft"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/spec/kraft"
+)
 
 // membershipMutations are bugs of changes of the voter set.
 var membershipMutations = []kraft.Mutation{
@@ -184,7 +188,7 @@ var membershipMutations = []kraft.Mutation{
 			clean := r.MayGrant
 			r.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool {
 				asked := *r
-				asked.NewDirectory = false
+				asked.NewDirectory = m.ToNewDirectory
 				return clean(c, &asked, m)
 			}
 		},
@@ -196,9 +200,34 @@ var membershipMutations = []kraft.Mutation{
 		Story: "C leads epoch 2 by B's vote, and A still leads epoch 1. B loses its disk, and with it the epoch and the vote. It follows A, copies a record from it, " +
 			"and A counts it as the B that it knows: two of three. C does not have the record.",
 		Override: func(r *kraft.Rules) {
-			r.CountsAsProgress = func(_ *kraft.Replica, _ *kraft.Msg, valid bool) bool { return valid }
+			r.KnowsDirectory = func(*kraft.Ctx, *kraft.Replica, *kraft.Msg) bool { return true }
 		},
 		Model: "new-directory", Property: "CommittedStable", Steps: 8, Action: kraft.ActionHandleFetchRequest,
+	},
+	{
+		ID: "stands-under-old-id", Title: "a new directory takes the entry of the old one for its own",
+		Source: "RedisLabs/redisraft 2; openraft 2002",
+		Story:  "A commits a record with B. B loses its disk, copies the first voter set, finds its id in it, and stands. C, which never had the record, elects it.",
+		Override: func(r *kraft.Rules) {
+			clean := r.Electable
+			r.Electable = func(c *kraft.Ctx, r *kraft.Replica) bool { return clean(c, r) || c.VoterSet(r).Has(r.ID) }
+		},
+		Model: "replace-disk", Property: "LeaderCompleteness", Steps: 8, Action: kraft.ActionBecomeCandidate, Guard: kraft.IsVoter,
+	},
+	{
+		ID: "redisraft-2", Title: "a new directory takes the removal of the old one for its own",
+		Source: "RedisLabs/redisraft 2; goraft/raft 108",
+		Story: "B loses its disk, is removed, and is added with its new directory. It copies the log, comes to the record that removes its id, and retires: " +
+			"the set has a voter that never leads. No safety property can see it; a Sometimes property is no longer reached.",
+		Override: func(r *kraft.Rules) {
+			clean := r.Electable
+			r.Electable = func(c *kraft.Ctx, r *kraft.Replica) bool {
+				return clean(c, r) && !(r.NewDirectory && slices.ContainsFunc(r.Log.Runs(), func(run kraft.Run) bool {
+					return run.Kind == kraft.KRaftVoters && !run.Voters.Has(r.ID)
+				}))
+			}
+		},
+		Model: "replace-disk", Property: "AddedVoterElected", Action: kraft.ActionBecomeCandidate,
 	},
 	{
 		ID: "observers-counted", Title: "a leader counts the logs of observers",

@@ -68,6 +68,10 @@ var fixedModels = []kraft.Model{
 		Voters: 3, Epochs: 2, Records: 1, Crashes: 1, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustC), SlowFlush: true, Formed: true,
 	},
 	{
+		Name: "queue", Why: "a client's record waits at a leader that resigns, is replaced, or leads again",
+		Voters: 3, Epochs: 3, Records: 1, Resigns: 1, InFlight: 1, Immediate: atOnce | kraft.Kinds(kraft.EndQuorumEpoch), Silent: kraft.Kinds(kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustC, kraft.JustA), MergeFlush: true, Queue: true, Formed: true,
+	},
+	{
 		Name: "divergence", Why: "KAFKA-13141: a follower with records that its leader never had",
 		Voters: 3, Epochs: 3, Records: 1, InFlight: 1, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustC, kraft.JustA),
 	},

@@ -263,6 +263,16 @@ var logMutations = []kraft.Mutation{
 		Model: "late-leader", Property: "UniqueEpochOffset", Steps: 12, Action: kraft.ActionHandleFetchResponse,
 	},
 	{
+		ID: "camunda-5360", Title: "a leader that has stepped down writes what it had taken, in the new epoch",
+		Source: "camunda 5360",
+		Story: "A takes a client's record, and votes for C before it has written it. Then it writes it, with C's epoch, where C has its LeaderChange record. " +
+			"Both logs end at the same offset in the same epoch, so A is never told that it has diverged, and takes its own record for committed.",
+		Override: func(r *kraft.Rules) {
+			r.MayDrain = func(*kraft.Replica, kraft.Epoch) bool { return true }
+		},
+		Model: "queue", Property: "StateMachineSafety", Steps: 8, Action: kraft.ActionAppend,
+	},
+	{
 		ID: "unconfirmed-read", Title: "a read is served without confirming that the leader still leads",
 		Source: "d-engine 381",
 		Story:  "A is cut off; C is elected and commits a record. A still believes that it leads, and answers a read without it.",
