@@ -162,6 +162,9 @@ func becauseOfStep(p contract.Props, old, now *Replica, before *Ghost, say func(
 		if !roleFits(now) {
 			say("%s is %s, and the leader that it knows of epoch %d is %s", now.ID, now.Role, now.Election.Epoch, now.Election.Leader)
 		}
+		if now.Role == Down && old.Role != Down {
+			say("%s was %s, and is down", now.ID, old.Role)
+		}
 		if !roleFieldsClear(now) {
 			say("%s is %s and keeps what belongs to another role", now.ID, now.Role)
 		}

@@ -101,7 +101,8 @@ var Properties = []contract.Property{
 	{Name: "MonotonicHighWatermark", Kind: contract.Always, Doc: "the high watermark of a replica does not go back while its process lives, but for a new leader that starts without one", Restates: "MovesForward"},
 	{Name: "VoteOnce", Kind: contract.Always, Doc: "within an epoch a replica never changes or forgets its vote", Restates: "FirstVote"},
 	// A role is also one that the replica can have in the election that it knows: nobody follows
-	// itself, or nobody. Checkpoints have a digest of these texts, and are refused where one differs.
+	// itself, or nobody, and only a crash takes a replica down.
+	// Checkpoints have a digest of these texts, and are refused where one differs.
 	{Name: "RoleFieldsClear", Kind: contract.Always, Doc: "what belongs to one role is zero in every other, so that equal states are equal"},
 	{Name: "HwSound", Kind: contract.Always, Doc: "a high watermark is on the disks of a majority, behind a record of the leader's epoch", Restates: "MayExpose"},
 	{Name: "SnapshotCovers", Kind: contract.Invariant, Doc: "whatever is below the start of a log is in a snapshot that its replica holds, on disk"},
@@ -213,6 +214,7 @@ func CheckStep(a ActionID, old, now *Replica) contract.Props {
 	bad |= MonotonicEpoch.If(now.Election.Epoch < old.Election.Epoch)
 	bad |= VoteOnce.If(now.Election.Epoch == old.Election.Epoch && old.Election.Voted != Nobody && now.Election.Voted != old.Election.Voted)
 	bad |= RoleFieldsClear.If(!roleFits(now) || !roleFieldsClear(now))
+	bad |= RoleFieldsClear.If(now.Role == Down && old.Role != Down && a != ActionCrash) // nobody starts it again
 	bad |= MonotonicLogStart.If(now.LogStart < old.LogStart)
 	if old.Role == Down || now.Role == Down {
 		return bad
@@ -239,7 +241,7 @@ func roleFits(r *Replica) bool {
 	case Unattached:
 		return e.Leader == Nobody
 	}
-	return true
+	return r.Role == Prospective || r.Role == Down
 }
 
 // roleFieldsClear says whether the fields of roles that r does not have are zero.

@@ -131,7 +131,10 @@ func TestPropertiesCanBeViolated(t *testing.T) {
 	require.Zero(t, CheckStep(ActionHandleVoteRequest, leader, &left))
 	early := *replica(ReplicaA, Follower, 0, a, 1)
 	require.Equal(t, RoleFieldsClear, CheckStep(ActionHandleEndQuorumEpochRequest, &early, &early), "nobody leads epoch 0")
-	for role, e := range map[Role]Election{Follower: {Epoch: 1, Leader: ReplicaA}, Resigned: {Epoch: 1}, Unattached: {Epoch: 1, Leader: ReplicaB}, Candidate: {Epoch: 1, Voted: ReplicaB}} {
+	down := replica(ReplicaA, Down, 1, a, 1)
+	require.Zero(t, CheckStep(ActionCrash, leader, down))
+	require.Equal(t, RoleFieldsClear, CheckStep(ActionResign, leader, down), "only a crash takes a replica down")
+	for role, e := range map[Role]Election{Down + 1: {Epoch: 1}, Follower: {Epoch: 1, Leader: ReplicaA}, Resigned: {Epoch: 1}, Unattached: {Epoch: 1, Leader: ReplicaB}, Candidate: {Epoch: 1, Voted: ReplicaB}} {
 		odd := replica(ReplicaA, role, 1, a, 1)
 		odd.Election = e
 		require.Equal(t, RoleFieldsClear, CheckStep(ActionRestart, leader, odd), "%s", role)
