@@ -9,7 +9,7 @@ import (
 const (
 	atomEarly      = iota // no epoch is above Prefix
 	atomSound             // First is up and can win, and so can a majority take part
-	atomCutOff            // a majority is down
+	atomCutOff            // a majority is down, by the voter set of each that is up
 	atomSettled           // a leader that a majority follows
 	atomUnfinished        // a leader has a record that is not committed, or still to write
 	atomFinished          // none has
@@ -26,7 +26,7 @@ const (
 // Atoms of each replica.
 const (
 	groupDeserted    = iota // it follows a leader that it does not hear
-	groupKeeps              // it leads, and a majority may follow
+	groupKeeps              // it leads, and enough may follow for check-quorum
 	groupProspective        // it asks for pre-votes
 	groupCalm               // it does not
 )
@@ -56,43 +56,42 @@ func (m *LiveModel) atomNames() []string {
 // Atoms implements contract.LiveSystem.
 func (s *LiveSystem) Atoms(replicas []*LiveReplica, network []*kraft.Msg, _ *uint64) contract.Atoms {
 	m := s.live
-	voters := s.inner.Ctx.Voters
-	majority := voters.Len()/2 + 1
 	var set contract.Atoms
-	early, up := true, 0
+	var up kraft.Set
+	early, cutOff := true, true
 	for _, r := range replicas {
 		early = early && r.Election.Epoch <= m.Prefix
-		if voters.Has(r.ID) && r.Role != kraft.Down {
-			up++
+		if r.Role != kraft.Down {
+			up = up.With(r.ID)
 		}
 	}
-	set |= atom(atomEarly).If(early)
-	set |= atom(atomCutOff).If(up < majority)
+	for _, r := range replicas {
+		cutOff = cutOff && !(up.Has(r.ID) && s.majority(r, up))
+	}
+	set |= atom(atomEarly).If(early) | atom(atomCutOff).If(cutOff)
 	led, settled, unfinished, stale := false, false, false, false
 	for _, l := range replicas {
 		if l.Role != kraft.Leader {
 			continue
 		}
-		follow, may := 1, 1
+		var follow, may kraft.Set
 		for _, r := range replicas {
-			if r == l || !voters.Has(r.ID) || r.Role == kraft.Down {
+			if r == l || r.Role == kraft.Down {
 				continue
 			}
 			if follows(r, l) {
-				follow++
+				follow = follow.With(r.ID)
 			}
 			if r.Election.Epoch <= l.Election.Epoch {
-				may++
+				may = may.With(r.ID)
 			}
 		}
 		led = true
-		settled = settled || follow >= majority
+		settled = settled || s.majority(l, follow.With(l.ID))
 		unfinished = unfinished || !l.LeaderChangeWritten || l.HighWatermark < l.Log.End()
-		if may >= majority {
-			set |= m.of(groupKeeps, l.ID)
-		} else {
-			stale = true
-		}
+		stale = stale || !s.majority(l, may.With(l.ID))
+		c := s.software(l)
+		set |= m.of(groupKeeps, l.ID).If(c.Rules.KeepsQuorum(c, &l.Replica, may))
 		set |= atom(atomCaughtUp).If(caughtUp(replicas, l))
 	}
 	set |= atom(atomLed).If(led) | atom(atomUnled).If(!led)
@@ -107,14 +106,24 @@ func (s *LiveSystem) Atoms(replicas []*LiveReplica, network []*kraft.Msg, _ *uin
 			set |= m.of(groupCalm, r.ID)
 		}
 	}
-	return set | s.first(replicas, network, majority)
+	return set | s.first(replicas, network)
 }
 
+// majority says whether some replicas are a majority of the voter set of r.
+func (s *LiveSystem) majority(r *LiveReplica, some kraft.Set) bool {
+	voters := s.inner.Ctx.VoterSet(&r.Replica)
+	return (some & voters).Len() > voters.Len()/2
+}
+
+// software has the rules that r runs. Atoms are asked for concurrently, and only read it.
+func (s *LiveSystem) software(r *LiveReplica) *kraft.Ctx { return &s.rules[r.ID.Index()] }
+
 // first are the atoms of First.
-func (s *LiveSystem) first(replicas []*LiveReplica, network []*kraft.Msg, majority int) contract.Atoms {
+func (s *LiveSystem) first(replicas []*LiveReplica, network []*kraft.Msg) contract.Atoms {
 	var set contract.Atoms
-	first, voters := replicas[s.live.First.Index()], s.inner.Ctx.Voters
-	upToDate := 0
+	first := replicas[s.live.First.Index()]
+	voters := s.inner.Ctx.VoterSet(&first.Replica)
+	var upToDate kraft.Set
 	busy := s.hears(replicas, first)
 	nominee := first.Role == kraft.Candidate || first.Role == kraft.Prospective
 	for _, r := range replicas {
@@ -123,14 +132,14 @@ func (s *LiveSystem) first(replicas []*LiveReplica, network []*kraft.Msg, majori
 		}
 		last, ours := r.Log.LastEpoch(), first.Log.LastEpoch()
 		if last < ours || last == ours && r.Log.End() <= first.Log.End() {
-			upToDate++
+			upToDate = upToDate.With(r.ID)
 		}
 		if nominee && r.ID != first.ID && !first.Asked.Has(r.ID) && !first.Granted.Has(r.ID) {
 			busy = true
 		}
 	}
-	set |= atom(atomSound).If(first.Role != kraft.Down && upToDate >= majority)
-	if nominee && (first.Granted&voters).Len() >= majority {
+	set |= atom(atomSound).If(first.Role != kraft.Down && s.majority(first, upToDate))
+	if nominee && s.majority(first, first.Granted) {
 		busy = true
 	}
 	for _, m := range network {
@@ -157,11 +166,10 @@ func (s *LiveSystem) hears(replicas []*LiveReplica, r *LiveReplica) bool {
 	if l.Role == kraft.Down {
 		return false
 	}
-	s.inner.Software(&s.inner.Ctx, r.ID)
 	if l.Role != kraft.Leader || !follows(r, l) {
-		return s.inner.Ctx.Rules.Hears(kraft.NotLeaderOrFollower, 0)
+		return s.software(r).Rules.Hears(kraft.NotLeaderOrFollower, 0)
 	}
-	return s.inner.Ctx.Rules.Hears(kraft.NoErrorCode, max(0, l.Log.End()-r.Log.End()))
+	return s.software(r).Rules.Hears(kraft.NoErrorCode, max(0, l.Log.End()-r.Log.End()))
 }
 
 // caughtUp says whether everybody who is up follows l, with the same log and high

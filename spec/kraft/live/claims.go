@@ -55,6 +55,12 @@ func (s *LiveSystem) Liveness() *contract.Liveness {
 		contract.StepLimit{Bound: s.info.Budgets[kraft.BudgetRecords].Name, Steps: module.Steps(kraft.ActionAppend)},
 		contract.StepLimit{Bound: s.info.Budgets[kraft.BudgetCrashes].Name, Steps: module.Steps(kraft.ActionCrash)},
 	)
+	for _, a := range changes {
+		l.Limits = append(l.Limits, contract.StepLimit{Bound: s.info.Budgets[a.Budget()].Name, Steps: module.Steps(a)})
+	}
+	if m.LostRequests > 0 {
+		l.Limits = append(l.Limits, contract.StepLimit{Bound: s.info.Budgets[budgetLost].Name, Steps: module.Steps(kraft.ActionDrop)})
+	}
 	for _, p := range LiveProperties {
 		if slices.Contains(m.Claims, p.Name) {
 			l.Properties = append(l.Properties, p)
@@ -85,6 +91,7 @@ func (m *LiveModel) finally() contract.Finally {
 	f.Never = []contract.StepSet{
 		{Lost: true},
 		module.Steps(kraft.ActionCrash, kraft.ActionAppend, kraft.ActionDrop),
+		module.Steps(changes...),
 	}
 	if m.CutOff {
 		f.Always = atom(atomCutOff)
@@ -122,8 +129,15 @@ func (m *LiveModel) fairness(id kraft.ID) []contract.Fairness {
 		kraft.ActionSendVoteRequest, kraft.ActionBecomeLeader, kraft.ActionAppendLeaderChange, kraft.ActionCheckQuorumResign,
 		kraft.ActionAbandonPreVote, kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate, kraft.ActionLeaveResigned,
 	}
-	if !m.VoterSet().Has(id) {
+	voters := m.VoterSet()
+	if m.Dynamic() {
+		voters, actions = kraft.All(m.Size()), append(actions, kraft.ActionResign)
+	}
+	if !voters.Has(id) {
 		actions = nil
+	}
+	if m.LostRequests > 0 {
+		actions = append(actions, kraft.ActionCloseConnection)
 	}
 	if !m.MergeFlush {
 		actions = append(actions, kraft.ActionFlush)
@@ -139,7 +153,7 @@ func (m *LiveModel) fairness(id kraft.ID) []contract.Fairness {
 		for _, a := range []kraft.ActionID{kraft.ActionSendFetch, kraft.ActionSendBeginQuorumEpoch} {
 			s := stepsOfReplica(id, a)
 			s.Mask, s.Args = 0xff, uint32(dst) // as pack has it
-			if a == kraft.ActionSendFetch || m.VoterSet().Has(id) && m.VoterSet().Has(dst) {
+			if a == kraft.ActionSendFetch || voters.Has(id) && voters.Has(dst) {
 				add(a.String()+" to "+dst.String(), s)
 			}
 		}
@@ -149,10 +163,17 @@ func (m *LiveModel) fairness(id kraft.ID) []contract.Fairness {
 
 // assumes says in words what is assumed.
 func (m *LiveModel) assumes() string {
-	if m.CutOff {
-		return "in the end a majority is down for good, no answer is lost and nobody crashes; each step that stays possible is taken"
+	end := "in the end "
+	if m.Dynamic() {
+		end += "no change of the voters is begun, "
 	}
-	return "in the end no answer is lost, nobody crashes and no client writes; only " + m.First.String() +
+	if m.LostRequests > 0 {
+		end += "no request is lost, "
+	}
+	if m.CutOff {
+		return end + "a majority is down for good, no answer is lost and nobody crashes; each step that stays possible is taken"
+	}
+	return end + "no answer is lost, nobody crashes and no client writes; only " + m.First.String() +
 		" stands, whose log is not behind those of a majority that is up, and its timer waits while it hears a leader or has yet to ask; " +
 		"each step that stays possible is taken"
 }

@@ -17,9 +17,9 @@ import (
 // from some time on. These assumptions make the model finite:
 //
 //   - Until some state, anything may happen that the model offers: whoever it is
-//     stands in epochs up to Prefix, answers are lost, replicas crash, leaders resign,
-//     timers fire too early.
-//   - From then on, what [contract.Finally] says: no answer is lost, nobody crashes, and
+//     stands in epochs up to Prefix, messages are lost, replicas crash, leaders resign or
+//     change the voter set, timers fire too early.
+//   - From then on, what [contract.Finally] says: no message is lost, nobody crashes, and
 //     of the replicas that are up only one, First, stands. That is the one whose
 //     timer is the shortest; of it we also assume that it can win at all, which is that
 //     the logs of a majority that is up are not ahead of its own. Its timer is longer
@@ -48,6 +48,8 @@ type LiveModel struct {
 	// CutOff: in the end a majority is down for good, and nobody else is assumed
 	// to be able to win.
 	CutOff bool
+	// LostRequests is how many requests are lost before the faults stop (lost.go).
+	LostRequests uint8
 	// Claims names the properties of LiveProperties that the model is for.
 	Claims []string
 	// Pin is what the clean model must give: states, those in which the assumptions
@@ -65,8 +67,10 @@ type LiveReplica struct {
 	// resigned leader has told. Nobody is asked or told twice: in Kafka too, whoever
 	// has answered is not (unrecordedVoters, unackedVoters).
 	Asked kraft.Set
+	// Awaited are those to whom a request was lost that has not timed out.
+	Awaited kraft.Set
 	//lint:ignore U1000 what is interned has no padding
-	spare [7]uint8
+	spare [6]uint8
 }
 
 // LiveSystem is a live model as the checker explores it. There is no history: no
@@ -76,6 +80,7 @@ type LiveSystem struct {
 	inner *kraft.System
 	info  contract.Info
 	list  kraft.Steps
+	rules []kraft.Ctx // of each replica
 }
 
 // NewLiveSystem is a live model under a variant of the protocol.
@@ -86,6 +91,15 @@ func NewLiveSystem(m *LiveModel, v kraft.Variant) *LiveSystem {
 	s.info.Legend = "[L1A 2Cx3] is a log: the LeaderChange record of A's epoch 1, three client records of C's epoch 2; asked is whom a nominee has asked, or a resigned leader has told"
 	for _, p := range s.info.Processes {
 		s.info.Bounds = append(s.info.Bounds, boundOf(p))
+	}
+	for i := range m.Size() {
+		c := s.inner.Ctx
+		c.Trial = nil
+		s.inner.Software(&c, kraft.ID(i+1))
+		s.rules = append(s.rules, c)
+	}
+	if m.LostRequests > 0 {
+		s.losesRequests()
 	}
 	return s
 }
@@ -111,7 +125,7 @@ type liveSteps = contract.Steps[LiveReplica, kraft.Msg]
 // try lists an action of a copy of r.
 func (s *LiveSystem) try(r *LiveReplica, m *kraft.Msg, a kraft.ActionID, args kraft.Args, out *liveSteps) {
 	s.list.List = s.list.List[:0]
-	if s.inner.Try(&r.Replica, m, a, args, &s.list) {
+	if !r.Awaited.Has(args.Dst) && s.inner.Try(&r.Replica, m, a, args, &s.list) {
 		s.pass(r, a, args, out)
 	}
 }
@@ -123,6 +137,9 @@ func (s *LiveSystem) pass(r *LiveReplica, a kraft.ActionID, args kraft.Args, out
 		to := out.Add()
 		to.Instance, to.Sends, to.SendN, to.Keep = from.Instance, from.Sends, from.SendN, from.Keep
 		to.Next.Replica = from.Next
+		if a != kraft.ActionCrash {
+			to.Next.Awaited = r.Awaited
+		}
 		same := from.Next.Role == r.Role && from.Next.Election.Epoch == r.Election.Epoch
 		if asks := r.Role == kraft.Candidate || r.Role == kraft.Prospective || r.Role == kraft.Resigned; same && asks {
 			to.Next.Asked = r.Asked
@@ -145,8 +162,21 @@ func (s *LiveSystem) Local(r *LiveReplica, b contract.Budget, out *liveSteps) {
 		for k := range kraft.Survivors(&r.Replica) {
 			s.try(r, nil, kraft.ActionCrash, kraft.Args{Keep: k}, out)
 		}
+	case b == budgetLost && early:
+		s.lose(r, out)
+	case early:
+		for _, a := range changes {
+			if b == a.Budget() {
+				s.list.List = s.list.List[:0]
+				s.inner.Local(&r.Replica, b, &s.list)
+				s.pass(r, a, kraft.Args{}, out)
+			}
+		}
 	}
 }
+
+// changes are those of the voter set.
+var changes = []kraft.ActionID{kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter}
 
 func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
 	s.try(r, nil, kraft.ActionBecomeProspective, kraft.Args{}, out)
@@ -160,6 +190,15 @@ func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
 	s.try(r, nil, kraft.ActionCheckQuorumResign, kraft.Args{}, out)
 	s.raiseEpoch(r, kraft.ActionLeaveResigned, out)
 	s.try(r, nil, kraft.ActionRestart, kraft.Args{}, out)
+	if s.inner.Leaves(&r.Replica) {
+		s.try(r, nil, kraft.ActionResign, kraft.Args{}, out)
+	}
+	s.timeOut(r, out)
+	s.requests(r, out)
+}
+
+// requests lists what r may send.
+func (s *LiveSystem) requests(r *LiveReplica, out *liveSteps) {
 	for i := range s.live.Size() {
 		dst := kraft.ID(i + 1)
 		if !r.Asked.Has(dst) {
@@ -169,7 +208,7 @@ func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
 		s.try(r, nil, kraft.ActionSendBeginQuorumEpoch, kraft.Args{Dst: dst}, out)
 		// A voter that follows asks its leader, one that does not waits to be told; an
 		// observer asks whom it knows.
-		if r.Role == kraft.Follower || s.live.Bootstrap || !s.inner.Ctx.Voters.Has(r.ID) {
+		if r.Role == kraft.Follower || s.live.Bootstrap || !s.inner.Ctx.IsVoter(&r.Replica) {
 			s.try(r, nil, kraft.ActionSendFetch, kraft.Args{Dst: dst}, out)
 		}
 	}
@@ -216,6 +255,7 @@ func (s *LiveSystem) CheckPair(_, _ *LiveReplica) contract.Props { return 0 }
 func (s *LiveSystem) DescribeProcess(r *LiveReplica) []contract.Field {
 	fields := contract.Fields(kraft.Describe(&r.Replica))
 	fields.Add("asked", r.Asked.String(), r.Asked != 0)
+	fields.Add("awaited", r.Awaited.String(), r.Awaited != 0)
 	return fields
 }
 

@@ -69,6 +69,38 @@ var LiveModels = []LiveModel{
 		Prefix: 1, First: kraft.ReplicaA, Claims: claims,
 		Pin: LivePin{Distinct: 284226, Suffix: 261842, Fair: 329},
 	},
+	{
+		Model: kraft.Model{
+			Name: "live-lost-request", Why: "a request that is lost, and that its sender waits for",
+			Voters: 3, Epochs: 5, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaA, LostRequests: 1, Claims: claims,
+		Pin: LivePin{Distinct: 55462, Suffix: 52348, Fair: 54},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-remove", Why: "a voter is removed, and may not hear of it",
+			Voters: 3, Epochs: 5, Stand: kraft.Stand(kraft.JustA, kraft.JustA), Removes: 1, Changing: kraft.JustC, Bootstrap: true, Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 2, First: kraft.ReplicaA, Claims: []string{"LeaderElectedAndStays", "AppendEnds", "CatchesUp"},
+		Pin: LivePin{Distinct: 8794, Suffix: 8794, Fair: 18},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-leader-leaves", Why: "a leader removes itself, and one of the two voters that are left is down for good",
+			Voters: 3, Epochs: 3, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.JustA), Removes: 1, Changing: kraft.JustA, Crashes: 1, StaysDown: true, Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaA, CutOff: true, Claims: []string{"CutOffLeaderGivesUp"},
+		Pin: LivePin{Distinct: 9081, Suffix: 306, Fair: 12},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-add", Why: "a third voter is added, may not know it, and is needed when one of the two is down; with Pre-Vote it fails (docs/findings.md)",
+			Voters: 2, Observers: 1, Epochs: 4, Stand: kraft.Stand(kraft.JustA), Adds: 1, Crashes: 1, StaysDown: true, Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaB, Claims: claims,
+		Pin: LivePin{Distinct: 3316, Suffix: 3158, Fair: 20},
+	},
 }
 
 // LiveModelNamed finds a live model by name.

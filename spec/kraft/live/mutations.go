@@ -265,6 +265,48 @@ var LivenessMutations = []LivenessMutation{
 		},
 		Stem: 12, Cycle: 2,
 	},
+	{
+		Mutation: kraft.Mutation{
+			ID: "NuRaft-112", Title: "a request that is lost keeps its connection busy for ever",
+			Source: "ClickHouse/NuRaft 112; eBay/NuRaft 609",
+			Story:  "A's request for the vote of C is lost, and A waits for the answer for ever. In the next epoch it needs that vote, and cannot ask for it.",
+			Override: func(r *kraft.Rules) {
+				r.TimesOut = func(*kraft.Replica) bool { return false }
+			},
+			Model: "live-lost-request", Property: "LeaderElectedAndStays",
+		},
+		Stem: 9, Cycle: 0,
+	},
+	{
+		Mutation: kraft.Mutation{
+			ID: "KAFKA-17030", Title: "a voter without a leader waits to be told, and does not fetch",
+			Source: "KAFKA-17030",
+			Story:  "C is removed and does not hear of it, and then learns of a new epoch but not who has won it. The leader tells voters only, and C, which takes itself for one, waits.",
+			Override: func(r *kraft.Rules) {
+				clean := r.MayAsk
+				r.MayAsk = func(c *kraft.Ctx, r *kraft.Replica, dst kraft.ID) bool {
+					return clean(c, r, dst) && !(r.Role == kraft.Unattached && c.IsVoter(r))
+				}
+			},
+			Model: "live-remove", Property: "CatchesUp",
+		},
+		Stem: 10, Cycle: 2,
+	},
+	{
+		Mutation: kraft.Mutation{
+			ID: "KAFKA-16531", Title: "check-quorum counts a leader that has left the voter set",
+			Source: "KAFKA-16531",
+			Story:  "Of A, B and C, A takes itself out, and one of the others goes down. A counts itself and the one that fetches, and leads on, though it can never commit.",
+			Override: func(r *kraft.Rules) {
+				r.KeepsQuorum = func(c *kraft.Ctx, r *kraft.Replica, fetching kraft.Set) bool {
+					voters := c.VoterSet(r)
+					return (fetching & voters).Len() >= voters.Len()/2
+				}
+			},
+			Model: "live-leader-leaves", Property: "CutOffLeaderGivesUp",
+		},
+		Stem: 4, Cycle: 2,
+	},
 }
 
 // LivenessMutationNamed finds a liveness mutation by its id.

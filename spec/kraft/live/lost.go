@@ -1,0 +1,70 @@
+package live
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// A request that is lost is not one that was never sent, since its sender remembers it: a
+// nominee does not ask that voter again, and nobody sends on that connection until the request
+// has timed out (RequestManager). To send one that is lost is a Drop of the sender, and its
+// timeout a CloseConnection.
+
+// budgetLost follows the budgets of package kraft.
+const budgetLost contract.Budget = contract.MaxBudgets - 1
+
+// isOwn says whether a step is one of the network that a replica takes.
+func isOwn(a kraft.ActionID, process int, i contract.Instance) bool {
+	return process >= 0 && kraft.ActionID(i.Action) == a
+}
+
+// dropped is the step that loses the request of another, which sent gives back.
+func dropped(send contract.Instance) contract.Instance {
+	return contract.Instance{Action: contract.ActionID(kraft.ActionDrop), Args: send.Args<<8 | uint32(send.Action)}
+}
+
+func sent(drop contract.Instance) contract.Instance {
+	return contract.Instance{Action: contract.ActionID(drop.Args & 0xff), Args: drop.Args >> 8}
+}
+
+// losesRequests adds the budget, and the names of the steps.
+func (s *LiveSystem) losesRequests() {
+	s.info.Budgets = append(slices.Clone(s.info.Budgets), contract.BudgetInfo{Name: "lost requests", Limit: s.live.LostRequests})
+	s.info.Legend += "; awaited is to whom a request was lost that has not timed out"
+	format := s.info.FormatStep
+	s.info.FormatStep = func(process int, i contract.Instance) string {
+		switch {
+		case isOwn(kraft.ActionDrop, process, i):
+			return format(process, sent(i)) + " and Drop"
+		case isOwn(kraft.ActionCloseConnection, process, i):
+			return format(process, i) + "(to " + kraft.UnpackArgs(i).Dst.String() + ")"
+		}
+		return format(process, i)
+	}
+}
+
+// lose lists each request of r as one that does not arrive.
+func (s *LiveSystem) lose(r *LiveReplica, out *liveSteps) {
+	n := len(out.List)
+	s.requests(r, out)
+	for i := n; i < len(out.List); i++ {
+		step := &out.List[i]
+		step.Instance = dropped(step.Instance)
+		step.Next.Awaited = r.Awaited.With(step.Sends[0].Dst)
+		step.Sends, step.SendN = [2]kraft.Msg{}, 0
+	}
+}
+
+// timeOut lists that r stops waiting for an answer.
+func (s *LiveSystem) timeOut(r *LiveReplica, out *liveSteps) {
+	for i := range s.live.Size() {
+		if dst := kraft.ID(i + 1); r.Awaited.Has(dst) && s.software(r).Rules.TimesOut(&r.Replica) {
+			step := out.Add()
+			step.Instance = contract.Instance{Action: contract.ActionID(kraft.ActionCloseConnection), Args: kraft.Pack(kraft.Args{Dst: dst})}
+			step.Next = *r
+			step.Next.Awaited &^= kraft.SetOf(dst)
+		}
+	}
+}
