@@ -22,6 +22,7 @@ const (
 	DiedBeforeSending  = step.DiedBeforeSending
 	ElectionRewritten  = step.ElectionRewritten
 	ResignedForgets    = step.ResignedForgets
+	ObserverRefuses    = step.ObserverRefuses
 )
 
 // Differences are the tolerated differences with the reasons.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/step"
 	"github.com/stretchr/testify/require"
@@ -98,4 +99,28 @@ func TestVotersThatCannotBe(t *testing.T) {
 			require.ErrorContains(t, err, c.says)
 		})
 	}
+}
+
+// Kafka's observers refuse pre-votes once they have fetched. That is tolerated, and a refusal by a
+// follower that has not fetched is not.
+func TestObserverRefuses(t *testing.T) {
+	refusing := func(refuses func(*kraft.Replica) bool) (tolerated, rejected int) {
+		for seed := uint64(80); seed < 120; seed++ { // in few of them an observer is asked
+			g := newGenerator(seed, changing)
+			clean := g.ctx.Rules.MayGrant
+			g.ctx.Rules.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool { return clean(c, r, m) && !refuses(r) }
+			res, err := Validate(g.walk(3000), Options{Run: changing})
+			require.NoError(t, err)
+			tolerated += res.Stats.Tolerated[ObserverRefuses]
+			if res.Verdict != Accepted {
+				rejected++
+			}
+		}
+		return tolerated, rejected
+	}
+	tolerated, rejected := refusing(func(r *kraft.Replica) bool { return r.HasFetched })
+	require.Zero(t, rejected)
+	require.Positive(t, tolerated)
+	_, rejected = refusing(func(r *kraft.Replica) bool { return r.Role == kraft.Follower })
+	require.Positive(t, rejected)
 }

@@ -26,7 +26,7 @@ MayGrant(r, m) ==
               IF m.preVote THEN upToDate
               ELSE IF r.election.voted # Nobody THEN r.election.voted = m.src
               ELSE r.election.leader = Nobody /\ upToDate
-         [] r.role = "Follower" -> m.preVote /\ upToDate /\ ~r.hasFetched
+         [] r.role = "Follower" -> m.preVote /\ upToDate /\ ~(r.hasFetched /\ r.id \in VoterSet(r))
          [] r.role \in {"Candidate", "Resigned"} -> m.preVote /\ upToDate
          [] OTHER -> FALSE
 

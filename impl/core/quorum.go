@@ -79,7 +79,7 @@ type grantQuestion struct {
 	role      Role
 	leader    ReplicaID // known leader of the epoch
 	voted     ReplicaKey
-	fetched   bool // a follower that had a successful fetch from the leader
+	fetched   bool // a voter that had a successful fetch from its leader
 	candidate ReplicaKey
 	upToDate  bool // the candidate's log is at least as good as ours
 	preVote   bool

@@ -194,7 +194,7 @@ func CleanRules() *Rules {
 
 // mayGrant is the table of KIP-595 and KIP-996: EpochState.canGrantVote and
 // canGrantPreVote of each role. The epoch of m is ours by now.
-func mayGrant(_ *Ctx, r *Replica, m *Msg) bool {
+func mayGrant(c *Ctx, r *Replica, m *Msg) bool {
 	if r.NewDirectory != m.ToNewDirectory {
 		return false // asked is the voter of another directory
 	}
@@ -210,7 +210,9 @@ func mayGrant(_ *Ctx, r *Replica, m *Msg) bool {
 		}
 		return r.Election.Leader == Nobody && upToDate
 	case Follower:
-		return m.PreVote && upToDate && !r.HasFetched
+		// Unlike in Kafka, an observer does not hold to its leader: no timer would make it let go,
+		// and it may be a voter without knowing (docs/findings.md).
+		return m.PreVote && upToDate && !(r.HasFetched && c.IsVoter(r))
 	case Candidate, Resigned:
 		return m.PreVote && upToDate
 	}

@@ -83,26 +83,6 @@ func TestMutationNamesAreUnique(t *testing.T) {
 	}
 }
 
-// A voter that does not know that it was added refuses pre-votes for a leader that is gone
-// (docs/findings.md). When the rule is mended, live-add is to have Pre-Vote.
-func TestAddedVoterRefusesPreVotesForEver(t *testing.T) {
-	m, _ := LiveModelNamed("live-add")
-	with := *m
-	with.PreVote = kraft.All(3)
-	assert.Equal(t, checker.Violated, runLive(t, &with, kraft.Variant{}, "LeaderElectedAndStays").Status)
-
-	// It is enough that such a follower forgets having fetched.
-	mended := kraft.Mutation{Override: func(r *kraft.Rules) {
-		clean := r.MayGrant
-		r.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool {
-			asked := *r
-			asked.HasFetched = r.HasFetched && c.IsVoter(r)
-			return clean(c, &asked, m)
-		}
-	}}
-	assert.Equal(t, checker.Holds, runLive(t, &with, kraft.Variant{Mutation: &mended}).Status)
-}
-
 // Without room for one more election the model proves nothing, and says so.
 func TestLiveModelWithTooFewEpochsIsRefused(t *testing.T) {
 	m, _ := LiveModelNamed("live-append")

@@ -95,11 +95,11 @@ var LiveModels = []LiveModel{
 	},
 	{
 		Model: kraft.Model{
-			Name: "live-add", Why: "a third voter is added, may not know it, and is needed when one of the two is down; with Pre-Vote it fails (docs/findings.md)",
-			Voters: 2, Observers: 1, Epochs: 4, Stand: kraft.Stand(kraft.JustA), Adds: 1, Crashes: 1, StaysDown: true, Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+			Name: "live-add", Why: "a third voter is added, may not know it, and is needed when one of the two is down",
+			Voters: 2, Observers: 1, Epochs: 4, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.JustA), Adds: 1, Crashes: 1, StaysDown: true, Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
 		},
 		Prefix: 1, First: kraft.ReplicaB, Claims: claims,
-		Pin: LivePin{Distinct: 3316, Suffix: 3158, Fair: 20},
+		Pin: LivePin{Distinct: 21618, Suffix: 18706, Fair: 20},
 	},
 }
 

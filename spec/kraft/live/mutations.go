@@ -307,6 +307,21 @@ var LivenessMutations = []LivenessMutation{
 		},
 		Stem: 4, Cycle: 2,
 	},
+	{
+		Mutation: kraft.Mutation{
+			ID: "observer-refuses-for-ever", Title: "an observer that has fetched refuses pre-votes, as a voter does",
+			Source: "Kafka's FollowerState.canGrantVote; docs/findings.md",
+			Story:  "A adds C, and goes down when only B has the record. B needs the pre-vote of C, which takes itself for an observer: no timer makes it give up A.",
+			Override: func(r *kraft.Rules) {
+				clean := r.MayGrant
+				r.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool {
+					return clean(c, r, m) && !r.HasFetched
+				}
+			},
+			Model: "live-add", Property: "LeaderElectedAndStays",
+		},
+		Stem: 4, Cycle: 4,
+	},
 }
 
 // LivenessMutationNamed finds a liveness mutation by its id.

@@ -69,7 +69,7 @@ var Pins = map[string]kraft.Pin{
 	"voters-1-with-pre-vote-A":          {Distinct: 13802, Projected: 7311, Depth: 32},
 	"voters-1-with-snapshots-1":         {Distinct: 8, Projected: 8, Depth: 4},
 	"voters-3-with-updates-1":           {Distinct: 28889, Projected: 26854, Depth: 25},
-	"observers-1-with-pre-vote-all":     {Distinct: 35233, Projected: 35233, Depth: 24},
+	"observers-1-with-pre-vote-all":     {Distinct: 38453, Projected: 38453, Depth: 24},
 	"observers-1-with-reads-2":          {Distinct: 28319, Projected: 18228, Depth: 22},
 	"observers-1-with-resignations-1":   {Distinct: 58234, Projected: 52164, Depth: 21},
 	"observers-1-with-snapshot-parts-2": {Distinct: 34387, Projected: 34387, Depth: 22},

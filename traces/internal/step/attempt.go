@@ -400,6 +400,10 @@ func (v *Verifier) compare(c *Comparison, w *View, n int, base *kraft.Replica, o
 			v.Tolerate(ParkedFetchRefused)
 			m.Error = kraft.NotLeaderOrFollower
 		}
+		if m.Granted && !s.Granted && base.HasFetched && m.Epoch == base.Election.Epoch {
+			v.Tolerate(ObserverRefuses)
+			m.Granted = false
+		}
 		v.Message(c, "send", m, s)
 		if o.Action == kraft.ActionHandleFetchSnapshotRequest && m.Error == kraft.NoErrorCode {
 			sameSize(c, w, n, e, s)

@@ -48,6 +48,7 @@ const (
 	DiedBeforeSending  Tolerated = "nothing sent before the end of an incarnation"
 	ElectionRewritten  Tolerated = "quorum state written again at a restart"
 	ResignedForgets    Tolerated = "high watermark forgotten by a leader that resigned"
+	ObserverRefuses    Tolerated = "pre-vote refused by an observer"
 )
 
 // Differences are the tolerated differences with the reasons.
@@ -63,6 +64,8 @@ var Differences = map[Tolerated]string{
 	ElectionRewritten: "A process writes the quorum-state file when it starts, even if nothing has changed.",
 	ResignedForgets: "A leader that resigns keeps its high watermark in the specification; in Kafka it knows none until it learns it again (ResignedState.highWatermark). " +
 		"To know less of what is committed is always safe: every start does so. The specification is made to forget it there too, and goes on from that.",
+	ObserverRefuses: "An observer that has fetched from its leader refuses pre-votes in Kafka, and grants them in the specification. " +
+		"A refusal is always safe, but this one can leave a quorum without a leader (docs/findings.md).",
 }
 
 var ErrorCodes = [...]int16{
