@@ -50,6 +50,9 @@ type Property struct {
 	// Subject names an action, or a Sometimes property, without which the property says
 	// nothing. A run in which it does not happen is told so, if coverage is asked for.
 	Subject string
+	// Added: there are checkpoints from before the property. A search may go on from one, and then
+	// does not judge it. Such properties stand behind all others, the newest last.
+	Added bool `json:",omitempty"`
 }
 
 // Bound is a limit of the model, not of the protocol: what lies beyond it was

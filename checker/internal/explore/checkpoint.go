@@ -95,13 +95,19 @@ type identity struct {
 func (s *search[S]) identity() identity {
 	info := s.info
 	var state S
-	names, _ := json.Marshal([]any{info.Actions, info.Properties, info.Budgets, info.Bounds, info.Processes, info.MaxInFlight})
 	return identity{
 		Spec: info.Name, Variant: s.opt.Variant, Constants: info.Constants,
-		State: fmt.Sprintf("%s, %d bytes", typeName(reflect.TypeFor[S]()), unsafe.Sizeof(state)), Digest: store.SumOf(names),
-		Exact: s.opt.Exact, Symmetry: s.opt.Symmetry, Projected: s.opt.Projected, KeepGoing: s.opt.KeepGoing, Selected: s.selected,
+		State: fmt.Sprintf("%s, %d bytes", typeName(reflect.TypeFor[S]()), unsafe.Sizeof(state)), Digest: digest(info, s.newer),
+		Exact: s.opt.Exact, Symmetry: s.opt.Symmetry, Projected: s.opt.Projected, KeepGoing: s.opt.KeepGoing, Selected: s.selected | s.unjudged,
 		Machine: fmt.Sprintf("%d bits, %v", 8*unsafe.Sizeof(uintptr(0)), binary.NativeEndian),
 	}
+}
+
+// digest is of the names and limits of a specification, without its newest properties.
+func digest(info *contract.Info, without int) uint32 {
+	properties := info.Properties[:len(info.Properties)-without]
+	names, _ := json.Marshal([]any{info.Actions, properties, info.Budgets, info.Bounds, info.Processes, info.MaxInFlight})
+	return store.SumOf(names)
 }
 
 // typeName is what a checkpoint calls a type of states. Those of this package have the name

@@ -132,6 +132,35 @@ func TestResumeRefusesAnotherSearch(t *testing.T) {
 	}
 }
 
+// Nothing is said of a property that was not asked of all states, however often a search goes on.
+func TestResumeLeavesOutAddedProperties(t *testing.T) {
+	first := contract.Property{Name: "First"}
+	second, third := contract.Property{Name: "Second", Added: true}, contract.Property{Name: "Third", Added: true}
+	run := func(opt Options, properties ...contract.Property) (judged []string, err error) {
+		res, err := Run(NewGrid(sample.Grid{Side: 100, Properties: properties}), opt)
+		if err != nil {
+			return nil, err
+		}
+		for _, p := range res.Properties {
+			judged = append(judged, p.Name)
+		}
+		return judged, nil
+	}
+	dir := t.TempDir()
+	want, err := run(Options{Checkpoint: dir, MaxDepth: 20}, first, second)
+	require.NoError(t, err)
+	require.Contains(t, want, "Second")
+	for _, depth := range []int{30, 0} {
+		var notes strings.Builder
+		got, err := run(Options{Checkpoint: dir, Resume: dir, MaxDepth: depth, Notes: &notes}, first, second, third)
+		require.NoError(t, err)
+		assert.Equal(t, want, got)
+		assert.Equal(t, "Third is newer than the checkpoint, and is not judged\n", notes.String())
+	}
+	_, err = run(Options{Resume: dir, Properties: []string{"Third"}}, first, second, third)
+	assert.ErrorContains(t, err, "is of another search")
+}
+
 // blurredGrid has other fingerprints, and is a grid in everything else.
 type blurredGrid struct{ grid }
 

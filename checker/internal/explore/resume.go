@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/runset"
 	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
@@ -22,11 +23,17 @@ func (s *search[S]) resume() (more bool, err error) {
 		return false, fmt.Errorf("resume: %w", err)
 	}
 	dir := filepath.Join(s.opt.Resume, m.dir())
+	s.leaveOutAdded(m.Model.Digest)
 	if why := s.identity().differs(m.Model); why != "" {
 		return false, fmt.Errorf("resume: %s is of another search: %s", dir, why)
 	}
 	if len(m.Runs) > 0 && s.disk == nil {
 		return false, fmt.Errorf("resume: %s has states on disk: it needs a memory budget", dir)
+	}
+	if s.opt.Notes != nil {
+		for i := range each(s.unjudged) {
+			fmt.Fprintf(s.opt.Notes, "%s is newer than the checkpoint, and is not judged\n", s.info.Properties[i].Name)
+		}
 	}
 	s.count(m)
 	if err := s.readParts(m, dir); err != nil {
@@ -39,6 +46,20 @@ func (s *search[S]) resume() (more bool, err error) {
 	s.last = &report.SavedAt{Dir: s.opt.Resume, Depth: m.Depth, Distinct: m.Distinct}
 	s.limitedBy = s.limit(m.Distinct)
 	return s.limitedBy == "", nil
+}
+
+// leaveOutAdded keeps the search from judging properties that were added after a checkpoint with
+// this digest was written: nobody has asked them of the states before it.
+func (s *search[S]) leaveOutAdded(of uint32) {
+	all := s.info.Properties
+	var added contract.Props
+	for i := len(all) - 1; i >= 0 && all[i].Added; i-- {
+		added |= 1 << i
+		if digest(s.info, len(all)-i) == of {
+			s.newer, s.unjudged, s.selected = len(all)-i, s.selected&added, s.selected&^added
+			return
+		}
+	}
 }
 
 // count takes over what was counted. Worker 0 gets the counts of all.

@@ -73,6 +73,8 @@ type search[S any] struct {
 	mostPacked int
 	workers    []*worker[S]
 	selected   contract.Props
+	unjudged   contract.Props // asked for, but newer than the checkpoint that was resumed
+	newer      int            // how many properties that checkpoint does not know
 	restating  contract.Props
 	known      contract.Props // violated on an earlier level
 	found      [64]finding
