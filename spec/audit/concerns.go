@@ -21,9 +21,9 @@ type size struct{ models, deep, properties, mutations int }
 var sizes = map[string]size{
 	"election":   {models: 13, deep: 5, properties: 17, mutations: 7},
 	"commit":     {models: 39, deep: 4, properties: 17, mutations: 17},
-	"bootstrap":  {models: 15, deep: 2, properties: 40, mutations: 37},
+	"bootstrap":  {models: 16, deep: 2, properties: 47, mutations: 37},
 	"snapshot":   {models: 13, deep: 1, properties: 18, mutations: 12},
-	"cluster-id": {models: 15, deep: 1, properties: 43, mutations: 35},
+	"cluster-id": {models: 16, deep: 1, properties: 51, mutations: 35},
 	"membership": {models: 38, deep: 1, properties: 12, mutations: 19},
 }
 

@@ -144,6 +144,10 @@ var Models = []Model{
 		Files: [][]Files{{both}, {mature}, {fresh}},
 	},
 	{
+		Name: "bootstrap-reformat-atomic", Why: "the same without transactions, snapshots and deletions",
+		Controllers: 1, Epochs: 3, Crashes: 2, Reformats: 1, Files: [][]Files{{both}, {mature}, {fresh}},
+	},
+	{
 		Name: "bootstrap-upgrade", Why: "directories of software before KIP-1170, upgraded at any restart",
 		Controllers: 3, Epochs: 2, Stand: []uint8{justA, justC}, Transactions: true, Dynamic: true, Crashes: 1, LazyStandbys: true, OldSoftware: true, Upgrades: true,
 		Files: [][]Files{{mature}},

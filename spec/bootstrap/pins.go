@@ -15,6 +15,7 @@ var pins = map[string]module.Pin{
 	"bootstrap-retention":        {Distinct: 44081, Depth: 50},
 	"bootstrap-retention-one":    {Distinct: 192797, Depth: 45},
 	"bootstrap-reformat":         {Distinct: 36741, Depth: 40},
+	"bootstrap-reformat-atomic":  {Distinct: 1869, Depth: 20},
 	"bootstrap-upgrade":          {Distinct: 322389, Depth: 45},
 	"bootstrap-upgrade-one":      {Distinct: 179815, Depth: 48},
 	"bootstrap-old-software":     {Distinct: 802, Depth: 19},

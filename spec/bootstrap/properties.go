@@ -46,6 +46,16 @@ const (
 	AncientIgnored
 	AncientRefused
 	SoftwareUpgraded
+
+	// Added since the last release, of any kind.
+
+	FailsOnlyOverAncient
+	NoFalseWarning
+	EpochsInOrder
+	FromAncient
+	EarlierZeroBack
+	MetaLostByCrash
+	LegacyBackAfterCrash
 )
 
 // Properties lists them, in the order of their bits.
@@ -91,6 +101,14 @@ var Properties = []contract.Property{
 	{Name: "AncientIgnored", Kind: contract.Sometimes, Doc: "a controller becomes active though its bootstrap.checkpoint cannot be used"},
 	{Name: "AncientRefused", Kind: contract.Sometimes, Doc: "a controller ends rather than write a bootstrap that cannot be used"},
 	{Name: "SoftwareUpgraded", Kind: contract.Sometimes, Doc: "a controller comes back with software of KIP-1170"},
+
+	{Name: "FailsOnlyOverAncient", Added: true, Doc: "a controller ends itself only over a bootstrap.checkpoint that its software cannot use"},
+	{Name: "NoFalseWarning", Kind: contract.Always, Added: true, Doc: "who warns of two sources has records in both files"},
+	{Name: "EpochsInOrder", Added: true, Doc: "the epochs of the records in a log never go back"},
+	{Name: "FromAncient", Kind: contract.Sometimes, Added: true, Doc: "software before KIP-1170 writes a bootstrap that later software could not use"},
+	{Name: "EarlierZeroBack", Kind: contract.Sometimes, Added: true, Doc: "a crash during format brings back the zero checkpoint of an earlier run"},
+	{Name: "MetaLostByCrash", Kind: contract.Sometimes, Added: true, Doc: "a crash takes a meta.properties whose name was not flushed"},
+	{Name: "LegacyBackAfterCrash", Kind: contract.Sometimes, Added: true, Doc: "a crash brings a deleted bootstrap.checkpoint back"},
 }
 
 // CaseOf is the table of cases: what an empty log is to be given, by bootstrap.checkpoint
@@ -171,6 +189,10 @@ func (m *machine) checkOne(s *State, c *Controller, took Image) (bad contract.Pr
 	}
 	if c.Phase == Fatal {
 		bad |= NoNeedlessFailure.If(c.ImageAt(end).Stable().Version != NoContent)
+		bad |= FailsOnlyOverAncient.If(c.Legacy != Ancient || c.Old == 1)
+	}
+	for i := uint8(1); i < end; i++ {
+		bad |= EpochsInOrder.If(c.Log[i].Epoch() < c.Log[i-1].Epoch())
 	}
 	return bad
 }
@@ -196,6 +218,7 @@ func (m *machine) judge(a Action, args, i int, s, t *State) (bad, reached contra
 			reached |= FromLegacy.If(r.Content() == OfLegacy)
 			reached |= FromZero.If(r.Content() == OfZero || r.Content() == OfOther)
 			reached |= FromDefault.If(r.Content() == Default)
+			reached |= FromAncient.If(r.Content() == Ancient && now.Old == 1)
 		}
 		reached |= OpenTransactionAborted.If(r.Kind() == Abort)
 		if n := now.Log.end(); n > 1 && r.Kind() == Begin {
@@ -214,6 +237,7 @@ func (m *machine) judge(a Action, args, i int, s, t *State) (bad, reached contra
 			bad |= Warned.If(now.Warned == 0 && now.Up == 1)
 			reached |= WarnedOfTwo.If(now.Warned == 1)
 		}
+		bad |= NoFalseWarning.If(now.Warned == 1 && (now.Zero.Content() == NoContent || now.Legacy == NoContent))
 		reached |= StartedOnSnapshot.If(now.Up == 1 && now.Snap > 0 && now.Loaded == now.Snap && now.Image.Version != NoContent)
 		reached |= SoftwareUpgraded.If(old.Old == 1 && now.Old == 0)
 	case Commit:
@@ -235,6 +259,9 @@ func (m *machine) judge(a Action, args, i int, s, t *State) (bad, reached contra
 	case Crash:
 		reached |= ZeroBackAfterCrash.If(old.Zero == NoZero && old.Up == 1 && now.Zero != NoZero)
 		reached |= ZeroLostByCrash.If(old.Zero != NoZero && now.Zero == NoZero)
+		reached |= EarlierZeroBack.If(now.Zero != NoZero && now.ZeroRun != 0 && now.ZeroRun < old.ZeroRun)
+		reached |= MetaLostByCrash.If(old.Meta != 0 && now.Meta == 0)
+		reached |= LegacyBackAfterCrash.If(old.Legacy == NoContent && now.Legacy != NoContent)
 	}
 	return bad, reached
 }

@@ -9,14 +9,15 @@ import (
 
 // Atoms of a state.
 const (
-	isKnown   contract.Atoms = 1 << iota // it has an id
-	isUnknown                            // it runs, and has none
-	isOut                                // it has ended with an error, or never ran
-	isAway                               // it has no vote, and the id of another cluster than its endpoints are of
-	isIntact                             // its meta.properties have the one id that they ever had
+	isKnown    contract.Atoms = 1 << iota // it has an id
+	isUnknown                             // it runs, and has none
+	isOut                                 // it has ended with an error, or never ran
+	isAway                                // it has no vote, and the id of another cluster than its endpoints are of
+	isIntact                              // its meta.properties have the one id that they ever had
+	isReplaced                            // its metadata directory is a new one
 )
 
-var atomNames = []string{"known", "unknown", "out", "away", "intact"}
+var atomNames = []string{"known", "unknown", "out", "away", "intact", "replaced"}
 
 // Atoms implements module.Judge.
 func (m *machine) Atoms(s *State) (set contract.Atoms) {
@@ -31,6 +32,7 @@ func (m *machine) Atoms(s *State) (set contract.Atoms) {
 		set |= isOut
 	}
 	set |= isIntact.If(n.Meta[0].ID == OfA && n.Meta[1].ID == OfA)
+	set |= isReplaced.If(n.Lost == 1)
 	return set
 }
 
@@ -97,5 +99,12 @@ var Lives = []module.Live{
 		Liveness: steady([]contract.Bound{boundEpochs}, []Action{ChangeLeader}, true,
 			contract.LivenessProperty{Name: "StrangerEnds", Form: contract.LeadsTo, P: isAway, Q: isOut | isIntact, Doc: "a node that another cluster refuses ends, its meta.properties as they were"}),
 		Mutations: []module.LiveMutation{{ID: "no-deadline", Property: "StrangerEnds", Stem: 3}},
+	},
+	{
+		Name: "live-cluster-id-replaced", Why: "a voter of a dynamic quorum whose metadata directory is replaced",
+		Model: "cluster-id-replaced",
+		Pin:   module.LivePin{Distinct: 2406, Suffix: 2406, Fair: 440},
+		Liveness: steady([]contract.Bound{boundCrashes, boundLosses, boundLosses, boundEpochs}, []Action{Crash, LoseDirectory, LoseDisks, ChangeLeader}, false,
+			contract.LivenessProperty{Name: "ReplacedComesBack", Form: contract.LeadsTo, P: isReplaced, Q: isKnown, Doc: "a controller with a new metadata directory comes to run with its id, though nobody formats it"}),
 	},
 }

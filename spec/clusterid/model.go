@@ -241,6 +241,11 @@ var Models = []Model{
 		Crashes: 2, Moves: 1, Losses: 1, Voters: true,
 	},
 	{
+		Name: "cluster-id-replaced", Why: "a voter of a dynamic quorum gets a new disk: for what comes about in the end",
+		Nodes: 1, Clusters: [2]Mode{Ready}, Epochs: 1, Endpoints: []uint8{atA}, Init: formatted(DynamicVoter, OfA),
+		Crashes: 2, Losses: 1, Voters: true,
+	},
+	{
 		Name: "cluster-id-voters", Why: "an observer controller becomes a voter, by itself or by an operator, and stands",
 		Nodes: 1, Clusters: [2]Mode{Booting}, Epochs: 2, Endpoints: []uint8{atA},
 		Init:    each(unformatted(Observer), formatted(Observer, OfA), formatted(StaticVoter, OfA)),

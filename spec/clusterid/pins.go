@@ -15,6 +15,7 @@ var pins = map[string]module.Pin{
 	"cluster-id-bounds-deep":  {Distinct: 5314401, Depth: 65},
 	"cluster-id-booting-both": {Distinct: 44130, Depth: 35},
 	"cluster-id-disks":        {Distinct: 20717, Depth: 43},
+	"cluster-id-replaced":     {Distinct: 2406, Depth: 31},
 	"cluster-id-voters":       {Distinct: 379246, Depth: 47},
 	"cluster-id-upgrade":      {Distinct: 74871, Depth: 34},
 	"cluster-id-low":          {Distinct: 114525, Depth: 47},

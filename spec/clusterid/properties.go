@@ -49,6 +49,17 @@ const (
 	IDDroppedByDowngrade
 	LeaderDrewID
 	DrawnIDLost
+
+	// Added since the last release, of any kind.
+
+	RunsWithMetadata
+	DirectoryIDUnique
+	FetchKeepsCommitted
+	NewDirectoryNoVoter
+	AddedWithoutID
+	AddedWithID
+	InitialVoterStands
+	StartedAfterFormat
 )
 
 // Properties lists them, in the order of their bits.
@@ -97,6 +108,15 @@ var Properties = []contract.Property{
 	{Name: "IDDroppedByDowngrade", Kind: contract.Sometimes, Doc: "a downgrade drops the id"},
 	{Name: "LeaderDrewID", Kind: contract.Sometimes, Doc: "in R2, a leader takes over the id that it has drawn, once that is committed"},
 	{Name: "DrawnIDLost", Kind: contract.Sometimes, Doc: "in R2, an id that was drawn is never committed, and another one is"},
+
+	{Name: "RunsWithMetadata", Added: true, Doc: "no node goes on without its metadata directory"},
+	{Name: "DirectoryIDUnique", Kind: contract.Always, Added: true, Doc: "a directory that is formatted gets an id that no directory of the node has, or had until then"},
+	{Name: "FetchKeepsCommitted", Kind: contract.Always, Added: true, Doc: "a node that knows its id loses no committed record by a fetch"},
+	{Name: "NewDirectoryNoVoter", Added: true, Doc: "a controller of a dynamic quorum whose metadata directory was replaced does not stand before it is added again"},
+	{Name: "AddedWithoutID", Kind: contract.Sometimes, Added: true, Doc: "an operator makes a voter of an observer that does not know its id yet"},
+	{Name: "AddedWithID", Kind: contract.Sometimes, Added: true, Doc: "an operator makes a voter of an observer that knows its id"},
+	{Name: "InitialVoterStands", Kind: contract.Sometimes, Added: true, Doc: "a controller that was formatted as a voter of a dynamic quorum stands for election"},
+	{Name: "StartedAfterFormat", Kind: contract.Sometimes, Added: true, Doc: "a node starts on directories that an operator has formatted again"},
 }
 
 // startTable is the table of starts of docs/kip-1262.md, written out row by row. It
@@ -197,8 +217,10 @@ func (m *machine) checkNode(n *Node) (bad contract.Props) {
 			bad |= DirectoriesAgree
 		}
 		bad |= ZeroMatches.If(n.ZeroID != NoID && n.Mem != n.ZeroID)
+		bad |= RunsWithMetadata.If(!n.online(0))
 	}
 	bad |= VoteMemory.If(n.Role == StaticVoter && n.Lost == 1 && n.Stands == 1)
+	bad |= NewDirectoryNoVoter.If(n.Role != StaticVoter && n.Lost == 1 && n.Stands == 1 && n.Voter == 0)
 	return bad
 }
 
@@ -219,6 +241,9 @@ func (m *machine) judge(a Action, arg, p int, s, t *State) (bad, reached contrac
 		if x, y := old.Meta[d], now.Meta[d]; x.usable() && y.usable() && x.Dir != y.Dir && a != Format && a != Crash {
 			bad |= DirectoryIDStable
 		}
+		if y := now.Meta[d]; y.usable() && (a == Format || !old.Meta[d].usable()) {
+			bad |= DirectoryIDUnique.If(y.Dir == 0 || y.Dir == old.Meta[d].Dir || y.Dir == old.Meta[1-d].Dir || y.Dir == now.Meta[1-d].Dir)
+		}
 	}
 	switch a {
 	case Start:
@@ -227,6 +252,7 @@ func (m *machine) judge(a Action, arg, p int, s, t *State) (bad, reached contrac
 		if id := now.Target; id != NoID && id != now.Meta[0].ID && id != now.Meta[1].ID && old.Log[0] != 0 && !s.K[old.Log[0].Origin()-1].everCommitted(id) {
 			bad |= CommittedOnly
 		}
+		reached |= StartedAfterFormat.If(now.Stage == Writing && now.Meta[0].Form == V1 && now.Meta[0].Dir > MaxDirs)
 		reached |= StartRefused.If(now.Stage == Exited)
 		reached |= LearnedAtStart.If(now.Target != NoID && old.Meta[0].ID == NoID && old.Meta[1].ID == NoID)
 		reached |= LogDiscarded.If(old.Log[0] != 0 && now.Log[0] == 0)
@@ -241,6 +267,9 @@ func (m *machine) judge(a Action, arg, p int, s, t *State) (bad, reached contrac
 		served := now.Stage == old.Stage && (now.Log != old.Log || now.HighWatermark != old.HighWatermark || now.Leader != old.Leader)
 		bad |= Reject.If(served && asked != NoID && own != NoID && asked != own)
 		bad |= NoForget.If(now.Stage == Known && asked != now.Mem || asked == NoID && old.Disk[0].ID != NoID && now.Stage != Exited)
+		if c := &s.K[arg]; old.Stage == Known && now.Log != old.Log {
+			bad |= FetchKeepsCommitted.If(common(&now.Log, &c.Log) < min(common(&old.Log, &c.Log), c.HighWatermark))
+		}
 		reached |= RejectedByOther.If(now.Rejected == 1 && old.Rejected == 0)
 		reached |= LogTruncated.If(now.Leader == old.Leader && now.Log.end() < old.Log.end())
 		reached |= LogDiscarded.If(now.Leader != old.Leader && now.Log.end() < old.Log.end())
@@ -265,7 +294,12 @@ func (m *machine) judge(a Action, arg, p int, s, t *State) (bad, reached contrac
 	case AutoJoin:
 		bad |= RegisteredAfterKnown.If(now.Mem == NoID)
 		reached |= BecameVoter.If(old.Role == Observer && old.Voter == 0 && now.Voter == 1)
+	case AddVoter:
+		if old.Role == Observer && now.Voter == 1 {
+			reached |= AddedWithoutID.If(now.Mem == NoID) | AddedWithID.If(now.Mem != NoID)
+		}
 	case Stand:
+		reached |= InitialVoterStands.If(now.Stands == 1 && now.Zero == 1 && now.Voter == 0)
 		reached |= VoterStands.If(now.Stands == 1)
 	case PeerError:
 		bad |= RunningSurvives.If(now.Stage == Exited)
