@@ -23,7 +23,7 @@ func (m *machine) judge(a Action, arg uint32, p int, s, t *State) (bad, reached 
 	switch a {
 	case TrimJournal, RetentionByTime:
 		j.bad |= TrimCovered.If(!s.covers(t.LogStart))
-		j.reached |= Trimmed
+		j.reached |= Trimmed | TrimmedBehindChunks.If(m.model.Variant == A)
 		j.reached |= TrimmedAgain.If(s.LogStart > 0)
 	case CollectGarbage:
 		key := uint8(arg & 0xf)
@@ -93,7 +93,8 @@ func (j *judgement) starts(a Action) {
 	case Apply:
 		j.reached |= StoppedAtUnknown.If(now.Phase == GaveUp)
 		j.reached |= CapturedBehind.If(old.Step == Capturing && old.Att != 0 && now.Pos > old.Pos && m.model.Variant != A)
-		j.reached |= AnsweredWaiter.If(old.Wait != 0 && now.Wait == 0)
+		j.reached |= AnsweredWaiter.If(old.Wait != 0 && now.Wait == 0 && now.Acked>>(old.Wait-1)&1 == 1)
+		j.reached |= NewRecordApplied.If(now.Pos > old.Pos && s.J[old.Pos].Kind == CreateV2 && now.DB.Rows != old.DB.Rows)
 	}
 	j.bad |= NoNeedlessRefusal.If(refused && old.Lagged == 0 && s.suits(old.Version) && !s.sawNewer(old))
 }
@@ -144,6 +145,7 @@ func (j *judgement) installed() {
 		b := &s.Atts[best.Att-1]
 		j.bad |= ChosenNeverBack.If(s.Best-1 < old.CkEnd && s.usable(best) && b.Img.Schema <= old.Version && off < b.Off)
 	}
+	j.reached |= RestoredAfterDelete.If(db.Counter > 0 && db.Rows[db.Counter-1] == 0)
 	j.reached |= FellBack.If(old.Tried != 0)
 	j.reached |= LateCommitPassedOver.If(old.CkEnd > old.Cand && s.Commits[old.CkEnd-1].Att != c.Att && s.Atts[s.Commits[old.CkEnd-1].Att-1].Off < off)
 	j.reached |= MigratedImage.If(s.Atts[c.Att-1].Img.Schema < now.DB.Schema)
@@ -195,6 +197,7 @@ func (j *judgement) works(a Action, p int) {
 		j.reached |= AttemptLost.If(old.Att != 0)
 	case SendLock:
 		j.reached |= LockTakenOver.If(s.CoordHolder != 0 && s.CoordHolder != author(p, old))
+		j.reached |= LockPassedOn.If(s.CoordHolder == 0 && s.NCommits > 0 && s.Atts[s.NAtts-1].By != uint8(p+1))
 	case ObserveCoord:
 		j.reached |= LostLockAborted.If(old.Step >= Locked && now.Step == Idle)
 		j.reached |= RequestWithdrawn.If(old.Step == Requested && now.Step == Idle)

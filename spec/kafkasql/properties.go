@@ -1,6 +1,10 @@
 package kafkasql
 
-import "github.com/quorate/quorate/checker/contract"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+)
 
 // Properties: what must hold first, then what must be reached.
 const (
@@ -64,6 +68,13 @@ const (
 	WaitedForNobody
 	MadeAfterDamage
 	AttemptFailed
+
+	// Added since the last release, of any kind.
+
+	RestoredAfterDelete
+	NewRecordApplied
+	TrimmedBehindChunks
+	LockPassedOn
 )
 
 // Properties lists them, in the order of their bits.
@@ -128,6 +139,11 @@ var Properties = []contract.Property{
 	{Name: "WaitedForNobody", Kind: contract.Sometimes, Doc: "A: an instance waits for a lease that nobody holds any more (A-8)"},
 	{Name: "MadeAfterDamage", Kind: contract.Sometimes, Doc: "an image is committed in the place of one that cannot be used any more"},
 	{Name: "AttemptFailed", Kind: contract.Sometimes, Doc: "an attempt fails for a reason of its own, and its instance commits another one"},
+
+	{Name: "RestoredAfterDelete", Kind: contract.Sometimes, Added: true, Doc: "an image is restored whose newest row was deleted, so that only its counter knows the next id"},
+	{Name: "NewRecordApplied", Kind: contract.Sometimes, Added: true, Doc: "an instance of the newer version applies a record that the older one cannot decode"},
+	{Name: "TrimmedBehindChunks", Kind: contract.Sometimes, Added: true, Doc: "A: the journal is trimmed behind an image in the data topic"},
+	{Name: "LockPassedOn", Kind: contract.Sometimes, Added: true, Doc: "A: after a commit the lock is free, and another instance takes it"},
 }
 
 // Check implements module.Spec.
@@ -165,8 +181,18 @@ func (m *machine) checkReady(s *State, n *Instance) (bad contract.Props) {
 		}
 	}
 	bad |= VersionSafe.If(n.DB.Schema > n.Version)
-	bad |= ReadYourWrites.If(n.Acked&^n.DB.Has != 0)
+	bad |= ReadYourWrites.If(n.Acked&^n.DB.Has != 0 || !s.showsAcked(n))
 	return bad
+}
+
+// showsAcked says whether an instance has the rows that it acknowledged since the last delete.
+func (s *State) showsAcked(n *Instance) bool {
+	for off := int(min(n.Pos, s.N)) - 1; n.Acked != 0 && off >= 0 && s.J[off].Kind != Delete; off-- {
+		if r := s.J[off]; n.Acked>>off&1 == 1 && r.Kind != Touch && !slices.Contains(n.DB.Rows[:], r.Number) {
+			return false
+		}
+	}
+	return true
 }
 
 // recoverable says whether some image can be restored, and all behind it is there.
