@@ -307,6 +307,9 @@ ReplicasOnly ==
 MoveEnds ==
     LET p == state.p IN p.adding \cap p.removing = {} /\ (p.adding \cup p.removing # {} => p.isr # p.replicas)
 
+\* A leader that is up to date waits for a new ISR only while its request is on its way.
+NoVainWait == \A b \in All : Leads(state, b) /\ state.b[b].current /\ state.b[b].pending # {} => state.a.leaderEpoch # 0
+
 ---------------------------------------------------------------------------
 \* Bugs put back, each by another operator in the place of one rule, as mutations.go
 

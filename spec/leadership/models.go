@@ -39,6 +39,10 @@ var Models = []Model{
 		Brokers: 3, MinISR: 2, Messages: 1, Epochs: 3, Crashes: 1, Cuts: 1, Stops: 1, Alters: 1, Prefers: true,
 	},
 	{
+		Name: "leadership-shutdown-expired", Why: "the session of a broker ends while it shuts down",
+		Brokers: 2, MinISR: 1, Messages: 1, Epochs: 4, Expired: 1, Stops: 1, Alters: 1, Prefers: true,
+	},
+	{
 		Name: "leadership-all-stop", Why: "all brokers stop cleanly, one after the other",
 		Brokers: 2, MinISR: 2, Messages: 1, Epochs: 6, Stops: 2, MinISRs: 1, Alters: 1, Prefers: true,
 	},

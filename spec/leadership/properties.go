@@ -13,6 +13,9 @@ const (
 	ReplicasOnly
 	MoveEnds
 	MovedAsAsked
+	FetchKeepsShared
+	LeadsWhenElected
+	NoVainWait
 
 	ElectedFromELR
 	LastKnownElected
@@ -33,6 +36,10 @@ const (
 	PreferredLeads
 	CrashLosesAcked
 	CrashKeepsAcked
+	AckedUndisturbed
+	AlteredWhileFenced
+	SecondReplicated
+	JoinedIdle
 )
 
 // Properties lists them, in the order of their bits.
@@ -46,6 +53,9 @@ var Properties = []contract.Property{
 	{Name: "ReplicasOnly", Doc: "ISR and ELR have replicas of the partition only, and none in both"},
 	{Name: "MoveEnds", Doc: "no reassignment waits for a replica that it removes, or when all are in sync"},
 	{Name: "MovedAsAsked", Kind: contract.Always, Doc: "the replicas that a partition has in the end change only when somebody names others"},
+	{Name: "FetchKeepsShared", Kind: contract.Always, Doc: "a follower gives up no message that its leader has"},
+	{Name: "LeadsWhenElected", Kind: contract.Always, Doc: "a broker begins to act as the leader only when the metadata says that it is"},
+	{Name: "NoVainWait", Doc: "a leader that is up to date waits for a new ISR only while its request is on its way"},
 
 	{Name: "ElectedFromELR", Kind: contract.Sometimes, Doc: "the ISR is empty, and an eligible leader replica is elected"},
 	{Name: "LastKnownElected", Kind: contract.Sometimes, Doc: "ISR and ELR are empty, and who led last is elected"},
@@ -66,6 +76,10 @@ var Properties = []contract.Property{
 	{Name: "PreferredLeads", Kind: contract.Sometimes, Doc: "the preferred replica takes over from a leader that could go on"},
 	{Name: "CrashLosesAcked", Kind: contract.Sometimes, Doc: "a crash takes an acknowledged message from a replica"},
 	{Name: "CrashKeepsAcked", Kind: contract.Sometimes, Doc: "a crash leaves a replica an acknowledged message"},
+	{Name: "AckedUndisturbed", Kind: contract.Sometimes, Doc: "an ISR larger than min.insync.replicas acknowledges a message before anything has gone wrong"},
+	{Name: "AlteredWhileFenced", Kind: contract.Sometimes, Doc: "the controller grants an ISR while a broker outside of it is fenced"},
+	{Name: "SecondReplicated", Kind: contract.Sometimes, Doc: "a follower gets a message behind one that it has"},
+	{Name: "JoinedIdle", Kind: contract.Sometimes, Doc: "a replica joins the ISR of a partition that nobody writes to"},
 }
 
 // Check implements module.Spec.
@@ -80,6 +94,10 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 		if n := &s.B[l]; n.leads(int(l)) && n.LeaderEpoch == uint8(p.LeaderEpoch) && s.Acked&^n.Log.numbers(MaxLog) != 0 {
 			bad |= AckedSurvives
 		}
+	}
+	for b := range s.B {
+		n := &s.B[b]
+		bad |= NoVainWait.If(n.leads(b) && n.Current == 1 && n.Pending != 0 && s.A.LeaderEpoch == 0)
 	}
 	return bad
 }
@@ -104,10 +122,12 @@ func (m *machine) judge(a Action, s, t *State) (bad, reached contract.Props) {
 	bad |= MovedAsAsked.If(a != Reassign && is.Replicas&^is.Removing != was.Replicas&^was.Removing)
 	reached |= Moved.If(is.Adding|is.Removing == 0 && was.Adding|was.Removing != 0)
 	for b := range MaxBrokers {
+		bad |= LeadsWhenElected.If(t.B[b].leads(b) && !s.B[b].leads(b) && is.Leader != int8(b) && was.Leader != int8(b))
 		reached |= AckedWhileStopping.If(t.B[b].Up == 1 && s.Failed>>b&1 == 0 && t.C.Stopping>>b&1 == 1 && t.Acked&^s.Acked&^t.B[b].Log.numbers(MaxLog) != 0)
 	}
 	if t.Acked&^s.Acked != 0 {
-		reached |= AckedByISRChange.If(a == Learn) | AckedByFetch.If(a == Fetch) | AckedAlone.If(a == Produce) | AckedAgain.If(s.Acked != 0)
+		reached |= AckedByISRChange.If(a == Learn) | AckedByFetch.If(a == Fetch) | AckedAlone.If(a == Produce && t.Acked>>t.Written&1 == 1) | AckedAgain.If(s.Acked != 0)
+		reached |= AckedUndisturbed.If(is.ISR.Len() > int(t.C.MinISR) && t.Crashes|t.Expired|t.Stops|t.Moves|t.MinISRs|t.Alters == 0)
 	}
 	if was.Leader != None && is.Leader != None && is.Leader != was.Leader {
 		reached |= HandedOver.If(a == ShutDown && t.C.Owes == 0) | PreferredLeads.If(a == PreferLeader && s.C.active().Has(was.Leader))
@@ -122,11 +142,17 @@ func (m *machine) judge(a Action, s, t *State) (bad, reached contract.Props) {
 		reached |= CrashLosesAcked.If(s.Acked&s.held(who)&^t.held(who) != 0) | CrashKeepsAcked.If(s.Acked&t.held(who) != 0)
 	case AlterPartition:
 		reached |= AlterRefused.If(*is == *was)
+		reached |= AlteredWhileFenced.If(is.ISR != was.ISR && t.C.Fenced != 0)
+		reached |= JoinedIdle.If(is.ISR&^was.ISR != 0 && s.Written == 0)
 		reached |= Rejoined.If(s.Failed&^t.Failed != 0)
 		reached |= JoinedNewLeader.If(was.Leader != m.model.replicas().First() && t.held(is.ISR&^was.ISR) != 0)
 	case Fetch:
 		for b := range MaxBrokers {
-			reached |= TailTruncated.If(s.B[b].Log.numbers(MaxLog)&^t.B[b].Log.numbers(MaxLog) != 0)
+			reached |= SecondReplicated.If(s.B[b].Log.End() == 1 && t.B[b].Log.End() == 2)
+			if gone := s.B[b].Log.numbers(MaxLog) &^ t.B[b].Log.numbers(MaxLog); gone != 0 {
+				reached |= TailTruncated
+				bad |= FetchKeepsShared.If(gone&s.held(Of(s.B[b].Leader)) != 0)
+			}
 		}
 	}
 	return bad, reached
