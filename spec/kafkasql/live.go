@@ -1,6 +1,8 @@
 package kafkasql
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 )
@@ -15,9 +17,16 @@ const (
 	ServingB
 )
 
+// Behind the atoms of the lock: somebody has applied what the journal has lost, or nobody.
+const (
+	stale contract.Atoms = UnfrozenA << (1 + iota)
+	fresh
+)
+
 var atomNames = []string{
 	"covered", "B restores", "B serves",
 	"somebody asks", "somebody holds the lock", "the lock is of nobody", "the lock is of somebody, or free", "A is out of traffic", "A is not",
+	"somebody runs on a lost tail", "nobody does",
 }
 
 // Atoms implements module.Judge.
@@ -26,7 +35,8 @@ func (m *machine) Atoms(s *State) contract.Atoms {
 		return m.lockAtoms(s)
 	}
 	b := &s.I[1]
-	return Covered.If(s.covers(s.N)) | RestoringB.If(b.restoring()) | ServingB.If(b.Phase == Ready || b.Phase == GaveUp)
+	cut := slices.ContainsFunc(s.I[:], func(n Instance) bool { return n.Cut == 1 })
+	return stale.If(cut) | fresh.If(!cut) | Covered.If(s.covers(s.N)) | RestoringB.If(b.restoring()) | ServingB.If(b.Phase == Ready || b.Phase == GaveUp)
 }
 
 // inTheEnd: nothing fails any more, and whoever can go on with its own work for ever does.
@@ -54,6 +64,16 @@ var (
 	checkpointCompletes = contract.LivenessProperty{Name: "CheckpointCompletes", Form: contract.AlwaysEventually, Q: Covered, Doc: "again and again everything in the journal is in an image that is committed and complete"}
 	recoveryEnds        = contract.LivenessProperty{Name: "RecoveryEnds", Form: contract.LeadsTo, P: RestoringB, Q: ServingB, Doc: "whoever starts comes to serve, or says that it cannot"}
 )
+
+// afterRewind: nor does the journal lose its tail any more.
+func afterRewind() *contract.Liveness {
+	l := inTheEnd(false, contract.LivenessProperty{Name: "RewindNoticed", Form: contract.LeadsTo, P: stale, Q: fresh, Doc: "nobody goes on for ever with what the journal has lost"})
+	l.Finally.Never = append(l.Finally.Never, module.Steps(RewindJournal, LoseDisk))
+	l.Limits = append(l.Limits,
+		contract.StepLimit{Bound: boundNames[boundRewinds], Steps: module.Steps(RewindJournal)},
+		contract.StepLimit{Bound: boundNames[boundDisks], Steps: module.Steps(LoseDisk)})
+	return l
+}
 
 // lockInTheEnd: nobody is killed or paused any more; whoever can go on does.
 func lockInTheEnd(properties ...contract.LivenessProperty) *contract.Liveness {
@@ -100,6 +120,12 @@ var Lives = []module.Live{
 		Pin:       module.LivePin{Distinct: 117, Suffix: 117, Fair: 1},
 		Liveness:  inTheEnd(true, recoveryEnds),
 		Mutations: []module.LiveMutation{{ID: "moving-target", Property: "RecoveryEnds", Stem: 2, Cycle: 3}},
+	},
+	{
+		Name: "live-kafkasql-rewind", Why: "T: the journal loses records that an instance has applied",
+		Model: "kafkasql-t-local", Set: []module.Setting{{Name: "attempts", Value: "0"}, {Name: "trims", Value: "0"}},
+		Pin:      module.LivePin{Distinct: 1047, Suffix: 1047, Fair: 80},
+		Liveness: afterRewind(),
 	},
 	{
 		Name: "live-kafkasql-a-lock", Why: "A: everybody wants the lock, and holders are killed and paused", Model: "kafkasql-a-lock",
