@@ -25,7 +25,7 @@ const (
 )
 
 // guardsCaught are pinned: how many guards of a module a property misses.
-var guardsCaught = map[string]int{"bootstrap": 17, "clusterid": 10, "kafkasql": 29}
+var guardsCaught = map[string]int{"bootstrap": 17, "clusterid": 12, "kafkasql": 29}
 
 // deletions takes guards and effects away.
 func deletions(g *gate.Gate) error {
