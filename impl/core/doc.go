@@ -21,6 +21,11 @@
 // leader changes it in membership.go. An action of the specification is one function of
 // that name.
 //
+// A replica asks for a flush of its log by askFlush, in commit.go: a leader once for all
+// that it wrote in a Step (leaderWork, in leader.go), a follower after each append and
+// truncation (fetch_follower.go). Its election state is made durable by persist, in
+// replica.go, at the end of each action.
+//
 // The package has no clock, randomness, file, socket, goroutine or lock: time is
 // an argument, random timeouts come from [Config.Seed]. It holds no record bytes,
 // only where the log starts and ends, its flushed end, where each epoch starts, and
