@@ -90,14 +90,14 @@ func (r *Result) write(p *report.Printer) error {
 		}
 		p.Line("")
 		p.Line("  counterexample to %s, %s", v.Property, what)
-		p.Legend(r.Legend)
+		p.Legend(&v, r.Legend)
 		p.Trace(v.Trace)
 		if loop == last {
 			p.Line("  The behaviour then stutters for ever: no step is taken that fairness asks for, as none is enabled.")
 		} else {
 			p.Line("  The behaviour then repeats from step %d: state %d is state %d again.", loop+1, last, loop)
 		}
-		p.Violates(&v, r.Legend)
+		p.Violates(&v)
 	}
 	if len(r.Violations) > 0 {
 		p.Line("")

@@ -2,10 +2,10 @@ package report
 
 import "strings"
 
-// Legend ends the heading of a counterexample. In brief it is left to Violates.
-func (p *Printer) Legend(legend string) {
-	if legend != "" && !p.Brief {
-		p.Line("  (%s)", legend)
+// Legend ends the heading of a counterexample, for those who are shown names of steps and fields.
+func (p *Printer) Legend(v *Violation, legend string) {
+	if told := p.Brief && len(v.Trace) > 1 && v.Trace[1].Sentence != "" && len(v.Because) > 0; !told && legend != "" {
+		p.paragraph("  ", "("+legend+")")
 	}
 	p.Line("")
 }
@@ -20,8 +20,8 @@ func (p *Printer) Way(trace []TraceStep) {
 }
 
 // Violates says what is wrong at the end of a behaviour: if the specification does not, its
-// last state has to. The legend is for those who are shown names of steps and fields.
-func (p *Printer) Violates(v *Violation, legend string) {
+// last state has to.
+func (p *Printer) Violates(v *Violation) {
 	if !p.Brief {
 		p.Line("\n  violates %s (%s)%s", v.Property, v.Kind, Prefixed(": ", v.Doc))
 		return
@@ -34,9 +34,6 @@ func (p *Printer) Violates(v *Violation, legend string) {
 		p.paragraph("  ", why)
 	}
 	p.paragraph("  ", "violates "+v.Property+Prefixed(": ", v.Doc))
-	if told := len(v.Trace) > 1 && v.Trace[1].Sentence != "" && len(v.Because) > 0; !told && legend != "" {
-		p.paragraph("  ", "("+legend+")")
-	}
 }
 
 // brief is the step in its specification's words, or else its name.

@@ -34,3 +34,13 @@ func TestWhatAViolationLeavesOpen(t *testing.T) {
 		assert.NotContains(t, text.String(), c.not, "%+v", c.grid)
 	}
 }
+
+// The legend comes before the steps that it explains, and not between what they violate.
+func TestLegendComesFirst(t *testing.T) {
+	r, err := explore.Run(newGrid(sample.Grid{Side: 9, Wall: 5}), explore.Options{})
+	require.NoError(t, err)
+	r.Legend = "x goes right"
+	var text strings.Builder
+	require.NoError(t, r.WriteBrief(&text))
+	assert.Contains(t, text.String(), " steps\n  (x goes right)\n\n")
+}

@@ -36,9 +36,9 @@ func (r *Result) write(p *Printer) error {
 			continue
 		}
 		p.Line("  counterexample to %s, %d steps%s", v.Property, len(v.Trace)-1, Prefixed("; it restates the guard ", v.Restates))
-		p.Legend(r.Legend)
+		p.Legend(&v, r.Legend)
 		p.Behaviour(v.Trace, v.Loop)
-		p.Violates(&v, r.Legend)
+		p.Violates(&v)
 		if !p.Brief {
 			for _, why := range v.Because {
 				p.Line("    %s", why)

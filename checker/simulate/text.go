@@ -33,9 +33,9 @@ func (r *Result) write(p *report.Printer, reproduce func(behaviour uint64) strin
 		if steps != v.Found {
 			p.Line("  (found after %d steps; what it does not need was left out, and the rest taken again)", v.Found)
 		}
-		p.Legend(r.Legend)
+		p.Legend(&v.Violation, r.Legend)
 		p.Trace(v.Trace)
-		p.Violates(&v.Violation, r.Legend)
+		p.Violates(&v.Violation)
 		if reproduce != nil {
 			p.Line("  reproduce with: %s", reproduce(v.Behaviour))
 		}
