@@ -35,14 +35,9 @@ protocol. Exits with 1 if a bug goes unnoticed. With -list they are only listed.
 		Example: p.example("bugs", "-list"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			modules := p.Modules
-			for _, name := range only {
-				if !slices.Contains(known, name) {
-					return report.Unknown("module", name, known)
-				}
-			}
-			if len(only) > 0 {
-				modules = slices.DeleteFunc(slices.Clone(modules), func(m *module.Module) bool { return !slices.Contains(only, m.Name) })
+			modules, err := p.modulesNamed(only, known)
+			if err != nil {
+				return err
 			}
 			if list {
 				return nameBugs(cmd.OutOrStdout(), bugNames(modules), f.json)
@@ -59,6 +54,16 @@ protocol. Exits with 1 if a bug goes unnoticed. With -list they are only listed.
 	flags.BoolVar(&list, "list", false, "list the bugs, with modules and titles, and explore nothing")
 	cmd.AddCommand(p.bugsShow())
 	return cmd
+}
+
+// modulesNamed are those of -module, which must be known; all if there is none.
+func (p *Program) modulesNamed(only, known []string) ([]*module.Module, error) {
+	for _, name := range only {
+		if !slices.Contains(known, name) {
+			return nil, report.Unknown("module", name, known)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(p.Modules), func(m *module.Module) bool { return len(only) > 0 && !slices.Contains(only, m.Name) }), nil
 }
 
 func (p *Program) bugsShow() *cobra.Command {

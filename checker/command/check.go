@@ -18,12 +18,17 @@ import (
 func (p *Program) check() *cobra.Command {
 	f, models := p.flags()
 	var c checkFlags
+	var only, known []string
+	for _, m := range p.Modules {
+		known = append(known, m.Name)
+	}
 	cmd := &cobra.Command{
-		Use:   "check [-model NAME]... [-file FILE]... [-mutate ID] [-drop-guard Action.Guard]",
+		Use:   "check [-module NAME]... [-model NAME]... [-file FILE]... [-mutate ID] [-drop-guard Action.Guard]",
 		Short: "Check the properties of models in every reachable state",
 		Long: `Explore all reachable states of the named models and judge their properties.
 Without -model and -file: those that the mutation is meant for; without a mutation
 either, all of them, against their pinned numbers` + p.about("check", ".") + `
+With -module: only the models of those specifications, and their liveness.
 
 A counterexample is text, or a sequence diagram (-format svg or html), or a trace for
 other tools (-format itf, Apalache's format). Several models end with a table;
@@ -38,6 +43,13 @@ other tools (-format itf, Apalache's format). Several models end with a table;
 			if slices.Contains(models.names, "") || cmd.Flags().Changed("model") && len(models.names) == 0 {
 				return fmt.Errorf("-model wants the name of a model")
 			}
+			if len(only) > 0 {
+				modules, err := p.modulesNamed(only, known)
+				if err != nil {
+					return err
+				}
+				models.program = &Program{Name: p.Name, Modules: modules, Nearby: p.Nearby}
+			}
 			whole := !models.named() && len(models.set) == 0 && f.variant() == (module.Variant{}) && f.output.Format == formatText
 			if whole && (len(c.properties) > 0 || c.keepGoing || c.projected || c.explain || c.why != "" || f.symmetry || c.explore.asked()) {
 				return fmt.Errorf("-property, -keep-going, -projected, -explain, -why, -symmetry, %s go with -model (or -model all)", exploreNames)
@@ -49,7 +61,7 @@ other tools (-format itf, Apalache's format). Several models end with a table;
 				return fmt.Errorf("-larger wants a time, as 5s, and a model. It prints text: -format, -report, -why, %s do not go with it", exploreNames)
 			}
 			if whole {
-				return p.suite(cmd, f, c.deep)
+				return models.program.suite(cmd, f, c.deep)
 			}
 			list, err := models.choose(f.variant())
 			if err != nil {
@@ -64,6 +76,8 @@ other tools (-format itf, Apalache's format). Several models end with a table;
 	f.register(cmd)
 	f.output.registerReport(cmd)
 	models.register(cmd, "a model, a pattern as 'figure8*', or all; may be given several times")
+	cmd.Flags().StringSliceVar(&only, "module", nil, "only models of this module; known: "+strings.Join(known, ", "))
+	Complete(cmd, "module", Fixed(known...))
 	cmd.Flags().StringSliceVar(&c.properties, "property", nil, "a property to judge; may be given several times (default: all)")
 	cmd.Flags().BoolVar(&c.keepGoing, "keep-going", false, "explore past violations")
 	cmd.Flags().BoolVar(&c.deep, "deep", false, "without -model: the big models too")
@@ -162,17 +176,38 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 		}
 	}
 	if code == Holds && note == "" && e.Pin.Distinct > 0 && f.variant() == (module.Variant{}) && !f.output.quiet() {
-		fmt.Fprintf(cmd.OutOrStdout(), "  %s\n", gate.Unmoved)
+		fmt.Fprintf(cmd.OutOrStdout(), "  %s Others\n  may: check -module %s, or this one with -larger 5s.\n", gate.Unmoved, e.Module().Name)
 	}
 	if c.larger > 0 && r.Status == checker.Holds {
-		larger, err := e.Larger(cmd.OutOrStdout(), f.variant(), r, opt, c.larger)
+		larger, found, err := e.Larger(cmd.OutOrStdout(), again(cmd, "file", "mutate", "drop-guard", "on", "property"), f.variant(), r, opt, c.larger)
 		if err != nil {
 			return 0, err
+		}
+		if found != "" {
+			note = found
+			fmt.Fprintf(cmd.OutOrStdout(), "\n  Try -larger without your change too: more faults may be more than the protocol is meant to survive.\n  %s\n", note)
 		}
 		code = cmp.Or(code, larger)
 	}
 	f.output.record(e, e.Under(f.variant()), r, code, note)
 	return code, nil
+}
+
+// again is the command with these of its flags, as they were given.
+func again(cmd *cobra.Command, flags ...string) string {
+	line := cmd.CommandPath()
+	for _, name := range flags {
+		if f := cmd.Flag(name); f.Changed {
+			values := []string{f.Value.String()}
+			if list, ok := f.Value.(interface{ GetSlice() []string }); ok {
+				values = list.GetSlice()
+			}
+			for _, v := range values {
+				line += " -" + name + " " + v
+			}
+		}
+	}
+	return line
 }
 
 // worth says how to find out what it is worth that a model holds after a change.

@@ -198,7 +198,9 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 		}
 		worst = worst.Worse(Verdict(r.Status.ExitCode()))
 		if f.mutate == "" && properties == nil && set == nil && !f.output.quiet() && r.Status == checker.Holds && module.LivePinOf(r) != l.Pin {
-			fmt.Fprintf(out, "  NOT AS PINNED: %+v (%s)\n", l.Pin, l.module.LivePinned)
+			fmt.Fprintf(out, "  %s: pinned are %s states, %s in which the assumptions may hold, and %s fair components\n  (%s).\n",
+				gate.NotPinned, gate.Count(l.Pin.Distinct), gate.Count(l.Pin.Suffix), gate.Count(l.Pin.Fair), l.module.LivePinned)
+			fmt.Fprintf(out, "  If you wanted other behaviour, run check -module %s. If all hold, pin the new numbers.\n", l.module.Name)
 			worst = Violated
 		}
 	}

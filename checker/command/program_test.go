@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"syscall"
@@ -8,14 +9,22 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/examples/elect"
 	"github.com/quorate/quorate/checker/examples/lease"
+	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 )
 
 // examples is a program around specifications that know nothing of Kafka.
 var examples = &Program{Name: "examples", Short: "Explore examples", Modules: []*module.Module{lease.Module(), elect.Module()}}
+
+func run(t *testing.T, p *Program, args string) (Verdict, string) {
+	var out strings.Builder
+	code := p.Run(t.Context(), strings.Fields(args), &out, &out)
+	return Verdict(code), out.String()
+}
 
 func TestNormalise(t *testing.T) {
 	assert.Equal(t, []string{"--model", "m", "-h", "--json=true", "--", "-x"},
@@ -76,20 +85,44 @@ func TestDeep(t *testing.T) {
 
 // A bug that a model is too small for shows with one more of the right thing.
 func TestLarger(t *testing.T) {
-	check := func(args string) (Verdict, string) {
-		var out strings.Builder
-		code := examples.Run(t.Context(), strings.Fields("check "+args), &out, &out)
-		return Verdict(code), out.String()
-	}
-	code, out := check("-model lease -set tokens=1 -mutate no-fencing -larger 1m")
+	code, out := run(t, examples, "check -model lease -set tokens=1 -mutate no-fencing -larger 1m")
 	assert.Equal(t, Violated, code, out)
 	assert.Regexp(t, `-set clients=3 .* holds\n +-set tokens=2 .* VIOLATES \w+`, out)
-	code, out = check("-model lease -set clients=4 -larger 1m -checkpoint " + t.TempDir())
+	_, last, _ := strings.Cut(out, "\n  A larger model VIOLATES NoStaleWrite: examples ")
+	require.Equal(t, 1, strings.Count(last, "\n"), out)
+	_, out = run(t, examples, last)
+	assert.Contains(t, out, "counterexample to NoStaleWrite")
+	code, out = run(t, examples, "check -model lease -set clients=4 -larger 1m -checkpoint "+t.TempDir())
 	assert.Equal(t, Holds, code, out)
 	assert.NotContains(t, out, "clients=5", "there is no such model")
-	code, out = check("-model elect3_2 -max-states 10000 -larger 1m")
+	code, out = run(t, examples, "check -model elect3_2 -max-states 10000 -larger 1m")
 	assert.Equal(t, Holds, code, out)
 	assert.Contains(t, out, "not ended")
-	code, _ = check("-larger 1s")
+	code, _ = run(t, examples, "check -larger 1s")
 	assert.Equal(t, Usage, code)
+}
+
+// -module chooses specifications, and is what is advised where one model says too little.
+func TestModule(t *testing.T) {
+	_, out := run(t, examples, "check -model lease")
+	assert.Contains(t, out, "may: check -module examples/lease")
+	moved := lease.Module()
+	moved.Models[0].Distinct++
+	p := &Program{Name: "p", Modules: []*module.Module{elect.Module(), moved}}
+	p.Suite = func(*gate.Gate) error { return errors.New("all of them") }
+	for _, c := range []struct {
+		args string
+		code Verdict
+		says string
+	}{
+		{"check -module examples/lease", Violated, `^Models of examples/lease`},
+		{"check -module examples/lease -json", Violated, `^{"model":"lease".*\n$`},
+		{"check -module examples/elect,examples/lease -max-states 1000", Violated, `(?s)limit reached.*112\*`},
+		{"check -module examples/leas", Usage, `did you mean "examples/lease"`},
+		{"check -model lease", Violated, `(?s)has 112 .*pinned are 113 .*check -module examples/lease`},
+	} {
+		code, out := run(t, p, c.args)
+		assert.Equal(t, c.code, code, c.args)
+		assert.Regexp(t, c.says, out, c.args)
+	}
 }

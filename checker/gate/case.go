@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -50,6 +51,9 @@ type Case struct {
 	Expect  Expectation
 	// Pinned is the file that has the numbers of the model.
 	Pinned string
+	// listed is the name that the model had before constants were set, and set their flags.
+	listed string
+	set    []string
 }
 
 // Expectation is how a run must end. The zero value expects that all holds, and leaves
@@ -80,7 +84,11 @@ func (c *Case) With(list []module.Setting) (*Case, error) {
 		return nil, err
 	}
 	changed := Of(m)
-	changed.Variant = c.Variant
+	changed.Variant, changed.listed, changed.set = c.Variant, cmp.Or(c.listed, c.Name), slices.Clone(c.set)
+	for _, s := range list {
+		flag := " -set " + s.Name + "="
+		changed.set = append(slices.DeleteFunc(changed.set, func(old string) bool { return strings.HasPrefix(old, flag) }), flag+s.Value)
+	}
 	return changed, nil
 }
 
@@ -162,7 +170,7 @@ func (c *Case) Changed() string {
 	}
 	return fmt.Sprintf(`The specification reaches other states than when these numbers were written.
   If you wanted no change of behaviour, that is a mistake. If you did, this model finds no
-  harm in it. Run check without -model for all models of %s (%d, with %s states)
+  harm in it. Run check -module %s for all its models (%d, with %s states)
   and for liveness. If all hold, pin the new numbers.`, c.Module().Name, models, Count(states))
 }
 
@@ -179,8 +187,7 @@ func (x Expectation) met(r *checker.Result) bool {
 
 // Unmoved is said of a run with the numbers that are pinned to somebody who may have edited
 // the specification.
-const Unmoved = `The numbers are as pinned: if you have edited a rule, this model does not see it. Others
-  may: check without -model, or this one with -larger 5s.`
+const Unmoved = `The numbers are as pinned: if you have edited a rule, this model does not see it.`
 
 // NotPinned begins what is said of a run with other numbers than those that are pinned.
 const NotPinned = "NOT AS PINNED"
@@ -194,7 +201,7 @@ func (c *Case) pinned(r *checker.Result, note string) (Verdict, string) {
 	}
 	p := c.Pin
 	if r.Status == checker.Holds && (p.Distinct != 0 && distinct != p.Distinct || p.Depth != 0 && r.Order == report.BreadthFirst && r.Depth != p.Depth) {
-		return Violated, fmt.Sprintf(NotPinned+": %s distinct states and depth %d (%s)", Count(p.Distinct), p.Depth, c.Pinned)
+		return Violated, fmt.Sprintf(NotPinned+": this run has %s states and depth %d, pinned are %s and %d (%s)", Count(distinct), r.Depth, Count(p.Distinct), p.Depth, c.Pinned)
 	}
 	return Holds, note
 }

@@ -29,6 +29,9 @@ type Gate struct {
 	Cut   bool
 	// changed: some count is another than the one that is pinned.
 	changed bool
+	// summary says where things are wrong, and covers so many of Wrong.
+	summary []string
+	covered int
 	// broken has what violates a property and should not.
 	broken []broken
 	// Results has the runs of models by name.
@@ -36,18 +39,19 @@ type Gate struct {
 }
 
 // Modules holds the models of modules to what is pinned, and what comes about in the end.
+// That is left out if a limit has ended a run.
 func (g *Gate) Modules(modules []*module.Module) error {
 	lives := 0
 	for i, m := range modules {
 		if i > 0 {
 			fmt.Fprintln(g.Out)
 		}
-		if err := g.Models(m, fmt.Sprintf("Models of %s: %s", m.Name, m.Doc), fmt.Sprintf("%d mutations", len(m.Mutations))); err != nil || g.Cut {
+		if err := g.Models(m, fmt.Sprintf("Models of %s: %s", m.Name, m.Doc), fmt.Sprintf("%d mutations", len(m.Mutations))); err != nil {
 			return err
 		}
 		lives += len(m.Lives)
 	}
-	if lives == 0 {
+	if lives == 0 || g.Cut {
 		return nil
 	}
 	fmt.Fprintln(g.Out)
@@ -69,18 +73,29 @@ func (g *Gate) Outcome() Verdict {
 func (g *Gate) Verdict() Verdict {
 	v := g.Outcome()
 	if v == Violated {
-		fmt.Fprintf(g.Out, "\n%d of these are not as they should be\n", g.Wrong)
+		fmt.Fprint(g.Out, "\nNot as they should be, in the tables above:\n", strings.Join(g.summary, ""))
+		if g.Wrong > g.covered {
+			fmt.Fprintf(g.Out, "  Checks outside the tables of models: %d, marked with *, capitals or \"unexplained:\"\n", g.Wrong-g.covered)
+		}
 		if g.changed {
 			fmt.Fprintln(g.Out, "A count with * is another than the one that is pinned: a change reaches other states than before.")
 		}
 		if g.OnlyChanged() {
-			fmt.Fprintln(g.Out, "No model violates a property that it should not. If you wanted other behaviour, pin the new counts. If you did not, it is a mistake.")
+			fmt.Fprintln(g.Out, "No model violates a property that it should not. If you wanted other behaviour,\npin the new counts. If you did not, it is a mistake.")
 		}
 	}
 	if g.Cut {
 		fmt.Fprintln(g.Out, "\nEnded before the end: there is no verdict on what was not explored")
 	}
 	return v
+}
+
+// sum adds to the summary the names of what has been wrong since Wrong was before.
+func (g *Gate) sum(before int, what string, names []string) {
+	if len(names) > 0 {
+		g.covered += g.Wrong - before
+		g.summary = append(g.summary, "  "+strings.Join(report.Fold(what+": "+strings.Join(names, ", "), 96), "\n    ")+"\n")
+	}
 }
 
 // OnlyChanged says that counts are not as pinned, and no property is violated.
@@ -131,9 +146,10 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		}
 		return ""
 	}
-	fmt.Fprintf(tw, "model\tdistinct\t%sgenerated\tdepth\tproperties\tsometimes\tseconds\tconstants\n", projected("without budgets"))
+	fmt.Fprintf(tw, "model\tdistinct\t%sgenerated\tdepth\tproperties\tsometimes\tseconds\t\n", projected("without budgets"))
 	var distinct, generated uint64
 	var seconds float64
+	atFirst, rows, wrong := g.Wrong, 0, []string{}
 	reached, fired := map[string]bool{}, map[string]bool{}
 	for i := range m.Models {
 		c := Of(&m.Models[i])
@@ -155,7 +171,7 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		}
 		before := g.Wrong
 		verdict := g.Judge(c.Model, res)
-		if c.Meets != "" && slices.Contains(res.Never(), c.Meets) {
+		if c.Meets != "" && res.LimitedBy == "" && slices.Contains(res.Never(), c.Meets) {
 			g.Wrong++
 			verdict += ", " + c.Meets + " NEVER REACHED"
 		}
@@ -163,9 +179,12 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		if budgets {
 			text = projected(mark(res, res.Projected, c.Projected))
 		}
-		fmt.Fprintf(tw, "%s\t%s\t%s%s\t%s\t%s\t%s\t%.2f\t%s\n", c.Name, mark(res, res.Distinct, c.Distinct), text, Count(res.Generated),
-			mark(res, uint64(res.Depth), uint64(c.Depth)), verdict, sometimes(res), res.Seconds, c.Constants)
+		fmt.Fprintf(tw, "%s\t%s\t%s%s\t%s\t%s\t%s\t%.2f\t\n", c.Name, mark(res, res.Distinct, c.Distinct), text, Count(res.Generated),
+			mark(res, uint64(res.Depth), uint64(c.Depth)), verdict, sometimes(res), res.Seconds)
 		g.record(c, res, before)
+		if rows++; g.Wrong > before {
+			wrong = append(wrong, c.Name)
+		}
 		distinct, generated, seconds = distinct+res.Distinct, generated+res.Generated, seconds+res.Seconds
 		for _, p := range res.Properties {
 			reached[p.Name] = reached[p.Name] || p.Verdict == "reached"
@@ -175,6 +194,7 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		}
 	}
 	fmt.Fprintf(tw, "all\t%s\t%s%s\t\t\t\t%.2f\t%s\n", Count(distinct), projected(""), Count(generated), seconds, note)
+	g.sum(atFirst, fmt.Sprintf("Models of %s, %d of %d", m.Name, len(wrong), rows), wrong)
 	if err := tw.Flush(); err != nil || g.Cut {
 		return err
 	}
@@ -189,10 +209,8 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 			missing = append(missing, a)
 		}
 	}
-	if len(missing) > 0 {
-		g.Wrong += len(missing)
-		fmt.Fprintf(g.Out, "\nNever reached in any model of %s: %s\n", m.Name, strings.Join(missing, ", "))
-	}
+	g.Wrong += len(missing)
+	g.sum(g.Wrong-len(missing), "Never reached in any model of "+m.Name, missing)
 	return nil
 }
 
@@ -234,7 +252,7 @@ func (g *Gate) record(c *Case, res *checker.Result, before int) {
 	switch {
 	case g.Wrong > before:
 		v = Violated
-	case res.Status == checker.Limit:
+	case res.LimitedBy != "":
 		v = Limit
 	}
 	if g.Record != nil {
@@ -244,7 +262,7 @@ func (g *Gate) record(c *Case, res *checker.Result, before int) {
 
 // Mark prints a number of a run, and what is pinned if that is another.
 func (g *Gate) Mark(res *checker.Result, now, then uint64) string {
-	if now == then || res.Status == checker.Limit {
+	if now == then || res.LimitedBy != "" {
 		return Count(now)
 	}
 	g.Wrong++
@@ -255,9 +273,9 @@ func (g *Gate) Mark(res *checker.Result, now, then uint64) string {
 // Judge compares the verdict with what the model is for.
 func (g *Gate) Judge(m *module.Model, res *checker.Result) string {
 	violated := judged(res, "violated")
+	g.Cut = g.Cut || res.LimitedBy != ""
 	switch {
-	case res.Status == checker.Limit:
-		g.Cut = true
+	case res.Status == checker.Limit, res.LimitedBy != "" && m.Unsafe != "":
 		return "limit reached"
 	case m.Unsafe != "" && slices.Contains(violated, m.Unsafe):
 		return fmt.Sprintf("%s violated, as expected", m.Unsafe)

@@ -90,6 +90,8 @@ func TestModules(t *testing.T) {
 		{"as listed", func(*module.Module) {}, gate.Holds, "1 liveness bugs of lamp, 1 caught as pinned"},
 		{"states", func(m *module.Module) { m.Models[0].Distinct = 3 }, gate.Violated, "2* (pinned 3)"},
 		{"what to do then", func(m *module.Module) { m.Models[0].Distinct = 3 }, gate.Violated, "pin the new counts"},
+		{"a row counts once", func(m *module.Module) { m.Models[0].Pin = module.Pin{Distinct: 3, Depth: 3} }, gate.Violated, "\n  Models of lamp, 1 of 1: lamp\nA count"},
+		{"a live row", func(m *module.Module) { m.Lives[0].Pin.Fair = 2 }, gate.Violated, "\n  Live models, 1 of 1: live-lamp\nA count"},
 		{"depth", func(m *module.Module) { m.Models[0].Depth = 3 }, gate.Violated, "2* (pinned 3)"},
 		{"an action", func(m *module.Module) { m.Actions = append(m.Actions, "Break") }, gate.Violated, "Never reached in any model of lamp: Break"},
 		{"an action of a mutation", func(m *module.Module) { m.Actions, m.Mutants = append(m.Actions, "Break"), []string{"Break"} }, gate.Holds, ""},
@@ -133,6 +135,7 @@ func TestCutOff(t *testing.T) {
 	g.Mark(&checker.Result{}, 2, 3)
 	assert.Equal(t, gate.Violated, g.Verdict())
 	assert.Contains(t, out.String(), "Ended before the end")
+	assert.Contains(t, out.String(), "Checks outside the tables of models: 2")
 	assert.NotContains(t, out.String(), "No model violates")
 }
 
@@ -170,7 +173,7 @@ func TestJudge(t *testing.T) {
 		note    string
 	}{
 		{gate.Expectation{}, 112, gate.Holds, ""},
-		{gate.Expectation{}, 113, gate.Violated, "NOT AS PINNED: 113 distinct states and depth 8 (checker/examples/lease/listed.go)"},
+		{gate.Expectation{}, 113, gate.Violated, "NOT AS PINNED: this run has 112 states and depth 8, pinned are 113 and 8 (checker/examples/lease/listed.go)"},
 		{gate.Expectation{Verdict: "holds"}, 112, gate.Holds, "as expected"},
 		{gate.Expectation{Verdict: "violates", Property: "NoStaleWrite"}, 112, gate.Violated, "NOT AS EXPECTED: violates NoStaleWrite"},
 		{gate.Expectation{Verdict: "never", Property: "TwoBelieve"}, 112, gate.Violated, "NOT AS EXPECTED: never TwoBelieve"},
@@ -183,7 +186,7 @@ func TestJudge(t *testing.T) {
 		assert.Equal(t, gate.Holds, verdict)
 	}
 	c.Expect, c.Pin.Distinct = gate.Expectation{}, 112
-	assert.Contains(t, c.Changed(), "all models of examples/lease (1, with 112 states")
+	assert.Contains(t, c.Changed(), "check -module examples/lease for all its models (1, with 112 states")
 	mu := &c.Module().Mutations[0]
 	defer func(was module.Mutation) { *mu = was }(*mu)
 	mu.Model, mu.Steps, mu.Property = c.Name, 0, "TwoBelieve"
@@ -192,4 +195,13 @@ func TestJudge(t *testing.T) {
 	}
 	_, note := c.Judge(module.Variant{}, r)
 	assert.Equal(t, "NEVER REACHED: "+mu.Property+", as with the bug "+mu.ID, note)
+}
+
+// A model that is there to violate something is not held to its pins if a limit ends its run.
+func TestCutOffAfterAnExpectedViolation(t *testing.T) {
+	g := &gate.Gate{}
+	r := &checker.Result{Status: checker.Violated, LimitedBy: "states"}
+	g.Mark(r, 2, 3)
+	g.Judge(&module.Model{Unsafe: "Lit"}, r)
+	assert.Equal(t, gate.Limit, g.Outcome())
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/checker"
@@ -15,11 +16,12 @@ import (
 
 // Larger explores a model that holds with one more of each number that it has, each for so long at
 // most, and prints what that shows and what it takes. base is the run of the model as it is. A run that
-// does not end in time claims nothing, and changes no verdict.
-func (c *Case) Larger(out io.Writer, v module.Variant, base *checker.Result, opt checker.Options, each time.Duration) (Verdict, error) {
+// does not end in time claims nothing, and changes no verdict. The note names the first violation, and shows
+// it with command, to which it adds the model.
+func (c *Case) Larger(out io.Writer, command string, v module.Variant, base *checker.Result, opt checker.Options, each time.Duration) (verdict Verdict, note string, err error) {
 	const row = "  %-38s %12s %8s  %s\n" // printed as they come
 	fmt.Fprintf(out, "\n  With one more of each, for %v at most:\n\n"+row, each, "", "states", "seconds", "verdict")
-	verdict, all := Holds, cmp.Or(opt.Context, context.Background())
+	all := cmp.Or(opt.Context, context.Background())
 	opt.Checkpoint, opt.Resume = "", "" // those are of the model itself
 	for _, s := range c.raised() {
 		larger, err := c.With([]module.Setting{s})
@@ -33,21 +35,22 @@ func (c *Case) Larger(out io.Writer, v module.Variant, base *checker.Result, opt
 		}
 		run, err := larger.New(v)
 		if err != nil {
-			return 0, err
+			return 0, "", err
 		}
 		var cancel func()
 		opt.Context, cancel = context.WithTimeout(all, each)
 		r, err := run.Run(opt)
 		cancel()
 		if err != nil {
-			return 0, fmt.Errorf("%s: %w", larger.Name, err)
+			return 0, "", fmt.Errorf("%s: %w", larger.Name, err)
 		}
 		says := "holds"
 		switch {
 		case len(r.Violations) > 0:
 			verdict, says = Violated, "VIOLATES "+r.Violations[0].Property
+			note = cmp.Or(note, fmt.Sprintf("A larger model %s: %s -model %s%s", says, command, larger.listed, strings.Join(larger.set, "")))
 		case all.Err() != nil:
-			return cmp.Or(verdict, Limit), nil
+			return cmp.Or(verdict, Limit), note, nil
 		case r.Status == checker.Limit:
 			says = fmt.Sprintf("not ended; nothing found before depth %d", r.Depth)
 		case r.Distinct == base.Distinct:
@@ -55,10 +58,7 @@ func (c *Case) Larger(out io.Writer, v module.Variant, base *checker.Result, opt
 		}
 		fmt.Fprintf(out, row, flags, Count(r.Distinct), fmt.Sprintf("%.2f", r.Seconds), says)
 	}
-	if verdict == Violated {
-		fmt.Fprintln(out, "\n  That -set in place of -larger shows how. Try -larger without your change too: more faults may\n  be more than the protocol is meant to survive.")
-	}
-	return verdict, nil
+	return verdict, note, nil
 }
 
 // raised are the constants that count something, each with one more.

@@ -58,9 +58,10 @@ func (r *liveRun) asPinned() bool {
 // InTheEnd writes a line for each live model of modules, and compares it with its pin; with
 // bugs it then puts back each bug that they catch.
 func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
-	fmt.Fprintf(g.Out, "What comes about in the end (suffix: states in which the assumptions may hold; fair: components in which a behaviour may stay; * differs from what is pinned)\n\n")
+	fmt.Fprintf(g.Out, "What comes about in the end (suffix: states in which the assumptions may hold;\nfair: components in which a behaviour may stay; * differs from what is pinned)\n\n")
 	tw := report.NewColumns(g.Out)
-	fmt.Fprintln(tw, "live model\tstates\tsuffix\tcomponents\tfair\tproperties\tseconds\twhy")
+	fmt.Fprintln(tw, "live model\tstates\tsuffix\tcomponents\tfair\tproperties\tseconds")
+	before, rows, wrong := g.Wrong, 0, []string{}
 	for _, m := range modules {
 		runs, err := g.runLives(m, false)
 		if err != nil {
@@ -83,12 +84,13 @@ func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 				g.changed = true
 				mark = fmt.Sprintf("* (pinned %s, %s, %s)", Count(r.Pin.Distinct), Count(r.Pin.Suffix), Count(r.Pin.Fair))
 			}
-			if mark+text != "" {
-				g.Wrong++
+			if rows++; mark+text != "" {
+				g.Wrong, wrong = g.Wrong+1, append(wrong, r.Name)
 			}
-			fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s%s\t%d hold%s\t%.2f\t%s\n", r.Name, Count(r.Distinct), Count(r.Suffix), Count(r.Components), Count(r.Fair), mark, held, text, r.Seconds, r.Why)
+			fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s%s\t%d hold%s\t%.2f\n", r.Name, Count(r.Distinct), Count(r.Suffix), Count(r.Components), Count(r.Fair), mark, held, text, r.Seconds)
 		}
 	}
+	g.sum(before, fmt.Sprintf("Live models, %d of %d", len(wrong), rows), wrong)
 	if err := tw.Flush(); err != nil || !bugs {
 		return err
 	}

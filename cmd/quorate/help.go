@@ -6,6 +6,7 @@ import "github.com/quorate/quorate/checker/command"
 var help = map[string]command.Help{
 	"check": {About: `, and then each guard and effect is
 taken away in turn to see what would go unnoticed.`, Example: `  quorate check
+  quorate check -module election,composed -max-states 50000
   quorate check -mutate KAFKA-12619 -format html -o counterexample.html
   quorate check -model flush -drop-guard SendFetch.LogFlushed
   quorate check -model 'figure8*,election' -report junit -o report.xml

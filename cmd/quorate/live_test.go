@@ -3,12 +3,15 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/checker/command"
+	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/audit"
 )
 
@@ -80,4 +83,15 @@ func TestLiveMutationsAreKnown(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A live model that is not as pinned says so in words, and what to do.
+func TestLiveNotAsPinned(t *testing.T) {
+	m := *audit.Modules[2]
+	m.Lives = slices.Clone(m.Lives)
+	m.Lives[0].Pin.Distinct = 1234
+	var out strings.Builder
+	p := &command.Program{Name: "p", Modules: []*module.Module{&m}}
+	assert.Equal(t, exitViolated, p.Run(t.Context(), []string{"live", "-model", m.Lives[0].Name}, &out, &out))
+	assert.Regexp(t, `(?s)pinned are 1,234 states.*check -module `+m.Name, out.String())
 }

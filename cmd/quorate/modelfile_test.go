@@ -105,7 +105,7 @@ expect = "violates OneLeaderPerTerm"
 
 	code, stdout, _ = quorate("check", "-file", file, "-model", "again")
 	assert.Equal(t, exitViolated, code)
-	assert.Contains(t, stdout, "NOT AS PINNED: 20 distinct")
+	assert.Contains(t, stdout, "pinned are 20 and")
 
 	// What flags change is not held to what the file expects.
 	code, stdout, _ = quorate("check", "-file", file, "-model", "mine", "-mutate", "vote-twice")
