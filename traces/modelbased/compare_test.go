@@ -55,7 +55,7 @@ func id(i kraft.ID) core.ReplicaID {
 	return core.ReplicaID(i)
 }
 
-// votedMatters: see votedMatters of package traces.
+// votedMatters: see LeaderForgetsVote and OldFollowerNoVote of package traces.
 func votedMatters(r *kraft.Replica) bool {
 	return r.Election.Leader != r.ID && (r.Version&kraft.PreVote != 0 || r.Election.Leader == kraft.Nobody)
 }

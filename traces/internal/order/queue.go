@@ -320,9 +320,7 @@ func (q *Queue) Foresee() error {
 		}
 	}
 	q.Unlogged, err = NeverSent(q.Inputs, func(e *event.Event) {
-		if e.State.Has&event.HasLeader != 0 && e.State.Has&event.HasEpoch != 0 && e.State.Leader >= 0 {
-			q.Leaders[e.State.Epoch] = e.State.Leader
-		}
+		q.NoteLeader(e)
 		if e.Recv != nil {
 			leads(e.Recv)
 		}
@@ -355,6 +353,13 @@ func (q *Queue) Foresee() error {
 		})
 	}
 	return err
+}
+
+// NoteLeader notes who leads an epoch, if the state of an event says so.
+func (q *Queue) NoteLeader(e *event.Event) {
+	if e.State.Has&event.HasLeader != 0 && e.State.Has&event.HasEpoch != 0 && e.State.Leader >= 0 {
+		q.Leaders[e.State.Epoch] = e.State.Leader
+	}
 }
 
 // Lost says whether a node has no trace.

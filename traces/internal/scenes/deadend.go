@@ -77,7 +77,7 @@ func (ss *Engine) contradicts(sc *scene, r *kraft.Replica, m *event.Message, to 
 		if int64(r.HighWatermark) > m.HighWatermark {
 			return true
 		}
-		q := sc.bag[step.IDOf(m).Other()]
+		q := sc.Bag[step.IDOf(m).Other()]
 		return q != nil && len(m.Records) == 0 && m.Bytes == 0 && m.Diverging == nil && m.Snapshot == (event.SnapshotID{}) && r.Log.End() > q.Msg.Offset
 	case event.FetchSnapshot:
 		return !m.Response && led || m.Response && m.Error == 0 && !stands

@@ -43,6 +43,7 @@ type local struct {
 type post struct {
 	id     step.MessageID
 	letter *step.Letter
+	at     int // of one that is owed, as in order.Owed
 }
 
 // move is how a node came from one local to the next.
@@ -254,10 +255,10 @@ func (ss *Engine) epochAt(e *event.Event) kraft.Epoch {
 // handled where that is sent; before that it may be parked.
 func (ss *Engine) inbox(sc *scene, n int) []post {
 	var list []post
-	for id, l := range sc.bag {
+	for id, l := range sc.Bag {
 		if id.Receiver() == ss.who.IDs[n] && ss.queue.Awaited[id] == 0 && (id.Response || !l.Handled) {
 			for ; l != nil; l = l.Next {
-				list = append(list, post{id, l})
+				list = append(list, post{id: id, letter: l})
 			}
 		}
 	}
@@ -269,7 +270,7 @@ func (ss *Engine) inbox(sc *scene, n int) []post {
 func (ss *Engine) explore(sc *scene, n int, l *local, budget int, to *aim, show func(s *reach)) {
 	ss.budget.Tries = 0
 	first := &reach{r: l.replica, used: l.used, sent: l.sent, inc: l.inc, earlier: l.earlier}
-	seen := map[uint64][]*reach{replicaKey(first.r): {first}}
+	seen := reaches{replicaKey(first.r): {first}}
 	for queue := []*reach{first}; len(queue) > 0; queue = queue[1:] {
 		s := queue[0]
 		if to.e != nil {
@@ -282,26 +283,10 @@ func (ss *Engine) explore(sc *scene, n int, l *local, budget int, to *aim, show 
 			continue
 		}
 		ss.onward(sc, n, s, to, func(from *reach, step *step.Hidden, sent *post) {
-			at := s.after(from, step)
-			switch {
-			case sent != nil:
-				at.sent = withPost(s.sent, *sent)
-				if at.gap = 0; !sent.id.Response {
-					at.inc = sent.id.Conn.Inc
-				}
+			at := s.after(from, step, sent)
+			if kept := ss.keep(sc, to, seen, &at, step); kept != nil {
+				queue = append(queue, kept)
 			}
-			if ss.deadEnd(sc, &at, to) {
-				return
-			}
-			key := replicaKey(at.r)
-			for _, o := range seen[key] {
-				if o.leads(&at) {
-					return
-				}
-			}
-			kept := at.keep(step)
-			seen[key] = append(seen[key], kept)
-			queue = append(queue, kept)
 		})
 		if ss.budget.Tries > ss.budget.MaxSearch {
 			ss.budget.Exhausted = true
@@ -310,8 +295,9 @@ func (ss *Engine) explore(sc *scene, n int, l *local, budget int, to *aim, show 
 	}
 }
 
-// after is what a step leads to, as long as the step is not changed.
-func (s *reach) after(from *reach, step *step.Hidden) reach {
+// after is what a step leads to, as long as the step is not changed. sent is what it sends
+// that an event receives, if it does.
+func (s *reach) after(from *reach, step *step.Hidden, sent *post) reach {
 	at := reach{up: from, r: &step.After, used: s.used, sent: s.sent, done: s.done, gap: s.gap + 1, inc: s.inc, earlier: s.earlier}
 	if step.Action == kraft.ActionCrash && s.inc > 0 {
 		at.inc, at.earlier = 0, s.inc
@@ -319,14 +305,39 @@ func (s *reach) after(from *reach, step *step.Hidden) reach {
 	if step.Recv != nil && !step.Parks {
 		at.used = withID(s.used, *step.Recv)
 	}
+	if sent == nil {
+		return at
+	}
+	if at.gap = 0; !sent.id.Response {
+		at.inc = sent.id.Conn.Inc
+	}
+	if s.done == nil {
+		at.sent = withPost(s.sent, *sent)
+	} else {
+		at.done, at.post = s.done.with(sent.at), &sent.id
+	}
 	return at
 }
 
-// keep is a copy with a step of its own.
-func (s reach) keep(step *step.Hidden) *reach {
-	s.step = *step
-	s.r = &s.step.After
-	return &s
+// reaches are the states that a search has come to, by their keys.
+type reaches map[uint64][]*reach
+
+// keep adds a copy of a state, with a step of its own; nil if it leads to nothing, or to nothing new.
+func (ss *Engine) keep(sc *scene, to *aim, seen reaches, at *reach, step *step.Hidden) *reach {
+	if ss.deadEnd(sc, at, to) {
+		return nil
+	}
+	key := replicaKey(at.r)
+	for _, w := range at.done {
+		key = (key ^ w) * 0x9e3779b97f4a7c15
+	}
+	if slices.ContainsFunc(seen[key], func(o *reach) bool { return o.leads(at) }) {
+		return nil
+	}
+	kept := *at
+	kept.step, kept.r = *step, &kept.step.After
+	seen[key] = append(seen[key], &kept)
+	return &kept
 }
 
 // onward lists what node n may do unseen, if it changes the node, or sends what an event
@@ -392,14 +403,14 @@ func (ss *Engine) onward(sc *scene, n int, s *reach, to *aim, yield func(*reach,
 	if !ss.step.Free[n] {
 		return
 	}
-	ss.pay(sc, n, s, to, func(from *reach, step *step.Hidden, m *order.Owed, sent *step.Letter) bool {
-		yield(from, step, &post{m.ID, sent})
+	ss.pay(sc, n, s, to, func(from *reach, step *step.Hidden, sent *post) bool {
+		yield(from, step, sent)
 		return true
 	})
 }
 
 // pay tries to send what node n owes, until it is told that it is enough.
-func (ss *Engine) pay(sc *scene, n int, s *reach, to *aim, yield func(*reach, *step.Hidden, *order.Owed, *step.Letter) (more bool)) {
+func (ss *Engine) pay(sc *scene, n int, s *reach, to *aim, yield func(*reach, *step.Hidden, *post) (more bool)) {
 	asked := false // the first request that has not been sent is the next
 	for i := range to.owed {
 		m := &to.owed[i]
@@ -418,8 +429,8 @@ func (ss *Engine) pay(sc *scene, n int, s *reach, to *aim, yield func(*reach, *s
 			from = ss.ready(sc, s, m.Message)
 		}
 		ss.budget.Tries++
-		if step, sent := ss.worlds.SendOf(ss.shown, n, from.r, m.Message); sent != nil {
-			if ss.spare = step; !yield(from, &ss.spare, m, sent) {
+		if step, sent := ss.worlds.SendOf(&ss.shown, n, from.r, m.Message); sent != nil {
+			if ss.spare = step; !yield(from, &ss.spare, &post{m.ID, sent, m.At}) {
 				return
 			}
 		}
@@ -450,38 +461,25 @@ func (s *reach) maySend(id step.MessageID, q *order.Queue, n int) bool {
 	return id.Conn.Inc > s.earlier
 }
 
-// chain are the moves that led to a local, since the one that has none.
-func (l *local) chain(list []*move) []*move {
-	for at := l; at.by != nil; at = at.from {
-		list = append(list, at.by)
-	}
-	return list
-}
-
 // replay takes the moves that led to a choice of a local for each node in one world, and
 // judges the properties.
-func (ss *Engine) replay(w *worlds.World, sc *scene, choice [kraft.MaxReplicas]*local) checker.Props {
+func (ss *Engine) replay(w *worlds.World, choice [kraft.MaxReplicas]*local) checker.Props {
 	var chains [kraft.MaxReplicas][]*move
 	for n := range ss.who.IDs {
-		chains[n] = choice[n].chain(nil)
+		for at := choice[n]; at.by != nil; at = at.from {
+			chains[n] = append(chains[n], at.by)
+		}
 		slices.Reverse(chains[n])
 	}
-	bad := checker.Props(0)
 	if ss.Silent >= 0 {
-		bad = ss.interleave(w, chains)
-	} else {
-		bad = ss.inTurn(w, chains)
+		return ss.interleave(w, chains)
 	}
-	if bad != 0 {
-		return bad
-	}
-	ss.show(w, sc, choice)
-	return 0
+	return ss.inTurn(w, chains)
 }
 
 // show makes a world of a choice of locals.
 func (ss *Engine) show(w *worlds.World, sc *scene, choice [kraft.MaxReplicas]*local) {
-	w.Bag, w.Digests, w.Sizes = sc.bag, sc.digests, sc.sizes
+	w.Shared = sc.Shared
 	for n := range ss.who.IDs {
 		if n == ss.Silent {
 			continue

@@ -1,7 +1,6 @@
 package scenes
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/quorate/quorate/checker"
@@ -21,7 +20,7 @@ type Engine struct {
 	worlds   *worlds.Engine // one: a choice of what the scenes have left
 	list     []*scene
 	moves    int64
-	shown    *step.View
+	shown    step.View
 	spare    step.Hidden
 	Silent   int // the node without a trace that is judged by itself, -1 if there is none
 	silence  *silence
@@ -32,20 +31,14 @@ type Engine struct {
 // scene is the states that each node may be in, of which any choice agrees with all events
 // so far, and what they share.
 type scene struct {
-	bag     map[step.MessageID]*step.Letter
-	digests map[step.DigestKey]step.Noted
-	sizes   map[step.SizeOf]int64
-	nodes   [kraft.MaxReplicas]locals
+	step.Shared
+	nodes [kraft.MaxReplicas]locals
 }
 
-func (s *scene) clone() *scene {
-	c := *s
-	c.bag, c.digests, c.sizes = maps.Clone(s.bag), maps.Clone(s.digests), maps.Clone(s.sizes)
-	return &c
-}
+func (s *scene) clone() *scene { return &scene{s.Copy(), s.nodes} }
 
 func newScene(w *worlds.World, nodes int) *scene {
-	s := &scene{bag: w.Bag, digests: w.Digests, sizes: w.Sizes}
+	s := &scene{Shared: w.Shared}
 	for n := range nodes {
 		s.restart(w, n)
 	}
@@ -72,11 +65,8 @@ func (s *scene) size(nodes int) int {
 // asWorld shows a scene to what takes a world, with node n in one of its states. It is used
 // until the next call.
 func (ss *Engine) asWorld(s *scene, n int, l *local) *step.View {
-	if ss.shown == nil {
-		ss.shown = &step.View{}
-	}
-	w := ss.shown
-	w.Bag, w.Digests, w.Sizes = s.bag, s.digests, s.sizes
+	w := &ss.shown
+	w.Shared = s.Shared
 	w.Reading[n], w.Mute[n], w.Digestless[n] = l.reading, l.mute, l.digestless
 	return w
 }
@@ -93,6 +83,22 @@ func (a *trail) same(b *trail) bool {
 	return a.parked == b.parked && a.handled == b.handled && a.notes == b.notes && a.note == b.note && step.SameLetter(a.sent, b.sent)
 }
 
+// way is the states of a node that leave the same for others.
+type way struct {
+	trail
+	nodes locals
+}
+
+type ways []*way
+
+func (list *ways) add(t trail, l *local) {
+	i := slices.IndexFunc(*list, func(w *way) bool { return w.same(&t) })
+	if i < 0 {
+		i, *list = len(*list), append(*list, &way{trail: t})
+	}
+	(*list)[i].nodes.add(l)
+}
+
 // New goes on with scenes from the only world.
 func New(ws *worlds.Engine) *Engine {
 	ss := &Engine{who: ws.Who, step: ws.Step, queue: ws.Queue, budget: ws.Budget, worlds: ws, list: []*scene{newScene(ws.List[0], len(ws.Who.IDs))}}
@@ -107,7 +113,7 @@ func (ss *Engine) Take(n int) *worlds.Failure {
 	var next []*scene
 	for _, s := range ss.list {
 		list := []*scene{s}
-		if step.Receives(e) && s.bag[step.IDOf(e.Recv)] == nil {
+		if step.Receives(e) && s.Bag[step.IDOf(e.Recv)] == nil {
 			list = ss.withLetter(s, n)
 		}
 		for _, s := range list {
@@ -136,7 +142,7 @@ func (ss *Engine) Settle(int) {
 	if ss.queue.Pruning() {
 		for _, s := range ss.list {
 			w := ss.worlds.List[0]
-			w.Bag, w.Digests, w.Sizes = s.bag, s.digests, s.sizes
+			w.Shared = s.Shared
 			ss.worlds.Prune(w)
 		}
 	}
@@ -171,27 +177,12 @@ func (ss *Engine) withLetter(s *scene, n int) []*scene {
 	if ss.Silent == from {
 		return ss.believed(s, n)
 	}
-	type way struct {
-		letter *step.Letter
-		nodes  locals
-	}
-	var ways []*way
-	add := func(l *local, letter *step.Letter) {
-		for _, w := range ways {
-			if step.SameLetter(w.letter, letter) {
-				w.nodes.add(l)
-				return
-			}
-		}
-		w := &way{letter: letter}
-		w.nodes.add(l)
-		ways = append(ways, w)
-	}
+	var ways ways
 	received := func(l *local) {
 		at, _ := posted(l.sent, id)
 		gone := *l
 		gone.sent = slices.Delete(slices.Clone(l.sent), at, at+1)
-		add(&gone, l.sent[at].letter)
+		ways.add(trail{sent: l.sent[at].letter}, &gone)
 	}
 	to := ss.aimAt(s, from, n)
 	for _, l := range s.nodes[from].list {
@@ -207,7 +198,7 @@ func (ss *Engine) withLetter(s *scene, n int) []*scene {
 		if len(ways) > 1 || len(ss.list) > 1 {
 			c = s.clone()
 		}
-		c.nodes[from], c.bag[id] = w.nodes, w.letter
+		c.nodes[from], c.Bag[id] = w.nodes, w.sent
 		list = append(list, c)
 	}
 	return list
@@ -257,11 +248,7 @@ func (ss *Engine) nextMove() int64 {
 // stepApart takes an event of node n in all states that it may be in in one scene. What
 // they leave for others may differ: then there are several scenes.
 func (ss *Engine) stepApart(s *scene, n int, e *event.Event) []*scene {
-	type way struct {
-		trail
-		nodes locals
-	}
-	var ways []*way
+	var ways ways
 	to := &aim{e: e, epoch: ss.epochAt(e), inbox: ss.inbox(s, n), owed: ss.queue.Owed(n)}
 	to.ask()
 	order := ss.nextMove()
@@ -285,18 +272,7 @@ func (ss *Engine) stepApart(s *scene, n int, e *event.Event) []*scene {
 				if o.HasSent {
 					after.by.sent = append(after.by.sent, step.IDOf(&step.Sends(e)[0]))
 				}
-				t := ss.trailOf(s, n, &o, e, after)
-				var to *way
-				for _, k := range ways {
-					if k.same(&t) {
-						to = k
-					}
-				}
-				if to == nil {
-					to = &way{trail: t}
-					ways = append(ways, to)
-				}
-				to.nodes.add(after)
+				ways.add(ss.trailOf(s, n, &o, e, after), after)
 			}
 		})
 		if ss.budget.Exhausted {
@@ -339,11 +315,11 @@ func (ss *Engine) trailOf(s *scene, n int, o *step.Outcome, e *event.Event, afte
 		t.handled = !t.parked
 	}
 	if o.HasSent {
-		_, t.sent = ss.queue.Letter(ss.step, s.bag, n, o)
+		_, t.sent = ss.queue.Letter(ss.step, s.Bag, n, o)
 	}
-	if e.State.Has&event.HasDigest != 0 || e.Log != nil && !e.Log.NoDigest {
+	if _, given := step.DigestOf(e); given {
 		t.note = step.DigestKeyOf(&after.replica.Log)
-		_, known := s.digests[t.note]
+		_, known := s.Digests[t.note]
 		if t.notes = !known; known {
 			t.note = step.DigestKey{}
 		}
@@ -354,21 +330,18 @@ func (ss *Engine) trailOf(s *scene, n int, o *step.Outcome, e *event.Event, afte
 // leave puts what an event leaves for others where they look for it.
 func (ss *Engine) leave(s *scene, n int, e *event.Event, t *trail) {
 	if step.Receives(e) {
-		ss.queue.Handle(s.bag, n, t.parked)
+		ss.queue.Handle(s.Bag, n, t.parked)
 	}
 	if t.sent != nil {
 		m := &step.Sends(e)[0]
-		s.bag[step.IDOf(m)] = t.sent
+		s.Bag[step.IDOf(m)] = t.sent
 		if m.Kind == event.FetchSnapshot && m.Response && m.Size > 0 && m.Error == 0 {
-			s.sizes[step.SizeOf{Node: n, Inc: e.Inc, Name: m.Snapshot}] = m.Size
+			s.Sizes[step.SizeOf{Node: n, Inc: e.Inc, Name: m.Snapshot}] = m.Size
 		}
 	}
 	if t.notes {
-		digest := e.State.Digest
-		if e.State.Has&event.HasDigest == 0 {
-			digest = e.Log.Digest
-		}
-		s.digests[t.note] = step.Noted{Digest: digest, Node: ss.who.IDs[n], Line: ss.queue.Nodes[n].Source.Line()}
+		digest, _ := step.DigestOf(e)
+		s.Digests[t.note] = step.Noted{Digest: digest, Node: ss.who.IDs[n], Line: ss.queue.Nodes[n].Source.Line()}
 	}
 }
 
@@ -389,7 +362,7 @@ func (ss *Engine) sameScene(a, b *scene) bool {
 			return false
 		}
 	}
-	if !maps.EqualFunc(a.bag, b.bag, step.SameLetter) || !step.SameDigests(a.digests, b.digests) {
+	if !a.Same(&b.Shared) {
 		return false
 	}
 	for n := range ss.who.IDs {
@@ -416,7 +389,7 @@ func (ss *Engine) fold() {
 	ss.Represent()
 	for n := range ss.who.IDs {
 		for _, id := range s.nodes[n].list[0].used {
-			delete(s.bag, id)
+			delete(s.Bag, id)
 		}
 		s.restart(ss.worlds.List[0], n)
 	}
@@ -432,8 +405,10 @@ func (ss *Engine) Represent() {
 	}
 	if ss.Silent >= 0 && ss.silence.path == nil {
 		ss.show(ss.worlds.List[0], s, choice) // how it came about is not known yet
-	} else if ss.replay(ss.worlds.List[0], s, choice) != 0 {
+	} else if ss.replay(ss.worlds.List[0], choice) != 0 {
 		ss.Violates = true
+	} else {
+		ss.show(ss.worlds.List[0], s, choice)
 	}
 }
 
@@ -451,11 +426,10 @@ func (ss *Engine) stride(w *worlds.World, n int, hidden []step.Hidden, o *step.O
 		}
 	}
 	w.Reached |= o.Reached
-	var bad checker.Props
-	if !o.Stutter && !worlds.SendsOnly(o.Action) {
-		bad = ss.worlds.Move(w, n, o.Action, &o.Replica)
+	if o.Stutter || worlds.SendsOnly(o.Action) {
+		return 0
 	}
-	return bad
+	return ss.worlds.Move(w, n, o.Action, &o.Replica)
 }
 
 // Sent says whether what node n receives next has been sent in a scene.
@@ -464,12 +438,10 @@ func (ss *Engine) Sent(n int, _ bool) bool {
 	id := step.IDOf(want)
 	from := ss.who.Index(id.Sender())
 	for _, s := range ss.list {
-		for l := s.bag[id]; l != nil; l = l.Next {
-			if !id.Response || ss.step.IsSame(l, want) {
-				return true
-			}
+		if ss.step.WasSent(s.Bag, want) {
+			return true
 		}
-		if s.bag[id] != nil || from < 0 || !ss.queue.Unlogged[id] {
+		if s.Bag[id] != nil || from < 0 || !ss.queue.Unlogged[id] {
 			continue
 		}
 		if from == ss.Silent {

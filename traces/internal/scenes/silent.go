@@ -122,14 +122,14 @@ func (ss *Engine) believed(s *scene, n int) []*scene {
 		return nil
 	}
 	l.Assumed, l.Unread = false, false
-	if q := s.bag[step.IDOf(want).Other()]; q != nil && want.Response && want.Kind == event.BeginQuorumEpoch {
+	if q := s.Bag[step.IDOf(want).Other()]; q != nil && want.Response && want.Kind == event.BeginQuorumEpoch {
 		l.Read, l.Msg.Read = q.Read, q.Msg.Read
 	}
 	c := s
 	if len(ss.list) > 1 {
 		c = s.clone()
 	}
-	c.bag[step.IDOf(want)] = l
+	c.Bag[step.IDOf(want)] = l
 	return []*scene{c}
 }
 
@@ -187,7 +187,7 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 	for _, p := range ss.inbox(sc, n) {
 		sent := all.sent[p.id]
 		k := len(sent) - 1
-		for l := sc.bag[p.id]; l != p.letter; l = l.Next {
+		for l := sc.Bag[p.id]; l != p.letter; l = l.Next {
 			k-- // the latest is the first
 		}
 		if k >= 0 && sent[k].event <= events {
@@ -202,7 +202,7 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 	ss.asWorld(sc, n, l)
 	ss.budget.Tries = 0
 	first := &reach{r: l.replica, done: make(bits, (len(all.owed)+63)/64)}
-	seen := map[uint64][]*reach{}
+	seen := reaches{}
 	left := make([][]*reach, len(to.owed)+1) // by how much has been sent
 	count := func(s *reach) (k int) {
 		for i := range to.owed {
@@ -213,22 +213,10 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 		return k
 	}
 	add := func(at reach, step *step.Hidden) {
-		if ss.deadEnd(sc, &at, to) {
-			return
+		if kept := ss.keep(sc, to, seen, &at, step); kept != nil {
+			k := count(kept)
+			left[k] = append(left[k], kept)
 		}
-		key := replicaKey(at.r)
-		for _, w := range at.done {
-			key = (key ^ w) * 0x9e3779b97f4a7c15
-		}
-		for _, o := range seen[key] {
-			if o.leads(&at) {
-				return
-			}
-		}
-		kept := at.keep(step)
-		seen[key] = append(seen[key], kept)
-		k := count(kept)
-		left[k] = append(left[k], kept)
 	}
 	left[0] = []*reach{first}
 	furthest := -1
@@ -250,19 +238,11 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 			ss.budget.Exhausted = true
 			return nil
 		}
-		sending := func(from *reach, step *step.Hidden, m step.MessageID) reach {
-			at := s.after(from, step)
-			at.done, at.post, at.gap = s.done.with(all.index[m]), &m, 0
-			if !m.Response {
-				at.inc = m.Conn.Inc
-			}
-			return at
-		}
 		// What can be sent without a change of the node may as well be sent now.
 		free := false
-		ss.pay(sc, n, s, to, func(from *reach, last *step.Hidden, m *order.Owed, _ *step.Letter) bool {
+		ss.pay(sc, n, s, to, func(from *reach, last *step.Hidden, sent *post) bool {
 			if free = from == s && step.SameReplica(s.r, &last.After); free {
-				add(sending(from, last, m.ID), last)
+				add(s.after(from, last, sent), last)
 			}
 			return !free
 		})
@@ -270,11 +250,8 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 			continue
 		}
 		ss.onward(sc, n, s, to, func(from *reach, step *step.Hidden, sent *post) {
-			switch {
-			case sent != nil:
-				add(sending(from, step, sent.id), step)
-			case s.gap < ss.budget.Hidden:
-				add(s.after(from, step), step)
+			if sent != nil || s.gap < ss.budget.Hidden {
+				add(s.after(from, step, sent), step)
 			}
 		})
 	}

@@ -86,15 +86,16 @@ func (v *Verifier) attemptOne(w *View, n int, base *kraft.Replica, e *event.Even
 	v.Attempt(w, n, base, a, e, c)
 }
 
+// MayBe says whether an event within an incarnation can be an action at all.
+func MayBe(e *event.Event, a kraft.ActionID) bool {
+	return a.Handles() == Receives(e) && a != kraft.ActionCrash && a != kraft.ActionLoseDisk && a != kraft.ActionRestart && a != kraft.ActionAbandonSnapshot
+}
+
 // anything tries every action that an event without a name may be.
 func (v *Verifier) anything(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
 	least := Comparison{N: 1 << 30}
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
-		switch a {
-		case kraft.ActionCrash, kraft.ActionLoseDisk, kraft.ActionRestart, kraft.ActionAbandonSnapshot:
-			continue
-		}
-		if a.Handles() != Receives(e) {
+		if !MayBe(e, a) {
 			continue
 		}
 		try := Comparison{Verbose: c.Verbose}
@@ -104,18 +105,15 @@ func (v *Verifier) anything(w *View, n int, base *kraft.Replica, e *event.Event,
 		}
 	}
 	if !Receives(e) && len(Sends(e)) == 0 {
-		o := v.outcome()
-		*o = Outcome{Replica: *base, Stutter: true, Read: w.Reading[n]}
 		try := Comparison{Verbose: c.Verbose}
 		v.State(&try, base, &e.State)
 		v.logChange(&try, kraft.ActionAppend, base, base, e.Log)
 		v.durable(&try, kraft.ActionAppend, base, base, e.Durable)
 		v.digest(&try, w, n, base, base, e)
-		if try.N > 0 {
-			v.Outcomes = v.Outcomes[:len(v.Outcomes)-1]
-			if try.N < least.N {
-				least = try
-			}
+		if try.N == 0 {
+			*v.outcome() = Outcome{Replica: *base, Stutter: true, Read: w.Reading[n]}
+		} else if try.N < least.N {
+			least = try
 		}
 	}
 	*c = least
@@ -128,6 +126,13 @@ func (v *Verifier) outcome() *Outcome {
 		v.Outcomes = append(v.Outcomes, Outcome{})
 	}
 	return &v.Outcomes[len(v.Outcomes)-1]
+}
+
+// Precede puts hidden steps before the outcomes from one on.
+func (v *Verifier) Precede(from int, steps ...Hidden) {
+	for i := from; i < len(v.Outcomes); i++ {
+		v.Outcomes[i].Hidden = slices.Concat(steps, v.Outcomes[i].Hidden)
+	}
 }
 
 // Receives says whether an event handles a message of a replica.
@@ -145,31 +150,28 @@ func Sends(e *event.Event) []event.Message {
 
 // Attempt takes one action from base and compares everything.
 func (v *Verifier) Attempt(w *View, n int, base *kraft.Replica, a kraft.ActionID, e *event.Event, c *Comparison) {
-	switch a {
-	case kraft.ActionCrash, kraft.ActionLoseDisk:
-		c.Differ("action", "absent: a crash leaves no event, a new incarnation shows it", e.Action)
-		return
-	case kraft.ActionAbandonSnapshot:
-		c.Differ("action", "absent: what was received is forgotten without an event, the next one shows it", e.Action)
-		return
-	case kraft.ActionRestart:
-		c.Differ("action", "anything else: a restart begins an incarnation", e.Action)
-		return
-	}
 	switch {
+	case a == kraft.ActionCrash || a == kraft.ActionLoseDisk:
+		c.Differ("action", "absent: a crash leaves no event, a new incarnation shows it", e.Action)
+	case a == kraft.ActionAbandonSnapshot:
+		c.Differ("action", "absent: what was received is forgotten without an event, the next one shows it", e.Action)
+	case a == kraft.ActionRestart:
+		c.Differ("action", "anything else: a restart begins an incarnation", e.Action)
 	case a.Handles() && !Receives(e):
 		c.Differ("recv", "a message", "none")
-		return
-	case !a.Handles() && Receives(e):
+	case a.Handles():
+		v.handle(w, n, base, a, e, c)
+	case Receives(e):
 		c.Differ("recv", "none: "+a.String()+" handles no message", Describe(e.Recv))
-		return
 	case a == kraft.ActionFlush && v.Unsaid.Durable && e.Durable == nil && e.State.Has&event.HasFlushed == 0:
 		v.flushSomewhere(w, n, base, e, c)
-		return
-	case !a.Handles():
+	default:
 		v.attemptWith(w, n, base, a, nil, e, c)
-		return
 	}
+}
+
+// handle is attempt with each message that the event may have received.
+func (v *Verifier) handle(w *View, n int, base *kraft.Replica, a kraft.ActionID, e *event.Event, c *Comparison) {
 	l := w.Bag[IDOf(e.Recv)]
 	if l == nil {
 		c.Differ("recv", "a message that was sent and not handled yet", Describe(e.Recv))
@@ -408,16 +410,12 @@ func (v *Verifier) compare(c *Comparison, w *View, n int, base *kraft.Replica, o
 		if o.Action == kraft.ActionHandleFetchSnapshotRequest && m.Error == kraft.NoErrorCode {
 			sameSize(c, w, n, e, s)
 		}
-		read := int64(0)
-		if m.Kind == kraft.BeginQuorumEpoch {
-			if !m.Response && m.Read != 0 {
-				read = o.Read
-			} else if m.Response {
-				read = l.Read
-			}
+		if m.Kind == kraft.BeginQuorumEpoch && m.Response {
+			o.SentRead = l.Read
+		} else if m.Kind == kraft.BeginQuorumEpoch && m.Read != 0 {
+			o.SentRead = o.Read
 		}
-		o.SentRead = read
-		v.readNumber(c, "send.read", read, s, m.Response)
+		v.readNumber(c, "send.read", o.SentRead, s, m.Response)
 		id := IDOf(s)
 		if m.Response {
 			if id != IDOf(e.Recv).Other() {
@@ -448,11 +446,9 @@ func (v *Verifier) digest(c *Comparison, w *View, n int, base, now *kraft.Replic
 	if e.Log != nil && e.Log.NoDigest && (e.Log.Digest != 0 || e.Log.Reset == 0 && !w.Digestless[n]) {
 		c.Differ("log.digest", "one: only that of a log that began with a snapshot may be unknown", "unknown")
 	}
-	if inLog && inState {
-		if e.Log.Digest != e.State.Digest {
-			c.Digests++
-			c.Differ("digest", "", hex(e.State.Digest)+" in state, "+hex(e.Log.Digest)+" in log of the same event")
-		}
+	if inLog && inState && e.Log.Digest != e.State.Digest {
+		c.Digests++
+		c.Differ("digest", "", hex(e.State.Digest)+" in state, "+hex(e.Log.Digest)+" in log of the same event")
 	}
 	want, known := w.Digests[DigestKeyOf(&now.Log)]
 	if !known {
@@ -489,9 +485,7 @@ func (v *Verifier) restart(w *View, n int, base *kraft.Replica, e *event.Event, 
 	}
 	if steps := v.interrupted(base, e); len(steps) > 0 {
 		v.restartFrom(w, n, &steps[len(steps)-1].After, e, &Comparison{})
-		for i := was; i < len(v.Outcomes); i++ {
-			v.Outcomes[i].Hidden = append(slices.Clone(steps), v.Outcomes[i].Hidden...)
-		}
+		v.Precede(was, steps...)
 	}
 }
 
@@ -525,11 +519,8 @@ func (v *Verifier) restartFrom(w *View, n int, base *kraft.Replica, e *event.Eve
 		// a node with another disk is another replica.
 		lost := *base
 		if (was == 0 || v.AnyDisk) && v.Act(kraft.ActionLoseDisk, &lost, nil, kraft.Args{}) {
-			try := Comparison{Verbose: c.Verbose, N: before}
-			v.revive(&try, w, n, &lost, nil, e)
-			for i := was; i < len(v.Outcomes); i++ {
-				v.Outcomes[i].Hidden = []Hidden{{Action: kraft.ActionLoseDisk, After: lost}}
-			}
+			v.revive(&Comparison{}, w, n, &lost, nil, e)
+			v.Precede(was, Hidden{Action: kraft.ActionLoseDisk, After: lost})
 		}
 	}
 	if c.N = least.N; c.Verbose {

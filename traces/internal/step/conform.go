@@ -188,6 +188,17 @@ func (v *Verifier) IsSame(l *Letter, m *event.Message) bool {
 	return c.N == 0
 }
 
+// WasSent says whether a message is in a bag. A response that differs may be the one to a copy
+// of the request.
+func (v *Verifier) WasSent(bag map[MessageID]*Letter, m *event.Message) bool {
+	for l := bag[IDOf(m)]; l != nil; l = l.Next {
+		if !m.Response || v.IsSame(l, m) {
+			return true
+		}
+	}
+	return false
+}
+
 // runs compares records. Runs of the specification tell origins apart, those of a
 // trace do not, and may be split anywhere.
 func (v *Verifier) runs(c *Comparison, at, field string, want []kraft.Run, seen []event.Run) {
@@ -222,17 +233,6 @@ func (v *Verifier) runs(c *Comparison, at, field string, want []kraft.Run, seen 
 	}
 }
 
-// votedMatters says whether the vote of a replica is compared.
-func votedMatters(r *kraft.Replica) (Tolerated, bool) {
-	switch {
-	case r.Election.Leader == r.ID:
-		return LeaderForgetsVote, false
-	case r.Version&kraft.PreVote == 0 && r.Election.Leader != kraft.Nobody:
-		return OldFollowerNoVote, false
-	}
-	return "", true
-}
-
 // State compares the replica after the step with what was observed.
 func (v *Verifier) State(c *Comparison, r *kraft.Replica, s *event.State) {
 	if s.Has&event.HasRole != 0 {
@@ -245,13 +245,14 @@ func (v *Verifier) State(c *Comparison, r *kraft.Replica, s *event.State) {
 		Same(c, "state.leader", v.Who.Node(r.Election.Leader), s.Leader)
 	}
 	if s.Has&event.HasVoted != 0 {
-		if want := v.Who.Node(r.Election.Voted); want != s.Voted {
-			// Where it is not compared it may be gone, but not another.
-			if t, matters := votedMatters(r); matters || s.Voted != -1 {
-				Same(c, "state.voted", want, s.Voted)
-			} else {
-				v.Tolerate(t)
-			}
+		// Where it does not matter it may be gone, but not another.
+		switch gone := s.Voted == -1 && r.Election.Voted != kraft.Nobody; {
+		case gone && r.Election.Leader == r.ID:
+			v.Tolerate(LeaderForgetsVote)
+		case gone && r.Version&kraft.PreVote == 0 && r.Election.Leader != kraft.Nobody:
+			v.Tolerate(OldFollowerNoVote)
+		default:
+			Same(c, "state.voted", v.Who.Node(r.Election.Voted), s.Voted)
 		}
 	}
 	if s.Has&event.HasHighWatermark != 0 && !c.forgets {

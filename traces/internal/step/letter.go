@@ -81,9 +81,12 @@ type Noted struct {
 	Line   int64
 }
 
-// SameDigests says whether the same records have the same digests, whoever noted them.
-func SameDigests(a, b map[DigestKey]Noted) bool {
-	return maps.EqualFunc(a, b, func(x, y Noted) bool { return x.Digest == y.Digest })
+// DigestOf is the digest that an event gives of its log, if it gives one.
+func DigestOf(e *event.Event) (digest uint64, given bool) {
+	if e.State.Has&event.HasDigest == 0 && e.Log != nil {
+		return e.Log.Digest, !e.Log.NoDigest
+	}
+	return e.State.Digest, e.State.Has&event.HasDigest != 0
 }
 
 func DigestKeyOf(l *kraft.Log) DigestKey {
@@ -119,9 +122,25 @@ type View struct {
 	Mute [kraft.MaxReplicas]bool
 	// Digestless: the log began with a snapshot of which the process knows no digest.
 	Digestless [kraft.MaxReplicas]bool
-	Bag        map[MessageID]*Letter
-	Digests    map[DigestKey]Noted
-	Sizes      map[SizeOf]int64 // of snapshots, as processes said
+	Shared
+}
+
+// Shared is what events leave for later ones, of any node.
+type Shared struct {
+	Bag     map[MessageID]*Letter
+	Digests map[DigestKey]Noted
+	Sizes   map[SizeOf]int64 // of snapshots, as processes said
+}
+
+// Copy is one that can be changed.
+func (s *Shared) Copy() Shared {
+	return Shared{maps.Clone(s.Bag), maps.Clone(s.Digests), maps.Clone(s.Sizes)}
+}
+
+// Same says whether the same messages are there, and the same records have the same digests,
+// whoever noted them.
+func (s *Shared) Same(o *Shared) bool {
+	return maps.EqualFunc(s.Bag, o.Bag, SameLetter) && maps.EqualFunc(s.Digests, o.Digests, func(x, y Noted) bool { return x.Digest == y.Digest })
 }
 
 // SameReplica says whether two replicas are in the same state.

@@ -93,12 +93,9 @@ func (v *Verifier) abandoned(w *View, n int, base *kraft.Replica, e *event.Event
 	if !v.Act(kraft.ActionAbandonSnapshot, &after, nil, kraft.Args{}) {
 		return
 	}
-	step := Hidden{Action: kraft.ActionAbandonSnapshot, After: after}
 	was := len(v.Outcomes)
-	v.attemptOne(w, n, &step.After, e, &Comparison{})
-	for i := was; i < len(v.Outcomes); i++ {
-		v.Outcomes[i].Hidden = append([]Hidden{step}, v.Outcomes[i].Hidden...)
-	}
+	v.attemptOne(w, n, &after, e, &Comparison{})
+	v.Precede(was, Hidden{Action: kraft.ActionAbandonSnapshot, After: after})
 }
 
 // interrupted are the steps that a process may have taken, on disk, when it was killed

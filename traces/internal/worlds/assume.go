@@ -1,6 +1,8 @@
 package worlds
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/order"
@@ -65,15 +67,12 @@ func (ws *Engine) LetterOf(w *step.View, n, s int, e *event.Message) *step.Lette
 		}
 	}
 	if m.Response {
-		ok := false
-		for code, number := range step.ErrorCodes {
-			if number == e.Error {
-				m.Error, ok = kraft.Error(code), true
-			}
-		}
-		if m.Leader, _ = ws.Who.Spec(e.Leader); !ok || ws.Who.Node(m.Leader) != e.Leader {
+		code := slices.Index(step.ErrorCodes[:], e.Error)
+		leader, known := ws.Who.Spec(e.Leader)
+		if code < 0 || !known {
 			return nil
 		}
+		m.Error, m.Leader = kraft.Error(code), leader
 	}
 	m.Read = ws.Step.Round(w, l, e)
 	switch {

@@ -1,6 +1,7 @@
 package worlds
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -64,11 +65,7 @@ func (ws *Engine) Survey() error {
 		c.whole = c.whole && ws.Queue.Nodes[n].Source != nil
 	}
 	var err error
-	c.unsent, err = order.NeverSent(ws.Queue.Inputs, func(e *event.Event) {
-		if e.State.Has&event.HasLeader != 0 && e.State.Has&event.HasEpoch != 0 && e.State.Leader >= 0 {
-			ws.Queue.Leaders[e.State.Epoch] = e.State.Leader
-		}
-	})
+	c.unsent, err = order.NeverSent(ws.Queue.Inputs, ws.Queue.NoteLeader)
 	return err
 }
 
@@ -83,12 +80,11 @@ func (ws *Engine) Begin() (n int, wrong []step.Difference) {
 		}
 	}
 	slices.SortStableFunc(order, func(a, b int) int {
-		return int(min(1, max(-1, ws.Step.Begins[a].State.LogStart-ws.Step.Begins[b].State.LogStart)))
+		return cmp.Compare(ws.Step.Begins[a].State.LogStart, ws.Step.Begins[b].State.LogStart)
 	})
 	w := ws.List[0]
 	for i, n := range order {
-		var diff step.Comparison
-		diff.Verbose = true
+		diff := step.Comparison{Verbose: true}
 		ws.attached(n, order[:i], &diff)
 		if diff.N > 0 {
 			return n, diff.List
@@ -181,11 +177,11 @@ func (ws *Engine) attachElection(r *kraft.Replica, id int32, s *event.State, c *
 	}
 	r.Election = kraft.Election{Epoch: kraft.Epoch(s.Epoch), Leader: leader, Voted: voted}
 	r.Stored = r.Election
-	roles := map[string]kraft.Role{}
 	for role := kraft.Unattached; role < kraft.Down; role++ {
-		roles[role.String()] = role
+		if role.String() == s.Role { // one is: see Check
+			r.Role = role
+		}
 	}
-	r.Role = roles[s.Role] // known: see check
 	self, voter := leader == r.ID, ws.Who.MayVote(r)
 	good := true
 	switch r.Role {

@@ -11,32 +11,28 @@ import (
 // search looks for hidden steps of node n after which goal holds, fewest first.
 // goal is asked with a state and the steps to it; it says whether it holds, and
 // then all states that as few steps reach are asked too.
-func (ws *Engine) search(w *World, n, budget int, e *event.Event, goal func(r *kraft.Replica, steps []step.Hidden) bool) bool {
+func (ws *Engine) search(w *World, n, budget int, e *event.Event, goal func(r *kraft.Replica, steps []step.Hidden) bool) {
 	type state struct {
 		r     *kraft.Replica
 		steps []step.Hidden
 	}
 	level := []state{{r: &w.Replicas[n]}}
 	seen := []*kraft.Replica{level[0].r}
-	any := false
+	found := false
 	for depth := 0; ; depth++ {
-		found := false
 		for _, s := range level {
 			if goal(s.r, s.steps) {
 				found = true
 			}
 		}
-		any = any || found
 		if found && !ws.Exhaustive || depth == budget || len(level) == 0 {
-			return any
+			return
 		}
 		var next []state
 		for _, s := range level {
 			ws.successors(w, n, s.r, s.steps, e, func(a kraft.ActionID, recv *step.MessageID, after *kraft.Replica) {
-				for _, old := range seen {
-					if step.SameReplica(old, after) {
-						return
-					}
+				if slices.ContainsFunc(seen, func(old *kraft.Replica) bool { return step.SameReplica(old, after) }) {
+					return
 				}
 				steps := append(slices.Clip(slices.Clone(s.steps)), step.Hidden{Action: a, Recv: recv, After: *after, Reached: ws.Step.Ctx.Reached})
 				at := &steps[len(steps)-1].After
@@ -45,7 +41,7 @@ func (ws *Engine) search(w *World, n, budget int, e *event.Event, goal func(r *k
 			})
 			if ws.Budget.Tries > ws.Budget.MaxSearch {
 				ws.Budget.Exhausted = true
-				return any
+				return
 			}
 		}
 		level = next
@@ -67,15 +63,10 @@ func (ws *Engine) successors(w *World, n int, r *kraft.Replica, steps []step.Hid
 		return
 	}
 	for _, id := range ws.Addressed(w, n) {
-		if usedUp(id, steps) {
-			continue
-		}
 		m := &w.Bag[id].Msg
-		a := kraft.HandlerOf(m)
-		if !ws.Step.Free[n] && !ws.Step.Unsaid.Actions[a] {
-			continue
+		if a := kraft.HandlerOf(m); !usedUp(id, steps) && (ws.Step.Free[n] || ws.Step.Unsaid.Actions[a]) {
+			try(a, &id, m, kraft.Args{Park: a == kraft.ActionHandleFetchRequest})
 		}
-		try(a, &id, m, kraft.Args{Park: a == kraft.ActionHandleFetchRequest})
 	}
 }
 
@@ -92,12 +83,7 @@ func (ws *Engine) Addressed(w *World, n int) []step.MessageID {
 }
 
 func usedUp(id step.MessageID, steps []step.Hidden) bool {
-	for i := range steps {
-		if steps[i].Recv != nil && *steps[i].Recv == id {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(steps, func(s step.Hidden) bool { return s.Recv != nil && *s.Recv == id })
 }
 
 // applyHidden finds outcomes of an event after hidden steps.
@@ -109,9 +95,7 @@ func (ws *Engine) applyHidden(w *World, n int, e *event.Event) {
 		}
 		was := len(ws.Step.Outcomes)
 		ws.Step.Apply(&w.View, n, r, ws.Queue.NewInc(n), e, &step.Comparison{})
-		for i := was; i < len(ws.Step.Outcomes); i++ {
-			ws.Step.Outcomes[i].Hidden = append(slices.Clone(steps), ws.Step.Outcomes[i].Hidden...)
-		}
+		ws.Step.Precede(was, steps...)
 		return len(ws.Step.Outcomes) > was
 	})
 }

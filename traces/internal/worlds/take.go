@@ -1,8 +1,6 @@
 package worlds
 
 import (
-	"maps"
-
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
@@ -41,13 +39,9 @@ type Failure struct {
 // assumes the message, if it may.
 func (ws *Engine) Sent(n int, again bool) bool {
 	want := ws.Queue.Nodes[n].Event.Recv
-	id := step.IDOf(want)
 	for _, w := range ws.List {
-		for l := w.Bag[id]; l != nil; l = l.Next {
-			// A response that differs may be the one to a copy of the request.
-			if !id.Response || ws.Step.IsSame(l, want) {
-				return true
-			}
+		if ws.Step.WasSent(w.Bag, want) {
+			return true
 		}
 	}
 	return ws.assumed(n, want, again)
@@ -70,7 +64,7 @@ func (ws *Engine) Take(n int) *Failure {
 		}
 	}
 	var next []*World
-	var dead *World
+	var dead *Failure
 	hidden := ws.Exhaustive
 	if ws.Exhaustive && step.Receives(e) && ws.Queue.Unlogged[step.IDOf(e.Recv)] {
 		old = ws.withMessage(old, n)
@@ -89,7 +83,7 @@ func (ws *Engine) Take(n int) *Failure {
 			for i := range ws.Step.Outcomes {
 				to := w.Clone()
 				if bad := ws.commit(to, n, &ws.Step.Outcomes[i], e); bad != 0 {
-					to.bad, dead = bad, to
+					dead = &Failure{World: to, Bad: bad}
 					continue
 				}
 				next = ws.join(next, to)
@@ -102,7 +96,7 @@ func (ws *Engine) Take(n int) *Failure {
 	}
 	switch {
 	case len(next) == 0 && dead != nil && !ws.Budget.Exhausted:
-		return &Failure{World: dead, Bad: dead.bad}
+		return dead
 	case len(next) == 0:
 		return &Failure{}
 	case len(next) > ws.Budget.MaxWorlds:
@@ -166,7 +160,7 @@ func (ws *Engine) sameWorld(a, b *World) bool {
 		!a.ghost.Chosen.SameAs(&b.ghost.Chosen) || !a.ghost.ChosenIn.SameAs(&b.ghost.ChosenIn) || a.ghost.Starts != b.ghost.Starts {
 		return false
 	}
-	return maps.EqualFunc(a.Bag, b.Bag, step.SameLetter) && step.SameDigests(a.Digests, b.Digests)
+	return a.Same(&b.Shared)
 }
 
 // commit makes an outcome of an event the state of its world.
@@ -217,10 +211,8 @@ func (ws *Engine) commit(w *World, n int, o *step.Outcome, e *event.Event) check
 	if o.Action == kraft.ActionInstallSnapshot && e.Log != nil {
 		w.Digestless[n] = e.Log.NoDigest
 	}
-	if e.State.Has&event.HasDigest != 0 {
-		ws.note(w, n, e.State.Digest)
-	} else if e.Log != nil && !e.Log.NoDigest {
-		ws.note(w, n, e.Log.Digest)
+	if digest, given := step.DigestOf(e); given {
+		ws.note(w, n, digest)
 	}
 	return bad
 }

@@ -44,23 +44,22 @@ func (ws *Engine) Undecided(e *event.Event, count int, state func(i int) *kraft.
 	if ws.Queue.Stats.Undecided == nil {
 		ws.Queue.Stats.Undecided = map[string]int{}
 	}
-	first, some, other := state(0), false, false
-	for _, f := range tellers {
-		if e.State.Has&f.has != 0 {
-			continue
-		}
+	differ := func(same func(a, b *kraft.Replica) bool) bool {
 		for i := 1; i < count; i++ {
-			if !f.same(first, state(i)) {
-				ws.Queue.Stats.Undecided[f.name]++
-				some = true
-				break
+			if !same(state(0), state(i)) {
+				return true
 			}
 		}
+		return false
 	}
-	for i := 1; i < count && !some && !other; i++ {
-		other = !step.SameReplica(first, state(i))
+	some := false
+	for _, f := range tellers {
+		if e.State.Has&f.has == 0 && differ(f.same) {
+			ws.Queue.Stats.Undecided[f.name]++
+			some = true
+		}
 	}
-	if other {
+	if !some && differ(step.SameReplica) {
 		ws.Queue.Stats.Undecided[memoryOnly]++
 	}
 }

@@ -1,8 +1,6 @@
 package worlds
 
 import (
-	"maps"
-
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/internal/step"
@@ -15,14 +13,13 @@ type World struct {
 	ghost   kraft.Ghost
 	Hidden  [kraft.NumReplicaActions]int32
 	Reached checker.Props // the sometimes properties reached so far
-	bad     checker.Props // why the world ended
 	key     uint64        // see keyOf
 }
 
 func newWorld(m *step.Members) *World {
 	w := &World{
 		ghost: kraft.NewLargeGhost(),
-		View:  step.View{Bag: map[step.MessageID]*step.Letter{}, Digests: map[step.DigestKey]step.Noted{{}: {}}, Sizes: map[step.SizeOf]int64{}},
+		View:  step.View{Shared: step.Shared{Bag: map[step.MessageID]*step.Letter{}, Digests: map[step.DigestKey]step.Noted{{}: {}}, Sizes: map[step.SizeOf]int64{}}},
 	}
 	for i := range m.IDs {
 		w.Replicas[i] = m.Fresh(i)
@@ -40,7 +37,7 @@ func (w *World) link() {
 // Clone is a copy that can be changed.
 func (w *World) Clone() *World {
 	c := *w
-	c.Bag, c.Digests, c.Sizes = maps.Clone(w.Bag), maps.Clone(w.Digests), maps.Clone(w.Sizes)
+	c.Shared = w.Copy()
 	c.link()
 	return &c
 }
@@ -114,14 +111,11 @@ const (
 // Prune forgets what no later event can ask for: digests below what all replicas
 // have for good, and messages whose connection is gone at both ends.
 func (ws *Engine) Prune(w *World) {
-	committed := kraft.Unknown
+	committed, flushed := kraft.Unknown, w.Replicas[0].FlushedEnd()
 	for i := range ws.Who.IDs {
-		committed = max(committed, w.Replicas[i].HighWatermark)
+		committed, flushed = max(committed, w.Replicas[i].HighWatermark), min(flushed, w.Replicas[i].FlushedEnd())
 	}
-	floor := committed
-	for i := range ws.Who.IDs {
-		floor = min(floor, w.Replicas[i].FlushedEnd())
-	}
+	floor := min(committed, flushed)
 	for k := range w.Digests {
 		if k.End < floor && k.End > 0 {
 			delete(w.Digests, k)
