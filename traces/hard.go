@@ -74,10 +74,7 @@ func hardWithoutNode(run *Run, events []event.Event, length int, lost int32, cha
 			return nil, nil
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(left)) {
-		c.Events += len(left[id])
-		c.Inputs = append(c.Inputs, Events(fmt.Sprintf("node-%d", id), left[id]))
-	}
+	c.Inputs, c.Events = inputsOf(left)
 	return c, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -63,6 +64,15 @@ func File(path string) Input {
 // Events is an input from memory.
 func Events(name string, events []event.Event) Input {
 	return Input{Name: name, Open: func() (Source, error) { return &memory{Events: events}, nil }}
+}
+
+// inputsOf are the events of nodes as inputs, and how many they are.
+func inputsOf(byNode map[int32][]event.Event) (inputs []Input, events int) {
+	for _, id := range slices.Sorted(maps.Keys(byNode)) {
+		inputs = append(inputs, Events(fmt.Sprintf("node-%d", id), byNode[id]))
+		events += len(byNode[id])
+	}
+	return inputs, events
 }
 
 type memory = Memory[event.Event]
@@ -165,9 +175,8 @@ func Recordings(path string) ([]Recording, error) {
 		return nil, fmt.Errorf("%s: no file named node-*.ndjson or node-*.events, or these with .zst", path)
 	}
 	var list []Recording
-	for _, r := range byDir {
-		list = append(list, *r)
+	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
+		list = append(list, *byDir[dir])
 	}
-	slices.SortFunc(list, func(a, b Recording) int { return strings.Compare(a.Name, b.Name) })
 	return list, nil
 }

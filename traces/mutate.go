@@ -474,37 +474,21 @@ func (f *field) here(path string) bool {
 	return false
 }
 
-var stateFields = []struct {
-	name string
-	has  event.StateFields
-}{
-	{"Role", event.HasRole}, {"Epoch", event.HasEpoch}, {"Leader", event.HasLeader}, {"Voted", event.HasVoted}, {"HighWatermark", event.HasHighWatermark},
-	{"LogStart", event.HasLogStart}, {"LogEnd", event.HasLogEnd}, {"LastEpoch", event.HasLastEpoch}, {"Flushed", event.HasFlushed}, {"Digest", event.HasDigest},
-	{"Snapshot", event.HasSnapshot}, {"Fetching", event.HasFetching},
-}
+// mayChange says whether field i of a state is one to change, as it was observed: after Has, the
+// fields are in the order of their bits.
+func mayChange(s *event.State, i int) bool { return i > 0 && (s.Has&^event.HasVoters)>>(i-1)&1 == 1 }
 
 func (f *field) walk(v reflect.Value, path string) {
 	if f.path != "" {
 		return
 	}
-	join := func(name string) string {
-		if path == "" {
-			return name
-		}
-		return path + "." + name
-	}
 	switch v.Kind() {
 	case reflect.Struct:
-		if s, ok := v.Addr().Interface().(*event.State); ok {
-			for _, sf := range stateFields {
-				if s.Has&sf.has != 0 {
-					f.walk(v.FieldByName(sf.name), join(sf.name))
-				}
-			}
-			return
-		}
+		state, isState := v.Addr().Interface().(*event.State)
 		for i := range v.NumField() {
-			f.walk(v.Field(i), join(v.Type().Field(i).Name))
+			if !isState || mayChange(state, i) {
+				f.walk(v.Field(i), strings.TrimPrefix(path+"."+v.Type().Field(i).Name, "."))
+			}
 		}
 	case reflect.Pointer:
 		if f.here(path) {
@@ -562,12 +546,8 @@ var vocabulary = map[string][]string{
 
 // otherName is another word that may stand in the same place.
 func otherName(path, name string) string {
-	if path == "Action" {
-		for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
-			if a.String() == name {
-				return ((a + 1) % kraft.NumReplicaActions).String()
-			}
-		}
+	if a, ok := kraft.ActionNamed(name); ok && path == "Action" {
+		return ((a + 1) % kraft.NumReplicaActions).String()
 	}
 	for end, words := range vocabulary {
 		if i := slices.Index(words, name); i >= 0 && strings.HasSuffix(path, end) {

@@ -89,9 +89,6 @@ func (v *validator) about(n int) *Rejection {
 
 // mismatch reports an event that is no step in any world.
 func (v *validator) mismatch(n int) *Rejection {
-	if v.quiet {
-		return &Rejection{}
-	}
 	r := v.about(n)
 	e := &v.queue.Nodes[n].Event
 	v.step.Muted = true
@@ -165,22 +162,27 @@ func (v *validator) otherDigest(c *step.Comparison) string {
 		return "the event contradicts itself: the digests of its log in state and in log differ"
 	}
 	why := "the log has another digest than the same records had"
-	if s := v.who.Index(c.Seen.Node); s >= 0 && c.Seen.Line > 0 {
-		file, line := v.queue.Nodes[s].Input.At(c.Seen.Line)
-		why += fmt.Sprintf(" at node %d (%s:%d)", c.Seen.Node, short(file), line)
+	if at := v.place(c.Seen.Node, c.Seen.Line); at != "" {
+		why += fmt.Sprintf(" at node %d%s", c.Seen.Node, at)
 	}
 	return why
+}
+
+// place is file and line of an event of a node, in brackets; empty if there is none.
+func (v *validator) place(node int32, line int64) string {
+	n := v.who.Index(node)
+	if n < 0 || line <= 0 {
+		return ""
+	}
+	file, line := v.queue.Nodes[n].Input.At(line)
+	return fmt.Sprintf(" (%s:%d)", short(file), line)
 }
 
 // nearest tries all other actions.
 func (v *validator) nearest(w *worlds.World, n int, e *event.Event) []Near {
 	var list []Near
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
-		switch a {
-		case kraft.ActionCrash, kraft.ActionLoseDisk, kraft.ActionRestart, kraft.ActionAbandonSnapshot: // no event here can be one
-			continue
-		}
-		if a.String() == e.Action || a.Handles() != step.Receives(e) {
+		if a.String() == e.Action || !step.MayBe(e, a) {
 			continue
 		}
 		c := step.Comparison{Verbose: true}
@@ -204,9 +206,6 @@ func (v *validator) nearest(w *worlds.World, n int, e *event.Event) []Near {
 
 // violated reports a step of the specification after which a property fails.
 func (v *validator) violated(w *worlds.World, n int, bad checker.Props) *Rejection {
-	if v.quiet {
-		return &Rejection{}
-	}
 	r := v.about(n)
 	r.Properties = propertyNames(bad)
 	r.Before = ""
@@ -220,6 +219,8 @@ func (v *validator) violated(w *worlds.World, n int, bad checker.Props) *Rejecti
 // rejection reports why the next event of node n cannot be.
 func (v *validator) rejection(n int, f *worlds.Failure) *Rejection {
 	switch {
+	case v.quiet:
+		return &Rejection{}
 	case f.Bad != 0:
 		return v.violated(f.World, n, f.Bad)
 	case f.Ways > 0:
@@ -377,13 +378,8 @@ func (v *validator) unmatched(w *worlds.World, n int) unmatched {
 	if best.same {
 		like = "the same"
 	}
-	where := ""
-	if s := v.who.Index(from.By.Node); s >= 0 && from.By.Line > 0 {
-		file, line := v.queue.Nodes[s].Input.At(from.By.Line)
-		where = fmt.Sprintf(" (%s:%d)", short(file), line)
-	}
 	best.text = fmt.Sprintf("node %d sent correlation %d%s, %s %s %s on this connection, which nobody handled; the event names %d",
-		found.Sender(), found.Corr, where, like, m.Kind, step.Direction(m.Response), want.Corr)
+		found.Sender(), found.Corr, v.place(from.By.Node, from.By.Line), like, m.Kind, step.Direction(m.Response), want.Corr)
 	return best
 }
 
@@ -494,10 +490,7 @@ func (r *Rejection) Text() string {
 		}
 		add("%s node %d inc %d event %d %s %s (%s:%d)", label, p.Node, p.Inc, p.Seq, p.Action, p.What, short(p.File), p.Line)
 	}
-	if len(lines) > 20 {
-		lines = lines[:20]
-	}
-	return strings.Join(lines, "\n")
+	return strings.Join(lines[:min(20, len(lines))], "\n")
 }
 
 func textOf(d *Difference) string {

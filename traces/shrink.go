@@ -67,11 +67,10 @@ func Shrink(inputs []Input, opt Options, hidden, tries int, watch func(tries, le
 		ids := slices.Sorted(maps.Keys(s.all))
 		s.opt.Run = &Run{Voters: ids, PreVote: PreVote{All: true}}
 	}
-	out := &Shrunk{}
 	s.past()
-	for id, list := range s.all {
+	out := &Shrunk{Past: s.left()}
+	for _, list := range s.all {
 		out.Before += len(list)
-		out.Past += s.count(id)
 	}
 	if ok, err := s.try(); err != nil {
 		return nil, err
@@ -90,9 +89,7 @@ func Shrink(inputs []Input, opt Options, hidden, tries int, watch func(tries, le
 	if len(out.HiddenAt) > 0 {
 		out.Hidden = s.hidden
 	}
-	for _, list := range out.Events {
-		out.Left += len(list)
-	}
+	out.Left = s.left()
 	out.Tries, out.Rejection, out.Stopped = s.tries, s.found, s.stopped
 	return out, nil
 }
@@ -111,13 +108,22 @@ type shrinker struct {
 	kept    map[int32][]bool
 }
 
-func (s *shrinker) count(id int32) (n int) {
-	for _, kept := range s.kept[id] {
-		if kept {
-			n++
-		}
+// left is how many events are kept.
+func (s *shrinker) left() (n int) {
+	for id := range s.kept {
+		n += len(s.keptOf(id))
 	}
 	return n
+}
+
+// keptOf are the places of the events of a node that are kept.
+func (s *shrinker) keptOf(id int32) (events []int) {
+	for i, kept := range s.kept[id] {
+		if kept {
+			events = append(events, i)
+		}
+	}
+	return events
 }
 
 // past keeps what the rejected event depends on.
@@ -127,7 +133,9 @@ func (s *shrinker) past() {
 		at int
 	}
 	sent := map[step.MessageID]place{}
+	s.kept = map[int32][]bool{}
 	for id, list := range s.all {
+		s.kept[id] = make([]bool, len(list))
 		for i := range list {
 			for k := range list[i].Send {
 				if m := step.IDOf(&list[i].Send[k]); sent[m].id == 0 {
@@ -135,10 +143,6 @@ func (s *shrinker) past() {
 				}
 			}
 		}
-	}
-	s.kept = map[int32][]bool{}
-	for id, list := range s.all {
-		s.kept[id] = make([]bool, len(list))
 	}
 	var open []place
 	list := s.all[s.want.Node]
@@ -193,10 +197,7 @@ func (s *shrinker) events() (map[int32][]event.Event, []int32) {
 func (s *shrinker) try() (bool, error) {
 	s.tries++
 	events, at := s.events()
-	var inputs []Input
-	for _, id := range slices.Sorted(maps.Keys(events)) {
-		inputs = append(inputs, Events(fmt.Sprintf("node-%d", id), events[id]))
-	}
+	inputs, _ := inputsOf(events)
 	opt := s.opt
 	if len(at) > 0 {
 		opt.Hidden, opt.HiddenAt = s.hidden, at
@@ -227,23 +228,14 @@ func (s *shrinker) seqOf() (n int) {
 // sameReason says whether two rejections are of one kind: the guard that refuses, the
 // properties that do not hold, or the fields that differ.
 func sameReason(a, b *Rejection) bool {
-	fields := func(r *Rejection) (list []string) {
-		for _, d := range r.Differences {
-			list = append(list, d.Field)
-		}
-		return list
-	}
-	return a.Guard == b.Guard && slices.Equal(a.Properties, b.Properties) && slices.Equal(fields(a), fields(b))
+	sameField := func(x, y Difference) bool { return x.Field == y.Field }
+	return a.Guard == b.Guard && slices.Equal(a.Properties, b.Properties) && slices.EqualFunc(a.Differences, b.Differences, sameField)
 }
 
 // without tries to do without events of a node.
 func (s *shrinker) without(id int32, events []int) error {
 	if s.watch != nil && !s.stopped && s.tries < s.limit {
-		left := 0
-		for id := range s.all {
-			left += s.count(id)
-		}
-		s.stopped = !s.watch(s.tries, left)
+		s.stopped = !s.watch(s.tries, s.left())
 	}
 	if s.tries >= s.limit || s.stopped {
 		return nil
@@ -264,12 +256,7 @@ func (s *shrinker) without(id int32, events []int) error {
 // loseNodes tries to do without the traces of whole nodes.
 func (s *shrinker) loseNodes() error {
 	for _, id := range slices.Sorted(maps.Keys(s.all)) {
-		var events []int
-		for i, kept := range s.kept[id] {
-			if kept {
-				events = append(events, i)
-			}
-		}
+		events := s.keptOf(id)
 		if id == s.want.Node || len(events) == 0 || hiddenAtOnce(s.all, id) > s.hidden {
 			continue // more steps than are allowed might be between two of its messages
 		}

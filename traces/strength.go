@@ -1,6 +1,7 @@
 package traces
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -137,9 +138,4 @@ func (s *Strength) Text() string {
 	return b.String()
 }
 
-func orNone(list []string) string {
-	if len(list) == 0 {
-		return "none"
-	}
-	return strings.Join(list, ", ")
-}
+func orNone(list []string) string { return cmp.Or(strings.Join(list, ", "), "none") }
