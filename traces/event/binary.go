@@ -52,7 +52,6 @@ const (
 	msgPosition
 	msgBytes
 	msgSize
-	msgFlags = 1<<iota - 1
 )
 
 // Flags of a change of the log, and of what became durable.
@@ -97,9 +96,9 @@ func AppendBinary(dst []byte, e *Event) []byte {
 	flags |= flag(e.Attach != nil, hasAttach)
 	flags |= flag(e.Detach != nil, hasDetach)
 	dst = append(dst, byte(flags))
-	dst = putUint(dst, uint64(e.Inc))
-	dst = putUint(dst, uint64(e.Seq))
-	dst = putUint(dst, uint64(e.Step))
+	dst = binary.AppendUvarint(dst, uint64(e.Inc))
+	dst = binary.AppendUvarint(dst, uint64(e.Seq))
+	dst = binary.AppendUvarint(dst, uint64(e.Step))
 	dst = putText(dst, e.Action)
 	if flags&hasArgs != 0 {
 		dst = putArgs(dst, &e.Args)
@@ -108,7 +107,7 @@ func AppendBinary(dst []byte, e *Event) []byte {
 		dst = putMessage(dst, e.Recv)
 	}
 	if flags&hasSend != 0 {
-		dst = putUint(dst, uint64(len(e.Send)))
+		dst = binary.AppendUvarint(dst, uint64(len(e.Send)))
 		for i := range e.Send {
 			dst = putMessage(dst, &e.Send[i])
 		}
@@ -138,15 +137,7 @@ func flag(is bool, flag uint16) uint16 {
 	return 0
 }
 
-func putUint(dst []byte, v uint64) []byte {
-	for v >= 0x80 {
-		dst = append(dst, byte(v)|0x80)
-		v >>= 7
-	}
-	return append(dst, byte(v))
-}
-
-func putInt(dst []byte, v int64) []byte { return putUint(dst, uint64(v)<<1^uint64(v>>63)) }
+func putInt(dst []byte, v int64) []byte { return binary.AppendUvarint(dst, uint64(v)<<1^uint64(v>>63)) }
 
 func putIf(there bool, dst []byte, v int64) []byte {
 	if there {
@@ -165,7 +156,7 @@ func putSome(dst []byte, flags *uint16, flag uint16, v int64) []byte {
 }
 
 func putText(dst []byte, s string) []byte {
-	return append(putUint(dst, uint64(len(s))), s...)
+	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
 }
 
 func putSnapshot(dst []byte, id SnapshotID) []byte {
@@ -175,7 +166,7 @@ func putSnapshot(dst []byte, id SnapshotID) []byte {
 func putNode(dst []byte, n Node) []byte { return putText(putInt(dst, int64(n.ID)), n.Dir) }
 
 func putNodes(dst []byte, nodes []Node) []byte {
-	dst = putUint(dst, uint64(len(nodes)))
+	dst = binary.AppendUvarint(dst, uint64(len(nodes)))
 	for _, n := range nodes {
 		dst = putNode(dst, n)
 	}
@@ -183,7 +174,7 @@ func putNodes(dst []byte, nodes []Node) []byte {
 }
 
 func putIDs(dst []byte, ids []int32) []byte {
-	dst = putUint(dst, uint64(len(ids)))
+	dst = binary.AppendUvarint(dst, uint64(len(ids)))
 	for _, id := range ids {
 		dst = putInt(dst, int64(id))
 	}
@@ -191,7 +182,7 @@ func putIDs(dst []byte, ids []int32) []byte {
 }
 
 func putRuns(dst []byte, runs []Run) []byte {
-	dst = putUint(dst, uint64(len(runs)))
+	dst = binary.AppendUvarint(dst, uint64(len(runs)))
 	for i := range runs {
 		r := &runs[i]
 		dst = putInt(dst, int64(r.Epoch))
@@ -268,7 +259,7 @@ func putState(dst []byte, s *State) []byte {
 	if s.Snapshot == (SnapshotID{}) {
 		has &^= HasSnapshot
 	}
-	dst = putUint(dst, uint64(has))
+	dst = binary.AppendUvarint(dst, uint64(has))
 	if has&HasRole != 0 {
 		dst = putText(dst, s.Role)
 	}
@@ -340,7 +331,7 @@ func putAttach(dst []byte, a *Attach) []byte {
 	dst = putRuns(dst, a.Log)
 	if len(a.Snapshots) > 0 {
 		flags |= attachSnapshots
-		dst = putUint(dst, uint64(len(a.Snapshots)))
+		dst = binary.AppendUvarint(dst, uint64(len(a.Snapshots)))
 		for _, id := range a.Snapshots {
 			dst = putSnapshot(dst, id)
 		}
@@ -366,7 +357,7 @@ func putAttach(dst []byte, a *Attach) []byte {
 		}
 		dst = putInt(append(dst, change), l.EpochStart)
 		if len(l.Ends) > 0 {
-			dst = putUint(dst, uint64(len(l.Ends)))
+			dst = binary.AppendUvarint(dst, uint64(len(l.Ends)))
 			for _, e := range l.Ends {
 				dst = putInt(putInt(dst, int64(e.ID)), e.Offset)
 			}

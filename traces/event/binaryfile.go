@@ -225,7 +225,6 @@ type binaryReader struct {
 	start    int64
 	buf      []byte
 	dec      binaryDecoder
-	begun    bool
 	interned ndjson.Scanner
 }
 
@@ -242,14 +241,14 @@ func (r *binaryReader) head() error {
 	if err != nil {
 		return r.fault("%w", err)
 	}
-	r.at, r.end, r.node, r.begun = mapped.Head, max(end, mapped.Head), node, true
+	r.at, r.end, r.node = mapped.Head, max(end, mapped.Head), node
 	r.dec.names = &r.interned
 	return nil
 }
 
 // read reads the next event, io.EOF after the last.
 func (r *binaryReader) read(e *Event) error {
-	if !r.begun {
+	if r.at == 0 {
 		if err := r.head(); err != nil {
 			return err
 		}

@@ -33,6 +33,13 @@ func decode(s *scanner, line []byte, e *Event) error {
 	return err
 }
 
+// readNew reads an object into a new value.
+func readNew[T any](s *scanner, fields ndjson.Object[T]) *T {
+	v := new(T)
+	fields.Read(s, v)
+	return v
+}
+
 var eventFields = ndjson.Object[Event]{
 	ndjson.Must("v", func(s *scanner, _ *Event) { s.Version(Version) }),
 	ndjson.Must("node", func(s *scanner, e *Event) { readNode(s, &e.Node) }),
@@ -41,10 +48,7 @@ var eventFields = ndjson.Object[Event]{
 	ndjson.Must("step", func(s *scanner, e *Event) { e.Step = s.Natural() }),
 	ndjson.May("action", func(s *scanner, e *Event) { e.Action = s.Name() }),
 	ndjson.May("args", func(s *scanner, e *Event) { argsFields.Read(s, &e.Args) }),
-	ndjson.May("recv", func(s *scanner, e *Event) {
-		e.Recv = new(Message)
-		readMessage(s, e.Recv)
-	}),
+	ndjson.May("recv", func(s *scanner, e *Event) { e.Recv = readNew(s, messageFields) }),
 	ndjson.May("send", func(s *scanner, e *Event) { ndjson.Each(s, &e.Send, readMessage) }),
 	ndjson.May("state", func(s *scanner, e *Event) { e.State.Has = StateFields(stateFields.Read(s, &e.State)) }),
 	ndjson.May("log", func(s *scanner, e *Event) {
@@ -55,14 +59,8 @@ var eventFields = ndjson.Object[Event]{
 		e.Durable = &Durable{LogEnd: -1}
 		durableFields.Read(s, e.Durable)
 	}),
-	ndjson.May("attach", func(s *scanner, e *Event) {
-		e.Attach = new(Attach)
-		attachFields.Read(s, e.Attach)
-	}),
-	ndjson.May("detach", func(s *scanner, e *Event) {
-		e.Detach = new(Detach)
-		detachFields.Read(s, e.Detach)
-	}),
+	ndjson.May("attach", func(s *scanner, e *Event) { e.Attach = readNew(s, attachFields) }),
+	ndjson.May("detach", func(s *scanner, e *Event) { e.Detach = readNew(s, detachFields) }),
 }
 
 var nodeFields = ndjson.Object[Node]{
@@ -79,10 +77,7 @@ var argsFields = ndjson.Object[Args]{
 	ndjson.May("park", func(s *scanner, a *Args) { a.Park = s.Bool() }),
 	ndjson.May("read", func(s *scanner, a *Args) { a.Read = s.Natural() }),
 	ndjson.May("snapshot", func(s *scanner, a *Args) { readSnapshot(s, &a.Snapshot) }),
-	ndjson.May("voter", func(s *scanner, a *Args) {
-		a.Voter = new(Node)
-		readNode(s, a.Voter)
-	}),
+	ndjson.May("voter", func(s *scanner, a *Args) { a.Voter = readNew(s, nodeFields) }),
 }
 
 var messageFields = ndjson.Object[Message]{
@@ -100,10 +95,7 @@ var messageFields = ndjson.Object[Message]{
 	ndjson.May("offset", func(s *scanner, m *Message) { m.Offset = s.Int(-1, math.MaxInt64) }),
 	ndjson.May("lastEpoch", func(s *scanner, m *Message) { m.LastEpoch = s.Int32(-1) }),
 	ndjson.MustIf("hw", hasHighWatermark, func(s *scanner, m *Message) { m.HighWatermark = s.Int(-1, math.MaxInt64) }),
-	ndjson.May("diverging", func(s *scanner, m *Message) {
-		m.Diverging = new(EpochEnd)
-		epochEndFields.Read(s, m.Diverging)
-	}),
+	ndjson.May("diverging", func(s *scanner, m *Message) { m.Diverging = readNew(s, epochEndFields) }),
 	ndjson.May("records", func(s *scanner, m *Message) { ndjson.Each(s, &m.Records, readRun) }),
 	ndjson.May("read", func(s *scanner, m *Message) { m.Read = s.Natural() }),
 	ndjson.May("snapshot", func(s *scanner, m *Message) { readSnapshot(s, &m.Snapshot) }),
@@ -197,10 +189,7 @@ var attachFields = ndjson.Object[Attach]{
 	ndjson.May("fetchingSize", func(s *scanner, a *Attach) { a.FetchingSize = s.Natural() }),
 	ndjson.May("granted", func(s *scanner, a *Attach) { ndjson.Each(s, &a.Granted, readID) }),
 	ndjson.May("fetched", func(s *scanner, a *Attach) { a.Fetched = s.Bool() }),
-	ndjson.May("leading", func(s *scanner, a *Attach) {
-		a.Leading = new(Leading)
-		leadingFields.Read(s, a.Leading)
-	}),
+	ndjson.May("leading", func(s *scanner, a *Attach) { a.Leading = readNew(s, leadingFields) }),
 }
 
 var leadingFields = ndjson.Object[Leading]{

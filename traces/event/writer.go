@@ -38,22 +38,22 @@ func NewWriter(w io.Writer, node Node) *Writer {
 // Create makes a new file for the events of a node, in the form that its name says: binary
 // if it ends in [BinaryExt]. It refuses a file that exists.
 func Create(path string, node Node) (*Writer, error) {
+	w := writerOf(path, node)
+	var err error
 	if strings.HasSuffix(path, BinaryExt) {
-		bin, err := createBinary(path, os.O_EXCL, node)
-		if err != nil {
-			return nil, err
-		}
-		w := NewWriter(nil, node)
-		w.name, w.bin = path, bin
-		return w, nil
+		w.bin, err = createBinary(path, os.O_EXCL, node)
+	} else {
+		w.w, err = os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	}
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
 		return nil, err
 	}
-	w := NewWriter(f, node)
-	w.name = path
 	return w, nil
+}
+
+// writerOf is the writer of a file that is still to be opened.
+func writerOf(path string, node Node) *Writer {
+	return &Writer{name: path, seq: sequence{node: node, known: true}}
 }
 
 // OpenAppend opens the file of a node for one more incarnation, and makes it if
@@ -70,8 +70,8 @@ func OpenAppend(path string, node Node) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := NewWriter(f, node)
-	w.name = path
+	w := writerOf(path, node)
+	w.w = f
 	if err := w.resume(f); err != nil {
 		f.Close()
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -80,8 +80,7 @@ func OpenAppend(path string, node Node) (*Writer, error) {
 }
 
 func appendBinary(path string, node Node) (*Writer, error) {
-	w := NewWriter(nil, node)
-	w.name = path
+	w := writerOf(path, node)
 	var last Event
 	var found bool
 	var err error

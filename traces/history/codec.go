@@ -8,7 +8,12 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-var outcomes = [...]string{linear.Known: "ok", linear.Unknown: "unknown", linear.Failed: "fail"}
+// Names in a file.
+var (
+	outcomes      = [...]string{linear.Known: "ok", linear.Unknown: "unknown", linear.Failed: "fail"}
+	keyValueKinds = [...]string{linear.Get: "get", linear.Put: "put", linear.Delete: "delete", linear.CompareAndSet: "compare-and-set"}
+	registryKinds = [...]string{linear.Register: "register", linear.Latest: "latest", linear.ByID: "by-id", linear.DeleteVersions: "delete"}
+)
 
 func appendHeader(dst []byte, h *Header) []byte {
 	dst = append(dst, `{"v":1,"type":"history","run":`...)
@@ -234,11 +239,11 @@ func (l *line) object() linear.ObjectOp {
 	switch l.of {
 	case KeyValue:
 		in := &linear.KeyValueOp{Value: l.op.Value, Old: l.old, There: l.kind == "get" && l.has("value") || l.set}
-		in.Kind = map[string]linear.KeyValueKind{"get": linear.Get, "put": linear.Put, "delete": linear.Delete, "compare-and-set": linear.CompareAndSet}[l.kind]
+		in.Kind = linear.KeyValueKind(slices.Index(keyValueKinds[:], l.kind))
 		op.Key, op.Input, op.Reads = l.key, in, in.Kind == linear.Get
 	case Registry:
 		in := &linear.RegistryOp{Subject: l.subject, Schema: l.schema, ID: l.id, Version: l.version, Permanent: l.permanent}
-		in.Kind = map[string]linear.RegistryKind{"register": linear.Register, "latest": linear.Latest, "by-id": linear.ByID, "delete": linear.DeleteVersions}[l.kind]
+		in.Kind = linear.RegistryKind(slices.Index(registryKinds[:], l.kind))
 		op.Input, op.Reads = in, in.Kind == linear.Latest || in.Kind == linear.ByID
 	case ClusterID:
 		in := &linear.ClusterIDOp{Set: l.kind == "take", ID: l.cluster}

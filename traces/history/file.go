@@ -95,19 +95,24 @@ func Create(path string, h Header) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	var out io.Writer = f
-	files := []io.Closer{f}
-	if strings.HasSuffix(path, ".zst") {
-		z, err := zstd.NewWriter(f)
-		if err != nil {
-			f.Close()
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
-		out, files = z, []io.Closer{z, f}
+	w, err := writerOf(f)
+	if err == nil {
+		w.write(appendHeader(nil, &h))
 	}
-	w := NewWriter(out, h)
-	w.close = files
-	return w, nil
+	return w, err
+}
+
+// writerOf writes to a file, compressed if its name ends in .zst, and closes it at the end.
+func writerOf(f *os.File, opts ...zstd.EOption) (*Writer, error) {
+	if !strings.HasSuffix(f.Name(), ".zst") {
+		return &Writer{buf: bufio.NewWriterSize(f, 1<<16), close: []io.Closer{f}}, nil
+	}
+	z, err := zstd.NewWriter(f, opts...)
+	if err != nil {
+		f.Close()
+		return nil, fmt.Errorf("%s: %w", f.Name(), err)
+	}
+	return &Writer{buf: bufio.NewWriterSize(z, 1<<16), close: []io.Closer{z, f}}, nil
 }
 
 // NewWriter writes a history to w, and its header at once.
@@ -156,9 +161,7 @@ func (w *Writer) Close() error {
 		w.fail(w.buf.Flush())
 	}
 	for _, c := range w.close {
-		if err := c.Close(); err != nil {
-			w.fail(err)
-		}
+		w.fail(c.Close())
 	}
 	err := w.err
 	w.fail(os.ErrClosed)

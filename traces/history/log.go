@@ -1,14 +1,12 @@
 package history
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -27,32 +25,21 @@ type logLine struct {
 
 // WriteLog writes a committed log, compressed if the name ends in .zst. It does not
 // overwrite a file.
-func WriteLog(path string, log []Record) (err error) {
+func WriteLog(path string, log []Record) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	w := bufio.NewWriter(f)
-	var out io.Writer = w
-	if strings.HasSuffix(path, ".zst") {
-		z, err := zstd.NewWriter(w, zstd.WithEncoderConcurrency(1))
-		if err != nil {
-			return err
-		}
-		out = z
-		defer func() { err = errors.Join(err, z.Close(), w.Flush()) }()
-	} else {
-		defer func() { err = errors.Join(err, w.Flush()) }()
+	w, err := writerOf(f, zstd.WithEncoderConcurrency(1))
+	if err != nil {
+		return err
 	}
-	enc := json.NewEncoder(out)
+	enc := json.NewEncoder(w.buf)
 	enc.SetEscapeHTML(false)
 	for _, r := range log {
-		if err := enc.Encode(logLine(r)); err != nil {
-			return fmt.Errorf("%s: %w", path, err)
-		}
+		w.fail(enc.Encode(logLine(r)))
 	}
-	return nil
+	return w.Close()
 }
 
 // ReadLog reads what WriteLog wrote. Errors name file, line and byte. A log without

@@ -171,9 +171,9 @@ func (h *Objects) Write(w io.Writer) error {
 func kindOf(op *linear.ObjectOp) string {
 	switch in := op.Input.(type) {
 	case *linear.KeyValueOp:
-		return [...]string{linear.Get: "get", linear.Put: "put", linear.Delete: "delete", linear.CompareAndSet: "compare-and-set"}[in.Kind]
+		return keyValueKinds[in.Kind]
 	case *linear.RegistryOp:
-		return [...]string{linear.Register: "register", linear.Latest: "latest", linear.ByID: "by-id", linear.DeleteVersions: "delete"}[in.Kind]
+		return registryKinds[in.Kind]
 	default:
 		if in.(*linear.ClusterIDOp).Set {
 			return "take"

@@ -1,6 +1,7 @@
 package mapped
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"os"
@@ -154,15 +155,9 @@ func (m *File) unmap(b *[]byte) error {
 
 // Close cuts the file to what was stored, size bytes, and closes it.
 func (m *File) Close(size int64) error {
-	err := m.unmap(&m.win)
-	if headErr := m.unmap(&m.head); err == nil {
-		err = headErr
-	}
+	err := cmp.Or(m.unmap(&m.win), m.unmap(&m.head))
 	if err == nil {
 		err = m.f.Truncate(size)
 	}
-	if closeErr := m.f.Close(); err == nil {
-		err = closeErr
-	}
-	return err
+	return cmp.Or(err, m.f.Close())
 }

@@ -57,19 +57,14 @@ func (v Value) String() string {
 
 var brackets = map[Kind][2]string{List: {"(", ")"}, Vector: {"[", "]"}, Set: {"#{", "}"}, Map: {"{", "}"}}
 
+var escapes = strings.NewReplacer(`"`, `\"`, `\`, `\\`)
+
 func (v *Value) write(b *strings.Builder) {
 	switch v.Kind {
 	case Nil:
 		b.WriteString("nil")
 	case String:
-		b.WriteByte('"')
-		for _, r := range v.Text {
-			if r == '"' || r == '\\' {
-				b.WriteByte('\\')
-			}
-			b.WriteRune(r)
-		}
-		b.WriteByte('"')
+		b.WriteString(`"` + escapes.Replace(v.Text) + `"`)
 	case List, Vector, Set, Map:
 		b.WriteString(brackets[v.Kind][0])
 		for i := range v.Items {
