@@ -274,7 +274,7 @@ func RunFlushes(ctx context.Context, root string, list []FlushResult, o Options,
 
 func (r *FlushResult) run(ctx context.Context, m *mutant, o Options) error {
 	if r.Tests != "" {
-		if err := r.test(ctx, m, path.Dir(r.File), r.Tests); err != nil {
+		if err := m.test(ctx, &r.Report, path.Dir(r.File), r.Tests); err != nil {
 			return err
 		}
 	}
@@ -289,15 +289,7 @@ func (r *FlushResult) run(ctx context.Context, m *mutant, o Options) error {
 		}
 	}
 	if r.Machine != "" {
-		return r.test(ctx, m, judge, "^"+r.Machine+"$")
+		return m.test(ctx, &r.Report, judge, "^"+r.Machine+"$")
 	}
 	return nil
-}
-
-func (r *FlushResult) test(ctx context.Context, m *mutant, pkg, pattern string) error {
-	f, err := m.test(ctx, pkg, pattern)
-	if f != nil {
-		r.Note(f.By, 0, f.What)
-	}
-	return err
 }

@@ -216,21 +216,20 @@ func (m *mutant) seeds(ctx context.Context, test string, seeds, more int) (*Repo
 
 var failure = regexp.MustCompile(`--- FAIL: (\w+)`)
 
-// test runs tests until one fails, and says which.
-func (m *mutant) test(ctx context.Context, pkg, pattern string) (*Finding, error) {
+// test runs tests until one fails, and notes which.
+func (m *mutant) test(ctx context.Context, r *Report, pkg, pattern string) error {
 	out, passed, ended, err := m.run(ctx, pkg, "-test.failfast", "-test.short", "-test.run", pattern)
-	switch {
-	case err != nil:
-		return nil, err
-	case passed:
-		return nil, nil
+	switch f := failure.FindStringSubmatch(out); {
+	case err != nil || passed:
+		return err
 	case !ended:
-		return &Finding{By: Tests, What: fmt.Sprintf("no end within %v", m.timeout)}, nil
+		r.Note(Tests, 0, fmt.Sprintf("no end within %v", m.timeout))
+	case f != nil:
+		r.Note(Tests, 0, f[1])
+	default:
+		return fmt.Errorf("%s: a test failed, and none says so:\n%s", pkg, out)
 	}
-	if f := failure.FindStringSubmatch(out); f != nil {
-		return &Finding{By: Tests, What: f[1]}, nil
-	}
-	return nil, fmt.Errorf("%s: a test failed, and none says so:\n%s", pkg, out)
+	return nil
 }
 
 // walker is the package whose test walks along the state graphs of models.
@@ -309,10 +308,7 @@ func (r *CoreResult) run(ctx context.Context, m *mutant, o Options) error {
 		}
 		r.Report = *report
 	}
-	f, err := m.test(ctx, r.pkg(), ".")
-	if f != nil {
-		r.Note(f.By, 0, f.What)
-	}
+	err := m.test(ctx, &r.Report, r.pkg(), ".")
 	if err != nil || !o.Walk || r.pkg() != "impl/core" {
 		return err
 	}
@@ -373,16 +369,13 @@ func CleanTests(ctx context.Context, root string, o Options) (*Report, error) {
 	}
 	report := &Report{}
 	return report, o.use(ctx, root, nil, Core, func(b *Build, o Options) error {
-		errs, found := make([]error, len(b.packages)), make([]*Finding, len(b.packages))
+		errs, found := make([]error, len(b.packages)), make([]Report, len(b.packages))
 		each(o.Workers, len(b.packages), func(i int) {
 			if pattern := patterns[b.packages[i]]; pattern != "" {
-				errs[i] = b.with("", o, func(m *mutant) (err error) {
-					found[i], err = m.test(ctx, b.packages[i], pattern)
-					return err
-				})
+				errs[i] = b.with("", o, func(m *mutant) error { return m.test(ctx, &found[i], b.packages[i], pattern) })
 			}
 		}, func(i int) {
-			if f := found[i]; f != nil {
+			if f := found[i].By(Tests); f != nil {
 				report.Note(f.By, 0, b.packages[i]+" "+f.What)
 			}
 		})

@@ -343,7 +343,7 @@ func (g *Graph) finish(e Edge, s State, at []waiting) {
 // Text says what an edge does.
 func (g *Graph) Text(e *Edge) string {
 	instance := func(s *Step) checker.Instance {
-		return checker.Instance{Action: checker.ActionID(s.Action), Args: packed(s.Args)}
+		return checker.Instance{Action: checker.ActionID(s.Action), Args: kraft.Pack(s.Args)}
 	}
 	who := "network"
 	if e.Replica >= 0 {
@@ -361,13 +361,4 @@ func (g *Graph) Text(e *Edge) string {
 		text += "; " + g.info.Processes[l.Replica] + ": " + g.info.FormatStep(int(l.Replica), instance(l.Step))
 	}
 	return text
-}
-
-// packed is how a step has its parameters.
-func packed(a kraft.Args) uint32 {
-	p := uint32(a.Dst) | uint32(a.Keep)<<8 | uint32(a.Count)<<16 | uint32(a.Size)<<27
-	if a.Park {
-		p |= 1 << 31
-	}
-	return p
 }

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/quorate/quorate/spec/bootstrap"
@@ -78,10 +79,7 @@ func (v *validator) metaText(s *state, m clusterid.Meta) string {
 	}
 	name := ""
 	if m.Dir > 0 {
-		name = s.names[m.Dir-1]
-	}
-	if name == "" && m.Dir > 0 {
-		name = "a new one"
+		name = cmp.Or(s.names[m.Dir-1], "a new one")
 	}
 	return form + " cluster " + show(v.clusterName(m.ID)) + " directory " + show(name)
 }

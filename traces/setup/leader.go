@@ -57,24 +57,17 @@ func (v *validator) activate(_ *node, s *state, e *event.Event) {
 		s.stopped = true
 		return
 	}
-	writes, aborts := w.Writes == 1, w.Aborts == 1
-	total := int(w.Aborts)
-	var file event.File
-	if e.Writes != nil {
-		file = *e.Writes
-	}
+	writes, total := w.Writes == 1, int(w.Aborts)
+	s.rest, s.resting, s.writes = 0, false, *cmp.Or(e.Writes, &event.File{})
 	if writes {
-		if total += file.Records; v.boot.Transactions {
+		s.rest = s.writes.Records - 1 // metadata.version
+		if total += s.writes.Records; v.boot.Transactions {
 			total += 2
 		}
 	}
-	agree(e.Action, "fatal", w.Phase == bootstrap.Fatal, false, "writes", writes, e.Writes != nil, "aborts", aborts, e.Aborts, "total", total, e.Total)
+	agree(e.Action, "fatal", w.Phase == bootstrap.Fatal, false, "writes", writes, e.Writes != nil, "aborts", w.Aborts == 1, e.Aborts, "total", total, e.Total)
 	if writes {
 		v.written(s, w, e, source)
-	}
-	s.rest, s.resting, s.writes = 0, false, file
-	if writes {
-		s.rest = file.Records - 1 // metadata.version
 	}
 	s.take(w.Controller)
 	v.image(s, w, e)
@@ -157,7 +150,7 @@ func (v *validator) appendChunk(_ *node, s *state, e *event.Event) {
 			s.rest -= max(one.Count, 1)
 			need(s.rest >= 0, "more records are handed over than the bootstrap has")
 		default:
-			take(kindOf(one.Kind), record{})
+			take(kinds[one.Kind], record{})
 		}
 		// The specification has one record in the place of the rest, which may be none.
 		if one.Kind == event.MetaVersion {

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -13,28 +14,20 @@ import (
 
 // begin is the start of the state machine.
 func (v *validator) begin(_ *node, s *state, e *event.Event) {
-	found := s.snapshot
-	if e.Snap != nil {
-		if s.n.Stage == clusterid.Down && found == 0 { // nothing was recorded of the process before
-			s.snapshot, found = e.Snap.End, e.Snap.End
+	if e.Snap == nil {
+		agree(e.Action, "snapshot", s.snapshot, 0)
+	} else {
+		if s.n.Stage == clusterid.Down && s.snapshot == 0 { // nothing was recorded of the process before
+			s.snapshot = e.Snap.End
 		}
-		if e.Snap.End > found { // installed since, or in the process before
-			s.snapshot, s.loaded, found = e.Snap.End, e.Snap.End, e.Snap.End
+		if e.Snap.End > s.snapshot { // installed since, or in the process before
+			s.snapshot, s.loaded = e.Snap.End, e.Snap.End
 			s.base, s.baseIDs = bootstrap.Image{}, clusterid.Image{}
 		}
-		agree(e.Action, "snapshot", found, e.Snap.End)
+		agree(e.Action, "snapshot", s.snapshot, e.Snap.End)
 		if s.base == (bootstrap.Image{}) {
-			var id clusterid.ID
-			if e.Image != nil {
-				id = v.cluster(e.Image.Cluster)
-			}
-			if s.base, s.baseIDs = v.snapshotAt(e.Snap.End, id); s.base == (bootstrap.Image{}) && e.Image != nil {
-				s.base.Version = v.ofLevel(e.Image.Level)
-				s.base.Rest = s.base.Version
-			}
+			v.load(s, *cmp.Or(e.Image, &event.Image{}))
 		}
-	} else if found > 0 {
-		agree(e.Action, "snapshot", found, 0)
 	}
 	v.files(s, e)
 	if len(s.dirs) == 0 || s.c.Meta == 0 {
@@ -54,6 +47,15 @@ func (v *validator) begin(_ *node, s *state, e *event.Event) {
 	v.rightID(s, e)
 }
 
+// load makes what the latest snapshot holds the base of the log: by what all nodes have told, or
+// else by the image that a machine has of it.
+func (v *validator) load(s *state, m event.Image) {
+	if s.base, s.baseIDs = v.snapshotAt(s.snapshot, v.cluster(m.Cluster)); s.base == (bootstrap.Image{}) {
+		s.base.Version = v.ofLevel(m.Level)
+		s.base.Rest = s.base.Version
+	}
+}
+
 // files holds the bootstrap files against those that the specification knows.
 func (v *validator) files(s *state, e *event.Event) {
 	switch {
@@ -70,17 +72,15 @@ func (v *validator) files(s *state, e *event.Event) {
 	case e.Zero == nil && s.snapshot == 0:
 		s.zeroKnown = true
 	}
-	legacy := bootstrap.NoContent
-	if e.Legacy != nil {
-		switch {
-		case e.Legacy.Unusable:
-			legacy = bootstrap.Ancient
-		case e.Legacy.Records > 0:
-			legacy = v.content(*e.Legacy)
-		}
+	switch {
+	case e.Legacy != nil && e.Legacy.Unusable:
+		s.c.Legacy = bootstrap.Ancient
+	case e.Legacy != nil && e.Legacy.Records > 0:
+		s.c.Legacy = v.content(*e.Legacy)
+	default:
+		s.c.Legacy = bootstrap.NoContent
 	}
-	s.c.Legacy = legacy
-	s.legacyKnown = e.Legacy == nil || legacy != bootstrap.NoContent
+	s.legacyKnown = e.Legacy == nil || s.c.Legacy != bootstrap.NoContent
 }
 
 func (v *validator) fileText(f event.File) string {
@@ -96,9 +96,8 @@ func (v *validator) replay(n *node, s *state, e *event.Event) {
 		agree(e.Action, "base", fmt.Sprintf("at least %d", s.loaded), e.Base)
 	}
 	v.tie(n, e, e.End)
-	if n.replica.tied(e.Inc, e.After) && !n.replica.holds(e.Base, e.End, e.Epoch) {
-		panic(because("the log of the replica has no records of epoch %d from offset %d to %d", e.Epoch, e.Base, e.End))
-	}
+	need(!n.replica.tied(e.Inc, e.After) || n.replica.holds(e.Base, e.End, e.Epoch),
+		"the log of the replica has no records of epoch %d from offset %d to %d", e.Epoch, e.Base, e.End)
 	w := s.controller()
 	if e.Base > s.loaded && s.loaded > 0 {
 		w.others(earlier)
@@ -106,9 +105,7 @@ func (v *validator) replay(n *node, s *state, e *event.Event) {
 	leads := s.claimed > 0 && e.Epoch == s.claimed
 	for _, one := range v.batch(s, e) {
 		if leads {
-			if s.handed == len(s.log) || !one.same(s.log[s.handed]) {
-				panic(because("a record of its own epoch is applied that this leader has not handed over: %s", one.text))
-			}
+			need(s.handed < len(s.log) && one.same(s.log[s.handed]), "a record of its own epoch is applied that this leader has not handed over: %s", one.text)
 			one.record = s.log[s.handed]
 		} else {
 			s.log = slices.Insert(s.log, s.handed, one.record)
@@ -162,7 +159,7 @@ func (v *validator) batch(s *state, e *event.Event) (list []part) {
 			p.isID = true
 			p.id = v.cluster(one.Cluster)
 		default:
-			p.kind = kindOf(one.Kind)
+			p.kind = kinds[one.Kind]
 		}
 		boot, ids = p.record.apply(boot, ids)
 		list = append(list, p)
@@ -201,19 +198,13 @@ func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) {
 
 // installSnapshot puts the state of a snapshot of another node in the place of what there was.
 func (v *validator) installSnapshot(_ *node, s *state, e *event.Event) {
-	if e.Snap == nil || e.Image == nil {
-		panic(because("the event does not say which snapshot, and what it has"))
-	}
+	need(e.Snap != nil && e.Image != nil, "the event does not say which snapshot, and what it has")
 	if e.Snap.End <= s.loaded {
 		agree(e.Action, "snapshot.end", fmt.Sprintf("above %d", s.loaded), e.Snap.End)
 	}
-	id := v.cluster(e.Image.Cluster)
 	s.forget()
 	s.snapshot, s.loaded = e.Snap.End, e.Snap.End
-	if s.base, s.baseIDs = v.snapshotAt(e.Snap.End, id); s.base == (bootstrap.Image{}) {
-		s.base.Version = v.ofLevel(e.Image.Level)
-		s.base.Rest = s.base.Version
-	}
+	v.load(s, *e.Image)
 	w := s.controller()
 	w.Image = bootstrap.Image{Version: s.base.Version, Rest: s.base.Rest}
 	s.take(w.Controller)

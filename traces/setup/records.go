@@ -42,9 +42,6 @@ type interval struct {
 // collect takes what a node says. Of a log that the node has dropped, as it could not know
 // whose it was, it says nothing of this cluster.
 func (r *records) collect(n *node) {
-	if r.handed == nil {
-		r.at, r.handed, r.claimed, r.mentioned = map[int64]told{}, map[int32][]told{}, map[int32]bool{}, map[int64]bool{}
-	}
 	dropped := 0
 	for i, e := range n.lines {
 		if e.Drops {
@@ -177,10 +174,6 @@ func (r *records) image(end int64) (m event.Image, ok bool) {
 	if !r.covered(end) {
 		return m, false
 	}
-	return r.fold(end), true
-}
-
-func (r *records) fold(end int64) (m event.Image) {
 	var stable event.Image
 	for _, at := range slices.Sorted(maps.Keys(r.at)) {
 		if at >= end {
@@ -203,14 +196,14 @@ func (r *records) fold(end int64) (m event.Image) {
 	}
 	if m.Open {
 		stable.Open = true
-		return stable
+		return stable, true
 	}
-	return m
+	return m, true
 }
 
 // judge holds all that nodes say of committed records together: they say the same, who led
 // has handed them over in this order, and what takes effect is one whole bootstrap.
-func (v *validator) judge() {
+func (v *validator) judge() *Rejection {
 	for _, at := range slices.Sorted(maps.Keys(v.records.mentioned)) {
 		all, most := v.records.opinions(at)
 		for _, o := range all {
@@ -220,18 +213,18 @@ func (v *validator) judge() {
 			r := violated("LogContent")
 			r.why = fmt.Sprintf("two nodes have applied different records at offset %d: node %d has %s, and node %d %s (%s:%d)",
 				at, o.interval.node.id, o.text(), most.interval.node.id, most.text(), most.interval.node.name, most.interval.node.lines[most.interval.line].number)
-			v.res.Rejection = v.reject(o.interval.node, o.interval.line, r)
-			return
+			return v.reject(o.interval.node, o.interval.line, r)
 		}
 	}
-	if v.judgeHanded(); v.res.Rejection == nil {
-		v.judgeEffect()
+	if r := v.judgeHanded(); r != nil {
+		return r
 	}
+	return v.judgeEffect()
 }
 
 // judgeHanded: what is committed of an epoch its leader has handed over, in this order. Not all
 // that was handed over was appended.
-func (v *validator) judgeHanded() {
+func (v *validator) judgeHanded() *Rejection {
 	next := map[int32]int{}
 	for _, at := range slices.Sorted(maps.Keys(v.records.at)) {
 		one := v.records.at[at]
@@ -247,22 +240,22 @@ func (v *validator) judgeHanded() {
 		}
 		r := violated("LogContent")
 		r.why = fmt.Sprintf("the leader of epoch %d has handed over no such record there: %s (offset %d)", one.epoch, text(one.Record), at)
-		v.res.Rejection = v.reject(one.node, one.line, r)
-		return
+		return v.reject(one.node, one.line, r)
 	}
+	return nil
 }
 
 // judgeEffect holds the properties of spec/bootstrap of what is committed.
-func (v *validator) judgeEffect() {
+func (v *validator) judgeEffect() *Rejection {
 	if len(v.records.at) == 0 || !v.records.covered(slices.Max(slices.Collect(maps.Keys(v.records.at)))+1) {
-		return // not all of it is known
+		return nil // not all of it is known
 	}
 	var log bootstrap.Log
 	n := 0
 	level := int16(0)
 	for _, at := range slices.Sorted(maps.Keys(v.records.at)) {
 		one := v.records.at[at]
-		kind := kindOf(one.Kind)
+		kind := kinds[one.Kind]
 		if kind == bootstrap.NoRecord || kind == bootstrap.Version && level > 0 && n > 0 && log[n-1].Kind() != bootstrap.Begin {
 			continue // an id, or an upgrade
 		}
@@ -273,7 +266,7 @@ func (v *validator) judgeEffect() {
 			}
 		}
 		if n == bootstrap.MaxLog-1 {
-			return // longer than the specification's logs; each node was held to it step by step
+			return nil // longer than the specification's logs; each node was held to it step by step
 		}
 		if n == 0 { // as any log begins; a record before the voters is another matter
 			log[0] = bootstrap.NewRecord(bootstrap.LeaderChangeVoters, 1, bootstrap.NoContent)
@@ -290,24 +283,15 @@ func (v *validator) judgeEffect() {
 			bad = append(bad, "TransactionClosed")
 		}
 		if bad != nil {
-			v.res.Rejection = v.reject(one.node, one.line, violated(bad...))
-			return
+			return v.reject(one.node, one.line, violated(bad...))
 		}
 	}
+	return nil
 }
 
-func kindOf(kind string) bootstrap.Kind {
-	switch kind {
-	case event.Begin:
-		return bootstrap.Begin
-	case event.EndOfTx:
-		return bootstrap.End
-	case event.Abort:
-		return bootstrap.Abort
-	case event.MetaVersion:
-		return bootstrap.Version
-	}
-	return bootstrap.NoRecord
+// kinds of records by their names in events; any other is bootstrap.NoRecord.
+var kinds = map[string]bootstrap.Kind{
+	event.Begin: bootstrap.Begin, event.EndOfTx: bootstrap.End, event.Abort: bootstrap.Abort, event.MetaVersion: bootstrap.Version,
 }
 
 func text(r event.Record) string {

@@ -66,18 +66,13 @@ func (v *validator) find(s *state, f *event.Found) {
 	for i := range f.Dirs {
 		d := &s.dirs[i]
 		if d.known {
-			was, names := d.now, slices.Clone(s.names)
-			found := v.meta(s, f.Dirs[i])
+			was := v.metaText(s, d.now) // in the words of before, or the one would get the name of the other
 			name := "meta.properties"
 			if i > 0 {
 				name = "meta.properties of a data directory"
 			}
-			if found != was { // in the words of before, or the one would get the name of the other
-				now := s.names
-				s.names = names
-				a := v.metaText(s, was)
-				s.names = now
-				fields = append(fields, name, a, v.metaText(s, found))
+			if found := v.meta(s, f.Dirs[i]); found != d.now {
+				fields = append(fields, name, was, v.metaText(s, found))
 			}
 			continue
 		}

@@ -155,6 +155,7 @@ type validator struct {
 // [*traces.MalformedError], or one of reading.
 func Validate(inputs []Input, opt Options) (*Result, error) {
 	v := &validator{opt: opt, rules: opt.Rules}
+	v.records = records{at: map[int64]told{}, handed: map[int32][]told{}, claimed: map[int32]bool{}, mentioned: map[int64]bool{}}
 	if v.rules == nil {
 		v.rules = composed.CleanRules()
 	}
@@ -186,7 +187,7 @@ func Validate(inputs []Input, opt Options) (*Result, error) {
 			return &v.res, nil
 		}
 	}
-	if v.judge(); v.res.Rejection != nil {
+	if v.res.Rejection = v.judge(); v.res.Rejection != nil {
 		v.res.Verdict = traces.Rejected
 	}
 	return &v.res, nil

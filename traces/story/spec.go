@@ -138,12 +138,7 @@ func (s *specCast) waiting(id, dst kraft.ID) bool {
 }
 
 func (s *specCast) waitingForAny(id kraft.ID) bool {
-	for i := range s.replicas {
-		if s.waiting(id, kraft.ID(i+1)) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.replicas, func(r kraft.Replica) bool { return s.waiting(id, r.ID) })
 }
 
 // calm lets every replica do what it has to do, until nobody has.
