@@ -44,9 +44,9 @@ func read(lines *ndjson.Lines) (*History, error) {
 	appended := make(map[string]int64) // value → line
 	var s ndjson.Scanner
 	var l line
-	for {
+	for first := true; ; first = false {
 		text, err := lines.Next()
-		if err == io.EOF && lines.Line() == 0 {
+		if err == io.EOF && first {
 			return nil, errors.New("an empty file, want the header of a history")
 		} else if err == io.EOF {
 			return h, nil
@@ -59,7 +59,7 @@ func read(lines *ndjson.Lines) (*History, error) {
 			}
 			return nil, lines.Wrap(err)
 		}
-		switch first := lines.Line() == 1; {
+		switch {
 		case first && l.kind != "history":
 			return nil, lines.Wrap(fmt.Errorf("want the header of a history, found a line of type %s", l.kind))
 		case !first && l.kind == "history":

@@ -216,6 +216,9 @@ func TestReadRefuses(t *testing.T) {
 	ok := `{"type":"append","client":1,"call":1,"return":2,"outcome":"ok","value":"a","offset":0}` + "\n"
 	for _, c := range []struct{ data, want string }{
 		{"", "an empty file, want the header of a history"},
+		{"\n\n", "an empty file, want the header of a history"},
+		{"\n" + ok, "f:2: byte 1: want the header of a history, found a line of type append"},
+		{"\n" + head + head, "f:3: byte 51: a second header"},
 		{"hello", "f:1: byte 0: want an object, found 'h' (byte 0 of the line)"},
 		{ok, "f:1: byte 0: want the header of a history, found a line of type append"},
 		{head + head, "f:2: byte 50: a second header"},

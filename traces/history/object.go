@@ -74,7 +74,7 @@ func readObjects(lines *ndjson.Lines) (*Objects, error) {
 	var l line
 	for {
 		text, err := lines.Next()
-		if err == io.EOF && lines.Line() == 0 {
+		if err == io.EOF && h.Object == "" {
 			return nil, errors.New("an empty file, want the header of a history")
 		} else if err == io.EOF {
 			return h, nil
