@@ -564,28 +564,26 @@ func otherName(path, name string) string {
 }
 
 func copyEvent(e *event.Event) *event.Event {
-	c := *e
-	message := func(m event.Message) event.Message {
-		if m.Diverging != nil {
-			m.Diverging = new(*m.Diverging)
+	unshare(reflect.ValueOf(&e).Elem())
+	return e
+}
+
+// unshare replaces all that a value refers to by copies.
+func unshare(v reflect.Value) {
+	switch kind := v.Kind(); {
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			unshare(v.Field(i))
 		}
-		m.Records = slices.Clone(m.Records)
-		return m
+	case kind == reflect.Pointer && !v.IsNil():
+		own := reflect.New(v.Type().Elem())
+		own.Elem().Set(v.Elem())
+		v.Set(own)
+		unshare(own.Elem())
+	case kind == reflect.Slice && !v.IsNil():
+		v.Set(reflect.AppendSlice(reflect.MakeSlice(v.Type(), 0, v.Len()), v))
+		for i := range v.Len() {
+			unshare(v.Index(i))
+		}
 	}
-	if e.Recv != nil {
-		c.Recv = new(message(*e.Recv))
-	}
-	c.Send = nil
-	for _, m := range e.Send {
-		c.Send = append(c.Send, message(m))
-	}
-	if e.Log != nil {
-		l := *e.Log
-		l.Appended = slices.Clone(l.Appended)
-		c.Log = &l
-	}
-	if e.Durable != nil {
-		c.Durable = new(*e.Durable)
-	}
-	return &c
 }

@@ -138,7 +138,8 @@ func (s *shrinker) past() {
 		s.kept[id] = make([]bool, len(list))
 		for i := range list {
 			for k := range list[i].Send {
-				if m := step.IDOf(&list[i].Send[k]); sent[m].id == 0 {
+				m := step.IDOf(&list[i].Send[k])
+				if _, known := sent[m]; !known {
 					sent[m] = place{id, i}
 				}
 			}

@@ -101,6 +101,18 @@ func TestVotersThatCannotBe(t *testing.T) {
 	}
 }
 
+// An event that is copied to be changed shares nothing with the run.
+func TestCopyEvent(t *testing.T) {
+	made := func() *event.Event {
+		return &event.Event{Args: event.Args{Voter: &event.Node{ID: 1}}, Send: []event.Message{{Records: []event.Run{{Voters: []event.Node{{ID: 1}}}}}}}
+	}
+	e := made()
+	c := copyEvent(e)
+	require.Equal(t, e, c)
+	c.Args.Voter.ID, c.Send[0].Records[0].Voters[0].ID = 2, 2
+	require.Equal(t, made(), e)
+}
+
 // Kafka's observers refuse pre-votes once they have fetched. That is tolerated, and a refusal by a
 // follower that has not fetched is not.
 func TestObserverRefuses(t *testing.T) {
