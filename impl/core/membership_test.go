@@ -115,7 +115,7 @@ func TestAddVoter(t *testing.T) {
 	g.refuses(InputAddVoter, testVoter(2, 9), DuplicateVoter)
 
 	require.Nil(t, g.change(InputAddVoter, testVoter(4, 1)))
-	require.NotNil(t, g.has(OpCheckVoter))
+	require.Equal(t, testVoter(4, 1), g.has(OpCheckVoter).Voter)
 	g.step(Input{Kind: InputAddVoter, Client: 8, Voter: testVoter(5, 1)})
 	require.Equal(t, RequestTimedOut, g.result(8).Error, "another one is looked at")
 	g.step(Input{Kind: InputVoterChecked, Client: 7, Error: InvalidRequest})
@@ -127,6 +127,11 @@ func TestAddVoter(t *testing.T) {
 	require.Nil(t, g.change(InputAddVoter, testVoter(4, 1)))
 	g.step(Input{Kind: InputVoterChecked, Client: 7})
 	require.Equal(t, RequestTimedOut, g.result(7).Error, "another disk of it has caught up")
+
+	g.fetch(testVoter(4, 1), 0)
+	require.Nil(t, g.change(InputAddVoter, testVoter(4, 1)))
+	g.step(Input{Kind: InputVoterChecked, Client: 7})
+	require.Equal(t, RequestTimedOut, g.result(7).Error, "it fetches, and lags")
 
 	g.fetch(testVoter(4, 1), 3)
 	require.Nil(t, g.change(InputAddVoter, testVoter(4, 1)))

@@ -68,3 +68,14 @@ func TestNoHeartbeatForANewVoter(t *testing.T) {
 	require.Equal(t, g.now, g.r.lead.voters[3].lastFetch)
 	require.Equal(t, heartbeat, g.r.lead.heartbeat)
 }
+
+// A removal that does not commit is given up after the request timeout.
+func TestRemovalTimesOut(t *testing.T) {
+	g := newDynamicRig(t, 1, 2, 3).lead()
+	g.commit(testVoter(2, 1))
+	require.Nil(t, g.change(InputRemoveVoter, testVoter(3, 1)))
+	g.tick(g.now + g.r.cfg.RequestTimeout - 1)
+	require.True(t, g.r.change.active)
+	g.tick(g.now + 1)
+	require.Equal(t, RequestTimedOut, g.result(7).Error)
+}
