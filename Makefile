@@ -30,7 +30,7 @@ help: ## List the targets
 build: ## Build the commands into bin/
 	go build -o bin/ ./cmd/...
 
-check: build ## Check models, bugs and recorded runs, and smoke-test the benchmarks: 3 to 5 minutes
+check: build ## Check models, bugs and recorded runs, and smoke-test the benchmarks: 2 to 5 minutes
 	bin/quorate check
 	bin/quorate bugs
 	bin/quorate prove
