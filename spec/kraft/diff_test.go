@@ -47,8 +47,8 @@ func TestEveryMutationDiffers(t *testing.T) {
 			}
 			if mu.Guard != kraft.NoGuard {
 				require.NotNil(t, c.OnlyB, "what a guard refuses, the protocol lacks")
-				require.Len(t, c.OnlyB.Refused, 1)
-				assert.Equal(t, mu.Guard.String(), c.OnlyB.Refused[0].Name)
+				name := mu.Guard.String()
+				assert.Equal(t, []contract.Refusal{{Name: name, Lesser: name == "IsVoter"}}, c.OnlyB.Refused)
 			} else {
 				assert.NotEmpty(t, slices.Concat(v.Refused, refusalsOf(v.Effect)), "refused by a guard, or with another effect")
 			}
