@@ -20,13 +20,12 @@ import (
 
 const dumpHelp = `Usage: kraftd dump [-print-data-log] [-skip-record-metadata] [-files FILE,...] FILE...
 
-Prints files of a replica in a readable form, by what they are called: segments (.log),
-checkpoints (.checkpoint), indexes (.index, .timeindex), quorum-state, meta.properties,
-leader-epoch-checkpoint, partition.metadata. Segments and checkpoints are printed as
-kafka-dump-log does; records that are metadata records are decoded. Files are only read, and may belong to a node that runs; the last
-batch of such a log may be incomplete.
+Prints a replica's files, recognized by name: segments (.log), checkpoints (.checkpoint),
+indexes (.index, .timeindex), quorum-state, meta.properties, leader-epoch-checkpoint and
+partition.metadata. Segments and checkpoints are printed as by kafka-dump-log, with secrets
+hidden. The files are only read. If the node is running, its last batch may be incomplete.
 
-Exit codes: 0 all is well, 1 a file is damaged or cannot be read, 2 usage.
+Exit codes: 0 no damage, 1 a file is damaged or cannot be read, 2 usage.
 
 `
 
@@ -54,12 +53,12 @@ func dump(args []string, stdout, stderr io.Writer) error {
 	flags.BoolVar(&d.data, "print-data-log", false, "print the values of records")
 	flags.BoolVar(&d.noMeta, "skip-record-metadata", false, "do not print offsets and sizes of records")
 	files := flags.String("files", "", "files, separated by commas, as kafka-dump-log has them")
-	flags.BoolVar(&d.data, "cluster-metadata-decoder", false, "the same as -print-data-log")
-	flags.Int64Var(&d.most, "max-bytes", 0, "how many bytes of a segment or checkpoint are read; 0: all")
-	flags.BoolVar(&d.quiet, "verify-index-only", false, "say only what is wrong with an index")
-	flags.BoolVar(&d.quiet, "index-sanity-check", false, "the same")
-	flags.Bool("deep-iteration", true, "of kafka-dump-log: it is always so here")
-	flags.Int("max-message-size", 0, "of kafka-dump-log: it changes nothing there either")
+	flags.BoolVar(&d.data, "cluster-metadata-decoder", false, "same as -print-data-log")
+	flags.Int64Var(&d.most, "max-bytes", 0, "read at most this many bytes of a segment or checkpoint; 0 reads all")
+	flags.BoolVar(&d.quiet, "verify-index-only", false, "print only the faults of an index")
+	flags.BoolVar(&d.quiet, "index-sanity-check", false, "same as -verify-index-only")
+	flags.Bool("deep-iteration", true, "ignored: records are always listed")
+	flags.Int("max-message-size", 0, "ignored, as by kafka-dump-log")
 	if err := parse(flags, args, dumpHelp, stderr); err != nil {
 		return err
 	}

@@ -210,14 +210,14 @@ func (d *dumper) record(name string, b log.Batch, r log.Record) {
 	}
 }
 
-// payload is a data record: a metadata record as text, anything else as bytes, unless it may
-// be a damaged one that has a secret.
+// payload formats a data record: a metadata record as JSON, and anything else as a quoted string,
+// unless it may be a damaged record that holds a secret.
 func payload(b []byte) string {
-	r, err := metadata.Decode(b)
-	switch {
-	case err == nil:
-		return r.String()
-	case r.Config != nil || r.Scram != nil:
+	text, err := metadata.Format(b)
+	if err == nil {
+		return text
+	}
+	if r, _ := metadata.Decode(b); r.Config != nil || r.Scram != nil {
 		return fmt.Sprintf("%d bytes that look like a metadata record of type %d, and %v", len(b), r.Type, err)
 	}
 	return strconv.QuoteToASCII(string(b))

@@ -1,82 +1,68 @@
 package metadata
 
-import "encoding/binary"
+import (
+	"encoding/binary"
 
-// ConfigRecord sets a configuration of a resource, or takes it away.
+	"github.com/quorate/quorate/kafka/records"
+)
+
+// ConfigRecord sets or deletes one configuration of a resource.
 type ConfigRecord struct {
 	ResourceType int8
 	ResourceName string
 	Name         string
-	Value        *string // nil: it is deleted
+	Value        *string // nil deletes the configuration
 }
 
 // Append appends the record with its frame.
 func (r ConfigRecord) Append(dst []byte) []byte {
-	dst = append(AppendFrame(dst, TypeConfig, 0), byte(r.ResourceType))
-	dst = AppendString(dst, r.ResourceName)
-	dst = AppendString(dst, r.Name)
-	if r.Value == nil {
-		dst = append(dst, 0)
-	} else {
-		dst = AppendString(dst, *r.Value)
-	}
-	return append(dst, 0) // no tagged fields
+	return records.Append(dst, (*records.ConfigRecord)(&r), 0)
 }
 
 // AppendFeatureLevel appends a FeatureLevelRecord with its frame.
 func AppendFeatureLevel(dst []byte, feature string, level int16) []byte {
-	dst = AppendString(AppendFrame(dst, TypeFeatureLevel, 0), feature)
-	return append(binary.BigEndian.AppendUint16(dst, uint16(level)), 0)
+	return records.Append(dst, &records.FeatureLevelRecord{Name: feature, FeatureLevel: level}, 0)
 }
 
 // AppendNoOp appends a NoOpRecord with its frame.
-func AppendNoOp(dst []byte) []byte { return append(AppendFrame(dst, TypeNoOp, 0), 0) }
+func AppendNoOp(dst []byte) []byte { return records.Append(dst, &records.NoOpRecord{}, 0) }
 
-// AppendClusterID appends a ClusterIdRecord (KIP-1262) with its frame. The id is not empty.
+// AppendClusterID appends a ClusterIdRecord (KIP-1262) with its frame. The id must not be empty.
 func AppendClusterID(dst []byte, id string) []byte {
-	return append(AppendString(AppendFrame(dst, TypeClusterID, 0), id), 0)
+	return records.Append(dst, &records.ClusterIDRecord{ClusterID: id}, 0)
 }
 
 // AppendBeginTransaction appends a BeginTransactionRecord (KIP-868) with its frame. An
 // empty name is left out.
 func AppendBeginTransaction(dst []byte, name string) []byte {
-	return appendTagged(AppendFrame(dst, TypeBeginTransaction, 0), name)
+	return records.Append(dst, &records.BeginTransactionRecord{Name: unlessEmpty(name)}, 0)
 }
 
 // AppendEndTransaction appends an EndTransactionRecord with its frame.
 func AppendEndTransaction(dst []byte) []byte {
-	return append(AppendFrame(dst, TypeEndTransaction, 0), 0)
+	return records.Append(dst, &records.EndTransactionRecord{}, 0)
 }
 
 // AppendAbortTransaction appends an AbortTransactionRecord with its frame. An empty
 // reason is left out.
 func AppendAbortTransaction(dst []byte, reason string) []byte {
-	return appendTagged(AppendFrame(dst, TypeAbortTransaction, 0), reason)
+	return records.Append(dst, &records.AbortTransactionRecord{Reason: unlessEmpty(reason)}, 0)
 }
 
-// AppendFrame appends the frame that a record of a type and version begins with.
-func AppendFrame(dst []byte, kind, version uint64) []byte {
-	dst = append(dst, frameVersion)
-	return binary.AppendUvarint(binary.AppendUvarint(dst, kind), version)
-}
-
-// AppendString appends a compact string.
-func AppendString(dst []byte, s string) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(s))+1)
-	return append(dst, s...)
-}
-
-func appendBytes(dst, b []byte) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(b))+1)
-	return append(dst, b...)
-}
-
-// appendTagged ends a record with the tagged field 0, unless it is empty.
-func appendTagged(dst []byte, text string) []byte {
-	if text == "" {
-		return append(dst, 0)
+func unlessEmpty(s string) *string {
+	if s == "" {
+		return nil
 	}
-	field := AppendString(nil, text)
-	dst = append(dst, 1, 0)
-	return append(binary.AppendUvarint(dst, uint64(len(field))), field...)
+	return &s
+}
+
+// AppendFrame appends the frame of a record. To write a whole record, use [records.Append].
+func AppendFrame(dst []byte, kind, version uint64) []byte {
+	const frameVersion = 1
+	return binary.AppendUvarint(binary.AppendUvarint(append(dst, frameVersion), kind), version)
+}
+
+// AppendString appends a compact string. To write a whole record, use [records.Append].
+func AppendString(dst []byte, s string) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(s))+1), s...)
 }

@@ -3,6 +3,7 @@ package metadata
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"testing"
 
@@ -67,9 +68,9 @@ func TestRecordLayout(t *testing.T) {
 		"":                                       "bad varint",
 		"\x00\x04\x00":                           "frame version 0, want 1",
 		"\x01\x04\x00\x02\x00\x01":               "text is null",
-		"\x01\x04\x00\x02\x05foo":                "text of 4 bytes, of which 3 are there",
+		"\x01\x04\x00\x02\x05foo":                "1 bytes are missing",
 		"\x01\x04\x00\x02\x02\xff\x02n\x02v\x00": "not UTF-8",
-		"\x01\x04\x00\x02\x02f\x02n\x02v\x01\x05\x09": "bad tagged fields",
+		"\x01\x04\x00\x02\x02f\x02n\x02v\x01\x05\x09": "9 bytes are missing",
 		"\x01\x04\x00\x02\xff\xff\xff\xff\xff\xff":    "bad varint",
 	} {
 		_, err := Decode([]byte(bad))
@@ -98,6 +99,9 @@ func FuzzDecode(f *testing.F) {
 			return
 		}
 		require.NotEmpty(t, r.String())
+		text, err := Format(b)
+		require.NoError(t, err)
+		require.True(t, json.Valid([]byte(text)), text)
 		if r.Config != nil { // what is read is written so that it is read again
 			again, err := Decode(r.Config.Append(nil))
 			require.NoError(t, err)
@@ -152,11 +156,11 @@ func TestBootstrapRecords(t *testing.T) {
 	require.Equal(t, alice, ScramSHA256.Credential("alice", alice.Salt, salted, 8192))
 	for bad, says := range map[string]string{
 		"\x01\x1e\x00\x01\x00":                  "empty cluster id",
-		"\x01\x17\x00\x01\x00\x02\x09a":         "bad tagged field 0",
-		"\x01\x17\x00\x01\x00\x09\x02":          "bad tagged fields",
-		"\x01\x0b\x00\x02a\x01\x00":             "bytes are null",
-		"\x01\x0b\x00\x02a\x01\x09abc":          "8 bytes, of which 3 are there",
-		"\x01\x0c\x00\x02a\x00\x01\x01\x01\x05": "bad tagged fields",
+		"\x01\x17\x00\x01\x00\x02\x09a":         "7 bytes are missing",
+		"\x01\x17\x00\x01\x00\x09\x02":          "8 bytes are missing",
+		"\x01\x0b\x00\x02a\x01\x00":             "is null",
+		"\x01\x0b\x00\x02a\x01\x09abc":          "5 bytes are missing",
+		"\x01\x0c\x00\x02a\x00\x01\x01\x01\x05": "5 bytes are missing",
 	} {
 		_, err := Decode([]byte(bad))
 		require.ErrorIs(t, err, ErrRecord)

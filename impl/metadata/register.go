@@ -1,93 +1,46 @@
 package metadata
 
-import "fmt"
+import (
+	"fmt"
 
-// ControllerFeatures are the least and the highest level of each feature that a
-// RegisterControllerRecord of version 0, with its frame, says its controller supports.
-// Errors wrap ErrRecord.
+	"github.com/quorate/quorate/kafka/records"
+)
+
+// ControllerFeatures returns the lowest and highest level of each feature that a framed
+// RegisterControllerRecord of version 0 supports. Errors wrap ErrRecord.
 func ControllerFeatures(record []byte) (map[string][2]int16, error) {
-	const frame = 3
-	if len(record) < frame {
-		return nil, fmt.Errorf("%w: it ends too soon", ErrRecord)
-	}
-	d := decoder{b: record[frame:]}
-	d.skip(4 + 16 + 1) // id, incarnation, ZkMigrationReady
-	for range d.elements() {
-		d.string() // name
-		d.string() // host
-		d.skip(2 + 2)
-		d.tags()
+	var r records.RegisterControllerRecord
+	if err := decodeAs(record, &r, 0); err != nil {
+		return nil, err
 	}
 	all := map[string][2]int16{}
-	for range d.elements() {
-		name := d.string()
-		all[name] = [2]int16{d.int16(), d.int16()}
-		d.tags()
-	}
-	d.tags()
-	if d.err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrRecord, d.err)
+	for _, f := range r.Features {
+		all[f.Name] = [2]int16{f.MinSupportedVersion, f.MaxSupportedVersion}
 	}
 	return all, nil
 }
 
-// BrokerFeatures are those of a RegisterBrokerRecord of version 0 to 4, with its frame, and
-// the id of its broker. Errors wrap ErrRecord.
+// BrokerFeatures returns the broker id of a framed RegisterBrokerRecord of version 0 to 4, and the
+// lowest and highest level of each feature that it supports. Errors wrap ErrRecord.
 func BrokerFeatures(record []byte) (id int32, all map[string][2]int16, err error) {
-	const frame, last = 3, 4
-	if len(record) < frame || record[2] > last {
-		return 0, nil, fmt.Errorf("%w: no registration of a broker of a version up to %d", ErrRecord, last)
-	}
-	version := record[2]
-	d := decoder{b: record[frame:]}
-	id = d.int32()
-	if version >= 2 {
-		d.skip(1) // IsMigratingZkBroker
-	}
-	d.skip(16 + 8) // incarnation, epoch
-	for range d.elements() {
-		d.string() // name
-		d.string() // host
-		d.skip(2 + 2)
-		d.tags()
+	var r records.RegisterBrokerRecord
+	if err := decodeAs(record, &r, 4); err != nil {
+		return 0, nil, err
 	}
 	all = map[string][2]int16{}
-	for range d.elements() {
-		name := d.string()
-		all[name] = [2]int16{d.int16(), d.int16()}
-		d.tags()
+	for _, f := range r.Features {
+		all[f.Name] = [2]int16{f.MinSupportedVersion, f.MaxSupportedVersion}
 	}
-	d.nullable() // rack
-	d.skip(1)    // fenced
-	if version >= 1 {
-		d.skip(1) // in controlled shutdown
-	}
-	d.tags()
-	if len(d.b) > 0 {
-		d.fail("%d bytes after its end", len(d.b))
-	}
-	if d.err != nil {
-		return 0, nil, fmt.Errorf("%w: %w", ErrRecord, d.err)
-	}
-	return id, all, nil
+	return r.BrokerID, all, nil
 }
 
-// elements is the number of elements of a compact array, each of at least a byte.
-func (d *decoder) elements() uint64 {
-	n := d.uvarint()
-	if d.err == nil && (n == 0 || n-1 > uint64(len(d.b))) {
-		d.fail("bad array")
+func decodeAs(record []byte, r records.Record, newest int16) error {
+	_, version, body, err := records.Frame(record)
+	if err != nil {
+		return err
 	}
-	if d.err != nil {
-		return 0
+	if version > newest {
+		return fmt.Errorf("%w: version %d of %s, but the newest known is %d", ErrRecord, version, records.Name(r), newest)
 	}
-	return n - 1
-}
-
-func (d *decoder) skip(n int) {
-	if n > len(d.b) {
-		d.fail("it ends too soon")
-		return
-	}
-	d.b = d.b[n:]
+	return records.DecodeBody(body, r, version)
 }

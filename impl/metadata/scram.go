@@ -5,9 +5,10 @@ import (
 	"crypto/pbkdf2"
 	"crypto/sha256"
 	"crypto/sha512"
-	"encoding/binary"
 	"fmt"
 	"hash"
+
+	"github.com/quorate/quorate/kafka/records"
 )
 
 // ScramMechanism is a mechanism of SASL/SCRAM by its number (ScramMechanism.type).
@@ -58,8 +59,8 @@ func (m ScramMechanism) hash() func() hash.Hash {
 // Size is that of its hash, in bytes.
 func (m ScramMechanism) Size() int { return m.hash()().Size() }
 
-// ScramCredential is a UserScramCredentialRecord: what lets a user log in, and does not
-// tell his password.
+// ScramCredential is a UserScramCredentialRecord: the keys that verify a user's password
+// without revealing it.
 type ScramCredential struct {
 	Name       string
 	Mechanism  ScramMechanism
@@ -88,11 +89,11 @@ func (m ScramMechanism) Credential(name string, salt, salted []byte, iterations 
 }
 
 // Append appends the record with its frame.
-func (c ScramCredential) Append(dst []byte) []byte {
-	dst = AppendString(AppendFrame(dst, TypeScramCredential, 0), c.Name)
-	dst = append(dst, byte(c.Mechanism))
-	dst = appendBytes(appendBytes(appendBytes(dst, c.Salt), c.StoredKey), c.ServerKey)
-	return append(binary.BigEndian.AppendUint32(dst, uint32(c.Iterations)), 0)
+func (c ScramCredential) Append(dst []byte) []byte { return records.Append(dst, c.record(), 0) }
+
+func (c ScramCredential) record() records.Record {
+	return &records.UserScramCredentialRecord{Name: c.Name, Mechanism: int8(c.Mechanism), Salt: c.Salt,
+		StoredKey: c.StoredKey, ServerKey: c.ServerKey, Iterations: c.Iterations}
 }
 
 // String leaves the keys out, so that no message has them.
@@ -100,10 +101,14 @@ func (c ScramCredential) String() string {
 	return fmt.Sprintf("%s of %q, %d iterations", c.Mechanism, c.Name, c.Iterations)
 }
 
-// CredentialOf reads user and mechanism, with which the body of a UserScramCredentialRecord
-// begins, and which that of a RemoveUserScramCredentialRecord is.
+// CredentialOf returns the user and mechanism in the body of a UserScramCredentialRecord or a
+// RemoveUserScramCredentialRecord.
 func CredentialOf(body []byte) (name string, m ScramMechanism, err error) {
-	d := decoder{b: body}
-	name, m = d.string(), ScramMechanism(d.byte())
-	return name, m, d.err
+	var set records.UserScramCredentialRecord
+	if records.DecodeBody(body, &set, 0) == nil {
+		return set.Name, ScramMechanism(set.Mechanism), nil
+	}
+	var removed records.RemoveUserScramCredentialRecord
+	err = records.DecodeBody(body, &removed, 0)
+	return removed.Name, ScramMechanism(removed.Mechanism), err
 }

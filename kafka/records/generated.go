@@ -102,6 +102,28 @@ func (r *RegisterBrokerRecord) append(b []byte, v int16) []byte {
 	return b
 }
 
+func (r RegisterBrokerRecord) json(o *object, v int16) {
+	o.field("brokerId", r.BrokerID, v)
+	if v >= 2 {
+		o.field("isMigratingZkBroker", r.IsMigratingZkBroker, v)
+	}
+	o.field("incarnationId", r.IncarnationID, v)
+	o.field("brokerEpoch", r.BrokerEpoch, v)
+	o.field("endPoints", r.EndPoints, v)
+	o.field("features", r.Features, v)
+	o.field("rack", r.Rack, v)
+	o.field("fenced", r.Fenced, v)
+	if v >= 1 {
+		o.field("inControlledShutdown", r.InControlledShutdown, v)
+	}
+	if v >= 3 && len(r.LogDirs) > 0 {
+		o.field("logDirs", r.LogDirs, v)
+	}
+	if v >= 4 && r.CordonedLogDirs != nil {
+		o.field("cordonedLogDirs", r.CordonedLogDirs, v)
+	}
+}
+
 // BrokerEndpoint is in a RegisterBrokerRecord.
 type BrokerEndpoint struct {
 	Name             string `json:"name"`
@@ -130,6 +152,13 @@ func (r *BrokerEndpoint) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r BrokerEndpoint) json(o *object, v int16) {
+	o.field("name", r.Name, v)
+	o.field("host", r.Host, v)
+	o.field("port", r.Port, v)
+	o.field("securityProtocol", r.SecurityProtocol, v)
+}
+
 // BrokerFeature is in a RegisterBrokerRecord.
 type BrokerFeature struct {
 	Name                string `json:"name"`
@@ -153,6 +182,12 @@ func (r *BrokerFeature) append(b []byte, v int16) []byte {
 	b = appendInt16(b, r.MinSupportedVersion)
 	b = appendInt16(b, r.MaxSupportedVersion)
 	return append(b, 0)
+}
+
+func (r BrokerFeature) json(o *object, v int16) {
+	o.field("name", r.Name, v)
+	o.field("minSupportedVersion", r.MinSupportedVersion, v)
+	o.field("maxSupportedVersion", r.MaxSupportedVersion, v)
 }
 
 // Type implements [Record].
@@ -180,6 +215,11 @@ func (r *UnregisterBrokerRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r UnregisterBrokerRecord) json(o *object, v int16) {
+	o.field("brokerId", r.BrokerID, v)
+	o.field("brokerEpoch", r.BrokerEpoch, v)
+}
+
 // Type implements [Record].
 func (*UnregisterBrokerRecord) Type() uint64 { return 1 }
 
@@ -203,6 +243,11 @@ func (r *TopicRecord) append(b []byte, v int16) []byte {
 	b = appendString(b, r.Name)
 	b = appendUUID(b, r.TopicID)
 	return append(b, 0)
+}
+
+func (r TopicRecord) json(o *object, v int16) {
+	o.field("name", r.Name, v)
+	o.field("topicId", r.TopicID, v)
 }
 
 // Type implements [Record].
@@ -285,6 +330,30 @@ func (r *PartitionRecord) append(b []byte, v int16) []byte {
 	return b
 }
 
+func (r PartitionRecord) json(o *object, v int16) {
+	o.field("partitionId", r.PartitionID, v)
+	o.field("topicId", r.TopicID, v)
+	o.field("replicas", r.Replicas, v)
+	o.field("isr", r.Isr, v)
+	o.field("removingReplicas", r.RemovingReplicas, v)
+	o.field("addingReplicas", r.AddingReplicas, v)
+	o.field("leader", r.Leader, v)
+	if r.LeaderRecoveryState != 0 {
+		o.field("leaderRecoveryState", r.LeaderRecoveryState, v)
+	}
+	o.field("leaderEpoch", r.LeaderEpoch, v)
+	o.field("partitionEpoch", r.PartitionEpoch, v)
+	if v >= 1 {
+		o.field("directories", r.Directories, v)
+	}
+	if v >= 2 && r.EligibleLeaderReplicas != nil {
+		o.field("eligibleLeaderReplicas", r.EligibleLeaderReplicas, v)
+	}
+	if v >= 2 && r.LastKnownElr != nil {
+		o.field("lastKnownElr", r.LastKnownElr, v)
+	}
+}
+
 // Type implements [Record].
 func (*PartitionRecord) Type() uint64 { return 3 }
 
@@ -314,6 +383,13 @@ func (r *ConfigRecord) append(b []byte, v int16) []byte {
 	b = appendString(b, r.Name)
 	b = appendNullable(b, r.Value)
 	return append(b, 0)
+}
+
+func (r ConfigRecord) json(o *object, v int16) {
+	o.field("resourceType", r.ResourceType, v)
+	o.field("resourceName", r.ResourceName, v)
+	o.field("name", r.Name, v)
+	o.field("value", r.Value, v)
 }
 
 // Type implements [Record].
@@ -403,6 +479,38 @@ func (r *PartitionChangeRecord) append(b []byte, v int16) []byte {
 	return b
 }
 
+func (r PartitionChangeRecord) json(o *object, v int16) {
+	o.field("partitionId", r.PartitionID, v)
+	o.field("topicId", r.TopicID, v)
+	if r.Isr != nil {
+		o.field("isr", r.Isr, v)
+	}
+	if r.Leader != -2 {
+		o.field("leader", r.Leader, v)
+	}
+	if r.Replicas != nil {
+		o.field("replicas", r.Replicas, v)
+	}
+	if r.RemovingReplicas != nil {
+		o.field("removingReplicas", r.RemovingReplicas, v)
+	}
+	if r.AddingReplicas != nil {
+		o.field("addingReplicas", r.AddingReplicas, v)
+	}
+	if r.LeaderRecoveryState != -1 {
+		o.field("leaderRecoveryState", r.LeaderRecoveryState, v)
+	}
+	if v >= 1 && r.Directories != nil {
+		o.field("directories", r.Directories, v)
+	}
+	if v >= 2 && r.EligibleLeaderReplicas != nil {
+		o.field("eligibleLeaderReplicas", r.EligibleLeaderReplicas, v)
+	}
+	if v >= 2 && r.LastKnownElr != nil {
+		o.field("lastKnownElr", r.LastKnownElr, v)
+	}
+}
+
 // Type implements [Record].
 func (*PartitionChangeRecord) Type() uint64 { return 5 }
 
@@ -426,6 +534,11 @@ func (r *FenceBrokerRecord) append(b []byte, v int16) []byte {
 	b = appendInt32(b, r.ID)
 	b = appendInt64(b, r.Epoch)
 	return append(b, 0)
+}
+
+func (r FenceBrokerRecord) json(o *object, v int16) {
+	o.field("id", r.ID, v)
+	o.field("epoch", r.Epoch, v)
 }
 
 // Type implements [Record].
@@ -453,6 +566,11 @@ func (r *UnfenceBrokerRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r UnfenceBrokerRecord) json(o *object, v int16) {
+	o.field("id", r.ID, v)
+	o.field("epoch", r.Epoch, v)
+}
+
 // Type implements [Record].
 func (*UnfenceBrokerRecord) Type() uint64 { return 8 }
 
@@ -473,6 +591,10 @@ func (r *RemoveTopicRecord) read(d *decoder, v int16) {
 func (r *RemoveTopicRecord) append(b []byte, v int16) []byte {
 	b = appendUUID(b, r.TopicID)
 	return append(b, 0)
+}
+
+func (r RemoveTopicRecord) json(o *object, v int16) {
+	o.field("topicId", r.TopicID, v)
 }
 
 // Type implements [Record].
@@ -515,6 +637,16 @@ func (r *DelegationTokenRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r DelegationTokenRecord) json(o *object, v int16) {
+	o.field("owner", r.Owner, v)
+	o.field("requester", r.Requester, v)
+	o.field("renewers", r.Renewers, v)
+	o.field("issueTimestamp", r.IssueTimestamp, v)
+	o.field("maxTimestamp", r.MaxTimestamp, v)
+	o.field("expirationTimestamp", r.ExpirationTimestamp, v)
+	o.field("tokenId", r.TokenID, v)
+}
+
 // Type implements [Record].
 func (*DelegationTokenRecord) Type() uint64 { return 10 }
 
@@ -552,6 +684,15 @@ func (r *UserScramCredentialRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r UserScramCredentialRecord) json(o *object, v int16) {
+	o.field("name", r.Name, v)
+	o.field("mechanism", r.Mechanism, v)
+	o.field("salt", r.Salt, v)
+	o.field("storedKey", r.StoredKey, v)
+	o.field("serverKey", r.ServerKey, v)
+	o.field("iterations", r.Iterations, v)
+}
+
 // Type implements [Record].
 func (*UserScramCredentialRecord) Type() uint64 { return 11 }
 
@@ -575,6 +716,11 @@ func (r *FeatureLevelRecord) append(b []byte, v int16) []byte {
 	b = appendString(b, r.Name)
 	b = appendInt16(b, r.FeatureLevel)
 	return append(b, 0)
+}
+
+func (r FeatureLevelRecord) json(o *object, v int16) {
+	o.field("name", r.Name, v)
+	o.field("featureLevel", r.FeatureLevel, v)
 }
 
 // Type implements [Record].
@@ -608,6 +754,13 @@ func (r *ClientQuotaRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r ClientQuotaRecord) json(o *object, v int16) {
+	o.field("entity", r.Entity, v)
+	o.field("key", r.Key, v)
+	o.field("value", r.Value, v)
+	o.field("remove", r.Remove, v)
+}
+
 // EntityData is in a ClientQuotaRecord.
 type EntityData struct {
 	EntityType string  `json:"entityType"`
@@ -628,6 +781,11 @@ func (r *EntityData) append(b []byte, v int16) []byte {
 	b = appendString(b, r.EntityType)
 	b = appendNullable(b, r.EntityName)
 	return append(b, 0)
+}
+
+func (r EntityData) json(o *object, v int16) {
+	o.field("entityType", r.EntityType, v)
+	o.field("entityName", r.EntityName, v)
 }
 
 // Type implements [Record].
@@ -657,6 +815,12 @@ func (r *ProducerIdsRecord) append(b []byte, v int16) []byte {
 	b = appendInt64(b, r.BrokerEpoch)
 	b = appendInt64(b, r.NextProducerID)
 	return append(b, 0)
+}
+
+func (r ProducerIdsRecord) json(o *object, v int16) {
+	o.field("brokerId", r.BrokerID, v)
+	o.field("brokerEpoch", r.BrokerEpoch, v)
+	o.field("nextProducerId", r.NextProducerID, v)
 }
 
 // Type implements [Record].
@@ -713,6 +877,23 @@ func (r *BrokerRegistrationChangeRecord) append(b []byte, v int16) []byte {
 	return b
 }
 
+func (r BrokerRegistrationChangeRecord) json(o *object, v int16) {
+	o.field("brokerId", r.BrokerID, v)
+	o.field("brokerEpoch", r.BrokerEpoch, v)
+	if r.Fenced != 0 {
+		o.field("fenced", r.Fenced, v)
+	}
+	if v >= 1 && r.InControlledShutdown != 0 {
+		o.field("inControlledShutdown", r.InControlledShutdown, v)
+	}
+	if v >= 2 && len(r.LogDirs) > 0 {
+		o.field("logDirs", r.LogDirs, v)
+	}
+	if v >= 3 && r.CordonedLogDirs != nil {
+		o.field("cordonedLogDirs", r.CordonedLogDirs, v)
+	}
+}
+
 // Type implements [Record].
 func (*BrokerRegistrationChangeRecord) Type() uint64 { return 17 }
 
@@ -756,6 +937,17 @@ func (r *AccessControlEntryRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r AccessControlEntryRecord) json(o *object, v int16) {
+	o.field("id", r.ID, v)
+	o.field("resourceType", r.ResourceType, v)
+	o.field("resourceName", r.ResourceName, v)
+	o.field("patternType", r.PatternType, v)
+	o.field("principal", r.Principal, v)
+	o.field("host", r.Host, v)
+	o.field("operation", r.Operation, v)
+	o.field("permissionType", r.PermissionType, v)
+}
+
 // Type implements [Record].
 func (*AccessControlEntryRecord) Type() uint64 { return 18 }
 
@@ -778,6 +970,10 @@ func (r *RemoveAccessControlEntryRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r RemoveAccessControlEntryRecord) json(o *object, v int16) {
+	o.field("id", r.ID, v)
+}
+
 // Type implements [Record].
 func (*RemoveAccessControlEntryRecord) Type() uint64 { return 19 }
 
@@ -795,6 +991,9 @@ func (r *NoOpRecord) read(d *decoder, v int16) {
 
 func (r *NoOpRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
+}
+
+func (r NoOpRecord) json(o *object, v int16) {
 }
 
 // Type implements [Record].
@@ -817,6 +1016,10 @@ func (r *ZkMigrationStateRecord) read(d *decoder, v int16) {
 func (r *ZkMigrationStateRecord) append(b []byte, v int16) []byte {
 	b = appendInt8(b, r.ZkMigrationState)
 	return append(b, 0)
+}
+
+func (r ZkMigrationStateRecord) json(o *object, v int16) {
+	o.field("zkMigrationState", r.ZkMigrationState, v)
 }
 
 // Type implements [Record].
@@ -842,6 +1045,11 @@ func (r *RemoveUserScramCredentialRecord) append(b []byte, v int16) []byte {
 	b = appendString(b, r.Name)
 	b = appendInt8(b, r.Mechanism)
 	return append(b, 0)
+}
+
+func (r RemoveUserScramCredentialRecord) json(o *object, v int16) {
+	o.field("name", r.Name, v)
+	o.field("mechanism", r.Mechanism, v)
 }
 
 // Type implements [Record].
@@ -874,6 +1082,12 @@ func (r *BeginTransactionRecord) append(b []byte, v int16) []byte {
 	return b
 }
 
+func (r BeginTransactionRecord) json(o *object, v int16) {
+	if r.Name != nil {
+		o.field("name", r.Name, v)
+	}
+}
+
 // Type implements [Record].
 func (*BeginTransactionRecord) Type() uint64 { return 23 }
 
@@ -891,6 +1105,9 @@ func (r *EndTransactionRecord) read(d *decoder, v int16) {
 
 func (r *EndTransactionRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
+}
+
+func (r EndTransactionRecord) json(o *object, v int16) {
 }
 
 // Type implements [Record].
@@ -923,6 +1140,12 @@ func (r *AbortTransactionRecord) append(b []byte, v int16) []byte {
 	return b
 }
 
+func (r AbortTransactionRecord) json(o *object, v int16) {
+	if r.Reason != nil {
+		o.field("reason", r.Reason, v)
+	}
+}
+
 // Type implements [Record].
 func (*AbortTransactionRecord) Type() uint64 { return 25 }
 
@@ -943,6 +1166,10 @@ func (r *RemoveDelegationTokenRecord) read(d *decoder, v int16) {
 func (r *RemoveDelegationTokenRecord) append(b []byte, v int16) []byte {
 	b = appendString(b, r.TokenID)
 	return append(b, 0)
+}
+
+func (r RemoveDelegationTokenRecord) json(o *object, v int16) {
+	o.field("tokenId", r.TokenID, v)
 }
 
 // Type implements [Record].
@@ -979,6 +1206,14 @@ func (r *RegisterControllerRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r RegisterControllerRecord) json(o *object, v int16) {
+	o.field("controllerId", r.ControllerID, v)
+	o.field("incarnationId", r.IncarnationID, v)
+	o.field("zkMigrationReady", r.ZkMigrationReady, v)
+	o.field("endPoints", r.EndPoints, v)
+	o.field("features", r.Features, v)
+}
+
 // ControllerEndpoint is in a RegisterControllerRecord.
 type ControllerEndpoint struct {
 	Name             string `json:"name"`
@@ -1007,6 +1242,13 @@ func (r *ControllerEndpoint) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r ControllerEndpoint) json(o *object, v int16) {
+	o.field("name", r.Name, v)
+	o.field("host", r.Host, v)
+	o.field("port", r.Port, v)
+	o.field("securityProtocol", r.SecurityProtocol, v)
+}
+
 // ControllerFeature is in a RegisterControllerRecord.
 type ControllerFeature struct {
 	Name                string `json:"name"`
@@ -1032,6 +1274,12 @@ func (r *ControllerFeature) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r ControllerFeature) json(o *object, v int16) {
+	o.field("name", r.Name, v)
+	o.field("minSupportedVersion", r.MinSupportedVersion, v)
+	o.field("maxSupportedVersion", r.MaxSupportedVersion, v)
+}
+
 // Type implements [Record].
 func (*RegisterControllerRecord) Type() uint64 { return 27 }
 
@@ -1054,6 +1302,10 @@ func (r *ClearElrRecord) append(b []byte, v int16) []byte {
 	return append(b, 0)
 }
 
+func (r ClearElrRecord) json(o *object, v int16) {
+	o.field("topicName", r.TopicName, v)
+}
+
 // Type implements [Record].
 func (*ClearElrRecord) Type() uint64 { return 28 }
 
@@ -1074,6 +1326,10 @@ func (r *UnregisterControllerRecord) read(d *decoder, v int16) {
 func (r *UnregisterControllerRecord) append(b []byte, v int16) []byte {
 	b = appendInt32(b, r.ControllerID)
 	return append(b, 0)
+}
+
+func (r UnregisterControllerRecord) json(o *object, v int16) {
+	o.field("controllerId", r.ControllerID, v)
 }
 
 // Type implements [Record].

@@ -13,6 +13,7 @@ type Record interface {
 	Type() uint64
 	read(d *decoder, version int16)
 	append(b []byte, version int16) []byte
+	structure
 }
 
 type kind struct {
@@ -67,33 +68,61 @@ func (l *Decoder) make(number uint64, k kind) Record {
 	return &l.change
 }
 
-func decode(d *decoder, l *Decoder) (Record, int16, error) {
+// Frame splits a record into its type, its version and its body, which is part of b.
+func Frame(b []byte) (number uint64, version int16, body []byte, err error) {
+	d := decoder{b: b}
+	number, version, err = d.frame()
+	return number, version, d.b, err
+}
+
+func (d *decoder) frame() (uint64, int16, error) {
 	frame, number, version := d.uvarint(), d.uvarint(), d.uvarint()
 	switch {
 	case d.err != nil:
-		return nil, 0, fmt.Errorf("%w: %w", ErrRecord, d.err)
+		return 0, 0, fmt.Errorf("%w: %w", ErrRecord, d.err)
 	case frame != frameVersion:
-		return nil, 0, fmt.Errorf("%w: frame version %d, want %d", ErrRecord, frame, frameVersion)
+		return 0, 0, fmt.Errorf("%w: frame version %d, want %d", ErrRecord, frame, frameVersion)
 	case version > 1<<15-1:
-		return nil, 0, fmt.Errorf("%w: version %d", ErrRecord, version)
+		return 0, 0, fmt.Errorf("%w: version %d", ErrRecord, version)
 	}
-	k, ok := known[number]
-	v := int16(version)
-	if !ok {
-		return nil, v, fmt.Errorf("%w record type %d, version %d", ErrUnknown, number, version)
+	return number, int16(version), nil
+}
+
+// DecodeBody reads the body that [Frame] returned into r. It skips unknown tagged fields. After an
+// error, r holds the fields that were read before it.
+func DecodeBody(body []byte, r Record, version int16) error {
+	d := decoder{b: body}
+	if d.record(r, version); d.err != nil {
+		return fmt.Errorf("%w: %w", ErrRecord, d.err)
 	}
-	r := l.make(number, k)
-	r.read(d, min(v, k.newest))
+	return nil
+}
+
+func (d *decoder) record(r Record, version int16) {
+	r.read(d, version)
 	if d.err == nil && len(d.b) > 0 {
 		d.fail("%d bytes after its end", len(d.b))
 	}
+}
+
+func decode(d *decoder, l *Decoder) (Record, int16, error) {
+	number, v, err := d.frame()
+	if err != nil {
+		return nil, 0, err
+	}
+	k, ok := known[number]
+	if !ok {
+		return nil, v, fmt.Errorf("%w record type %d, version %d", ErrUnknown, number, v)
+	}
+	r := l.make(number, k)
+	d.record(r, min(v, k.newest))
 	switch {
 	case d.err != nil && v > k.newest:
-		return nil, v, fmt.Errorf("%w version %d of %s; %d is known", ErrUnknown, version, k.name, k.newest)
+		return nil, v, fmt.Errorf("%w version %d of %s; %d is known", ErrUnknown, v, k.name, k.newest)
 	case d.err != nil:
 		return nil, v, fmt.Errorf("%w: %s: %w", ErrRecord, k.name, d.err)
 	case d.unknown > 0:
-		return r, v, fmt.Errorf("%w field (tag %d) in version %d of %s", ErrUnknown, d.unknown-1, version, k.name)
+		return r, v, fmt.Errorf("%w field (tag %d) in version %d of %s", ErrUnknown, d.unknown-1, v, k.name)
 	}
 	return r, v, nil
 }
@@ -104,8 +133,16 @@ func Append(b []byte, r Record, version int16) []byte {
 	return r.append(binary.AppendUvarint(b, uint64(version)), version)
 }
 
-// Name is the name of a record's type.
-func Name(r Record) string { return known[r.Type()].name }
+// Name returns the name of a record's type, such as TopicRecord.
+func Name(r Record) string { return TypeName(r.Type()) }
+
+// TypeName returns the name of a record type, or "" if the type is unknown.
+func TypeName(number uint64) string {
+	if number == clusterIDType {
+		return "ClusterIdRecord"
+	}
+	return known[number].name
+}
 
 // UUID is an id of a topic, a directory or an incarnation.
 type UUID [16]byte

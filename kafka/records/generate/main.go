@@ -128,7 +128,7 @@ func structure(b *bytes.Buffer, name string, fields []field) {
 	fmt.Fprintf(b, "\ntype %s struct {\n", name)
 	var plain, tagged []field
 	for _, f := range fields {
-		fmt.Fprintf(b, "%s %s `json:\"%s\"`\n", f.goName(), f.goType(), strings.ToLower(f.Name[:1])+f.Name[1:])
+		fmt.Fprintf(b, "%s %s `json:\"%s\"`\n", f.goName(), f.goType(), f.key())
 		if f.Tagged == "" {
 			plain = append(plain, f)
 		} else {
@@ -168,6 +168,15 @@ func structure(b *bytes.Buffer, name string, fields []field) {
 		}
 		fmt.Fprint(b, "return b\n}\n")
 	}
+	fmt.Fprintf(b, "\nfunc (r %s) json(o *object, v int16) {\n", name)
+	for _, f := range fields {
+		present := ""
+		if f.Tagged != "" {
+			present = f.differs()
+		}
+		f.since(b, present, fmt.Sprintf("o.field(%q, r.%s, v)", f.key(), f.goName()))
+	}
+	fmt.Fprint(b, "}\n")
 	for _, f := range fields {
 		if len(f.Fields) > 0 {
 			fmt.Fprintf(b, "\n// %s is in a %s.", f.element(), name)
@@ -198,6 +207,9 @@ func (f *field) goName() string {
 	}
 	return f.Name
 }
+
+// key returns the name of a field in JSON.
+func (f *field) key() string { return strings.ToLower(f.Name[:1]) + f.Name[1:] }
 
 func (f *field) element() string { return strings.TrimPrefix(f.Type, "[]") }
 func (f *field) isArray() bool   { return strings.HasPrefix(f.Type, "[]") }
