@@ -40,7 +40,7 @@ func (r *runReport) title() string {
 func (r *runReport) outcome() string {
 	text := string(r.Status)
 	if len(r.Violations) > 0 {
-		text = "violates " + r.Violations[0].Property
+		text = "violates " + r.Violations[0].Name()
 	} else if r.Cut {
 		text = "no verdict: " + r.LimitedBy
 	}

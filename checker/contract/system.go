@@ -192,6 +192,13 @@ type Accuser[R, G any] interface {
 	Because(property int, old, now []*R, before, after *G) []string
 }
 
+// ClauseNamer is implemented by a System in which one property bit stands for several
+// clauses. ViolatedClause returns the name and description of the clause that the last step of a
+// counterexample violates, or empty strings to report the property itself.
+type ClauseNamer[R any] interface {
+	ViolatedClause(property int, old, now []*R) (name, doc string)
+}
+
 // Narrator is implemented by a System that can say in plain words what a step did: in one
 // line, for somebody who does not know the specification. The step led from old to now. Its
 // parts are the step itself and then, if it carries out an exchange, what became of each

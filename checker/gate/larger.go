@@ -47,7 +47,7 @@ func (c *Case) Larger(out io.Writer, command string, v module.Variant, base *che
 		says := "holds"
 		switch {
 		case len(r.Violations) > 0:
-			verdict, says = Violated, "VIOLATES "+r.Violations[0].Property
+			verdict, says = Violated, "VIOLATES "+r.Violations[0].Name()
 			note = cmp.Or(note, fmt.Sprintf("A larger model %s: %s -model %s%s", says, command, larger.listed, strings.Join(larger.set, "")))
 		case all.Err() != nil:
 			return cmp.Or(verdict, Limit), note, nil

@@ -3,6 +3,7 @@ package module
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -144,6 +145,17 @@ func (s *Setting) where() string {
 
 // make is a model under a variant.
 func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
+	defer func() { // as checker.Interned does if a type cannot be a state
+		switch p := recover().(type) {
+		case nil:
+		case runtime.Error:
+			panic(p)
+		case error:
+			err = p
+		default:
+			panic(p)
+		}
+	}()
 	rules := new(R)
 	if b.Clean != nil {
 		rules = b.Clean()

@@ -23,7 +23,7 @@ func (p *Printer) Way(trace []TraceStep) {
 // last state has to.
 func (p *Printer) Violates(v *Violation) {
 	if !p.Brief {
-		p.Line("\n  violates %s (%s)%s", v.Property, v.Kind, Prefixed(": ", v.Doc))
+		p.Line("\n  violates %s (%s)%s", v.Name(), v.Kind, Prefixed(": ", v.Doc))
 		return
 	}
 	if len(v.Because) == 0 {
@@ -33,7 +33,7 @@ func (p *Printer) Violates(v *Violation) {
 	for _, why := range v.Because {
 		p.paragraph("  ", why)
 	}
-	p.paragraph("  ", "violates "+v.Property+Prefixed(": ", v.Doc))
+	p.paragraph("  ", "violates "+v.Name()+Prefixed(": ", v.Doc))
 }
 
 // brief is the step in its specification's words, or else its name.

@@ -50,9 +50,9 @@ func Counterexamples(title, legend string, processes []string, violations []Viol
 	var list []Behaviour
 	for _, v := range violations {
 		d := Behaviour{Legend: legend, Processes: processes}
-		d.Title = fmt.Sprintf("%s: counterexample to %s, %s", title, v.Property, StepsText(len(v.Trace)-1))
+		d.Title = fmt.Sprintf("%s: counterexample to %s, %s", title, v.Name(), StepsText(len(v.Trace)-1))
 		d.Trace, d.Bad, d.Loop = v.Trace, true, v.Loop
-		d.Verdict = append([]string{fmt.Sprintf("violates %s (%s)%s", v.Property, v.Kind, Prefixed(": ", v.Doc))}, v.Because...)
+		d.Verdict = append([]string{fmt.Sprintf("violates %s (%s)%s", v.Name(), v.Kind, Prefixed(": ", v.Doc))}, v.Because...)
 		list = append(list, d)
 	}
 	return list

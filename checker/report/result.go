@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -165,7 +166,12 @@ type Violation struct {
 	// the behaviour repeats from there for ever. If it is the last one itself,
 	// nothing happens any more.
 	Loop *int `json:"loop,omitempty"`
+	// Clause names the violated clause of a property that has several. Doc then describes it.
+	Clause string `json:"clause,omitempty"`
 }
+
+// Name returns the name to show for the violation: its clause, or else its property.
+func (v *Violation) Name() string { return cmp.Or(v.Clause, v.Property) }
 
 // TraceStep is one state of a behaviour, and the step that led to it; the first
 // has none.

@@ -32,10 +32,10 @@ func (r *Result) write(p *Printer) error {
 			p.Line("")
 		}
 		if also {
-			p.Line("  also violates %s, after %d steps, which restates the guard %s", v.Property, len(v.Trace)-1, v.Restates)
+			p.Line("  also violates %s, after %d steps, which restates the guard %s", v.Name(), len(v.Trace)-1, v.Restates)
 			continue
 		}
-		p.Line("  counterexample to %s, %d steps%s", v.Property, len(v.Trace)-1, Prefixed("; it restates the guard ", v.Restates))
+		p.Line("  counterexample to %s, %d steps%s", v.Name(), len(v.Trace)-1, Prefixed("; it restates the guard ", v.Restates))
 		p.Legend(&v, r.Legend)
 		p.Behaviour(v.Trace, v.Loop)
 		p.Violates(&v)

@@ -26,10 +26,10 @@ func (r *Result) write(p *report.Printer, reproduce func(behaviour uint64) strin
 		steps := len(v.Trace) - 1
 		p.Line("")
 		if i > 0 && v.Restates != "" {
-			p.Line("  also violates %s, after %d steps, which restates the guard %s; see behaviour %d", v.Property, steps, v.Restates, v.Behaviour)
+			p.Line("  also violates %s, after %d steps, which restates the guard %s; see behaviour %d", v.Name(), steps, v.Restates, v.Behaviour)
 			continue
 		}
-		p.Line("  counterexample to %s, %d steps%s", v.Property, steps, report.Prefixed("; it restates the guard ", v.Restates))
+		p.Line("  counterexample to %s, %d steps%s", v.Name(), steps, report.Prefixed("; it restates the guard ", v.Restates))
 		if steps != v.Found {
 			p.Line("  (found after %d steps; what it does not need was left out, and the rest taken again)", v.Found)
 		}

@@ -1,5 +1,7 @@
 package kraft
 
+import "github.com/quorate/quorate/checker/contract"
+
 // ActionID numbers the actions; the names are those of traces, stories and docs.
 type ActionID uint8
 
@@ -51,6 +53,9 @@ const (
 	NumActions            = ActionCloseConnection + 1
 )
 
+// actionInfo declares an action. Only its name and function are required: by default every
+// model offers it to every replica, without parameters and at no cost, and counterexamples
+// show its name.
 type actionInfo struct {
 	name    string
 	local   Action
@@ -58,7 +63,38 @@ type actionInfo struct {
 	Kind    Kind // of the message that the handler handles
 	Answer  bool // which is a response
 	guards  []Guard
+
+	budget    contract.Budget
+	params    func(m *Model, r *Replica, yield func(Args))
+	condition func(m *Model) bool
+	sentence  string
+	ordered   bool
 }
+
+// costs makes each step of the action use up one unit of a budget, which actions may share.
+func (a actionInfo) costs(b contract.Budget) actionInfo { a.budget = b; return a }
+
+// with sets the function that lists the parameters with which the action is offered to r.
+func (a actionInfo) with(params func(m *Model, r *Replica, yield func(Args))) actionInfo {
+	a.params = params
+	return a
+}
+
+// onlyIf offers the action only in models that satisfy a condition.
+func (a actionInfo) onlyIf(condition func(m *Model) bool) actionInfo {
+	a.condition = condition
+	return a
+}
+
+// reads sets the words that follow the replica's name in a counterexample. A sentence that
+// depends on the state goes into narrate.go.
+func (a actionInfo) reads(sentence string) actionInfo { a.sentence = sentence; return a }
+
+// inOrder marks an action that System.free offers itself. Checkpoints record steps by their
+// position, so that order is fixed; all other actions are offered after these.
+func (a actionInfo) inOrder() actionInfo { a.ordered = true; return a }
+
+func (a *actionInfo) offeredIn(m *Model) bool { return a.condition == nil || a.condition(m) }
 
 func local(name string, a Action, guards ...Guard) actionInfo {
 	return actionInfo{name: name, local: a, guards: guards}
@@ -70,36 +106,38 @@ func handler(name string, h Handler, k Kind, answer bool, guards ...Guard) actio
 	return actionInfo{name: name, handler: h, Kind: k, Answer: answer, guards: guards}
 }
 
-// ActionTable has each action with the guards that it may ask for, which a test compares
-// with its text.
+// ActionTable declares each action, with the guards that it may require; a test compares them
+// with its source. A new action needs a constant above and one entry here, such as
+//
+//	ActionCompact: local("Compact", Compact, IsUp).costs(budgetSnapshots).reads("compacts its log"),
 var ActionTable = [NumActions]actionInfo{
-	ActionBecomeProspective:              local("BecomeProspective", BecomeProspective, IsVoter, SupportsPreVote, MayStand),
-	ActionBecomeCandidate:                local("BecomeCandidate", BecomeCandidate, IsVoter, MayStand, HasPreVotes, IsProspective),
-	ActionAbandonPreVote:                 local("AbandonPreVote", AbandonPreVote, IsProspective),
-	ActionSendVoteRequest:                local("SendVoteRequest", SendVoteRequest, IsNominee, NotGranted, ToOtherVoter, LogFlushed, ToPreVoter),
-	ActionBecomeLeader:                   local("BecomeLeader", BecomeLeader, IsCandidate, HasMajority),
-	ActionAppendLeaderChange:             local("AppendLeaderChange", AppendLeaderChange, IsLeader, LeaderChangeMissing, TruncationFlushed),
-	ActionSendBeginQuorumEpoch:           local("SendBeginQuorumEpoch", SendBeginQuorumEpoch, IsLeader, ToOtherVoter),
-	ActionAppend:                         local("Append", Append, IsLeader, LeaderChangePresent),
-	ActionFlush:                          local("Flush", Flush, IsUp, SomethingToFlush, FlushInRange),
-	ActionSendFetch:                      local("SendFetch", SendFetch, IsFetcher, ToOther, ToLeader, LogFlushed),
-	ActionCheckQuorumResign:              local("CheckQuorumResign", CheckQuorumResign, IsLeader, OthersVote),
-	ActionResign:                         local("Resign", Resign, IsLeader),
-	ActionSendEndQuorumEpoch:             local("SendEndQuorumEpoch", SendEndQuorumEpoch, IsResigned, ToOtherVoter),
-	ActionLeaveResigned:                  local("LeaveResigned", LeaveResigned, SupportsPreVote, IsResigned),
-	ActionStartRead:                      local("StartRead", StartRead, IsLeader, NotReading, EpochCommitted),
-	ActionServeRead:                      local("ServeRead", ServeRead, IsLeader, IsReading, ReadConfirmed),
-	ActionTakeSnapshot:                   local("TakeSnapshot", TakeSnapshot, IsUp, SnapshotIsLater, SnapshotInLog, BelowHighWatermark, BelowFlushed),
-	ActionAdvanceLogStart:                local("AdvanceLogStart", AdvanceLogStart, IsUp, LogStartIsLater, SnapshotHeld),
-	ActionSendFetchSnapshot:              local("SendFetchSnapshot", SendFetchSnapshot, IsFollower, ToLeader, IsReceiving, LogFlushed),
-	ActionInstallSnapshot:                local("InstallSnapshot", InstallSnapshot, IsFollower, SnapshotReceived, SnapshotWanted, LogFlushed),
-	ActionAbandonSnapshot:                local("AbandonSnapshot", AbandonSnapshot, IsReceiving),
-	ActionAddVoter:                       local("AddVoter", AddVoter, IsLeader, EpochCommitted, NoUncommittedChange, NotInVoterSet),
-	ActionRemoveVoter:                    local("RemoveVoter", RemoveVoter, IsLeader, EpochCommitted, NoUncommittedChange, InVoterSet, NotLastVoter),
-	ActionUpdateVoter:                    local("UpdateVoter", UpdateVoter, IsLeader, EpochCommitted, NoUncommittedChange, InVoterSet),
-	ActionCrash:                          local("Crash", Crash, IsUp, KeepInRange),
-	ActionLoseDisk:                       local("LoseDisk", LoseDisk, IsUp),
-	ActionRestart:                        local("Restart", Restart, IsDown),
+	ActionBecomeProspective:              local("BecomeProspective", BecomeProspective, IsVoter, SupportsPreVote, MayStand).inOrder().reads("asks around whether it would be elected"),
+	ActionBecomeCandidate:                local("BecomeCandidate", BecomeCandidate, IsVoter, MayStand, HasPreVotes, IsProspective).inOrder(),
+	ActionAbandonPreVote:                 local("AbandonPreVote", AbandonPreVote, IsProspective).inOrder().reads("gives up asking whether it would be elected"),
+	ActionSendVoteRequest:                local("SendVoteRequest", SendVoteRequest, IsNominee, NotGranted, ToOtherVoter, LogFlushed, ToPreVoter).inOrder(),
+	ActionBecomeLeader:                   local("BecomeLeader", BecomeLeader, IsCandidate, HasMajority).inOrder(),
+	ActionAppendLeaderChange:             local("AppendLeaderChange", AppendLeaderChange, IsLeader, LeaderChangeMissing, TruncationFlushed).inOrder(),
+	ActionSendBeginQuorumEpoch:           local("SendBeginQuorumEpoch", SendBeginQuorumEpoch, IsLeader, ToOtherVoter).inOrder(),
+	ActionAppend:                         local("Append", Append, IsLeader, LeaderChangePresent).costs(BudgetRecords),
+	ActionFlush:                          local("Flush", Flush, IsUp, SomethingToFlush, FlushInRange).inOrder(),
+	ActionSendFetch:                      local("SendFetch", SendFetch, IsFetcher, ToOther, ToLeader, LogFlushed).inOrder(),
+	ActionCheckQuorumResign:              local("CheckQuorumResign", CheckQuorumResign, IsLeader, OthersVote).costs(budgetResigns).onlyIf(checksQuorum),
+	ActionResign:                         local("Resign", Resign, IsLeader).costs(budgetResigns),
+	ActionSendEndQuorumEpoch:             local("SendEndQuorumEpoch", SendEndQuorumEpoch, IsResigned, ToOtherVoter).inOrder(),
+	ActionLeaveResigned:                  local("LeaveResigned", LeaveResigned, SupportsPreVote, IsResigned).inOrder(),
+	ActionStartRead:                      local("StartRead", StartRead, IsLeader, NotReading, EpochCommitted).costs(budgetReads),
+	ActionServeRead:                      local("ServeRead", ServeRead, IsLeader, IsReading, ReadConfirmed).inOrder(),
+	ActionTakeSnapshot:                   local("TakeSnapshot", TakeSnapshot, IsUp, SnapshotIsLater, SnapshotInLog, BelowHighWatermark, BelowFlushed).costs(budgetSnapshots).with(batchEnds),
+	ActionAdvanceLogStart:                local("AdvanceLogStart", AdvanceLogStart, IsUp, LogStartIsLater, SnapshotHeld).inOrder().with(batchEnds),
+	ActionSendFetchSnapshot:              local("SendFetchSnapshot", SendFetchSnapshot, IsFollower, ToLeader, IsReceiving, LogFlushed).inOrder(),
+	ActionInstallSnapshot:                local("InstallSnapshot", InstallSnapshot, IsFollower, SnapshotReceived, SnapshotWanted, LogFlushed).inOrder(),
+	ActionAbandonSnapshot:                local("AbandonSnapshot", AbandonSnapshot, IsReceiving).inOrder().reads("drops what it has received of a snapshot"),
+	ActionAddVoter:                       local("AddVoter", AddVoter, IsLeader, EpochCommitted, NoUncommittedChange, NotInVoterSet).costs(budgetAdds),
+	ActionRemoveVoter:                    local("RemoveVoter", RemoveVoter, IsLeader, EpochCommitted, NoUncommittedChange, InVoterSet, NotLastVoter).costs(budgetRemoves),
+	ActionUpdateVoter:                    local("UpdateVoter", UpdateVoter, IsLeader, EpochCommitted, NoUncommittedChange, InVoterSet).costs(budgetUpdates),
+	ActionCrash:                          local("Crash", Crash, IsUp, KeepInRange).costs(BudgetCrashes),
+	ActionLoseDisk:                       local("LoseDisk", LoseDisk, IsUp).costs(budgetDisks),
+	ActionRestart:                        local("Restart", Restart, IsDown).inOrder(),
 	ActionHandleVoteRequest:              handler("HandleVoteRequest", HandleVoteRequest, Vote, ofRequest, IsUp, NotStale, NewerEpoch, VoteAllowed, FirstVote),
 	ActionHandleVoteResponse:             handler("HandleVoteResponse", HandleVoteResponse, Vote, ofResponse, IsUp, NotStale, NewerEpoch, NoError, NamesLeader, Tallying, WasGranted),
 	ActionHandleBeginQuorumEpochRequest:  handler("HandleBeginQuorumEpochRequest", HandleBeginQuorumEpochRequest, BeginQuorumEpoch, ofRequest, IsUp, NotStale, NewerEpoch),
@@ -143,8 +181,11 @@ func (a ActionID) AboutSnapshots() bool {
 		ActionHandleFetchSnapshotRequest, ActionHandleFetchSnapshotResponse:
 		return true
 	}
-	return false
+	return a.Budget() == budgetSnapshots
 }
+
+// Budget returns the budget that an action uses up, 0 if it is free.
+func (a ActionID) Budget() contract.Budget { return ActionTable[a].budget }
 
 // AboutMembership says whether an action happens only where the voter set may change.
 func (a ActionID) AboutMembership() bool {
@@ -159,8 +200,9 @@ func HandlerOf(m *Msg) ActionID {
 	if m.Kind == queued {
 		return ActionAppend
 	}
-	for a := ActionHandleVoteRequest; a < NumReplicaActions; a++ {
-		if t := &ActionTable[a]; t.Kind == m.Kind && t.Answer == m.Response {
+	for a := NumReplicaActions; a > 0; { // most handlers are at the end
+		a--
+		if t := &ActionTable[a]; t.handler != nil && t.Kind == m.Kind && t.Answer == m.Response {
 			return a
 		}
 	}

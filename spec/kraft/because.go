@@ -34,6 +34,22 @@ func (s *System) Because(property int, old, now []*Replica, before, after *Ghost
 	return list
 }
 
+// ViolatedClause implements contract.ClauseNamer.
+func (s *System) ViolatedClause(property int, old, now []*Replica) (name, doc string) {
+	if contract.Props(1)<<property != RoleFieldsClear {
+		return "", ""
+	}
+	for i := range now {
+		switch {
+		case now[i].Role == Down && old[i].Role != Down:
+			return "OnlyCrashStops", "a process stops only if it crashes: no message or timer ends it"
+		case !roleFits(now[i]):
+			return "RoleFitsElection", "the role of a replica fits the election that it knows: a follower follows another replica, a leader is the leader of its epoch, and epoch 0 has no leader"
+		}
+	}
+	return "", ""
+}
+
 func becauseOf(p contract.Props, r *Replica, g *Ghost, say func(string, ...any)) {
 	switch p {
 	case CommittedStable:

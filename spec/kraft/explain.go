@@ -14,7 +14,7 @@ func (s *System) Attempts(action contract.ActionID, r *Replica, m *Msg, yield fu
 	if a >= NumReplicaActions || s.Unoffered(action) != "" || m == nil && a.Handles() || m != nil && HandlerOf(m) != a {
 		return
 	}
-	b := costs[a]
+	b := a.Budget()
 	if m != nil || a == ActionResign && s.Leaves(r) {
 		b = 0
 	}
@@ -71,7 +71,7 @@ func refusals(c *Ctx, a ActionID, r *Replica, m *Msg, args Args) (list []Guard) 
 func (s *System) Unoffered(action contract.ActionID) string {
 	m := s.model
 	a := ActionID(action)
-	if b := costs[a]; b != 0 && s.About.Budgets[b].Limit == 0 && !(a == ActionResign && m.Dynamic()) {
+	if b := a.Budget(); b != 0 && s.About.Budgets[b].Limit == 0 && !(a == ActionResign && m.Dynamic()) {
 		return "the model allows no " + s.About.Budgets[b].Name
 	}
 	switch {
@@ -83,6 +83,8 @@ func (s *System) Unoffered(action contract.ActionID) string {
 		return "leaders of the model give up by check-quorum only"
 	case a == ActionCheckQuorumResign && !m.CheckQuorum:
 		return "leaders of the model give up on request only"
+	case !ActionTable[a].offeredIn(m):
+		return "the model does not satisfy the condition in the action's entry in ActionTable"
 	case a == ActionRestart && m.Crashes == 0 && m.Disks == 0:
 		return "nothing crashes in the model"
 	case a == ActionRestart && !m.StaysDown:

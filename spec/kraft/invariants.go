@@ -100,8 +100,8 @@ var Properties = []contract.Property{
 	{Name: "MonotonicEpoch", Kind: contract.Always, Doc: "the epoch of a replica never goes back, over restarts too", Restates: "NotStale"},
 	{Name: "MonotonicHighWatermark", Kind: contract.Always, Doc: "the high watermark of a replica does not go back while its process lives, but for a new leader that starts without one", Restates: "MovesForward"},
 	{Name: "VoteOnce", Kind: contract.Always, Doc: "within an epoch a replica never changes or forgets its vote", Restates: "FirstVote"},
-	// A role is also one that the replica can have in the election that it knows: nobody follows
-	// itself, or nobody, and only a crash takes a replica down.
+	// All 64 bits are in use, so this one also covers RoleFitsElection and OnlyCrashStops, which
+	// counterexamples report under their own names: see ViolatedClause.
 	// Checkpoints have a digest of these texts, and are refused where one differs.
 	{Name: "RoleFieldsClear", Kind: contract.Always, Doc: "what belongs to one role is zero in every other, so that equal states are equal"},
 	{Name: "HwSound", Kind: contract.Always, Doc: "a high watermark is on the disks of a majority, behind a record of the leader's epoch", Restates: "MayExpose"},

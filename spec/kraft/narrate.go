@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -28,7 +29,7 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 		t.old, t.now = old[p.Process], now[p.Process]
 		t.who = t.now.ID.String()
 	}
-	says := []string{t.who + " " + sentences[p.Instance.Action](&t)}
+	says := []string{t.who + " " + s.sentence(p, &t)}
 	for i := range now {
 		if i != parts[0].Process || len(parts) > 1 || parts[0].Message != nil {
 			says = append(says, stepsDown(old[i], now[i])...)
@@ -41,6 +42,15 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 		says = append(says, "the answer is lost")
 	}
 	return strings.Join(says, "; ")
+}
+
+// sentence describes a part of a step. It falls back on the name of the action.
+func (s *System) sentence(p *contract.Part[Msg], t *telling) string {
+	a := ActionID(p.Instance.Action)
+	if describe := sentences[a]; describe != nil {
+		return describe(t)
+	}
+	return cmp.Or(ActionTable[a].sentence, "takes the step "+FormatStep(s.model, p.Process, p.Instance))
 }
 
 // beginning says who leads in a state that a behaviour begins with.
@@ -82,13 +92,11 @@ type telling struct {
 	answer   *Msg     // nil if there is none
 }
 
-// sentences say, behind the name of who acts, what an action did.
+// sentences describe what an action did, after the name of the actor. Entries are optional.
 var sentences = [NumActions]func(t *telling) string{
-	ActionBecomeProspective: func(*telling) string { return "asks around whether it would be elected" },
 	ActionBecomeCandidate: func(t *telling) string {
 		return fmt.Sprintf("stands for election in epoch %d", t.now.Election.Epoch)
 	},
-	ActionAbandonPreVote: func(*telling) string { return "gives up asking whether it would be elected" },
 	ActionSendVoteRequest: func(t *telling) string {
 		if t.now.Role == Prospective {
 			return fmt.Sprintf("asks %s whether it would vote for it", t.Dst)
@@ -149,11 +157,10 @@ var sentences = [NumActions]func(t *telling) string{
 	ActionInstallSnapshot: func(t *telling) string {
 		return fmt.Sprintf("replaces its log by the snapshot of all below offset %d", t.now.LogStart)
 	},
-	ActionAbandonSnapshot: func(*telling) string { return "drops what it has received of a snapshot" },
-	ActionAddVoter:        func(t *telling) string { return fmt.Sprintf("adds %s to the voters", t.Voter) },
-	ActionRemoveVoter:     func(t *telling) string { return fmt.Sprintf("removes %s from the voters", t.Voter) },
-	ActionUpdateVoter:     func(t *telling) string { return fmt.Sprintf("writes anew how %s is reached", t.Voter) },
-	ActionCrash:           func(t *telling) string { return "crashes" + t.restarted() + t.lost() },
+	ActionAddVoter:    func(t *telling) string { return fmt.Sprintf("adds %s to the voters", t.Voter) },
+	ActionRemoveVoter: func(t *telling) string { return fmt.Sprintf("removes %s from the voters", t.Voter) },
+	ActionUpdateVoter: func(t *telling) string { return fmt.Sprintf("writes anew how %s is reached", t.Voter) },
+	ActionCrash:       func(t *telling) string { return "crashes" + t.restarted() + t.lost() },
 	ActionLoseDisk: func(t *telling) string {
 		if t.Count > 0 {
 			return "is given an old copy of its disk" + t.restarted() + t.lost()

@@ -1,6 +1,7 @@
 package kraft_test
 
 import (
+	"math/bits"
 	"regexp"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/simulate"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
@@ -91,4 +93,21 @@ func TestBeginningIsTold(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, want, r.Behaviour[0].Sentence)
 	}
+}
+
+// Clauses that share the bit of RoleFieldsClear are reported under their own names.
+func TestClausesOfRoleFieldsClear(t *testing.T) {
+	mu, ok := module.Named(models.Mutations, func(mu *kraft.Mutation) bool { return mu.Property == "RoleFieldsClear" })
+	require.True(t, ok)
+	r, err := model(t, mu.Model, kraft.Variant{Mutation: mu}).Run(checker.Options{Workers: 1})
+	require.NoError(t, err)
+	var b strings.Builder
+	require.NoError(t, r.WriteBrief(&b))
+	assert.Contains(t, b.String(), "counterexample to RoleFitsElection")
+	assert.NotContains(t, b.String(), "RoleFieldsClear")
+
+	up, down := kraft.NewReplica(kraft.ReplicaA, 0), kraft.NewReplica(kraft.ReplicaA, 0)
+	down.Role = kraft.Down
+	name, _ := new(kraft.System).ViolatedClause(bits.TrailingZeros64(uint64(kraft.RoleFieldsClear)), []*kraft.Replica{&up}, []*kraft.Replica{&down})
+	assert.Equal(t, "OnlyCrashStops", name)
 }

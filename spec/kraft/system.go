@@ -19,6 +19,7 @@ type System struct {
 	variant        Variant
 	changed, clean *Rules
 	Scratch        Outbox
+	offered        *[contract.MaxBudgets][]ActionID
 }
 
 // Effect is what an action changes: a field of [Replica] by name, or "send".
@@ -56,23 +57,6 @@ const (
 	numBudgets
 )
 
-// costs has the budget that an action uses up, if any.
-var costs = [NumActions]contract.Budget{
-	ActionAppend:            BudgetRecords,
-	ActionCrash:             BudgetCrashes,
-	ActionLoseDisk:          budgetDisks,
-	ActionStartRead:         budgetReads,
-	ActionResign:            budgetResigns,
-	ActionCheckQuorumResign: budgetResigns,
-	ActionTakeSnapshot:      budgetSnapshots,
-	ActionAddVoter:          budgetAdds,
-	ActionRemoveVoter:       budgetRemoves,
-	ActionUpdateVoter:       budgetUpdates,
-}
-
-// Budget is that which an action uses up, 0 if it is free.
-func (a ActionID) Budget() contract.Budget { return costs[a] }
-
 // Bounds of a model other than budgets.
 const (
 	boundEpochs contract.Bound = iota
@@ -81,7 +65,7 @@ const (
 
 // NewSystem is the model under a variant of the protocol.
 func NewSystem(m *Model, v Variant) *System {
-	s := &System{model: m, variant: v, changed: CleanRules(), clean: CleanRules()}
+	s := &System{model: m, variant: v, changed: CleanRules(), clean: CleanRules(), offered: new(offeredActions(m))}
 	if v.Mutation != nil {
 		v.Mutation.Override(s.changed)
 	}
@@ -254,16 +238,38 @@ func (s *System) Take(a ActionID, r *Replica, m *Msg, args Args) bool {
 
 // Local implements contract.System.
 func (s *System) Local(r *Replica, b contract.Budget, out *Steps) {
-	switch {
-	case b == 0:
+	if b == 0 {
 		s.free(r, out)
-	case b == budgetResigns && s.model.CheckQuorum:
-		s.Try(r, nil, ActionCheckQuorumResign, Args{}, out)
-	case b == budgetResigns:
-		s.Try(r, nil, ActionResign, Args{}, out)
-	default:
-		if a := slices.Index(costs[:], b); a >= 0 {
-			s.tryAll(r, ActionID(a), out)
+	}
+	for _, a := range s.offered[b] {
+		s.tryAll(r, a, out)
+	}
+}
+
+// offeredActions returns, by budget, the local actions of a model that free does not list.
+func offeredActions(m *Model) (offered [contract.MaxBudgets][]ActionID) {
+	for a := range NumReplicaActions {
+		switch t := &ActionTable[a]; {
+		case t.name == "":
+			panic(modelError("action %d has a constant but no entry in ActionTable: add one in actions.go", a))
+		case a == ActionResign && m.CheckQuorum: // only a removed leader resigns then, at no cost
+		case t.local != nil && !t.ordered && t.offeredIn(m):
+			offered[t.budget] = append(offered[t.budget], a)
+		}
+	}
+	return offered
+}
+
+func checksQuorum(m *Model) bool { return m.CheckQuorum }
+
+// batchEnds yields each offset at which a batch of r's log ends.
+func batchEnds(_ *Model, r *Replica, yield func(Args)) { batchEndsIn(&r.Log, 1, r.Log.End(), yield) }
+
+// batchEndsIn yields the offsets in a range at which a batch of the log ends.
+func batchEndsIn(l *Log, from, to Offset, yield func(Args)) {
+	for end := from; end <= to; end++ {
+		if !l.cutsBatch(end) {
+			yield(Args{Count: int64(end)})
 		}
 	}
 }
@@ -276,13 +282,9 @@ func (s *System) tryAll(r *Replica, a ActionID, out *Steps) {
 // instances lists the parameters with which the model offers an action to r: as the handler
 // of m, if it is one.
 func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
-	// ends yields the offsets in a range at which a batch of the log ends.
-	ends := func(l *Log, from, to Offset) {
-		for end := from; end <= to; end++ {
-			if !l.cutsBatch(end) {
-				yield(Args{Count: int64(end)})
-			}
-		}
+	if params := ActionTable[a].params; params != nil {
+		params(s.model, r, yield)
+		return
 	}
 	switch a {
 	case ActionHandleFetchRequest:
@@ -298,15 +300,13 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 		for k := range s.model.parts() + 1 {
 			yield(Args{Count: k, Size: s.model.parts()})
 		}
-	case ActionTakeSnapshot, ActionAdvanceLogStart:
-		ends(&r.Log, 1, r.Log.End())
 	case ActionSendFetchSnapshot:
 		yield(Args{Dst: r.Election.Leader})
 	case ActionFlush:
 		// A flush that ends has come up to all that is written, or, if it takes time, what was when
 		// it began. That may be on disk before the replica hears of it.
 		if s.model.SlowFlush {
-			ends(&r.Log, r.FlushedEnd(), r.Log.End()-1)
+			batchEndsIn(&r.Log, r.FlushedEnd(), r.Log.End()-1, yield)
 		}
 		yield(Args{Count: int64(r.Log.End())})
 	case ActionAppend:
@@ -328,7 +328,7 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 		}
 		yield(Args{})
 		if s.model.OldDisks {
-			ends(&r.Disk, 1, r.Disk.End()-1)
+			batchEndsIn(&r.Disk, 1, r.Disk.End()-1, yield)
 		}
 	case ActionCrash: // which log a crash leaves to the software of r
 		s.Software(&s.Ctx, r.ID)
@@ -353,7 +353,7 @@ func (s *System) Leaves(r *Replica) bool {
 	return s.Ctx.Dynamic && r.Role == Leader && !s.Ctx.IsVoter(r) && r.HighWatermark != Unknown && s.clean.ChangeCommitted(r)
 }
 
-// free lists what costs no budget.
+// free lists the steps of the actions that are marked inOrder.
 func (s *System) free(r *Replica, out *Steps) {
 	m := s.model
 	s.Try(r, nil, ActionBecomeProspective, Args{}, out)

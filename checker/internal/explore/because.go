@@ -5,30 +5,32 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// accuser is implemented by specifications that can say which part of a violated
-// property fails: those of a System that is an Accuser.
+// accuser is implemented by specifications that can explain a violation: interned Systems.
 type accuser[S any] interface {
-	because(property int, before, after *S) []string
+	explainViolation(v *report.Violation, property int, before, after *S)
 }
 
-func (s *interned[R, M, G]) because(property int, before, after *Tuple) []string {
-	a, ok := s.sys.(contract.Accuser[R, G])
-	if !ok {
-		return nil
-	}
+func (s *interned[R, M, G]) explainViolation(v *report.Violation, property int, before, after *Tuple) {
 	old, _, oldGhost := s.parts(before)
 	now, _, ghost := s.parts(after)
-	return a.Because(property, old, now, oldGhost, ghost)
+	if a, ok := s.sys.(contract.Accuser[R, G]); ok {
+		v.Because = a.Because(property, old, now, oldGhost, ghost)
+	}
+	if n, ok := s.sys.(contract.ClauseNamer[R]); ok {
+		if name, doc := n.ViolatedClause(property, old, now); name != "" {
+			v.Clause, v.Doc = name, doc
+		}
+	}
 }
 
-// violation is a property that fails at the end of a behaviour, and which part of it does.
+// violation describes a property that fails at the end of a behaviour.
 func violation[S any](spec Spec[S], property int, trace []report.TraceStep) report.Violation {
 	p := spec.Info().Properties[property]
 	v := report.Violation{Property: p.Name, Kind: p.Kind.String(), Doc: p.Doc, Restates: p.Restates, Trace: trace}
 	if a, ok := spec.(accuser[S]); ok {
 		last := len(trace) - 1
 		before, after := trace[max(0, last-1)].State.(S), trace[last].State.(S)
-		v.Because = a.because(property, &before, &after)
+		a.explainViolation(&v, property, &before, &after)
 	}
 	return v
 }

@@ -11,11 +11,12 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// store is the half of an interned System that knows what the numbers stand
+// dictionary is the half of an interned System that knows what the numbers stand
 // for. It asks the System what the memos do not have, under a lock.
 type dictionary[R, M, G comparable] struct {
 	tuples
 	sys       contract.System[R, M, G]
+	layout    layouts[R, M, G]
 	mu        sync.Mutex
 	procs     *store.Interner[R]
 	messages  *store.Interner[M]
@@ -39,12 +40,12 @@ const (
 	seedProcess
 )
 
-func processHash[R any](process int, r *R) uint64 {
-	return store.HashBytes(store.BytesOf(r), seedProcess+uint64(process))
+func (s *dictionary[R, M, G]) processHash(process int, r *R) uint64 {
+	return store.HashBytes(s.layout.process.bytes(r), seedProcess+uint64(process))
 }
 
 func (s *dictionary[R, M, G]) internProcess(process int, r *R) uint32 {
-	h := processHash(process, r)
+	h := s.processHash(process, r)
 	if id := s.procs.Find(h, r); id != 0 {
 		return id
 	}
@@ -57,18 +58,19 @@ func (s *dictionary[R, M, G]) internProcess(process int, r *R) uint32 {
 
 // enterProcess writes what the engine must know of process state id.
 func (s *dictionary[R, M, G]) enterProcess(id uint32, r *R, h uint64) {
+	s.layout.process.requireNilPointers(r)
 	p := s.persons.Grow(id)
 	p.hash = h
 	for of := range contract.NumSights {
 		if p.outline[of] = id; s.outliner != nil {
 			seen := s.outliner.Outline(r, of)
-			p.outline[of] = s.outlines.Intern(store.HashBytes(store.BytesOf(&seen), seedOutline), &seen)
+			p.outline[of] = s.outlines.Intern(store.HashBytes(s.layout.process.bytes(&seen), seedOutline), &seen)
 		}
 	}
 }
 
 func (s *dictionary[R, M, G]) internMessage(m *M) uint32 {
-	h := store.HashBytes(store.BytesOf(m), seedMessage)
+	h := s.messageHash(m)
 	if id := s.messages.Find(h, m); id != 0 {
 		return id
 	}
@@ -81,6 +83,7 @@ func (s *dictionary[R, M, G]) internMessage(m *M) uint32 {
 
 // enterMessage writes what the engine must know of message id.
 func (s *dictionary[R, M, G]) enterMessage(id uint32, m *M, h uint64) {
+	s.layout.message.requireNilPointers(m)
 	way := s.ways.Grow(id)
 	way.hash, way.route = h, s.sys.Route(m)
 	if int(way.route.Dst) >= s.processes {
@@ -148,7 +151,7 @@ func (s *dictionary[R, M, G]) fillFates(message uint32) {
 func (s *dictionary[R, M, G]) reset() { s.steps.List, s.steps.Bounded = s.steps.List[:0], 0 }
 
 func (s *dictionary[R, M, G]) unchanged(method string, id uint32, r *R) {
-	if !bytes.Equal(store.BytesOf(r), store.BytesOf(s.procs.Values.At(id))) {
+	if !bytes.Equal(s.layout.process.bytes(r), store.BytesOf(s.procs.Values.At(id))) {
 		panic(fmt.Errorf("%s changed the process that it was given", method))
 	}
 }
@@ -224,14 +227,14 @@ func (w *eyes[R, M, G]) Observe(t *Tuple, actor int, old uint32) (uint32, contra
 	before := s.ghosts.Values.At(t.ghost())
 	w.ghost = *before
 	violated := s.sys.Observe(&w.ghost, &w.view)
-	if bytes.Equal(store.BytesOf(&w.ghost), store.BytesOf(before)) {
+	if bytes.Equal(s.layout.ghost.bytes(&w.ghost), store.BytesOf(before)) {
 		return t.ghost(), violated // the usual case, and cheaper than its hash
 	}
 	return s.internGhost(&w.ghost), violated
 }
 
 func (s *dictionary[R, M, G]) internGhost(g *G) uint32 {
-	if id := s.ghosts.Find(ghostHash(g), g); id != 0 {
+	if id := s.ghosts.Find(s.ghostHashOf(g), g); id != 0 {
 		return id
 	}
 	s.mu.Lock()
@@ -240,17 +243,24 @@ func (s *dictionary[R, M, G]) internGhost(g *G) uint32 {
 }
 
 func (s *dictionary[R, M, G]) internGhostLocked(g *G) uint32 {
-	h := ghostHash(g)
+	h := s.ghostHashOf(g)
 	if id := s.ghosts.Find(h, g); id != 0 {
 		return id
 	}
+	s.layout.ghost.requireNilPointers(g)
 	if s.sym != nil {
 		return s.ghostFamily().intern(s.sym.symmetry, g)
 	}
 	return s.ghosts.Put(h, g)
 }
 
-func ghostHash[G any](g *G) uint64 { return store.HashBytes(store.BytesOf(g), seedGhost) }
+func (s *dictionary[R, M, G]) ghostHashOf(g *G) uint64 {
+	return store.HashBytes(s.layout.ghost.bytes(g), seedGhost)
+}
+
+func (s *dictionary[R, M, G]) messageHash(m *M) uint64 {
+	return store.HashBytes(s.layout.message.bytes(m), seedMessage)
+}
 
 func (s *dictionary[R, M, G]) outlineOf(id uint32, of contract.Sight) *R {
 	return s.outlines.Values.At(s.persons.At(id).outline[of])

@@ -29,13 +29,14 @@ func Flat[R, M, G comparable](sys contract.System[R, M, G]) Spec[FlatState[R, M,
 	if err := systemError[R, M, G](info); err != nil {
 		panic(err)
 	}
-	return &flat[R, M, G]{sys: sys, info: info}
+	return &flat[R, M, G]{sys: sys, info: info, layout: layoutsOf[R, M, G]()}
 }
 
 type flat[R, M, G comparable] struct {
-	sys  contract.System[R, M, G]
-	info *contract.Info
-	mu   sync.Mutex // a System need not expect two callers at once
+	sys    contract.System[R, M, G]
+	info   *contract.Info
+	layout layouts[R, M, G]
+	mu     sync.Mutex // a System need not expect two callers at once
 }
 
 func (f *flat[R, M, G]) Info() *contract.Info { return f.info }
@@ -47,7 +48,7 @@ func (f *flat[R, M, G]) Init(out *Sink[FlatState[R, M, G]]) {
 		s.Ghost = ghost
 		s.Messages = uint8(len(network))
 		copy(s.Network[:], network)
-		s.sort()
+		f.sort(&s)
 		*out.Slot() = s
 		out.Commit(-1, contract.Instance{}, 0, 0)
 	})
@@ -55,20 +56,20 @@ func (f *flat[R, M, G]) Init(out *Sink[FlatState[R, M, G]]) {
 
 func (s *FlatState[R, M, G]) network() []M { return s.Network[:s.Messages] }
 
-func (s *FlatState[R, M, G]) sort() {
-	slices.SortFunc(s.network(), func(a, b M) int { return bytes.Compare(store.BytesOf(&a), store.BytesOf(&b)) })
+func (f *flat[R, M, G]) sort(s *FlatState[R, M, G]) {
+	slices.SortFunc(s.network(), func(a, b M) int { return bytes.Compare(f.layout.message.bytes(&a), f.layout.message.bytes(&b)) })
 }
 
 // Fingerprint hashes part by part, so padding between parts does not matter.
 func (f *flat[R, M, G]) Fingerprint(s *FlatState[R, M, G]) uint64 {
 	h := uint64(0)
 	for i := range f.info.Processes {
-		h = store.HashBytes(store.BytesOf(&s.Processes[i]), h)
+		h = store.HashBytes(f.layout.process.bytes(&s.Processes[i]), h)
 	}
 	for i := range s.network() {
-		h = store.HashBytes(store.BytesOf(&s.Network[i]), h+uint64(i))
+		h = store.HashBytes(f.layout.message.bytes(&s.Network[i]), h+uint64(i))
 	}
-	h = store.HashBytes(store.BytesOf(&s.Ghost), h)
+	h = store.HashBytes(f.layout.ghost.bytes(&s.Ghost), h)
 	return store.HashBytes(s.Spent[:], h)
 }
 
@@ -165,7 +166,7 @@ func (f *flat[R, M, G]) send(out *Sink[FlatState[R, M, G]], s *FlatState[R, M, G
 		return false
 	}
 	s.Messages += uint8(copy(s.Network[s.Messages:], messages))
-	s.sort()
+	f.sort(s)
 	return true
 }
 

@@ -42,7 +42,7 @@ func (f *flatReduced[R, M, G]) image(p contract.Perm, s *FlatState[R, M, G]) Fla
 		t.Network[i] = f.permuter.PermuteMessage(p, &s.Network[i])
 	}
 	t.Ghost = f.permuter.PermuteGhost(p, &s.Ghost)
-	t.sort()
+	f.sort(&t)
 	return t
 }
 
@@ -50,10 +50,10 @@ func (f *flatReduced[R, M, G]) image(p contract.Perm, s *FlatState[R, M, G]) Fla
 func (f *flatReduced[R, M, G]) key(s *FlatState[R, M, G]) string {
 	all := append(make([]byte, 0, len(store.BytesOf(s))), s.Spent[:]...)
 	for i := range f.info.Processes {
-		all = append(all, store.BytesOf(&s.Processes[i])...)
+		all = append(all, f.layout.process.bytes(&s.Processes[i])...)
 	}
 	for i := range s.network() {
-		all = append(all, store.BytesOf(&s.Network[i])...)
+		all = append(all, f.layout.message.bytes(&s.Network[i])...)
 	}
-	return string(append(all, store.BytesOf(&s.Ghost)...))
+	return string(append(all, f.layout.ghost.bytes(&s.Ghost)...))
 }

@@ -14,9 +14,9 @@ import (
 // first seen; what a process may do is asked once and remembered. A step is
 // then a look-up, and the size of a process hardly matters.
 //
-// R, M and G must have no padding; they may have pointers, which must be nil
-// whenever the engine sees the value. Interned panics if that or Info is wrong,
-// since no model can make it right.
+// R, M and G consist of integers, booleans, arrays and structs. They may have pointers,
+// which must be nil whenever the engine sees the value. Interned panics if a type or Info is
+// invalid.
 func Interned[R, M, G comparable](sys contract.System[R, M, G]) Spec[Tuple] { return intern(sys) }
 
 func intern[R, M, G comparable](sys contract.System[R, M, G]) *interned[R, M, G] {
@@ -26,7 +26,7 @@ func intern[R, M, G comparable](sys contract.System[R, M, G]) *interned[R, M, G]
 	}
 	s := &dictionary[R, M, G]{
 		sys: sys, procs: store.NewInterner[R](), messages: store.NewInterner[M](), ghosts: store.NewInterner[G](),
-		propIndex: map[judged]uint16{},
+		propIndex: map[judged]uint16{}, layout: layoutsOf[R, M, G](),
 	}
 	s.info, s.processes, s.maxFlight = info, len(info.Processes), info.MaxInFlight
 	s.ghostHash = &s.ghosts.Hashes

@@ -43,7 +43,7 @@ func symmetryOf[R, M, G comparable](sys contract.System[R, M, G]) (contract.Symm
 func (s *dictionary[R, M, G]) processFamily(process int) *family[R] {
 	return &family[R]{
 		name: "process", in: s.procs, orbits: &s.sym.processes, permute: s.permuter.PermuteProcess,
-		hash:  func(p contract.Perm, r *R) uint64 { return processHash(int(p[process]), r) },
+		hash:  func(p contract.Perm, r *R) uint64 { return s.processHash(int(p[process]), r) },
 		enter: s.enterProcess,
 	}
 }
@@ -51,7 +51,7 @@ func (s *dictionary[R, M, G]) processFamily(process int) *family[R] {
 func (s *dictionary[R, M, G]) messageFamily() *family[M] {
 	return &family[M]{
 		name: "message", in: s.messages, orbits: &s.sym.messages, permute: s.permuter.PermuteMessage,
-		hash:  func(_ contract.Perm, m *M) uint64 { return store.HashBytes(store.BytesOf(m), seedMessage) },
+		hash:  func(_ contract.Perm, m *M) uint64 { return s.messageHash(m) },
 		enter: s.enterMessage,
 	}
 }
@@ -59,7 +59,7 @@ func (s *dictionary[R, M, G]) messageFamily() *family[M] {
 func (s *dictionary[R, M, G]) ghostFamily() *family[G] {
 	return &family[G]{
 		name: "ghost", in: s.ghosts, orbits: &s.sym.ghosts, permute: s.permuter.PermuteGhost,
-		hash:  func(_ contract.Perm, g *G) uint64 { return ghostHash(g) },
+		hash:  func(_ contract.Perm, g *G) uint64 { return s.ghostHashOf(g) },
 		enter: func(uint32, *G, uint64) {},
 	}
 }

@@ -91,7 +91,9 @@ func TestComponentsMustBeTheirBytes(t *testing.T) {
 		A uint8
 		B uint32
 	}
-	assert.ErrorContains(t, systemError[padded, sample.RelayM, sample.RelayG](&contract.Info{Name: "x", Processes: []string{"A"}}), "padding")
+	assert.NoError(t, systemError[padded, sample.RelayM, sample.RelayG](&contract.Info{Name: "x", Processes: []string{"A"}}))
+	assert.Equal(t, []uintptr{1, 2, 3, 9, 10, 11}, layoutOf[[2]padded]().padding)
+	assert.ErrorContains(t, systemError[struct{ Name string }, sample.RelayM, sample.RelayG](&contract.Info{Name: "x", Processes: []string{"A"}}), "field Name: type string")
 	assert.NoError(t, systemError[struct{ P *int }, sample.RelayM, sample.RelayG](&contract.Info{Name: "x", Processes: []string{"A"}}))
 	assert.ErrorContains(t, systemError[sample.RelayR, sample.RelayM, sample.RelayG](&contract.Info{Name: "x"}), "0 processes")
 	assert.ErrorContains(t, systemError[sample.RelayR, sample.RelayM, sample.RelayG](&contract.Info{

@@ -60,7 +60,8 @@ func (f *family[T]) intern(y *symmetry, x *T) uint32 {
 			j++
 		}
 		if j == len(members) {
-			members = append(members, member{v, h, p})
+			members = append(members, member{hash: h, by: p})
+			members[j].value = v // in place, so that its padding stays clear
 		}
 		ids[k] = image{h, base + uint32(j)}
 	}

@@ -28,7 +28,7 @@ func (s *dictionary[R, M, G]) Save(w *bufio.Writer) error {
 	for id := uint32(1); id <= s.procs.N; id++ {
 		r := s.procs.Values.At(id)
 		position := 0
-		for position < s.processes && processHash(position, r) != s.persons.At(id).hash {
+		for position < s.processes && s.processHash(position, r) != s.persons.At(id).hash {
 			position++
 		}
 		if position == s.processes {

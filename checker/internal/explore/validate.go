@@ -46,20 +46,19 @@ func CheckPlain[S any]() error {
 }
 
 // plainType refuses types with padding, or whose equality is not that of their
-// bytes. With pointers it allows pointers, functions and interfaces too, for
-// fields that are nil whenever the engine sees the value.
-func plainType(t reflect.Type, pointers bool) error {
+// bytes. In a component of a System it allows padding and pointers: see layout.
+func plainType(t reflect.Type, component bool) error {
 	switch t.Kind() {
 	case reflect.Bool, reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64,
 		reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64, reflect.Uintptr:
 		return nil
 	case reflect.Array:
-		return plainType(t.Elem(), pointers)
+		return plainType(t.Elem(), component)
 	case reflect.Struct:
 		end, padding := uintptr(0), error(nil)
 		for i := range t.NumField() {
 			f := t.Field(i)
-			if err := plainType(f.Type, pointers); err != nil { // before padding, which may go with the field
+			if err := plainType(f.Type, component); err != nil { // before padding, which may go with the field
 				return fmt.Errorf("field %s: %w", f.Name, err)
 			}
 			if f.Offset != end && padding == nil {
@@ -70,9 +69,12 @@ func plainType(t reflect.Type, pointers bool) error {
 		if end != t.Size() && padding == nil {
 			padding = fmt.Errorf("%d bytes of padding at the end: add the field _ [%d]uint8", t.Size()-end, t.Size()-end)
 		}
+		if component {
+			return nil
+		}
 		return padding
 	case reflect.Pointer, reflect.UnsafePointer:
-		if pointers {
+		if component {
 			return nil
 		}
 	}

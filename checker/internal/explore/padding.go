@@ -1,0 +1,88 @@
+package explore
+
+import (
+	"fmt"
+	"reflect"
+
+	"github.com/quorate/quorate/checker/internal/store"
+)
+
+// layout describes the bytes of a process, message or ghost that are not part of its value.
+// The compiler leaves arbitrary bytes in padding, so they are cleared before a value is hashed
+// or compared.
+type layout[T any] struct {
+	padding  []uintptr // offsets of padding bytes
+	pointers []pointerField
+}
+
+type pointerField struct {
+	name         string
+	offset, size uintptr
+}
+
+func layoutOf[T any]() (l layout[T]) {
+	t := reflect.TypeFor[T]()
+	l.add(t, 0, t.Name())
+	return l
+}
+
+func (l *layout[T]) add(t reflect.Type, at uintptr, name string) {
+	switch t.Kind() {
+	case reflect.Pointer, reflect.UnsafePointer:
+		l.pointers = append(l.pointers, pointerField{name, at, t.Size()})
+	case reflect.Array:
+		for i := range uintptr(t.Len()) {
+			l.add(t.Elem(), at+i*t.Elem().Size(), name)
+		}
+	case reflect.Struct:
+		end := uintptr(0)
+		padTo := func(offset uintptr) {
+			for ; end < offset; end++ {
+				l.padding = append(l.padding, at+end)
+			}
+		}
+		for i := range t.NumField() {
+			if f := t.Field(i); f.Name != "_" { // assignments need not copy blank fields
+				padTo(f.Offset)
+				l.add(f.Type, at+f.Offset, name+"."+f.Name)
+				end += f.Type.Size()
+			}
+		}
+		padTo(t.Size())
+	}
+}
+
+// bytes clears the padding of x and returns its memory. It does not write to a value that is
+// already clear, so workers may share one.
+func (l *layout[T]) bytes(x *T) []byte {
+	b := store.BytesOf(x)
+	for _, i := range l.padding {
+		if b[i] != 0 {
+			b[i] = 0
+		}
+	}
+	return b
+}
+
+// requireNilPointers panics if x holds a pointer. States are compared by their bytes, so a
+// change behind a pointer would go unnoticed.
+func (l *layout[T]) requireNilPointers(x *T) {
+	for _, p := range l.pointers {
+		for _, b := range store.BytesOf(x)[p.offset:][:p.size] {
+			if b != 0 {
+				panic(fmt.Errorf("field %s holds a pointer, so states would share what it points to: store the value itself", p.name))
+			}
+		}
+	}
+}
+
+// layouts are those of the components of a System.
+type layouts[R, M, G any] struct {
+	process layout[R]
+	message layout[M]
+	ghost   layout[G]
+}
+
+func layoutsOf[R, M, G any]() layouts[R, M, G] {
+	return layouts[R, M, G]{layoutOf[R](), layoutOf[M](), layoutOf[G]()}
+}
