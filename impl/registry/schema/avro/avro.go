@@ -1,46 +1,60 @@
-// Package avro is Avro as a [schema.Language].
+// Package avro is Avro as a [schema.Language]. It accepts the schemas that Avro's Java library
+// accepts, and finds the same pairs compatible: clients use that library to read the data.
 package avro
 
 import (
 	"fmt"
 
 	"github.com/quorate/quorate/impl/registry/schema"
-	"github.com/twmb/avro"
 )
 
 // Language is Avro.
 type Language struct{}
 
 type parsed struct {
-	*avro.Schema
-	text string
-	flaw error
+	root  *node
+	doc   any              // the JSON of the schema
+	named map[string]*node // by full name, including those of references
+	text  string
+	flaw  error
 }
 
 // Parse implements [schema.Language].
-func (Language) Parse(text string, refs []schema.Reference) (schema.Schema, error) {
-	p, err := parse(text, refs, func(text string) string { return text })
+func (l Language) Parse(text string, refs []schema.Reference) (schema.Schema, error) {
+	s, err := l.ParseFlawed(text, refs)
+	if err == nil {
+		err = schema.Flaw(s)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return p, nil
+	return s, nil
 }
 
-// parse parses what mend makes of the texts, and keeps the text as it was.
-func parse(text string, refs []schema.Reference, mend func(string) string, options ...avro.SchemaOpt) (*parsed, error) {
-	var cache avro.SchemaCache
+// ParseFlawed implements [schema.Tolerant]. It accepts mistakes that leave the type clear, such as
+// invalid names and defaults. A field with an invalid default is compared as if it had none.
+func (Language) ParseFlawed(text string, refs []schema.Reference) (schema.Schema, error) {
+	p := parser{named: map[string]*node{}}
+	seen := map[string]bool{}
 	for _, r := range refs {
-		if _, err := cache.Parse(mend(r.Text), options...); err != nil {
-			return nil, fmt.Errorf("reference %s: %w", r.Name, err)
+		if !seen[r.Text] {
+			seen[r.Text] = true
+			if p.parse(r.Text); p.err != nil {
+				return nil, fmt.Errorf("reference %s: %w", r.Name, p.err)
+			}
 		}
 	}
-	s, err := cache.Parse(mend(text), options...)
-	if err != nil {
-		return nil, err
+	root, doc := p.parse(text)
+	if p.err != nil {
+		return nil, p.err
 	}
-	printed, err := printed(text)
-	return &parsed{Schema: s, text: printed}, err
+	var out printer
+	out.schema(doc, "")
+	return &parsed{root: root, doc: doc, named: p.named, text: out.String(), flaw: p.flaw}, nil
 }
+
+// Flaw is what [schema.Flaw] returns.
+func (p *parsed) Flaw() error { return p.flaw }
 
 // Text implements [schema.Schema].
 func (p *parsed) Text() string { return p.text }
@@ -48,26 +62,27 @@ func (p *parsed) Text() string { return p.text }
 // Normal implements [schema.Schema].
 func (p *parsed) Normal() string { return p.text }
 
-// As implements [schema.Schema]: "resolved" has what it refers to within it.
+// As implements [schema.Schema]. The form "resolved" defines each type where it is first used,
+// including the types of references.
 func (p *parsed) As(form string) (string, error) {
 	if form != "resolved" {
 		return "", schema.NoForm(form)
 	}
-	if p.flaw != nil {
-		return "", p.flaw
-	}
-	whole, err := p.Root().Schema()
-	if err != nil {
-		return "", err
-	}
-	return printed(whole.String())
+	out := printer{named: p.named, defined: map[string]bool{}}
+	out.schema(p.doc, "")
+	return out.String(), nil
 }
 
-// CannotRead implements [schema.Schema]. A record never has more than its schema names, so
-// it is the same whether lenient or not.
+// CannotRead implements [schema.Schema]. A record has only the fields of its schema, so lenient
+// changes nothing.
 func (p *parsed) CannotRead(writer schema.Schema, _ bool) []string {
-	if err := avro.CheckCompatibility(writer.(*parsed).Schema, p.Schema); err != nil {
-		return []string{err.Error()}
+	r := resolution{results: map[[2]*node]*mismatch{}}
+	m := r.compare(p.root, writer.(*parsed).root)
+	switch {
+	case r.steps > maxSteps:
+		return []string{"the schemas are too large to be compared"}
+	case m != nil:
+		return []string{m.String()}
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/impl/registry/schema"
@@ -64,5 +65,52 @@ func TestFlawed(t *testing.T) {
 	for _, bad := range []string{`{`, `"int" x`, record(`{"name":"a","type":"what"}`)} {
 		_, err := Language{}.ParseFlawed(bad, nil)
 		require.Error(t, err, bad)
+	}
+}
+
+// Verdicts of Avro's Java library 1.12.0, which make clients compares on many more schemas.
+func TestAsJava(t *testing.T) {
+	record := func(attributes, fields string) string {
+		return `{"type":"record",` + attributes + `,"fields":[` + fields + `]}`
+	}
+	field := func(attributes string) string { return record(`"name":"A"`, `{"name":"a",`+attributes+`}`) }
+	for text, valid := range map[string]bool{
+		`{"type":"bytes","logicalType":"decimal"}`:                         true,
+		`{"type":"bytes","logicalType":"decimal","precision":2,"scale":3}`: true,
+		"/* \" */ {\"type\": // a comment\n\"int\", \"doc\": \"// none\"}": true,
+		`/* "int"`:                                 false,
+		record(`"name":"größe"`, ``):               true,
+		record(`"name":"a-b"`, ``):                 false,
+		field(`"type":"int","order":"ASCENDING"`):  true,
+		field(`"type":"int","order":"up"`):         false,
+		field(`"type":"double","default":"NaN"`):   true,
+		field(`"type":"int","default":1.0`):        false,
+		field(`"type":["null","int"],"default":1`): true,
+		field(`"type":{"type":{"type":"int"}}`):    false,
+		record(`"name":"A"`, `{"name":"a","type":"F"},{"name":"b","type":{"type":"fixed","name":"F","size":1}}`): true,
+	} {
+		_, err := Language{}.Parse(text, nil)
+		require.Equal(t, valid, err == nil, "%s: %v", text, err)
+	}
+	const decimal = `{"type":"bytes","logicalType":"decimal","scale":2,"precision":`
+	list := func(kind string) string {
+		return record(`"name":"L"`, `{"name":"next","type":["null","L"]},{"name":"v","type":"`+kind+`"}`)
+	}
+	for _, c := range [][3]string{
+		{decimal + `12}`, decimal + `10}`, ""},
+		{record(`"name":"x.New","aliases":["y.Old"]`, ``), record(`"name":"y.Old"`, ``), ""},
+		{record(`"name":"x.New","aliases":["Old"]`, ``), record(`"name":"x.Old"`, ``), ""},
+		{record(`"name":"x.New","aliases":["Old"]`, ``), record(`"name":"y.Old"`, ``), "the reader's x.New cannot read the writer's y.Old"},
+		{list("long"), list("int"), ""},
+		{list("int"), list("long"), "field v: the reader's int cannot read the writer's long"},
+		{`["null","double"]`, `["int","null"]`, ""},
+		{`["null","int"]`, `"long"`, "the reader's union has no branch that reads the writer's long"},
+		{`{"type":"enum","name":"E","symbols":["A"]}`, `{"type":"enum","name":"E","symbols":["A","B"]}`, "the reader's enum E has neither the symbol B nor a default"},
+	} {
+		reader, err := Language{}.Parse(c[0], nil)
+		require.NoError(t, err)
+		writer, err := Language{}.Parse(c[1], nil)
+		require.NoError(t, err)
+		require.Equal(t, c[2], strings.Join(reader.CannotRead(writer, false), "; "), "%s reads %s", c[0], c[1])
 	}
 }

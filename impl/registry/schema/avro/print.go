@@ -1,8 +1,6 @@
 package avro
 
 import (
-	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -17,26 +15,16 @@ var attributes = map[string][]string{
 	"array": {"items"}, "map": {"values"},
 }
 
-// printed is a valid schema in the usual form, so that the order of attributes, and how a
-// name is written, make no other schema of it.
-func printed(text string) (string, error) {
-	d := json.NewDecoder(strings.NewReader(text))
-	d.UseNumber()
-	var v any
-	if err := d.Decode(&v); err != nil {
-		return "", err
-	}
-	var p printer
-	p.schema(v, "")
-	return p.String(), p.err
-}
-
+// printer writes the JSON of a parsed schema in the usual form, so that the order of attributes
+// and the spelling of names do not make it another schema.
 type printer struct {
 	strings.Builder
-	err error
+	// If named is set, each type is defined where it is first used. defined lists those written.
+	named   map[string]*node
+	defined map[string]bool
 }
 
-// member writes one of an object, and what comes before it.
+// member writes the name of an object's member, after a comma unless it is the first.
 func (p *printer) member(name string, first bool) {
 	if !first {
 		p.WriteByte(',')
@@ -65,10 +53,13 @@ func (p *printer) list(all []any, f func(any)) {
 func (p *printer) schema(v any, space string) {
 	switch v := v.(type) {
 	case string:
-		if attributes[v] != nil {
-			p.err = fmt.Errorf("%q is no name of a type: its definition must be an object of its own", v)
+		if n := lookup(p.named, v, space); n != nil && !p.defined[n.name] && !slices.Contains(primitives, v) {
+			doc := maps.Clone(n.doc)
+			doc["namespace"], doc["name"] = split(n.name)
+			p.schema(doc, space)
+			return
 		}
-		if within, name := split(v); within == space {
+		if within, name := split(v); within == space && !slices.Contains(primitives, name) {
 			v = name
 		}
 		p.WriteString(schema.JSON(v))
@@ -80,6 +71,13 @@ func (p *printer) schema(v any, space string) {
 			p.schema(v["type"], space)
 			return
 		}
+		if name := fullName(v, space); p.named != nil && isNamed(kind) {
+			if p.defined[name] {
+				p.schema(name, space)
+				return
+			}
+			p.defined[name] = true
+		}
 		p.WriteByte('{')
 		p.member("type", true)
 		if ok && attributes[kind] != nil {
@@ -89,24 +87,19 @@ func (p *printer) schema(v any, space string) {
 		}
 		p.object(v, kind, space)
 		p.WriteByte('}')
-	default:
-		p.err = fmt.Errorf("%s is no schema", schema.JSON(v))
 	}
 }
 
-// object writes what a type has beside its kind.
+func isNamed(kind string) bool {
+	return kind == "record" || kind == "error" || kind == "enum" || kind == "fixed"
+}
+
+// object writes the attributes of a type after its kind.
 func (p *printer) object(v map[string]any, kind, space string) {
 	done := []string{"type"}
-	named := kind == "record" || kind == "error" || kind == "enum" || kind == "fixed"
+	named := isNamed(kind)
 	if named {
-		full, _ := v["name"].(string)
-		within, name := split(full)
-		if !strings.Contains(full, ".") {
-			within = space
-			if s, ok := v["namespace"].(string); ok {
-				within = s
-			}
-		}
+		within, name := split(fullName(v, space))
 		p.value("name", name)
 		if within != space {
 			p.value("namespace", within)
@@ -121,7 +114,7 @@ func (p *printer) object(v map[string]any, kind, space string) {
 		case name == "fields":
 			p.member(name, false)
 			fields, _ := value.([]any)
-			p.list(fields, func(f any) { p.field(f, space) })
+			p.list(fields, func(f any) { p.field(f.(map[string]any), space) })
 		case name == "items", name == "values":
 			p.member(name, false)
 			p.schema(value, space)
@@ -135,19 +128,18 @@ func (p *printer) object(v map[string]any, kind, space string) {
 	}
 }
 
-func (p *printer) field(f any, space string) {
-	v, ok := f.(map[string]any)
-	if !ok {
-		p.err = fmt.Errorf("%s is no field", schema.JSON(f))
-		return
-	}
+func (p *printer) field(v map[string]any, space string) {
 	p.WriteByte('{')
 	p.member("name", true)
 	p.WriteString(schema.JSON(v["name"]))
 	p.member("type", false)
 	p.schema(v["type"], space)
 	for _, name := range []string{"doc", "default", "order", "aliases"} {
-		if value, ok := v[name]; ok && (name != "order" || value != "ascending") {
+		value, ok := v[name]
+		if name == "order" && order(value) != "" {
+			value, ok = order(value), order(value) != "ascending"
+		}
+		if ok {
 			p.value(name, value)
 		}
 	}
@@ -155,7 +147,7 @@ func (p *printer) field(f any, space string) {
 	p.WriteByte('}')
 }
 
-// rest writes what has no place of its own.
+// rest writes the remaining attributes, sorted by name.
 func (p *printer) rest(v map[string]any, done []string) {
 	for _, name := range slices.Sorted(maps.Keys(v)) {
 		if !slices.Contains(done, name) {
@@ -164,7 +156,7 @@ func (p *printer) rest(v map[string]any, done []string) {
 	}
 }
 
-// split parts a full name.
+// split returns the namespace and the last part of a full name.
 func split(full string) (space, name string) {
 	i := strings.LastIndexByte(full, '.')
 	if i < 0 {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -67,12 +68,25 @@ const (
 	maxDepth  = 200
 	maxHidden = 1000
 	maxParts  = 30_000
+	// Numbers are computed exactly, so an exponent costs as much as that many digits.
+	maxDigits = 5000
 )
 
-// checkShape refuses a schema that is nested too deep, has too many parts, or refers to too many places within it where its
-// draft has no schemas: $defs before 2019-09, for instance.
+// digits returns an upper bound for the length of a number written without an exponent.
+func digits(n json.Number) int {
+	mantissa, exponent, ok := strings.Cut(strings.ToLower(string(n)), "e")
+	if !ok {
+		return len(mantissa)
+	}
+	e, _ := strconv.ParseInt(exponent, 10, 24) // saturates if it is out of range
+	return len(mantissa) + int(max(e, -e))
+}
+
+// checkShape refuses a schema that is nested too deep, has too many parts or too long a number, or refers to too many
+// places within it where its draft has no schemas: $defs before 2019-09, for instance.
 func checkShape(doc any) error {
 	places, deepest, parts := map[string]bool{}, 0, 0
+	var long json.Number
 	known := []string{"definitions", "$defs"}
 	if o, ok := doc.(map[string]any); ok {
 		if draft, _ := o["$schema"].(string); !strings.Contains(draft, "/draft/20") {
@@ -83,6 +97,10 @@ func checkShape(doc any) error {
 	look = func(v any, depth int) {
 		deepest = max(deepest, depth)
 		switch v := v.(type) {
+		case json.Number:
+			if digits(v) > maxDigits {
+				long = v
+			}
 		case bool:
 			parts++
 		case []any:
@@ -103,6 +121,8 @@ func checkShape(doc any) error {
 	}
 	look(doc, 0)
 	switch {
+	case long != "":
+		return fmt.Errorf("the number %.40s has more than %d digits when written without an exponent", long, maxDigits)
 	case deepest > maxDepth:
 		return fmt.Errorf("it is nested %d deep, at most %d are allowed", deepest, maxDepth)
 	case parts > maxParts:
@@ -135,7 +155,11 @@ func (all references) Load(address string) (any, error) {
 	if !found {
 		return nil, fmt.Errorf("the schema has no reference of the name %q", strings.TrimPrefix(address, "registry:///"))
 	}
-	return jsonschema.UnmarshalJSON(strings.NewReader(best.Text))
+	doc, err := jsonschema.UnmarshalJSON(strings.NewReader(best.Text))
+	if err != nil {
+		return nil, err
+	}
+	return doc, checkShape(doc)
 }
 
 // ecma is an expression as JSON Schema has them, which Go's own cannot all be.

@@ -275,3 +275,19 @@ func TestLoosePatterns(t *testing.T) {
 		require.Error(t, s.Validate("!"), pattern)
 	}
 }
+
+// A number that exact arithmetic cannot hold is refused, wherever it stands.
+func TestLongNumbers(t *testing.T) {
+	for _, shape := range []string{`{"multipleOf":N}`, `{"maximum":N}`, `{"minLength":N}`, `{"enum":[N,1]}`, `{"items":{"const":[N]}}`} {
+		for _, n := range []string{"1e9999999", "1E-9999999", "1e99999999999999999999", "1" + strings.Repeat("0", maxDigits)} {
+			text := strings.Replace(shape, "N", n, 1)
+			_, err := Language{}.Parse(text, nil)
+			require.ErrorContains(t, err, "more than 5000 digits")
+			_, err = Language{}.Parse(`{"$ref":"n.json"}`, []schema.Reference{{Name: "n.json", Text: text}})
+			require.ErrorContains(t, err, "more than 5000 digits")
+		}
+	}
+	s, err := Language{}.Parse(`{"multipleOf":1e-4000,"maximum":1.8e308}`, nil)
+	require.NoError(t, err)
+	require.Empty(t, s.CannotRead(s, false))
+}

@@ -64,9 +64,16 @@ func (c *comparison) fields(reader, writer protoreflect.MessageDescriptor) {
 		return
 	}
 	c.seen[reader.FullName()] = true
-	ofReader, ofWriter, oneofs := byNumber(reader), byNumber(writer), map[protoreflect.Name]bool{}
-	for i := range reader.Oneofs().Len() {
-		oneofs[reader.Oneofs().Get(i).Name()] = true
+	ofReader, ofWriter := byNumber(reader), byNumber(writer)
+	// A oneof of the writer is kept if the reader has its name, or has one of its fields in a oneof.
+	kept := map[protoreflect.Name]bool{}
+	for _, r := range ofReader {
+		if o := oneof(r); o != nil {
+			kept[o.Name()] = true
+			if w := ofWriter[r.Number()]; w != nil && oneof(w) != nil {
+				kept[oneof(w).Name()] = true
+			}
+		}
 	}
 	for i := range writer.Fields().Len() {
 		w := writer.Fields().Get(i)
@@ -75,8 +82,8 @@ func (c *comparison) fields(reader, writer protoreflect.MessageDescriptor) {
 			if w.Cardinality() == protoreflect.Required {
 				c.gap("field %s is required, and gone", w.FullName())
 			}
-			if o := oneof(w); o != nil && oneofs[o.Name()] {
-				c.gap("field %s of oneof %s is gone: who reads cannot tell it from none", w.FullName(), o.Name())
+			if o := oneof(w); o != nil && kept[o.Name()] {
+				c.gap("field %s of oneof %s was removed: a reader would take the oneof for unset", w.FullName(), o.Name())
 			}
 			continue
 		}
