@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // The client protocol is PROVISIONAL: it is there until appends and reads have a
@@ -88,6 +89,9 @@ func (n *Node) serveClient(conn net.Conn) {
 		d.DisallowUnknownFields()
 		if err := d.Decode(&q); err != nil {
 			p = Response{Error: "INVALID_REQUEST: " + err.Error(), Code: int16(core.InvalidRequest)}
+		} else if !n.server.allowsAnonymous() {
+			n.server.refuse(RefusedPrincipal, conn, "the client listener has no authentication, and "+Anonymous+" is not authorized")
+			p = Response{Error: "CLUSTER_AUTHORIZATION_FAILED: " + Anonymous + " is not authorized by super.users or ssl.client.auth", Code: kerr.ClusterAuthorizationFailed.Code}
 		} else {
 			p = n.answer(&q)
 		}
@@ -100,6 +104,12 @@ func (n *Node) serveClient(conn net.Conn) {
 			return
 		}
 	}
+}
+
+// allowsAnonymous reports whether the access rules admit a client without a certificate.
+func (s *server) allowsAnonymous() bool {
+	tls := s.n.cfg.TLS
+	return (s.allowed == nil || s.allowed[Anonymous]) && (tls == nil || !tls.RequiresClientCertificate())
 }
 
 var errLine = errors.New("line of the client protocol is too long")

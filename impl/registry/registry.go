@@ -159,7 +159,7 @@ func Start(cfg Config) (*Instance, error) {
 	if i.manager.Objects == nil {
 		i.manager.Objects = none{}
 	}
-	if err := os.MkdirAll(images, 0o755); err != nil {
+	if err := os.MkdirAll(images, 0o750); err != nil {
 		return nil, err
 	}
 	unlock, err := lock(cfg.Dir)

@@ -171,6 +171,9 @@ var clientAuth = [...]tls.ClientAuthType{
 	ClientAuthNone: tls.NoClientCert, ClientAuthRequested: tls.VerifyClientCertIfGiven, ClientAuthRequired: tls.RequireAndVerifyClientCert,
 }
 
+// RequiresClientCertificate reports whether a listener refuses clients without a certificate.
+func (t *TLS) RequiresClientCertificate() bool { return t.cfg.ClientAuth == ClientAuthRequired }
+
 // server is the configuration of a handshake that was accepted. Sessions are not resumed:
 // who is no longer trusted must not come back by one.
 func (t *TLS) server(k keys) *tls.Config {

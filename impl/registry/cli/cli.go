@@ -30,10 +30,12 @@ const (
 	exitForeign = 4 // checkpoints are of another journal, or the journal lost its tail
 )
 
-// Main runs the command and returns the exit code. openers are by scheme.
+// Main runs the command and returns the exit code. openers are by scheme. It changes the umask of
+// the process, so that files are not world-readable.
 func Main(openers map[string]Opener, args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	hideNewFiles()
 	root := (&command{openers: openers}).root()
 	root.SetArgs(normalise(root, args))
 	return code(root.ExecuteContext(ctx))

@@ -60,26 +60,26 @@ func (c *command) run() *cobra.Command {
 	}
 	f.to.add(cmd)
 	p := cmd.Flags()
-	p.StringArrayVar(&f.superUsers, "super-user", nil, "User:NAME of a certificate that may ask for anything, as in super.users of Kafka; may be given more than once. Others may not ask then")
-	p.StringVar(&f.dir, "dir", "", "directory of the files of this instance (must be given)")
+	p.StringArrayVar(&f.superUsers, "super-user", nil, "User:NAME of a certificate with access to the API and the journal, as in Kafka's super.users; repeatable. All others get only health checks")
+	p.StringVar(&f.dir, "dir", "", "data directory of this instance (required)")
 	p.StringVar(&f.listen, "listen", "127.0.0.1:8081", "where to serve HTTP")
-	p.StringVar(&f.objects, "objects", "", "where images are: a directory that all instances share; none: no checkpoints")
+	p.StringVar(&f.objects, "objects", "", "directory for checkpoint images, shared by all instances; without it no checkpoints are made")
 	p.StringVar(&f.trace, "trace", "", "file to which events are appended")
 	p.Int32Var(&f.id, "id", 1, "id of this node of the embedded journal")
-	p.StringSliceVar(&f.voters, "voters", nil, "id@host:port of all nodes of the embedded journal; none: this one alone")
+	p.StringSliceVar(&f.voters, "voters", nil, "id@host:port of all nodes of the embedded journal; default: only this node")
 	p.StringSliceVar(&f.peers, "peers", nil, "id=URL of the registries of all nodes")
 	p.StringVar(&f.cluster, "cluster-id", "registry", "cluster id that all nodes have")
-	p.StringSliceVar(&f.brokers, "brokers", nil, "host:port of brokers of Kafka, whose topic is the journal then")
-	p.StringVar(&f.topic, "topic", "kafkasql-journal", "topic of the journal; that of checkpoints has -checkpoints after it")
-	p.BoolVar(&f.allowRetention, "allow-retention", false, "take a topic from which brokers delete by time or size")
-	p.DurationVar(&f.every, "every", 0, "age of the newest checkpoint at which another is made; 0: none is")
-	p.DurationVar(&f.jitter, "jitter", 30*time.Second, "by how much the first look is put off at random, at most")
-	p.Int64Var(&f.least, "least", 1, "records that the newest checkpoint must lie back for another")
-	p.IntVar(&f.keep, "keep", 2, "images that are kept, at least 2")
-	p.DurationVar(&f.grace, "grace", time.Hour, "how long others are kept: longer than any restore takes")
-	p.Float64Var(&f.cpu, "checkpoint-cpu", registry.DefaultCheckpointCPU, "share of one CPU that checkpoints take, more than 0; 1: all that they get")
+	p.StringSliceVar(&f.brokers, "brokers", nil, "host:port of Kafka brokers; the journal is then a topic")
+	p.StringVar(&f.topic, "topic", "kafkasql-journal", "topic of the journal; the topic of checkpoints has the suffix -checkpoints")
+	p.BoolVar(&f.allowRetention, "allow-retention", false, "accept a topic from which brokers delete by time or size")
+	p.DurationVar(&f.every, "every", 0, "age of the newest checkpoint at which another is made; 0: never")
+	p.DurationVar(&f.jitter, "jitter", 30*time.Second, "longest random delay of the first check whether a checkpoint is due")
+	p.Int64Var(&f.least, "least", 1, "minimum number of records between checkpoints")
+	p.IntVar(&f.keep, "keep", 2, "number of images to keep, at least 2")
+	p.DurationVar(&f.grace, "grace", time.Hour, "how long to keep other images; must be longer than any restore")
+	p.Float64Var(&f.cpu, "checkpoint-cpu", registry.DefaultCheckpointCPU, "share of one CPU for checkpoints, above 0; 1: no limit")
 	p.BoolVar(&f.trim, "trim", false, "trim the journal after each checkpoint, up to the oldest image that is kept")
-	p.BoolVar(&f.digest, "state-digest", false, "have checkpoints say the digest of all rows")
+	p.BoolVar(&f.digest, "state-digest", false, "store a digest of all rows in each checkpoint")
 	p.BoolVar(&f.accept, "accept-new-journal", false, "start empty if all checkpoints are of another journal")
 	return cmd
 }
@@ -119,7 +119,7 @@ func (c *command) serve(ctx context.Context, f *runFlags) error {
 		return err
 	}
 	if len(f.superUsers) > 0 && f.tls == nil {
-		return usageError{errors.New("--super-user needs --tls: without certificates nobody can be told from others")}
+		return usageError{errors.New("--super-user needs --tls: clients are identified by their certificates")}
 	}
 	store, err := c.store(ctx, f.objects)
 	if err != nil {
@@ -137,7 +137,7 @@ func (c *command) serve(ctx context.Context, f *runFlags) error {
 		Least: f.least, Trim: f.trim, CheckpointCPU: f.cpu, StateDigest: f.digest, AcceptNewJournal: f.accept, Version: version(), Metrics: metrics,
 	}
 	if f.trace != "" {
-		w, err := os.OpenFile(f.trace, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+		w, err := os.OpenFile(f.trace, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
 		if err != nil {
 			return err
 		}
@@ -185,7 +185,7 @@ func (f *runFlags) journal(ctx context.Context) (j journal.Journal, quorum *jour
 		}
 		return k, nil, nil
 	}
-	cfg := node.Config{ID: core.ReplicaID(f.id), Dir: filepath.Join(f.dir, "journal"), ClusterID: f.cluster, TLS: f.tls}
+	cfg := node.Config{ID: core.ReplicaID(f.id), Dir: filepath.Join(f.dir, "journal"), ClusterID: f.cluster, TLS: f.tls, SuperUsers: f.superUsers}
 	if len(f.voters) == 0 {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {

@@ -27,7 +27,7 @@ const partial = ".partial"
 
 // NewDir makes the directory if it is missing.
 func NewDir(root string) (*Dir, error) {
-	if err := os.MkdirAll(filepath.Join(root, partial), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Join(root, partial), 0o750); err != nil {
 		return nil, err
 	}
 	return &Dir{root: root, link: os.Link}, nil
@@ -51,7 +51,7 @@ func (d *Dir) Put(ctx context.Context, key string, r io.Reader) error {
 		return err
 	}
 	tmp := filepath.Join(d.root, partial, rand.Text())
-	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (d *Dir) Put(ctx context.Context, key string, r io.Reader) error {
 // only one process can make, keeps others from the name meanwhile.
 func renameNew(from, to, guard string) error {
 	for tries := 0; ; tries++ {
-		err := os.Mkdir(guard, 0o755)
+		err := os.Mkdir(guard, 0o750)
 		if err == nil {
 			break
 		}
@@ -127,7 +127,7 @@ func (d *Dir) mkdir(dir string) error {
 	if err := d.mkdir(parent); err != nil {
 		return err
 	}
-	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := os.Mkdir(dir, 0o750); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return syncDir(parent)

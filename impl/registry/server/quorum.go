@@ -93,6 +93,14 @@ func (a asked) ask(ctx context.Context, leader int32, method, path string, body 
 		return 0, fmt.Errorf("%w: %w", journal.ErrUnknown, err)
 	}
 	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK { // refused before it reached the journal, unless a proxy failed
+		text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<10))
+		err := fmt.Errorf("the leader at %s answered %s: %s", base, answer.Status, bytes.TrimSpace(text))
+		if answer.StatusCode >= http.StatusInternalServerError {
+			err = fmt.Errorf("%w: %w", journal.ErrUnknown, err)
+		}
+		return 0, err
+	}
 	var told quorumAnswer
 	if err := json.NewDecoder(io.LimitReader(answer.Body, 1<<16)).Decode(&told); err != nil {
 		return 0, fmt.Errorf("%w: %s: %s: %w", journal.ErrUnknown, base, answer.Status, err)

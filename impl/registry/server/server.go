@@ -79,7 +79,7 @@ func New(cfg Config) *Server {
 // ServeHTTP implements [http.Handler].
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if who := principal(r); len(s.cfg.SuperUsers) > 0 && !slices.Contains(s.cfg.SuperUsers, who) && !strings.HasPrefix(r.URL.Path, "/health/") {
-		refusal(w, &state.Refusal{Code: 40301, Message: who + " is not one of those who may ask this registry"})
+		refusal(w, &state.Refusal{Code: 40301, Message: who + " is not authorized: add it with --super-user"})
 		return
 	}
 	// A client may put a slash too many between the server and what it asks for, or at the end.
@@ -110,7 +110,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	refusal(w, &state.Refusal{Code: status.code, Message: fmt.Sprintf("HTTP %d %s: %s %s is not served", status.code, http.StatusText(status.code), r.Method, r.URL.Path)})
 }
 
-// principal is who asks, as Kafka calls him.
+// principal returns the name of the client, in Kafka's form.
 func principal(r *http.Request) string {
 	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		return node.Anonymous

@@ -1,0 +1,82 @@
+package kraftd
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/impl/internal/porttest"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/impl/ssl"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// Every port of a node refuses a client that super.users does not list. Only the metrics listener
+// has no authentication, by design (docs/security.md).
+func TestEveryPortIsAuthorized(t *testing.T) {
+	if file := os.Getenv("KRAFTD_TEST_CONFIG"); file != "" { // the child process
+		os.Exit(Start("kraftd", []string{"-config", file}, os.Stdout, os.Stderr))
+	}
+	a := tlstest.NewAuthority(t, "us")
+	fetch := func(addr, name string) int16 {
+		key, chain := a.Issue(name, "127.0.0.1")
+		keys, err := ssl.New(ssl.Config{Key: key, Chain: chain, Authorities: a.PEM})
+		require.NoError(t, err)
+		return porttest.Fetch(t, addr, keys.Client("127.0.0.1"))
+	}
+	dir, controller, metrics, client := t.TempDir(), loopback.Addr(t), loopback.Addr(t), loopback.Addr(t)
+	key, chain := a.Issue("node", "127.0.0.1")
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "data"), 0o700))
+	for name, text := range map[string]string{
+		"node.pem": key + chain, "ca.pem": a.PEM,
+		"data/meta.properties": "version=1\nnode.id=1\ncluster.id=ports\n",
+		"node.properties": fmt.Sprintf("node.id=1\nprocess.roles=controller\ncontroller.listener.names=C\nlisteners=C://%s\n"+
+			"listener.security.protocol.map=C:SSL\ncontroller.quorum.voters=1@%[1]s\nlog.dirs=%s/data\n"+
+			"ssl.keystore.type=PEM\nssl.keystore.location=%[2]s/node.pem\nssl.truststore.type=PEM\nssl.truststore.location=%[2]s/ca.pem\n"+
+			"ssl.client.auth=requested\nsuper.users=User:CN=node,O=Quorate\n"+
+			"quorate.metrics.listener=%s\nquorate.client.listener=%s\n", controller, dir, metrics, client),
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	cmd.Env, cmd.Stderr = append(os.Environ(), "KRAFTD_TEST_CONFIG="+filepath.Join(dir, "node.properties")), t.Output()
+	out, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	_, err = out.Read(make([]byte, 1)) // it prints a line when all listeners are open
+	require.NoError(t, err)
+
+	require.ElementsMatch(t, []string{controller, metrics, client}, porttest.Listening(t, cmd.Process.Pid), "check the access rules of a new listener here")
+
+	require.Zero(t, fetch(controller, "node"))
+	require.Equal(t, kerr.ClusterAuthorizationFailed.Code, fetch(controller, "guest"))
+
+	conn, err := net.Dial("tcp", client)
+	require.NoError(t, err)
+	defer conn.Close()
+	require.NoError(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+	for _, op := range []string{"append", "read", "values", "state"} {
+		var p node.Response
+		require.NoError(t, json.NewEncoder(conn).Encode(node.Request{Op: op, Value: []byte("v")}))
+		require.NoError(t, json.NewDecoder(conn).Decode(&p))
+		require.Equal(t, kerr.ClusterAuthorizationFailed.Code, p.Code, op)
+	}
+
+	r, err := http.Get("http://" + metrics + "/metrics")
+	require.NoError(t, err)
+	require.NoError(t, r.Body.Close())
+	require.Equal(t, http.StatusOK, r.StatusCode)
+}
