@@ -67,7 +67,7 @@ nfpms:
     contents:
       - {src: out/manual/kraftd.1, dst: /usr/share/man/man1/kraftd.1}
       - {src: packaging/kraftd.service, dst: /usr/lib/systemd/system/kraftd.service}
-      - {dst: /etc/kraftd, type: dir}
+      - {dst: /etc/kraftd, type: dir, file_info: {owner: root, group: kraftd, mode: 0750}} # it holds TLS keys
       - {dst: /var/lib/kraftd, type: dir, file_info: {owner: kraftd, group: kraftd, mode: 0750}}
     scripts:
       preinstall: packaging/preinstall.sh
