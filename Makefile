@@ -51,6 +51,7 @@ check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME
 	$(MAKE) simulate SIMFLAGS='-for $(SIMTIME)'
 	$(MAKE) walk
 	$(MAKE) crash
+	go test -count=1 -v -run TestDamageSweep ./impl/node -every-byte
 	$(MAKE) soak
 	$(MAKE) chaos CHAOS=300
 	$(MAKE) fuzz

@@ -333,7 +333,8 @@ const (
 	// InputRequest: Conn, Correlation, Message. At most one request of a connection
 	// may be unanswered.
 	InputRequest
-	// InputResponse: Peer, Correlation, Message.
+	// InputResponse: Peer, Correlation, Message. With BeginQuorumEpoch, Size is that of the last
+	// Fetch or FetchSnapshot response to Peer if it may still be in transit, and else 0.
 	InputResponse
 	// InputRequestFailed: Peer, Correlation, Error (what went wrong, for the record
 	// only). No connection, closed connection, or a top-level error. Refused: nobody listens
@@ -374,6 +375,9 @@ const (
 	InputUpdateVoter
 	// InputBootstrap: Peer is one more replica that this one may ask who leads.
 	InputBootstrap
+	// InputResponseArriving: Peer, Correlation of a request of whose response more bytes have
+	// arrived, but not all. It restarts the timers of a fetch.
+	InputResponseArriving
 )
 
 // Input is one thing that happened to the replica.
@@ -499,7 +503,8 @@ type Op struct {
 type Result struct {
 	// Error is None or a Kafka error code.
 	Error ErrorCode
-	// Reason says in words why a change of the voter set was refused, or did not end well.
+	// Reason names the limit that an append exceeded, or explains why a change of the voter
+	// set failed.
 	Reason string
 	// Unknown: the operation failed here but may yet take effect, or already has
 	// (records were appended and the leadership lost). False with an error: it has

@@ -103,7 +103,7 @@ func TestClientAppends(t *testing.T) {
 	require.Len(t, g.out.Ops[2].Records, 3)
 	put(5, 1)
 	put(6, 1)
-	require.Equal(t, Result{Error: ThrottlingQuotaExceeded}, put(7, 1).Result)
+	require.Equal(t, Result{Error: ThrottlingQuotaExceeded, Reason: "the limit of 4 uncommitted writes is reached: retry later"}, put(7, 1).Result)
 }
 
 func TestConfigAndDiskAreChecked(t *testing.T) {

@@ -2,6 +2,7 @@ package core
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/quorate/quorate/traces/event"
 )
@@ -41,19 +42,21 @@ func (r *Replica) clientAppend(in *Input) {
 	for _, rec := range in.Records {
 		bytes += len(rec)
 	}
-	refused := None
+	refused, reason := None, ""
 	switch {
 	case r.role != Leader:
 		refused = NotLeaderOrFollower
 	case len(in.Records) == 0:
 		refused = InvalidRequest
-	case len(in.Records) > r.cfg.MaxBatchRecords, bytes > r.cfg.MaxBatchBytes:
-		refused = MessageTooLarge
+	case len(in.Records) > r.cfg.MaxBatchRecords:
+		refused, reason = MessageTooLarge, overLimit(len(in.Records), r.cfg.MaxBatchRecords, "records")
+	case bytes > r.cfg.MaxBatchBytes:
+		refused, reason = MessageTooLarge, overLimit(bytes, r.cfg.MaxBatchBytes, "bytes")
 	case len(c.queue)+len(c.waiting)-c.head >= r.cfg.MaxPendingAppends:
-		refused = ThrottlingQuotaExceeded
+		refused, reason = ThrottlingQuotaExceeded, "the limit of "+strconv.Itoa(r.cfg.MaxPendingAppends)+" uncommitted writes is reached: retry later"
 	}
 	if refused != None {
-		r.complete(in.Client, Result{Error: refused})
+		r.complete(in.Client, Result{Error: refused, Reason: reason})
 		return
 	}
 	if len(c.queue) == 0 {
@@ -64,8 +67,12 @@ func (r *Replica) clientAppend(in *Input) {
 	c.queueBytes += bytes
 }
 
-// Busy says whether a leader has a batch under way. Who leaves new records for later then loses
-// little: the fetches that commit the batch have room for all of them at once.
+func overLimit(have, limit int, unit string) string {
+	return "the write has " + strconv.Itoa(have) + " " + unit + ", and the limit of a batch is " + strconv.Itoa(limit) + " " + unit + ": split it"
+}
+
+// Busy reports whether the leader has an uncommitted batch. A caller may then delay new records at
+// little cost: the fetches that commit the batch have room for all of them at once.
 //
 // A batch of several records is under way until the voters that keep up have all fetched again,
 // though for no more than a tick. Its writers often come back together, and so become one batch.

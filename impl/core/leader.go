@@ -118,6 +118,7 @@ func (r *Replica) handleBeginQuorumEpochResponse(in *Input, p *peer, changed boo
 		return
 	}
 	r.confirmRead(p)
+	r.noteReceiving(p.voter, in.Size)
 	r.done(actHandleBeginQuorumEpochResponse, in)
 }
 
@@ -171,6 +172,7 @@ func (r *Replica) handleEndQuorumEpochRequest(in *Input) {
 	if answer.Error == None && r.role == Follower && r.leader == m.From.ID {
 		// Never later than without the message, however long the backoff is.
 		r.follow.deadline = min(r.follow.deadline, r.now+endQuorumDelay(m.Preferred, r.key(), r.cfg.ElectionBackoffMax))
+		r.follow.ended = true
 		if r.cfg.GrantPreVoteAfterEnd {
 			r.follow.fetched = false
 		}

@@ -148,6 +148,8 @@ func (r *Replica) Step(now Ticks, in *Input, out *Effects) {
 		r.updateVoter(in)
 	case InputBootstrap:
 		r.addBootstrap(in.Peer)
+	case InputResponseArriving:
+		r.responseArriving(in)
 	}
 	r.poll()
 }

@@ -29,6 +29,8 @@ type followerState struct {
 	fetched bool
 	// refused: nobody listened where the leader did, and it has not answered since.
 	refused bool
+	// ended: the leader has sent EndQuorumEpoch.
+	ended bool
 }
 
 type resignedState struct {

@@ -11,16 +11,39 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// committedFile has, in decimal, the offset below which all of the log is committed, as far as
-// somebody has noted it. Nothing of Kafka's in the directory says so, but for snapshots, and
-// Kafka leaves it as it is. What is committed stays so: an old number is only less than there
-// is to know.
+// committedFile holds, in decimal, an offset below which the log is committed and flushed. Kafka
+// has no such file and ignores it. An old value stays true, because commits are final.
 const committedFile = "committed"
 
-// NoteCommitted durably notes that everything below an offset is committed. It may be called
-// beside all other methods, but not beside itself.
+// NoteCommitted durably records that everything below an offset is committed. That part of the log
+// must be flushed. It may run beside all other methods, but not beside itself.
 func (d *Driver) NoteCommitted(below core.Offset) error {
-	return fs.WriteFile(d.snap.fsys, path.Join(d.dir, committedFile), []byte(strconv.FormatInt(int64(below), 10)+"\n"))
+	name, text := path.Join(d.dir, committedFile), []byte(strconv.FormatInt(int64(below), 10)+"\n")
+	if len(text) != d.noted {
+		err := fs.WriteFile(d.snap.fsys, name, text)
+		if err == nil {
+			d.noted = len(text)
+		}
+		return err
+	}
+	// A write within one sector is atomic. Unlike a rename it needs no commit of the file system's
+	// journal, for which flushes of the log would wait.
+	f, err := d.snap.fsys.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		d.noted = 0
+		return d.NoteCommitted(below)
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if _, err := f.WriteAt(text, 0); err != nil {
+		return fs.About("write", name, err)
+	}
+	if err := f.Sync(); err != nil {
+		return fs.About("flush", name, err)
+	}
+	return nil
 }
 
 func readCommitted(fsys fs.FS, dir string) (core.Offset, error) {
@@ -34,7 +57,7 @@ func readCommitted(fsys fs.FS, dir string) (core.Offset, error) {
 	}
 	below, err := strconv.ParseInt(strings.TrimSpace(string(b)), 10, 64)
 	if err != nil || below < 0 {
-		return 0, fmt.Errorf("%s: %q is not an offset", name, b)
+		return 0, fmt.Errorf("%s: %q is not an offset: delete the file if the rest of the directory is intact", name, b)
 	}
 	return core.Offset(below), nil
 }

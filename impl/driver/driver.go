@@ -23,6 +23,9 @@ type Config struct {
 	// snapshot that was received; an error of it ends the replica. Without it the events
 	// of such a log have no digests.
 	SnapshotDigest func(id core.SnapshotID) (digest uint64, err error)
+	// Unwanted, if not nil, selects snapshots that Open should delete. Open keeps those whose
+	// records it does not find elsewhere.
+	Unwanted func(id core.SnapshotID) bool
 }
 
 // Link says on which connection a message comes or goes, for the trace.
@@ -78,6 +81,7 @@ type Driver struct {
 	disk      core.DiskState
 	snap      snapshots
 	rebased   bool // see isRebased
+	noted     int  // length of the file committed as NoteCommitted wrote it last; 0: it has not
 
 	node      event.Node
 	seq, step int64
@@ -97,16 +101,20 @@ type Driver struct {
 }
 
 // Open opens log and quorum state in a directory, made if it is missing (its
-// parent must exist), and makes durable what it finds. Both are read and judged
-// before anything is changed, so that what it refuses is there to be looked at.
+// parent must exist), and makes durable what it finds. It validates the directory before it changes
+// anything, and refuses one whose recovery would discard a record known to be committed.
 func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 	store := quorumstate.New(fsys, path.Join(dir, quorumstate.FileName), cfg.QuorumState)
 	election, found, err := store.Load()
 	if err != nil {
 		return nil, err
 	}
+	committed, err := readCommitted(fsys, dir)
+	if err != nil {
+		return nil, err
+	}
 	l, recovered, err := log.OpenChecked(fsys, dir, cfg.Log, func(l *log.Log) error {
-		return errors.Join(checkLog(l), covered(fsys, dir, l))
+		return errors.Join(checkLog(l), checkRecovery(fsys, dir, l, int64(committed)))
 	})
 	if err != nil {
 		return nil, err
@@ -114,7 +122,7 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 	d := &Driver{
 		cfg: cfg, dir: dir, log: l, recovered: recovered, store: store,
 		node: event.Node{ID: int32(cfg.Core.ID), Dir: cfg.Core.Directory.String()},
-		disk: core.DiskState{Election: fromStored(election), HasElection: found},
+		disk: core.DiskState{Election: fromStored(election), HasElection: found, Committed: committed},
 		snap: snapshots{fsys: fsys},
 	}
 	if err := d.openSnapshots(); err != nil {
@@ -122,9 +130,6 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 	}
 	if err := d.openVoterSets(); err != nil {
 		return nil, errors.Join(fmt.Errorf("voter sets: %w", err), l.Abandon())
-	}
-	if d.disk.Committed, err = readCommitted(fsys, dir); err != nil {
-		return nil, errors.Join(err, l.Abandon())
 	}
 	d.recordedEnd = l.EndOffset()
 	d.disk.Epochs = epochs(l)

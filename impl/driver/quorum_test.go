@@ -70,10 +70,12 @@ func TestNoteCommitted(t *testing.T) {
 	disk := fs.NewDouble()
 	d := open(t, disk)
 	require.Zero(t, d.Disk().Committed)
-	require.NoError(t, d.NoteCommitted(7))
-	require.NoError(t, d.Close())
-	disk = disk.Crash(fs.KeepNone)
-	require.EqualValues(t, 7, open(t, disk).Disk().Committed)
+	require.NoError(t, d.Apply(nil, Link{}, lead(), &hooks{}))
+	require.NoError(t, d.Flush())
+	for _, below := range []core.Offset{1, 3} { // a new file, then one that is overwritten
+		require.NoError(t, d.NoteCommitted(below))
+		require.Equal(t, below, open(t, disk.Clone().Crash(fs.KeepNone)).Disk().Committed)
+	}
 	require.NoError(t, fs.WriteFile(disk, "metadata/committed", []byte("x\n")))
 	_, err := Open(disk, "metadata", config())
 	require.ErrorContains(t, err, `metadata/committed: "x\n" is not an offset`)

@@ -61,6 +61,9 @@ func (d *Driver) openSnapshots() error {
 		}
 		ids = ids[1:]
 	}
+	if ids, err = d.dropUnwanted(ids); err != nil {
+		return err
+	}
 	if n := len(ids); n > 0 && !contains(d.log, ids[n-1]) {
 		if err := d.reset(ids[n-1]); err != nil {
 			return err
@@ -93,19 +96,6 @@ func (d *Driver) openSnapshots() error {
 		}
 	}
 	return nil
-}
-
-// covered refuses a log whose start no snapshot covers, before anything is changed.
-func covered(fsys fs.FS, dir string, l *log.Log) error {
-	if l.StartOffset() == 0 {
-		return nil
-	}
-	ids, err := snapshot.List(fsys, dir)
-	if err != nil {
-		return err
-	}
-	_, _, err = snapshot.Covering(ids, l.StartOffset())
-	return err
 }
 
 // contains says whether a log has the last record of a snapshot, or starts after it.

@@ -7,7 +7,8 @@ import (
 	"path/filepath"
 )
 
-// OS is the file system of the operating system. Paths are as it takes them.
+// OS is the file system of the operating system. Files and directories that it creates are closed to
+// other users, because a log can hold passwords.
 type OS struct{}
 
 var _ FS = OS{}
@@ -56,7 +57,7 @@ func (OS) OpenRead(name string) (File, error) {
 }
 
 func openOS(name string, flag int) (File, error) {
-	f, err := os.OpenFile(name, flag, 0o644)
+	f, err := os.OpenFile(name, flag, 0o640)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +84,7 @@ func (OS) List(dir string) ([]string, error) {
 }
 
 // Mkdir implements [FS].
-func (OS) Mkdir(dir string) error { return os.Mkdir(dir, 0o755) }
+func (OS) Mkdir(dir string) error { return os.Mkdir(dir, 0o750) }
 
 // SyncDir implements [FS].
 func (OS) SyncDir(dir string) error {

@@ -59,15 +59,21 @@ func parsePoint(b []byte) (offset int64, ok bool) {
 	return offset, err == nil && string(renderPoint(offset)) == string(b)
 }
 
-// save writes the file durably.
+// save is write, and restarts the count of bytes until the next one.
 func (p *recoveryPoint) save(offset, written int64) error {
+	p.written = written
+	return p.write(offset)
+}
+
+// write writes the file durably.
+func (p *recoveryPoint) write(offset int64) error {
 	if _, err := p.file.WriteAt(renderPoint(offset), 0); err != nil {
 		return err
 	}
 	if err := p.file.Sync(); err != nil {
 		return err
 	}
-	p.offset, p.written = offset, written
+	p.offset = offset
 	return nil
 }
 
@@ -170,6 +176,19 @@ func (l *Log) CorruptAt(offset int64, reason string) *CorruptError {
 		if i := seg.find(offset); i >= 0 && offset < l.end {
 			e.Pos = int64(seg.index[i].pos)
 		}
+	}
+	return e
+}
+
+// EndsTooEarly returns the error for a log that must reach further than Open has found, for the
+// reason given. It names the damage that ended the scan, if any. It is for the check of [OpenChecked].
+func (l *Log) EndsTooEarly(reason string) *CorruptError {
+	if l.found.CutBytes > 0 {
+		return &CorruptError{File: l.found.File, Pos: l.found.Pos, Offset: l.end, Reason: l.found.Reason + "; " + reason}
+	}
+	e := l.CorruptAt(l.end, "the log ends here, but "+reason)
+	if len(l.segments) == 0 {
+		e.File, e.Reason = path.Join(l.dir, segmentName(l.end)), "the segment is missing, but "+reason
 	}
 	return e
 }

@@ -51,6 +51,8 @@ func (l *Log) flush() error {
 	}
 	// Also when a segment is new: else the log would do without the file.
 	if newName || written-l.point.written >= l.cfg.RecoveryPointBytes {
+		l.saving.Lock()
+		defer l.saving.Unlock() // after flushed has risen, or SaveRecoveryPoint would see a lower one
 		if err := l.point.save(end, written); err != nil {
 			return l.fail("write "+l.point.name, err)
 		}
@@ -61,6 +63,24 @@ func (l *Log) flush() error {
 	l.flushed = end
 	if truncated {
 		l.truncated = false
+	}
+	return nil
+}
+
+// SaveRecoveryPoint durably raises the recovery point to the flushed end, so that the next Open
+// does not take damage below it for a torn write. It may run beside all other methods, and does
+// not delay appends or flushes. Error: ErrFailed.
+func (l *Log) SaveRecoveryPoint() error {
+	l.saving.Lock()
+	defer l.saving.Unlock()
+	l.mu.RLock()
+	flushed, err := l.flushed, l.err
+	l.mu.RUnlock()
+	if err != nil || flushed <= l.point.offset {
+		return err
+	}
+	if err := l.point.write(flushed); err != nil {
+		return l.fail("write "+l.point.name, err)
 	}
 	return nil
 }

@@ -112,7 +112,10 @@ type Log struct {
 	// flushing is held by whatever flushes or removes: Flush, a roll, TruncateTo,
 	// Close. It is taken before mu.
 	flushing sync.Mutex
-	point    recoveryPoint // by flushing
+	// saving is held by whatever changes the recovery point. It is taken after flushing and before
+	// mu, so that SaveRecoveryPoint does not delay a flush.
+	saving sync.Mutex
+	point  recoveryPoint // by saving; point.written by flushing
 	// saved is what leader-epoch-checkpoint says, by flushing: the first of epochs,
 	// each with a record that is durable.
 	saved []EpochStart
@@ -137,6 +140,8 @@ type Log struct {
 	tail      tail
 
 	voterSets []VoterSet // of the records that Open found
+
+	found Recovered // by Open
 
 	readable, unreadable bool // leader-epoch-checkpoint, when it was opened; neither: it was missing
 
@@ -333,11 +338,13 @@ func (l *Log) failLocked(what string, err error) error {
 func (l *Log) Close() error {
 	l.flushing.Lock()
 	err := l.flushUnpadded()
+	l.saving.Lock()
 	if err == nil && l.point.offset != l.end { // the writer is who closes
 		if err = l.point.save(l.end, l.written); err != nil {
 			err = l.fail("write "+l.point.name, err)
 		}
 	}
+	l.saving.Unlock()
 	if err == nil {
 		if err = l.writeIndex(l.active()); err != nil {
 			err = l.fail("write index", err)
@@ -354,6 +361,8 @@ func (l *Log) Close() error {
 func (l *Log) Abandon() error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
+	l.saving.Lock()
+	defer l.saving.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if errors.Is(l.err, ErrClosed) {

@@ -44,8 +44,8 @@ type Recovered struct {
 //     may lose the first of two writes and keep the second.
 //
 // What stays undecided is damage above these, in the last batch, or with zeroed
-// sectors. Config.RecoveryPointBytes says how much that can be; after Close it is
-// nothing.
+// sectors. Config.RecoveryPointBytes and [Log.SaveRecoveryPoint] bound how much that
+// can be; after Close it is nothing.
 //
 // The tail above the recovery point is written again before it is flushed:
 // after a failed flush of the process before, the system may hold pages that it
@@ -90,6 +90,7 @@ func (l *Log) open(check func(*Log) error) (Recovered, error) {
 	if err := l.checkEpochs(); err != nil {
 		return Recovered{}, err
 	}
+	l.found = found
 	if err := check(l); err != nil {
 		return Recovered{}, err
 	}
@@ -308,7 +309,8 @@ func (l *Log) scanFrom(bases []int64) (found Recovered, err error) {
 	for i, base := range bases {
 		name := path.Join(l.dir, segmentName(base))
 		if base != l.end {
-			return found, &CorruptError{File: name, Offset: l.end, Reason: fmt.Sprintf("segment starts at offset %d", base)}
+			return found, &CorruptError{File: name, Offset: l.end,
+				Reason: fmt.Sprintf("segment starts at offset %d, but %s ends at offset %d: that one has the wrong length, or a segment is missing", base, segmentName(bases[i-1]), l.end)}
 		}
 		seg := &segment{base: base, start: l.digest, name: name}
 		if seg.file, err = l.fsys.Open(name); err != nil {

@@ -112,3 +112,17 @@ func (l *Log) lastToRead(s, first, maxBytes int, upTo int64) int {
 	}
 	return last
 }
+
+// BytesFrom returns the size of the batches from the one that holds an offset to the end of the log.
+func (l *Log) BytesFrom(offset int64) (bytes int64) {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	if offset = max(offset, l.start.offset); offset >= l.end {
+		return 0
+	}
+	from := l.segments[l.segmentOf(offset):]
+	for _, seg := range from {
+		bytes += seg.size
+	}
+	return bytes - int64(from[0].index[from[0].find(offset)].pos)
+}

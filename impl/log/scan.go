@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
 )
@@ -23,6 +24,10 @@ func (l *Log) scanSegment(seg *segment, last bool) (Recovered, error) {
 		return Recovered{}, err
 	}
 	corrupt := &CorruptError{File: seg.name, Pos: seg.size, Offset: l.end, Reason: bad.Reason}
+	if n := len(l.segments); n > 1 && seg.size == 0 && strings.HasPrefix(bad.Reason, "epoch ") {
+		// Checksums do not cover epochs, so either batch may be the damaged one.
+		corrupt.Reason += " at the end of " + l.segments[n-2].name
+	}
 	switch {
 	case !last:
 		corrupt.Reason += "; another segment follows"

@@ -248,6 +248,8 @@ func (l *Log) remove(seg *segment) error {
 func (l *Log) ResetTo(end int64, epoch int32, digest uint64) error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
+	l.saving.Lock()
+	defer l.saving.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.err != nil {

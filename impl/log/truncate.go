@@ -21,6 +21,8 @@ import (
 func (l *Log) TruncateTo(offset int64) (int64, error) {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
+	l.saving.Lock()
+	defer l.saving.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.err != nil {

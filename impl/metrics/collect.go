@@ -95,6 +95,8 @@ var (
 	requests         = ours("requests_in_progress", "Requests of others that are not answered: parked fetches, mostly.")
 	unsentBytes      = ours("unsent_bytes", "Bytes of responses that were not taken yet.")
 	refusedTotal     = prometheus.NewDesc("quorate_refused_total", "Connections and requests that were refused since the start.", []string{"reason"}, nil)
+	stalled          = prometheus.NewDesc("quorate_catch_up_stalled", "1 while this follower does not catch up for the reason.", []string{"reason"}, nil)
+	setbacksTotal    = prometheus.NewDesc("quorate_catch_up_setbacks_total", "Failed transfers from the leader since the start.", []string{"reason"}, nil)
 )
 
 // Describe implements [prometheus.Collector].
@@ -109,7 +111,7 @@ func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
 		fencedBrokers, activeBrokers, topicCount, partitionCount, offlinePartitions, imbalanced, currentVersion, currentController, finalizedLevel, snapshotsLoaded, snapshotBytes, snapshotAge,
 		stoppingBrokers, brokerState, brokerSilence, operationsStarted, uncleanElections, electionsFromELR, t.waited.Desc(), t.took.Desc(),
 		appendTotal, fetchTotal, electionTotal, flushedOffset, startOffset, appliedOffset, incarnation,
-		connections, voterConnections, requests, unsentBytes, refusedTotal,
+		connections, voterConnections, requests, unsentBytes, refusedTotal, stalled, setbacksTotal,
 	} {
 		c <- d
 	}
@@ -207,6 +209,11 @@ func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	gauge(unsentBytes, float64(w.Unsent))
 	for r, n := range w.Refused {
 		c <- prometheus.MustNewConstMetric(refusedTotal, prometheus.CounterValue, float64(n), node.Refusal(r).String())
+	}
+	for i, n := range w.Stalls.Total {
+		reason := node.Stall(i)
+		gauge(stalled, one(w.Stalls.Text != "" && w.Stalls.Reason == reason), reason.String())
+		c <- prometheus.MustNewConstMetric(setbacksTotal, prometheus.CounterValue, float64(n), reason.String())
 	}
 }
 

@@ -297,8 +297,10 @@ func TestNetwork(t *testing.T) {
 	without := testutil.CollectAndCount(tr)
 	s := node.Network{Connections: 7, VoterConnections: 2, Requests: 3, Unsent: 99}
 	s.Refused[node.RefusedHandshake] = 5
+	s.Stalls = node.Stalls{Text: "the snapshot is gone", Reason: node.StallSnapshotDeleted}
+	s.Stalls.Total[node.StallSnapshotDeleted] = 2
 	tr.Watch(func() node.Network { return s })
-	assert.Equal(t, without+9+len(s.Refused), testutil.CollectAndCount(tr))
+	assert.Equal(t, without+9+len(s.Refused)+2*len(s.Stalls.Total), testutil.CollectAndCount(tr))
 	assert.EqualValues(t, 7, value(t, tr, "quorate_connections"))
 	assert.EqualValues(t, 2, value(t, tr, "quorate_voter_connections"))
 	assert.EqualValues(t, 3, value(t, tr, "quorate_requests_in_progress"))
@@ -307,4 +309,8 @@ func TestNetwork(t *testing.T) {
 	Handler(tr, time.Second).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	assert.Contains(t, w.Body.String(), `quorate_refused_total{reason="handshake"} 5`)
 	assert.Contains(t, w.Body.String(), `quorate_refused_total{reason="slow-reader"} 0`)
+	assert.Contains(t, w.Body.String(), `quorate_catch_up_stalled{reason="snapshot-deleted"} 1`)
+	assert.Contains(t, w.Body.String(), `quorate_catch_up_stalled{reason="response-lost"} 0`)
+	assert.Contains(t, w.Body.String(), `quorate_catch_up_setbacks_total{reason="snapshot-deleted"} 2`)
+	assert.Equal(t, "does not catch up: the snapshot is gone", tr.Ready())
 }

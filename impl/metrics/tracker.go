@@ -156,15 +156,17 @@ func (t *Tracker) grow(began, ended time.Time, s node.State) {
 func (t *Tracker) Ready() (reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	why := ""
+	var w node.Network
 	if t.network != nil {
-		why = t.network().Trouble
+		w = t.network()
 	}
 	switch {
 	case !t.stepped:
 		return "starts"
-	case why != "":
-		return "knows no leader: " + why
+	case w.Trouble != "":
+		return "knows no leader: " + w.Trouble
+	case w.Stalls.Text != "":
+		return "does not catch up: " + w.Stalls.Text
 	case t.state.Leader == core.NoReplica:
 		return "knows no leader"
 	case t.state.HighWatermark < 0:

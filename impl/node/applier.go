@@ -28,6 +28,9 @@ type applier struct {
 	// loaded what there was at the start.
 	applied atomic.Int64
 	writing atomic.Bool // a snapshot is being written
+	// postponed: no snapshot is taken, because retention is held back for a replica.
+	postponed     atomic.Bool
+	snapshotBytes atomic.Int64 // size of the latest snapshot
 
 	mu      sync.Mutex
 	waiting []waitingOp // guarded by mu
@@ -209,6 +212,7 @@ func (a *applier) load(id core.SnapshotID) error {
 			f.SnapshotBytes = r.Size()
 		}
 	})
+	a.snapshotBytes.Store(r.Size())
 	a.bytes, a.since = 0, time.Now()
 	a.applied.Store(int64(id.End))
 	return nil

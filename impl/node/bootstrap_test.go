@@ -119,10 +119,8 @@ func TestZeroCheckpointDamaged(t *testing.T) {
 	b[len(b)-1] ^= 1
 	require.NoError(t, os.Remove(zero))
 	require.NoError(t, os.WriteFile(zero, b, 0o644))
-	n, err := Start(Config{ID: 1, Dir: dir, Voters: []Voter{{ID: 1, Addr: "127.0.0.1:1"}}, Machine: new(starter)})
-	require.NoError(t, err)
-	<-n.Done()
-	require.ErrorContains(t, n.Err(), zero)
+	_, err = Start(Config{ID: 1, Dir: dir, Voters: []Voter{{ID: 1, Addr: "127.0.0.1:1"}}, Machine: new(starter)})
+	require.ErrorContains(t, err, zero)
 }
 
 // With the rules before KIP-1170 it is a snapshot like any other.

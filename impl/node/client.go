@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"iter"
 	"sync"
 	"sync/atomic"
@@ -108,12 +109,12 @@ func appending(epoch int32, records [][]byte) (*clientOp, error) {
 	for _, r := range records {
 		if len(r) == 0 {
 			// Kafka's reader takes a record without a value for a broken one.
-			return nil, &OpError{Code: core.InvalidRequest, Leader: core.NoReplica}
+			return nil, &OpError{Code: core.InvalidRequest, Leader: core.NoReplica, Reason: "a record is empty: each needs at least one byte"}
 		}
 		size += len(r)
 	}
 	if len(records) == 0 {
-		return nil, &OpError{Code: core.InvalidRequest, Leader: core.NoReplica}
+		return nil, &OpError{Code: core.InvalidRequest, Leader: core.NoReplica, Reason: "the write has no records"}
 	}
 	op := ops.Get().(*clientOp)
 	op.records, op.size, op.epoch = records, size, epoch
@@ -239,7 +240,8 @@ func (l *loop) append(op *clientOp) error {
 func (l *loop) refuse() {
 	for l.replica.Stuck() && len(l.n.appends) == cap(l.n.appends) {
 		if op := <-l.n.appends; op.taken.CompareAndSwap(false, true) {
-			op.fail(&OpError{Code: core.ThrottlingQuotaExceeded, Leader: l.n.cfg.ID})
+			op.fail(&OpError{Code: core.ThrottlingQuotaExceeded, Leader: l.n.cfg.ID,
+				Reason: fmt.Sprintf("the leader is not committing, and the limit of %d queued writes is reached: retry later", cap(l.n.appends))})
 		}
 	}
 }

@@ -107,9 +107,14 @@ type Config struct {
 	// Snapshots says when the machine is asked for a snapshot. Zero: never.
 	Snapshots snapshot.Policy
 	// Retention says how much of log and snapshots is kept. Zero: 100 MiB, 7 days, as in
-	// Kafka. It is looked at after each snapshot and every RetentionCheck (1 minute).
+	// Kafka. It is checked after each snapshot and every RetentionCheck (1 minute). So that
+	// MaxBytes bounds the directory, it also limits Log.SegmentBytes and Snapshots.MaxBytes.
 	Retention      snapshot.Retention
 	RetentionCheck time.Duration
+	// CatchUpBytes is how large a leader lets its log grow, despite Retention, for a replica that
+	// is catching up. Zero: enough for any link that is faster than the writes, which is twice the
+	// sum of the snapshot's size and Snapshots.MaxBytes, plus 16 MiB. Negative: Retention alone counts.
+	CatchUpBytes int64
 }
 
 // logDir is the name of the directory of the log, as in Kafka.
@@ -122,6 +127,7 @@ func (c *Config) defaults() {
 	if c.Retention == (snapshot.Retention{}) {
 		c.Retention = snapshot.Retention{MaxBytes: 100 << 20, MaxMs: 7 * 24 * 3600 * 1000}
 	}
+	c.Log.SegmentBytes = c.segmentBytes()
 	if c.Log.PadBytes == 0 {
 		c.Log.PadBytes = 4096
 	}

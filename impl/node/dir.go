@@ -26,7 +26,7 @@ func openDir(fsys fs.FS, dir string) (_ fs.FS, unlock func(), err error) {
 		}
 		return fsys, func() {}, fsys.SyncDir(path.Dir(dir))
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, nil, err
 	}
 	unlock, err = lock.Dir(dir)

@@ -9,7 +9,9 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/snapshot"
 )
 
 // What a directory says of its node and of its quorum is compared with the configuration
@@ -109,6 +111,17 @@ func (l *loop) judgeLog() {
 	}
 	slog.Warn(what+": if another voter has records, stop unless a majority has them, since empty voters elect a leader without them",
 		"node", own, "dir", l.n.logDir(), "voters", len(set.Voters))
+}
+
+// withRemedy adds what to do to an error about a damaged segment or snapshot.
+func withRemedy(err error) error {
+	var inLog *log.CorruptError
+	var inSnapshot *snapshot.CorruptError
+	if !errors.As(err, &inLog) && !errors.As(err, &inSnapshot) {
+		return err
+	}
+	return fmt.Errorf("%w. Nothing was discarded. Back up the directory, then restore the file, run `kraftd recover` if this is a kraftd node, "+
+		"or replace the disk while a majority is healthy (docs/never.md)", err)
 }
 
 // LossError ends a node whose leader has a log without what is committed. Nothing was cut.

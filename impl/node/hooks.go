@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -53,11 +54,17 @@ func (l *loop) CheckVoter(client core.ClientID, v core.Voter) error {
 func (l *loop) VerifySnapshot(id core.SnapshotID, transfer int64) error {
 	n := l.n
 	n.wg.Go(func() {
+		n.verifying.Add(1)
+		defer n.verifying.Add(-1)
+		defer n.probe.hear(n.start) // the leader was not silent: it was not asked
 		in := input{}
 		in.Kind, in.SnapshotID, in.Transfer = core.InputSnapshotVerified, id, transfer
 		switch err := n.storage.VerifySnapshot(id); {
 		case errors.Is(err, driver.ErrBadSnapshot):
 			in.Error = core.InvalidRequest
+			if corrupt := (*snapshot.CorruptError)(nil); errors.As(err, &corrupt) {
+				n.stall(StallSnapshotCorrupt, "the snapshot from leader %d is corrupt (%v): check the leader's file %s", n.Leader(), corrupt, stored(id).FileName())
+			}
 		case err != nil:
 			n.fail(fmt.Errorf("verify a snapshot: %w", err))
 			return
@@ -111,6 +118,7 @@ func (l *loop) flushed() error {
 func (l *loop) SendRequest(peer core.ReplicaID, correlation int32, m *core.Message) error {
 	p := l.peer(peer)
 	p.busy, p.last = true, correlation
+	p.conn.fetching = m.Kind == core.Fetch || m.Kind == core.FetchSnapshot
 	l.sends = append(l.sends, send{to: p.conn, request: keep(correlation, m)})
 	return nil
 }
@@ -123,6 +131,7 @@ func (l *loop) SendResponse(conn core.ConnID, correlation int32, m *core.Message
 	if m.Kind == core.Fetch && m.Diverging.Epoch >= 0 {
 		l.tellFork(&a.has, m)
 	}
+	l.catchUp.Response(l.n.now(), a.has.of, m)
 	h := a.header
 	h.Correlation = correlation
 	f := frames.Get().(*frame)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/internal/catchup"
 	"github.com/quorate/quorate/impl/node/internal/pending"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/traces/event"
@@ -26,8 +27,9 @@ type loop struct {
 	opened   int64 // connections to them
 	inbound  map[core.ConnID]*asked
 	sends    []send
-	voterSet *core.VoterSet  // in force, as others have been told
-	followed *core.ReplicaID // the leader so far, of a node without a cluster id
+	catchUp  *catchup.Tracker // of the replicas that fetch from this one
+	voterSet *core.VoterSet   // in force, as others have been told
+	followed *core.ReplicaID  // the leader so far, of a node without a cluster id
 
 	// Operations of clients.
 	client    core.ClientID
@@ -58,7 +60,7 @@ type input struct {
 	core.Input
 	link     driver.Link
 	from     *outConn // InputResponse, InputRequestFailed
-	broken   bool     // from is of no more use
+	broken   error    // why from is of no more use; nil: it works
 	accepted *inConn  // InputRequest
 	header   wire.Header
 }
@@ -83,6 +85,7 @@ func newLoop(n *Node) *loop {
 	l := &loop{
 		n: n, unlock: func() {}, peers: map[core.ReplicaID]*peer{}, inbound: map[core.ConnID]*asked{}, waiting: map[core.ClientID][]*clientOp{},
 	}
+	l.catchUp = catchup.NewTracker(n.cfg.Core)
 	l.effects.Reuse = true // an event is encoded within its step
 	return l
 }
@@ -172,6 +175,7 @@ func (l *loop) announcing() bool {
 // step gives the core an input and carries out what it asks for.
 func (l *loop) step(in *input) error {
 	l.begin()
+	now := l.n.now()
 	switch in.Kind {
 	case core.InputRequest:
 		a := l.inbound[in.accepted.id]
@@ -182,19 +186,36 @@ func (l *loop) step(in *input) error {
 		a.header, a.link = in.header, in.link
 		if m := in.Message; m != nil {
 			l.driver.Locate(m)
+			l.catchUp.Request(now, in.Conn, m)
 			a.has = position{m.From.ID, m.Offset, m.LastEpoch, m.HighWatermark}
 		}
 	case core.InputDisconnected:
+		if a := l.inbound[in.Conn]; a != nil {
+			l.catchUp.Disconnected(a.has.of, in.Conn)
+		}
 		delete(l.inbound, in.Conn)
+	case core.InputResponseArriving:
+		if in.Peer == l.replica.State().Leader {
+			l.n.probe.hear(l.n.start)
+		}
 	case core.InputResponse, core.InputRequestFailed:
 		if in.Kind == core.InputResponse {
 			l.driver.Locate(in.Message)
 			if in.Message.Error == core.None && in.from.peer == l.replica.State().Leader {
-				l.n.lookout.hear(l.n.start)
+				l.n.probe.hear(l.n.start)
+			}
+			if in.Message.Kind == core.BeginQuorumEpoch {
+				in.Size = l.catchUp.InTransit(in.Peer)
 			}
 		}
 		if p := l.peers[in.from.peer]; p.conn == in.from {
-			if in.broken {
+			if in.Kind == core.InputResponse {
+				l.watchResponse(in.Message)
+			}
+			if in.broken != nil {
+				if p.busy {
+					l.watchFailure(p.conn, in.broken)
+				}
 				p.conn, in.Correlation = nil, p.last
 			}
 			p.busy = false
@@ -202,7 +223,7 @@ func (l *loop) step(in *input) error {
 		}
 	}
 	if err := l.guarded(func() error {
-		l.replica.Step(l.n.now(), &in.Input, &l.effects)
+		l.replica.Step(now, &in.Input, &l.effects)
 		return nil
 	}); err != nil {
 		return err
@@ -289,9 +310,25 @@ func (l *loop) publish() bool {
 	l.n.state.Store(s)
 	if was != nil {
 		l.tellCut(was, s)
+		l.noteChange(was, s)
 	}
 	return was == nil || s.HighWatermark > was.HighWatermark || s.LogStart > was.LogStart ||
 		s.Role != was.Role || s.Epoch != was.Epoch || s.Leader != was.Leader
+}
+
+// noteChange informs the cleaner and the stall monitor of a new state.
+func (l *loop) noteChange(was, is *State) {
+	if is.Snapshot != was.Snapshot {
+		l.n.stalls.installed = l.n.stalls.installed || is.Snapshot == was.Fetching
+		select {
+		case l.n.clean <- struct{}{}:
+		default:
+		}
+	}
+	if is.Epoch != was.Epoch {
+		l.n.stalls.lost = 0
+		l.n.endStall(false)
+	}
 }
 
 // oneLeader ends a node that does not know its cluster id and turns to a second leader:

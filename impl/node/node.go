@@ -66,15 +66,17 @@ type Node struct {
 	mu        sync.Mutex
 	err       error // why the node stopped; guarded by mu
 
-	noter noter // of its goroutine, and of release after it
+	checkpointer checkpointer // of its goroutine, and of release after it
 
 	// Beside the loop, each safe for concurrent use.
 	server       server
 	book         book
-	lookout      lookout
+	probe        leaderProbe
+	stalls       stallMonitor
 	tracing      tracing
 	flusher      flusher
 	clean        chan struct{} // the log start may have to move; room for one
+	verifying    atomic.Int32  // received snapshots that are being verified
 	inconsistent atomic.Bool   // a peer is of another cluster
 	saidChange   atomic.Int64  // when a refused change of the voter set was logged last, in nanoseconds since 1970
 }

@@ -36,6 +36,11 @@ type outConn struct {
 	in, out []byte
 	answer  core.Message
 
+	fetching    bool        // the last request is a Fetch or FetchSnapshot; of the loop
+	established atomic.Bool // the peer has answered ApiVersions
+	awaited     int32       // correlation of the response that is being read
+	arriving    time.Time   // when a partial response was last reported to the core
+
 	// From its first response on the loop writes requests itself, if it can, and the goroutine
 	// only reads.
 	now    direct
@@ -67,6 +72,9 @@ func (l *loop) peer(id core.ReplicaID) *peer {
 		return p
 	}
 	if p.conn != nil {
+		if p.busy {
+			l.watchFailure(p.conn, errGivenUp)
+		}
 		p.conn.drop() // its request has been given up, or it listens elsewhere
 	}
 	l.opened++
@@ -122,14 +130,14 @@ func (c *outConn) tell(correlation int32, m *core.Message, code core.ErrorCode, 
 	in.Peer, in.Correlation = c.peer, correlation
 	switch {
 	case err != nil:
-		in.Kind, in.Error, in.broken = core.InputRequestFailed, core.BrokerNotAvailable, true
+		in.Kind, in.Error, in.broken = core.InputRequestFailed, core.BrokerNotAvailable, err
 		in.Refused = errors.Is(err, syscall.ECONNREFUSED)
 	case code != core.None:
 		in.Kind, in.Error = core.InputRequestFailed, code
 	default:
 		in.Kind, in.Message = core.InputResponse, m
 	}
-	return c.n.give(in) && !in.broken
+	return c.n.give(in) && in.broken == nil
 }
 
 // exchange sends a request and waits for its response. After an error the connection is closed.
@@ -175,7 +183,8 @@ func (c *outConn) encode(q *outRequest) (expect wire.Expect, code core.ErrorCode
 // response reads the response to a request. The message and parts of it are those of c, which is
 // not written to again before the core has asked for more.
 func (c *outConn) response(expect wire.Expect) (m *core.Message, code core.ErrorCode, err error) {
-	if c.in, err = c.conn.ReadFrame(expect.Limit(), c.in); err != nil {
+	c.awaited = expect.Correlation
+	if c.in, err = wire.ReadFrame((*progressReader)(c), expect.Limit(), c.in); err != nil {
 		return nil, 0, err
 	}
 	m = &c.answer
@@ -190,6 +199,25 @@ func (c *outConn) response(expect wire.Expect) (m *core.Message, code core.Error
 		return nil, 0, err
 	}
 	return m, core.None, nil
+}
+
+// progressReader reads a response, and keeps its timeouts from expiring while bytes arrive.
+type progressReader outConn
+
+func (c *progressReader) Read(p []byte) (int, error) {
+	n, err := c.conn.Reader().Read(p)
+	if n == len(p) || err != nil {
+		return n, err
+	}
+	cfg := &c.n.coreCfg
+	if now := time.Now(); now.Sub(c.arriving) >= time.Duration(min(cfg.RequestTimeout, cfg.FetchTimeout))*time.Millisecond/16 {
+		c.arriving = now
+		if c.now.raw == nil {
+			c.conn.SetDeadline(now.Add(2 * c.n.requestTimeout()))
+		}
+		c.n.give(input{Input: core.Input{Kind: core.InputResponseArriving, Peer: c.peer, Correlation: c.awaited}})
+	}
+	return n, nil
 }
 
 // read reads the response to a request that the loop has written. If the connection ends, the
@@ -207,8 +235,10 @@ func (c *outConn) read() bool {
 	}
 }
 
-// errUnasked ends a connection on which something comes that nobody has asked for.
-var errUnasked = errors.New("a response without a request")
+var (
+	errUnasked = errors.New("a response without a request")
+	errGivenUp = errors.New("timed out")
+)
 
 // send has a request written. The loop calls it.
 func (c *outConn) send(q outRequest) {
@@ -253,6 +283,7 @@ func (c *outConn) open(timeout time.Duration) error {
 		return fmt.Errorf("replica %d answers at %s", conn.Peer.Node, c.addr)
 	}
 	c.conn = conn
+	c.established.Store(true)
 	return nil
 }
 

@@ -48,6 +48,8 @@ type Network struct {
 	Unsent int64
 	// Trouble is why the node has no leader; empty: it has one, or the reason is not known.
 	Trouble string
+	// Stalls is why it does not catch up with its leader.
+	Stalls  Stalls
 	Applied Applied
 	// Observers are those that fetch from this leader; -1: it does not lead, or does not say so
 	// soon.
@@ -61,10 +63,11 @@ func (n *Node) Network() (s Network) {
 	s.Connections, s.VoterConnections = n.server.places.count()
 	s.Requests, s.Unsent = int(n.server.requests.Load()), n.server.unsent.Load()
 	if s.Observers = -1; n.State().Role != core.Leader {
-		s.Trouble = n.Trouble()
+		s.Trouble = n.leaderTrouble()
 	} else {
 		s.Observers = n.observers()
 	}
+	s.Stalls = n.stalls.get()
 	n.applier.note(func(f *Applied) { s.Applied = *f })
 	for r := range n.server.refused {
 		s.Refused[r] = n.server.refused[r].Load()

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,7 +29,7 @@ type limits struct {
 	idle time.Duration
 	// frame ends one on which a request has begun and does not end.
 	frame time.Duration
-	// write ends one whose other end does not take what it asked for.
+	// write ends one whose other end does not take the next writeBytes of a response.
 	write time.Duration
 	// unsent bounds the bytes of responses to others than voters that were not taken yet.
 	unsent int64
@@ -49,6 +50,8 @@ const (
 	// of a request.
 	keptBuffer  = 16 << 20
 	keptRequest = wire.MaxMessage
+	// writeBytes is how much of a response is written with one deadline.
+	writeBytes = 256 << 10
 )
 
 // server serves the connections that others open.
@@ -435,8 +438,7 @@ func (c *inConn) write(stop <-chan struct{}) {
 	for {
 		select {
 		case f := <-c.out:
-			c.conn.SetWriteDeadline(time.Now().Add(c.s.limits.write))
-			_, err := c.conn.Write(f.b)
+			err := c.writeResponse(f.b)
 			f.free()
 			if err != nil {
 				if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -452,4 +454,15 @@ func (c *inConn) write(stop <-chan struct{}) {
 			return
 		}
 	}
+}
+
+// writeResponse writes in parts, so that a large response on a slow link does not time out.
+func (c *inConn) writeResponse(b []byte) error {
+	for part := range slices.Chunk(b, writeBytes) {
+		c.conn.SetWriteDeadline(time.Now().Add(c.s.limits.write))
+		if _, err := c.conn.Write(part); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -8,16 +8,15 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
-	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
 // takeSnapshot begins a snapshot of what is applied, if one is due and may be taken.
 // next is when to look again.
 func (a *applier) takeSnapshot() (next time.Duration, err error) {
-	policy, passed := a.n.cfg.Snapshots, time.Since(a.since).Milliseconds()
-	if a.writing.Load() {
-		return time.Hour, nil // it wakes the applier when it is done
+	policy, passed := a.n.cfg.snapshotPolicy(a.snapshotBytes.Load()), time.Since(a.since).Milliseconds()
+	if a.writing.Load() || a.postponed.Load() {
+		return time.Hour, nil // the writer or the cleaner wakes the applier
 	}
 	if !policy.Due(a.bytes, passed) {
 		if policy.MaxIntervalMs > 0 && a.bytes > 0 {
@@ -67,15 +66,12 @@ func (a *applier) writeSnapshot(id core.SnapshotID, timestamp int64, voters *cor
 		a.n.fail(fmt.Errorf("state machine: write snapshot %s: %w", stored(id), err))
 		return
 	}
+	a.snapshotBytes.Store(size)
 	a.note(func(f *Applied) { f.SnapshotBytes, f.Taken = size, time.Now() })
 	slog.Info("wrote a snapshot", "node", a.n.cfg.ID, "snapshot", stored(id).String(), "bytes", size, "took", time.Since(began).Round(time.Millisecond))
 	a.n.give(input{Input: core.Input{Kind: core.InputSnapshotTaken, SnapshotID: id, Size: size}})
 	a.writing.Store(false)
 	a.awake()
-	select {
-	case a.n.clean <- struct{}{}:
-	default:
-	}
 }
 
 func (a *applier) freezeSnapshot(id snapshot.ID, timestamp int64, voters *core.VoterSet, write func(SnapshotWriter) error) (size int64, err error) {
@@ -107,50 +103,6 @@ func (s stoppable) Append(records [][]byte) error {
 		return ErrStopped
 	}
 	return s.w.Append(records)
-}
-
-// cleaner moves the log start, by what the configuration keeps, after each snapshot and
-// from time to time.
-func (n *Node) cleaner() {
-	for range n.every(n.cfg.RetentionCheck, n.clean) {
-		id, due, err := n.oldestToKeep()
-		if err != nil {
-			n.fail(fmt.Errorf("retention: %w", err))
-			return
-		}
-		if due {
-			n.give(input{Input: core.Input{Kind: core.InputAdvanceLogStart, SnapshotID: id}})
-		}
-	}
-}
-
-// oldestToKeep is the snapshot at whose end the log is to start; false if it is to stay
-// as it is. What the machine has not applied stays whatever the limits.
-func (n *Node) oldestToKeep() (core.SnapshotID, bool, error) {
-	s := n.State()
-	ids, err := snapshot.List(n.fsys, n.logDir())
-	if err != nil {
-		return core.NoSnapshot, false, err
-	}
-	var kept []snapshot.Stored
-	for _, id := range ids {
-		if id.End > int64(s.Snapshot.End) || id.End > s.Applied {
-			continue // not the replica's yet, or not ours
-		}
-		r, err := snapshot.Open(n.fsys, n.logDir(), id)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue // deleted since
-		}
-		if err != nil {
-			return core.NoSnapshot, false, err
-		}
-		kept = append(kept, snapshot.Stored{ID: id, Size: r.Size(), LastTimestamp: r.LastTimestamp()})
-		if err := r.Close(); err != nil {
-			return core.NoSnapshot, false, err
-		}
-	}
-	id, due := n.cfg.Retention.Keep(kept, n.storage.Log().Segments(), time.Now().UnixMilli())
-	return core.SnapshotID{End: core.Offset(id.End), Epoch: core.Epoch(id.Epoch)}, due, nil
 }
 
 // ask has the loop run a function; false if the node stops instead.

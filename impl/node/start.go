@@ -45,7 +45,7 @@ func Start(cfg Config) (*Node, error) {
 	l := newLoop(n)
 	if err := l.open(); err != nil {
 		l.release()
-		return nil, err
+		return nil, withRemedy(err)
 	}
 	l.judgeLog()
 	l.useVoters()
@@ -58,7 +58,7 @@ func Start(cfg Config) (*Node, error) {
 	n.wg.Go(n.attend)
 	n.wg.Go(n.applier.run)
 	n.wg.Go(n.cleaner)
-	n.wg.Go(func() { n.noter.run(n) })
+	n.wg.Go(func() { n.checkpointer.run(n) })
 	n.wg.Go(n.joiner)
 	n.wg.Go(n.look)
 	for i, addr := range n.cfg.Bootstrap {
@@ -94,19 +94,17 @@ func (l *loop) open() (err error) {
 	if n.incarnation, err = nextIncarnation(fsys, n.cfg.Dir, last.Inc); err != nil {
 		return err
 	}
-	if found && last.Inc == n.incarnation-1 {
-		if err := pending.DropUntold(fsys, n.logDir(), &last); err != nil {
-			return err
-		}
-	}
 	n.coreCfg = n.cfg.core(n.incarnation)
 	l.driver, err = driver.Open(fsys, n.logDir(), driver.Config{
 		Core: n.coreCfg, Log: n.cfg.Log, QuorumState: n.cfg.quorumState(), Incarnation: n.incarnation,
+		Unwanted: func(id core.SnapshotID) bool {
+			return found && last.Inc == n.incarnation-1 && pending.Unrecorded(id, &last)
+		},
 	})
 	if err != nil {
 		return err
 	}
-	n.storage = l.driver
+	n.storage, n.checkpointer.committed = l.driver, l.driver.Disk().Committed
 	if cut := l.driver.Recovered(); cut.CutBytes > 0 {
 		slog.Warn("cut a torn tail off the log", "node", n.cfg.ID, "file", cut.File, "byte", cut.Pos, "bytes", cut.CutBytes, "end", cut.End, "reason", cut.Reason)
 	}
@@ -193,8 +191,7 @@ func (l *loop) release() {
 		if !l.resigned || n.Err() != nil {
 			l.driver.Abandon()
 		} else {
-			_, err := n.noter.note(n)
-			if err = errors.Join(err, l.driver.Close()); err != nil {
+			if err := errors.Join(n.checkpointer.saveCommitted(n), l.driver.Close()); err != nil {
 				n.mu.Lock()
 				n.err = fmt.Errorf("close the log: %w", err)
 				n.mu.Unlock()

@@ -78,41 +78,39 @@ type storage interface {
 	VerifiedVoters() []core.Voter
 }
 
-// noteEvery is how often it is noted what is committed, as Kafka does of other partitions
-// (replica.high.watermark.checkpoint.interval.ms).
-const noteEvery = 5 * time.Second
+// checkpointEvery is how often the flushed and committed offsets are saved. It leaves half a second
+// for the write, so that the next start can tell damage from a torn write in all but the last second.
+const checkpointEvery = 500 * time.Millisecond
 
-// noter notes what is committed, soon after that is known and then now and then, so that the
-// next start knows. Nothing waits for it.
-type noter struct {
-	below core.Offset // which the disk says that all is committed
+// checkpointer saves the flushed and committed offsets for the next start. No commit waits for it.
+type checkpointer struct {
+	committed core.Offset // as saved
 }
 
-// run notes until the node stops.
-func (o *noter) run(n *Node) {
-	var last time.Time
-	for range n.every(noteEvery/10, nil) {
-		if time.Since(last) < noteEvery {
-			continue
+// run saves until the node stops.
+func (c *checkpointer) run(n *Node) {
+	for range n.every(checkpointEvery, nil) {
+		// A follower acknowledges what it has flushed, and may never learn that it is committed.
+		err := n.storage.Log().SaveRecoveryPoint()
+		if err == nil {
+			err = c.saveCommitted(n)
 		}
-		if noted, err := o.note(n); err != nil {
+		if err != nil {
 			n.fail(err)
 			return
-		} else if noted {
-			last = time.Now()
 		}
 	}
 }
 
-func (o *noter) note(n *Node) (noted bool, err error) {
+func (c *checkpointer) saveCommitted(n *Node) error {
 	s := n.state.Load()
 	below := min(s.HighWatermark, s.Flushed)
-	if below <= o.below {
-		return false, nil
+	if below <= c.committed {
+		return nil
 	}
 	if err := n.storage.NoteCommitted(below); err != nil {
-		return false, fmt.Errorf("note what is committed: %w", err)
+		return fmt.Errorf("save the committed offset: %w", err)
 	}
-	o.below = below
-	return true, nil
+	c.committed = below
+	return nil
 }

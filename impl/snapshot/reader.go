@@ -88,6 +88,16 @@ func (r *Reader) Verify() error {
 	return it.Err()
 }
 
+// VerifyChecksums is Verify without parsing the records of data batches, which is several times
+// faster and detects the same damage to a file that was once valid.
+func (r *Reader) VerifyChecksums() error {
+	it := r.Batches()
+	it.scan.unparsed = true
+	for it.Next() {
+	}
+	return it.Err()
+}
+
 // Records calls yield with each data record in order, until it returns an error,
 // which Records returns. The value is good during the call only. All that Verify
 // checks is checked, but what is damaged may show after records were given: nothing

@@ -191,7 +191,8 @@ var Flushes = []Flush{
 	{Site: "impl/driver/driver.go: d.log.Flush()", What: "the log, as the core asked", Tests: "."},
 	{Site: "impl/driver/driver.go: h.Flush(op.Flush, op.End)", What: "that the core's wish to flush gets through", Tests: "."},
 	{Site: "impl/driver/driver.go: d.store.Save(toStored(e))", What: "that the core's election is stored", Tests: "."},
-	{Site: "impl/driver/committed.go: fs.WriteFile(d.snap.fsys, path.Join(d.dir, committedFile), []byte(strconv.FormatInt(int64(below), 10)+\"\\n\"))", What: "below which offset all is committed", Tests: "TestNoteCommitted", NoSeeds: true},
+	{Site: "impl/driver/committed.go: fs.WriteFile(d.snap.fsys, name, text)", What: "below which offset all is committed", Tests: "TestNoteCommitted", NoSeeds: true},
+	{Site: "impl/driver/committed.go: f.Sync()", What: "the same, when the file is overwritten in place", Tests: "TestNoteCommitted", NoSeeds: true},
 
 	{Site: "impl/node/dir.go: fsys.SyncDir(path.Dir(dir))", What: "the name of the directory of a node", NoSeeds: true, Machine: "TestNodePowerLoss"},
 	{Site: "impl/node/dir.go: (fs.OS{}).SyncDir(path.Dir(dir))", What: "the name of the directory of a node, in the kernel", NoSeeds: true, Machine: "TestNodeDirectory"},

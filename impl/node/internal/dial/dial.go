@@ -119,6 +119,9 @@ func (c *Conn) Ask(q kmsg.Request, timeout time.Duration) (kmsg.Response, error)
 	return c.codec.ReadBody(frame, h, q)
 }
 
+// Reader returns the buffered reader of responses.
+func (c *Conn) Reader() *bufio.Reader { return c.r }
+
 // Await waits until a response begins.
 func (c *Conn) Await() error {
 	_, err := c.r.Peek(1)

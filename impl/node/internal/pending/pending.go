@@ -17,8 +17,6 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
-	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/event/mapped"
 )
@@ -115,7 +113,7 @@ func (p *File) Close(clean bool) {
 func Open(dir string, node event.Node, inc int32) (*File, error) {
 	p := &File{node: node, inc: inc, path: path.Join(dir, fileName)}
 	var err error
-	if p.f, err = mapped.Open(p.path, os.O_CREATE|os.O_TRUNC, 0o644); err != nil {
+	if p.f, err = mapped.Open(p.path, os.O_CREATE|os.O_TRUNC, 0o640); err != nil {
 		return nil, err
 	}
 	return p, nil
@@ -144,27 +142,13 @@ func Complete(trace, dir string, last *event.Event, d *driver.Driver) error {
 	return event.Amend(trace, &e)
 }
 
-// DropUntold deletes the snapshots that no event can tell of: written when a new leader did not
-// know the high watermark, so that the replica had not taken them when it was killed.
-// It is as if they had not been finished. last is the last event of the
-// process before.
-func DropUntold(fsys fs.FS, dir string, last *event.Event) error {
-	ids, err := snapshot.List(fsys, dir)
-	if err != nil {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		return err
-	}
-	for _, id := range ids {
-		received := id.End == last.State.Fetching.Snapshot.End && id.Epoch == last.State.Fetching.Snapshot.Epoch
-		if id.End > last.State.Snapshot.End && id.End > last.State.HighWatermark && !received {
-			if err := snapshot.Delete(fsys, dir, id); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+// Unrecorded reports whether no event can account for a snapshot: it was written while a new leader
+// did not know the high watermark, so the replica had not taken it when it was killed. Such a
+// snapshot is treated as unfinished. last is the last event of the previous process.
+func Unrecorded(id core.SnapshotID, last *event.Event) bool {
+	end, s := int64(id.End), &last.State
+	received := end == s.Fetching.Snapshot.End && int32(id.Epoch) == s.Fetching.Snapshot.Epoch
+	return end > s.Snapshot.End && end > s.HighWatermark && !received
 }
 
 // completeAction adds the action that the process was killed in. last becomes it.

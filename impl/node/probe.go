@@ -23,9 +23,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// lookout finds out why the node has no leader, or whether it is not the only one: it asks the
+// leaderProbe finds out why the node has no leader, or whether it is not the only one: it asks the
 // others, on connections of its own, and leaves the rest to [leaderless.View].
-type lookout struct {
+type leaderProbe struct {
 	heard atomic.Int64 // when the leader answered last, in nanoseconds after the start
 	cause atomic.Pointer[leaderless.Cause]
 
@@ -34,17 +34,19 @@ type lookout struct {
 	complained time.Time           // of one of them; guarded by mu
 }
 
-// Trouble is why the node has no leader or, at a leader, that it may not be the only one: in
-// words, empty if all is well or nothing is known yet.
-func (n *Node) Trouble() string {
-	if c := n.lookout.cause.Load(); c != nil {
+// Trouble explains why the node has no leader, why it does not catch up with its leader or, at a
+// leader, that there may be another. It is empty if all is well or the cause is not known yet.
+func (n *Node) Trouble() string { return cmp.Or(n.leaderTrouble(), n.stalls.get().Text) }
+
+func (n *Node) leaderTrouble() string {
+	if c := n.probe.cause.Load(); c != nil {
 		return c.Text
 	}
 	return ""
 }
 
 // hear notes that the leader has answered.
-func (l *lookout) hear(start time.Time) { l.heard.Store(int64(time.Since(start))) }
+func (l *leaderProbe) hear(start time.Time) { l.heard.Store(int64(time.Since(start))) }
 
 // patience is how long an election may take before somebody wants to know why.
 func (n *Node) patience() time.Duration {
@@ -67,16 +69,17 @@ func (n *Node) look() {
 		s := n.State()
 		leads := s.Role == core.Leader
 		if leads {
-			n.lookout.hear(n.start)
+			n.probe.hear(n.start)
 		}
-		last := n.lookout.heard.Load()
-		if leads != led || !leads && last != heard { // what was so is over
-			n.lookout.cause.Store(nil)
+		last := n.probe.heard.Load()
+		stalled := !leads && n.stalls.losesResponses(patience+n.requestTimeout())
+		if leads != led || !leads && last != heard || stalled { // the old cause no longer applies
+			n.probe.cause.Store(nil)
 			due, every, said = time.Time{}, patience/4, ""
 		}
 		led, heard = leads, last
 		silence := time.Since(n.start) - time.Duration(last)
-		if !leads && (silence < patience || s.Fetching != core.NoSnapshot) || time.Now().Before(due) {
+		if !leads && (silence < patience || n.verifying.Load() > 0 || stalled) || time.Now().Before(due) {
 			continue
 		}
 		var cause leaderless.Cause
@@ -88,10 +91,10 @@ func (n *Node) look() {
 			cause = n.view(s, silence).Cause()
 			due = time.Now().Add(patience / 4)
 		}
-		if (n.State().Role == core.Leader) != leads || !leads && n.lookout.heard.Load() != last {
+		if (n.State().Role == core.Leader) != leads || !leads && n.probe.heard.Load() != last {
 			continue // the others were asked for too long
 		}
-		n.lookout.cause.Store(&cause)
+		n.probe.cause.Store(&cause)
 		if cause.Key != said && cause.Text != "" {
 			slog.Warn(what, "node", int(n.cfg.ID), "why", cause.Text)
 		}
@@ -260,7 +263,7 @@ const maxStrangers = 100
 func (n *Node) refusesStranger(conn net.Conn, req *wire.Request) {
 	client, now := clientOf(req.ClientID), time.Now()
 	s := stranger{cluster: req.ClusterID[:min(len(req.ClusterID), 100)], last: now}
-	l := &n.lookout
+	l := &n.probe
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	was, known := l.strangers[client]
@@ -281,7 +284,7 @@ func (n *Node) refusesStranger(conn net.Conn, req *wire.Request) {
 
 // clusterOf is the cluster id of a node that was refused for it just now, empty if it was not.
 func (n *Node) clusterOf(id core.ReplicaID) string {
-	l := &n.lookout
+	l := &n.probe
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if s := l.strangers[fmt.Sprintf("node %d", id)]; time.Since(s.last) < n.patience() {

@@ -43,7 +43,7 @@ func TestOtherCluster(t *testing.T) {
 	c.append("a")
 	leader := c.leader()
 	require.Empty(t, c.nodes[leader].Trouble())
-	require.Positive(t, c.nodes[1-leader].lookout.heard.Load(), "the follower hears from its leader")
+	require.Positive(t, c.nodes[1-leader].probe.heard.Load(), "the follower hears from its leader")
 
 	// Who asks it hears the same, and whom it takes for voters.
 	r, err := c.nodes[leader].Ask(context.Background(), c.voters[2].Addr, wire.DescribeQuorumRequest())

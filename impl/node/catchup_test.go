@@ -1,0 +1,263 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+// slowLink forwards connections to an address, and limits the rate of all responses together.
+type slowLink struct {
+	addr string
+	rate atomic.Int64 // bytes per second
+	mtu  atomic.Int64 // if not 0, a connection falls silent at the first read that is larger
+	sent atomic.Int64
+
+	mu   sync.Mutex
+	free time.Time // when the link is idle again
+}
+
+func newSlowLink(t testing.TB, to string, rate int64) *slowLink {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { listener.Close() })
+	l := &slowLink{addr: listener.Addr().String()}
+	l.rate.Store(rate)
+	go func() {
+		for {
+			in, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			out, err := net.Dial("tcp", to)
+			if err != nil {
+				in.Close()
+				continue
+			}
+			go func() { io.Copy(out, in); out.Close() }()
+			go func() { l.forward(in, out); in.Close() }()
+		}
+	}()
+	return l
+}
+
+func (l *slowLink) forward(to, from net.Conn) {
+	buf := make([]byte, 16<<10)
+	for {
+		n, err := from.Read(buf)
+		if mtu := l.mtu.Load(); mtu > 0 && int64(n) > mtu {
+			io.Copy(io.Discard, from)
+			return
+		}
+		l.mu.Lock()
+		if idle := time.Now().Add(-10 * time.Millisecond); l.free.Before(idle) { // makes up for late wake-ups
+			l.free = idle
+		}
+		l.free = l.free.Add(time.Duration(n) * time.Second / time.Duration(l.rate.Load()))
+		wait := time.Until(l.free)
+		l.mu.Unlock()
+		time.Sleep(wait)
+		l.sent.Add(int64(n))
+		if _, failed := to.Write(buf[:n]); err != nil || failed != nil {
+			return
+		}
+	}
+}
+
+// fixedState is a machine whose snapshots have the same size, whatever it applies.
+type fixedState struct{ bytes int }
+
+func (fixedState) Apply(Batch) error         { return nil }
+func (fixedState) Load(SnapshotReader) error { return nil }
+func (fixedState) LeaderChange(Leadership)   {}
+func (m fixedState) Snapshot() (func(SnapshotWriter) error, error) {
+	return func(w SnapshotWriter) error {
+		record := [][]byte{make([]byte, 10_000)}
+		for range m.bytes / len(record[0]) {
+			if err := w.Append(record); err != nil {
+				return err
+			}
+		}
+		return nil
+	}, nil
+}
+
+// catchUpRun is a sole voter with a snapshot, and an observer with an empty disk behind a slow link.
+type catchUpRun struct {
+	t                testing.TB
+	cfg              Config
+	leader, observer *Node
+	link             *slowLink
+	written          atomic.Int64
+}
+
+func newCatchUpRun(t testing.TB, cfg Config, rate int64) *catchUpRun {
+	addr := loopback.Addr(t)
+	cfg.ID, cfg.Dir, cfg.ClusterID, cfg.Listen, cfg.Voters = 1, t.TempDir(), "test", addr, []Voter{{ID: 1, Addr: addr}}
+	r := &catchUpRun{t: t, cfg: cfg, link: newSlowLink(t, addr, rate)}
+	r.leader = r.start(cfg)
+	require.Eventually(t, func() bool { return r.leader.State().HighWatermark > 0 }, time.Minute, time.Millisecond)
+	for range 4 {
+		require.NoError(t, r.write(cfg.Snapshots.MaxBytes/4))
+	}
+	require.Eventually(t, func() bool { return r.leader.State().Snapshot != core.NoSnapshot }, time.Minute, time.Millisecond)
+	r.written.Store(0)
+	return r
+}
+
+func (r *catchUpRun) start(cfg Config) *Node {
+	n, err := Start(cfg)
+	require.NoError(r.t, err)
+	r.t.Cleanup(n.Kill)
+	return n
+}
+
+func (r *catchUpRun) join() {
+	cfg := r.cfg
+	cfg.ID, cfg.Dir, cfg.Listen, cfg.Voters = 2, r.t.TempDir(), "", []Voter{{ID: 1, Addr: r.link.addr}}
+	r.observer = r.start(cfg)
+}
+
+func (r *catchUpRun) write(bytes int64) error {
+	r.written.Add(bytes)
+	_, err := propose(context.Background(), r.leader, make([]byte, bytes))
+	return err
+}
+
+// writeUntil writes at a rate, in bytes per second, until done returns true.
+func (r *catchUpRun) writeUntil(rate int64, within time.Duration, done func() bool) {
+	tick := time.NewTicker(50 * time.Millisecond)
+	defer tick.Stop()
+	for end := time.Now().Add(within); !done(); <-tick.C {
+		require.True(r.t, time.Now().Before(end), "%d bytes were sent; the observer has %+v, and reports %q", r.link.sent.Load(), r.observer.State(), r.observer.Trouble())
+		require.NoError(r.t, r.write(rate/20))
+	}
+}
+
+func (r *catchUpRun) caughtUp() bool {
+	s := r.observer.State()
+	return s.LogEnd > s.LogStart && s.LogEnd >= r.leader.State().LogEnd-1
+}
+
+// smallCatchUp has a state of 1 MB, and a new snapshot for every 50 kB. At 1 MB/s, the state's only
+// chunk takes longer than both timeouts.
+var smallCatchUp = Config{
+	Machine: fixedState{1_000_000}, Snapshots: snapshot.Policy{MaxBytes: 50_000}, Retention: snapshot.Retention{MaxBytes: 1, MaxMs: -1},
+	Core: core.Config{FetchTimeout: 600, RequestTimeout: 600},
+}
+
+func TestCatchUpOnASlowLink(t *testing.T) {
+	r := newCatchUpRun(t, smallCatchUp, 1_000_000)
+	r.join()
+	most := 0
+	r.writeUntil(300_000, time.Minute, func() bool {
+		ids, err := snapshot.List(r.leader.fsys, r.leader.logDir())
+		require.NoError(t, err)
+		most = max(most, len(ids))
+		return r.caughtUp()
+	})
+	require.EqualValues(t, 1, r.observer.Network().Applied.Loaded, "one snapshot is enough")
+	require.Empty(t, r.observer.Trouble())
+	require.Less(t, most, 6, "snapshots do not pile up meanwhile")
+	end := r.leader.State().LogEnd
+	r.writeUntil(300_000, time.Minute, func() bool { return r.leader.State().LogStart >= end })
+}
+
+func TestStallsAreReported(t *testing.T) {
+	chunked := smallCatchUp
+	chunked.Core.MaxSnapshotBytes = 100_000
+	for reason, c := range map[Stall]struct {
+		cfg    Config
+		budget int64
+		fault  func(*catchUpRun)
+		writes int64
+		want   string
+	}{
+		StallSnapshotDeleted: {chunked, 1000, func(*catchUpRun) {}, 300_000, "leader 1 deleted snapshot"},
+		StallLogDeleted:      {smallCatchUp, -1, func(*catchUpRun) {}, 300_000, "leader 1 deleted the log from offset"},
+		StallResponseLost:    {smallCatchUp, 0, func(r *catchUpRun) { r.link.mtu.Store(1500) }, 20, "accepts connections, but"},
+		StallSnapshotCorrupt: {smallCatchUp, 0, func(r *catchUpRun) {
+			f, err := os.OpenFile(filepath.Join(r.leader.logDir(), stored(r.leader.State().Snapshot).FileName()), os.O_WRONLY, 0)
+			require.NoError(t, err)
+			defer f.Close()
+			_, err = f.WriteAt([]byte{1}, 900_000)
+			require.NoError(t, err)
+		}, 20, "is corrupt"},
+	} {
+		t.Run(reason.String(), func(t *testing.T) {
+			logged := captureLogs(t)
+			c.cfg.CatchUpBytes = c.budget
+			r := newCatchUpRun(t, c.cfg, 1_000_000)
+			c.fault(r)
+			r.join()
+			r.writeUntil(c.writes, time.Minute, func() bool { return r.observer.Network().Stalls.Total[reason] > 0 })
+			require.Contains(t, r.observer.Trouble(), c.want)
+			require.Contains(t, logged.String(), "reason="+reason.String())
+
+			r.link.mtu.Store(0)
+			r.link.rate.Store(100_000_000)
+			r.writeUntil(300_000, time.Minute, func() bool { return r.caughtUp() && r.observer.Trouble() == "" })
+		})
+	}
+}
+
+func TestRetentionBoundsTheDirectory(t *testing.T) {
+	const retention = 4 << 20
+	for name, policy := range map[string]snapshot.Policy{
+		"frequent snapshots": {MaxBytes: retention / 4}, "rare snapshots": {MaxBytes: 1 << 30}, "hourly snapshots": {MaxIntervalMs: 3_600_000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 1, false, func(cfg *Config) {
+				cfg.Machine, cfg.Snapshots, cfg.Retention = fixedState{}, policy, snapshot.Retention{MaxBytes: retention, MaxMs: -1}
+			})
+			for range 64 {
+				c.append(string(make([]byte, retention/16)))
+			}
+			require.Eventually(t, func() bool {
+				var size int64
+				for _, s := range c.nodes[0].storage.Log().Segments() {
+					size += s.Size
+				}
+				return size <= 2*retention
+			}, time.Minute, time.Millisecond)
+		})
+	}
+}
+
+// BenchmarkCatchUp measures how an empty replica catches up with a state of 80 MB while writes use
+// half of its link. Snapshots and retention are those of docs/embedding.md, and the rest is default.
+func BenchmarkCatchUp(b *testing.B) {
+	defer slog.SetLogLoggerLevel(slog.SetLogLoggerLevel(slog.LevelWarn))
+	const state = 80_000_000
+	for _, mbit := range []int64{5, 20, 100} {
+		b.Run(fmt.Sprintf("%dMbit", mbit), func(b *testing.B) {
+			for range b.N {
+				rate := mbit * 1_000_000 / 8
+				r := newCatchUpRun(b, Config{
+					Machine: fixedState{state}, Snapshots: snapshot.Policy{MaxBytes: 16 << 20}, Retention: snapshot.Retention{MaxBytes: 64 << 20, MaxMs: -1},
+				}, rate)
+				began := time.Now()
+				r.join()
+				r.writeUntil(rate/2, 10*time.Minute, r.caughtUp)
+				sent, written := r.link.sent.Load(), r.written.Load()
+				b.ReportMetric(time.Since(began).Seconds(), "s")
+				b.ReportMetric(float64(sent)/1e6, "MB-sent")
+				b.ReportMetric(float64(state+written)/1e6, "MB-state+log")
+			}
+		})
+	}
+}

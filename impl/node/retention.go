@@ -1,0 +1,151 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/catchup"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+const (
+	// heldCheck is how often retention is checked while it is held back for a replica.
+	heldCheck = 250 * time.Millisecond
+	// minSegmentBytes and minSnapshotGap keep a tiny retention from causing a segment or a
+	// snapshot for every batch.
+	minSegmentBytes = 256 << 10
+	minSnapshotGap  = 1 << 20
+)
+
+// boundsBytes reports whether the configuration limits the size of the directory.
+func (c *Config) boundsBytes() bool {
+	return c.Snapshots != (snapshot.Policy{}) && c.Retention.MaxBytes >= 0
+}
+
+// segmentBytes returns the size of segments. Only whole segments are deleted, so they must be
+// small compared with the retention.
+func (c *Config) segmentBytes() int64 {
+	if !c.boundsBytes() {
+		return c.Log.SegmentBytes
+	}
+	configured := c.Log.SegmentBytes
+	if configured <= 0 {
+		configured = 1 << 30
+	}
+	return min(configured, max(c.Retention.MaxBytes/4, minSegmentBytes))
+}
+
+// snapshotPolicy returns the policy, with a snapshot due before the log alone exceeds the
+// retention, unless that would write more snapshot than log.
+func (c *Config) snapshotPolicy(snapshotBytes int64) snapshot.Policy {
+	p := c.Snapshots
+	if gap := max(c.Retention.MaxBytes/2, snapshotBytes, minSnapshotGap); c.boundsBytes() && (p.MaxBytes <= 0 || p.MaxBytes > gap) {
+		p.MaxBytes = gap
+	}
+	return p
+}
+
+// cleaner advances the log start after each snapshot, and periodically.
+func (n *Node) cleaner() {
+	timer := time.NewTimer(n.cfg.RetentionCheck)
+	defer timer.Stop()
+	held := 0 // consecutive checks
+	for {
+		select {
+		case <-timer.C:
+		case <-n.clean:
+		case <-n.ctx.Done():
+			return
+		}
+		d, err := n.retain()
+		if err != nil {
+			n.fail(fmt.Errorf("retention: %w", err))
+			return
+		}
+		if d.Start.End > 0 {
+			id := core.SnapshotID{End: core.Offset(d.Start.End), Epoch: core.Epoch(d.Start.Epoch)}
+			n.give(input{Input: core.Input{Kind: core.InputAdvanceLogStart, SnapshotID: id}})
+		}
+		if n.applier.postponed.Swap(d.HeldFor != core.NoReplica) {
+			n.applier.awake()
+		}
+		if d.HeldFor == core.NoReplica {
+			held = 0
+			timer.Reset(n.cfg.RetentionCheck)
+			continue
+		}
+		if held++; held == 8 {
+			slog.Info("retaining more log and postponing snapshots until a replica has caught up", "node", int(n.cfg.ID), "replica", int(d.HeldFor))
+		}
+		timer.Reset(heldCheck)
+	}
+}
+
+// retain decides where the log should start.
+func (n *Node) retain() (catchup.Decision, error) {
+	stays := catchup.Decision{HeldFor: core.NoReplica}
+	all, err := n.appliedSnapshots()
+	if err != nil || len(all) == 0 {
+		return stays, err
+	}
+	var ids []snapshot.ID
+	for _, s := range all {
+		ids = append(ids, s.ID)
+	}
+	l := n.storage.Log()
+	due, ok := n.cfg.Retention.Keep(all, l.Segments(), time.Now().UnixMilli())
+	if !ok && ids[0].End > l.StartOffset() && n.cfg.boundsBytes() {
+		// Keep drops log only with an older snapshot, and this log has no zero checkpoint.
+		bytes := snapshot.Retention{MaxBytes: n.cfg.Retention.MaxBytes, MaxMs: -1}
+		due, ok = bytes.Keep(append([]snapshot.Stored{{}}, all...), l.Segments(), 0)
+	}
+	if !ok {
+		return stays, nil
+	}
+	var needs []catchup.Need
+	n.ask(func(l *loop) {
+		if n.cfg.CatchUpBytes >= 0 && l.replica.State().Role == core.Leader {
+			needs = l.catchUp.Needs(n.now())
+		}
+	})
+	size := all[len(all)-1].Size
+	budget := cmp.Or(n.cfg.CatchUpBytes, catchup.DefaultBudget(size, n.cfg.snapshotPolicy(size).MaxBytes))
+	d := catchup.Retain(l, ids, due, needs, budget)
+	for _, id := range d.OverBudget {
+		slog.Warn("deleting log that a replica needs, because its backlog exceeds the catch-up budget: it must start over with a newer snapshot. "+
+			"If this repeats, its link or disk is slower than the writes", "node", int(n.cfg.ID), "replica", int(id), "budgetBytes", budget)
+	}
+	return d, nil
+}
+
+// appliedSnapshots returns the snapshots that the replica holds and the machine has passed, oldest
+// first. Records that the machine has not applied are kept whatever the limits.
+func (n *Node) appliedSnapshots() (all []snapshot.Stored, err error) {
+	s := n.State()
+	ids, err := snapshot.List(n.fsys, n.logDir())
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		if id.End > int64(s.Snapshot.End) || id.End > s.Applied {
+			continue
+		}
+		r, err := snapshot.Open(n.fsys, n.logDir(), id)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // deleted since
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, snapshot.Stored{ID: id, Size: r.Size(), LastTimestamp: r.LastTimestamp()})
+		if err := r.Close(); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,155 @@
+package node
+
+import (
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+)
+
+// Stall is a reason why a follower that has a leader does not catch up.
+type Stall uint8
+
+// Reasons for stalls.
+const (
+	// StallSnapshotDeleted: the leader deleted the snapshot in transit.
+	StallSnapshotDeleted Stall = iota
+	// StallLogDeleted: the leader deleted the log after the snapshot that the follower installed.
+	StallLogDeleted
+	// StallSnapshotCorrupt: the snapshot that arrived is corrupt.
+	StallSnapshotCorrupt
+	// StallResponseLost: responses do not arrive whole, or have a corrupt batch.
+	StallResponseLost
+	stalls
+)
+
+var stallNames = [stalls]string{"snapshot-deleted", "log-deleted", "snapshot-corrupt", "response-lost"}
+
+// String returns the label of the reason in metrics and logs.
+func (s Stall) String() string { return stallNames[s] }
+
+// Stalls describes the setbacks of a follower, for metrics.
+type Stalls struct {
+	// Text explains the current stall, and is empty if there is none. Reason is its kind.
+	Text   string
+	Reason Stall
+	// Total counts the setbacks since the start, by Stall.
+	Total [stalls]uint64
+}
+
+const (
+	// lostResponses is how many consecutive fetches must fail before that is a stall.
+	lostResponses = 3
+	// stallLogEvery is how often a stall that continues is logged again.
+	stallLogEvery = 30 * time.Second
+	slowRemedy    = "the link or the disk is slower than the writes, or the leader's catch-up budget or retention is too small"
+)
+
+// stallMonitor records why the follower makes no progress.
+type stallMonitor struct {
+	stalled atomic.Bool // Text is not empty
+
+	mu     sync.Mutex
+	state  Stalls    // guarded by mu
+	last   time.Time // of the last setback; guarded by mu
+	logged time.Time // guarded by mu
+
+	// Of the loop.
+	lost      int  // consecutive fetches from the leader that failed
+	installed bool // a snapshot was installed, and the follower has not reached the leader's high watermark since
+}
+
+func (m *stallMonitor) get() Stalls {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state
+}
+
+// losesResponses reports whether a reachable leader's response was lost within the last d.
+func (m *stallMonitor) losesResponses(d time.Duration) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state.Text != "" && m.state.Reason == StallResponseLost && time.Since(m.last) < d
+}
+
+// stall records a setback.
+func (n *Node) stall(reason Stall, format string, args ...any) {
+	m := &n.stalls
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	known := m.state.Text != "" && m.state.Reason == reason && time.Since(m.logged) < stallLogEvery
+	m.state.Text, m.state.Reason = fmt.Sprintf(format, args...), reason
+	m.state.Total[reason]++
+	m.last = time.Now()
+	m.stalled.Store(true)
+	if !known {
+		m.logged = time.Now()
+		slog.Warn("this follower does not catch up", "node", int(n.cfg.ID), "reason", reason.String(), "why", m.state.Text)
+	}
+}
+
+// endStall clears the current stall. With onlyLost it clears only StallResponseLost.
+func (n *Node) endStall(onlyLost bool) {
+	m := &n.stalls
+	if !m.stalled.Load() {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !onlyLost || m.state.Reason == StallResponseLost {
+		m.state.Text = ""
+		m.stalled.Store(false)
+	}
+}
+
+// watchResponse looks for progress and setbacks in a response, before the core handles it.
+func (l *loop) watchResponse(m *core.Message) {
+	n, monitor := l.n, &l.n.stalls
+	switch {
+	case m.Kind == core.FetchSnapshot && m.Error == core.SnapshotNotFound:
+		if s := l.replica.State(); s.Fetching != core.NoSnapshot {
+			n.stall(StallSnapshotDeleted, "leader %d deleted snapshot %s after %d bytes had arrived, so the transfer starts again: %s",
+				s.Leader, stored(s.Fetching), s.Position, slowRemedy)
+		}
+	case m.Kind != core.Fetch && m.Kind != core.FetchSnapshot, m.Error != core.None:
+	case m.Kind == core.FetchSnapshot:
+		monitor.lost = 0
+		n.endStall(true)
+	case m.SnapshotID != core.NoSnapshot:
+		if monitor.installed {
+			n.stall(StallLogDeleted, "leader %d deleted the log from offset %d before this node had fetched it, so it needs another snapshot: %s",
+				m.Leader, l.replica.State().LogEnd, slowRemedy)
+		}
+		monitor.installed = false
+	default:
+		monitor.lost = 0
+		n.endStall(false)
+		if monitor.installed && m.HighWatermark <= l.replica.State().LogEnd+recordsOf(m) {
+			monitor.installed = false
+		}
+	}
+}
+
+func recordsOf(m *core.Message) (count core.Offset) {
+	for i := range m.Batches {
+		count += core.Offset(m.Batches[i].Count)
+	}
+	return count
+}
+
+// watchFailure records that a connection to a peer ended before the response to its fetch had
+// arrived. It counts only if the leader accepted that connection: [leaderProbe] explains a leader
+// that is down or unreachable.
+func (l *loop) watchFailure(c *outConn, cause error) {
+	s := l.replica.State()
+	if !c.fetching || !c.established.Load() || c.peer != s.Leader {
+		return
+	}
+	if l.n.stalls.lost++; l.n.stalls.lost >= lostResponses {
+		l.n.stall(StallResponseLost, "leader %d at %s accepts connections, but the last %d fetches failed (%v): check the leader's log, and the network for packet loss and MTU problems",
+			c.peer, c.addr, l.n.stalls.lost, cause)
+	}
+}
