@@ -145,15 +145,15 @@ clients: ## Test the registry against Python and JavaScript clients and referenc
 tla: build ## Cross-check the specification against its TLA+ version with TLC (TLA2TOOLS=jar, TLAFLAGS)
 	go run ./bench/tla -jar "$(TLA2TOOLS)" $(TLAFLAGS)
 
-peers: build ## Compare with Spin, rumur and TLC on small protocols (PEERFLAGS=-quick)
-	go run ./bench/peers -install -jar "$(TLA2TOOLS)" $(PEERFLAGS)
+peers: build ## Compare with Spin, rumur and TLC on small protocols (PEERFLAGS=-quick; -install runs apt-get)
+	go run ./bench/peers -jar "$(TLA2TOOLS)" $(PEERFLAGS)
 
 quorums: ## Compare commits with etcd's raft, hashicorp's and a bare log (QUORUMFLAGS=-kill)
 	cd bench/quorums && go run . $(QUORUMFLAGS)
 
 # Each figure stands beside a peer, or beside something that tells machines apart.
 figures: build ## Rerun the measurements of docs/benchmarks.md, in half an hour (TLA2TOOLS=jar adds TLC)
-	go run ./bench/peers -install -jar "$(TLA2TOOLS)" $(PEERFLAGS)
+	go run ./bench/peers -jar "$(TLA2TOOLS)" $(PEERFLAGS)
 	if [ -n "$(TLA2TOOLS)" ]; then go run ./bench/tla -jar "$(TLA2TOOLS)" -models prevote-exchanges,flush,reads,upgrade,four; fi
 	rm -rf out/million
 	bin/tracegen -sim -seeds 5 -voters 3 -observers -1 -ticks 100000000 -steps 1010000 -out out/million

@@ -45,7 +45,7 @@ func main() {
 	all := flag.Bool("slow", false, "also what takes minutes: "+strings.Join(slow, ", "))
 	times := flag.Int("n", 3, "how often each is run, by turns; the median counts")
 	timeout := flag.Duration("timeout", 20*time.Minute, "the longest that one run may take")
-	get := flag.Bool("install", false, "install spin, rumur and gcc with apt-get if they are missing")
+	get := flag.Bool("install", false, "install missing spin, rumur and gcc with apt-get, using sudo unless run as root")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		fatal("unexpected argument %q", flag.Arg(0))
@@ -136,7 +136,7 @@ func available(all []contender, only string) []contender {
 		case c.name == quorate:
 			fatal("no %s: make build", c.needs[0])
 		default:
-			fmt.Printf("%s, %d workers: SKIPPED: no %s\n", c.name, c.workers, strings.Join(missing, ", "))
+			fmt.Printf("%s, %d workers: SKIPPED: no %s (-install installs spin, rumur and gcc)\n", c.name, c.workers, strings.Join(missing, ", "))
 		}
 	}
 	return run

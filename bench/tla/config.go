@@ -8,14 +8,14 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// twin says whether the twin has a property: all but those that something is reached, and that a
+// inTLA reports whether the TLA+ version has a property: all but those that something is reached, and that a
 // snapshot is whole, which there is nothing but its name.
-func twin(p checker.Property) bool {
+func inTLA(p checker.Property) bool {
 	return p.Kind != checker.Sometimes && p.Name != "SnapshotWhole"
 }
 
 // stateful are properties that we judge of steps, since a step is where they can
-// break, and that the twin can judge of states.
+// break, and that the TLA+ version can judge of states.
 var stateful = []string{"ElectionSafety", "RoleFieldsClear"}
 
 // config is what TLC is told: the model, what to judge, and the rule that a mutation

@@ -19,7 +19,7 @@ func leadershipModel(name string) *leadership.Model {
 	return nil
 }
 
-// leadershipConfig is what TLC is told of one, as by twinOf: each field of it is a constant of the twin.
+// leadershipConfig is what TLC is told of one, as by tlcInput: each field of it is a constant of the TLA+ version.
 func leadershipConfig(m *leadership.Model, property, override string) string {
 	var b strings.Builder
 	b.WriteString("CONSTANTS\n")

@@ -1,22 +1,26 @@
-// Command tla holds the specification in spec/ to its twin in TLA+ (docs/tla): TLC
-// explores the same models, and must find as many distinct states, take as many
-// steps and go as deep; with a mutation it must find a counterexample of the same
-// length. Both times are printed.
+// Command tla compares the specification in spec/ with its TLA+ version (docs/tla). TLC
+// explores the same models, and must find the same numbers of distinct states and steps
+// and the same depth. With a mutation it must find a counterexample of the same length.
+// Both run times are printed.
 //
 //	go run ./bench/tla -jar tla2tools.jar
 //	go run ./bench/tla -jar tla2tools.jar -models election,figure8 -mutations KAFKA-12619
+//	go run ./bench/tla -jar tla2tools.jar -record
 //	go run ./bench/tla -write
 //
-// It exits with 1 if anything differs, 2 if it cannot run, and 0 with a word that
-// says so if there is no jar.
+// It exits with 1 if anything differs and 2 if it cannot run. Without a jar it prints
+// SKIPPED and exits with 0.
 package main
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,15 +59,17 @@ type comparison struct {
 	scratch string
 	timeout time.Duration
 	failed  bool
+	results record
 }
 
 func main() {
-	c := comparison{}
+	c := comparison{results: record{Models: map[string]counts{}, Mutations: map[string]int{}}}
 	jar := flag.String("jar", os.Getenv("TLA2TOOLS"), "tla2tools.jar; default: TLA2TOOLS")
 	models := flag.String("models", "", fmt.Sprintf("models, separated by commas; none: -; default: those of up to %d states", small))
-	mutated := flag.String("mutations", strings.Join(mutations, ","), "mutations, separated by commas; none: -")
+	mutated := flag.String("mutations", "", "mutations, separated by commas; none: -; default: all of the TLA+ version")
+	save := flag.Bool("record", false, "save TLC's results in "+recordFile+" if they equal ours; -models and -mutations default to those saved")
 	dir := flag.String("spec", "docs/tla", "the directory of the modules")
-	write := flag.Bool("write", false, "write Models.tla anew and do nothing else")
+	write := flag.Bool("write", false, "regenerate Models.tla and exit")
 	flag.StringVar(&c.tlc.Java, "java", "java", "the java command")
 	flag.StringVar(&c.tlc.Heap, "heap", "4g", "the largest heap of TLC")
 	flag.IntVar(&c.tlc.Workers, "workers", 1, "workers of TLC and of quorate; mutations always have one")
@@ -80,10 +86,13 @@ func main() {
 		}
 		return
 	}
+	if *jar == "" && *save {
+		usage("-record needs TLC: set -jar or TLA2TOOLS")
+	}
 	if *jar == "" {
 		fmt.Println("tla: SKIPPED: no TLC. Nothing was compared. Give it the jar of the TLA+ tools:\n" +
 			"  make tla TLA2TOOLS=/path/to/tla2tools.jar\n" +
-			"docs/tla/README.md says where to get it and how to build it from its sources.")
+			"docs/tla/README.md says where to get it.")
 		return
 	}
 	var err error
@@ -102,15 +111,28 @@ func main() {
 	if err != nil {
 		usage("%v", err)
 	}
+	if *save && (*models == "" || *mutated == "") {
+		last, err := readRecord(c.dir)
+		if err != nil {
+			usage("%v: give -models and -mutations", err)
+		}
+		*models = cmp.Or(*models, strings.Join(slices.Sorted(maps.Keys(last.Models)), ","))
+		*mutated = cmp.Or(*mutated, strings.Join(slices.Sorted(maps.Keys(last.Mutations)), ","))
+	}
 	if err := c.models(modelNames(*models)); err != nil {
 		usage("%v", err)
 	}
-	if err := c.mutations(list(*mutated)); err != nil {
+	if err := c.mutations(list(cmp.Or(*mutated, strings.Join(mutations, ",")))); err != nil {
 		usage("%v", err)
 	}
 	if c.failed {
-		fmt.Println("\nDIFFERENT: the twin and the specification do not agree")
+		fmt.Println("\nDIFFERENT: the TLA+ version and the specification disagree")
 		os.Exit(1)
+	}
+	if *save {
+		if err := c.results.write(c.dir); err != nil {
+			usage("%v", err)
+		}
 	}
 	fmt.Println("\nequal")
 }
@@ -154,7 +176,7 @@ func (c *comparison) models(names []string) error {
 	fmt.Println("| model | distinct | generated | depth | TLC s | CPU s | generated/CPU s | ours s | CPU s | generated/CPU s | TLC to ours | CPU | |")
 	fmt.Println("|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---|")
 	for _, name := range names {
-		module, config, err := twinOf(name, "", "")
+		module, config, err := tlcInput(name, "", "")
 		if err != nil {
 			return err
 		}
@@ -166,6 +188,7 @@ func (c *comparison) models(names []string) error {
 		if err != nil {
 			return err
 		}
+		c.results.Models[name] = counts{theirs.Distinct, theirs.Generated, theirs.Depth}
 		verdict := "equal"
 		switch {
 		case theirs.Violated != "":
@@ -182,9 +205,9 @@ func (c *comparison) models(names []string) error {
 	return nil
 }
 
-// twinOf is the module of a model, and what TLC is told: to judge a property, or if that is empty
-// all that hold, and which operator takes the place of a rule.
-func twinOf(name, property, override string) (module, text string, err error) {
+// tlcInput returns the module of a model and TLC's configuration, which checks one property, or all
+// that hold if property is empty. override replaces a rule with another operator.
+func tlcInput(name, property, override string) (module, text string, err error) {
 	if m := leadershipModel(name); m != nil {
 		return "Leadership", leadershipConfig(m, property, override), nil
 	}
@@ -193,14 +216,14 @@ func twinOf(name, property, override string) (module, text string, err error) {
 		return "", "", fmt.Errorf("no model %q: see quorate models", name)
 	}
 	if f := beyond(m); f != "" {
-		return "", "", fmt.Errorf("model %s has %s, which the twin does not know", name, f)
+		return "", "", fmt.Errorf("model %s has %s, which the TLA+ version does not know", name, f)
 	}
 	if property != "" {
 		return "KRaft", config(name, []string{property}, override), nil
 	}
 	var names []string
 	for _, p := range kraft.Properties {
-		if twin(p) && m.Unsafe == "" {
+		if inTLA(p) && m.Unsafe == "" {
 			names = append(names, p.Name)
 		}
 	}
@@ -223,7 +246,7 @@ func (c *comparison) mutations(ids []string) error {
 		}
 		rule, ok := rules[id]
 		if !ok {
-			return fmt.Errorf("the twin has no mutation %q", id)
+			return fmt.Errorf("the TLA+ version has no mutation %q", id)
 		}
 		ours, err := c.ours(model, "-mutate", id, "-property", property)
 		if err != nil {
@@ -233,7 +256,7 @@ func (c *comparison) mutations(ids []string) error {
 			return fmt.Errorf("quorate does not catch %s in %s", id, model)
 		}
 		steps := len(ours.Violations[0].Trace) - 1
-		module, config, err := twinOf(model, property, rule+" <- "+operatorOf(id, rule))
+		module, config, err := tlcInput(model, property, rule+" <- "+operatorOf(id, rule))
 		if err != nil {
 			return err
 		}
@@ -241,6 +264,7 @@ func (c *comparison) mutations(ids []string) error {
 		if err != nil {
 			return err
 		}
+		c.results.Mutations[id] = theirs.Trace - 1
 		verdict := "equal"
 		switch {
 		case theirs.Violated == "":
@@ -254,7 +278,7 @@ func (c *comparison) mutations(ids []string) error {
 	return nil
 }
 
-// caughtBy is the model that catches a mutation, and the property; empty if there is no such one.
+// caughtBy returns the model and the property that catch a mutation, or empty strings for an unknown one.
 func caughtBy(id string) (model, property string) {
 	if m, ok := models.MutationNamed(id); ok {
 		return m.Model, m.Property
@@ -267,7 +291,7 @@ func caughtBy(id string) (model, property string) {
 	return "", ""
 }
 
-// operatorOf is what the twin has in the place of a rule for a mutation.
+// operatorOf returns the operator that replaces a rule in a mutation.
 func operatorOf(id, rule string) string { return strings.ReplaceAll(id, "-", "_") + "_" + rule }
 
 func (c *comparison) ours(model string, args ...string) (*peer.QuorateResult, error) {

@@ -30,7 +30,7 @@ func TestModels(t *testing.T) {
 	assert.Equal(t, modelsModule(), module(t, "Models"), "go run ./bench/tla -write")
 }
 
-// A field that the twin does not know keeps a model out of it.
+// A field that the TLA+ version does not know keeps a model out of it.
 func TestBeyond(t *testing.T) {
 	m := models.Models[0]
 	assert.Empty(t, beyond(&m))
@@ -83,7 +83,7 @@ func guards(defs map[string]string, name string) []string {
 	return slices.Compact(found)
 }
 
-// Every action is in the twin, by its name and with the guards that it has in spec.
+// Every action is in the TLA+ version, by its name and with the guards that it has in spec.
 func TestActionsAndGuards(t *testing.T) {
 	all := map[string]string{}
 	for _, name := range []string{"Transition", "Election", "Commit", "Fetch", "Reads", "Snapshot", "Membership", "Environment"} {
@@ -99,7 +99,7 @@ func TestActionsAndGuards(t *testing.T) {
 			name = "AppendRecord"
 		}
 		seen[name] = true
-		if !assert.True(t, has(all, name), "the twin has no action %s", name) {
+		if !assert.True(t, has(all, name), "the TLA+ version has no action %s", name) {
 			continue
 		}
 		var want []string
@@ -113,7 +113,7 @@ func TestActionsAndGuards(t *testing.T) {
 	}
 	for name := range all {
 		if len(guards(all, name)) > 0 {
-			assert.True(t, seen[name], "%s of the twin has guards and is no action of spec", name)
+			assert.True(t, seen[name], "%s of the TLA+ version has guards and is no action of spec", name)
 		}
 	}
 	for _, fate := range []kraft.ActionID{kraft.ActionDrop, kraft.ActionDuplicate, kraft.ActionCloseConnection} {
@@ -121,13 +121,13 @@ func TestActionsAndGuards(t *testing.T) {
 	}
 }
 
-// Every property but those that something is reached is in the twin, and so is every
+// Every property but those that something is reached is in the TLA+ version, and so is every
 // mutation that is compared, with the rule that it overrides.
 func TestPropertiesAndMutations(t *testing.T) {
 	properties, ours, mutated := definitions(module(t, "Properties")), definitions(module(t, "Rules")), definitions(module(t, "Mutations"))
 	for _, p := range kraft.Properties {
-		if twin(p) {
-			assert.True(t, has(properties, p.Name), "the twin has no property %s", p.Name)
+		if inTLA(p) {
+			assert.True(t, has(properties, p.Name), "the TLA+ version has no property %s", p.Name)
 		}
 	}
 	partitions := definitions(module(t, "Leadership"))
@@ -139,14 +139,14 @@ func TestPropertiesAndMutations(t *testing.T) {
 			assert.True(t, has(partitions, rules[id]) && has(partitions, operatorOf(id, rules[id])), id)
 			continue
 		}
-		assert.True(t, has(ours, rules[id]), "the twin has no rule %s", rules[id])
-		assert.True(t, has(mutated, operatorOf(id, rules[id])), "the twin has no mutation %s", id)
+		assert.True(t, has(ours, rules[id]), "the TLA+ version has no rule %s", rules[id])
+		assert.True(t, has(mutated, operatorOf(id, rules[id])), "the TLA+ version has no mutation %s", id)
 		delete(mutated, operatorOf(id, rules[id]))
 	}
-	assert.Empty(t, mutated, "mutations of the twin that nothing runs")
+	assert.Empty(t, mutated, "mutations of the TLA+ version that nothing runs")
 }
 
-// The twin of partition leadership has every action but those that are there for mutations, and every
+// The TLA+ version of partition leadership has every action but those that are there for mutations, and every
 // invariant.
 func TestLeadership(t *testing.T) {
 	twin, of := definitions(module(t, "Leadership")), leadership.Module()

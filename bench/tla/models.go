@@ -20,7 +20,7 @@ var (
 	words = []string{"Name", "Why", "Deep", "Unsafe"}
 )
 
-// beyond is what the model has and the twin does not know.
+// beyond is what the model has and the TLA+ version does not know.
 func beyond(m *kraft.Model) string {
 	v := reflect.ValueOf(*m)
 	for i := range v.NumField() {

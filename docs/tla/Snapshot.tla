@@ -45,8 +45,8 @@ HandleFetchSnapshotRequest(r, m, count, size) ==
     IN IF ~(IsUp:: r.role # "Down") THEN {}
        ELSE IF ~(PartInRange:: count \in 0..most) THEN {}
        ELSE IF error # "NONE" THEN Send(r, answer)
-       ELSE Send(r, [answer EXCEPT !.bytes = count, !.size = size,
-                                   !.records = IF count = most THEN Slice(r.log, 0, m.snapshot.end) ELSE <<>>])
+       ELSE {Outcome(r, {[answer EXCEPT !.bytes = count, !.size = size,
+                                        !.records = IF count = most THEN Slice(r.log, 0, m.snapshot.end) ELSE <<>>]}, count, FALSE)}
 
 \* A follower adds the part to those it has. What does not fit ends the transfer, and so
 \* does a leader that has the snapshot no more.
