@@ -75,13 +75,11 @@ func throughBrokers(t *testing.T, addrs string) {
 		{featureTool, "downgrade --feature share.version=0", "share.version was downgraded to 0."},
 		{quorumTool, "describe --status", "ClusterId:              interop-brokers"},
 		{reassignTool, "--verify --reassignment-json-file " + move, "Reassignment of partition clicks-0 is completed."},
+		{configTool, "--alter --entity-type users --entity-default --add-config controller_mutation_rate=50", "Completed updating default config for users"},
 		{topicTool, "--delete --topic clicks", ""},
 	} {
 		out := tool(t, step.tool, append([]string{"--bootstrap-server", addrs}, strings.Fields(step.args)...)...)
 		t.Logf("%s %s:\n%s", step.tool, step.args, out)
 		require.Contains(t, out, step.want)
 	}
-	out, err := tryTool(t, configTool, "--bootstrap-server", addrs, "--alter", "--entity-type", "users", "--entity-default", "--add-config", "controller_mutation_rate=50")
-	require.Error(t, err)
-	require.Contains(t, out, "kraftd, which does not enforce controller_mutation_rate")
 }

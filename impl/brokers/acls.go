@@ -2,7 +2,6 @@ package brokers
 
 import (
 	"iter"
-	"net/netip"
 	"strings"
 
 	"github.com/quorate/quorate/impl/image"
@@ -78,7 +77,7 @@ func (a acl) refuse(version metadata.Version) *refusal {
 		return refused(kerr.InvalidRequest, "permission type %s: want ALLOW or DENY", a.permission)
 	case a.name == "" || a.host == "":
 		return refused(kerr.InvalidRequest, "an ACL needs a resource name and a host; * stands for all")
-	case unreadable(a.name), unreadable(a.principal), unreadable(a.host):
+	case unreadable(a.name, a.principal, a.host):
 		return refusedText
 	case a.kind == kmsg.ACLResourceTypeCluster && a.name != clusterName:
 		return refused(kerr.InvalidRequest, "the cluster is called %s in an ACL, not %q", clusterName, a.name)
@@ -89,8 +88,8 @@ func (a acl) refuse(version metadata.Version) *refusal {
 	case version < hasBlocks:
 		return refused(kerr.UnsupportedVersion, "host %q: a block of addresses needs metadata.version %s", a.host, hasBlocks)
 	}
-	if _, err := netip.ParsePrefix(a.host); err != nil {
-		return refused(kerr.InvalidRequest, "host %q is no block of addresses, as 10.0.0.0/8 is", a.host)
+	if _, ok := parseBlock(a.host); !ok {
+		return refused(kerr.InvalidRequest, "host %q is not a CIDR block such as 10.0.0.0/8", a.host)
 	}
 	return nil
 }

@@ -53,6 +53,8 @@ func (d *draft) moves(id int32, topic records.UUID, partition int32, dir records
 		return kerr.UnknownTopicOrPartition
 	case !slices.Contains(p.Replicas, id):
 		return kerr.NotLeaderForPartition
+	case !d.owns(d.m.Brokers[id], dir):
+		return kerr.LogDirNotFound
 	}
 	n, c := *p, cause{gone: nobody, election: d.allowed(p)}
 	n.Directories = make([]records.UUID, len(p.Replicas)) // migrating, if they were not known
@@ -63,4 +65,13 @@ func (d *draft) moves(id int32, topic records.UUID, partition int32, dir records
 	}
 	d.change(p, n, c)
 	return nil
+}
+
+// owns reports whether a broker may name a directory: it is online, reserved, or one that the broker's
+// heartbeats report as failed. Any other directory belongs to a second process with the broker's id, which
+// is refused registration but reads the broker's epoch from the metadata. Kafka takes the replica offline then.
+// A real broker retries, and succeeds after its next heartbeat.
+func (d *draft) owns(b *image.Broker, dir records.UUID) bool {
+	s := d.Sessions.of(b, d.Now)
+	return serves(b, dir) || reserved(dir) || s != nil && slices.Contains(uuids(s.failed), dir)
 }

@@ -25,8 +25,36 @@ type Env struct {
 	Sessions *Sessions
 	Random   *rand.Rand
 	Defaults Defaults
-	// Rights are those of the client who asks for topics or partitions.
+	// Rights are those of the client whose request is decided, and Client identifies it.
 	Rights *Rights
+	Client Client
+	// Settings are nil if the controller has no configuration file.
+	Settings *Settings
+}
+
+// Client identifies the sender of a request.
+type Client struct {
+	Principal string // such as User:alice
+	ID        string // client.id
+	// MayUseTokens is set if the client may create, renew and expire delegation tokens.
+	MayUseTokens bool
+}
+
+// Settings are the parts of a controller's configuration that [Defaults] lacks.
+type Settings struct {
+	Node int32
+	// Static holds the keys for which [configdef.Inherited] is true.
+	Static map[string]string
+	Tokens TokenSettings
+	// QuotaWindow is how long a client may save up its controller_mutation_rate. 0 means 11 seconds.
+	QuotaWindow time.Duration
+}
+
+func (e *Env) configuration() Settings {
+	if e.Settings == nil {
+		return Settings{Node: -1}
+	}
+	return *e.Settings
 }
 
 // Defaults are configurations of the controllers, which count where the metadata says nothing.
@@ -42,6 +70,7 @@ type Defaults struct {
 // Levels of metadata.version (MetadataVersion).
 const (
 	keepsEpoch metadata.Version = 12 // 3.6-IV0: a smaller ISR does not raise the leader epoch
+	hasTokens  metadata.Version = 14 // 3.6-IV2: delegation tokens
 	hasDirs    metadata.Version = 17 // 3.7-IV2: directories of replicas
 	hasBlocks  metadata.Version = 32 // 4.4-IV1: the host of an ACL may be a block of addresses
 )
@@ -106,8 +135,8 @@ func (d *draft) settings(topic records.UUID) *settings {
 		return s
 	}
 	*s = settings{topic, max(1, d.Defaults.MinInsyncReplicas), d.Defaults.UncleanLeaderElection, d.m.Features[metadata.ELRFeature] > 0, d.m.Version()}
-	if n, err := strconv.Atoi(d.configured(topic, "min.insync.replicas")); err == nil {
-		s.minISR = max(1, n)
+	if n, ok := configdef.ParseInt(d.configured(topic, "min.insync.replicas"), 32); ok {
+		s.minISR = max(1, int(n))
 	}
 	if p := d.m.Partition(topic, 0); p != nil {
 		s.minISR = min(s.minISR, len(p.Replicas))
@@ -118,11 +147,15 @@ func (d *draft) settings(topic records.UUID) *settings {
 	return s
 }
 
-// configured is a configuration of a topic, or what holds for all topics; empty if neither is set.
+// configured returns a topic's value of a key, or else the controller's, or else the cluster's
+// (ConfigurationControlManager.getTopicConfig). It returns "" if none is set.
 func (d *draft) configured(topic records.UUID, name string) string {
 	v, ok := "", false
 	if t := d.m.TopicOf(topic); t != nil {
 		v, ok = d.m.Config(configdef.Topic, t.Name, name)
+	}
+	if !ok {
+		v, ok = d.m.Config(configdef.Broker, strconv.Itoa(int(d.configuration().Node)), name)
 	}
 	if !ok {
 		v, _ = d.m.Config(configdef.Broker, "", name)

@@ -196,8 +196,15 @@ func TestAssignReplicasToDirs(t *testing.T) {
 	r.is(0, 1, []int32{1, 2}, nil)
 	assert.Equal(t, kerr.UnknownTopicOrPartition.Code, assign(1, records.UUID{1, 101}, 1))
 	assert.Equal(t, kerr.NotLeaderForPartition.Code, assign(0, records.UUID{3, 100}, 3))
-	assert.Zero(t, assign(0, lostDir, 1))
+	// A second process with broker 1's id names its own directory.
+	assert.Equal(t, kerr.LogDirNotFound.Code, assign(0, records.UUID{9, 100}, 1))
+	r.is(0, 1, []int32{1, 2}, nil)
+	// An assignment may arrive after its directory has failed.
+	r.heartbeat(1, func(q *kmsg.BrokerHeartbeatRequest) { q.OfflineLogDirs = [][16]byte{{1, 100}} })
+	assert.Zero(t, assign(0, records.UUID{1, 100}, 1))
 	r.is(0, 2, []int32{2}, nil)
+	assert.Zero(t, assign(0, lostDir, 2))
+	r.is(0, nobody, []int32{2}, nil)
 }
 
 // BenchmarkFence is a broker that is in 100,000 ISRs.

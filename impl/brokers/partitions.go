@@ -18,29 +18,49 @@ func CreatePartitions(m *image.Image, q *kmsg.CreatePartitionsRequest, e *Env) (
 	for i := range q.Topics {
 		times[q.Topics[i].Topic]++
 	}
+	added := 0
+	for i := range q.Topics {
+		if t := &q.Topics[i]; times[t.Topic] == 1 && d.Rights.refuseTopic(kmsg.ACLOperationAlter, t.Topic) == nil && m.Topic(t.Topic) != nil {
+			has, _ := d.shape(m.Topic(t.Topic))
+			added += max(0, int(t.Count)-has)
+		}
+	}
+	quota := d.mutationQuota(q.Version >= 3)
 	for i := range q.Topics {
 		t := &q.Topics[i]
-		wrong, said := again(times, t.Topic)
+		wrong, reported := repeated(times, t.Topic)
 		switch {
-		case said:
+		case added > MaxRecords:
+			wrong = refusedBatch
+		case reported:
 			continue
-		case wrong != nil:
-		default:
-			wrong = d.extend(t)
+		case wrong == nil:
+			wrong = d.extend(t, quota)
 		}
 		out := kmsg.NewCreatePartitionsResponseTopic()
 		out.Topic = t.Topic
 		out.ErrorCode, out.ErrorMessage = wrong.fields()
 		resp.Topics = append(resp.Topics, out)
 	}
+	resp.ThrottleMillis = quota.throttle()
 	if q.ValidateOnly {
 		return nil, resp
 	}
 	return d.records, resp
 }
 
-// extend writes new partitions of a topic, or says why they cannot be.
-func (d *draft) extend(q *kmsg.CreatePartitionsRequestTopic) *refusal {
+// shape returns a topic's number of partitions, and the number of replicas of its first one.
+func (d *draft) shape(t *records.TopicRecord) (partitions, replicas int) {
+	for p := range d.m.PartitionsOf(t.TopicID) {
+		if partitions++; partitions == 1 {
+			replicas = len(p.Replicas)
+		}
+	}
+	return partitions, replicas
+}
+
+// extend writes new partitions of a topic, or returns why they cannot be added.
+func (d *draft) extend(q *kmsg.CreatePartitionsRequestTopic, quota *mutationQuota) *refusal {
 	if wrong := d.Rights.refuseTopic(kmsg.ACLOperationAlter, q.Topic); wrong != nil {
 		return wrong
 	}
@@ -48,20 +68,16 @@ func (d *draft) extend(q *kmsg.CreatePartitionsRequestTopic) *refusal {
 	if t == nil {
 		return refused(kerr.UnknownTopicOrPartition, "there is no topic %s", q.Topic)
 	}
-	has, replicas := 0, 0
-	for p := range d.m.PartitionsOf(t.TopicID) {
-		if has++; has == 1 {
-			replicas = len(p.Replicas)
-		}
-	}
+	has, replicas := d.shape(t)
 	more := int(q.Count) - has
 	switch {
 	case more <= 0:
 		return refused(kerr.InvalidPartitions, "topic %s has %d partition(s), and %d is no more than that", q.Topic, has, q.Count)
-	case len(d.records)+more > MaxRecords:
-		return refused(kerr.PolicyViolation, "at most %d partitions can be added at a time", MaxRecords)
 	case q.Assignment != nil && len(q.Assignment) != more:
 		return refused(kerr.InvalidReplicaAssignment, "%d partition(s) are to be added, and the replicas of %d are given", more, len(q.Assignment))
+	}
+	if wrong := quota.take(more); wrong != nil {
+		return wrong
 	}
 	var assigned [][]int32
 	for _, a := range q.Assignment {

@@ -33,8 +33,9 @@ type turns struct {
 	round        int // in which it was asked last
 }
 
-// usable says whether a broker gets new replicas (BrokerHeartbeatManager.usableBrokers).
-func usable(b *image.Broker) bool { return !b.InControlledShutdown && !cordoned(b) }
+// usable reports whether a broker gets new replicas (BrokerHeartbeatManager.usableBrokers). A broker keeps
+// the mark InControlledShutdown until it registers again, but its shutdown ends when it is fenced.
+func usable(b *image.Broker) bool { return (b.Fenced || !b.InControlledShutdown) && !cordoned(b) }
 
 // cordoned says whether no directory of a broker takes new replicas.
 func cordoned(b *image.Broker) bool {

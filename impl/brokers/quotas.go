@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// quotas are those that brokers enforce (QuotaConfig).
+// quotas are the keys of client quotas (QuotaConfig).
 var quotas = map[string]struct {
 	ofAddress, whole bool
 	most             float64
@@ -18,11 +18,9 @@ var quotas = map[string]struct {
 	"producer_byte_rate":       {whole: true, most: math.MaxInt64},
 	"consumer_byte_rate":       {whole: true, most: math.MaxInt64},
 	"request_percentage":       {most: math.MaxFloat64},
+	mutationRate:               {most: math.MaxFloat64},
 	"connection_creation_rate": {ofAddress: true, whole: true, most: math.MaxInt32},
 }
-
-// mutationRate is the quota that controllers would have to enforce. It can only be removed.
-const mutationRate = "controller_mutation_rate"
 
 // entity is whom quotas are for.
 type entity struct{ user, client, ip party }
@@ -113,8 +111,6 @@ func (d *draft) limit(of []records.EntityData, address bool, ops []kmsg.AlterCli
 			if was != nil {
 				all = append(all, r)
 			}
-		case op.Key == mutationRate:
-			return refused(kerr.InvalidRequest, "the controllers are kraftd, which does not enforce %s", mutationRate)
 		case !known || quota.ofAddress != address:
 			return refused(kerr.InvalidRequest, "this kind of entity has no quota %q", op.Key)
 		case !(op.Value > 0 && op.Value <= quota.most):

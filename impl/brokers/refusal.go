@@ -2,17 +2,18 @@ package brokers
 
 import (
 	"fmt"
-	"math"
+	"slices"
 	"unicode/utf8"
 
+	"github.com/quorate/quorate/impl/configdef"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// refusal is an error of the protocol, and what it is about; nil is none.
+// refusal is a protocol error with its message. Nil means success.
 type refusal struct {
-	code int16
-	says string
+	code    int16
+	message string
 }
 
 func refused(e *kerr.Error, format string, args ...any) *refusal {
@@ -27,18 +28,20 @@ func refuseCount(n int, things string) *refusal {
 	return nil
 }
 
-// maxText is the longest string that Kafka reads in a record.
-const maxText = math.MaxInt16
+// refusedBatch is the error of an atomic request that would write more than one batch.
+var refusedBatch = refused(kerr.PolicyViolation, "the request would write more than %d metadata records: split it", MaxRecords)
 
-// unreadable says whether Kafka would end at a record with this text, or read another text.
-func unreadable(text string) bool { return len(text) > maxText || !utf8.ValidString(text) }
+// unreadable reports whether Kafka would fail on a record with one of these strings, or read another string.
+func unreadable(texts ...string) bool {
+	return slices.ContainsFunc(texts, func(s string) bool { return len(s) > configdef.MaxText || !utf8.ValidString(s) })
+}
 
-var refusedText = refused(kerr.InvalidRequest, "a name is UTF-8, of %d bytes at most", maxText)
+var refusedText = refused(kerr.InvalidRequest, "a name must be UTF-8, of at most %d bytes", configdef.MaxText)
 
 // fields are those of a response.
 func (r *refusal) fields() (code int16, message *string) {
 	if r == nil {
 		return 0, nil
 	}
-	return r.code, kmsg.StringPtr(r.says)
+	return r.code, kmsg.StringPtr(r.message)
 }

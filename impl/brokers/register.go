@@ -55,7 +55,7 @@ func refuse(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) *kerr.Err
 	if q.IsMigratingZkBroker {
 		return kerr.BrokerIDNotRegistered
 	}
-	if m.Version() >= hasDirs && !ownDirs(m, q) || slices.ContainsFunc(q.Listeners, unknownProtocol) {
+	if m.Version() >= hasDirs && !ownDirs(m, q) || slices.ContainsFunc(q.Listeners, invalidListener) || q.Rack != nil && unreadable(*q.Rack) {
 		return kerr.InvalidRegistration
 	}
 	return supports(m, q, e)
@@ -77,9 +77,10 @@ func ownDirs(m *image.Image, q *kmsg.BrokerRegistrationRequest) bool {
 	return len(dirs) > 0
 }
 
-// unknownProtocol: there are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.
-func unknownProtocol(l kmsg.BrokerRegistrationRequestListener) bool {
-	return l.SecurityProtocol < 0 || l.SecurityProtocol > 3
+// invalidListener reports whether other brokers could not read a listener. The protocols are PLAINTEXT, SSL,
+// SASL_PLAINTEXT and SASL_SSL.
+func invalidListener(l kmsg.BrokerRegistrationRequestListener) bool {
+	return l.SecurityProtocol < 0 || l.SecurityProtocol > 3 || unreadable(l.Name, l.Host)
 }
 
 // supports holds a broker against the levels of all features: those that it does not name are at 0
@@ -94,7 +95,7 @@ func supports(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) *kerr.E
 	named := map[string]bool{}
 	for _, f := range q.Features {
 		named[f.Name] = true
-		if l := level(f.Name); l < f.MinSupportedVersion || l > f.MaxSupportedVersion {
+		if l := level(f.Name); l < f.MinSupportedVersion || l > f.MaxSupportedVersion || unreadable(f.Name) {
 			return kerr.UnsupportedVersion
 		}
 	}

@@ -4,8 +4,10 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"strings"
 
+	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/image"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -81,9 +83,27 @@ func hostsOf(addr netip.Addr) func(host string) bool {
 		if !strings.Contains(host, "/") {
 			return host == wildcard || host == text
 		}
-		block, err := netip.ParsePrefix(host)
-		return err == nil && block.Contains(addr)
+		block, ok := parseBlock(host)
+		return ok && block.Contains(addr)
 	}
+}
+
+var (
+	ipv4Block   = regexp.MustCompile(`^(\d{1,3}\.){3}\d{1,3}/\d{1,2}$`)
+	leadingZero = regexp.MustCompile(`\b0+(\d)`)
+)
+
+// parseBlock parses a CIDR block as Kafka does (CidrUtils). Unlike Go, Kafka accepts leading zeros, a sign
+// before the length of an IPv6 prefix, brackets and zones, and it rejects IPv4 addresses in IPv6 form.
+func parseBlock(text string) (netip.Prefix, bool) {
+	host, length, _ := strings.Cut(leadingZero.ReplaceAllString(text, "$1"), "/")
+	if strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]") {
+		host = host[1 : len(host)-1]
+	}
+	addr, err := netip.ParseAddr(host)
+	bits, ok := configdef.ParseInt(length, 32)
+	block := netip.PrefixFrom(addr, int(bits))
+	return block, err == nil && ok && block.IsValid() && !addr.Is4In6() && (addr.Is6() || ipv4Block.MatchString(text))
 }
 
 // May says whether an operation on a resource is allowed, and not denied.

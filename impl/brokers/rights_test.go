@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/impl/configdef"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -88,7 +89,7 @@ func TestACLsThatKafkaReplays(t *testing.T) {
 	require.NoError(t, r.grant(rule+"a", rule+"a"))
 	require.NoError(t, r.grant(rule+"a"))
 	require.ErrorIs(t, r.grant(rule+"\xff"), kerr.InvalidRequest)
-	require.ErrorIs(t, r.grant(rule+strings.Repeat("x", maxText+1)), kerr.InvalidRequest)
+	require.ErrorIs(t, r.grant(rule+strings.Repeat("x", configdef.MaxText+1)), kerr.InvalidRequest)
 	require.Len(t, slices.Collect(r.m.ACLs()), 1)
 
 	every := kmsg.DeleteACLsRequestFilter{ResourceType: 1, ResourcePatternType: 1, Operation: 1, PermissionType: 1}

@@ -17,6 +17,7 @@ import (
 type Sessions struct {
 	timeout time.Duration // broker.session.timeout.ms
 	all     map[life]*session
+	buckets map[entity]*bucket // of mutation quotas, which also start afresh with each active controller
 }
 
 // life is a broker in one epoch. A heartbeat of an earlier one keeps nothing alive.
@@ -27,13 +28,14 @@ type life struct {
 
 type session struct {
 	contact time.Time
-	read    int64 // the offset that the broker has read, -1 if it did not say
-	left    int64 // the offset at which it led nothing any more, -1 if it does not stop
+	read    int64      // the offset that the broker has read, -1 if it did not say
+	left    int64      // the offset at which it led nothing any more, -1 if it does not stop
+	failed  [][16]byte // the directories that heartbeats report as offline
 }
 
 // NewSessions has no session yet.
 func NewSessions(timeout time.Duration) *Sessions {
-	return &Sessions{timeout: timeout, all: map[life]*session{}}
+	return &Sessions{timeout: timeout, all: map[life]*session{}, buckets: map[entity]*bucket{}}
 }
 
 // Heard notes a heartbeat. Call it when one arrives, also if it waits too long to be answered then:
@@ -41,6 +43,9 @@ func NewSessions(timeout time.Duration) *Sessions {
 func (s *Sessions) Heard(q *kmsg.BrokerHeartbeatRequest, now time.Time) {
 	x := s.open(life{q.BrokerID, q.BrokerEpoch}, now)
 	x.contact, x.read = now, max(x.read, q.CurrentMetadataOffset)
+	if len(q.OfflineLogDirs) > len(x.failed) {
+		x.failed = q.OfflineLogDirs
+	}
 }
 
 func (s *Sessions) open(of life, now time.Time) *session {

@@ -1,6 +1,9 @@
 package brokers
 
 import (
+	"cmp"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/impl/configdef"
@@ -21,28 +24,37 @@ func CreateTopics(m *image.Image, q *kmsg.CreateTopicsRequest, e *Env) ([][]byte
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.CreateTopicsResponse)
 	times, names := map[string]int{}, d.similar(q)
-	total := 0
 	for i := range q.Topics {
 		times[q.Topics[i].Topic]++
-		total += 1 + len(q.Topics[i].Configs) + d.count(&q.Topics[i])
 	}
+	partitions := 0
 	for i := range q.Topics {
+		if t := &q.Topics[i]; times[t.Topic] == 1 && d.refuseCreator(t.Topic) == nil {
+			partitions += d.count(t)
+		}
+	}
+	rules, quota := RulesOf(m, e.Settings), d.mutationQuota(q.Version >= 6)
+	for i := 0; i < len(q.Topics) && max(partitions, len(d.records)) <= MaxRecords; i++ {
 		t := &q.Topics[i]
-		out := kmsg.NewCreateTopicsResponseTopic()
-		out.Topic, out.NumPartitions, out.ReplicationFactor = t.Topic, -1, -1
-		out.Configs = []kmsg.CreateTopicsResponseTopicConfig{} // a client of Kafka cannot do without
-		wrong, said := again(times, t.Topic)
-		switch {
-		case said:
+		wrong, reported := repeated(times, t.Topic)
+		if reported {
 			continue
-		case wrong != nil:
-		case total > MaxRecords:
-			wrong = refused(kerr.PolicyViolation, "the request makes %d records of topics, configurations and partitions, and at most %d are possible: create fewer at a time", total, MaxRecords)
-		default:
-			wrong = d.create(t, names, &out)
+		}
+		out := newTopicResult(t.Topic)
+		if wrong == nil {
+			wrong = d.create(t, names, rules, quota, &out)
 		}
 		out.ErrorCode, out.ErrorMessage = wrong.fields()
 		resp.Topics = append(resp.Topics, out)
+	}
+	resp.ThrottleMillis = quota.throttle()
+	if max(partitions, len(d.records)) > MaxRecords {
+		d.records, resp.Topics = nil, nil
+		for i := range q.Topics {
+			out := newTopicResult(q.Topics[i].Topic)
+			out.ErrorCode, out.ErrorMessage = refusedBatch.fields()
+			resp.Topics = append(resp.Topics, out)
+		}
 	}
 	if q.ValidateOnly {
 		return nil, resp
@@ -50,12 +62,20 @@ func CreateTopics(m *image.Image, q *kmsg.CreateTopicsRequest, e *Env) ([][]byte
 	return d.records, resp
 }
 
-// again says that a request names a topic more than once; said: that was said of it before.
-func again(times map[string]int, topic string) (wrong *refusal, said bool) {
+func newTopicResult(name string) kmsg.CreateTopicsResponseTopic {
+	out := kmsg.NewCreateTopicsResponseTopic()
+	out.Topic, out.NumPartitions, out.ReplicationFactor = name, -1, -1
+	out.Configs = []kmsg.CreateTopicsResponseTopicConfig{} // Kafka's client fails on null
+	return out
+}
+
+// repeated refuses a topic that a request names more than once. reported is set from the second call on,
+// since the response has one entry for the topic.
+func repeated[T comparable](times map[T]int, topic T) (wrong *refusal, reported bool) {
 	n := times[topic]
 	if n > 1 {
 		times[topic] = 0
-		return refused(kerr.InvalidRequest, "topic %s is named %d times", topic, n), false
+		return refused(kerr.InvalidRequest, "topic %v is named %d times", topic, n), false
 	}
 	return nil, n == 0
 }
@@ -71,29 +91,29 @@ func (d *draft) count(t *kmsg.CreateTopicsRequestTopic) int {
 	return max(0, int(t.NumPartitions))
 }
 
-// create writes a topic, or says why it cannot be.
-func (d *draft) create(t *kmsg.CreateTopicsRequestTopic, names map[string]string, out *kmsg.CreateTopicsResponseTopic) *refusal {
-	if wrong := d.Rights.unless(kmsg.ACLOperationCreate).refuseTopic(kmsg.ACLOperationCreate, t.Topic); wrong != nil {
+// create writes a topic, or returns why it cannot be created.
+func (d *draft) create(t *kmsg.CreateTopicsRequestTopic, names map[string]string, rules configdef.Rules, quota *mutationQuota, out *kmsg.CreateTopicsResponseTopic) *refusal {
+	if wrong := cmp.Or(d.refuseCreator(t.Topic), d.refuseName(t.Topic, names)); wrong != nil {
 		return wrong
 	}
-	if wrong := d.refuseName(t.Topic, names); wrong != nil {
-		return wrong
-	}
-	if wrong := refuseConfigs(t.Configs); wrong != nil {
+	configs, wrong := topicConfigs(t.Configs, rules)
+	if wrong != nil {
 		return wrong
 	}
 	assigned, wrong := d.assign(t)
 	if wrong != nil {
 		return wrong
 	}
+	// A quorum without brokers accepts settings of missing topics. The new topic must not inherit them.
+	var all []records.Record
+	for name := range d.m.Configs(configdef.Topic, t.Topic) {
+		all = append(all, &records.ConfigRecord{ResourceType: configdef.Topic, ResourceName: t.Topic, Name: name})
+	}
 	id := d.newID()
-	out.TopicID, out.NumPartitions, out.ReplicationFactor = id, int32(len(assigned)), int16(len(assigned[0]))
-	all := []records.Record{&records.TopicRecord{Name: t.Topic, TopicID: id}}
-	for _, c := range t.Configs {
-		all = append(all, &records.ConfigRecord{ResourceType: configdef.Topic, ResourceName: t.Topic, Name: c.Name, Value: c.Value})
-		set := kmsg.NewCreateTopicsResponseTopicConfig()
-		set.Name, set.Value, set.Source = c.Name, c.Value, 1 // DYNAMIC_TOPIC_CONFIG
-		out.Configs = append(out.Configs, set)
+	all = append(all, &records.TopicRecord{Name: t.Topic, TopicID: id})
+	for _, name := range slices.Sorted(maps.Keys(configs)) {
+		value := configdef.Stored(configdef.Topic, name, configs[name])
+		all = append(all, &records.ConfigRecord{ResourceType: configdef.Topic, ResourceName: t.Topic, Name: name, Value: &value})
 	}
 	for i, replicas := range assigned {
 		p := d.newPartition(id, int32(i), replicas)
@@ -102,26 +122,43 @@ func (d *draft) create(t *kmsg.CreateTopicsRequestTopic, names map[string]string
 		}
 		all = append(all, p)
 	}
+	if wrong := quota.take(len(assigned)); wrong != nil {
+		return wrong
+	}
 	if key := unified(t.Topic); key != "" {
 		names[key] = t.Topic
 	}
-	if hidden := d.Rights.refuseTopic(kmsg.ACLOperationDescribeConfigs, t.Topic); hidden != nil {
-		out.ConfigErrorCode, out.NumPartitions, out.ReplicationFactor, out.Configs = hidden.code, -1, -1, out.Configs[:0]
-	}
 	d.write(all...)
+	out.TopicID = id
+	if hidden := d.Rights.refuseTopic(kmsg.ACLOperationDescribeConfigs, t.Topic); hidden != nil {
+		out.ConfigErrorCode = hidden.code
+		return nil
+	}
+	out.NumPartitions, out.ReplicationFactor = int32(len(assigned)), int16(len(assigned[0]))
+	own := configdef.ValuesOf(configs)
+	for _, name := range rules.Keys(configdef.Topic, own) {
+		s := rules.Resolve(configdef.Topic, name, own)
+		out.Configs = append(out.Configs, kmsg.CreateTopicsResponseTopicConfig{Name: name, Value: s.Value, Source: int8(s.Source)})
+	}
 	return nil
+}
+
+// refuseCreator refuses a topic that the client may not create.
+func (d *draft) refuseCreator(name string) *refusal {
+	if name == metadataTopic {
+		return refused(kerr.InvalidRequest, "%s is the quorum's log and cannot be created", name)
+	}
+	return d.Rights.unless(kmsg.ACLOperationCreate).refuseTopic(kmsg.ACLOperationCreate, name)
 }
 
 func (d *draft) refuseName(name string, names map[string]string) *refusal {
 	switch other := names[unified(name)]; {
 	case d.m.Topic(name) != nil:
-		return refused(kerr.TopicAlreadyExists, "topic %s exists", name)
-	case name == metadataTopic:
-		return refused(kerr.InvalidRequest, "%s is the log of the quorum, and no topic", name)
+		return refused(kerr.TopicAlreadyExists, "Topic '%s' already exists.", name)
 	case !configdef.TopicName(name):
-		return refused(kerr.InvalidTopicException, "%q cannot be the name of a topic: it has 1 to 249 of the characters a-z, A-Z, 0-9, '.', '_' and '-', and is neither . nor ..", name)
+		return refused(kerr.InvalidTopicException, "%q is not a valid topic name: use 1 to 249 of the characters a-z, A-Z, 0-9, '.', '_' and '-', but not . or ..", name)
 	case other != "":
-		return refused(kerr.InvalidTopicException, "topic %s has the name %s but for '.' and '_', which metrics do not tell apart", other, name)
+		return refused(kerr.InvalidTopicException, "topic %s collides with topic %s: metric names do not distinguish '.' from '_'", name, other)
 	}
 	return nil
 }
@@ -151,98 +188,19 @@ func (d *draft) similar(q *kmsg.CreateTopicsRequest) map[string]string {
 	return names
 }
 
-func refuseConfigs(configs []kmsg.CreateTopicsRequestTopicConfig) *refusal {
+// topicConfigs validates the configuration of a new topic. If a key is repeated, its last value counts.
+func topicConfigs(configs []kmsg.CreateTopicsRequestTopicConfig, rules configdef.Rules) (map[string]string, *refusal) {
 	values := map[string]string{}
 	for _, c := range configs {
 		if c.Value == nil {
-			return refused(kerr.InvalidConfig, "configuration %s has no value", c.Name)
-		}
-		if _, twice := values[c.Name]; twice {
-			return refused(kerr.InvalidRequest, "configuration %s is set twice", c.Name)
-		}
-		if wrong := configdef.Wrong(configdef.Topic, c.Name, *c.Value); wrong != "" {
-			return refused(kerr.InvalidConfig, "%s", wrong)
+			return nil, refused(kerr.InvalidConfig, "Null value not supported for topic configs: %s", c.Name)
 		}
 		values[c.Name] = *c.Value
 	}
-	if wrong := configdef.Conflict(func(name string) string { return values[name] }); wrong != "" {
-		return refused(kerr.InvalidConfig, "%s", wrong)
-	}
-	return nil
-}
-
-// DeleteTopics answers DeleteTopics (ControllerApis.deleteTopics).
-func DeleteTopics(m *image.Image, q *kmsg.DeleteTopicsRequest, e *Env) ([][]byte, *kmsg.DeleteTopicsResponse) {
-	d := &draft{Env: e, m: m}
-	resp := q.ResponseKind().(*kmsg.DeleteTopicsResponse)
-	named := q.Topics
-	for _, name := range q.TopicNames {
-		named = append(named, kmsg.DeleteTopicsRequestTopic{Topic: &name})
-	}
-	times := map[records.UUID]int{}
-	for _, of := range named {
-		if t, wrong := d.deletable(of); wrong == nil {
-			times[t.TopicID]++
+	if len(values) > 0 {
+		if err := rules.Validate(configdef.Topic, nil, configdef.ValuesOf(values), slices.Sorted(maps.Keys(values))); err != nil {
+			return nil, refused(kerr.InvalidConfig, "%s", err.Message)
 		}
 	}
-	for _, of := range named {
-		t, wrong := d.deletable(of)
-		switch {
-		case wrong != nil:
-		case e.Defaults.KeepTopics:
-			wrong = refused(kerr.TopicDeletionDisabled, "delete.topic.enable is false")
-		case times[t.TopicID] > 1:
-			wrong = refused(kerr.InvalidRequest, "topic %s is named %d times", t.Name, times[t.TopicID])
-		default:
-			d.write(&records.RemoveTopicRecord{TopicID: t.TopicID})
-		}
-		out := kmsg.NewDeleteTopicsResponseTopic()
-		out.Topic, out.TopicID = of.Topic, of.TopicID
-		if t != nil {
-			out.Topic, out.TopicID = &t.Name, t.TopicID
-		}
-		out.ErrorCode, out.ErrorMessage = wrong.fields()
-		resp.Topics = append(resp.Topics, out)
-	}
-	return d.records, resp
-}
-
-// deletable is find for a client, who learns no more of a topic than the ACLs let him: without DESCRIBE
-// not even whether it is there.
-func (d *draft) deletable(of kmsg.DeleteTopicsRequestTopic) (*records.TopicRecord, *refusal) {
-	rights := d.Rights.unless(kmsg.ACLOperationDelete)
-	if of.Topic != nil {
-		if hidden := rights.refuseTopic(kmsg.ACLOperationDescribe, *of.Topic); hidden != nil {
-			return nil, hidden
-		}
-	}
-	t, wrong := d.find(of)
-	if wrong != nil {
-		return nil, wrong
-	}
-	wrong = rights.refuseTopic(kmsg.ACLOperationDelete, t.Name)
-	if wrong != nil && (of.Topic != nil || !rights.May(kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, t.Name)) {
-		return nil, wrong
-	}
-	return t, wrong
-}
-
-// find is the topic that a request names, or gives the id of.
-func (d *draft) find(of kmsg.DeleteTopicsRequestTopic) (*records.TopicRecord, *refusal) {
-	id := records.UUID(of.TopicID)
-	switch {
-	case of.Topic == nil && id == records.UUID{}:
-		return nil, refused(kerr.InvalidRequest, "a topic has neither name nor id")
-	case of.Topic != nil && id != records.UUID{}:
-		return nil, refused(kerr.InvalidRequest, "topic %s has a name and an id: give one of them", *of.Topic)
-	case of.Topic == nil:
-		if t := d.m.TopicOf(id); t != nil {
-			return t, nil
-		}
-		return nil, refused(kerr.UnknownTopicID, "there is no topic with id %s", id)
-	}
-	if t := d.m.Topic(*of.Topic); t != nil {
-		return t, nil
-	}
-	return nil, refused(kerr.UnknownTopicOrPartition, "there is no topic %s", *of.Topic)
+	return values, nil
 }

@@ -1,6 +1,7 @@
 package brokers
 
 import (
+	"maps"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/kafka/records"
 )
 
@@ -69,18 +71,18 @@ func TestCreateTopics(t *testing.T) {
 		want  *kerr.Error
 		says  string
 	}{
-		{topicOf("c", 1, 1), kerr.TopicAlreadyExists, "topic c exists"},
-		{topicOf("a_b", 1, 1), kerr.InvalidTopicException, "topic a.b has the name a_b but for"},
-		{topicOf("", 1, 1), kerr.InvalidTopicException, "cannot be the name"},
-		{topicOf("..", 1, 1), kerr.InvalidTopicException, "cannot be the name"},
+		{topicOf("c", 1, 1), kerr.TopicAlreadyExists, "Topic 'c' already exists"},
+		{topicOf("a_b", 1, 1), kerr.InvalidTopicException, "collides with topic a.b"},
+		{topicOf("", 1, 1), kerr.InvalidTopicException, "not a valid topic name"},
+		{topicOf("..", 1, 1), kerr.InvalidTopicException, "not a valid topic name"},
 		{topicOf(strings.Repeat("x", 250), 1, 1), kerr.InvalidTopicException, "249"},
-		{topicOf("__cluster_metadata", 1, 1), kerr.InvalidRequest, "log of the quorum"},
+		{topicOf("__cluster_metadata", 1, 1), kerr.InvalidRequest, "quorum's log"},
 		{topicOf("x", 0, 1), kerr.InvalidPartitions, "0 partitions"},
 		{topicOf("x", 1, 0), kerr.InvalidReplicationFactor, "replication factor 0"},
 		{topicOf("x", 1, 5), kerr.InvalidReplicationFactor, "more than the 4 broker(s)"},
-		{topicOf("x", 10_000, 1), kerr.PolicyViolation, "at most 10000"},
-		{configured(topicOf("x", 1, 1), "retention.ms", nil), kerr.InvalidConfig, "no value"},
-		{configured(topicOf("x", 1, 1), "min.insync.replicas", &bad), kerr.InvalidConfig, "Invalid value 0"},
+		{topicOf("x", 10_000, 1), kerr.PolicyViolation, "more than 10000"},
+		{configured(topicOf("x", 1, 1), "retention.ms", nil), kerr.InvalidConfig, "Null value"},
+		{configured(topicOf("x", 1, 1), "min.insync.replicas", &bad), kerr.InvalidConfig, `Invalid value "0"`},
 		{configured(topicOf("x", 1, 1), "retention", &two), kerr.InvalidConfig, "Unknown topic config name: retention"},
 		{assigned("x", []int32{1, 2}, []int32{1}), kerr.InvalidReplicaAssignment, "want 2"},
 		{assigned("x", []int32{1, 9}), kerr.InvalidReplicaAssignment, "broker 9, which is not registered"},
@@ -120,7 +122,7 @@ func TestDeleteTopics(t *testing.T) {
 	q.Topics = []kmsg.DeleteTopicsRequestTopic{{Topic: &a}, {TopicID: id}, {Topic: &none}, {TopicID: [16]byte{1}}, {}, {Topic: &a, TopicID: id}, {Topic: &c}, {Topic: &c}}
 	all, resp := DeleteTopics(r.m, q, r.at())
 	r.write(all)
-	for i, want := range []int16{0, 0, kerr.UnknownTopicOrPartition.Code, kerr.UnknownTopicID.Code, kerr.InvalidRequest.Code, kerr.InvalidRequest.Code, kerr.InvalidRequest.Code, kerr.InvalidRequest.Code} {
+	for i, want := range []int16{0, 0, kerr.UnknownTopicOrPartition.Code, kerr.UnknownTopicID.Code, kerr.InvalidRequest.Code, kerr.InvalidRequest.Code, kerr.InvalidRequest.Code} {
 		assert.Equal(t, want, resp.Topics[i].ErrorCode, i)
 	}
 	assert.Equal(t, b, *resp.Topics[1].Topic)
@@ -222,4 +224,30 @@ func TestProducerIDs(t *testing.T) {
 	q.BrokerEpoch--
 	_, resp = AllocateProducerIDs(r.m, q, r.at())
 	assert.Equal(t, kerr.StaleBrokerEpoch.Code, resp.ErrorCode)
+}
+
+// A topic does not inherit what was set on its name before it existed.
+func TestCreateDiscardsEarlierSettings(t *testing.T) {
+	r := newRig(t)
+	for _, name := range []string{"retention.ms", "segment.ms"} {
+		r.commit(&records.ConfigRecord{ResourceType: configdef.Topic, ResourceName: "t", Name: name, Value: new("1000")})
+	}
+	r.start(1)
+	require.Zero(t, r.create(configured(topicOf("t", 1, 1), "segment.ms", new("1000")))[0].ErrorCode)
+	assert.Equal(t, map[string]string{"segment.ms": "1000"}, maps.Collect(r.m.Configs(configdef.Topic, "t")))
+}
+
+// In a rolling restart, a broker that has stopped cleanly still gets replicas.
+func TestStoppedBrokerGetsReplicas(t *testing.T) {
+	r := newRig(t)
+	r.start(1, 2, 3)
+	r.topic([]int32{3, 1})
+	require.False(t, r.heartbeat(3, wantsShutdown).ShouldShutdown)
+	assert.Equal(t, kerr.InvalidReplicationFactor.Code, r.create(topicOf("t", 1, 3))[0].ErrorCode)
+	r.heartbeat(1)
+	r.heartbeat(2)
+	require.True(t, r.heartbeat(3, wantsShutdown).ShouldShutdown)
+	out := r.create(topicOf("t", 1, 3))[0]
+	require.Zero(t, out.ErrorCode)
+	assert.ElementsMatch(t, []int32{1, 2}, r.m.Partition(out.TopicID, 0).Isr)
 }

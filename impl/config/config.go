@@ -66,6 +66,11 @@ type Config struct {
 	MinInsyncReplicas int
 	// MaxConnections is max.connections: how many are accepted, but for those of voters.
 	MaxConnections int
+	// Inherited holds the broker keys that give topics and groups their defaults and limits.
+	Inherited map[string]string
+	Tokens    Tokens
+	// QuotaWindow is controller.quota.window.num times controller.quota.window.size.seconds.
+	QuotaWindow time.Duration
 
 	// Warnings are about what is allowed and probably not meant, a line each.
 	Warnings []string
@@ -131,6 +136,13 @@ type Brokers struct {
 	Unclean           bool          // unclean.leader.election.enable
 	KeepTopics        bool          // delete.topic.enable=false
 	KeepLeaders       bool          // auto.leader.rebalance.enable=false
+}
+
+// Tokens configure delegation tokens. They are disabled if Secret is empty.
+type Tokens struct {
+	Secret              string        // delegation.token.secret.key
+	MaxLifetime, Expiry int64         // delegation.token.max.lifetime.ms, delegation.token.expiry.time.ms
+	Check               time.Duration // delegation.token.expiry.check.interval.ms
 }
 
 // Quorate are settings that Kafka does not have.
@@ -239,7 +251,9 @@ func Parse(name string, content []byte) (*Config, error) {
 	r.quorum(c)
 	r.log(c)
 	r.brokers(c)
+	r.inherited(c, entries)
 	r.security(c)
+	r.restrictions(c)
 	r.quorate(c)
 	for _, e := range entries {
 		if !r.used[e.Key] {
@@ -373,6 +387,34 @@ func (r *reader) brokers(c *Config) {
 		KeepTopics:        !r.booleanOr("delete.topic.enable", "true"),
 		KeepLeaders:       !r.booleanOr("auto.leader.rebalance.enable", "true"),
 	}
+	windows, seconds := r.integer("controller.quota.window.num", 11, 1, math.MaxInt32), r.integer("controller.quota.window.size.seconds", 1, 1, math.MaxInt32)
+	c.QuotaWindow = time.Duration(min(windows*seconds, math.MaxInt32)) * time.Second
+	const day = 24 * 3600 * 1000
+	c.Tokens = Tokens{
+		Secret:      r.text("delegation.token.secret.key", ""),
+		MaxLifetime: r.integer("delegation.token.max.lifetime.ms", 7*day, 1, math.MaxInt64),
+		Expiry:      r.integer("delegation.token.expiry.time.ms", day, 1, math.MaxInt64),
+		Check:       time.Duration(min(maxMillis, r.integer("delegation.token.expiry.check.interval.ms", 3600*1000, 1, math.MaxInt64))) * time.Millisecond,
+	}
+}
+
+// inherited reads the broker keys that give topics and groups their defaults and limits.
+func (r *reader) inherited(c *Config, entries []properties.Entry) {
+	for _, e := range entries {
+		e = r.values[e.Key]
+		if !c.Controller || !configdef.Inherited(e.Key) {
+			continue
+		}
+		if valid := configdef.Parses(configdef.Broker, e.Key, e.Value); !valid && !r.used[e.Key] {
+			r.warn("%s:%d: %s is ignored: its value does not have the key's type", r.file, e.Line, e.Key)
+		} else if valid {
+			if c.Inherited == nil {
+				c.Inherited = map[string]string{}
+			}
+			c.Inherited[e.Key] = e.Value
+		}
+		r.used[e.Key] = true
+	}
 }
 
 func (r *reader) quorate(c *Config) {
@@ -394,7 +436,7 @@ func (r *reader) quorate(c *Config) {
 		case err != nil:
 			r.refuse(l.key, "%v", err)
 		case !loopback(host):
-			r.warn("%s:%d: %s=%s is reached from other machines, and asks nobody who he is", r.file, r.values[l.key].Line, l.key, *l.to)
+			r.warn("%s:%d: %s=%s is reached from other machines, and has no authentication", r.file, r.values[l.key].Line, l.key, *l.to)
 		}
 	}
 }

@@ -119,6 +119,8 @@ unstable.feature.versions.enable=true
 		Brokers:    Brokers{158 * ms, 159 * time.Second, 3, 4, true, true, true},
 		SSL:        SSL{Keystore: "/tls/node.pem", Truststore: "/tls/ca.pem", ClientAuth: "required", AnyHost: true},
 		SuperUsers: []string{"User:CN=n1,O=x", "User:CN=n2"}, Authorizer: true, AllowWithoutACL: true, MaxConnections: 77,
+		Inherited: map[string]string{"min.insync.replicas": "2", "unclean.leader.election.enable": "true"},
+		Tokens:    Tokens{"", 604_800_000, 86_400_000, time.Hour}, QuotaWindow: 11 * time.Second,
 		Quorate: Quorate{MetricsListener: "127.0.0.1:9990", TraceFile: "/t", UnformattedVoters: true, BeforeKIP1170: true, DeleteLegacy: true, ClientListener: "127.0.0.1:9991"},
 	}, c)
 }
@@ -267,7 +269,7 @@ controller.quorum.election.timeout=5
 	assert.Equal(t, int32(2), c.NodeID, "the last counts, as in Java")
 	assert.Equal(t, []string{
 		"f:9: node.id is also on line 1, which does not count",
-		"f:10: quorate.metrics.listener=0.0.0.0:9990 is reached from other machines, and asks nobody who he is",
+		"f:10: quorate.metrics.listener=0.0.0.0:9990 is reached from other machines, and has no authentication",
 		"f:8: num.network.threads is not a key that kraftd knows, and has no effect",
 		"f:11: controller.quorum.election.timeout is not a key that kraftd knows, and has no effect",
 	}, c.Warnings)

@@ -22,9 +22,17 @@ func TestSensitive(t *testing.T) {
 	require.False(t, Sensitive(Group, "share.auto.offset.reset"))
 	require.True(t, Sensitive(99, "match"))
 	for kind, least := range map[int8]int{Topic: 30, Broker: 300, Metrics: 3, Group: 20} {
-		require.GreaterOrEqual(t, len(definitions[kind]), least)
-		for name, is := range definitions[kind] {
-			require.NotEqual(t, Unknown, is.kind, name)
+		require.GreaterOrEqual(t, len(definitions()[kind]), least)
+		for name, all := range definitions()[kind] {
+			for _, d := range all {
+				require.NotEqual(t, Unknown, d.kind, name)
+				if kind != Broker && d.validator != "" {
+					require.Contains(t, validators, d.validator, name)
+				}
+				if d.initial != nil && kind != Broker {
+					require.Empty(t, d.check(*d.initial), name)
+				}
+			}
 		}
 	}
 }

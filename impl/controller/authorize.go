@@ -25,6 +25,10 @@ var needs = map[kmsg.Key]kmsg.ACLOperation{
 	kmsg.DeleteTopics:               byResource,
 	kmsg.CreatePartitions:           byResource,
 	kmsg.IncrementalAlterConfigs:    byResource,
+	kmsg.AlterConfigs:               byResource,
+	kmsg.CreateDelegationToken:      byResource,
+	kmsg.RenewDelegationToken:       byResource,
+	kmsg.ExpireDelegationToken:      byResource,
 	kmsg.DescribeQuorum:             kmsg.ACLOperationDescribe,
 	kmsg.ListPartitionReassignments: kmsg.ACLOperationDescribe,
 	kmsg.AlterClientQuotas:          kmsg.ACLOperationAlterConfigs,
@@ -50,7 +54,6 @@ func (c *Controller) Guarded() bool {
 // Authorize implements [node.Guarded]. Only the active controller is sure to have all ACLs.
 func (c *Controller) Authorize(who node.Caller, q kmsg.Request) (code int16, why string) {
 	switch op, known := needs[kmsg.Key(q.Key())]; {
-	case notServed[wire.API(q.Key())] != "": // is refused by name
 	case !c.cfg.Authorizer:
 		why = who.Principal + " is not one of super.users of the controllers, which apply no ACLs without authorizer.class.name."
 	case !known:
@@ -78,11 +81,14 @@ func (c *Controller) rights(who node.Caller) *brokers.Rights {
 	return brokers.RightsOf(m, who.Principal, addr.AddrPort().Addr(), c.cfg.AllowWithoutACL)
 }
 
-// decidedFor is decided for a decision that asks for the rights of the caller.
+// decidedFor is [decided] for a decision that depends on who the client is.
 func decidedFor[Q kmsg.Request, R kmsg.Response](ctx context.Context, c *Controller, q Q, by decision[Q, R]) kmsg.Response {
-	rights := c.rights(node.CallerOf(ctx))
+	who := node.CallerOf(ctx)
+	rights := c.rights(who)
+	// A broker has checked that a client whose request it forwards is authenticated (ControllerApis.allowTokenRequests).
+	client := brokers.Client{Principal: who.Principal, ID: who.ClientID, MayUseTokens: !who.TokenAuthenticated && (who.Forwarded || who.Principal != node.Anonymous)}
 	return decided(c, q, func(m *image.Image, q Q, e *brokers.Env) ([][]byte, R) {
-		e.Rights = rights
+		e.Rights, e.Client = rights, client
 		return by(m, q, e)
 	})
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/kafka/records"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -155,20 +154,46 @@ func TestNotTheController(t *testing.T) {
 	require.EqualValues(t, notController, k.create("t", 1, 1))
 }
 
-// What is not served is refused by name, for each thing that is asked for.
-func TestNotServed(t *testing.T) {
-	k := newCluster(t, 1)
-	refused := func(q kmsg.Request, code int16, message *string) {
-		require.EqualValues(t, unsupportedVersion, code)
-		require.Contains(t, *message, "kraftd, which does not serve this: "+notServed[wire.API(q.Key())])
+// Settings of missing resources are accepted until a Kafka broker registers. Then they can be read and deleted.
+func TestMissingResources(t *testing.T) {
+	k := newCluster(t)
+	codes := func(ops ...string) []int16 { codes, _ := alter(k.c, false, ops...); return codes }
+	register := func(id int32, level metadata.Version) {
+		q := asBroker(id)
+		q.Features[0].MaxSupportedVersion = int16(level)
+		require.Zero(t, k.c.Handle(context.Background(), q).(*kmsg.BrokerRegistrationResponse).ErrorCode)
 	}
-	token := kmsg.NewPtrCreateDelegationTokenRequest()
-	r := k.c.Handle(context.Background(), token).(*kmsg.CreateDelegationTokenResponse)
-	require.EqualValues(t, unsupportedVersion, r.ErrorCode)
-	configs := &kmsg.AlterConfigsRequest{Resources: make([]kmsg.AlterConfigsRequestResource, 2)}
-	all := k.c.Handle(context.Background(), configs).(*kmsg.AlterConfigsResponse).Resources
-	require.Len(t, all, 2)
-	for _, r := range all {
-		refused(configs, r.ErrorCode, r.ErrorMessage)
+	register(5, metadata.MaxVersion) // a kraftd that observes
+	require.Equal(t, []int16{0, 0}, codes("topic t retention.ms = 1", "broker 7 log.retention.ms = 1"))
+	register(1, 33)
+	require.Equal(t, []int16{3, 102, 0}, codes("topic t retention.ms = 2", "broker 7 log.retention.ms = 2", "broker 1 log.retention.ms = 2"))
+	all, _ := described(k.c, 2, "t", nil)
+	require.Equal(t, []string{"retention.ms=1/1/5 1/1"}, all)
+	require.Equal(t, []int16{0, 0}, codes("topic t retention.ms x", "broker 7 log.retention.ms x"))
+	require.Equal(t, []int16{3, 102}, codes("topic t retention.ms x", "broker 7 log.retention.ms x"))
+	_, code := described(k.c, 2, "t", nil)
+	require.EqualValues(t, unknownTopicOrPartition, code)
+}
+
+// A key must exist in the release of some broker, and a value must be valid in each release that has the key.
+func TestRulesFollowTheBrokers(t *testing.T) {
+	k := &cluster{TB: t, c: New(Config{ClusterID: "A"}), epochs: map[int32]int64{}}
+	require.NoError(t, k.c.LoadBootstrap(memory{mv(21)}))
+	k.q = lead(t, k.c)
+	join := func(id int32, level int16) (codes []int16) {
+		q := asBroker(id)
+		q.Features[0].MaxSupportedVersion = level
+		k.epochs[id] = k.c.Handle(context.Background(), q).(*kmsg.BrokerRegistrationResponse).BrokerEpoch
+		k.beat(id)
+		k.create("t", 1, id)
+		for _, op := range []string{"message.downconversion.enable = false", "segment.bytes = 100000", "remote.copy.lag.ms = 5"} {
+			code, _ := alter(k.c, false, "topic t "+op)
+			codes = append(codes, code...)
+		}
+		return codes
 	}
+	require.Equal(t, []int16{0, 0, 40}, join(1, 21), "3.9")
+	require.Equal(t, []int16{0, 40, 0}, join(2, 33), "3.9 and 4.4")
+	k.c.Handle(context.Background(), &kmsg.UnregisterBrokerRequest{BrokerID: 1})
+	require.Equal(t, []int16{40, 40, 0}, join(3, 33), "4.4")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -21,6 +22,10 @@ import (
 const (
 	metadataAPI       wire.API = 3
 	describeConfigs   wire.API = 32
+	alterConfigs      wire.API = 33
+	createToken       wire.API = 38
+	renewToken        wire.API = 39
+	expireToken       wire.API = 40
 	incrementalConfig wire.API = 44
 	updatesFeatures   wire.API = 57
 	brokerAPI         wire.API = 62
@@ -120,6 +125,8 @@ type Config struct {
 	DefaultVersion metadata.Version
 	// Defaults are what topics and elections follow where nothing else is configured.
 	Defaults brokers.Defaults
+	// Settings configure inherited defaults, delegation tokens and quotas. Nil means Kafka's defaults.
+	Settings *brokers.Settings
 	// Authorizer: ACLs are served, and say what clients of brokers may do who are not among the
 	// SuperUsers of the node. With AllowWithoutACL all may use a resource that has none.
 	Authorizer, AllowWithoutACL bool
@@ -234,7 +241,7 @@ func (c *Controller) learn() error {
 
 // APIs implements [node.Service].
 func (c *Controller) APIs() map[wire.API]wire.Versions {
-	all := map[wire.API]wire.Versions{
+	return map[wire.API]wire.Versions{
 		metadataAPI:       {Min: 0, Max: 13, OK: true},
 		describeConfigs:   {Min: 1, Max: 4, OK: true},
 		incrementalConfig: {Min: 0, Max: 1, OK: true},
@@ -259,24 +266,26 @@ func (c *Controller) APIs() map[wire.API]wire.Versions {
 		deleteACLs:        {Min: 1, Max: 3, OK: true},
 		alterQuotas:       {Min: 0, Max: 1, OK: true},
 		alterCredentials:  {Min: 0, Max: 0, OK: true},
+		alterConfigs:      {Min: 0, Max: 2, OK: true},
+		createToken:       {Min: 1, Max: 3, OK: true},
+		renewToken:        {Min: 1, Max: 2, OK: true},
+		expireToken:       {Min: 1, Max: 2, OK: true},
 	}
-	for api := range notServed {
-		all[api] = wire.Versions{Max: kmsg.RequestForKey(int16(api)).MaxVersion(), OK: true}
-	}
-	return all
-}
-
-// notServed are requests of clients that are refused by name. A broker ends the connection of a
-// client with one that its controllers do not list.
-var notServed = map[wire.API]string{
-	33: "AlterConfigs (use IncrementalAlterConfigs)", 38: "delegation tokens", 39: "delegation tokens", 40: "delegation tokens",
 }
 
 // Handle implements [node.Service].
 func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	switch q := q.(type) {
 	case *kmsg.IncrementalAlterConfigsRequest:
-		return c.alter(q, node.CallerOf(ctx))
+		return c.alter(q, node.CallerOf(ctx), false)
+	case *kmsg.AlterConfigsRequest:
+		return c.replace(q, node.CallerOf(ctx))
+	case *kmsg.CreateDelegationTokenRequest:
+		return decidedFor(ctx, c, q, brokers.CreateToken)
+	case *kmsg.RenewDelegationTokenRequest:
+		return decidedFor(ctx, c, q, brokers.RenewToken)
+	case *kmsg.ExpireDelegationTokenRequest:
+		return decidedFor(ctx, c, q, brokers.ExpireToken)
 	case *kmsg.DescribeConfigsRequest:
 		return c.describe(ctx, q)
 	case *kmsg.UpdateFeaturesRequest:
@@ -284,7 +293,7 @@ func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	case *kmsg.ControllerRegistrationRequest:
 		return decided(c, q, registerController)
 	case *kmsg.UnregisterControllerRequest:
-		return decided(c, q, unregisterController)
+		return decided(c, q, c.unregisterController)
 	case *kmsg.BrokerRegistrationRequest:
 		return decided(c, q, brokers.Register)
 	case *kmsg.BrokerHeartbeatRequest:
@@ -300,7 +309,7 @@ func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	case *kmsg.AllocateProducerIDsRequest:
 		return decided(c, q, brokers.AllocateProducerIDs)
 	case *kmsg.AssignReplicasToDirsRequest:
-		return decided(c, q, brokers.AssignReplicasToDirs)
+		return c.assignDirectories(q)
 	case *kmsg.AlterPartitionRequest:
 		return decided(c, q, brokers.AlterPartition)
 	case *kmsg.ElectLeadersRequest:
@@ -322,7 +331,7 @@ func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	case *kmsg.MetadataRequest:
 		return c.metadata(q)
 	}
-	return wire.Failed(q, unsupportedVersion, "The controllers are kraftd, which does not serve this: "+notServed[wire.API(q.Key())]+".")
+	return wire.Failed(q, unsupportedVersion, "A controller does not serve "+kmsg.NameForKey(q.Key())+".")
 }
 
 // refusal is an error of the protocol for a resource, with a message.
@@ -343,6 +352,8 @@ func refusalOf(err error) *refusal {
 		return &refusal{notController, "this is not the active controller"}
 	case errors.Is(err, node.ErrBusy):
 		code = throttlingQuotaExceeded
+	case errors.Is(err, errTooManyRecords):
+		code = kerr.PolicyViolation.Code
 	case errors.Is(err, node.ErrTooLarge):
 		code = messageTooLarge
 	default:

@@ -177,12 +177,12 @@ func TestAlter(t *testing.T) {
 		{"topic foo remote.copy.disable = true", 40, "Unknown topic config name", nil},
 		{"topic foo segment.bytes = 3000000000", 40, "want an integer of 32 bits", nil},
 		{"topic foo retention.ms + 5", 40, "Can't APPEND to key retention.ms because its type is not LIST.", nil},
-		{"topic foo retention.ms =", 42, "Null value not supported", nil},
+		{"topic foo cleanup.policy +", 42, "Null value not supported", nil},
 		{"topic foo retention.ms ? 1", 42, "Unknown operation type 9", nil},
 		{"topic foo what.is.that = 1", 40, "Unknown topic config name: what.is.that", nil},
 		{"topic foo what.is.that x", 0, "", nil},
 		{"topic foo preallocate = maybe", 40, "want true or false", nil},
-		{"topic foo min.cleanable.dirty.ratio = NaN", 40, "want [0,...,1]", nil},
+		{"topic foo min.cleanable.dirty.ratio = 1.5", 40, "want [0,...,1]", nil},
 		{"topic foo cleanup.policy + compact", 0, "", []string{"cleanup.policy=delete,compact/1/7 delete,compact/1", "retention.ms=5/1/5 5/1"}},
 		{"topic foo cleanup.policy + compact", 0, "", []string{"cleanup.policy=delete,compact/1/7 delete,compact/1", "retention.ms=5/1/5 5/1"}},
 		{"topic foo cleanup.policy - delete", 0, "", []string{"cleanup.policy=compact/1/7 compact/1", "retention.ms=5/1/5 5/1"}},
@@ -190,17 +190,20 @@ func TestAlter(t *testing.T) {
 		{"topic foo cleanup.policy x", 0, "", []string{"retention.ms=5/1/5 5/1"}},
 		{"topic foo retention.ms x", 0, "", []string{}},
 		{"topic _ retention.ms = 1", 42, "Default topic resources", nil},
-		{"topic a/b retention.ms = 1", 17, "cannot be the name of a topic", nil},
-		{"topic .. retention.ms = 1", 17, "cannot be the name of a topic", nil},
+		{"topic a/b retention.ms = 1", 17, "not a valid topic name", nil},
+		{"topic .. retention.ms = 1", 17, "not a valid topic name", nil},
 		{"broker x any.name = 1", 42, "not a number", nil},
 		{"broker -1 any.name = 1", 42, "not a number", nil},
 		{"logger 1 any.name = 1", 42, "Unexpected resource type 8", nil},
-		{"what 1 any.name = 1", 42, "Unexpected resource type 99", nil},
+		{"what 1 any.name = 1", 35, "Unknown resource type 99", nil},
 		{"metrics _ interval.ms = 1", 42, "can't be empty", nil},
 		{"group _ x = 1", 42, "Default group", nil},
-		{"group g x = " + strings.Repeat("v", 32768), 40, "exceeds the maximum value size", nil},
-		{"group g x = " + strings.Repeat("v", 32767), 0, "", nil},
-		{"metrics m match + a=b", 0, "", nil},
+		{"broker _ x = " + strings.Repeat("v", 32768), 40, "exceeds the maximum value size", nil},
+		{"broker _ x = " + strings.Repeat("v", 32767), 0, "", nil},
+		{"metrics m match + a=b", 40, "Illegal client matching pattern", nil},
+		{"metrics m match + client_id=(?!b).*", 0, "", nil},
+		{"broker _ log.cleaner.threads = many", 40, "want an integer", nil},
+		{"broker _ log.cleaner.threads = ${env:THREADS}", 0, "", nil},
 	} {
 		before := len(q.records)
 		codes, messages := alter(c, true, step.op)
@@ -221,7 +224,7 @@ func TestAlter(t *testing.T) {
 
 	// One resource is all or nothing, others go on; twice the same is refused.
 	codes, messages := alter(c, false, "topic a segment.ms = 1", "topic b segment.ms = 0", "topic c segment.ms = 1", "topic c segment.ms = 2")
-	require.Equal(t, []int16{0, 40, 42, 42}, codes)
+	require.Equal(t, []int16{0, 40, 42}, codes)
 	require.Contains(t, messages[2], "Duplicate resource.")
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	two := operation("topic d segment.ms = 1")
@@ -231,8 +234,8 @@ func TestAlter(t *testing.T) {
 	req.Resources = append(req.Resources, two)
 	resp := c.Handle(context.Background(), req).(*kmsg.IncrementalAlterConfigsResponse)
 	require.EqualValues(t, 40, resp.Resources[0].ErrorCode)
-	require.EqualValues(t, 42, resp.Resources[1].ErrorCode)
-	for name, want := range map[string]int{"a": 1, "b": 0, "c": 0, "d": 0, "e": 0} {
+	require.Zero(t, resp.Resources[1].ErrorCode, "the last operation on a key counts")
+	for name, want := range map[string]int{"a": 1, "b": 0, "c": 0, "d": 0, "e": 1} {
 		all, _ := described(c, 2, name, nil)
 		require.Len(t, all, want, name)
 	}
@@ -320,7 +323,7 @@ func TestChangesWaitTogether(t *testing.T) {
 	close(q.wait)
 	wg.Wait()
 	require.Equal(t, 2, q.batches)
-	v, _ := c.get(resource{topicResource, "t"}, "leader.replication.throttled.replicas")
+	v := c.all(resource{topicResource, "t"})["leader.replication.throttled.replicas"]
 	require.Len(t, configdef.Elements(v), many)
 
 	// Too much for one batch is not too much for two; alone it is.
@@ -454,7 +457,7 @@ func TestSnapshot(t *testing.T) {
 	refused()
 	apply(&a, end, feature(7), topic, cfg("z", "1"), cfg("gone", "1"), []byte("\x01\x14\x00\x00"),
 		begin, cfg("a", "never"), abort, begin, cfg("a", "2"), cfg("gone", ""), end, feature(9), begin, cfg("later", "3"))
-	_, ok := a.get(resource{4, ""}, "later")
+	_, ok := a.all(resource{4, ""})["later"]
 	require.False(t, ok, "the transaction has not ended")
 	refused()
 	apply(&a, abort)

@@ -16,6 +16,8 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/kafka/records"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -98,7 +100,7 @@ func proposeAll(q Quorum, epoch int32, batches iter.Seq[[][]byte]) error {
 func (c *Controller) env(t *term, next int64) *brokers.Env {
 	return &brokers.Env{
 		ClusterID: c.knownID(), KRaftVersion: c.kraftVersion(), Next: next, Now: time.Now(), Sessions: t.sessions.all,
-		Random: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Defaults: c.cfg.Defaults,
+		Random: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Defaults: c.cfg.Defaults, Settings: c.cfg.Settings,
 	}
 }
 
@@ -126,6 +128,23 @@ func (c *Controller) heartbeat(q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
 	return decided(c, q, brokers.Heartbeat)
 }
 
+// assignDirectories answers AssignReplicasToDirs, and warns of directories that the broker does not have.
+func (c *Controller) assignDirectories(q *kmsg.AssignReplicasToDirsRequest) kmsg.Response {
+	resp := decided(c, q, brokers.AssignReplicasToDirs).(*kmsg.AssignReplicasToDirsResponse)
+	for _, dir := range resp.Directories {
+		if slices.ContainsFunc(dir.Topics, func(t kmsg.AssignReplicasToDirsResponseDirectoryTopic) bool {
+			return slices.ContainsFunc(t.Partitions, func(p kmsg.AssignReplicasToDirsResponseDirectoryTopicPartition) bool {
+				return p.ErrorCode == kerr.LogDirNotFound.Code
+			})
+		}) {
+			slog.Warn("refused to assign replicas to a directory that the broker did not register: check for a second process with its node.id",
+				"node", c.cfg.Node, "broker", q.BrokerID, "directory", records.UUID(dir.ID).String())
+			break
+		}
+	}
+	return resp
+}
+
 // How often it is looked whose session has ended, and how often who leads which partitions
 // (leader.imbalance.check.interval.seconds).
 const (
@@ -146,6 +165,10 @@ func (c *Controller) watch(t *term) {
 	check, balance := time.NewTicker(sessionCheck), time.NewTicker(cmp.Or(c.cfg.Balance, defaultBalance))
 	defer check.Stop()
 	defer balance.Stop()
+	var sweep <-chan time.Time
+	if s := c.cfg.Settings; s != nil && s.Tokens.Secret != "" {
+		sweep = time.Tick(s.Tokens.Check)
+	}
 	for t.active && c.term.Load() == t {
 		var err error
 		select {
@@ -153,6 +176,8 @@ func (c *Controller) watch(t *term) {
 			return
 		case <-check.C:
 			err = c.fence(t)
+		case <-sweep:
+			err = c.decide(brokers.SweepTokens)
 		case <-balance.C:
 			for more := true; more && err == nil; {
 				err = c.decide(func(m *image.Image, e *brokers.Env) (all [][]byte) {
@@ -162,7 +187,7 @@ func (c *Controller) watch(t *term) {
 			}
 		}
 		if err != nil && !errors.Is(err, node.ErrBusy) && !errors.Is(err, node.ErrNotLeader) {
-			slog.Warn("could not decide who leads partitions", "node", c.cfg.Node, "error", err)
+			slog.Warn("a periodic task of the controller failed", "node", c.cfg.Node, "error", err)
 		}
 	}
 }

@@ -4,24 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
+	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-// Where a configuration comes from (DescribeConfigs response, ConfigSource).
-const (
-	fromTopic         kmsg.ConfigSource = 1
-	fromBroker        kmsg.ConfigSource = 2
-	fromDefaultBroker kmsg.ConfigSource = 3
-	fromClientMetrics kmsg.ConfigSource = 7
-	fromGroup         kmsg.ConfigSource = 8
-)
-
-var sources = map[int8]kmsg.ConfigSource{topicResource: fromTopic, brokerResource: fromBroker, metricsResource: fromClientMetrics, groupResource: fromGroup}
 
 // maxDescribed bounds the configurations in one answer, in bytes: a small request may name what
 // has much again and again.
@@ -30,8 +19,7 @@ const maxDescribed = 8 << 20
 // perConfig is what a configuration takes in an answer beside its name and value, at least.
 const perConfig = 64
 
-// describe answers DescribeConfigs with what is set: by one linearizable read for all
-// resources of the request. (ConfigHelper.describeConfigs)
+// describe answers DescribeConfigs with one linearizable read for all resources (ConfigHelper.describeConfigs).
 func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsRequest) kmsg.Response {
 	err := node.ErrNotLeader
 	if quorum := c.quorum.Load(); quorum != nil && c.activeEpoch() > 0 {
@@ -51,6 +39,9 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 			wrong = checkResource(of)
 		}
 		if wrong == nil {
+			wrong = c.refuseMissing(of)
+		}
+		if wrong == nil {
 			if out.Configs = c.configs(of, q, r.ConfigNames, &left); left < 0 {
 				out.Configs, wrong = nil, tooMuch
 			}
@@ -66,59 +57,92 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 	return resp
 }
 
-// configs are those of a resource: names, or all if names is nil. A broker has those of
-// all brokers too, where it has none of its own. left is how many bytes they may have; when it is
-// below 0 there were more.
+// refuseMissing refuses a topic that neither exists nor has settings, once the cluster has brokers.
+func (c *Controller) refuseMissing(of resource) *refusal {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for range c.image.Configs(of.kind, of.name) {
+		return nil
+	}
+	if of.kind != topicResource || c.image.Topic(of.name) != nil || brokers.RulesOf(c.image, nil).Releases == 0 {
+		return nil
+	}
+	return &refusal{unknownTopicOrPartition, fmt.Sprintf("The topic '%s' does not exist.", of.name)}
+}
+
+// configs returns the named keys of a resource, or all if names is nil. It subtracts their size from left, and
+// returns nil if that falls below 0.
+//
+// In a cluster with brokers, a topic, a group or a subscription is described as in Kafka, with its defaults.
+// Otherwise, and for a broker, whose file is not known here, only the keys that are set are returned.
 func (c *Controller) configs(of resource, q *kmsg.DescribeConfigsRequest, names []string, left *int) (out []kmsg.DescribeConfigsResponseResourceConfig) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	if *left < 0 {
 		return nil
 	}
-	own, source := maps.Collect(c.image.Configs(of.kind, of.name)), sources[of.kind]
-	var shared map[string]string
-	if of.kind == brokerResource && of.name == "" {
-		source = fromDefaultBroker
-	} else if of.kind == brokerResource {
-		shared = maps.Collect(c.image.Configs(brokerResource, ""))
+	rules, own := brokers.RulesOf(c.image, c.cfg.Settings), stored(c.image, of)
+	var defined []string
+	if rules.Releases != 0 && of.kind != brokerResource && (of.kind != topicResource || c.image.Topic(of.name) != nil) {
+		if defined = rules.Keys(of.kind, own); len(names) == 0 {
+			names = nil
+		}
+	}
+	layers := []resource{of}
+	if of.kind == brokerResource && of.name != "" {
+		layers = append(layers, resource{brokerResource, ""})
 	}
 	if names == nil {
-		names = slices.AppendSeq(slices.Collect(maps.Keys(own)), maps.Keys(shared))
+		names = slices.Clone(defined)
+		for _, r := range layers {
+			for name := range c.image.Configs(r.kind, r.name) {
+				names = append(names, name)
+			}
+		}
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		r := kmsg.NewDescribeConfigsResponseResourceConfig()
-		r.Name, r.Source, r.IsSensitive = name, fromDefaultBroker, configdef.Sensitive(of.kind, name)
-		add := func(value string, from kmsg.ConfigSource) {
-			s := kmsg.NewDescribeConfigsResponseResourceConfigConfigSynonym()
-			s.Name, s.Source = name, from
-			if !r.IsSensitive {
-				s.Value = &value
-			}
-			r.ConfigSynonyms = append(r.ConfigSynonyms, s)
-			*left -= perConfig + len(name) + len(value)
-		}
-		if v, ok := own[name]; ok {
-			r.Source = source
-			add(v, source)
-		}
-		if v, ok := shared[name]; ok {
-			add(v, fromDefaultBroker)
-		}
-		if r.ConfigSynonyms == nil { // it is not set
+		var effective configdef.Setting
+		var synonyms []configdef.Setting
+		if slices.Contains(defined, name) {
+			effective, synonyms = rules.Describe(of.kind, name, own)
+		} else if synonyms = c.settings(layers, name); synonyms != nil {
+			effective = synonyms[0]
+		} else {
 			continue
 		}
-		if r.Value = r.ConfigSynonyms[0].Value; !q.IncludeSynonyms {
-			r.ConfigSynonyms = nil
-		} else if r.Value != nil { // it is in the answer twice
-			*left -= len(name) + len(*r.Value)
+		r := kmsg.DescribeConfigsResponseResourceConfig{
+			Name: name, Source: kmsg.ConfigSource(effective.Source), IsSensitive: configdef.Sensitive(of.kind, name), ConfigType: kmsg.ConfigType(configdef.TypeOf(of.kind, name)),
+		}
+		shown := func(s configdef.Setting) *string {
+			if *left -= perConfig + len(s.Name); s.Value != nil {
+				*left -= len(*s.Value)
+			}
+			if r.IsSensitive {
+				return nil
+			}
+			return s.Value
+		}
+		r.Value = shown(effective)
+		for i := 0; q.IncludeSynonyms && i < len(synonyms); i++ {
+			s := synonyms[i]
+			r.ConfigSynonyms = append(r.ConfigSynonyms, kmsg.DescribeConfigsResponseResourceConfigConfigSynonym{Name: s.Name, Value: shown(s), Source: kmsg.ConfigSource(s.Source)})
 		}
 		if *left < 0 {
 			return nil
 		}
-		r.ConfigType = kmsg.ConfigType(configdef.TypeOf(of.kind, name))
 		out = append(out, r)
 	}
 	return out
+}
+
+// settings returns the stored values of a key in some resources. The caller holds c.mu.
+func (c *Controller) settings(in []resource, name string) (all []configdef.Setting) {
+	for _, r := range in {
+		if value, ok := c.image.Config(r.kind, r.name, name); ok {
+			all = append(all, configdef.Setting{Name: name, Value: &value, Source: configdef.SourceOf(r.kind, r.name)})
+		}
+	}
+	return all
 }
 
 // metadata answers with the nodes of the quorum and who leads it. There are no topics.
@@ -128,13 +152,7 @@ func (c *Controller) metadata(q *kmsg.MetadataRequest) kmsg.Response {
 	if quorum := c.quorum.Load(); quorum != nil {
 		resp.ControllerID = int32((*quorum).Leader())
 	}
-	nodes := c.cfg.Nodes
-	if c.cfg.Voters != nil {
-		if voters, dynamic := c.cfg.Voters(); dynamic {
-			nodes = voters
-		}
-	}
-	for _, n := range nodes {
+	for _, n := range c.voters() {
 		b := kmsg.NewMetadataResponseBroker()
 		b.NodeID = int32(n.ID)
 		b.Host, b.Port = n.HostPort()
@@ -146,4 +164,14 @@ func (c *Controller) metadata(q *kmsg.MetadataRequest) kmsg.Response {
 		resp.Topics = append(resp.Topics, out)
 	}
 	return resp
+}
+
+// voters returns the current voters.
+func (c *Controller) voters() []node.Voter {
+	if c.cfg.Voters != nil {
+		if voters, dynamic := c.cfg.Voters(); dynamic {
+			return voters
+		}
+	}
+	return c.cfg.Nodes
 }

@@ -24,11 +24,8 @@
 // brokers. See decide.go: one decision follows the other, each from what all before it have left.
 // authorize.go says which client may ask for what.
 //
-// Where it is not Kafka: a configuration of any topic or broker is accepted, if the name could be
-// one's; DescribeConfigs of Kafka's controllers reads what the node that is asked happens to know; a
-// change whose outcome is not known when its leader is deposed is answered REQUEST_TIMED_OUT, where
-// Kafka says NOT_CONTROLLER, which reads as if nothing could come of it; and Metadata is answered, for
-// clients that know no other way to the nodes of a cluster.
+// configs.go validates configuration changes by the rules of package configdef. docs/divergence.md lists
+// the intended differences from Kafka's controller.
 //
 // A controller of Kafka is a follower of ours too: its ControllerRegistration becomes a
 // RegisterControllerRecord.

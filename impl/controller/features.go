@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/wire"
@@ -201,40 +200,6 @@ func (c *Controller) replicaRecords() (records [][]byte) {
 }
 
 const insyncReplicas = "min.insync.replicas"
-
-// checkInsync refuses what would undo replicaRecords (ConfigurationControlManager.validateAlterConfig).
-func (s *state) checkInsync(r resource, name string, value *string) *refusal {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	switch {
-	case s.image.Features[metadata.ELRFeature] == 0 || r.kind != brokerResource || name != insyncReplicas:
-	case r.name != "":
-		return &refusal{invalidConfig, "Broker-level min.insync.replicas cannot be altered while ELR is enabled."}
-	case value == nil:
-		return &refusal{invalidConfig, "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."}
-	}
-	return nil
-}
-
-// checkCordoned refuses directories that a broker is to put nothing into from now on, of a request that
-// no broker has seen: nobody here knows which it has (isCordonedLogDirsInvalid).
-func (w *writing) checkCordoned(r resource, name string, value *string, forwarded bool) *refusal {
-	switch {
-	case r.kind != brokerResource || name != "cordoned.log.dirs":
-		return nil
-	case w.version() < metadata.CordonsDirectories:
-		return &refusal{invalidConfig, fmt.Sprintf("%s needs metadata.version %s, and it is %s.", name, metadata.CordonsDirectories, w.version())}
-	case forwarded || value == nil:
-		return nil
-	}
-	now, _ := w.value(r, name)
-	for _, dir := range configdef.Elements(*value) {
-		if !slices.Contains(configdef.Elements(now), dir) {
-			return &refusal{invalidConfig, fmt.Sprintf("Controllers do not know whether %s is a directory of the broker. They take from the list of %s, and a broker adds to it.", dir, name)}
-		}
-	}
-	return nil
-}
 
 // insyncRecord sets it to what the configuration of this node has.
 func (c *Controller) insyncRecord() []byte {

@@ -94,6 +94,9 @@ func TestUpdateFeaturesSupport(t *testing.T) {
 	c := New(Config{ClusterID: "X"})
 	require.NoError(t, c.LoadBootstrap(memory{mv(v13)}))
 	q := lead(t, c)
+	require.EqualValues(t, unsupportedVersion, register(t, c, asRegistered()), "3.6 has no such record")
+	code, _ := update(c, "metadata.version", metadata.RegistersControllers, upgrade)
+	require.Zero(t, code)
 	require.Zero(t, register(t, c, asRegistered()))
 	code, message := update(c, "metadata.version", v35, upgrade)
 	require.EqualValues(t, 95, code)
@@ -108,7 +111,7 @@ func TestUpdateFeaturesSupport(t *testing.T) {
 	code, message = update(c, "metadata.version", v35, upgrade)
 	require.EqualValues(t, 95, code)
 	require.Contains(t, message, "Broker 4 supports levels 7 to 33.")
-	require.Len(t, q.records, 6)
+	require.Len(t, q.records, 7)
 
 	unknown := New(Config{})
 	require.NoError(t, unknown.LoadBootstrap(memory{mv(v13)}))
@@ -159,9 +162,9 @@ func TestUpdateEligibleReplicas(t *testing.T) {
 	before := len(q.records)
 	require.Zero(t, c.Handle(context.Background(), r).(*kmsg.UpdateFeaturesResponse).ErrorCode)
 	require.Len(t, q.records[before:], 4)
-	value, _ := c.get(resource{brokerResource, ""}, "min.insync.replicas")
+	value := c.all(resource{brokerResource, ""})["min.insync.replicas"]
 	require.Equal(t, "2", value)
-	_, own := c.get(resource{brokerResource, "1"}, "min.insync.replicas")
+	_, own := c.all(resource{brokerResource, "1"})["min.insync.replicas"]
 	require.False(t, own)
 
 	// And so it stays.
@@ -182,7 +185,7 @@ func TestCordonedDirectories(t *testing.T) {
 	set := func(forwarded bool, op string) int16 {
 		q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		q.Resources = append(q.Resources, operation("broker 1 cordoned.log.dirs "+op))
-		return c.alter(q, node.Caller{Forwarded: forwarded, Authorised: true}).(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode
+		return c.alter(q, node.Caller{Forwarded: forwarded, Authorised: true}, false).Resources[0].ErrorCode
 	}
 	require.EqualValues(t, invalidConfig, set(false, "= /a"))
 	require.Zero(t, set(true, "= /a,/b"))

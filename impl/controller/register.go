@@ -22,6 +22,10 @@ const lastProtocol = 3
 // the leader that it knows, and goes on until it finds the record in the log.
 func registerController(m *image.Image, q *kmsg.ControllerRegistrationRequest, _ *brokers.Env) ([][]byte, *kmsg.ControllerRegistrationResponse) {
 	resp := kmsg.NewPtrControllerRegistrationResponse()
+	if m.Version() < metadata.RegistersControllers {
+		resp.ErrorCode, resp.ErrorMessage = unsupportedVersion, new("The current MetadataVersion is too old to support controller registrations.")
+		return nil, resp
+	}
 	for _, l := range q.Listeners {
 		if l.SecurityProtocol < 0 || l.SecurityProtocol > lastProtocol {
 			resp.ErrorCode, resp.ErrorMessage = invalidRegistration, kmsg.StringPtr("Unknown security protocol in the listener "+l.Name)
@@ -35,10 +39,12 @@ func registerController(m *image.Image, q *kmsg.ControllerRegistrationRequest, _
 const notRegistered = 136
 
 // unregisterController answers UnregisterController (ClusterControlManager.unregisterController).
-func unregisterController(m *image.Image, q *kmsg.UnregisterControllerRequest, _ *brokers.Env) ([][]byte, *kmsg.UnregisterControllerResponse) {
+func (c *Controller) unregisterController(m *image.Image, q *kmsg.UnregisterControllerRequest, _ *brokers.Env) ([][]byte, *kmsg.UnregisterControllerResponse) {
 	resp := kmsg.NewPtrUnregisterControllerResponse()
 	var refused *refusal
 	switch {
+	case q.ControllerID == c.cfg.Node:
+		refused = &refusal{invalidRequest, "Controller cannot unregister itself while it is active."}
 	case m.Version() < metadata.UnregistersControllers:
 		refused = &refusal{unsupportedVersion, "The current MetadataVersion is too old to support controller unregistration."}
 	case m.Controllers[q.ControllerID] == nil:
@@ -52,7 +58,7 @@ func unregisterController(m *image.Image, q *kmsg.UnregisterControllerRequest, _
 
 // controllerRecord is the RegisterControllerRecord of a request.
 func controllerRecord(q *kmsg.ControllerRegistrationRequest) *records.RegisterControllerRecord {
-	r := &records.RegisterControllerRecord{ControllerID: q.ControllerID, IncarnationID: q.IncarnationID, ZkMigrationReady: q.ZkMigrationReady}
+	r := &records.RegisterControllerRecord{ControllerID: q.ControllerID, IncarnationID: q.IncarnationID}
 	for _, l := range q.Listeners {
 		r.EndPoints = append(r.EndPoints, records.ControllerEndpoint{Name: l.Name, Host: l.Host, Port: l.Port, SecurityProtocol: l.SecurityProtocol})
 	}

@@ -35,13 +35,6 @@ type state struct {
 
 func newState() state { return state{image: image.New()} }
 
-// get is a configuration, false if it is not set.
-func (s *state) get(r resource, name string) (string, bool) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.image.Config(r.kind, r.name, name)
-}
-
 // version is the metadata.version, 0 if there is none yet.
 func (s *state) version() metadata.Version {
 	s.mu.RLock()

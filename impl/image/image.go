@@ -159,12 +159,22 @@ func (m *Image) Replaced(by records.Record) records.Record {
 	return r
 }
 
-// ACLs are all ACLs, by id.
+// ACLs returns all ACLs, ordered by id.
 func (m *Image) ACLs() iter.Seq[*records.AccessControlEntryRecord] {
-	return func(yield func(*records.AccessControlEntryRecord) bool) {
-		m.others.Ascend(kindOf(new(records.AccessControlEntryRecord)), func(_ string, r records.Record) bool {
-			acl, ok := r.(*records.AccessControlEntryRecord)
-			return ok && yield(acl)
+	return othersOf(m, new(records.AccessControlEntryRecord))
+}
+
+// Tokens returns all delegation tokens, ordered by id.
+func (m *Image) Tokens() iter.Seq[*records.DelegationTokenRecord] {
+	return othersOf(m, new(records.DelegationTokenRecord))
+}
+
+// othersOf returns the records in m.others that have the type of kind.
+func othersOf[R records.Record](m *Image, kind R) iter.Seq[R] {
+	return func(yield func(R) bool) {
+		m.others.Ascend(kindOf(kind), func(_ string, r records.Record) bool {
+			typed, ok := r.(R)
+			return ok && yield(typed)
 		})
 	}
 }

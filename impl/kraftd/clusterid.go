@@ -49,6 +49,7 @@ func (d *discovery) controller(decided func(waited, took time.Duration)) *contro
 		NumPartitions: b.Partitions, ReplicationFactor: b.ReplicationFactor, MinInsyncReplicas: o.file.MinInsyncReplicas,
 		UncleanLeaderElection: b.Unclean, KeepTopics: b.KeepTopics, KeepLeaders: b.KeepLeaders,
 	}
+	cfg.Settings = &brokers.Settings{Node: cfg.Node, Static: o.file.Inherited, Tokens: brokers.TokenSettings(o.file.Tokens), QuotaWindow: o.file.QuotaWindow}
 	if o.node.ClusterID == "" && o.file.IsVoter() {
 		cfg.DrawsClusterID, cfg.DefaultVersion = true, metadata.ClusterIDVersion
 	}

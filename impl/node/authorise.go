@@ -26,6 +26,10 @@ type Caller struct {
 	// Forwarded: a broker has sent it on for him, and has looked at it.
 	Forwarded bool
 	Addr      net.Addr
+	// ClientID is the client.id of the request.
+	ClientID string
+	// TokenAuthenticated is set if a broker authenticated the client by a delegation token.
+	TokenAuthenticated bool
 }
 
 type callerKey struct{}

@@ -38,7 +38,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 		return resp
 	}
 	var frame []byte
-	caller := Caller{Principal: client.Type + ":" + client.Name, Forwarded: true, Addr: &net.TCPAddr{IP: q.ClientHostAddress}}
+	caller := Caller{Principal: client.Type + ":" + client.Name, Forwarded: true, TokenAuthenticated: client.TokenAuthenticated, Addr: &net.TCPAddr{IP: q.ClientHostAddress}}
 	if code, why := n.server.judgeForwarded(&caller, inner.Body); code != 0 {
 		refusal := wire.Failed(inner.Body, code, why)
 		if refusal == nil { // its response has no place for an error
@@ -74,8 +74,6 @@ func (s *server) judgeForwarded(who *Caller, q kmsg.Request) (code int16, why st
 		return service.Authorize(*who, q)
 	case s.allowed != nil:
 		return refused, who.Principal + " is not one of super.users of the controllers, which know no other rules."
-	case who.Principal != Anonymous:
-		return refused, "The controllers have neither super.users nor authorizer.class.name, so nobody says what " + who.Principal + " may do."
 	case service != nil && service.Guarded():
 		return refused, "The cluster has ACLs, which its controllers apply only with super.users and authorizer.class.name."
 	}

@@ -84,15 +84,15 @@ func TestEnvelope(t *testing.T) {
 	require.Zero(t, code)
 	require.Equal(t, Anonymous, message)
 	code, message = says("alice")
-	require.Equal(t, kerr.ClusterAuthorizationFailed.Code, code)
-	require.Contains(t, message, "nobody says what User:alice may do")
+	require.Zero(t, code, "logging in takes no rights away")
+	require.Equal(t, "User:alice", message)
 	service.guarded = true
 	code, message = says("ANONYMOUS")
 	require.Equal(t, kerr.ClusterAuthorizationFailed.Code, code)
 	require.Contains(t, message, "has ACLs")
-	service.guarded = false
 	_, code = forward("alice", kmsg.NewPtrMetadataRequest())
 	require.Equal(t, kerr.ClusterAuthorizationFailed.Code, code, "its response has no place for an error")
+	service.guarded = false
 
 	describe := kmsg.NewPtrDescribeQuorumRequest()
 	describe.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}

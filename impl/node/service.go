@@ -54,7 +54,9 @@ func (n *Node) answerAside(ctx context.Context, dst []byte, req *wire.Request) [
 		return n.codec.AppendBody(dst, req.Header, n.envelope(ctx, req.Body.(*kmsg.EnvelopeRequest)))
 	}
 	if req.Body != nil {
-		if r := n.cfg.Service.Handle(ctx, req.Body); r != nil {
+		who := CallerOf(ctx)
+		who.ClientID = req.ClientID
+		if r := n.cfg.Service.Handle(context.WithValue(ctx, callerKey{}, who), req.Body); r != nil {
 			return n.codec.AppendBody(dst, req.Header, r)
 		}
 		return dst

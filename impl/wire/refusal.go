@@ -36,21 +36,22 @@ func refusal(req *Request, code core.ErrorCode) kmsg.Response {
 	return Failed(q, int16(code), "")
 }
 
-// HasError says whether a response has an error: as its own, or as that of a thing in it.
-func HasError(r kmsg.Response, code int16) bool {
-	has := func(of reflect.Value) bool {
-		field := of.FieldByName("ErrorCode")
-		return field.IsValid() && field.Int() == int64(code)
+// HasError reports whether a response has an error code, at the top or in any of its entries.
+func HasError(r kmsg.Response, code int16) bool { return hasError(reflect.ValueOf(r).Elem(), code) }
+
+func hasError(of reflect.Value, code int16) bool {
+	if field := of.FieldByName("ErrorCode"); field.IsValid() && field.Int() == int64(code) {
+		return true
 	}
-	of := reflect.ValueOf(r).Elem()
-	for _, list := range []string{"Topics", "Resources", "Results", "Entries"} {
-		for all, i := of.FieldByName(list), 0; all.IsValid() && i < all.Len(); i++ {
-			if has(all.Index(i)) {
+	for _, list := range []string{"Topics", "Partitions", "Resources", "Results", "Entries"} {
+		all := of.FieldByName(list)
+		for i := 0; all.Kind() == reflect.Slice && all.Type().Elem().Kind() == reflect.Struct && i < all.Len(); i++ {
+			if hasError(all.Index(i), code) {
 				return true
 			}
 		}
 	}
-	return has(of)
+	return false
 }
 
 // Failed is a response that has nothing but an error, which stands where that kind of response has
