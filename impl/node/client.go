@@ -209,11 +209,13 @@ func (n *Node) over(op *clientOp, r clientResult) clientResult {
 func (l *loop) append(op *clientOp) error {
 	waiting := 1 + len(l.n.appends)
 	group, records, size := make([]*clientOp, 0, waiting), make([][]byte, 0, waiting), 0
+	cfg := &l.n.coreCfg
+	maxBytes, maxRecords := min(groupBytes, cmp.Or(cfg.MaxBatchBytes, groupBytes)), min(groupRecords, cmp.Or(cfg.MaxBatchRecords, groupRecords))
 	for ; op != nil; op = l.next() {
 		if !l.take(op) {
 			continue
 		}
-		if len(group) > 0 && (size+op.size > groupBytes || len(records)+len(op.records) > groupRecords) {
+		if len(group) > 0 && (size+op.size > maxBytes || len(records)+len(op.records) > maxRecords) {
 			if err := l.request(core.Input{Kind: core.InputAppend, Records: records}, group...); err != nil {
 				op.stop(false)
 				return err

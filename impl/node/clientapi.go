@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"time"
@@ -80,6 +81,11 @@ func (n *Node) serveClient(conn net.Conn) {
 	for {
 		conn.SetReadDeadline(time.Now().Add(idleTimeout))
 		line, err := readLine(r)
+		if errors.Is(err, errLine) {
+			n.server.refuse(RefusedFrame, conn, err.Error())
+			conn.SetWriteDeadline(time.Now().Add(writeTimeout))
+			json.NewEncoder(conn).Encode(Response{Error: "MESSAGE_TOO_LARGE: " + err.Error(), Code: int16(core.MessageTooLarge)})
+		}
 		if err != nil {
 			return
 		}
@@ -112,7 +118,7 @@ func (s *server) allowsAnonymous() bool {
 	return (s.allowed == nil || s.allowed[Anonymous]) && (tls == nil || !tls.RequiresClientCertificate())
 }
 
-var errLine = errors.New("line of the client protocol is too long")
+var errLine = fmt.Errorf("the line exceeds the client protocol's limit of %d bytes", maxLine)
 
 func readLine(r *bufio.Reader) ([]byte, error) {
 	var line []byte

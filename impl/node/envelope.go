@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"net"
 
 	"github.com/quorate/quorate/impl/core"
@@ -24,13 +25,27 @@ type Guarded interface {
 // an error of the envelope, upon which the broker looks for the leader.
 func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Response {
 	resp := q.ResponseKind().(*kmsg.EnvelopeResponse)
+	const length = 4 // of the size that starts a frame
 	var inner wire.Request
 	var client kmsg.DefaultPrincipalData
-	switch {
-	case client.ReadFrom(q.RequestPrincipal) != nil:
+	if len(q.RequestPrincipal) > wire.MaxMessage {
+		n.server.refuseFrom(RefusedRequest, CallerOf(ctx).Addr, "the principal of a forwarded request is too large", "bytes", len(q.RequestPrincipal), "limit", wire.MaxMessage)
+	}
+	if len(q.RequestPrincipal) > wire.MaxMessage || client.ReadFrom(q.RequestPrincipal) != nil {
 		resp.ErrorCode = kerr.PrincipalDeserializationFailure.Code
 		return resp
-	case n.codec.ReadRequest(q.RequestData, &inner) != nil:
+	}
+	var limit *wire.LimitError
+	switch err := n.codec.ReadRequest(q.RequestData, &inner); {
+	case errors.As(err, &limit):
+		n.server.refuseFrom(RefusedRequest, CallerOf(ctx).Addr, "a forwarded request is too large", "error", err)
+		if frame := n.codec.AppendLimitRefusal(nil, inner.Header, limit); len(frame) > 0 {
+			resp.ResponseData = frame[length:]
+		} else {
+			resp.ErrorCode = kerr.MessageTooLarge.Code
+		}
+		return resp
+	case err != nil:
 		resp.ErrorCode = kerr.UnsupportedVersion.Code
 		return resp
 	case inner.Body == nil || inner.API == wire.Envelope: // of a replica, or of who knows no versions yet
@@ -49,7 +64,6 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 	} else {
 		frame = n.answerAside(context.WithValue(ctx, callerKey{}, caller), nil, &inner)
 	}
-	const length = 4
 	if len(frame) < length {
 		resp.ErrorCode = kerr.UnknownServerError.Code // the node stops
 		return resp

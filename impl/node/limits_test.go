@@ -9,6 +9,7 @@ import (
 	"net"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -309,4 +310,57 @@ func TestStepsWithoutTimers(t *testing.T) {
 	l := newLoop(&Node{start: time.Now()})
 	l.effects.Wake = core.Never
 	require.LessOrEqual(t, l.untilWake(), StepsWithin)
+}
+
+// brokerAPIs accepts the requests that may be large, and answers none.
+type brokerAPIs struct{ topicMaker }
+
+func (b *brokerAPIs) APIs() map[wire.API]wire.Versions {
+	apis := b.topicMaker.APIs()
+	apis[73] = wire.Versions{OK: true}
+	return apis
+}
+
+func TestRefusalsNameTheLimit(t *testing.T) {
+	logged := captureLogs(t)
+	c := newCluster(t, 1, false, func(cfg *Config) { cfg.Service, cfg.ClientListen = new(brokerAPIs), "127.0.0.1:0" })
+	n := c.nodes[c.leader()]
+
+	_, _, err := n.Propose(t.Context(), [][]byte{make([]byte, 8<<20+1)})
+	require.ErrorContains(t, err, "8388609 bytes, and the limit of a batch is 8388608 bytes")
+	_, _, err = n.Propose(t.Context(), slices.Repeat([][]byte{{1}}, 10_001))
+	require.ErrorContains(t, err, "10001 records, and the limit of a batch is 10000 records")
+
+	a := dialAsker(t, n)
+	assign := &kmsg.AssignReplicasToDirsRequest{Directories: make([]kmsg.AssignReplicasToDirsRequestDirectory, 200_001)}
+	require.EqualValues(t, core.MessageTooLarge, ask[*kmsg.AssignReplicasToDirsResponse](a, assign).ErrorCode)
+	require.Contains(t, logged.String(), "AssignReplicasToDirs request exceeds the limit of 200000")
+
+	create := &kmsg.CreateTopicsRequest{Version: 7, Topics: make([]kmsg.CreateTopicsRequestTopic, 50_001)}
+	envelope := &kmsg.EnvelopeRequest{RequestData: n.codec.AppendBodyRequest(nil, wire.Header{}, create)[4:], RequestPrincipal: new(kmsg.DefaultPrincipalData).AppendTo(nil)}
+	require.EqualValues(t, core.MessageTooLarge, ask[*kmsg.EnvelopeResponse](a, envelope).ErrorCode)
+
+	conn, err := net.Dial("tcp", n.Addr().String())
+	require.NoError(t, err)
+	defer conn.Close()
+	conn.Write(append(binary.BigEndian.AppendUint32(nil, wire.MaxBrokerRequest+1), 0, 73, 0, 0))
+	ended(t, conn)
+	require.Contains(t, logged.String(), "at most 104857600 are allowed")
+
+	conn, err = net.Dial("tcp", n.ClientAddr().String())
+	require.NoError(t, err)
+	defer conn.Close()
+	conn.Write(append(make([]byte, maxLine), '\n'))
+	answer, _ := io.ReadAll(conn)
+	require.Contains(t, string(answer), "limit of 2097152 bytes")
+}
+
+// Writes are grouped into batches only as far as a batch's limits allow.
+func TestSmallWritesAreNotRefusedTogether(t *testing.T) {
+	c := newCluster(t, 1, false, func(cfg *Config) { cfg.Core.MaxBatchRecords, cfg.Core.MaxBatchBytes = 3, 25 })
+	n := c.nodes[c.leader()]
+	for _, size := range []int{1, 10} {
+		writes := slices.Repeat([][][]byte{{make([]byte, size)}}, 100)
+		require.NoError(t, n.ProposeAll(t.Context(), 0, slices.Values(writes)))
+	}
 }

@@ -95,11 +95,15 @@ const complainEvery = time.Second
 
 // refuse counts a refusal and logs it, if the reason was not logged just before.
 func (s *server) refuse(r Refusal, conn net.Conn, why string, args ...any) {
+	s.refuseFrom(r, conn.RemoteAddr(), why, args...)
+}
+
+func (s *server) refuseFrom(r Refusal, from net.Addr, why string, args ...any) {
 	s.refused[r].Add(1)
 	now, last := time.Now().UnixNano(), s.said[r].Load()
 	if now-last < int64(complainEvery) || !s.said[r].CompareAndSwap(last, now) {
 		return
 	}
-	args = append([]any{"node", int(s.n.cfg.ID), "from", conn.RemoteAddr().String(), "reason", r.String(), "total", s.refused[r].Load()}, args...)
+	args = append([]any{"node", int(s.n.cfg.ID), "from", from.String(), "reason", r.String(), "total", s.refused[r].Load()}, args...)
 	slog.Warn("refused: "+why, args...)
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -50,6 +51,9 @@ const (
 	// of a request.
 	keptBuffer  = 16 << 20
 	keptRequest = wire.MaxMessage
+	// collectAfter is the size of a request that is collected before the next large one is read.
+	// The collector's own pacing would let three of them pile up.
+	collectAfter = 32 << 20
 	// writeBytes is how much of a response is written with one deadline.
 	writeBytes = 256 << 10
 )
@@ -98,8 +102,8 @@ type inConn struct {
 	ctx    context.Context // of the requests that are answered beside the core
 	place  place           // guarded by places.mu, as is voter
 	voter  core.ReplicaID
-	proven bool // that it is of a replica; owned by read
-	large  bool // it has the one large request; owned by read
+	proven bool  // that it is of a replica; owned by read
+	large  int32 // the size of the one large request, if it has that; owned by read
 	named  named
 
 	mu      sync.Mutex
@@ -191,7 +195,7 @@ func (s *server) serveReplica(conn net.Conn) {
 // evict ends another connection, if there is one, to make room.
 func (c *inConn) evict(other *inConn) {
 	if other != nil {
-		c.s.refuse(RefusedConnection, other.raw, "there are too many connections, and this one is not known to be a voter's, or is the oldest of a voter")
+		c.s.refuse(RefusedConnection, other.raw, "too many connections, and this one is not a voter's, or is a voter's oldest", "max.connections", c.s.n.cfg.MaxConnections)
 		other.raw.Close()
 	}
 }
@@ -251,7 +255,7 @@ func (c *inConn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept [
 	buf, err = wire.ReadFrame(r, limit, buf)
 	switch {
 	case errors.Is(err, wire.ErrMalformed):
-		c.s.refuse(RefusedFrame, c.raw, "it is no request of Kafka's protocol, or too large", "error", err)
+		c.s.refuse(RefusedFrame, c.raw, "the request is too large, or not in Kafka's protocol", "error", err)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		c.s.refuse(RefusedSlowSender, c.raw, "a request has not arrived as a whole", "after", c.s.limits.frame)
 	}
@@ -260,8 +264,8 @@ func (c *inConn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept [
 	}
 	req = new(wire.Request)
 	if err := c.s.n.codec.ReadRequest(buf, req); err != nil {
-		c.s.refuse(RefusedRequest, c.raw, "it is no request that is served", "error", err)
-		return nil, nil, err
+		c.s.refuse(RefusedRequest, c.raw, "the request is malformed, unsupported or too large", "error", err)
+		return req, nil, err
 	}
 	if cap(buf) > keptRequest {
 		buf = nil
@@ -269,22 +273,30 @@ func (c *inConn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept [
 	return req, buf, nil
 }
 
-// limit is how large the request may be that begins. There is one at a time that is larger than
-// most may be.
+// limit returns the size limit of the next request. Only one request at a time, of an authorized
+// caller, may exceed wire.MaxRequest.
 func (c *inConn) limit(r *bufio.Reader) (int, error) {
 	head, err := r.Peek(4)
 	if err != nil {
 		return wire.MaxRequest, nil // reading says what is wrong
 	}
-	if size := binary.BigEndian.Uint32(head); size <= wire.MaxRequest || size > wire.MaxBrokerRequest {
+	size := int32(binary.BigEndian.Uint32(head))
+	if size <= wire.MaxRequest || !c.caller.Authorised {
 		return wire.MaxRequest, nil
+	}
+	if size > wire.MaxBrokerRequest { // refused at once; the API only selects the limit that the error names
+		head, _ = r.Peek(min(6, r.Buffered()))
+		if len(head) < 6 {
+			return wire.MaxBrokerRequest, nil
+		}
+		return wire.LimitOf(head), nil
 	}
 	if head, err = r.Peek(6); err != nil || wire.LimitOf(head) == wire.MaxRequest {
 		return wire.MaxRequest, nil
 	}
 	select {
 	case c.s.large <- struct{}{}:
-		c.large = true
+		c.large = size
 	case <-c.ctx.Done():
 		return 0, c.ctx.Err()
 	}
@@ -294,8 +306,11 @@ func (c *inConn) limit(r *bufio.Reader) (int, error) {
 
 // answered lets another connection have a large request.
 func (c *inConn) answered() {
-	if c.large {
-		c.large = false
+	if c.large > 0 {
+		if c.large > collectAfter {
+			runtime.GC()
+		}
+		c.large = 0
 		<-c.s.large
 	}
 }
@@ -313,7 +328,8 @@ func (c *inConn) read() (known bool) {
 			return known
 		}
 		req, kept, err := c.request(r, buf)
-		if err != nil {
+		var limit *wire.LimitError
+		if err != nil && !errors.As(err, &limit) {
 			return known
 		}
 		buf = kept
@@ -322,13 +338,18 @@ func (c *inConn) read() (known bool) {
 		case <-c.done:
 			return known
 		}
-		allowed := c.authorise(req)
+		allowed := limit == nil && c.authorise(req)
 		if allowed && req.ClusterID != "" {
 			c.s.n.refusesStranger(c.raw, req)
 		}
 		if !allowed || req.Message.Kind == 0 || req.Invalid {
 			f := frames.Get().(*frame)
-			if f.b = c.s.n.answerAside(c.ctx, f.b[:0], req); len(f.b) == 0 {
+			if limit != nil {
+				f.b = c.s.n.codec.AppendLimitRefusal(f.b[:0], req.Header, limit)
+			} else {
+				f.b = c.s.n.answerAside(c.ctx, f.b[:0], req)
+			}
+			if len(f.b) == 0 {
 				return known
 			}
 			c.mu.Lock()
@@ -408,7 +429,7 @@ func (c *inConn) hand(f *frame) {
 	}
 	c.unsent = int64(len(f.b))
 	if all := c.s.unsent.Add(c.unsent); all > c.s.limits.unsent && !c.s.places.isVoter(c) {
-		c.s.refuse(RefusedMemory, c.raw, "too much waits to be taken by others", "bytes", all)
+		c.s.refuse(RefusedMemory, c.raw, "too many bytes of responses are unread", "bytes", all, "limit", c.s.limits.unsent)
 		c.raw.Close()
 		return
 	}

@@ -24,6 +24,9 @@ func readAside(body []byte, req *Request) error {
 	if r == nil {
 		return malformed("no such API")
 	}
+	if err := checkLimits(req.Header, body); err != nil {
+		return err
+	}
 	req.Body = r
 	return r.ReadFrom(body)
 }

@@ -36,9 +36,10 @@ func malformed(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrMalformed, fmt.Sprintf(format, args...))
 }
 
-// LimitOf is how many bytes a request may have whose frame begins so.
+const alterPartition, assignReplicasToDirs API = 56, 73
+
+// LimitOf returns the size limit of the request whose frame starts with the given bytes.
 func LimitOf(frame []byte) int {
-	const alterPartition, assignReplicasToDirs API = 56, 73
 	if len(frame) >= 6 {
 		switch API(binary.BigEndian.Uint16(frame[4:])) {
 		case alterPartition, assignReplicasToDirs, Envelope:
@@ -74,6 +75,9 @@ func ReadFrame(r io.Reader, limit int, buf []byte) ([]byte, error) {
 	buf = buf[:0]
 	for want := firstRead; len(buf) < n; want *= 2 {
 		have := len(buf)
+		if have >= n/16 && n > MaxRequest {
+			want = n // doubling further would leave as much garbage as the frame is large
+		}
 		grown := make([]byte, min(want, n))
 		copy(grown, buf)
 		if _, err := io.ReadFull(r, grown[have:]); err != nil {

@@ -118,7 +118,7 @@ func (c *Codec) appendFetchRequest(dst []byte, version int16, m *core.Message) [
 }
 
 // ReadRequest reads the frame of a request into req, which keeps no part of it.
-// After an error the connection is to be closed.
+// After an error the connection is to be closed, but a [*LimitError] may be answered first.
 func (c *Codec) ReadRequest(frame []byte, req *Request) error {
 	h, body, err := readRequestHeader(frame)
 	*req = Request{Header: h}
@@ -131,7 +131,9 @@ func (c *Codec) ReadRequest(frame []byte, req *Request) error {
 			req.Refused = core.UnsupportedVersion
 			return nil
 		}
-		req.Refused, err = readApiVersionsRequest(body, h.Version)
+		if err = checkLimits(h, body); err == nil {
+			req.Refused, err = readApiVersionsRequest(body, h.Version)
+		}
 		return bodyError(h, err)
 	}
 	if !supported.has(h.Version) {
@@ -166,8 +168,8 @@ func (c *Codec) ReadRequest(frame []byte, req *Request) error {
 }
 
 func bodyError(h Header, err error) error {
-	if err == nil {
-		return nil
+	if _, limit := err.(*LimitError); limit || err == nil {
+		return err
 	}
 	return malformed("body of API %d version %d: %v", h.API, h.Version, err)
 }

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -67,6 +68,7 @@ func OpenKRaft(cfg node.Config, peers Peers) (*KRaft, error) {
 	k := &KRaft{peers: peers, changed: make(chan struct{}), stop: stop}
 	cfg.Machine = (*kraftMachine)(k)
 	cfg.Snapshots, cfg.Retention = snapshot.Policy{}, snapshot.Retention{MaxBytes: -1, MaxMs: -1}
+	cfg.Log.SegmentBytes = cmp.Or(cfg.Log.SegmentBytes, 16<<20) // a trim frees only whole segments
 	n, err := node.Start(cfg)
 	if err != nil {
 		stop()
@@ -319,6 +321,8 @@ func mapError(err error) error {
 	switch {
 	case err == nil:
 		return nil
+	case errors.Is(err, node.ErrTooLarge):
+		return fmt.Errorf("%w: %w", ErrTooLarge, err)
 	case errors.Is(err, node.ErrUnknown):
 		return fmt.Errorf("%w: %w", ErrUnknown, err)
 	case errors.Is(err, node.ErrNotLeader) && errors.As(err, &op):

@@ -154,7 +154,7 @@ func refusal(w http.ResponseWriter, err error) (status int) {
 	switch {
 	case errors.As(err, &r):
 	case errors.As(err, &tooLarge):
-		r = &state.Refusal{Code: 41300, Message: err.Error()}
+		r = &state.Refusal{Code: 41300, Message: fmt.Sprintf("The request exceeds the limit of %d bytes", tooLarge.Limit)}
 	case errors.Is(err, journal.ErrTooLarge):
 		r = &state.Refusal{Code: 41300, Message: "The schema was not registered: " + err.Error()}
 	case errors.Is(err, registry.ErrUnknown):
