@@ -24,8 +24,9 @@ type logged struct {
 }
 
 func readLog(t *testing.T, name string) (all []logged) {
-	f := file{name: name}
-	_, err := f.each(func(b *records.Batch) error {
+	f := file{path: name}
+	for b, err := range f.batches() {
+		require.NoError(t, err)
 		err := b.Records(func(e *records.Entry) bool {
 			if !b.Control {
 				r, _, err := records.Decode(e.Value)
@@ -37,15 +38,14 @@ func readLog(t *testing.T, name string) (all []logged) {
 		if len(all) > 0 {
 			all[len(all)-1].last = true
 		}
-		return err
-	})
-	require.NoError(t, err)
+		require.NoError(t, err)
+	}
 	return all
 }
 
-func judgeAll(all []logged) *Report {
+func validateAll(all []logged) *Report {
 	r := &Report{}
-	j := newJudge(r, nil)
+	j := newValidator(r, nil)
 	for i := range all {
 		j.now = all[i].at
 		j.take(all[i].record)
@@ -122,7 +122,7 @@ var every = flag.Bool("every", false, "TestEveryChange: make all changes, and no
 // of partitions before it.
 func TestEveryChange(t *testing.T) {
 	all := readLog(t, kafkaLog)
-	require.Empty(t, judgeAll(all).Violations)
+	require.Empty(t, validateAll(all).Violations)
 	here, later, n := map[string]int{}, 0, 0
 	for i := range all {
 		for _, e := range edits(all[i].record, []int32{2, 3, 4}) {
@@ -131,7 +131,7 @@ func TestEveryChange(t *testing.T) {
 			}
 			old := all[i].record
 			all[i].record = e.make()
-			r := judgeAll(all)
+			r := validateAll(all)
 			all[i].record = old
 			switch {
 			case len(r.Violations) == 0:

@@ -2,117 +2,176 @@ package metadatalog
 
 import (
 	"fmt"
-	"iter"
 	"path/filepath"
+	"slices"
 
-	"github.com/quorate/quorate/kafka/records"
+	"github.com/quorate/quorate/internal/bundle"
 )
 
-// Check reads the metadata log of a cluster and judges it. Each name is a directory that has the log,
-// or one above it, or a file of the log. Of several copies the longest is judged, and the others are
-// held against it.
+// Check reads the metadata log of a cluster and validates it. Each name is the log's directory, one
+// above it, a zip or tar archive of either, or a file of the log. Of several copies, the most recent
+// intact one is validated and the others are compared with it. Damage is reported in the result.
 func Check(names ...string) (*Report, error) {
-	replicas, err := find(names)
+	b, err := bundle.Open(names, nil)
 	if err != nil {
 		return nil, err
 	}
-	r, err := check(replicas, nil)
+	defer b.Close()
+	replicas := find(b.Files)
+	for _, f := range b.Files {
+		if f.Named && !IsDataFile(f.Name) {
+			l, err := renamed(f)
+			if err != nil {
+				return nil, err
+			}
+			replicas = append(replicas, l)
+		}
+	}
+	var unread []string
+	for _, err := range b.Unread {
+		unread = append(unread, err.Error())
+	}
+	used := map[string]bool{} // arguments
+	for _, f := range b.Files {
+		used[f.Arg] = used[f.Arg] || f.Named || slices.ContainsFunc(replicas, func(l *replica) bool { return l.Name == filepath.Dir(f.Name) })
+	}
+	for _, name := range names {
+		if !used[name] && !slices.ContainsFunc(replicas, func(l *replica) bool {
+			return filepath.Dir(l.Name) == filepath.Clean(name) || l.Name == filepath.Clean(name)
+		}) || len(replicas) == 0 {
+			unread = append(unread, fmt.Sprintf("%s: no metadata log. It is in the directory %s below log.dirs (or metadata.log.dir) of a controller or broker, "+
+				"in files such as 00000000000000000000.log", name, LogDir))
+		}
+	}
+	if len(replicas) == 0 {
+		return nil, fmt.Errorf("%s", slices.Concat(unread, []string{"no metadata log was named"})[0])
+	}
+	return check(replicas, unread)
+}
+
+// CheckFiles is like [Check] for the copies among files that quorate has listed already. It returns
+// nil if there is none.
+func CheckFiles(files []bundle.File) (*Report, error) {
+	replicas := find(files)
+	if len(replicas) == 0 {
+		return nil, nil
+	}
+	return check(replicas, nil)
+}
+
+func check(replicas []*replica, unread []string) (*Report, error) {
+	files := Report{Unread: unread, lastEpoch: -1}
+	for _, l := range replicas {
+		l.scan(&files, len(replicas) > 1)
+		files.Copies = append(files.Copies, l.Copy)
+	}
+	ref := best(replicas, &files)
+	files.Checked = ref.Name
+	if err := files.compare(ref, replicas); err != nil {
+		return nil, err
+	}
+	files.advise(ref, replicas)
+	r, err := validate(files, ref, nil)
 	if err != nil || len(r.Violations)+len(r.Weaknesses) == 0 {
 		return r, err
 	}
-	w := &watch{of: map[key]*story{}} // again, for what led there
-	for _, v := range append(r.Violations, r.Weaknesses...) {
+	w := &watch{of: map[key]*history{}} // a second pass records what led to each violation
+	for _, v := range slices.Concat(r.Violations, r.Weaknesses) {
 		if v.Topic != "" {
-			w.of[key{v.topic, v.Partition}] = &story{}
+			w.of[key{v.topic, v.Partition}] = &history{}
 		}
 	}
-	return check(replicas, w)
+	return validate(files, ref, w)
 }
 
-func check(replicas []replica, w *watch) (*Report, error) {
-	r := &Report{lastEpoch: -1}
-	longest, err := r.compare(replicas)
-	if err != nil {
-		return nil, err
+// validate replays a copy and adds the result to r.
+func validate(r Report, l *replica, w *watch) (*Report, error) {
+	r.Notes, r.Violations, r.Broken = slices.Clone(r.Notes), slices.Clone(r.Violations), nil
+	for _, v := range r.Violations {
+		r.count(v.Rule)
 	}
-	j := newJudge(r, w)
-	if err := j.log(&replicas[longest]); err != nil {
+	j := newValidator(&r, w)
+	if err := j.log(l); err != nil {
 		return nil, err
 	}
 	j.finish()
-	return r, nil
+	j.listRegistrations(l.Voters)
+	return &r, nil
 }
 
-// log judges a copy: from its first offset, or, if that is gone, from the snapshot that the log goes
-// on from.
-func (j *judge) log(l *replica) error {
+// log replays a copy from offset 0 or, if that was deleted, from a snapshot. After missing records
+// it checks no rules until the next snapshot, since the state is unknown.
+func (j *validator) log(l *replica) error {
 	r := j.report
-	start := int64(0)
-	if len(l.segments) > 0 {
-		start = l.segments[0].base
-	}
-	var from *file
-	for i := range l.snapshots {
-		if s := &l.snapshots[i]; s.base >= start && (from == nil || from.base < start) || len(l.segments) == 0 {
-			from = s
-		}
-	}
-	switch {
-	case from != nil && (start > 0 || len(l.segments) == 0):
-		j.snapshot = true
-		r.Files = append(r.Files, from.name)
-		torn, err := from.each(j.batch)
-		if err != nil {
+	next := l.start()
+	if s := l.snapshotAfter(next); s != nil && (next > 0 || len(l.segments) == 0) {
+		if err := j.load(s); err != nil {
 			return err
 		}
-		if torn != nil {
-			r.Notes = append(r.Notes, torn.Error()+"; the snapshot is not whole")
-		}
-		j.snapshot = false
-		j.all()
-		start = from.base
-	case start > 0:
-		r.incomplete = true
-		r.Notes = append(r.Notes, fmt.Sprintf("%s begins at offset %d, and there is no snapshot to go on from: partitions that were created before are not judged", l.name, start))
+		next = s.base
+	} else if next > 0 {
+		j.blind = true
+		r.Unchecked = append(r.Unchecked, fmt.Sprintf("%s begins at offset %d, and there is no snapshot to go on from: rules are not checked", l.Name, next))
 	}
-	next := start
-	for i := range l.segments {
-		s := &l.segments[i]
-		if i+1 < len(l.segments) && l.segments[i+1].base <= start {
+	for s, b := range l.batches(next, ignoreProblem) {
+		if b.End() <= next {
 			continue
 		}
-		r.Files = append(r.Files, s.name)
-		torn, err := s.each(func(b *records.Batch) error {
-			switch {
-			case b.End() <= start:
-				return nil
-			case b.Base > next && r.Records > 0:
-				r.Notes = append(r.Notes, fmt.Sprintf("%s: offsets %d to %d are missing", s.name, next, b.Base-1))
-				r.incomplete = true
-			}
-			next = b.End()
-			if err := j.batch(b); err != nil {
+		if snapshot := l.snapshotAfter(next); b.Base > next && snapshot != nil && snapshot.base == b.Base {
+			if err := j.load(snapshot); err != nil {
 				return err
 			}
-			for _, s := range l.snapshots {
-				if s.base == next {
-					return j.agrees(&s)
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			return err
+		} else if b.Base > next && !j.blind {
+			j.blind = true
+			r.Unchecked = append(r.Unchecked, fmt.Sprintf("%s: offsets %d to %d are missing: later records are read, but rules are not checked before the next snapshot", s.name, next, b.Base-1))
 		}
-		if torn != nil {
-			r.Notes = append(r.Notes, torn.Error()+": what a process was writing when it ended")
+		if !slices.Contains(r.Files[max(0, len(r.Files)-len(l.snapshots)-1):], s.name) {
+			r.Files = append(r.Files, s.name)
+		}
+		next = b.End()
+		if err := j.batch(b); err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+		if snapshot := l.snapshotAfter(next); snapshot != nil && snapshot.base == next {
+			use := j.agrees
+			if j.blind {
+				use = j.load
+			}
+			if err := use(snapshot); err != nil {
+				return err
+			}
+		}
+	}
+	if len(r.Files) == 0 {
+		r.Files = []string{l.Name}
+	}
+	return nil
+}
+
+// replaySnapshot replays the records of a snapshot.
+func (j *validator) replaySnapshot(s *file) error {
+	j.snapshot = true
+	defer func() { j.snapshot = false }()
+	for b, err := range s.batches() {
+		if err == nil {
+			j.now = place{Offset: s.base, Base: s.base, Epoch: s.epoch}
+			err = j.batch(b)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
 	return nil
 }
 
-// all judges the state that a snapshot has.
-func (j *judge) all() {
+// load replaces the state by that of a snapshot, and checks it.
+func (j *validator) load(s *file) error {
+	j.cluster, j.blind, j.dataEnd = newCluster(), false, 0
+	clear(j.unled)
+	j.report.Files = append(j.report.Files, s.name)
+	if err := j.replaySnapshot(s); err != nil {
+		return err
+	}
 	for _, t := range j.topics {
 		for _, p := range t.parts {
 			if p != nil {
@@ -124,19 +183,18 @@ func (j *judge) all() {
 		}
 	}
 	j.settle()
+	return nil
 }
 
-// agrees holds a snapshot against what the log gives up to its end.
-func (j *judge) agrees(s *file) error {
-	other := newJudge(&Report{}, nil)
-	other.snapshot = true
-	torn, err := s.each(other.batch)
-	if err != nil || torn != nil {
-		return err // one that was being written is replaced
+// agrees compares a snapshot with the state that the log gives at its end.
+func (j *validator) agrees(s *file) error {
+	other := newValidator(&Report{}, nil)
+	if err := other.replaySnapshot(s); err != nil {
+		return err
 	}
 	j.report.Files = append(j.report.Files, s.name)
 	differ := func(p *partition, format string, args ...any) {
-		j.accuse(p, "SnapshotAgrees", "%s: "+format, append([]any{filepath.Base(s.name)}, args...)...)
+		j.violate(p, "SnapshotAgrees", "%s: "+format, append([]any{filepath.Base(s.name)}, args...)...)
 	}
 	if other.partitions != j.partitions {
 		differ(nil, "it has %d partitions, the log %d", other.partitions, j.partitions)
@@ -160,101 +218,4 @@ func (j *judge) agrees(s *file) error {
 		}
 	}
 	return nil
-}
-
-// copyEnd is how far a copy of the log goes.
-type copyEnd struct {
-	epoch int32
-	end   int64
-}
-
-// compare finds the copy that goes furthest, and says where others part from it: what was not
-// committed may differ, and is of an earlier epoch then.
-func (r *Report) compare(all []replica) (longest int, err error) {
-	if len(all) < 2 {
-		return 0, nil
-	}
-	ends := make([]copyEnd, len(all))
-	for i := range all {
-		if n := len(all[i].segments); n > 0 {
-			if _, err := all[i].segments[n-1].each(func(b *records.Batch) error {
-				ends[i] = copyEnd{b.Epoch, b.End()}
-				return nil
-			}); err != nil {
-				return 0, err
-			}
-		}
-		if e, l := ends[i], ends[longest]; e.epoch > l.epoch || e.epoch == l.epoch && e.end > l.end {
-			longest = i
-		}
-	}
-	for i := range all {
-		if i == longest {
-			continue
-		}
-		at, parted, err := part(&all[longest], &all[i])
-		if err != nil {
-			return 0, err
-		}
-		note := fmt.Sprintf("%s agrees with %s up to its end, offset %d", all[i].name, all[longest].name, ends[i].end)
-		switch {
-		case parted != nil && at.Base == 0:
-			return 0, fmt.Errorf("%s and %s differ from their first record on: they are logs of two clusters. Name the directories of one", all[longest].name, all[i].name)
-		case parted == nil && (ends[i].end == 0 || ends[i].end <= all[longest].segments[0].base):
-			note = fmt.Sprintf("%s has nothing that %s has, and is not compared", all[i].name, all[longest].name)
-		case parted != nil:
-			note = fmt.Sprintf("%s parts from %s at offset %d: what it has from there on, in epoch %d, was never committed", all[i].name, all[longest].name, at.Base, parted.Epoch)
-			if parted.Epoch >= at.Epoch {
-				r.Broken = map[string]int{"LogMatching": 1}
-				r.Violations = append(r.Violations, Violation{Rule: "LogMatching", place: place{at.Base, at.Base, at.Epoch, at.Time},
-					Says: fmt.Sprintf("%s and %s have different batches of epoch %d there", all[longest].name, all[i].name, at.Epoch)})
-			}
-		}
-		r.Notes = append(r.Notes, note)
-	}
-	return longest, nil
-}
-
-// part reads two copies side by side, and gives the first batches at one offset that differ.
-func part(a, b *replica) (inA, inB *records.Batch, err error) {
-	next, stop := iter.Pull2(b.batches())
-	defer stop()
-	other, failed, ok := next()
-	for batch, err := range a.batches() {
-		if err != nil {
-			return nil, nil, err
-		}
-		for ok && failed == nil && other.Base < batch.Base {
-			other, failed, ok = next()
-		}
-		if failed != nil {
-			return nil, nil, failed
-		}
-		if !ok {
-			return nil, nil, nil
-		}
-		if other.Base == batch.Base && (other.Checksum != batch.Checksum || other.Epoch != batch.Epoch) {
-			return batch, other, nil
-		}
-	}
-	return nil, nil, nil
-}
-
-// batches are those of all segments.
-func (l *replica) batches() iter.Seq2[*records.Batch, error] {
-	return func(yield func(*records.Batch, error) bool) {
-		for i := range l.segments {
-			stopped := false
-			_, err := l.segments[i].each(func(b *records.Batch) error {
-				if !yield(b, nil) {
-					stopped = true
-					return errStop
-				}
-				return nil
-			})
-			if stopped || err != nil && !yield(nil, err) {
-				return
-			}
-		}
-	}
 }

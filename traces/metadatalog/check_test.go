@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/kafka/records"
 )
 
@@ -117,7 +118,7 @@ func TestKafkaSnapshots(t *testing.T) {
 		part := t.TempDir()
 		require.NoError(t, os.CopyFS(part, os.DirFS(dir)))
 		whole := file{name: filepath.Join(part, segment+".zst")}
-		f, err := open(whole.name)
+		f, err := bundle.NewReader(whole.name)
 		require.NoError(t, err)
 		log, err := io.ReadAll(f)
 		require.NoError(t, err)
@@ -263,7 +264,7 @@ func TestSnapshots(t *testing.T) {
 	write(t, dir, "00000000000000000008.log", whole.bytes[cut:])
 	r, err := Check(dir)
 	require.NoError(t, err)
-	assert.Contains(t, strings.Join(r.Notes, ""), "there is no snapshot to go on from")
+	assert.Contains(t, strings.Join(r.Unchecked, ""), "there is no snapshot to go on from")
 	write(t, dir, "00000000000000000008-0000000001.checkpoint", state(1, 2, 3))
 	write(t, dir, "00000000000000000010-0000000001.checkpoint", state(2, 3))
 	r, err = Check(dir)
@@ -279,7 +280,7 @@ func TestSnapshots(t *testing.T) {
 	assert.Contains(t, r.Violations[0].Says, "leader 3, leader epoch 1, ISR [2 3]; the log gives partition epoch 1, leader 2")
 }
 
-// TestCopies: a copy may end earlier, and may have what was never committed.
+// TestCopies: a copy may end earlier, and may have records that a later leader replaced.
 func TestCopies(t *testing.T) {
 	dir := t.TempDir()
 	at := func(id, sub string, m *made) { write(t, filepath.Join(dir, id, sub), segment, m.bytes) }
@@ -297,7 +298,10 @@ func TestCopies(t *testing.T) {
 	assert.EqualValues(t, 10, r.To)
 	notes := strings.Join(r.Notes, "\n")
 	assert.Contains(t, notes, "up to its end, offset 8")
-	assert.Contains(t, notes, "at offset 8: what it has from there on, in epoch 1, was never committed")
+	require.Len(t, r.Divergences, 1)
+	assert.Contains(t, r.Divergences[0].Text, "records of epoch 1 at offsets 8 to 8")
+	assert.Contains(t, r.Divergences[0].Text, "cannot tell whether they were committed")
+	assert.True(t, r.Accepted())
 
 	parted = three()
 	parted.epoch = 2
@@ -336,7 +340,7 @@ func TestFiles(t *testing.T) {
 	m.op(&records.NoOpRecord{})
 	r, err := Check(write(t, dir, "copy of the log", m.bytes[:len(m.bytes)-3]))
 	require.NoError(t, err)
-	assert.Contains(t, strings.Join(r.Notes, ""), "what a process was writing when it ended")
+	assert.Contains(t, strings.Join(r.Notes, ""), "the last write was incomplete")
 	assert.EqualValues(t, 8, r.To)
 
 	unknown := records.AppendBatch(nil, records.Batch{Base: 9, Epoch: 1}, []byte{1, 77, 0}, []byte{1, 77, 0})

@@ -8,13 +8,14 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-// cluster is what the metadata says, as far as it concerns who leads.
+// cluster is the part of the metadata that concerns leadership and registrations.
 type cluster struct {
-	brokers  map[int32]*broker
-	topics   map[records.UUID]*topic
-	byName   map[string]*topic
-	minISR   map[string]int // of a topic; "": what holds for all
-	features map[string]int16
+	controllers map[int32]Registration
+	brokers     map[int32]*broker
+	topics      map[records.UUID]*topic
+	byName      map[string]*topic
+	minISR      map[string]int // by topic; "" is the cluster's default
+	features    map[string]int16
 	// placements are shared by the partitions that have them.
 	placements map[string]*placement
 	partitions int
@@ -22,6 +23,7 @@ type cluster struct {
 	leaderless map[*partition]since
 }
 
+// since is where a partition lost its leader. Within a snapshot, the time is unknown and 0.
 type since struct{ offset, time int64 }
 
 type broker struct {
@@ -31,7 +33,9 @@ type broker struct {
 	registered            bool
 	fenced, stopping      bool
 	dirs                  []records.UUID // online
-	leads, inISR          int            // partitions
+	allDirs               []records.UUID // ever registered
+	registration          Registration
+	leads, inISR          int // partitions
 	registrations, fences int
 	lastFenced            int64
 }
@@ -53,15 +57,16 @@ type topic struct {
 type partition struct {
 	topic *topic
 	index int32
-	// wrong are the faults that it has, and that were told.
+	// wrong are its faults that were reported.
 	wrong   leadership.Fault
 	unclean bool // it had an unclean election
+	foreign bool // it was assigned to a ForeignDirectory
 	on      *placement
 	leadership.Partition
 }
 
-// placement numbers the brokers that a partition speaks of: its replicas in their order, and behind
-// them others.
+// placement numbers the brokers that a partition refers to: its replicas in order, then
+// any others.
 type placement struct {
 	brokers []*broker
 	dirs    []records.UUID // of the replicas
@@ -72,7 +77,7 @@ const maxPlacement = 32
 
 func newCluster() *cluster {
 	return &cluster{
-		brokers: map[int32]*broker{}, topics: map[records.UUID]*topic{}, byName: map[string]*topic{}, minISR: map[string]int{},
+		controllers: map[int32]Registration{}, brokers: map[int32]*broker{}, topics: map[records.UUID]*topic{}, byName: map[string]*topic{}, minISR: map[string]int{},
 		features: map[string]int16{}, placements: map[string]*placement{}, leaderless: map[*partition]since{},
 	}
 }
@@ -86,7 +91,7 @@ func (c *cluster) broker(id int32) *broker {
 	return b
 }
 
-// place is the placement of these brokers; nil: there are too many.
+// place returns the placement of these brokers, or nil if there are too many.
 func (c *cluster) place(replicas []int32, dirs []records.UUID, others ...int32) *placement {
 	ids := slices.Clone(replicas)
 	for _, id := range others {
@@ -115,7 +120,7 @@ func (c *cluster) place(replicas []int32, dirs []records.UUID, others ...int32) 
 	return p
 }
 
-// at is the number of a broker, None if it is none of them.
+// at returns the number of a broker, or None.
 func (p *placement) at(id int32) int8 {
 	for i, b := range p.brokers {
 		if b.id == id {
@@ -132,7 +137,7 @@ func (p *placement) set(ids []int32) (s leadership.Set) {
 	return s
 }
 
-// ids are those of a set, in order.
+// ids returns the broker ids of a set, in order.
 func (p *placement) ids(s leadership.Set) (list []int32) {
 	for i, b := range p.brokers {
 		if s.Has(int8(i)) {
@@ -142,7 +147,7 @@ func (p *placement) ids(s leadership.Set) (list []int32) {
 	return list
 }
 
-// id is that of a broker, -1 for None.
+// id returns the id of a broker, or -1 for None.
 func (p *placement) id(b int8) int32 {
 	if b == leadership.None {
 		return -1
@@ -150,7 +155,7 @@ func (p *placement) id(b int8) int32 {
 	return p.brokers[b].id
 }
 
-// states are who has a session, and who of those may lead: not in controlled shutdown, and with
+// states returns the brokers with a session, and those of them that may lead: not in controlled shutdown, and with
 // a directory that works.
 func (p *placement) states() (unfenced, active leadership.Set) {
 	unfenced, active = p.joining()
@@ -162,7 +167,7 @@ func (p *placement) states() (unfenced, active leadership.Set) {
 	return unfenced, active
 }
 
-// joining are who has a session, and who of those may join an ISR, whatever its directory.
+// joining returns the brokers with a session, and those of them that may join an ISR.
 func (p *placement) joining() (unfenced, active leadership.Set) {
 	for i, b := range p.brokers {
 		if b.unfenced() {
@@ -175,7 +180,7 @@ func (p *placement) joining() (unfenced, active leadership.Set) {
 	return unfenced, active
 }
 
-// online says whether a broker serves a directory (DirectoryId.isOnline).
+// online reports whether a broker serves a directory (DirectoryId.isOnline).
 func (b *broker) online(d records.UUID) bool {
 	const migrating, unassigned, lost = 0, 1, 2 // reserved ids
 	if binary.BigEndian.Uint64(d[:8]) == 0 {
@@ -213,7 +218,7 @@ func (p *partition) move(to *placement) {
 	p.Leader, p.Last, p.on = number(p.Leader), number(p.Last), to
 }
 
-// count adds what a partition says of its brokers, or with -1 takes it away.
+// count adds the partition to its brokers' counters, or with -1 removes it.
 func (p *partition) count(by int) {
 	if p.Leader != leadership.None {
 		p.on.brokers[p.Leader].leads += by
@@ -226,7 +231,7 @@ func (p *partition) count(by int) {
 // minISROf is min.insync.replicas of a topic, which is no more than partition 0 has replicas. There may be
 // several: an operation sees that partition as it was before, and one batch may have several operations.
 // A default of the controller is not in the log; then all or nothing is enough.
-func (j *judge) minISROf(t *topic) (all []int) {
+func (j *validator) minISROf(t *topic) (all []int) {
 	n, known := j.minISR[t.name]
 	if !known {
 		n, known = j.minISR[""]

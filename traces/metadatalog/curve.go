@@ -1,6 +1,6 @@
 package metadatalog
 
-// curve is a number over time, in as many parts as fit a picture: of each part the highest.
+// curve is a number over time, reduced to as many intervals as fit a picture. Each keeps its maximum.
 type curve struct {
 	from, width int64 // milliseconds
 	parts       []int
@@ -10,7 +10,7 @@ type curve struct {
 // maxParts is even: when they are full, two become one.
 const maxParts = 600
 
-// at says that the number is n from a time on.
+// at records that the number is n from a time on.
 func (c *curve) at(time int64, n int) {
 	if c.parts == nil {
 		c.from, c.width, c.parts = time, 1, []int{c.now}

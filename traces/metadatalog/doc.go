@@ -1,8 +1,9 @@
-// Package metadatalog judges the metadata log of a cluster of Apache Kafka: who led its partitions, and
-// whether its controllers kept the rules of package spec/leadership.
+// Package metadatalog checks the metadata log of an Apache Kafka cluster: whether its files are
+// intact, whether its copies agree, who led its partitions, and whether its controllers followed
+// the rules of package spec/leadership.
 //
-// Read [Check] first, then judge.go, which replays records. explain.go finds for each change of a
-// partition an event that the specification answers with the same change. What is told is in
-// report.go; text.go and html.go print it. A log is read in one pass, and in a second one for the
-// stories of the partitions that are accused.
+// Start at [Check]. find.go groups files into copies, read.go reads their batches and detects damage,
+// scan.go summarizes each copy, and compare.go compares the copies. validate.go then replays the best
+// copy, and explain.go finds for each partition change an event for which the specification gives the
+// same change. report.go defines the result; text.go and html.go print it.
 package metadatalog

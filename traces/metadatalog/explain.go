@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-// cause is why a controller changes a partition. The log does not say it; but the specification
-// says what each would come to.
+// cause is why a controller changes a partition. The log does not record it, but the specification
+// gives the result of each cause.
 type cause uint8
 
 const (
@@ -21,13 +21,14 @@ const (
 	unclean
 	reassigned
 	cancelled
+	assigned // AssignReplicasToDirs
 )
 
-// reason is a cause, and whom it is about.
+// reason is a cause and the broker that it concerns.
 type reason struct {
 	cause  cause
 	broker int8
-	// want is what the nearest cause would come to, of a change that has none.
+	// want is the result of the closest cause, for a change that has none.
 	want leadership.Partition
 	is   leadership.Partition
 }
@@ -35,8 +36,8 @@ type reason struct {
 // version36 is metadata.version 3.6.
 const version36 = 12
 
-// explain finds a cause from which the specification makes the same of the partition.
-func (j *judge) explain(p *partition, old *leadership.Partition, r *records.PartitionChangeRecord) reason {
+// explain finds a cause for which the specification gives the same partition.
+func (j *validator) explain(p *partition, old *leadership.Partition, r *records.PartitionChangeRecord) reason {
 	is, moves := &p.Partition, r.Replicas != nil || r.AddingReplicas != nil || r.RemovingReplicas != nil
 	_, active := p.on.states()
 	_, joining := p.on.joining()
@@ -81,7 +82,7 @@ func (j *judge) explain(p *partition, old *leadership.Partition, r *records.Part
 		if asked && try(leaderAsks, old.Leader, ask) {
 			return first
 		}
-		if ends && asked { // who is removed may leave the ISR in the same request
+		if ends && asked { // a removed replica may leave the ISR in the same request
 			ask.ISR = is.ISR
 			if ask.ISR.Has(old.Leader) && try(leaderAsks, old.Leader, ask) {
 				return first
@@ -90,7 +91,7 @@ func (j *judge) explain(p *partition, old *leadership.Partition, r *records.Part
 	}
 	to := base
 	if moves {
-		// Whoever asked named some replicas, which may not be those that came of it.
+		// The request named some replicas, which may differ from the result.
 		for _, named := range []leadership.Set{is.Replicas &^ is.Removing, is.Replicas, is.Replicas | old.Replicas} {
 			for _, rules := range j.rules {
 				if try(reassigned, leadership.None, rules.Reassign(old, base, named)) {
@@ -148,14 +149,14 @@ func (j *judge) explain(p *partition, old *leadership.Partition, r *records.Part
 	return first
 }
 
-// same compares what a change decides. Who led last is noted otherwise by some versions.
+// same compares what a change decides. Releases differ in how they record the last leader.
 func same(a, b *leadership.Partition) bool {
 	x := *a
 	x.Last, x.Epoch = b.Last, b.Epoch
 	return x == *b
 }
 
-// text says it, in the words of an operator.
+// text describes the cause for an operator.
 func (r *reason) text(on *placement) string {
 	id := on.id(r.broker)
 	switch r.cause {
@@ -166,7 +167,7 @@ func (r *reason) text(on *placement) string {
 	case cameBack:
 		return fmt.Sprintf("broker %d has stopped uncleanly", id)
 	case joins:
-		return "a broker is there again"
+		return "a broker has returned"
 	case preferred:
 		return "the preferred replica is to lead"
 	case unclean:
@@ -175,6 +176,8 @@ func (r *reason) text(on *placement) string {
 		return "a reassignment"
 	case cancelled:
 		return "a reassignment is cancelled"
+	case assigned:
+		return "a replica is assigned to another directory"
 	}
 	if r.want == r.is {
 		return "no event makes a controller write this: it changes nothing"
@@ -182,15 +185,15 @@ func (r *reason) text(on *placement) string {
 	return "no event makes a controller write this: " + differences(on, &r.want, &r.is)
 }
 
-// short is the text without what is wrong.
+// short is like text, without the differences.
 func (r *reason) short(on *placement) string {
 	if r.cause == unexplained {
-		return "by no event that there is"
+		return "unexplained"
 	}
 	return r.text(on)
 }
 
-// differences says in what two partitions differ, as "leader 2 in place of 1".
+// differences lists the fields in which two partitions differ.
 func differences(on *placement, want, is *leadership.Partition) (text string) {
 	add := func(name string, w, i any) {
 		if fmt.Sprint(w) != fmt.Sprint(i) {
@@ -211,22 +214,22 @@ func differences(on *placement, want, is *leadership.Partition) (text string) {
 	return text
 }
 
-// says is a fault of a partition in words.
-func (j *judge) says(p *partition, f leadership.Fault) string {
+// describe returns the text of a fault.
+func (j *validator) describe(p *partition, f leadership.Fault) string {
 	on := p.on
 	unfenced, active := on.states()
 	switch f {
 	case leadership.LeaderOutside:
 		return fmt.Sprintf("leader %d is not in the ISR %v", on.id(p.Leader), on.ids(p.ISR))
 	case leadership.LeaderFenced:
-		return fmt.Sprintf("leader %d is fenced: if it is dead, nobody will notice", on.id(p.Leader))
+		return fmt.Sprintf("leader %d is fenced: its failure would go unnoticed", on.id(p.Leader))
 	case leadership.ISRFenced:
 		return fmt.Sprintf("fenced replicas %v are in the ISR %v", on.ids(p.ISR&^unfenced), on.ids(p.ISR))
 	case leadership.NoLeader:
 		return fmt.Sprintf("it has no leader, and %v may lead (ISR %v, ELR %v, last leader %d)", on.ids(p.CouldLead()&active), on.ids(p.ISR), on.ids(p.ELR), on.id(p.Last))
 	}
 	if f == leadership.Endless {
-		return fmt.Sprintf("a reassignment goes on that nothing can end: adding %v, removing %v, ISR %v", on.ids(p.Adding), on.ids(p.Removing), on.ids(p.ISR))
+		return fmt.Sprintf("a reassignment can never end: adding %v, removing %v, ISR %v", on.ids(p.Adding), on.ids(p.Removing), on.ids(p.ISR))
 	}
-	return fmt.Sprintf("ISR %v and ELR %v are not apart, or not among the replicas %v", on.ids(p.ISR), on.ids(p.ELR), on.ids(p.Replicas))
+	return fmt.Sprintf("ISR %v and ELR %v overlap, or are not among the replicas %v", on.ids(p.ISR), on.ids(p.ELR), on.ids(p.Replicas))
 }

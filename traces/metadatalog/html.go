@@ -90,7 +90,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		return err
 	}
 	return page.Execute(w, map[string]any{
-		"Title": strings.Join(r.Files, ", "), "Accepted": r.Accepted(), "Labels": labels, "Spans": spans, "Marks": marks, "Text": text.String(),
+		"Title": strings.Join(r.Files, ", "), "Accepted": r.Accepted(), "Rejected": r.Rejected(), "Labels": labels, "Spans": spans, "Marks": marks, "Text": text.String(),
 		"Width": pictureLeft + pictureWidth + 20, "Height": top + curveHeight + 40, "Top": top, "Bottom": top + curveHeight, "Left": pictureLeft, "Right": pictureLeft + pictureWidth,
 		"Area": fmt.Sprintf("%.1f,%.1f %s%d,%.1f", x(r.without.from), top+curveHeight, area.String(), pictureLeft+pictureWidth, top+curveHeight), "Most": most,
 		"Began": day(r.Began), "Ended": day(r.Ended),

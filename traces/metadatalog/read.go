@@ -1,192 +1,200 @@
 package metadatalog
 
 import (
-	"cmp"
-	"compress/gzip"
+	"bufio"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"regexp"
-	"slices"
-	"strconv"
+	"iter"
 	"strings"
 
-	"github.com/klauspost/compress/zstd"
-
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// LogDir is the directory of the metadata log, below log.dirs or metadata.log.dir.
-const LogDir = "__cluster_metadata-0"
+// maxDamage is the number of damaged places after which the rest of a file is skipped.
+const maxDamage = 5
 
-// file is a segment or a snapshot.
-type file struct {
-	name     string
-	base     int64 // of a snapshot: the offset that it ends at
-	epoch    int32 // of a snapshot
-	snapshot bool
+// batches yields the intact batches of a file, and an error for each place that is not intact. It
+// continues at the next intact batch. Only an error with none after it wraps records.ErrTorn.
+func (f *file) batches() iter.Seq2[*records.Batch, error] {
+	return func(yield func(*records.Batch, error) bool) {
+		var problem error
+		for at, n := int64(0), 0; ; n++ {
+			in, err := bundle.NewReader(f.path)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			defer in.Close()
+			source := in.Reader
+			if problem != nil {
+				source = bufio.NewReaderSize(in, maxResumedBatch)
+				next, found := seekBatch(source, at+1)
+				if found && errors.Is(problem, records.ErrTorn) {
+					problem = fmt.Errorf("byte %d: not a batch, although another follows at byte %d", at, next)
+				}
+				if !yield(nil, problem) || !found || n == maxDamage {
+					return
+				}
+				at = next
+			}
+			r := records.NewReader(source)
+			for r.Position, problem = at, nil; problem == nil; at = r.Position {
+				var b *records.Batch
+				if b, problem = r.Next(); problem == io.EOF || problem == nil && !yield(b, nil) {
+					return
+				}
+			}
+		}
+	}
 }
 
-var (
-	segmentName = regexp.MustCompile(`^(\d{20})\.log(\.zst|\.gz)?$`)
-	// topicPartition is the directory of a partition of a topic, whose files have the same names.
-	topicPartition = regexp.MustCompile(`-\d+$`)
-	snapshotName   = regexp.MustCompile(`^(\d{20})-(\d{10})\.checkpoint(\.zst|\.gz)?$`)
+// maxResumedBatch bounds the first batch after damage. Kafka writes at most 8 MiB.
+const maxResumedBatch = 9 << 20
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// seekBatch advances r to the first batch with a valid checksum at or after byte from.
+func seekBatch(r *bufio.Reader, from int64) (at int64, found bool) {
+	if _, err := io.CopyN(io.Discard, r, from); err != nil {
+		return 0, false
+	}
+	const header, maxTries = 61, 100
+	be := binary.BigEndian
+	for at, tries := from, 0; tries < maxTries; at++ {
+		h, err := r.Peek(header)
+		if err != nil {
+			break
+		}
+		if size := int(int32(be.Uint32(h[8:]))); h[16] == 2 && size >= header-12 && size < maxResumedBatch-12 && be.Uint32(h[23:])+1 == be.Uint32(h[57:]) {
+			if b, err := r.Peek(size + 12); err == nil && crc32.Checksum(b[21:], castagnoli) == be.Uint32(b[17:]) {
+				return at, true
+			}
+			tries++
+		}
+		r.Discard(1) // cannot fail after Peek
+	}
+	return 0, false
+}
+
+// batches yields the intact batches of the segments in order, from the segment that has offset from.
+// It calls problem for everything else; only the end of the last segment is reported as torn.
+//
+// A batch's checksum covers neither its offset nor its epoch, so these are checked against the batch
+// before: offsets are consecutive, and a new epoch is higher and begins with a control batch.
+func (l *replica) batches(from int64, problem func(f *file, offset int64, err error)) iter.Seq2[*file, *records.Batch] {
+	return func(yield func(*file, *records.Batch) bool) {
+		next, epoch := int64(-1), int32(-1)
+		var refused records.Batch // the last one; it was right after all if the next one follows it
+		exact := true             // nothing was skipped since the last batch
+		strict := len(l.others) > 0
+		for i := range l.segments {
+			s, last := &l.segments[i], i+1 == len(l.segments)
+			if !last && l.segments[i+1].base <= from {
+				continue
+			}
+			if exact && next >= 0 && s.base > next && l.snapshotAfter(s.base) == nil {
+				problem(s, next, fmt.Errorf("offsets %d to %d, before this segment, are missing", next, s.base-1))
+			}
+			if s.base >= next {
+				next, exact = s.base, true
+			}
+			for b, err := range s.batches() {
+				switch {
+				case errors.Is(err, records.ErrTorn) && !last:
+					if next >= l.segments[i+1].base { // padding
+						continue
+					}
+					err = fmt.Errorf("%v, although another segment follows", err)
+				case err != nil:
+				case b.Base >= next && refused.Count > 0 && b.Base == refused.End() && b.Epoch == refused.Epoch:
+				case b.Base < next || exact && next >= 0 && b.Base > next:
+					err = fmt.Errorf("the batch at offset %d claims offset %d", next, b.Base)
+				case strict && exact && epoch >= 0 && (b.Epoch < epoch || b.Epoch > epoch && !b.Control && b.Base != s.base):
+					err = fmt.Errorf("offset %d: the batch claims epoch %d within epoch %d", b.Base, b.Epoch, epoch)
+				}
+				if err != nil {
+					problem(s, max(next, 0), err)
+					if exact = false; b != nil {
+						refused = *b
+					}
+					continue
+				}
+				next, epoch, exact, strict = b.End(), b.Epoch, true, strict || b.Control
+				if !yield(s, b) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func ignoreProblem(*file, int64, error) {}
+
+// snapshotAfter returns the first snapshot that ends at or after offset, or nil.
+func (l *replica) snapshotAfter(offset int64) *file {
+	for i := range l.snapshots {
+		if l.snapshots[i].base >= offset {
+			return &l.snapshots[i]
+		}
+	}
+	return nil
+}
+
+// startsWithMetadata reports whether the copy begins like a metadata log and unlike a topic's.
+func (l *replica) startsWithMetadata() (is bool) {
+	for _, b := range l.batches(0, ignoreProblem) {
+		b.Records(func(e *records.Entry) bool { // a malformed batch is no metadata
+			_, _, err := records.Decode(e.Value)
+			_, elected := e.Elected()
+			is = b.Control && elected || !b.Control && e.Key == nil && err == nil
+			return false
+		})
+		return is
+	}
+	return len(l.snapshots) > 0
+}
+
+// Types of control records.
+const (
+	leaderChange   = 2
+	snapshotHeader = 3
+	snapshotFooter = 4
+	votersRecord   = 6
 )
 
-// replica is one copy of the log.
-type replica struct {
-	name                string
-	segments, snapshots []file
+func controlType(e *records.Entry) int {
+	if len(e.Key) < 4 {
+		return -1
+	}
+	return int(binary.BigEndian.Uint16(e.Key[2:]))
 }
 
-// find lists the copies of the log: a directory is that of the log or one above it, and files of one
-// directory are one copy.
-func find(args []string) (all []replica, err error) {
-	var files []string
-	for _, arg := range args {
-		info, err := os.Stat(arg)
+// verifySnapshot returns an error unless the file is a complete snapshot. A node renames a snapshot
+// into place after writing it, so an incomplete one is damage.
+func (f *file) verifySnapshot() error {
+	empty, open := true, false
+	for b, err := range f.batches() {
 		if err != nil {
-			return nil, err
+			return errors.New(strings.Replace(err.Error(), records.ErrTorn.Error(), "the snapshot is incomplete", 1))
 		}
-		if !info.IsDir() {
-			files = append(files, arg)
-			continue
-		}
-		var named, others []replica                                                                                // copies may have been given other names
-		err = filepath.WalkDir(arg+string(filepath.Separator), func(path string, d fs.DirEntry, err error) error { // it may be a link
-			if err != nil || !d.IsDir() {
+		if empty = false; b.Control {
+			if err := b.Records(func(e *records.Entry) bool {
+				open = controlType(e) == snapshotHeader || open && controlType(e) != snapshotFooter
+				return true
+			}); err != nil {
 				return err
 			}
-			path = filepath.Clean(path)
-			names, err := filepath.Glob(filepath.Join(escape(path), "0*"))
-			if err != nil {
-				return err
-			}
-			switch r := replicaOf(path, names); {
-			case len(r.segments)+len(r.snapshots) == 0:
-			case path == filepath.Clean(arg) || filepath.Base(path) == LogDir:
-				named = append(named, r)
-			case !topicPartition.MatchString(path):
-				others = append(others, r)
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		if len(named) == 0 {
-			named = others
-		}
-		all = append(all, named...)
-		if len(named) == 0 {
-			return nil, fmt.Errorf("%s: no metadata log. It is in the directory %s below log.dirs (or metadata.log.dir) of a controller or broker, in files as 00000000000000000000.log", arg, LogDir)
 		}
 	}
-	if len(files) > 0 {
-		byDir := map[string][]string{}
-		var dirs []string
-		for _, f := range files {
-			dir := filepath.Dir(f)
-			if byDir[dir] == nil {
-				dirs = append(dirs, dir)
-			}
-			byDir[dir] = append(byDir[dir], f)
-		}
-		for _, dir := range dirs {
-			r := replicaOf(dir, byDir[dir])
-			if n := len(r.segments) + len(r.snapshots); n < len(byDir[dir]) {
-				if len(byDir[dir]) > 1 {
-					return nil, fmt.Errorf("%s: %d of %d files are named as those of a log are, as 00000000000000000000.log and 00000000000000000042-0000000003.checkpoint", dir, n, len(byDir[dir]))
-				}
-				r = replica{name: files[0], segments: []file{{name: byDir[dir][0]}}} // renamed, and alone
-			}
-			all = append(all, r)
-		}
+	switch {
+	case empty:
+		return errors.New("the snapshot is empty")
+	case open:
+		return errors.New("the snapshot is incomplete: it has no footer")
 	}
-	return all, nil
-}
-
-// escape has a path stand for itself in a pattern.
-func escape(path string) string {
-	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
-}
-
-func replicaOf(dir string, names []string) replica {
-	r := replica{name: dir}
-	for _, name := range names {
-		base := filepath.Base(name)
-		if m := segmentName.FindStringSubmatch(base); m != nil {
-			n, _ := strconv.ParseInt(m[1], 10, 64)
-			r.segments = append(r.segments, file{name: name, base: n})
-		} else if m := snapshotName.FindStringSubmatch(base); m != nil {
-			n, _ := strconv.ParseInt(m[1], 10, 64)
-			e, _ := strconv.ParseInt(m[2], 10, 32)
-			r.snapshots = append(r.snapshots, file{name: name, base: n, epoch: int32(e), snapshot: true})
-		}
-	}
-	order := func(a, b file) int { return cmp.Or(cmp.Compare(a.base, b.base), cmp.Compare(a.epoch, b.epoch)) }
-	slices.SortFunc(r.segments, order)
-	slices.SortFunc(r.snapshots, order)
-	return r
-}
-
-// open opens a file, which may be compressed with zstd or gzip, under any name.
-func open(name string) (io.ReadCloser, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	var z io.Reader
-	var head [4]byte     // of a batch: the upper half of an offset
-	f.ReadAt(head[:], 0) // what is wrong shows when it is read
-	switch ext := filepath.Ext(name); {
-	case ext == ".zst", string(head[:]) == "\x28\xb5\x2f\xfd":
-		z, err = zstd.NewReader(f, zstd.WithDecoderConcurrency(1))
-	case ext == ".gz", string(head[:2]) == "\x1f\x8b":
-		z, err = gzip.NewReader(f)
-	default:
-		return f, nil
-	}
-	if err != nil {
-		f.Close()
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	return struct {
-		io.Reader
-		io.Closer
-	}{z, f}, nil
-}
-
-// errStop ends a file early.
-var errStop = errors.New("stop")
-
-// each calls f with the batches of a file. torn says that it ends inside of one.
-func (x *file) each(f func(b *records.Batch) error) (torn error, err error) {
-	r, err := open(x.name)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-	batches := records.NewReader(r)
-	for {
-		b, err := batches.Next()
-		switch {
-		case err == io.EOF:
-			return nil, nil
-		case errors.Is(err, records.ErrTorn):
-			return fmt.Errorf("%s: %w", x.name, err), nil
-		case err == nil:
-			err = f(b)
-		}
-		if err == errStop {
-			return nil, nil
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", x.name, err)
-		}
-	}
+	return nil
 }

@@ -10,12 +10,21 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-// Report is what a metadata log says of its cluster, and what is wrong in it.
+// Report is the result of checking a metadata log.
 type Report struct {
-	// Files that were read, in order, and what became of those that were not.
+	// Files are the files that were replayed, in order. Notes describe the other copies.
 	Files []string `json:"files"`
 	Notes []string `json:"notes,omitempty"`
-	// From and To are the offsets that were judged; Began and Ended the times.
+	// Copies are all copies of the log, and Checked is the name of the one that was replayed.
+	Copies      []Copy       `json:"copies,omitempty"`
+	Checked     string       `json:"checked,omitempty"`
+	Damage      []Damage     `json:"damage,omitempty"`
+	Divergences []Divergence `json:"divergences,omitempty"`
+	// Unread lists input that could not be read or compared, and Unchecked the parts of the log whose
+	// rules could not be checked.
+	Unread    []string `json:"unread,omitempty"`
+	Unchecked []string `json:"unchecked,omitempty"`
+	// From and To are the offsets that were replayed; Began and Ended are their times.
 	From    int64 `json:"from"`
 	To      int64 `json:"to"`
 	Began   int64 `json:"began"`
@@ -30,8 +39,10 @@ type Report struct {
 	// Elections counts those of partitions, by how the leader was found.
 	Elections Elections `json:"elections"`
 	// Unclean are the first unclean elections.
-	Unclean []Election `json:"uncleanElections,omitempty"`
-	Brokers []Broker   `json:"brokers,omitempty"`
+	Unclean            []Election         `json:"uncleanElections,omitempty"`
+	Brokers            []Broker           `json:"brokers,omitempty"`
+	Registrations      []Registration     `json:"registrations,omitempty"`
+	ForeignDirectories []ForeignDirectory `json:"foreignDirectories,omitempty"`
 	// Events are those of brokers, the last ones if there were many; Earlier is how many more.
 	Events  []Event `json:"events,omitempty"`
 	Earlier int     `json:"earlierEvents,omitempty"`
@@ -49,15 +60,14 @@ type Report struct {
 	// by rule.
 	Violations []Violation    `json:"violations,omitempty"`
 	Broken     map[string]int `json:"broken,omitempty"`
-	// Weaknesses are what Kafka's own rules do and should not: of these a log is not to blame.
+	// Weaknesses are violations that Kafka's own rules cause. They do not reject a log.
 	Weaknesses []Violation `json:"weaknesses,omitempty"`
 	Weak       int         `json:"weak,omitempty"`
-	// Unknown is what the reader does not know, and how often it came.
+	// Unknown counts the records and fields that this version does not know.
 	Unknown []Unknown `json:"unknown,omitempty"`
 
-	lastEpoch  int32
-	incomplete bool
-	without    curve // partitions without a leader
+	lastEpoch int32
+	without   curve // partitions without a leader
 }
 
 // Controller is a leader of the quorum.
@@ -75,7 +85,7 @@ type Elections struct {
 	Lost int `json:"lost"`
 }
 
-// Election is that of the leader of a partition.
+// Election is the election of a partition's leader.
 type Election struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
@@ -83,7 +93,7 @@ type Election struct {
 	place
 }
 
-// Broker is the life of one.
+// Broker summarizes the history of a broker.
 type Broker struct {
 	ID            int32 `json:"id"`
 	Registrations int   `json:"registrations"`
@@ -108,9 +118,12 @@ type Gap struct {
 	// To is 0 if it lasts to the end.
 	To     int64 `json:"toOffset,omitempty"`
 	Millis int64 `json:"millis"`
-	Began  int64 `json:"began"`
+	// Began is 0 if the gap began before a snapshot. Millis is then a lower bound.
+	Began int64 `json:"began"`
 	// WaitsFor are the brokers of which one must come back, of a partition that has no leader at the end.
 	WaitsFor []int32 `json:"waitsFor,omitempty"`
+	// Running reports whether one of them is unfenced already, so that the partition needs an election.
+	Running bool `json:"running,omitempty"`
 }
 
 // Violation is a rule that is broken.
@@ -123,7 +136,7 @@ type Violation struct {
 	Says      string `json:"says"`
 	// Known names a published bug that does this.
 	Known string `json:"known,omitempty"`
-	// Story is what led there.
+	// Story lists the events that led to it.
 	Story []string `json:"story,omitempty"`
 
 	topic records.UUID
@@ -136,9 +149,9 @@ type Unknown struct {
 	Times int    `json:"times"`
 }
 
-// How much a report tells at most.
+// Limits of the lists in a report.
 const (
-	maxTold   = 20
+	maxListed = 20
 	maxEvents = 200
 )
 
@@ -157,8 +170,7 @@ func (r *Report) elected(id int32, at place) {
 	}
 }
 
-// unknown notes what could not be read. What is no record at all is a violation of nobody's rule
-// but the format's.
+// unknown counts a record or field that could not be decoded.
 func (r *Report) unknown(err error, offset int64) {
 	what := err.Error()
 	for i := range r.Unknown {
@@ -172,9 +184,9 @@ func (r *Report) unknown(err error, offset int64) {
 	}
 }
 
-// led is a partition that has a leader again.
+// led records that a partition has a leader again.
 func (r *Report) led(p *partition, from since, at place) {
-	r.gap(Gap{Topic: p.topic.name, Partition: p.index, From: from.offset, To: at.Offset, Millis: at.Time - from.time, Began: from.time})
+	r.gap(Gap{Topic: p.topic.name, Partition: p.index, From: from.offset, To: at.Offset, Millis: at.Time - cmp.Or(from.time, r.Began), Began: from.time})
 }
 
 func (r *Report) gap(g Gap) {
@@ -182,21 +194,21 @@ func (r *Report) gap(g Gap) {
 	i, _ := slices.BinarySearchFunc(r.Leaderless, g, func(a, b Gap) int {
 		return cmp.Or(cmp.Compare(b.Millis, a.Millis), cmp.Compare(a.From, b.From), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
-	if i < maxTold {
+	if i < maxListed {
 		r.Leaderless = slices.Insert(r.Leaderless, i, g)
-		r.Leaderless = r.Leaderless[:min(len(r.Leaderless), maxTold)]
+		r.Leaderless = r.Leaderless[:min(len(r.Leaderless), maxListed)]
 	}
 }
 
 // noteElection counts a change of the leader.
-func (j *judge) noteElection(p *partition, old *leadership.Partition) {
+func (j *validator) noteElection(p *partition, old *leadership.Partition) {
 	switch e := &j.report.Elections; {
 	case p.Leader == old.Leader:
 	case p.Leader == leadership.None:
 		e.Lost++
 	case p.Recovering == 1 && !old.ISR.Has(p.Leader) && !old.ELR.Has(p.Leader):
 		p.unclean = true
-		if e.Unclean++; len(j.report.Unclean) < maxTold {
+		if e.Unclean++; len(j.report.Unclean) < maxListed {
 			j.report.Unclean = append(j.report.Unclean, Election{p.topic.name, p.index, p.on.id(p.Leader), j.now})
 		}
 	case !old.ISR.Has(p.Leader) && old.ELR.Has(p.Leader):
@@ -206,8 +218,8 @@ func (j *judge) noteElection(p *partition, old *leadership.Partition) {
 	}
 }
 
-// tell notes an event of a broker.
-func (j *judge) tell(b *broker, what string) {
+// event records an event of a broker.
+func (j *validator) event(b *broker, what string) {
 	if j.snapshot {
 		return
 	}
@@ -222,11 +234,14 @@ func (j *judge) tell(b *broker, what string) {
 	}
 }
 
-var errMigrates = errors.New("what was written while the cluster moved from ZooKeeper, and is by other rules")
+var errMigrates = errors.New("records written while the cluster moved from ZooKeeper, which follow other rules")
 
-// accuse tells of a broken rule.
-func (j *judge) accuse(p *partition, rule, format string, args ...any) {
+// violate reports a broken rule.
+func (j *validator) violate(p *partition, rule, format string, args ...any) {
 	r := j.report
+	if j.blind {
+		return
+	}
 	if j.migrates {
 		r.unknown(errMigrates, j.now.Offset)
 		return
@@ -238,20 +253,25 @@ func (j *judge) accuse(p *partition, rule, format string, args ...any) {
 	}
 	if v.Known == KafkaELR || v.Known == KafkaMoves {
 		r.Weak++
-		if len(r.Weaknesses) < maxTold {
-			v.Story = j.watch.story(p)
+		if len(r.Weaknesses) < maxListed {
+			v.Story = j.watch.history(p)
 			r.Weaknesses = append(r.Weaknesses, v)
 		}
 		return
 	}
+	r.count(rule)
+	repeated := v.Known == secondBroker && slices.ContainsFunc(r.Violations, func(w Violation) bool { return w.topic == v.topic && w.Partition == v.Partition })
+	if len(r.Violations) < maxListed && !repeated {
+		v.Story = j.watch.history(p)
+		r.Violations = append(r.Violations, v)
+	}
+}
+
+func (r *Report) count(rule string) {
 	if r.Broken == nil {
 		r.Broken = map[string]int{}
 	}
 	r.Broken[rule]++
-	if len(r.Violations) < maxTold {
-		v.Story = j.watch.story(p)
-		r.Violations = append(r.Violations, v)
-	}
 }
 
 // Published bugs that leave a trace of their own.
@@ -260,12 +280,16 @@ const (
 	KafkaMoves   = "Kafka 4.0 to 4.4 do when a reassignment is taken back: it never ends"
 	sessionsBoth = "KAFKA-13173 does: two brokers lost their sessions at once, and the second change undid the first"
 	fencedLast   = "KAFKA-19522 does: the last known leader was elected while it was fenced"
+	secondBroker = "happens when two processes use one broker id: the partition alternates between their directories, and no leader is elected"
 	fencedISR    = "KAFKA-13916 does: a fenced replica joined the ISR"
 )
 
-// known is a published bug that does what a partition shows.
-func (j *judge) known(p *partition, rule string) string {
+// known returns the known cause of a violation, or "".
+func (j *validator) known(p *partition, rule string) string {
 	unfenced, _ := p.on.states()
+	if p.foreign && (rule == "LedIfPossible" || rule == "Change") {
+		return secondBroker
+	}
 	switch rule {
 	case "ReplicasOnly", "LedIfPossible":
 		if p.ELR&^p.Replicas != 0 && p.ISR&^p.Replicas == 0 && p.ISR&p.ELR == 0 {
@@ -290,8 +314,8 @@ func (j *judge) known(p *partition, rule string) string {
 	return ""
 }
 
-// those are the partitions of which something is so, by topic.
-func (j *judge) those(is func(*partition) bool) map[string][]int32 {
+// partitionsWhere returns the partitions that satisfy a condition, by topic.
+func (j *validator) partitionsWhere(is func(*partition) bool) map[string][]int32 {
 	all := map[string][]int32{}
 	for _, t := range j.topics {
 		for _, p := range t.parts {
@@ -304,16 +328,20 @@ func (j *judge) those(is func(*partition) bool) map[string][]int32 {
 }
 
 // finish completes the report at the end of the log.
-func (j *judge) finish() {
+func (j *validator) finish() {
 	r := j.report
 	j.settle()
 	r.without.at(r.Ended, len(j.leaderless))
 	for p, from := range j.leaderless {
 		r.LeaderlessNow++
-		r.gap(Gap{Topic: p.topic.name, Partition: p.index, From: from.offset, Millis: r.Ended - from.time, Began: from.time, WaitsFor: p.on.ids(p.CouldLead())})
+		unfenced, _ := p.on.states()
+		r.gap(Gap{
+			Topic: p.topic.name, Partition: p.index, From: from.offset, Millis: r.Ended - cmp.Or(from.time, r.Began), Began: from.time,
+			WaitsFor: p.on.ids(p.CouldLead()), Running: p.CouldLead()&unfenced != 0,
+		})
 	}
-	r.MayHaveLost = j.those(func(p *partition) bool { return p.unclean })
-	r.Offline = j.those(func(p *partition) bool { return p.Leader == leadership.None })
+	r.MayHaveLost = j.partitionsWhere(func(p *partition) bool { return p.unclean })
+	r.Offline = j.partitionsWhere(func(p *partition) bool { return p.Leader == leadership.None })
 	r.Features, r.Topics, r.Partitions = j.features, len(j.topics), j.partitions
 	if n := len(r.Events) - maxEvents; n > 0 {
 		r.Earlier += n

@@ -3,17 +3,24 @@ package metadatalog
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/checker/report"
 )
 
-// clock is a time of day, and day the day with it.
-func clock(ms int64) string { return time.UnixMilli(ms).UTC().Format("15:04:05.000") }
-func day(ms int64) string   { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05") }
+// clock formats a time of day. Events inside a snapshot have none.
+func clock(ms int64) string {
+	if ms == 0 {
+		return "time unknown"
+	}
+	return time.UnixMilli(ms).UTC().Format("15:04:05.000")
+}
 
-// lasted is a time in words.
+func day(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05") }
+
+// lasted formats a duration.
 func lasted(ms int64) string {
 	return (time.Duration(ms) * time.Millisecond).Round(time.Millisecond).String()
 }
@@ -21,7 +28,7 @@ func lasted(ms int64) string {
 // maxLines is how long a list is in the text; the JSON has more.
 const maxLines = 8
 
-// WriteText says what a log tells: the life of the cluster first, then what is wrong.
+// WriteText writes the cluster's history, then the verdict.
 func (r *Report) WriteText(w io.Writer) error {
 	p := &printer{w: w}
 	p.line("%s", strings.Join(r.Files, "\n"))
@@ -31,8 +38,11 @@ func (r *Report) WriteText(w io.Writer) error {
 	if r.Records > 0 {
 		p.line("%d records, offsets %d to %d, from %s to %s UTC (%s)", r.Records, r.From, r.To-1, day(r.Began), day(r.Ended), lasted(r.Ended-r.Began))
 	}
-	if r.Records == 0 && r.Partitions == 0 {
-		p.line("the log is empty: nothing was written here, or the node never reached the others")
+	if r.Records == 0 && r.Partitions == 0 && len(r.Registrations) == 0 {
+		if r.Intact() {
+			p.line("the log is empty: nothing was written here, or the node never reached the others")
+		}
+		p.files(r)
 		return p.err
 	}
 	version := ""
@@ -53,6 +63,17 @@ func (r *Report) WriteText(w io.Writer) error {
 		p.row("id", "at the end", "leads", "registered", "fenced")
 		for _, b := range r.Brokers {
 			p.row(fmt.Sprint(b.ID), b.State, fmt.Sprint(b.Leads), times(b.Registrations), times(b.Fenced))
+		}
+		p.flush()
+	}
+	if len(r.Registrations) > 0 && r.Registrations[0].Max > 0 {
+		p.line("\nRegistered at the end, with the levels of metadata.version that each supports")
+		for _, n := range r.Registrations {
+			cells := []string{fmt.Sprintf("%s %d", n.Role, n.ID), n.State, fmt.Sprintf("%d to %d", n.Min, n.Max)}
+			if n.BlocksUpgrade {
+				cells = append(cells, "blocks an upgrade")
+			}
+			p.row(cells...)
 		}
 		p.flush()
 	}
@@ -78,23 +99,30 @@ func (r *Report) WriteText(w io.Writer) error {
 		for _, g := range r.Leaderless[:min(maxLines, len(r.Leaderless))] {
 			until := "to the end; it waits for broker " + strings.Trim(strings.ReplaceAll(fmt.Sprint(g.WaitsFor), " ", " or "), "[]")
 			if len(g.WaitsFor) == 0 {
-				until = "to the end; nobody is left who may lead, but by an unclean election"
+				until = "to the end; no replica may lead without an unclean election"
+			}
+			if g.Running {
+				until = "to the end, although a broker that may lead is unfenced: it needs a leader election"
 			}
 			if g.To != 0 {
 				until = fmt.Sprintf("to offset %d", g.To)
 			}
-			p.row(clock(g.Began), fmt.Sprintf("offset %d", g.From), fmt.Sprintf("%s-%d", g.Topic, g.Partition), lasted(g.Millis), until)
+			from, duration := fmt.Sprintf("offset %d", g.From), lasted(g.Millis)
+			if g.Began == 0 {
+				from, duration = "before "+from, "duration unknown"
+			}
+			p.row(clock(g.Began), from, fmt.Sprintf("%s-%d", g.Topic, g.Partition), duration, until)
 		}
 		p.flush()
 	}
 	if len(r.Unknown) > 0 {
-		p.line("\nNot known to this version, and not judged")
+		p.line("\nNot known to this version, and not checked")
 		for _, u := range r.Unknown {
 			p.line("  %s: %s, first at offset %d", u.What, times(u.Times), u.First)
 		}
 	}
 	if r.Weak > 0 {
-		p.line("\nWhat Kafka's own rules do, and should not: %s (docs/findings.md)", times(r.Weak))
+		p.line("\nKnown bugs in Kafka's own rules: %s (docs/findings.md)", times(r.Weak))
 		p.violations(r.Weaknesses[:min(3, len(r.Weaknesses))])
 		p.more(r.Weak, min(3, len(r.Weaknesses)))
 	}
@@ -102,20 +130,50 @@ func (r *Report) WriteText(w io.Writer) error {
 	for _, n := range r.Broken {
 		broken += n
 	}
-	if broken == 0 {
+	switch {
+	case broken > 0:
+		p.line("\nREJECTED: rules are broken %s", times(broken))
+		p.violations(r.Violations)
+		p.more(broken, len(r.Violations))
+	case r.Accepted() && len(r.Unchecked) == 0:
 		p.line("\naccepted: a controller that keeps the rules may write this log")
-		p.harm(r)
-		return p.err
+	default:
+		p.line("\nNo rule is broken in the records of %s that could be checked", r.Checked)
 	}
-	p.line("\nREJECTED: rules are broken %s", times(broken))
-	p.violations(r.Violations)
-	p.more(broken, len(r.Violations))
-	p.harm(r)
+	p.files(r)
+	p.warnings(r)
 	return p.err
 }
 
-// harm says what is left to care about, whether rules were kept or not.
-func (p *printer) harm(r *Report) {
+// files prints lost records, damage, and input that was not read.
+func (p *printer) files(r *Report) {
+	for _, d := range r.Divergences {
+		p.line("%s: %s", map[bool]string{true: "DATA LOSS", false: "WARNING"}[d.Lost], d.Text)
+	}
+	for i, d := range r.Damage {
+		p.line("DAMAGED: %s: %s", d.File, d.Problem)
+		if i+1 == len(r.Damage) || r.Damage[i+1].Remedy != d.Remedy {
+			p.line("  %s", d.Remedy)
+		}
+	}
+	for _, text := range r.Unread {
+		p.line("NOT READ: %s", text)
+	}
+	for _, text := range r.Unchecked {
+		p.line("NOT CHECKED: %s", text)
+	}
+}
+
+// warnings prints what needs attention even if no rule is broken.
+func (p *printer) warnings(r *Report) {
+	for _, f := range r.ForeignDirectories {
+		p.line("WARNING: %s. Stop that process, then elect leaders (kafka-leader-election.sh)", f.Text())
+	}
+	for _, n := range r.Registrations {
+		if n.BlocksUpgrade {
+			p.line("WARNING: %s %d is %s and holds metadata.version at %d or below. If it is gone for good, `kraftd recover -drop-%[1]s %[2]d` removes it", n.Role, n.ID, n.State, n.Max)
+		}
+	}
 	lost := 0
 	for _, list := range r.MayHaveLost {
 		lost += len(list)
@@ -128,8 +186,16 @@ func (p *printer) harm(r *Report) {
 	}
 }
 
-// Accepted says whether no rule is broken.
-func (r *Report) Accepted() bool { return len(r.Violations) == 0 }
+// Accepted reports whether all input is intact, no rule is broken and no committed record is lost.
+func (r *Report) Accepted() bool { return r.Intact() && !r.Rejected() }
+
+// Rejected reports whether a rule is broken or the copies prove a loss of data.
+func (r *Report) Rejected() bool {
+	return len(r.Violations) > 0 || slices.ContainsFunc(r.Divergences, func(d Divergence) bool { return d.Lost })
+}
+
+// Intact reports whether all input was read and no file is damaged.
+func (r *Report) Intact() bool { return len(r.Damage)+len(r.Unread) == 0 }
 
 func count(n int, what string) string {
 	if n == 1 {
@@ -173,15 +239,15 @@ func (p *printer) flush() {
 	}
 }
 
-func (p *printer) more(all, told int) {
-	if all > told {
-		p.line("  (and %d more)", all-told)
+func (p *printer) more(all, shown int) {
+	if all > shown {
+		p.line("  (and %d more)", all-shown)
 	}
 }
 
-// violations tells them, and what led there once for each partition.
+// violations prints violations, and each partition's history once.
 func (p *printer) violations(all []Violation) {
-	told := map[string]bool{}
+	shown := map[string]bool{}
 	for _, v := range all {
 		of := ""
 		if v.Topic != "" {
@@ -192,8 +258,8 @@ func (p *printer) violations(all []Violation) {
 		if v.Known != "" {
 			p.line("  this is what %s", v.Known)
 		}
-		if len(v.Story) > 0 && !told[of] {
-			told[of] = true
+		if len(v.Story) > 0 && !shown[of] {
+			shown[of] = true
 			p.line("  what led there:")
 			for _, s := range v.Story {
 				p.line("    %s", s)

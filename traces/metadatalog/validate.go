@@ -9,27 +9,30 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-// judge replays a log and holds each record against the specification.
-type judge struct {
+// validator replays a log and checks each record against the specification.
+type validator struct {
 	*cluster
 	report *Report
 	// rules are those of several versions of Kafka, and those of controllers without its faults.
 	rules []*leadership.Rules
-	now   place // of the record that is judged
-	// snapshot: the records say what is, and not what changes.
+	now   place // of the current record
+	// snapshot: the records describe a state, not changes.
 	snapshot bool
+	// blind: earlier records are missing, so no rule can be checked.
+	blind bool
 	// migrates: the records come from ZooKeeper, whose controllers had other rules.
 	migrates bool
-	// changes is the first offset of the partition changes right before this record: a broker that
-	// registers has the epoch of the first record that its registration wrote.
-	changes int64
-	// unled are partitions that may have a leader that they could have, until the batch ends.
+	// dataEnd is the offset after the last data record, and runStart its value before the partition
+	// changes that directly precede the current record, or -1. A broker's epoch is dataEnd as of the
+	// start of its registration: controllers do not count control records that were just written.
+	dataEnd, runStart int64
+	// unled are partitions that may lack a possible leader until the batch ends.
 	unled map[*partition]place
-	// transaction has the records since one began; nil: none is open.
+	// transaction has the records of the open transaction.
 	transaction []pending
 	open        bool
 	watch       *watch
-	limits      []int // of minISROf, used again
+	limits      []int // reused by minISROf
 }
 
 type pending struct {
@@ -37,7 +40,7 @@ type pending struct {
 	at     place
 }
 
-// place is where a record stands.
+// place is the position of a record.
 type place struct {
 	Offset int64 `json:"offset"`
 	Base   int64 `json:"batch"` // the offset that its batch begins at
@@ -45,24 +48,26 @@ type place struct {
 	Time   int64 `json:"time"`
 }
 
-func newJudge(r *Report, w *watch) *judge {
-	return &judge{cluster: newCluster(), report: r, rules: []*leadership.Rules{leadership.ReleasedRules(), leadership.EarlierRules(), leadership.CleanRules()}, unled: map[*partition]place{}, watch: w, changes: -1}
+func newValidator(r *Report, w *watch) *validator {
+	return &validator{cluster: newCluster(), report: r, rules: []*leadership.Rules{leadership.ReleasedRules(), leadership.EarlierRules(), leadership.CleanRules()}, unled: map[*partition]place{}, watch: w, runStart: -1}
 }
 
 // batch replays a batch.
-func (j *judge) batch(b *records.Batch) error {
+func (j *validator) batch(b *records.Batch) error {
 	r := j.report
 	if !j.snapshot {
 		if b.Epoch < r.lastEpoch {
 			j.now = place{b.Base, b.Base, b.Epoch, b.Time}
-			j.accuse(nil, "EpochGrows", "the batch is of leader epoch %d, after one of epoch %d", b.Epoch, r.lastEpoch)
+			j.violate(nil, "EpochGrows", "the batch is of leader epoch %d, after one of epoch %d", b.Epoch, r.lastEpoch)
 		}
 		r.lastEpoch = max(r.lastEpoch, b.Epoch)
 		r.seen(b)
 	}
 	var foreign error
 	err := b.Records(func(e *records.Entry) bool {
-		j.now = place{e.Offset, b.Base, b.Epoch, b.Time}
+		if !j.snapshot {
+			j.now = place{e.Offset, b.Base, b.Epoch, b.Time}
+		}
 		if b.Control {
 			if id, ok := e.Elected(); ok && !j.snapshot {
 				r.elected(id, j.now)
@@ -71,7 +76,7 @@ func (j *judge) batch(b *records.Batch) error {
 		}
 		record, _, err := records.Decode(e.Value)
 		if errors.Is(err, records.ErrRecord) {
-			foreign = fmt.Errorf("offset %d: %w. Is it the log of a topic? That of the metadata is in %s", e.Offset, err, LogDir)
+			foreign = fmt.Errorf("offset %d: %w. Is it the log of a topic? The metadata log is in %s", e.Offset, err, LogDir)
 			return false
 		}
 		if err != nil {
@@ -92,11 +97,11 @@ func (j *judge) batch(b *records.Batch) error {
 	return nil
 }
 
-// fullBatch is how many records a controller writes in one batch: what it does goes on in the next.
+// fullBatch is the most records that a controller writes in one batch. A larger operation continues in the next.
 const fullBatch = 10_000
 
-// take is a record, or one in a transaction, which counts when that ends.
-func (j *judge) take(r records.Record) {
+// take replays a record, or holds it back until its transaction ends.
+func (j *validator) take(r records.Record) {
 	switch r.(type) {
 	case *records.BeginTransactionRecord:
 		j.open = true
@@ -121,29 +126,32 @@ func (j *judge) take(r records.Record) {
 	j.replay(r)
 }
 
-func (j *judge) replay(r records.Record) {
-	changes := j.changes
-	j.changes = -1
+func (j *validator) replay(r records.Record) {
+	first := j.runStart
+	if first < 0 {
+		first = j.dataEnd
+	}
+	if j.runStart = -1; !j.snapshot {
+		j.dataEnd = j.now.Offset + 1
+	}
 	switch r := r.(type) {
 	case *records.PartitionChangeRecord:
-		j.changes = changes
-		if changes < 0 {
-			j.changes = j.now.Offset
-		}
-		j.partitionChanges(r)
+		j.runStart = first
+		j.changePartition(r)
 	case *records.PartitionRecord:
-		j.partitionIs(r)
+		j.addPartition(r)
 	case *records.TopicRecord:
 		t := &topic{id: r.TopicID, name: r.Name}
 		t.had.base = -1
 		j.topics[r.TopicID], j.byName[r.Name] = t, t
 	case *records.RemoveTopicRecord:
-		j.topicGoes(r)
+		j.removeTopic(r)
 	case *records.RegisterBrokerRecord:
-		if changes < 0 {
-			changes = j.now.Offset
-		}
-		j.register(r, changes)
+		j.register(r, first)
+	case *records.RegisterControllerRecord:
+		j.registerController(r)
+	case *records.UnregisterControllerRecord:
+		delete(j.controllers, r.ControllerID)
 	case *records.BrokerRegistrationChangeRecord:
 		if b := j.present(r.BrokerID, r.BrokerEpoch); b != nil {
 			if r.LogDirs != nil {
@@ -151,7 +159,7 @@ func (j *judge) replay(r records.Record) {
 			}
 			if r.InControlledShutdown == 1 {
 				b.stopping = true
-				j.tell(b, "wants to stop")
+				j.event(b, "wants to stop")
 			}
 			if r.Fenced != 0 {
 				j.fence(b, r.Fenced == 1)
@@ -167,9 +175,9 @@ func (j *judge) replay(r records.Record) {
 		}
 	case *records.UnregisterBrokerRecord:
 		if b := j.present(r.BrokerID, r.BrokerEpoch); b != nil {
-			j.gone(b)
+			j.checkFenced(b)
 			b.registered = false
-			j.tell(b, "is unregistered")
+			j.event(b, "is unregistered")
 		}
 	case *records.FeatureLevelRecord:
 		j.features[r.Name] = r.FeatureLevel
@@ -192,7 +200,7 @@ func (j *judge) replay(r records.Record) {
 	}
 }
 
-func (j *judge) config(r *records.ConfigRecord) {
+func (j *validator) config(r *records.ConfigRecord) {
 	const topics, brokers = 2, 4
 	if r.Name != "min.insync.replicas" || r.ResourceType != topics && (r.ResourceType != brokers || r.ResourceName != "") {
 		return
@@ -208,18 +216,18 @@ func (j *judge) config(r *records.ConfigRecord) {
 	}
 }
 
-// register is a broker that has started, or one that amends what it said.
-func (j *judge) register(r *records.RegisterBrokerRecord, first int64) {
+// register replays the registration of a broker that has started or amends its registration.
+func (j *validator) register(r *records.RegisterBrokerRecord, first int64) {
 	b := j.broker(r.BrokerID)
 	same := b.registered && b.incarnation == r.IncarnationID
 	if !j.snapshot {
 		switch {
 		case same && r.BrokerEpoch != b.epoch:
-			j.accuse(nil, "BrokerEpoch", "broker %d has epoch %d, and registers again in the same life with epoch %d", b.id, b.epoch, r.BrokerEpoch)
+			j.violate(nil, "BrokerEpoch", "broker %d has epoch %d, and the same incarnation registers again with epoch %d", b.id, b.epoch, r.BrokerEpoch)
 		case !same && (r.BrokerEpoch < first || r.BrokerEpoch > j.now.Offset):
-			j.accuse(nil, "BrokerEpoch", "broker %d registers with epoch %d; it is the offset at which its registration begins, from %d to %d", b.id, r.BrokerEpoch, first, j.now.Offset)
+			j.violate(nil, "BrokerEpoch", "broker %d registers with epoch %d; it must be the offset at which its registration begins, from %d to %d", b.id, r.BrokerEpoch, first, j.now.Offset)
 		case !same && !r.Fenced:
-			j.accuse(nil, "FencedFirst", "broker %d registers, and is not fenced", b.id)
+			j.violate(nil, "FencedFirst", "broker %d registers, and is not fenced", b.id)
 		}
 		if !same {
 			b.registrations++
@@ -227,38 +235,49 @@ func (j *judge) register(r *records.RegisterBrokerRecord, first int64) {
 	}
 	b.registered, b.epoch, b.incarnation, b.dirs = true, r.BrokerEpoch, r.IncarnationID, r.LogDirs
 	b.fenced, b.stopping = r.Fenced, r.InControlledShutdown
+	b.registration = Registration{Role: "broker", ID: b.id, Offset: j.now.Offset}
+	for _, f := range r.Features {
+		if f.Name == metadataVersion {
+			b.registration.Min, b.registration.Max = f.MinSupportedVersion, f.MaxSupportedVersion
+		}
+	}
+	for _, dir := range r.LogDirs {
+		if !slices.Contains(b.allDirs, dir) {
+			b.allDirs = append(b.allDirs, dir)
+		}
+	}
 	if !same {
-		j.tell(b, "registers")
+		j.event(b, "registers")
 	}
 	if b.fenced && !j.snapshot {
-		j.gone(b)
+		j.checkFenced(b)
 	}
 }
 
-// present is a registered broker of which the log speaks.
-func (j *judge) present(id int32, epoch int64) *broker {
+// present returns the registered broker that a record refers to, or nil.
+func (j *validator) present(id int32, epoch int64) *broker {
 	b := j.brokers[id]
 	if b == nil || !b.registered {
-		j.accuse(nil, "BrokerEpoch", "the log speaks of broker %d, which is not registered", id)
+		j.violate(nil, "BrokerEpoch", "the record refers to broker %d, which is not registered", id)
 		return nil
 	}
 	if b.epoch != epoch {
-		j.accuse(nil, "BrokerEpoch", "the log speaks of broker %d in epoch %d, whose epoch is %d", id, epoch, b.epoch)
+		j.violate(nil, "BrokerEpoch", "the record refers to broker %d in epoch %d, whose epoch is %d", id, epoch, b.epoch)
 	}
 	return b
 }
 
-func (j *judge) fence(b *broker, fenced bool) {
+func (j *validator) fence(b *broker, fenced bool) {
 	b.fenced = fenced
 	if fenced {
 		b.stopping = false
 		b.fences++
 		b.lastFenced = j.now.Offset
-		j.tell(b, "is fenced")
-		j.gone(b)
+		j.event(b, "is fenced")
+		j.checkFenced(b)
 		return
 	}
-	j.tell(b, "is unfenced")
+	j.event(b, "is unfenced")
 	for p := range j.leaderless {
 		if p.on.at(b.id) != leadership.None {
 			j.unled[p] = j.now
@@ -266,8 +285,8 @@ func (j *judge) fence(b *broker, fenced bool) {
 	}
 }
 
-// gone is a broker that has no session any more. Nothing of it may be left.
-func (j *judge) gone(b *broker) {
+// checkFenced checks that a broker without a session is in no ISR and leads nothing.
+func (j *validator) checkFenced(b *broker) {
 	if b.leads == 0 && b.inISR == 0 {
 		return
 	}
@@ -280,16 +299,16 @@ func (j *judge) gone(b *broker) {
 	}
 }
 
-// partitionIs is a new partition, or one of a snapshot.
-func (j *judge) partitionIs(r *records.PartitionRecord) {
+// addPartition replays a new partition, or one of a snapshot.
+func (j *validator) addPartition(r *records.PartitionRecord) {
 	t := j.topics[r.TopicID]
 	if t == nil {
-		j.accuse(nil, "TopicFirst", "partition %d of topic %s, which is not there", r.PartitionID, r.TopicID)
+		j.violate(nil, "TopicFirst", "partition %d of topic %s, which does not exist", r.PartitionID, r.TopicID)
 		return
 	}
 	on := j.place(r.Replicas, r.Directories, slices.Concat(r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr, []int32{r.Leader})...)
 	if on == nil || r.PartitionID < 0 || int(r.PartitionID) >= 1<<20 {
-		j.report.unknown(fmt.Errorf("partition %s-%d has more than %d brokers, or a number beyond a million, and is not judged", t.name, r.PartitionID, maxPlacement), j.now.Offset)
+		j.report.unknown(fmt.Errorf("partition %s-%d has more than %d brokers, or a number beyond a million, and is not checked", t.name, r.PartitionID, maxPlacement), j.now.Offset)
 		return
 	}
 	p := &partition{topic: t, index: r.PartitionID, on: on}
@@ -319,26 +338,25 @@ func (j *judge) partitionIs(r *records.PartitionRecord) {
 	_, active := on.joining()
 	switch want := p.Replicas & active; {
 	case r.LeaderEpoch != 0 || r.PartitionEpoch != 0:
-		j.accuse(p, "NewPartition", "it is new, and has leader epoch %d and partition epoch %d in place of 0", r.LeaderEpoch, r.PartitionEpoch)
+		j.violate(p, "NewPartition", "it is new, and has leader epoch %d and partition epoch %d in place of 0", r.LeaderEpoch, r.PartitionEpoch)
 	case p.ISR != want:
-		j.accuse(p, "NewPartition", "it is new, and its ISR is %v; the replicas that may be in it are %v", on.ids(p.ISR), on.ids(want))
+		j.violate(p, "NewPartition", "it is new, and its ISR is %v; the replicas that may be in it are %v", on.ids(p.ISR), on.ids(want))
 	case p.Leader != want.First():
-		j.accuse(p, "NewPartition", "it is new, and led by %d; the first of its ISR is %d", r.Leader, on.id(want.First()))
+		j.violate(p, "NewPartition", "it is new, and led by %d; the first of its ISR is %d", r.Leader, on.id(want.First()))
 	}
 	j.state(p)
 }
 
-// partitionChanges is a change of one.
-func (j *judge) partitionChanges(r *records.PartitionChangeRecord) {
+// changePartition replays a change of a partition.
+func (j *validator) changePartition(r *records.PartitionChangeRecord) {
 	t := j.topics[r.TopicID]
 	if t == nil || int(r.PartitionID) >= len(t.parts) || r.PartitionID < 0 || t.parts[r.PartitionID] == nil {
-		if t == nil || !j.report.incomplete {
-			j.accuse(nil, "TopicFirst", "a change of partition %d of topic %s, which is not there", r.PartitionID, r.TopicID)
-		}
+		j.violate(nil, "TopicFirst", "a change of partition %d of topic %s, which does not exist", r.PartitionID, r.TopicID)
 		return
 	}
 	p := t.parts[r.PartitionID]
-	j.placeAnew(p, r)
+	j.noteDirectories(p, r)
+	j.updatePlacement(p, r)
 	old := p.Partition
 	if r.Replicas != nil && p.index == 0 {
 		if t.had.base != j.now.Base {
@@ -377,7 +395,10 @@ func (j *judge) partitionChanges(r *records.PartitionChangeRecord) {
 	p.count(1)
 	why := j.explain(p, &old, r)
 	if same(&old, n) && r.Replicas == nil && r.Directories == nil && r.LastKnownElr == nil {
-		why = reason{} // it says what was so already
+		why = reason{} // it changes nothing
+	}
+	if same(&old, n) && r.Replicas == nil && r.Directories != nil && why.cause == unexplained {
+		why = reason{cause: assigned} // if the directory is offline, the next record moves the leader
 	}
 	if j.watch != nil {
 		j.watch.changed(j, p, why.short(on))
@@ -385,16 +406,16 @@ func (j *judge) partitionChanges(r *records.PartitionChangeRecord) {
 	j.noteElection(p, &old)
 	j.noteLeader(p, old.Leader)
 	if why.cause == unexplained {
-		j.accuse(p, "Change", "%s", why.text(on))
+		j.violate(p, "Change", "%s", why.text(on))
 	}
 	j.state(p)
 }
 
-// noChange is the leader in a change that leaves it (LeaderConstants.NO_LEADER_CHANGE).
+// noChange is the leader in a change that keeps the leader (LeaderConstants.NO_LEADER_CHANGE).
 const noChange = -2
 
-// placeAnew gives a partition a placement that has all of whom a change speaks.
-func (j *judge) placeAnew(p *partition, r *records.PartitionChangeRecord) {
+// updatePlacement gives a partition a placement with all brokers that a change names.
+func (j *validator) updatePlacement(p *partition, r *records.PartitionChangeRecord) {
 	known := func(ids []int32) bool {
 		return !slices.ContainsFunc(ids, func(id int32) bool { return id >= 0 && p.on.at(id) == leadership.None })
 	}
@@ -415,8 +436,8 @@ func (j *judge) placeAnew(p *partition, r *records.PartitionChangeRecord) {
 	}
 }
 
-// noteLeader keeps the partitions that have no leader.
-func (j *judge) noteLeader(p *partition, was int8) {
+// noteLeader tracks the partitions that have no leader.
+func (j *validator) noteLeader(p *partition, was int8) {
 	switch from, without := j.leaderless[p]; {
 	case p.Leader == leadership.None && !without:
 		j.leaderless[p] = since{j.now.Offset, j.now.Time}
@@ -429,10 +450,10 @@ func (j *judge) noteLeader(p *partition, was int8) {
 	}
 }
 
-func (j *judge) topicGoes(r *records.RemoveTopicRecord) {
+func (j *validator) removeTopic(r *records.RemoveTopicRecord) {
 	t := j.topics[r.TopicID]
 	if t == nil {
-		j.accuse(nil, "TopicFirst", "topic %s is deleted, which is not there", r.TopicID)
+		j.violate(nil, "TopicFirst", "topic %s is deleted, but does not exist", r.TopicID)
 		return
 	}
 	for _, p := range t.parts {
@@ -450,15 +471,14 @@ func (j *judge) topicGoes(r *records.RemoveTopicRecord) {
 	}
 }
 
-// state tells the faults that a partition has, but for a leader that it could have: that is asked
-// when the batch ends.
-func (j *judge) state(p *partition) {
+// state reports the faults of a partition, except a missing leader: settle checks that when the batch ends.
+func (j *validator) state(p *partition) {
 	unfenced, active := p.on.states()
 	j.faults(p, p.Judge(unfenced, active)&^leadership.NoLeader, leadership.NoLeader)
 }
 
-// settle asks for leaders that are missing.
-func (j *judge) settle() {
+// settle reports partitions that lack a leader although they could have one.
+func (j *validator) settle() {
 	for p, at := range j.unled {
 		unfenced, active := p.on.states()
 		if f := p.Judge(unfenced, active) & leadership.NoLeader; f != 0 || p.wrong&leadership.NoLeader != 0 {
@@ -471,18 +491,18 @@ func (j *judge) settle() {
 	if len(j.unled) > 0 {
 		clear(j.unled)
 	}
-	if len(j.leaderless) != j.report.without.now && !j.snapshot {
+	if len(j.leaderless) != j.report.without.now && j.now.Time != 0 {
 		j.report.without.at(j.now.Time, len(j.leaderless))
 	}
 }
 
-// faults tells those that are new. Those of others are not looked at.
-func (j *judge) faults(p *partition, f, others leadership.Fault) {
+// faults reports the faults in f that are new. Faults in others keep their state.
+func (j *validator) faults(p *partition, f, others leadership.Fault) {
 	fresh := f &^ p.wrong
 	p.wrong = p.wrong&others | f
 	for i, name := range leadership.Faults {
 		if fresh>>i&1 == 1 {
-			j.accuse(p, name, "%s", j.says(p, leadership.Fault(1)<<i))
+			j.violate(p, name, "%s", j.describe(p, leadership.Fault(1)<<i))
 		}
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-// watch keeps what happens to some partitions and their brokers. A log is read once without, and
-// once more if somebody is accused: so memory does not grow with the log. A nil watch has no stories.
+// watch records the history of some partitions and their brokers. A log is read once without a watch,
+// and again with one if there are violations, so memory does not grow with the log. A nil watch is empty.
 type watch struct {
-	of map[key]*story
+	of map[key]*history
 }
 
 type key struct {
@@ -20,16 +20,16 @@ type key struct {
 	index int32
 }
 
-type story struct {
+type history struct {
 	lines []string
-	// brokers of its placement, of whom it is told too.
+	// on has the brokers whose events are included.
 	on *placement
 }
 
-// maxStory is how many lines a story has.
-const maxStory = 14
+// maxHistory is the number of lines in a history.
+const maxHistory = 14
 
-func (w *watch) changed(j *judge, p *partition, why string) {
+func (w *watch) changed(j *validator, p *partition, why string) {
 	s := w.of[key{p.topic.id, p.index}]
 	if s == nil {
 		return
@@ -38,7 +38,7 @@ func (w *watch) changed(j *judge, p *partition, why string) {
 	s.add(j.now, "%s: %s", why, p.text())
 }
 
-func (w *watch) happened(j *judge, b *broker, what string) {
+func (w *watch) happened(j *validator, b *broker, what string) {
 	for _, s := range w.of {
 		if s.on == nil || s.on.at(b.id) != leadership.None {
 			s.add(j.now, "broker %d %s", b.id, what)
@@ -46,14 +46,14 @@ func (w *watch) happened(j *judge, b *broker, what string) {
 	}
 }
 
-func (s *story) add(at place, format string, args ...any) {
+func (s *history) add(at place, format string, args ...any) {
 	s.lines = append(s.lines, fmt.Sprintf("offset %d, %s: ", at.Offset, clock(at.Time))+fmt.Sprintf(format, args...))
-	if len(s.lines) > 4*maxStory {
-		s.lines = slices.Delete(s.lines, 0, 3*maxStory)
+	if len(s.lines) > 4*maxHistory {
+		s.lines = slices.Delete(s.lines, 0, 3*maxHistory)
 	}
 }
 
-func (w *watch) story(p *partition) []string {
+func (w *watch) history(p *partition) []string {
 	if w == nil || p == nil {
 		return nil
 	}
@@ -61,7 +61,7 @@ func (w *watch) story(p *partition) []string {
 	if s == nil {
 		return nil
 	}
-	return slices.Clone(s.lines[max(0, len(s.lines)-maxStory):])
+	return slices.Clone(s.lines[max(0, len(s.lines)-maxHistory):])
 }
 
 // text is the state of a partition.

@@ -1,0 +1,232 @@
+package bundle
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bufio"
+	"compress/bzip2"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/zstd"
+)
+
+// unsupported are formats that are recognized by their first bytes, but not read.
+var unsupported = []struct{ magic, problem string }{
+	{"\xfd7zXZ\x00", "compressed by xz, which is not supported: unpack it with unxz, or with tar xf if it is a tar archive"},
+	{"\x04\x22\x4d\x18", "compressed by lz4, which is not supported: unpack it with unlz4"},
+	{"7z\xbc\xaf\x27\x1c", "a 7z archive, which is not supported: unpack it with 7z x"},
+	{"Rar!\x1a\x07", "a rar archive, which is not supported: unpack it with unrar x"},
+	{"070701", "a cpio archive, which is not supported: unpack it with cpio -id"},
+}
+
+// Reader reads a file, decompressed if it begins like gzip, bzip2 or zstd data.
+type Reader struct {
+	*bufio.Reader
+	file *os.File
+	zstd *zstd.Decoder
+}
+
+// NewReader opens a file.
+func NewReader(path string) (*Reader, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	r := &Reader{Reader: bufio.NewReader(f), file: f}
+	var z io.Reader
+	switch {
+	case r.begins("\x1f\x8b"):
+		z, err = gzip.NewReader(r.Reader)
+	case r.begins("BZh"):
+		z = bzip2.NewReader(r.Reader)
+	case r.begins("\x28\xb5\x2f\xfd"):
+		r.zstd, err = zstd.NewReader(r.Reader, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(128<<20))
+		z = r.zstd
+	}
+	for _, u := range unsupported {
+		if r.begins(u.magic) {
+			err = errors.New(u.problem)
+		}
+	}
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	if z != nil {
+		r.Reader = bufio.NewReader(z)
+	}
+	return r, nil
+}
+
+func (r *Reader) begins(magic string) bool {
+	head, _ := r.Peek(len(magic)) // a read error recurs in Read
+	return string(head) == magic
+}
+
+// Close closes the file.
+func (r *Reader) Close() error {
+	if r.zstd != nil {
+		r.zstd.Close()
+	}
+	return r.file.Close()
+}
+
+// unpack unpacks f into a new directory. It returns "" if f is no archive, and both a directory and
+// an error if only a part could be unpacked.
+func (b *Bundle) unpack(f File, depth int) (dir string, err error) {
+	r, err := NewReader(f.Path)
+	if err != nil {
+		return "", err
+	}
+	defer r.Close()
+	head, _ := r.Peek(262)
+	isZip := r.begins("PK\x03\x04") || r.begins("PK\x05\x06")
+	if !isZip && (len(head) < 262 || string(head[257:]) != "ustar") {
+		if archiveName.MatchString(f.Name) {
+			return "", errors.New("named like an archive, but neither zip nor tar: copy it again, or unpack it")
+		}
+		return "", nil
+	}
+	if depth >= b.limits.Depth {
+		return "", fmt.Errorf("archives are nested more than %d deep: unpack the outer one first", b.limits.Depth)
+	}
+	if dir, err = b.tempDir(); err != nil {
+		return "", err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return "", err
+	}
+	defer root.Close()
+	kind := "tar"
+	if isZip {
+		kind, err = "zip", b.unzip(root, f.Path)
+	} else {
+		err = b.untar(root, r)
+	}
+	if err != nil && !errors.Is(err, errLimit) {
+		err = fmt.Errorf("a %s archive that cannot be unpacked in full: %w", kind, err)
+	}
+	return dir, err
+}
+
+func (b *Bundle) unzip(root *os.Root, name string) error {
+	z, err := zip.OpenReader(name)
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // extract makes paths local
+		return err
+	}
+	defer z.Close()
+	var size float64
+	for _, f := range z.File {
+		size += float64(f.UncompressedSize64)
+	}
+	if size > float64(b.limits.Bytes-b.unpacked) {
+		return b.tooLarge()
+	}
+	var first error // later entries do not depend on it
+	for _, f := range z.File {
+		if !f.Mode().IsRegular() {
+			continue
+		}
+		r, err := f.Open()
+		if f.Flags&1 != 0 {
+			err = errors.New("it is encrypted: unpack it with unzip")
+		}
+		if err == nil {
+			err = errors.Join(b.extract(root, f.Name, r), r.Close())
+		}
+		if errors.Is(err, errLimit) {
+			return err
+		}
+		if err != nil && first == nil {
+			first = fmt.Errorf("%s: %w", f.Name, err)
+		}
+	}
+	return first
+}
+
+func (b *Bundle) untar(root *os.Root, r io.Reader) error {
+	for archive := tar.NewReader(r); ; {
+		h, err := archive.Next()
+		switch {
+		case err == io.EOF:
+			_, err = b.copy(io.Discard, r) // verifies the checksum of a compressed stream
+			return err
+		case err != nil && !errors.Is(err, tar.ErrInsecurePath):
+			return err
+		case h.Size > b.limits.Bytes-b.unpacked:
+			return b.tooLarge()
+		case h.Typeflag == tar.TypeReg, h.Typeflag == tar.TypeGNUSparse:
+			err = b.extract(root, h.Name, archive)
+		case h.Typeflag == tar.TypeLink:
+			var first *os.File
+			if first, err = root.Open(local(h.Linkname)); err == nil {
+				err = errors.Join(b.extract(root, h.Name, first), first.Close())
+			}
+		default: // directories, devices and symbolic links have no contents
+			err = b.count()
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", h.Name, err)
+		}
+	}
+}
+
+// local turns the name of an entry into a relative path that stays inside its directory.
+func local(name string) string {
+	return filepath.FromSlash(path.Clean("/" + strings.ReplaceAll(name, `\`, "/"))[1:])
+}
+
+// extract writes one entry. It leaves no file if it fails, since a part would look like damage.
+func (b *Bundle) extract(root *os.Root, name string, r io.Reader) error {
+	name = local(name)
+	if err := b.count(); err != nil || strings.HasPrefix(filepath.Base(name), "._") { // macOS adds these
+		return err
+	}
+	if err := root.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		return err
+	}
+	w, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = b.copy(w, r)
+	if err = errors.Join(err, w.Close()); err != nil {
+		return errors.Join(err, root.Remove(name))
+	}
+	return nil
+}
+
+func (b *Bundle) count() error {
+	if b.entries++; b.entries > b.limits.Files {
+		return fmt.Errorf("more than %d files in archives: %w", b.limits.Files, errLimit)
+	}
+	return nil
+}
+
+// copy is io.Copy within the limit of bytes.
+func (b *Bundle) copy(w io.Writer, r io.Reader) (size int64, err error) {
+	for err == nil {
+		var n int64
+		n, err = io.CopyN(w, r, min(8<<20, b.limits.Bytes-b.unpacked+1))
+		size += n
+		if b.unpacked += n; b.unpacked > b.limits.Bytes {
+			return size, b.tooLarge()
+		}
+		b.Report("unpacking", n)
+	}
+	if err == io.EOF {
+		err = nil
+	}
+	return size, err
+}
+
+func (b *Bundle) tooLarge() error {
+	return fmt.Errorf("it unpacks to more than %d MiB: %w", b.limits.Bytes>>20, errLimit)
+}

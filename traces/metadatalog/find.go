@@ -1,0 +1,141 @@
+package metadatalog
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/quorate/quorate/internal/bundle"
+)
+
+// LogDir is the directory of the metadata log, below log.dirs or metadata.log.dir.
+const LogDir = "__cluster_metadata-0"
+
+// file is a segment or a snapshot.
+type file struct {
+	path, name string
+	// base is the first offset of a segment, -1 if its name does not give it, or the end offset of a snapshot.
+	base  int64
+	epoch int32 // of a snapshot
+}
+
+// replica is one copy of the log.
+type replica struct {
+	Copy
+	segments, snapshots []file
+	// others are the node's other files by base name, such as quorum-state and meta.properties.
+	others map[string]bundle.File
+	// unread are segments and snapshots with a suffix that is not understood.
+	unread []string
+
+	epochs   []epochStart
+	contents contents
+}
+
+const packed = `(\.zst|\.gz|\.bz2)?$`
+
+var (
+	segmentName  = regexp.MustCompile(`^(\d{20})\.log` + packed)
+	snapshotName = regexp.MustCompile(`^(\d{20})-(\d{10})\.checkpoint` + packed)
+	unreadName   = regexp.MustCompile(`^\d{20}(\.log|-\d{10}\.checkpoint)\.(xz|lz4|7z|rar)$`)
+	// companionName matches the other files that a node keeps in or beside the log.
+	companionName = regexp.MustCompile(`^(\d{20}[-.].*|quorum-state|committed|recovery-point|incarnation|.*-checkpoint|partition\.metadata|meta\.properties|bootstrap\.checkpoint|\.lock|\.kafka_cleanshutdown)(\.tmp)?$`)
+	// partitionDir matches the directory of a topic's partition, whose files have the same names.
+	partitionDir = regexp.MustCompile(`-\d+(\.\w+-(delete|stray|future))?$`)
+)
+
+// IsDataFile reports whether name is that of a file which a node keeps in its log directories.
+func IsDataFile(name string) bool { return companionName.MatchString(filepath.Base(name)) }
+
+// find groups files into copies of the log, one for each directory.
+func find(files []bundle.File) (all []*replica) {
+	dirs := map[string]*replica{}
+	byName := map[string]bundle.File{}
+	var order []bundle.File // the first file of each directory
+	for _, f := range files {
+		byName[filepath.Clean(f.Name)] = f
+		dir, base := filepath.Dir(f.Name), filepath.Base(f.Name)
+		if !companionName.MatchString(base) {
+			continue
+		}
+		r := dirs[dir]
+		if r == nil {
+			r = &replica{Copy: Copy{Name: dir}, others: map[string]bundle.File{}}
+			dirs[dir], order = r, append(order, f)
+		}
+		if m := segmentName.FindStringSubmatch(base); m != nil {
+			n, _ := strconv.ParseInt(m[1], 10, 64)
+			r.segments = append(r.segments, file{path: f.Path, name: f.Name, base: n})
+		} else if m := snapshotName.FindStringSubmatch(base); m != nil {
+			n, _ := strconv.ParseInt(m[1], 10, 64)
+			e, _ := strconv.ParseInt(m[2], 10, 32)
+			r.snapshots = append(r.snapshots, file{path: f.Path, name: f.Name, base: n, epoch: int32(e)})
+		} else if unreadName.MatchString(base) {
+			r.unread = append(r.unread, f.Name)
+		} else {
+			r.others[base] = f
+		}
+	}
+	for _, first := range order {
+		r := dirs[filepath.Dir(first.Name)]
+		_, state := r.others["quorum-state"]
+		named := filepath.Base(r.Name) == LogDir || state
+		if !named && len(r.segments)+len(r.snapshots)+len(r.unread) == 0 {
+			continue
+		}
+		// A copy may have been renamed, but then it is not among partitions.
+		_, amongPartitions := byName[filepath.Join(filepath.Dir(r.Name), "meta.properties")]
+		amongPartitions = amongPartitions || dirs[filepath.Join(filepath.Dir(r.Name), LogDir)] != nil
+		given := first.Named || r.Name == filepath.Clean(first.Arg)
+		if !named && !given && (amongPartitions || partitionDir.MatchString(r.Name) && !r.startsWithMetadata()) {
+			continue
+		}
+		for _, base := range []string{"meta.properties", "bootstrap.checkpoint"} {
+			name := filepath.Join(filepath.Dir(r.Name), base)
+			if f, ok := byName[name]; ok {
+				r.others[base] = f
+			} else if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() && !first.Named && first.Path == first.Name {
+				r.others[base] = bundle.File{Path: name, Name: name}
+			}
+		}
+		for _, list := range []*[]file{&r.segments, &r.snapshots} {
+			slices.SortStableFunc(*list, func(a, b file) int { return cmp.Or(cmp.Compare(a.base, b.base), cmp.Compare(a.epoch, b.epoch)) })
+			*list = slices.CompactFunc(*list, func(a, b file) bool { return a.base == b.base && a.epoch == b.epoch }) // also kept compressed
+		}
+		all = append(all, r)
+	}
+	return all
+}
+
+// renamed returns the copy that consists of one file with a name of the user's, or an error that
+// says what else the file is.
+func renamed(f bundle.File) (*replica, error) {
+	in, err := bundle.NewReader(f.Path)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", f.Name, err)
+	}
+	defer in.Close()
+	head, _ := in.Peek(4096)
+	if len(head) > 16 && head[0] == 0 && head[16] == 2 { // the top of an offset, and the magic byte
+		return &replica{Copy: Copy{Name: f.Name}, segments: []file{{path: f.Path, name: f.Name, base: -1}}}, nil
+	}
+	narrow := bytes.TrimLeft(bytes.ReplaceAll(head, []byte{0}, nil), "\xff\xfe") // of UTF-16
+	what := "not a batch of a metadata log"
+	switch {
+	case len(head) == 0:
+		what = "the file is empty"
+	case dumpText.Match(narrow):
+		what = "text printed by kafka-dump-log or kraftd dump, which cannot be checked"
+	case len(narrow) > 8 && utf8.Valid(narrow[:len(narrow)-4]):
+		what = "text, not a batch of a metadata log (`quorate kafka-log` reads server logs)"
+	}
+	return nil, fmt.Errorf("%s: %s: give the directory %s, or an archive of it", f.Name, what, LogDir)
+}
+
+var dumpText = regexp.MustCompile(`(?m)^\W*(Dumping |baseOffset: |offset: \d+ )`)
