@@ -22,7 +22,7 @@ lint gofmt vet staticcheck govulncheck systems test race check: export GOGC ?= 8
 lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
 
 .DEFAULT_GOAL := help
-.PHONY: help build check check-deep chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop clients tla peers quorums figures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
+.PHONY: help api build check check-deep chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop clients tla peers quorums figures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -210,6 +210,11 @@ govulncheck: bin/tools/govulncheck
 	*'vulnerabilities from the Go standard library.'* | *'vulnerability from the Go standard library.'*) \
 		echo "$$out" | grep -E '^Vulnerability|Found in|Fixed in'; echo "govulncheck: $$(go version) has these; a newer Go has not" ;; \
 	*) echo "$$m: $$out"; exit $$rc ;; esac; done
+
+api: ## Compare the Go API with the last release's
+	GOWORK=off go -C tools test ./api
+	GOWORK=off go -C tools build -o ../bin/tools/ ./api
+	bin/tools/api testdata/api/*.txt.gz
 
 bin/tools/%: tools/go.mod tools/go.sum
 	GOWORK=off go -C tools build -o ../bin/tools/ tool

@@ -406,10 +406,12 @@ func (c *inConn) begin() {
 func (c *inConn) respond(f *frame) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.pending {
-		c.pending = false
-		c.s.requests.Add(-1)
+	if !c.pending { // the connection is closed, or its request is answered
+		f.free()
+		return
 	}
+	c.pending = false
+	c.s.requests.Add(-1)
 	if c.closed {
 		f.free()
 		return

@@ -35,13 +35,16 @@ type Line struct {
 
 // Cast is a cluster that a script can play with. Replicas are named 1 to n.
 // Messages are those in flight, parked fetches not included.
+//
+// Cast gained Refused after the first release: pass an older implementation to [Adapt]. It will
+// not gain more methods.
 type Cast interface {
 	Line(id kraft.ID) Line
 	Messages() []kraft.Msg
 	Parked() []kraft.Msg
 
 	Timeout(id kraft.ID) error
-	// Refused: nobody listens where the leader of a follower did.
+	// Refused: a follower's connection to its leader is refused.
 	Refused(id kraft.ID) error
 	Deliver(m kraft.Msg) error
 	Flush(id kraft.ID) error

@@ -1,0 +1,96 @@
+package node
+
+import (
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/traces/event"
+)
+
+// Node once implemented [driver.Hooks] itself. These methods forward to the loop, which does now.
+// They wait for it, so an [Observer] must not call them.
+var _ driver.Hooks = (*Node)(nil)
+
+// hook runs a hook between two steps, and carries out what it leaves to the end of a step.
+func (n *Node) hook(call func(*loop) error) (err error) {
+	if !n.ask(func(l *loop) {
+		err = call(l)
+		l.dispatch()
+		l.finish()
+		n.applier.awake()
+	}) {
+		return ErrStopped
+	}
+	return err
+}
+
+// Time returns the current time in milliseconds since 1970.
+//
+// Deprecated: use [time.Now].
+func (n *Node) Time() int64 { return time.Now().UnixMilli() }
+
+// RequestLink implements [driver.Hooks].
+//
+// Deprecated: only the node's own driver needs it.
+func (n *Node) RequestLink(peer core.ReplicaID) (link driver.Link) {
+	n.ask(func(l *loop) { link = l.RequestLink(peer) })
+	return link
+}
+
+// ResponseLink implements [driver.Hooks].
+//
+// Deprecated: only the node's own driver needs it.
+func (n *Node) ResponseLink(conn core.ConnID) (link driver.Link) {
+	n.ask(func(l *loop) { link = l.ResponseLink(conn) })
+	return link
+}
+
+// Record implements [driver.Hooks].
+//
+// Deprecated: only the node's own driver needs it. Set [Config].Trace to record events.
+func (n *Node) Record(e *event.Event) error {
+	return n.hook(func(l *loop) error { return l.Record(e) })
+}
+
+// Flush implements [driver.Hooks].
+//
+// Deprecated: only the node's own driver needs it. [Node.Propose] returns once records are durable.
+func (n *Node) Flush(id core.FlushID, end core.Offset) error {
+	return n.hook(func(l *loop) error { return l.Flush(id, end) })
+}
+
+// VerifySnapshot implements [driver.Hooks].
+//
+// Deprecated: only the node's own driver needs it.
+func (n *Node) VerifySnapshot(id core.SnapshotID, transfer int64) error {
+	return n.hook(func(l *loop) error { return l.VerifySnapshot(id, transfer) })
+}
+
+// CheckVoter implements [driver.Hooks].
+//
+// Deprecated: only the node's own driver needs it. [Node.AddVoter] checks the new voter.
+func (n *Node) CheckVoter(client core.ClientID, v core.Voter) error {
+	return n.hook(func(l *loop) error { return l.CheckVoter(client, v) })
+}
+
+// SendRequest implements [driver.Hooks].
+//
+// Deprecated: only the node's own driver needs it.
+func (n *Node) SendRequest(peer core.ReplicaID, correlation int32, m *core.Message) error {
+	return n.hook(func(l *loop) error { return l.SendRequest(peer, correlation, m) })
+}
+
+// SendResponse implements [driver.Hooks].
+//
+// Deprecated: only the node's own driver needs it.
+func (n *Node) SendResponse(conn core.ConnID, correlation int32, m *core.Message) error {
+	return n.hook(func(l *loop) error { return l.SendResponse(conn, correlation, m) })
+}
+
+// Complete implements [driver.Hooks].
+//
+// Deprecated: only the node's own driver needs it.
+func (n *Node) Complete(client core.ClientID, result core.Result) error {
+	return n.hook(func(l *loop) error { return l.Complete(client, result) })
+}
