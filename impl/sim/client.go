@@ -238,7 +238,7 @@ func (c *cluster) ends(cl *client, outcome Outcome) error {
 	default:
 		c.stats.ReadsFailed++
 	}
-	c.startClient(cl, cl.rng.between(0, c.knobs.thinkMax))
+	c.startClient(cl, cl.rng.between(c.knobs.thinkMin, c.knobs.thinkMax))
 	if c.sinks.Return != nil {
 		return c.sinks.Return(*op)
 	}

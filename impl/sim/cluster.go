@@ -121,7 +121,11 @@ func (c *cluster) build() error {
 				return err
 			}
 		}
-		c.at(c.rng.between(0, 100*millisecond), item{kind: restarts, node: i})
+		starts := c.rng.between(0, 100*millisecond)
+		if c.cfg.SlowLinks && i == n-1 && n > 1 {
+			starts += c.knobs.duration * 3 / 4
+		}
+		c.at(starts, item{kind: restarts, node: i})
 		if c.cfg.Attach > 0 {
 			c.nodes[i].silent = true
 			c.at(c.cfg.Attach+Time(i)*7*millisecond, item{kind: attaches, node: i})
@@ -201,6 +205,8 @@ func (c *cluster) happen(it *item) error {
 		return c.requestArrives(it)
 	case responseArrives:
 		return c.responseArrives(it)
+	case responseArriving:
+		return c.responseArriving(it)
 	case requestFails:
 		return c.requestFails(it)
 	case disconnects:

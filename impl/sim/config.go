@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/quorate/quorate/impl/core"
@@ -46,6 +47,9 @@ type Config struct {
 	// Members: the voters are in the log, and change (KIP-853). Not drawn; with Pre-Vote,
 	// since without it a voter that was removed may raise the epoch for ever.
 	Members bool
+	// SlowLinks: links have limited bandwidth, and every replica must catch up while clients
+	// write (see bandwidth.go). Not drawn; it needs Snapshots.
+	SlowLinks bool
 	// Without leaves kinds of faults out, Skip single faults, by their number (see
 	// Happening): how a run that failed is made smaller. Not drawn.
 	Without Knobs
@@ -359,6 +363,8 @@ type knobs struct {
 	pauseEvery, pauseMax Time // mean time between pauses, 0: none
 	flap                 int  // partitions in 1000 that come and go
 	flapEvery            Time
+
+	slowLinks
 }
 
 func (c Config) draw() (knobs, error) {
@@ -426,6 +432,12 @@ func (c Config) draw() (knobs, error) {
 		}
 		// With Pre-Vote a leader comes late only if votes take about as long as candidates wait.
 		k.delayMax = max(k.delayMax, pick(r, 0, Time(k.core.ElectionTimeout)*millisecond*3/4))
+	}
+	if c.SlowLinks {
+		if !c.Snapshots {
+			return knobs{}, errors.New("sim: slow links need snapshots")
+		}
+		k.drawSlowLinks(c)
 	}
 	k.without(c.Without)
 	if c.tune != nil {

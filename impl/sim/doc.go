@@ -24,6 +24,8 @@
 //
 // With [Config].Pauses processes also stop and go on (pause.go).
 //
+// With [Config].SlowLinks links have limited bandwidth (bandwidth.go).
+//
 // With [Config].Snapshots every replica has a state machine (machine.go) that takes
 // snapshots, and what is installed is held against what others have applied.
 //

@@ -55,6 +55,9 @@ func (c *cluster) endFaults() error {
 // within demands that something comes about in so many rounds, and notes in how many.
 func (c *cluster) within(stage, rounds int, property, what string, done func() bool) error {
 	began, round := c.now, c.round()
+	if stage > 0 {
+		round += c.knobs.transfer
+	}
 	if err := c.until(began+Time(rounds)*round, done); err != nil {
 		return err
 	}
@@ -99,6 +102,11 @@ func (c *cluster) finish() error {
 	}
 	if err := c.progress(); err != nil {
 		return err
+	}
+	if c.cfg.SlowLinks {
+		if err := c.catchUp(); err != nil {
+			return err
+		}
 	}
 	c.quiet = true
 	if err := c.within(2, agreedWithin, "Agreement", "logs differ, or a client waits", c.agreed); err != nil {

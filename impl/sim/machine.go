@@ -23,9 +23,10 @@ type moment struct {
 
 // machine is the state machine of a node.
 type machine struct {
-	applied int64
-	now     moment
-	due     bool // a snapshot is to be taken
+	applied   int64
+	now       moment
+	due       bool // a snapshot is to be taken
+	postponed bool // but not while retention is held back for a replica
 	// frozen is a snapshot that was written and of which no event says so yet.
 	frozen snapshot.ID
 }
@@ -121,7 +122,11 @@ func (n *node) machineStep() error {
 	have := max(int64(s.LogStart), int64(s.Snapshot.End))
 	if m := &n.machine; !m.due && m.applied-have >= n.c.knobs.snapshotEvery {
 		m.due = true
-		n.c.after(n.c.snapRNG.between(0, n.c.knobs.flushMax), item{kind: snapshots, node: n.index, inc: n.inc})
+		wait := n.c.snapRNG.between(0, n.c.knobs.flushMax)
+		if m.postponed {
+			wait += 250 * millisecond
+		}
+		n.c.after(wait, item{kind: snapshots, node: n.index, inc: n.inc})
 	}
 	return nil
 }
@@ -136,7 +141,7 @@ func (n *node) snapshots(inc int32) error {
 	s, l := n.core.State(), n.driver.Log()
 	id := snapshot.ID{End: int64(min(s.HighWatermark, s.Flushed))}
 	state, known := n.c.machines.moments[id.End]
-	if id.End > int64(max(s.LogStart, s.Snapshot.End)) && known && l.IsBoundary(id.End) {
+	if id.End > int64(max(s.LogStart, s.Snapshot.End)) && known && l.IsBoundary(id.End) && !n.machine.postponed {
 		id.Epoch, _ = l.EpochOf(id.End - 1)
 		size, err := n.write(id, state)
 		if n.burnt {
@@ -165,6 +170,9 @@ func (n *node) clean() error {
 		return err
 	}
 	id := ids[n.c.snapRNG.below(len(ids))]
+	if n.c.cfg.SlowLinks {
+		id = n.retain(ids)
+	}
 	in := core.Input{Kind: core.InputAdvanceLogStart, SnapshotID: core.SnapshotID{End: core.Offset(id.End), Epoch: core.Epoch(id.Epoch)}}
 	return n.input(&in, driver.Link{})
 }

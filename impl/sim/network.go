@@ -192,6 +192,7 @@ func (n *node) SendResponse(id core.ConnID, correlation int32, m *core.Message) 
 		return err
 	}
 	c, cn := n.c, n.c.conns[id]
+	n.catchUp.Response(n.ticks(c.now), cn.from.id, m)
 	if !cn.open || c.lost(cn, n, cn.from) {
 		return nil
 	}
@@ -202,16 +203,27 @@ func (n *node) SendResponse(id core.ConnID, correlation int32, m *core.Message) 
 	if len(m.Chunk) > 0 && !c.calm && c.snapRNG.chance(c.knobs.damage) && c.happens(Damage, n, cn.from) {
 		f.message.Chunk[c.snapRNG.below(len(m.Chunk))] ^= 1 << c.snapRNG.below(8)
 	}
-	c.after(c.delay(c.link(n, cn.from)), item{kind: responseArrives, flight: f})
+	f.left = c.knobs.transit(len(m.Records) + len(m.Chunk))
+	c.transmit(f, c.delay(c.link(n, cn.from)))
 	return nil
 }
 
-// responseArrives gives a response to who asked, if it still waits.
-func (c *cluster) responseArrives(it *item) error {
-	f := it.flight
+// awaited reports whether a response can reach a requester that still waits for it. If not, it
+// counts as dropped.
+func (c *cluster) awaited(f *flight) bool {
 	cn, n := f.conn, f.conn.from
 	if c.isBlocked(cn.to, n) || !n.up || n.inc != cn.name.Inc || !cn.open || !cn.busy || cn.awaits != f.correlation {
 		c.stats.Dropped++
+		return false
+	}
+	return true
+}
+
+// responseArrives delivers a response.
+func (c *cluster) responseArrives(it *item) error {
+	f := it.flight
+	cn, n := f.conn, f.conn.from
+	if !c.awaited(f) {
 		return nil
 	}
 	cn.busy = false

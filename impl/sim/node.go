@@ -7,6 +7,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/catchup"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/snapshot"
@@ -65,6 +66,7 @@ type node struct {
 	connCount int64
 	standing  int32 // epoch in which it was candidate last
 	machine   machine
+	catchUp   *catchup.Tracker // sees requests only with slow links
 	last      *event.Event
 	silent    bool // nothing is recorded: not yet, or not any more
 	attachDue bool // recording begins with the next start
@@ -128,7 +130,7 @@ func (n *node) start() error {
 	if err := n.recovered(d); err != nil {
 		return err
 	}
-	n.driver, n.up = d, true
+	n.driver, n.up, n.catchUp = d, true, catchup.NewTracker(n.cfg)
 	cfg := n.cfg
 	cfg.Attach = n.attachDue
 	n.silent = n.silent && !n.attachDue
@@ -168,6 +170,7 @@ func (n *node) input(in *core.Input, link driver.Link) error {
 	n.c.stepNode = n.index
 	n.c.stats.Steps++
 	n.before()
+	n.track(in)
 	n.core.Step(n.ticks(n.c.now), in, &n.out)
 	if err := n.apply(in, link); err != nil || !n.up {
 		return err

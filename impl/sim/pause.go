@@ -66,7 +66,7 @@ func (c *cluster) receiver(it *item) *node {
 		return c.nodes[it.node]
 	case requestArrives:
 		return it.flight.conn.to
-	case responseArrives:
+	case responseArrives, responseArriving:
 		return it.flight.conn.from
 	case disconnects:
 		return it.conn.to

@@ -41,6 +41,7 @@ const (
 	detaches         // [node]
 	checksVoter      // [node, inc, client, voter]
 	votersChange     //
+	responseArriving // [flight]
 )
 
 type item struct {
@@ -64,6 +65,7 @@ type flight struct {
 	correlation int32
 	message     core.Message
 	late        bool // a copy that arrives on a connection of its own, closed already
+	left        Time // until the rest of a response has crossed its link
 }
 
 // queue is a binary heap by (at, seq). The heap holds no pointers, so moving its
