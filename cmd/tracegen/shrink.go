@@ -71,6 +71,7 @@ func (s *simulation) line(cfg *sim.Config) string {
 	add("no-snapshots", !cfg.Snapshots, true)
 	add("no-pauses", !cfg.Pauses, true)
 	add("members", cfg.Members, true)
+	add("slow-links", cfg.SlowLinks, true)
 	switch only := cfg.Without.Others(); {
 	case cfg.Without == 0:
 	case only == 0:

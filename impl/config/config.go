@@ -150,6 +150,9 @@ type Quorate struct {
 	// MetricsListener is host:port of HTTP for metrics and health
 	// (quorate.metrics.listener). Empty: none.
 	MetricsListener string
+	// CatchUpBytes is how much log a leader keeps for a replica that is catching up
+	// (quorate.catchup.max.bytes). 0: derived from the snapshot's size; -1: only what retention keeps.
+	CatchUpBytes int64
 	// TraceFile is where events are recorded (quorate.trace.file). Empty: nowhere.
 	TraceFile string
 	// TraceDir is where recordings are made that begin while the node runs
@@ -418,6 +421,7 @@ func (r *reader) inherited(c *Config, entries []properties.Entry) {
 }
 
 func (r *reader) quorate(c *Config) {
+	c.Quorate.CatchUpBytes = r.integer("quorate.catchup.max.bytes", 0, -1, math.MaxInt64)
 	c.Quorate.TraceFile = r.text("quorate.trace.file", "")
 	c.Quorate.TraceDir = r.text("quorate.trace.dir", "")
 	c.Quorate.UnformattedVoters = r.boolean("quorate.unformatted.voters")

@@ -52,7 +52,7 @@ func (o *options) load(name string) error {
 		}
 	}
 	o.node.Snapshots = snapshot.Policy{MaxBytes: c.Log.SnapshotBytes, MaxIntervalMs: c.Log.SnapshotInterval.Milliseconds()}
-	o.node.Retention = retention(c)
+	o.node.Retention, o.node.CatchUpBytes = retention(c), c.Quorate.CatchUpBytes
 	o.node.SuperUsers, o.node.MaxConnections = c.SuperUsers, c.MaxConnections
 	if listener.Protocol == config.TLS {
 		if o.node.TLS, err = TLS(c.SSL); err != nil {

@@ -261,3 +261,23 @@ func BenchmarkCatchUp(b *testing.B) {
 		})
 	}
 }
+
+// A batch cannot be split, so the leader must outlast its transfer to the voter that completes the majority.
+func TestBatchThatOutlastsAllTimeoutsCommits(t *testing.T) {
+	addrs := []string{loopback.Addr(t), loopback.Addr(t)}
+	var voters []Voter
+	for i, addr := range addrs {
+		voters = append(voters, Voter{ID: core.ReplicaID(i + 1), Addr: newSlowLink(t, addr, 1_000_000).addr})
+	}
+	c := &cluster{t: t}
+	for i, v := range voters {
+		n, err := Start(Config{ID: v.ID, Dir: t.TempDir(), Listen: addrs[i], Voters: voters, Core: core.Config{ElectionTimeout: 200, FetchTimeout: 600, RequestTimeout: 600}})
+		require.NoError(t, err)
+		t.Cleanup(n.Kill)
+		c.nodes = append(c.nodes, n)
+	}
+	require.Eventually(t, func() bool {
+		_, err := propose(t.Context(), c.nodes[c.leader()], make([]byte, 1_500_000))
+		return err == nil
+	}, time.Minute, time.Millisecond)
+}

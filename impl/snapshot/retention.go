@@ -6,7 +6,8 @@ import "github.com/quorate/quorate/impl/log"
 // always is.
 type Retention struct {
 	// MaxBytes of log and snapshots: older ones are dropped while there are more
-	// (metadata.max.retention.bytes). Less than 0: no limit.
+	// (metadata.max.retention.bytes). Less than 0: no limit. Only whole segments are
+	// deleted, so they must be smaller than this.
 	MaxBytes int64
 	// MaxMs: a snapshot whose last record is older, in milliseconds, is dropped
 	// (metadata.max.retention.ms). Less than 0: no limit.

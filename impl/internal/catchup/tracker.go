@@ -83,8 +83,10 @@ func (t *Tracker) Request(now core.Ticks, conn core.ConnID, m *core.Message) {
 	}
 	quick := r.inTransit && now-r.servedAt < t.cfg.RequestTimeout/4
 	switch {
-	case r.requested == r.served && r.servedBytes > minResponse:
-		r.limit = int32(max(minResponse, r.servedBytes/4))
+	case r.requested == r.served:
+		if r.servedBytes >= minResponse {
+			r.limit = int32(max(minResponse, r.servedBytes/4))
+		}
 	case quick && r.limit >= m.MaxBytes/2:
 		r.limit = 0
 	case quick && r.servedBytes >= int64(r.limit/2):
