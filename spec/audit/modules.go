@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/spec/kafkasqlc"
 	"github.com/quorate/quorate/spec/kraft/models"
 	"github.com/quorate/quorate/spec/leadership"
+	"github.com/quorate/quorate/spec/recovery"
 )
 
 // Specifications are all but examples, in the order of tables. A new one is a line here.
@@ -28,6 +29,7 @@ var Specifications = []*module.Module{
 	kafkasql.Module(),
 	kafkasqlc.Module(),
 	leadership.Module(),
+	recovery.Module(),
 }
 
 // Modules are what the commands know: specifications, and the examples of the checker.

@@ -1,0 +1,14 @@
+// Package recovery specifies how an operator rebuilds a quorum from surviving copies of its log.
+// It is the design of kraftd recover and of package impl/recovery.
+//
+// Three voters and a broker run (quorum.go) until all of them stop. The operator then compares any
+// non-empty set of their copies, chooses one, and appends a record that opens a new epoch and names
+// the new voters (operator.go). That log is installed on each new voter in several steps, and a
+// node may be started between any two. Then the new quorum runs. Some models let old voters return.
+//
+// Read [Properties] first. No committed record is lost if the copies include a majority of the old
+// voters. Otherwise the result keeps every record that a copy knows to be committed, and the plan
+// announces each committed record that a copy has and the result lacks.
+//
+// An election is one step here, and so is a fetch. Package kraft checks their parts.
+package recovery

@@ -1,0 +1,160 @@
+package recovery
+
+import "github.com/quorate/quorate/checker/contract"
+
+// Rules are mistakes that a recovery tool or procedure can make. The zero value makes none.
+type Rules struct {
+	// Longest chooses the copy with the highest end offset.
+	Longest bool
+	// IgnoreCommitted chooses by the rule for votes alone.
+	IgnoreCommitted bool
+	// TrustNewerEpoch takes records that a newer epoch replaced for uncommitted.
+	TrustNewerEpoch bool
+	// ReuseEpoch continues after the chosen log's last epoch, and ignores the other copies.
+	ReuseEpoch bool
+	// SnapshotAtEnd writes no record, and gives each voter a snapshot of its own whole log.
+	SnapshotAtEnd bool
+	// EachVoterDecides recovers each voter from its own log.
+	EachVoterDecides bool
+	// EmptyVoters gives the recovered log to A only, and starts the other new voters empty.
+	EmptyVoters bool
+	// NoBlock lets a node start while its log is being replaced.
+	NoBlock bool
+	// KeepBrokerCopy never tells the operator to remove the broker's copy.
+	KeepBrokerCopy bool
+}
+
+// plan stops all nodes, compares the given copies and decides on the recovered log. If the copies
+// do not record what was committed, as Kafka's do not between snapshots, forget is set.
+func (m *machine) plan(s *State, copies, voters Set, forget bool) (violated, reached contract.Props) {
+	var known Log // the longest prefix that a copy knows to be committed
+	seen := uint8(0)
+	for i := range numNodes {
+		n := &s.Nodes[i]
+		if forget {
+			n.Committed = 0
+		}
+		if copies.has(i) {
+			seen = max(seen, n.Epoch)
+			if n.Committed > known.End {
+				known = n.Log.prefix(n.Committed)
+			}
+		}
+	}
+	chosen := m.choose(s, copies, known)
+
+	announced := false
+	for i := range copies.members {
+		// A tail is uncommitted only if another record is known to be committed in its place.
+		log := s.Nodes[i].Log
+		refuted := log.common(chosen) < known.common(chosen) || m.rules.TrustNewerEpoch && chosen.newer(log)
+		announced = announced || !chosen.contains(log) && !refuted
+	}
+	for i := range copies.members {
+		log := s.Nodes[i].Log
+		dropped := log.common(s.Committed) > log.common(chosen)
+		violated |= LossAnnounced.If(dropped && !announced)
+		reached |= AnnouncedLoss.If(dropped && announced)
+		reached |= OlderEpochChosen.If(log.newer(chosen))
+	}
+	whole := chosen.contains(s.Committed)
+	violated |= MajorityLosesNothing.If(copies.majorityOf(allVoters) && !whole) | KnownCommitsKept.If(!chosen.contains(known))
+	reached |= UnseenLoss.If(!whole && !announced) | SavedByBroker.If(whole && copies == 1<<broker && s.Committed.End > 0)
+
+	epoch, kind := seen+m.model.Margin, recoveredAll
+	if m.rules.ReuseEpoch {
+		epoch = chosen.lastEpoch() + 1
+	}
+	if voters == onlyA {
+		kind = recoveredAlone
+	}
+	*s = State{
+		Nodes: s.Nodes, Result: chosen, Committed: chosen,
+		Wipe: m.model.Broker && !m.rules.KeepBrokerCopy && (!copies.has(broker) || !chosen.contains(s.Nodes[broker].Log)),
+	}
+	s.Result.append(record(epoch, 0, kind))
+	for i := range numNodes {
+		m.stop(s, i, copies, voters)
+	}
+	return violated, reached
+}
+
+// choose returns the most up-to-date copy among those that hold all that is known to be committed.
+func (m *machine) choose(s *State, copies Set, known Log) (chosen Log) {
+	for i := range copies.members {
+		log := s.Nodes[i].Log
+		better := log.newer(chosen) && (log.contains(known) || m.rules.IgnoreCommitted)
+		if m.rules.Longest {
+			better = log.End > chosen.End
+		}
+		if better {
+			chosen = log
+		}
+	}
+	return chosen
+}
+
+// stop stops a node at the time of the plan, and clears the part of its disk that no later step reads.
+func (m *machine) stop(s *State, i int, copies, voters Set) {
+	n := &s.Nodes[i]
+	switch {
+	case i == broker && !m.model.Broker:
+	case i == broker && s.Wipe:
+		*n = Node{Phase: Stopped}
+	case i == broker:
+		n.Phase = Stopped
+	case !voters.has(i) && m.model.Returns > 0:
+		n.Phase = Gone
+	case !voters.has(i):
+		*n = Node{Phase: Gone}
+	case copies.has(i) && (m.rules.SnapshotAtEnd || m.rules.EachVoterDecides):
+		n.Phase = Stopped
+	default:
+		*n = Node{Phase: Stopped}
+	}
+}
+
+// install takes the next step in replacing a new voter's log. The tool may crash between steps.
+// To keep the model small, the operator finishes one voter before beginning the next.
+func (m *machine) install(s *State, i int) bool {
+	n := &s.Nodes[i]
+	if n.Phase < Stopped || n.Phase >= Ready || i > 0 && s.Nodes[i-1].Phase >= Stopped && s.Nodes[i-1].Phase < Ready {
+		return false
+	}
+	n.Phase++
+	last := s.Result.Records[s.Result.End-1]
+	switch {
+	case m.rules.SnapshotAtEnd:
+		n.Committed = n.Log.End
+	case n.Phase != Replaced, m.rules.EmptyVoters && i > 0:
+	case m.rules.EachVoterDecides && n.Log.End > 0:
+		n.Log.append(last)
+		n.Epoch = last.epoch()
+	default:
+		*n = Node{Log: s.Result, Epoch: last.epoch(), Phase: Replaced}
+		if m.model.Snapshot {
+			n.Committed = n.Log.End
+		}
+	}
+	return true
+}
+
+// start starts a voter that has its new log. The broker, which affects no other node, starts once
+// there is a leader.
+func (m *machine) start(s *State, i int) bool {
+	n := &s.Nodes[i]
+	if n.Phase != Ready && (n.Phase != Stopped || i != broker || s.Leading == 0) && (n.Phase != Moved || !m.rules.NoBlock) {
+		return false
+	}
+	n.Phase = Up
+	return true
+}
+
+// comeBack starts an old voter on its old disk, against the plan.
+func comeBack(s *State, i int) bool {
+	if s.Nodes[i].Phase != Gone {
+		return false
+	}
+	s.Nodes[i].Phase = Returned
+	return true
+}

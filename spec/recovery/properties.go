@@ -1,0 +1,50 @@
+package recovery
+
+import "github.com/quorate/quorate/checker/contract"
+
+// The properties, bit i for Properties[i].
+const (
+	MajorityLosesNothing contract.Props = 1 << iota
+	KnownCommitsKept
+	LossAnnounced
+	OneHistory
+	LogMatching
+	NoCommittedCut
+	OneLeaderPerEpoch
+
+	AnnouncedLoss
+	UnseenLoss
+	SavedByBroker
+	OlderEpochChosen
+	BrokerFollows
+)
+
+// Properties lists what must hold, and then what must be reachable.
+var Properties = []contract.Property{
+	{Name: "MajorityLosesNothing", Kind: contract.Always, Subject: "Plan", Doc: "with the copies of a majority of the old voters, the result has every committed record"},
+	{Name: "KnownCommitsKept", Kind: contract.Always, Subject: "Plan", Doc: "the result has every record that a copy knows to be committed"},
+	{Name: "LossAnnounced", Kind: contract.Always, Subject: "Plan", Doc: "if the result lacks a committed record that a copy has, the plan announces a loss"},
+	{Name: "OneHistory", Kind: contract.Always, Subject: "Commit", Doc: "every commit after the plan extends the chosen log and all later commits"},
+	{Name: "LogMatching", Doc: "two running nodes that have the same epoch at an offset agree up to that offset"},
+	{Name: "NoCommittedCut", Kind: contract.Always, Subject: "Fetch", Doc: "no node of the new cluster must truncate below its snapshot or high watermark"},
+	{Name: "OneLeaderPerEpoch", Kind: contract.Always, Subject: "Fetch", Doc: "no node hears of two leaders of one epoch"},
+
+	{Name: "AnnouncedLoss", Kind: contract.Sometimes, Doc: "the result lacks a committed record that a copy has"},
+	{Name: "UnseenLoss", Kind: contract.Sometimes, Doc: "a committed record is lost, and no copy shows it"},
+	{Name: "SavedByBroker", Kind: contract.Sometimes, Doc: "all voters are lost, and the broker's copy has every committed record"},
+	{Name: "OlderEpochChosen", Kind: contract.Sometimes, Doc: "the most up-to-date copy lacks a committed record, and another is chosen"},
+	{Name: "BrokerFollows", Kind: contract.Sometimes, Doc: "the broker learns of a commit of the new quorum"},
+}
+
+// Check implements module.Spec.
+func (m *machine) Check(s *State) (violated contract.Props) {
+	for i := range numNodes {
+		for j := range i {
+			a, b := &s.Nodes[i], &s.Nodes[j]
+			for at := a.Log.common(b.Log); a.running() && b.running() && at < min(a.Log.End, b.Log.End); at++ {
+				violated |= LogMatching.If(a.Log.Records[at].epoch() == b.Log.Records[at].epoch())
+			}
+		}
+	}
+	return violated
+}

@@ -1,0 +1,196 @@
+package recovery
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/module"
+)
+
+const (
+	actionElect contract.ActionID = iota
+	actionAppend
+	actionFetch
+	actionCommit
+	actionPlan
+	actionInstall
+	actionStart
+	actionReturn
+)
+
+var actionNames = []string{"Elect", "Append", "Fetch", "Commit", "Plan", "Install", "Start", "Return"}
+
+const (
+	boundElections contract.Bound = iota
+	boundAppends
+	boundReturns
+)
+
+// Model holds the constants of a model.
+type Model struct {
+	Name, Why string
+	// Elections and Appends bound the steps before the plan, and ElectionsAfter those after it.
+	Elections, Appends, ElectionsAfter uint8
+	// Margin is how far the new epoch is above the highest one in the copies.
+	Margin uint8
+	// Returns is how many old voters may come back.
+	Returns uint8
+	// Snapshot makes the recovered log a snapshot, as dropping a registration may.
+	Snapshot bool
+	// Broker adds the broker, which is otherwise gone from the start.
+	Broker bool
+	Deep   bool
+	// Unsafe is the property that the model violates, to show an assumption.
+	Unsafe string
+}
+
+func (m *Model) constants() string {
+	return fmt.Sprintf("elections %d, appends %d, elections after %d, margin %d, returns %d, snapshot %t, broker %t",
+		m.Elections, m.Appends, m.ElectionsAfter, m.Margin, m.Returns, m.Snapshot, m.Broker)
+}
+
+type machine struct {
+	model *Model
+	rules *Rules
+}
+
+// Info implements module.Spec.
+func (m *machine) Info() *contract.Info {
+	return &contract.Info{
+		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep,
+		Bounds:    []string{"elections", "appends", "returns"},
+		Processes: []string{name(0), name(1), name(2), name(broker), "operator"},
+		Constants: []contract.Constant{{Name: "model", Value: m.model.constants()}},
+		Legend:    "L2B opens epoch 2 of leader B, d2B is a client's record, and R3A opens epoch 3 by recovery",
+		Hides: []string{
+			"messages: an election is one step, and so is a fetch",
+			"damaged files, and copies that are older than their node's last state",
+			"voter changes other than by recovery",
+		},
+	}
+}
+
+// Init implements module.Spec.
+func (m *machine) Init(yield func(*State)) {
+	var s State
+	if !m.model.Broker {
+		s.Nodes[broker].Phase = Gone
+	}
+	yield(&s)
+}
+
+// Next implements module.Spec.
+func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(contract.Bound)) {
+	t := *s
+	var violated, reached contract.Props
+	step := func(process int, action contract.ActionID, args Set, enabled bool) {
+		if enabled {
+			yield(module.Step[State]{Process: process, Instance: contract.Instance{Action: action, Args: uint32(args)}, Next: &t, Violated: violated, Reached: reached})
+		}
+		t, violated, reached = *s, 0, 0
+	}
+	within := func(enabled bool, used *uint8, limit uint8, b contract.Bound) bool {
+		if enabled && *used == limit {
+			bounded(b)
+			return false
+		}
+		*used++
+		return enabled
+	}
+	elections, appends := m.model.Elections, m.model.Appends
+	if s.planned() {
+		if elections, appends = m.model.ElectionsAfter, 0; elections == 0 {
+			bounded(boundElections) // Such a model checks only the plan.
+			return
+		}
+	}
+	var enabled bool
+	for i := range numVoters {
+		for votes := range allVoters + 1 {
+			step(i, actionElect, votes, within(elect(&t, i, votes), &t.Elections, elections, boundElections))
+		}
+		step(i, actionAppend, 0, within(write(&t, i), &t.Appends, appends, boundAppends))
+		violated, enabled = commit(&t, i)
+		step(i, actionCommit, 0, enabled)
+		for follower := range numNodes {
+			violated, enabled = fetch(&t, follower, i)
+			reached = BrokerFollows.If(s.planned() && t.Nodes[broker].Committed > s.Result.End)
+			step(follower, actionFetch, 1<<i, enabled)
+		}
+		step(numNodes, actionInstall, 1<<i, m.install(&t, i))
+		step(i, actionReturn, 0, within(comeBack(&t, i), &t.Returns, m.model.Returns, boundReturns))
+	}
+	for i := range numNodes {
+		step(i, actionStart, 0, m.start(&t, i))
+	}
+	if s.planned() {
+		return
+	}
+	all, choices := allVoters, []Set{0, forgotten, keepVoters, keepVoters | forgotten}
+	if m.model.Broker {
+		all = allNodes
+	}
+	if m.model.ElectionsAfter == 0 {
+		choices = choices[:2]
+	}
+	for copies := Set(1); copies <= all; copies++ {
+		for _, options := range choices {
+			violated, reached = m.plan(&t, copies, newVoters(options), options&forgotten != 0)
+			step(numNodes, actionPlan, copies|options, true)
+		}
+	}
+}
+
+// Bits of the argument of Plan, beside the set of copies.
+const (
+	keepVoters Set = 1 << (numNodes + iota)
+	forgotten
+)
+
+func newVoters(options Set) Set {
+	if options&keepVoters != 0 {
+		return allVoters
+	}
+	return onlyA
+}
+
+func formatStep(_ int, i contract.Instance) string {
+	action, args := actionNames[i.Action], Set(i.Args)
+	switch i.Action {
+	case actionElect:
+		return fmt.Sprintf("%s(votes of %s)", action, args)
+	case actionFetch:
+		return fmt.Sprintf("%s(from %s)", action, args)
+	case actionInstall:
+		return fmt.Sprintf("%s(on %s)", action, args)
+	case actionPlan:
+		if args&forgotten != 0 {
+			return fmt.Sprintf("%s(copies %s without high watermarks, new voters %s)", action, args&allNodes, newVoters(args))
+		}
+		return fmt.Sprintf("%s(copies %s, new voters %s)", action, args&allNodes, newVoters(args))
+	}
+	return action
+}
+
+// Describe implements module.Spec.
+func (m *machine) Describe(s *State) []contract.Field {
+	var fields contract.Fields
+	for i, n := range s.Nodes {
+		at := name(i) + "."
+		fields.Add(at+"phase", phaseNames[n.Phase], true)
+		fields.Add(at+"epoch", fmt.Sprint(n.Epoch), true)
+		fields.Add(at+"leader", n.Leader.String(), n.Leader != 0)
+		fields.Add(at+"log", n.Log.String(), true)
+		fields.Add(at+"committed", fmt.Sprintf("below offset %d", n.Committed), n.Committed > 0)
+	}
+	fields.Add("leading", s.Leading.String(), true)
+	fields.Add("committed", s.Committed.String(), true)
+	fields.Add("result", s.Result.String(), s.planned())
+	fields.Add("broker's copy", "removed", s.Wipe)
+	return fields
+}
+
+// Env implements module.Spec.
+func (m *machine) Env(s *State) map[string]any {
+	return map[string]any{"planned": s.planned(), "committed": int(s.Committed.End), "leaders": s.Leading.size(), "wipe": s.Wipe}
+}
