@@ -6,6 +6,7 @@
 //	kraftd quorum describe -status -bootstrap-controller 127.0.0.1:9091
 //	kraftd quorum add-controller -bootstrap-controller 127.0.0.1:9091 -command-config node4.properties
 //	kraftd dump FILE...
+//	kraftd recover -config node1.properties -voters 1
 //
 // kraftd COMMAND -help lists the flags of a command. docs/kraftd.md shows how to run
 // three nodes. Exit codes: 0 done, 1 it failed, 2 usage.
@@ -30,6 +31,8 @@ const usage = `Usage: kraftd COMMAND [flags]
   random-uuid  generate a cluster id or directory id
   quorum       describe a running quorum, or add and remove voters
   dump         print log segments, checkpoints, indexes and other data files
+  recover      repair a stopped node, or rebuild a quorum from surviving copies
+  backup       copy a running node's metadata log, or verify such a copy
   version      print the version
 
 kraftd COMMAND -help lists the flags of a command.
@@ -60,6 +63,10 @@ func run(args []string, stdout, stderr io.Writer) int {
 		return report(name, stderr, quorum(args, stdout, stderr))
 	case "dump":
 		return report(name, stderr, dump(args, stdout, stderr))
+	case "recover":
+		return report(name, stderr, recoverNode(args, stdout, stderr))
+	case "backup":
+		return report(name, stderr, backup(args, stdout, stderr))
 	case "version", "-version", "--version":
 		version.Write(stdout, "kraftd")
 		return exitOK

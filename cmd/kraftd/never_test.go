@@ -272,14 +272,21 @@ func formatMostVoters(only *owner) {
 	require.True(t, hasAlice(nodes[0]))
 	stopAll(empty, running)
 
+	survivor := nodes[0].dir + "/data"
+	rebuild := []string{"recover", "-config", nodes[0].file, "-voters", "1,2,3", "-from", empty[0].dir + "/data", "-from", empty[1].dir + "/data"}
+	code, _, errs := command(rebuild...)
+	require.Equal(t, 1, code)
+	require.Contains(t, errs, "two quorums have run")
+	code, out, errs := command(append(rebuild, "-use", survivor, "-dry-run=false")...)
+	require.Zero(t, code, errs)
+	require.Regexp(t, `Continuing from \S+ would lose:\n.*committed records\n.*user "alice"`, out)
 	for _, o := range empty {
-		require.NoError(t, os.RemoveAll(o.log("")))
-		require.NoError(t, os.CopyFS(o.log(""), os.DirFS(nodes[0].log(""))))
+		code, _, errs := command("recover", "-config", o.file, "-from", survivor, "-dry-run=false")
+		require.Zero(t, code, errs)
 	}
-	epoch = nodes[0].leads(0)
 	running = startAll(nodes)
 	for _, o := range nodes {
-		o.leads(epoch)
+		o.leads(1000)
 	}
 	stopAll(nodes, running)
 	for _, o := range nodes {

@@ -231,7 +231,21 @@ func Load(name string) (*Config, error) {
 
 // Parse reads the content of a file. The name is for messages. An error is one or
 // more [*Error], joined.
-func Parse(name string, content []byte) (*Config, error) {
+func Parse(name string, content []byte) (*Config, error) { return parse(name, content, nil) }
+
+// LoadStorage reads a file for a tool that only works on the node's directories. It also accepts
+// files of Kafka's controllers and brokers with settings that kraftd could not run with. Only the
+// node's id, roles, directories and static voters are sure to be valid in the result.
+func LoadStorage(name string) (*Config, error) {
+	b, err := fs.ReadText(name)
+	if err != nil {
+		return nil, fmt.Errorf("configuration: %w", err)
+	}
+	return parse(name, b, []string{"", "node.id", "broker.id", "process.roles", "log.dirs", "log.dir", "metadata.log.dir", "controller.quorum.voters"})
+}
+
+// parse reports the errors of the given keys, or all errors if keys is nil.
+func parse(name string, content []byte, keys []string) (*Config, error) {
 	entries, err := entriesOf(name, content)
 	if err != nil {
 		return nil, err
@@ -265,6 +279,9 @@ func Parse(name string, content []byte) (*Config, error) {
 		}
 	}
 	c.Warnings = r.warnings
+	if keys != nil {
+		r.errs = slices.DeleteFunc(r.errs, func(err error) bool { return !slices.Contains(keys, err.(*Error).Key) })
+	}
 	if err := errors.Join(r.errs...); err != nil {
 		return nil, err
 	}

@@ -46,7 +46,13 @@ func (d *Driver) NoteCommitted(below core.Offset) error {
 	return nil
 }
 
-func readCommitted(fsys fs.FS, dir string) (core.Offset, error) {
+// WriteCommitted durably records the committed offset of a log that is not open.
+func WriteCommitted(fsys fs.FS, dir string, below int64) error {
+	return fs.WriteFile(fsys, path.Join(dir, committedFile), fmt.Appendln(nil, below))
+}
+
+// ReadCommitted returns the offset below which the log in dir is known to be committed, or 0.
+func ReadCommitted(fsys fs.FS, dir string) (core.Offset, error) {
 	name := path.Join(dir, committedFile)
 	b, err := fs.ReadFile(fsys, name)
 	if errors.Is(err, fs.ErrNotExist) {

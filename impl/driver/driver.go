@@ -109,7 +109,7 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 	if err != nil {
 		return nil, err
 	}
-	committed, err := readCommitted(fsys, dir)
+	committed, err := ReadCommitted(fsys, dir)
 	if err != nil {
 		return nil, err
 	}

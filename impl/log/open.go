@@ -91,10 +91,13 @@ func (l *Log) open(check func(*Log) error) (Recovered, error) {
 		return Recovered{}, err
 	}
 	l.found = found
+	if err := l.openMetadata(false); err != nil {
+		return Recovered{}, err
+	}
 	if err := check(l); err != nil {
 		return Recovered{}, err
 	}
-	if err := l.openMetadata(); err != nil {
+	if err := l.openMetadata(true); err != nil {
 		return Recovered{}, err
 	}
 	if err := l.forget(); err != nil {
@@ -151,12 +154,16 @@ func (l *Log) makeDir() ([]string, error) {
 	return names, nil
 }
 
-// openMetadata compares or writes partition.metadata (PartitionMetadataFile).
-func (l *Log) openMetadata() error {
+// openMetadata validates partition.metadata (PartitionMetadataFile). With create, it writes a
+// missing one.
+func (l *Log) openMetadata(create bool) error {
 	name := path.Join(l.dir, metadataFile)
 	want := "version: 0\ntopic_id: " + base64.RawURLEncoding.EncodeToString(l.cfg.TopicID[:])
 	have, err := fs.ReadFile(l.fsys, name)
 	if errors.Is(err, fs.ErrNotExist) {
+		if !create {
+			return nil
+		}
 		return fs.WriteFile(l.fsys, name, []byte(want))
 	}
 	if err != nil {

@@ -1,0 +1,190 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/kraftd"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/recovery"
+)
+
+const recoverHelp = `Usage: kraftd recover -config FILE [-from DIR]... [-voters LIST] [-dry-run=false]
+
+Repairs a stopped controller's metadata log, or rebuilds a quorum from surviving copies of it.
+The directories may be Kafka's or kraftd's. By default it prints a plan and changes nothing.
+It keeps the old log for -undo, and never touches partition data. See docs/recovery.md.
+
+Examples:
+  kraftd recover -config 1.properties                     repair damaged files
+  kraftd recover -config 1.properties -voters 1           make node 1 the only voter
+  kraftd recover -config 1.properties -voters 1 -from backup -from broker4
+                                                          restore from the best of these copies
+  kraftd recover -config 2.properties -from node1         take over node 1's recovered log
+
+Exit codes: 0 planned or done, 1 refused or failed, 2 usage.
+
+`
+
+func recoverNode(args []string, stdout, stderr io.Writer) error {
+	flags := flag.NewFlagSet("recover", flag.ContinueOnError)
+	var o recovery.Options
+	file := flags.String("config", "", "the controller's configuration `file`")
+	flags.Var((*texts)(&o.From), "from", "another copy of the log: the `directory` of a controller, a broker or a backup (repeatable)")
+	flags.StringVar(&o.Use, "use", "", "continue from this `directory`, instead of the copy that loses least")
+	flags.Func("voters", "the new voters: a `list` of ID[@HOST:PORT[:DIRECTORY_ID]], separated by commas", func(s string) (err error) {
+		o.Voters, err = parseNewVoters(s)
+		return err
+	})
+	flags.Func("drop-controller", "remove the registration of a departed controller, by `id` (repeatable)", appendIDs(&o.DropControllers))
+	flags.Func("drop-broker", "remove the registration of a departed, fenced broker, by `id` (repeatable)", appendIDs(&o.DropBrokers))
+	flags.Func("seen-epoch", "an `epoch` that a lost node is known to have reached", func(s string) (err error) {
+		o.SeenEpoch, err = parseNumber(s)
+		return err
+	})
+	flags.BoolVar(&o.AcceptLoss, "accept-loss", false, "go ahead although the plan lists records that are lost")
+	dryRun := flags.Bool("dry-run", true, "only print the plan; -dry-run=false carries it out")
+	undo := flags.Bool("undo", false, "bring back the log that the last recovery replaced")
+	asJSON := flags.Bool("json", false, "print the plan as JSON")
+	if err := parse(flags, args, recoverHelp, stderr); err != nil {
+		return err
+	}
+	switch {
+	case flags.NArg() > 0:
+		return usagef("unexpected argument %q: write -from before each directory, and -dry-run=false with its equals sign", flags.Arg(0))
+	case *undo && len(o.From)+len(o.Use)+len(o.Voters)+len(o.DropControllers)+len(o.DropBrokers) > 0:
+		return usagef("-undo cannot be combined with -from, -use, -voters, -drop-controller or -drop-broker")
+	}
+	c, cfg, err := loadNode(*file)
+	if err != nil {
+		return err
+	}
+	if !c.Controller {
+		return usagef("%s is a broker's configuration: recover a controller, and give it the broker's directory with -from", *file)
+	}
+	if err := checkTarget(c, o.From, *dryRun); err != nil {
+		return err
+	}
+	var plan *recovery.Plan
+	switch {
+	case *undo:
+		plan, err = recovery.Undo(cfg, o.AcceptLoss, *dryRun)
+	case *dryRun:
+		plan, err = recovery.NewPlan(cfg, o)
+	default:
+		plan, err = recovery.Apply(cfg, o)
+	}
+	switch {
+	case plan == nil:
+	case *asJSON:
+		err = errors.Join(err, json.NewEncoder(stdout).Encode(plan))
+	case err != nil || plan.Action == recovery.None:
+		fmt.Fprint(stdout, plan)
+	case !*dryRun:
+		fmt.Fprintf(stdout, "%s\nDone.\n", plan)
+	case len(plan.Losses) > 0:
+		fmt.Fprintf(stdout, "%s\nNothing was changed. To carry out this plan, add -dry-run=false -accept-loss.\n", plan)
+	default:
+		fmt.Fprintf(stdout, "%s\nNothing was changed. To carry out this plan, add -dry-run=false.\n", plan)
+	}
+	return err
+}
+
+// loadNode returns the parts of a node's configuration that package recovery reads.
+func loadNode(file string) (*config.Config, node.Config, error) {
+	if file == "" {
+		return nil, node.Config{}, usagef("-config is required")
+	}
+	c, err := config.LoadStorage(file)
+	if err != nil {
+		return nil, node.Config{}, usageError{err}
+	}
+	cfg := node.Config{ID: core.ReplicaID(c.NodeID), Dir: c.MetadataLogDir, Trace: c.Quorate.TraceFile}
+	cfg.Log.SegmentBytes = c.Log.SegmentBytes
+	if len(c.ControllerListeners) > 0 {
+		cfg.ListenerName = c.ControllerListeners[0]
+	}
+	if i := slices.IndexFunc(c.Advertised, func(l config.Listener) bool { return l.Name == cfg.ListenerName }); i >= 0 {
+		cfg.Advertised = kraftd.Reached(c.Advertised[i].Addr)
+	}
+	for _, v := range c.Voters {
+		cfg.Voters = append(cfg.Voters, node.Voter{ID: core.ReplicaID(v.ID), Addr: v.Addr})
+	}
+	return c, cfg, nil
+}
+
+// checkTarget refuses a directory on which the node could not start after the recovery.
+func checkTarget(c *config.Config, from []string, dryRun bool) error {
+	if _, err := metaprops.Read(fs.OS{}, c.MetadataLogDir); errors.Is(err, fs.ErrNotExist) {
+		cluster, mode := "ID", " -no-initial-controllers"
+		for _, dir := range from {
+			if p, err := metaprops.Read(fs.OS{}, dir); err == nil && p.ClusterID != "" {
+				cluster = quoted(p.ClusterID)
+			}
+		}
+		if len(c.Voters) > 0 {
+			mode = ""
+		}
+		return fmt.Errorf("%s is not formatted: first run kraftd format -config %s -cluster-id %s%s", c.MetadataLogDir, quoted(c.File), cluster, mode)
+	}
+	if info, err := os.Stat(c.MetadataLogDir); err == nil && !dryRun && os.Geteuid() == 0 {
+		if owner := info.Sys().(*syscall.Stat_t).Uid; owner != 0 {
+			return fmt.Errorf("%s belongs to user %d, who could not read files that root writes: run this command as that user", c.MetadataLogDir, owner)
+		}
+	}
+	return nil
+}
+
+func parseNumber(s string) (int32, error) {
+	n, err := strconv.ParseUint(strings.TrimSpace(s), 10, 31)
+	if err != nil {
+		return 0, fmt.Errorf("%q is not a number from 0 to 2147483647", s)
+	}
+	return int32(n), nil
+}
+
+func appendIDs(ids *[]int32) func(string) error {
+	return func(s string) error {
+		for item := range strings.SplitSeq(s, ",") {
+			id, err := parseNumber(item)
+			if err != nil {
+				return err
+			}
+			*ids = append(*ids, id)
+		}
+		return nil
+	}
+}
+
+func parseNewVoters(s string) (voters []node.Voter, err error) {
+	for item := range strings.SplitSeq(s, ",") {
+		text, addr, _ := strings.Cut(strings.TrimSpace(item), "@")
+		id, err := parseNumber(text)
+		if err != nil {
+			return nil, err
+		}
+		v := node.Voter{ID: core.ReplicaID(id), Addr: addr}
+		if host, _ := v.HostPort(); addr != "" && host == "" {
+			at := strings.LastIndexByte(addr, ':')
+			directory, err := metaprops.ParseDirectoryID(addr[at+1:])
+			if err != nil || at < 0 {
+				return nil, fmt.Errorf("%q is not ID@HOST:PORT or ID@HOST:PORT:DIRECTORY_ID", item)
+			}
+			v.Addr, v.Directory = addr[:at], core.DirectoryID(directory)
+		}
+		voters = append(voters, v)
+	}
+	return voters, nil
+}

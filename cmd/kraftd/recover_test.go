@@ -1,0 +1,55 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/recovery"
+)
+
+// TestBackupAndRecover restores a dynamic quorum from the backup of a running node, with a
+// configuration that only Kafka could start on.
+func TestBackupAndRecover(t *testing.T) {
+	o := newOwner(t, 1, "", "127.0.0.1:0")
+	o.set("controller.quorum.bootstrap.servers", "127.0.0.1:1")
+	o.set("advertised.listeners", "CONTROLLER://127.0.0.1:1")
+	o.format("-standalone")
+	expect := func(code int, text string, args ...string) string {
+		t.Helper()
+		have, out, errs := command(args...)
+		require.Equal(t, code, have, errs)
+		require.Contains(t, out+errs, text)
+		return out
+	}
+	backup := o.dir + "/backup"
+	restore := []string{"recover", "-config", o.file, "-from", backup, "-voters", "1@127.0.0.1:2"}
+	running := o.start()
+	o.commits(3)
+	expect(0, "is intact: offsets 0 to", "backup", "-config", o.file, "-out", backup)
+	expect(1, "must be stopped", append(restore, "-dry-run=false")...)
+	o.stop(running)
+	expect(0, "topics: 0", "backup", "-verify", backup)
+
+	require.NoError(t, os.RemoveAll(o.dir+"/data"))
+	expect(1, "-no-initial-controllers", restore...)
+	o.format("-no-initial-controllers")
+	o.set("listener.security.protocol.map", "CONTROLLER:SASL_SSL")
+	o.set("ssl.keystore.location", "/no/such.jks")
+	expect(0, "Nothing was changed", restore...)
+	var plan recovery.Plan
+	require.NoError(t, json.Unmarshal([]byte(expect(0, "at 127.0.0.1:2", append(restore, "-json", "-dry-run=false")...)), &plan))
+	require.Equal(t, recovery.Rebuild, plan.Action)
+	o.set("listener.security.protocol.map", "")
+	o.set("ssl.keystore.location", "")
+	running = o.start()
+	o.leads(int(plan.Epoch))
+	o.stop(running)
+	expect(1, "add -accept-loss", "recover", "-config", o.file, "-undo", "-dry-run=false")
+
+	expect(2, "with its equals sign", "recover", "-config", o.file, "-dry-run", "false")
+	expect(2, "ID@HOST:PORT:DIRECTORY_ID", "recover", "-config", o.file, "-voters", "1@host")
+	expect(2, "either -config and -out, or -verify", "backup", "-config", o.file)
+}

@@ -1,0 +1,101 @@
+package recovery
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/quorumstate"
+)
+
+// Backup copies a node's log to out, which must be new or empty, and verifies the copy. The node
+// may be running. The copy is a log that the node had at one moment, and holds every record that it
+// had written when Backup was called, unless its leader has since replaced that record.
+// Restore it with [Apply]: a node must not be started on it.
+func Backup(cfg node.Config, out string) (Copy, error) {
+	fsys := fileSystem(cfg)
+	if names, err := fsys.List(out); len(names) > 0 {
+		return Copy{}, fmt.Errorf("%s is not empty: name a new directory for each backup", out)
+	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return Copy{}, err
+	}
+	// A truncation or a deleted segment on a running node looks like damage, but only once.
+	const attempts = 5
+	var damage []string
+	var err error
+	for i := 0; i < attempts && (i == 0 || err != nil); i++ {
+		damage, err = copyReplica(fsys, cfg, out, i == attempts-1)
+	}
+	if err != nil {
+		return Copy{}, err
+	}
+	if err := fsys.Rename(path.Join(out, staged), path.Join(out, metadata.LogDir)); err != nil {
+		return Copy{}, err
+	}
+	if err := fsys.SyncDir(out); err != nil {
+		return Copy{}, err
+	}
+	c, err := verify(fsys, out)
+	for _, d := range damage {
+		c.Notes = append(c.Notes, "the backup is complete, but its source needs a repair: "+d)
+	}
+	return c, err
+}
+
+// copyReplica stages a backup. It returns the source's damage, which is an error unless tolerate is
+// set and intact data covers it.
+func copyReplica(fsys fs.FS, cfg node.Config, out string, tolerate bool) ([]string, error) {
+	r, err := readReplica(fsys, cfg.Dir)
+	if err != nil {
+		return nil, err
+	}
+	defer r.close()
+	link([]*replica{r})
+	h := r.history
+	if len(r.damage) > 0 && (!tolerate || h.end().end < r.claimed.end) {
+		return nil, damageError(r)
+	}
+	if h.end().end == 0 {
+		return nil, fmt.Errorf("%s has no records to back up", r.logDir)
+	}
+	c := contents{history: h, config: cfg.Log, committed: min(r.committed, h.end().end), election: noVote(r.epoch())}
+	if h.voters() == nil {
+		c.static, _ = quorumstate.Voters(fsys, path.Join(r.logDir, quorumstate.FileName)) // only informative
+		c.static = append([]int32{}, c.static...)
+	}
+	if _, err := c.write(fsys, path.Join(out, staged)); err != nil {
+		return nil, err
+	}
+	if r.meta.NodeID != metaprops.NoNode {
+		err = metaprops.Write(fsys, out, r.meta)
+	}
+	return r.damage, err
+}
+
+func damageError(r *replica) error {
+	return fmt.Errorf("%s is damaged: %s", r.dir, strings.Join(r.damage, "; "))
+}
+
+// Verify reads every batch and snapshot of a backup, or of any other copy of a log. It returns an
+// error unless the whole log can be restored from it.
+func Verify(dir string) (Copy, error) { return verify(fs.OS{}, dir) }
+
+func verify(fsys fs.FS, dir string) (Copy, error) {
+	c, err := compare(fsys, []string{dir})
+	defer c.close()
+	if err != nil {
+		return Copy{}, err
+	}
+	switch r := c.replicas[0]; {
+	case len(r.damage) > 0:
+		err = damageError(r)
+	case r.history.end().end == 0:
+		err = fmt.Errorf("%s holds no records: name a directory that contains %s", dir, metadata.LogDir)
+	}
+	return c.copies()[0], err
+}

@@ -1,0 +1,121 @@
+package recovery
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metadata"
+)
+
+// Copy describes one copy of the log.
+type Copy struct {
+	Dir string `json:"dir"`
+	// Node is the node.id in its meta.properties, or -1.
+	Node int32 `json:"node"`
+	// Start and End bound the log that can be rebuilt from it, and LastEpoch is the epoch at End.
+	Start     int64 `json:"start"`
+	End       int64 `json:"end"`
+	LastEpoch int32 `json:"lastEpoch"`
+	// Epoch is the highest epoch that it has seen.
+	Epoch int32 `json:"epoch"`
+	// Committed is the offset below which it knows the log to be committed.
+	Committed int64 `json:"committed"`
+	// Topics is the number of its topics, or -1 if it does not hold Kafka's metadata.
+	Topics int `json:"topics"`
+	// Damage lists its damaged or missing files, and Notes what else is unusual.
+	Damage []string `json:"damage,omitempty"`
+	Notes  []string `json:"notes,omitempty"`
+	// Losses are what is known to be lost if this copy is chosen.
+	Losses []Loss `json:"losses,omitempty"`
+}
+
+// comparison holds the copies of one log. The first is the node's own.
+type comparison struct {
+	replicas []*replica
+	states   map[*history]*summary
+}
+
+func compare(fsys fs.FS, dirs []string) (*comparison, error) {
+	c := &comparison{states: map[*history]*summary{}}
+	var first *replica // with a cluster id
+	for _, dir := range dirs {
+		r, err := readReplica(fsys, path.Clean(dir))
+		if err != nil {
+			return c, err
+		}
+		if slices.ContainsFunc(c.replicas, func(other *replica) bool { return other.logDir == r.logDir }) {
+			r.close()
+			continue
+		}
+		c.replicas = append(c.replicas, r)
+		switch id := r.meta.ClusterID; {
+		case len(c.replicas) > 1 && len(r.files) == 0 && id == "":
+			return c, fmt.Errorf("%s holds no log: name a directory that contains %s, and unpack archives first", dir, metadata.LogDir)
+		case id == "":
+		case first == nil:
+			first = r
+		case id != first.meta.ClusterID:
+			return c, fmt.Errorf("%s belongs to cluster %s, but %s to cluster %s: use copies of one cluster only", r.dir, id, first.dir, first.meta.ClusterID)
+		}
+	}
+	link(c.replicas)
+	for _, r := range c.replicas {
+		state, err := r.history.replay(r.history.end().end)
+		if err == nil {
+			c.states[r.history] = summarize(state.Image())
+		} else if r.meta.ClusterID != "" {
+			r.notes = append(r.notes, fmt.Sprintf("its records cannot be read as Kafka's metadata (%v), so losses are given as offsets only", err))
+		}
+	}
+	return c, nil
+}
+
+func (c *comparison) close() {
+	for _, r := range c.replicas {
+		r.close()
+	}
+}
+
+// state returns the metadata at the end of a copy's history, or nil if it holds something else.
+func (c *comparison) state(h *history) *summary { return c.states[h] }
+
+func (c *comparison) copies() (all []Copy) {
+	for _, r := range c.replicas {
+		h := r.history
+		topics := -1
+		if s := c.state(h); s != nil {
+			topics = len(slices.Collect(s.image.Topics()))
+		}
+		all = append(all, Copy{
+			Dir: r.dir, Node: r.meta.NodeID, Start: h.start.end, End: h.end().end, LastEpoch: h.end().epoch, Epoch: r.epoch(),
+			Committed: r.committed, Topics: topics, Damage: r.damage, Notes: r.notes, Losses: c.losses(h),
+		})
+	}
+	return all
+}
+
+// choose returns the most up-to-date copy among those that hold every record known to be committed
+// (choose in spec/recovery). Copies from before a recovery have no say, since it has replaced them.
+func (c *comparison) choose() (*replica, error) {
+	recovered := int32(0)
+	for _, r := range c.replicas {
+		if b := r.history.last((*batch).recovers); b != nil {
+			recovered = max(recovered, b.epoch)
+		}
+	}
+	var best *replica
+	for _, r := range c.replicas {
+		lacks := func(other *replica) bool {
+			return other.history.end().epoch >= recovered && !r.history.contains(other.committedEnd())
+		}
+		if !slices.ContainsFunc(c.replicas, lacks) && (best == nil || r.history.end().compare(best.history.end()) > 0) {
+			best = r
+		}
+	}
+	if best == nil {
+		return nil, fmt.Errorf("the copies have committed different records, so two quorums have run: choose the copy to keep with -use")
+	}
+	return best, nil
+}

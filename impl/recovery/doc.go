@@ -1,0 +1,13 @@
+// Package recovery repairs, rebuilds and backs up the directories of a quorum, whether Kafka, kraftd
+// or an embedded node wrote them. spec/recovery specifies the procedure, and docs/recovery.md is
+// its manual.
+//
+// [NewPlan] compares a stopped node's directory with other copies of the log and changes nothing.
+// [Apply] carries the plan out, and [Undo] brings the original back. [Backup] copies the log of a
+// running node, and [Verify] checks such a copy.
+//
+// Every operation has the same three stages. It reads all intact batches and snapshots of each copy
+// (replica.go), joins them into complete logs (history.go), and writes one of these to a new
+// directory (write.go). Apply then exchanges that directory with the node's (swap.go). No other
+// directory is written to.
+package recovery

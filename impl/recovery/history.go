@@ -1,0 +1,255 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+
+	"github.com/quorate/quorate/impl/controller"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+// position is the end of a log: its end offset, and the epoch and checksum of its last batch.
+type position struct {
+	end      int64
+	epoch    int32
+	checksum uint32 // 0 if unknown
+}
+
+// compare orders positions as voters do.
+func (p position) compare(q position) int {
+	return cmp.Or(cmp.Compare(p.epoch, q.epoch), cmp.Compare(p.end, q.end))
+}
+
+func endOf(s *snapshot.Reader) position { return position{end: s.ID().End, epoch: s.ID().Epoch} }
+
+// history is a log without gaps: it starts at offset 0 or at its first snapshot.
+type history struct {
+	zero      *snapshot.Reader
+	snapshots []*snapshot.Reader // oldest first
+	start     position
+	batches   []batch
+}
+
+// link gives each replica the longest history that ends with one of its own batches or snapshots.
+func link(all []*replica) {
+	for _, r := range all {
+		r.history = r.join(all)
+		if alone := r.join([]*replica{r}); alone.end().end < r.claimed.end && len(r.damage) == 0 {
+			r.damaged("%s: offsets %d to %d are not all there, and no snapshot covers them", r.logDir, alone.end().end, r.claimed.end)
+		}
+		for i := 1; i < len(r.runs) && len(r.damage) == 0; i++ {
+			if before := r.runs[i-1]; r.runs[i][0].base > r.history.start.end {
+				r.damaged("%s: offsets %d to %d are missing", r.logDir, before[len(before)-1].end, r.runs[i][0].base)
+			}
+		}
+	}
+}
+
+// join returns the most up-to-date history of r, using the other copies to fill its gaps.
+func (r *replica) join(all []*replica) *history {
+	best := &history{zero: r.zero}
+	for _, s := range r.snapshots {
+		if endOf(s).compare(best.end()) > 0 {
+			best = &history{snapshots: []*snapshot.Reader{s}, start: endOf(s)}
+		}
+	}
+	for _, run := range slices.Backward(r.runs) {
+		if run[len(run)-1].compare(best.end()) < 0 {
+			continue
+		}
+		if h := r.complete(extend(run, all), all); h != nil {
+			best = h
+		}
+	}
+	return best
+}
+
+// extend prepends batches from any copy. Two logs that have the same epoch at an offset agree up
+// to there, so a run may continue in any copy that has its first batch, or one of the same epoch
+// just before it.
+func extend(run []batch, all []*replica) []batch {
+	for more := true; more; {
+		more = false
+		for _, r := range all {
+			for _, other := range r.runs {
+				first := run[0]
+				i := find(other, first.base-1)
+				if i < 0 || other[i].end != first.base {
+					continue
+				}
+				if other[i].epoch == first.epoch || i+1 < len(other) && other[i+1].position == first.position {
+					run, more = slices.Concat(other[:i+1], run), true
+				}
+			}
+		}
+	}
+	return run
+}
+
+// find returns the index of the batch that holds an offset, or -1.
+func find(run []batch, offset int64) int {
+	i := sort.Search(len(run), func(i int) bool { return run[i].end > offset })
+	if i == len(run) || run[i].base > offset {
+		return -1
+	}
+	return i
+}
+
+// complete adds the snapshots that belong to a run. It returns nil if the run starts after offset 0
+// and none does.
+func (r *replica) complete(run []batch, all []*replica) *history {
+	h := &history{batches: run}
+	for _, owner := range all {
+		for _, s := range owner.snapshots {
+			at := endOf(s)
+			i := find(run, at.end-1)
+			within := i >= 0 && run[i].end == at.end && run[i].epoch == at.epoch
+			before := at.end == run[0].base && (at.epoch == run[0].epoch || owner.has(run[0]))
+			if within || before {
+				h.snapshots = append(h.snapshots, s)
+			}
+		}
+	}
+	slices.SortStableFunc(h.snapshots, func(a, b *snapshot.Reader) int { return a.ID().Compare(b.ID()) })
+	h.snapshots = slices.CompactFunc(h.snapshots, func(a, b *snapshot.Reader) bool { return a.ID() == b.ID() })
+	switch {
+	case run[0].base == 0:
+		h.zero = r.zero
+	case len(h.snapshots) == 0:
+		return nil
+	default:
+		h.start = endOf(h.snapshots[0])
+		h.batches = run[find(run, h.start.end-1)+1:]
+	}
+	return h
+}
+
+func (r *replica) has(b batch) bool {
+	return slices.ContainsFunc(r.runs, func(run []batch) bool {
+		i := find(run, b.base)
+		return i >= 0 && run[i].position == b.position
+	})
+}
+
+func (h *history) end() position {
+	if len(h.batches) == 0 {
+		return h.start
+	}
+	return h.batches[len(h.batches)-1].position
+}
+
+// at returns the end of the batch that holds the record before an offset, within the history's bounds.
+func (h *history) at(end int64) position {
+	if end <= h.start.end {
+		return h.start
+	}
+	if i := find(h.batches, end-1); i >= 0 {
+		return h.batches[i].position
+	}
+	return h.end()
+}
+
+// contains reports whether the log that ends at p is a prefix of h. Below h's first snapshot, a log
+// of an older epoch is either a prefix or was never committed, and counts as contained.
+func (h *history) contains(p position) bool {
+	if p.end < h.start.end {
+		return p.epoch <= h.start.epoch
+	}
+	own := h.at(p.end)
+	return own.end == p.end && own.epoch == p.epoch && (own.checksum == p.checksum || own.checksum == 0 || p.checksum == 0)
+}
+
+// shared returns the offset from which other has records that h lacks.
+func (h *history) shared(other *history) int64 {
+	for i := range other.batches {
+		if b := &other.batches[i]; !h.contains(b.position) {
+			return min(b.base, h.end().end)
+		}
+	}
+	return min(other.end().end, h.end().end)
+}
+
+// voters returns the last voter set in the history, or nil if the quorum is static.
+func (h *history) voters() []log.Voter {
+	for i := range slices.Backward(h.batches) {
+		if c := h.batches[i].control; c != nil && c.voters != nil {
+			return c.voters
+		}
+	}
+	if h.start.end > 0 {
+		return h.snapshots[0].Voters()
+	} else if h.zero != nil {
+		return h.zero.Voters()
+	}
+	return nil
+}
+
+// last returns the last batch for which is returns true, or nil.
+func (h *history) last(is func(*batch) bool) *batch {
+	for i := range slices.Backward(h.batches) {
+		if is(&h.batches[i]) {
+			return &h.batches[i]
+		}
+	}
+	return nil
+}
+
+// read calls f with each batch from one offset to another. It fails if a file has changed.
+func (h *history) read(from, to int64, f func(log.Batch) error) error {
+	const chunk = 1 << 20
+	rest := h.batches[find(h.batches, from-1)+1 : find(h.batches, to-1)+1]
+	var buf []byte
+	for len(rest) > 0 {
+		first, n, size := &rest[0], 0, 0
+		for ; n < len(rest) && size < chunk && rest[n].segment == first.segment && rest[n].at == first.at+int64(size); n++ {
+			size += int(rest[n].size)
+		}
+		buf = slices.Grow(buf[:0], size)[:size]
+		if got, err := first.segment.ReadAt(buf, first.at); got < size {
+			return fs.About("read", first.segment.name, err)
+		}
+		it := log.NewBatches(buf)
+		for _, b := range rest[:n] {
+			if !it.Next() || positionOf(it.Batch()) != b.position {
+				return fmt.Errorf("%s changed at offset %d while it was read: stop its node, or use a backup of it", b.segment.name, b.base)
+			}
+			if err := f(it.Batch()); err != nil {
+				return err
+			}
+		}
+		rest = rest[n:]
+	}
+	return nil
+}
+
+// replay returns the Kafka metadata at an offset, which must not be below the start.
+func (h *history) replay(end int64) (*controller.Replay, error) {
+	state, from := controller.NewReplay(), int64(0)
+	for _, s := range slices.Backward(h.snapshots) {
+		if s.ID().End <= end {
+			if err := state.Load(s); err != nil {
+				return nil, fmt.Errorf("snapshot %s: %w", s.ID(), err)
+			}
+			from = s.ID().End
+			break
+		}
+	}
+	err := h.read(from, end, func(b log.Batch) error {
+		if b.Control {
+			return nil
+		}
+		return b.Records(func(r log.Record) error {
+			return state.Apply(node.Batch{End: r.Offset + 1, Records: []node.Record{{Offset: r.Offset, Value: r.Value}}})
+		})
+	})
+	if err == nil && state.Image().Version() == 0 && h.end().end > 0 && end == h.end().end {
+		err = fmt.Errorf("no record sets %s", metadata.VersionFeature)
+	}
+	return state, err
+}

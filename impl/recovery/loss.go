@@ -1,0 +1,160 @@
+package recovery
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/kafka/records"
+)
+
+// Loss is a range of records that one copy has, or had, and a chosen log lacks.
+type Loss struct {
+	// Copy is the directory that has the records.
+	Copy string `json:"copy"`
+	// From and To are offsets; To is exclusive.
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+	// Committed is set if the copy knows some of them to be committed. Otherwise they may be.
+	Committed bool `json:"committed"`
+	// Unreadable is set if damage hides the records or their effect.
+	Unreadable bool `json:"unreadable,omitempty"`
+	// Changes are the lost topics, ACLs, settings and so on, if the log holds Kafka's metadata.
+	Changes []string `json:"changes,omitempty"`
+}
+
+// committedEnd returns the end of the readable part of the copy that it knows to be committed.
+func (r *replica) committedEnd() position { return r.history.at(r.committed) }
+
+// losses returns what the copies have and h lacks. It leaves out records that cannot have been
+// committed, and those that change no metadata.
+func (c *comparison) losses(h *history) (losses []Loss) {
+	committed := int64(0)
+	for _, r := range c.replicas {
+		if h.contains(r.committedEnd()) {
+			committed = max(committed, r.committedEnd().end)
+		}
+	}
+	for _, r := range c.replicas {
+		if own := r.history; !h.contains(own.end()) {
+			loss := Loss{Copy: r.dir, From: h.shared(own), To: own.end().end, Committed: !h.contains(r.committedEnd())}
+			if (loss.Committed || loss.From >= committed) && c.describe(&loss, h, own) {
+				losses = append(losses, loss)
+			}
+		}
+		if from := r.history.end().end; from < r.claimed.end && (h.end().end < r.claimed.end || h.end().epoch < r.claimed.epoch) {
+			if h.end().end < r.claimed.end {
+				from = max(from, h.end().end)
+			}
+			losses = append(losses, Loss{Copy: r.dir, From: from, To: r.claimed.end, Committed: r.committed > from, Unreadable: true})
+		}
+	}
+	return losses
+}
+
+// describe fills in the changes that other has and h lacks, and reports whether anything is lost.
+func (c *comparison) describe(loss *Loss, h, other *history) bool {
+	kept, theirs := c.state(h), c.state(other)
+	if kept == nil || theirs == nil {
+		data := other.last(func(b *batch) bool { return b.control == nil })
+		return other.start.end > loss.From || data != nil && data.end > loss.From
+	}
+	base := kept // the metadata where the two logs part
+	if loss.From < h.end().end && loss.From >= h.start.end {
+		if state, err := h.replay(loss.From); err == nil {
+			base = summarize(state.Image())
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(theirs.items)) {
+		value := theirs.items[name]
+		switch was, existed := base.items[name]; {
+		case value == was || value == kept.items[name]:
+		case existed:
+			loss.Changes = append(loss.Changes, "a change of "+name)
+		default:
+			loss.Changes = append(loss.Changes, name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(base.items)) {
+		if theirs.items[name] == "" && kept.items[name] != "" {
+			loss.Changes = append(loss.Changes, "the deletion of "+name)
+		}
+	}
+	// Topics come first, since they hold messages.
+	slices.SortStableFunc(loss.Changes, func(a, b string) int { return topicsFirst(a) - topicsFirst(b) })
+	moved := 0
+	for p := range theirs.image.Partitions() {
+		if was := base.image.Partition(p.TopicID, p.PartitionID); was != nil && was.PartitionEpoch < p.PartitionEpoch {
+			moved++
+		}
+	}
+	if moved > 0 {
+		loss.Changes = append(loss.Changes, fmt.Sprintf("later leaders or ISRs of %s: a replica that is behind may lead them, and lose messages", count(moved, "partition")))
+	}
+	return len(loss.Changes) > 0
+}
+
+func topicsFirst(change string) int {
+	if strings.HasPrefix(change, "topic ") {
+		return 0
+	}
+	return 1
+}
+
+// summary is the metadata that an operator would miss: a value for each name. Registrations are
+// left out, because nodes register again when they start.
+type summary struct {
+	image *image.Image
+	items map[string]string
+}
+
+func summarize(m *image.Image) *summary {
+	s := &summary{image: m, items: map[string]string{}}
+	topic, partitions := "", 0
+	for r := range m.All() {
+		name := ""
+		switch r := r.(type) {
+		case *records.TopicRecord:
+			topic, partitions = "topic "+r.Name, 0
+			name = topic
+		case *records.PartitionRecord: // They follow their topic.
+			partitions++
+			s.items[topic] = fmt.Sprint(r.TopicID, partitions)
+		case *records.FeatureLevelRecord:
+			name = "feature " + r.Name
+		case *records.ConfigRecord:
+			name = fmt.Sprintf("setting %s of %s %q", r.Name, strings.ToLower(kmsg.ConfigResourceType(r.ResourceType).String()), r.ResourceName)
+		case *records.AccessControlEntryRecord:
+			name = fmt.Sprintf("ACL %s %q from %s to %s %s %s %q", kmsg.ACLPermissionType(r.PermissionType), r.Principal, r.Host,
+				kmsg.ACLOperation(r.Operation), kmsg.ACLResourcePatternType(r.PatternType), kmsg.ACLResourceType(r.ResourceType), r.ResourceName)
+		case *records.UserScramCredentialRecord:
+			name = fmt.Sprintf("SCRAM credential %d of user %q", r.Mechanism, r.Name)
+		case *records.ClientQuotaRecord:
+			name = "quota " + r.Key + " of"
+			for _, e := range r.Entity {
+				if name += " " + e.EntityType; e.EntityName != nil {
+					name += fmt.Sprintf(" %q", *e.EntityName)
+				}
+			}
+		case *records.DelegationTokenRecord:
+			name = fmt.Sprintf("delegation token %s of %q", r.TokenID, r.Owner)
+		case *records.ProducerIdsRecord:
+			name = "the allocation of producer ids, so that some are given out twice"
+		}
+		if name != "" {
+			s.items[name] = string(image.Encode(r, m.Version()))
+		}
+	}
+	return s
+}
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
+}

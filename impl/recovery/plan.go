@@ -1,0 +1,266 @@
+package recovery
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"path"
+	"slices"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/quorumstate"
+)
+
+// Options select a recovery. With neither Voters nor anything to drop, the quorum stays as it is:
+// the node's damaged files are repaired, or it takes over a log that was recovered on another voter.
+type Options struct {
+	// From are other copies of the log: directories of voters, observers, brokers and backups.
+	// They are only read.
+	From []string
+	// Use is the copy to continue from. By default it is the one that loses least.
+	Use string
+	// Voters are the voters of the rebuilt quorum. In a static quorum they must be those of the
+	// node's configuration. In a dynamic one, an omitted address or directory id is taken from
+	// the configuration, the copies or the old voter set.
+	Voters []node.Voter
+	// DropControllers and DropBrokers are departed nodes whose registrations are removed.
+	DropControllers, DropBrokers []int32
+	// SeenEpoch is an epoch that a lost node is known to have reached.
+	SeenEpoch int32
+	// AcceptLoss lets [Apply] and [Undo] discard records that may be committed.
+	AcceptLoss bool
+}
+
+// Action is what a plan does to the node's directory.
+type Action string
+
+// The actions.
+const (
+	// None leaves the directory as it is.
+	None Action = "none"
+	// Repair replaces damaged files from other data. The quorum is not affected.
+	Repair Action = "repair"
+	// Rebuild continues the chosen log in a new epoch, with the new voters.
+	Rebuild Action = "rebuild"
+	// Adopt copies a log that was rebuilt on another voter.
+	Adopt Action = "adopt"
+	// Resume finishes an [Apply] or [Undo] that was interrupted.
+	Resume Action = "resume"
+	// Restore brings back the log that the last [Apply] replaced.
+	Restore Action = "restore"
+)
+
+// epochMargin is how far a recovery moves past the highest epoch that it has seen, because the lost
+// nodes may have gone further.
+const epochMargin = 1000
+
+// ErrLoss is returned if a plan discards records and [Options.AcceptLoss] is not set.
+var ErrLoss = errors.New("this discards records that may be committed: add -accept-loss to go ahead")
+
+// Plan describes a recovery. Its String method prints it for an operator.
+type Plan struct {
+	Action Action `json:"action"`
+	// Copies are the compared copies, beginning with the node's own.
+	Copies []Copy `json:"copies,omitempty"`
+	// Chosen is the directory of the copy that the result continues.
+	Chosen string `json:"chosen,omitempty"`
+	// Epoch is the epoch that the node starts in.
+	Epoch int32 `json:"epoch,omitempty"`
+	// Losses are the records that some copy has and the result lacks.
+	Losses []Loss `json:"losses,omitempty"`
+	// Changes are what is done to the directory, Warnings what cannot be known, and Steps what the
+	// operator must do afterwards.
+	Changes  []string `json:"changes,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	Steps    []string `json:"steps,omitempty"`
+}
+
+// planner makes a plan, and the contents of the directory that it leads to.
+type planner struct {
+	Plan
+	Options
+	*comparison
+	node     node.Config
+	dir      directory
+	own      *replica
+	chosen   *replica
+	contents contents
+}
+
+// NewPlan compares the directory of a stopped node with other copies, and returns what [Apply]
+// would do. It changes nothing. With an error it may still return the comparison.
+func NewPlan(cfg node.Config, o Options) (*Plan, error) { return run(cfg, o, false) }
+
+// Apply carries out the plan of [NewPlan], and keeps the old log for [Undo]. If it is interrupted,
+// the node either has its old log, or refuses to start until Apply is called again.
+func Apply(cfg node.Config, o Options) (*Plan, error) { return run(cfg, o, true) }
+
+func run(cfg node.Config, o Options, apply bool) (*Plan, error) {
+	dir, unlock, err := openDirectory(cfg, apply)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if plan, err := dir.resume(apply); plan != nil || err != nil {
+		return plan, err
+	}
+	p := &planner{Options: o, node: cfg, dir: dir}
+	p.comparison, err = compare(dir.fsys, append([]string{dir.path}, o.From...))
+	defer p.close()
+	if err != nil {
+		return nil, err
+	}
+	p.own = p.replicas[0]
+	p.askNode()
+	p.Action, p.Copies = None, p.copies()
+	if err := p.decide(); err != nil {
+		return &Plan{Action: None, Copies: p.Copies}, err
+	}
+	if p.Action == None {
+		return &p.Plan, nil
+	}
+	kept, err := dir.nextName(original)
+	if err != nil {
+		return nil, err
+	}
+	p.Chosen, p.Epoch = p.chosen.dir, p.contents.election.Epoch
+	p.Changes = append(p.Changes, fmt.Sprintf("keep the present log in %s", path.Join(dir.path, kept)))
+	switch {
+	case !apply:
+		return &p.Plan, nil
+	case len(p.Losses) > 0 && !o.AcceptLoss:
+		return &p.Plan, ErrLoss
+	}
+	return &p.Plan, dir.install(&p.contents, kept)
+}
+
+// askNode adds the damage for which the node itself refuses to open its log, such as a damaged
+// file that only repeats what the batches contain.
+func (p *planner) askNode() {
+	if len(p.own.damage) > 0 || len(p.own.files) == 0 {
+		return
+	}
+	opened := errors.New("opened")
+	var corrupt *log.CorruptError
+	if _, _, err := log.OpenChecked(p.dir.fsys, p.own.logDir, p.node.Log, func(*log.Log) error { return opened }); errors.As(err, &corrupt) {
+		p.own.damaged("%v", corrupt)
+	}
+}
+
+func (p *planner) decide() (err error) {
+	meta, err := metaprops.Read(p.dir.fsys, p.dir.path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w: restore this file, or format a new directory and give this one to -from", err)
+	}
+	if err == nil && meta.NodeID != metaprops.NoNode && meta.NodeID != int32(p.node.ID) {
+		return fmt.Errorf("%s belongs to node %d, not to node %d: format a directory for this node, and give this one to -from", p.dir.path, meta.NodeID, p.node.ID)
+	}
+	if p.Use == "" {
+		p.chosen, err = p.choose()
+	} else if i := slices.IndexFunc(p.replicas, func(r *replica) bool { return r.dir == path.Clean(p.Use) }); i >= 0 {
+		p.chosen, err = p.replicas[i], nil
+	} else {
+		err = fmt.Errorf("-use %s is neither %s nor one of the copies given to -from", p.Use, p.dir.path)
+	}
+	if err != nil {
+		return err
+	}
+	p.contents = contents{history: p.chosen.history, config: p.node.Log}
+	// The chosen log may be the result of the same request, on which no leader has run yet.
+	opened := p.chosen.history.last((*batch).opensEpoch)
+	done := opened != nil && opened.recovers() && p.satisfied()
+	unchanged := len(p.Voters) == 0 && len(p.DropControllers)+len(p.DropBrokers) == 0
+	switch {
+	case done && p.own.history.end().epoch < opened.epoch:
+		err = p.adopt()
+	case !done && !unchanged:
+		err = p.rebuild()
+	case len(p.own.damage) > 0:
+		err = p.repair()
+	case unchanged:
+		p.Steps = []string{"This node's files are intact. If a majority of the voters is lost for good, name the new ones with -voters."}
+	default:
+		p.Steps = []string{"This node is already recovered."}
+	}
+	if err == nil && p.Action != None && p.node.Trace != "" {
+		if f, missing := fs.OpenRead(fs.OS{}, p.node.Trace); missing == nil {
+			f.Close()
+			err = fmt.Errorf("%s: a trace cannot continue across a recovery: move it away", p.node.Trace)
+		}
+	}
+	return err
+}
+
+// repair rewrites the node's log with no record less than it had, and keeps its vote.
+func (p *planner) repair() error {
+	own := p.own
+	covers := func(r *replica) bool {
+		end := r.history.end()
+		if own.hasElection && end.epoch > own.election.Epoch {
+			return r.history.contains(own.committedEnd()) // It is the log of a leader that this node has not heard of.
+		}
+		complete := own.history.end().end >= own.claimed.end || r.history.contains(own.history.end()) || end.epoch > own.claimed.epoch
+		return complete && end.end >= own.claimed.end && end.epoch >= own.claimed.epoch && r.history.contains(own.committedEnd())
+	}
+	if covers(own) && p.Use == "" {
+		p.chosen = own
+	} else if !covers(p.chosen) {
+		return fmt.Errorf("%s had records up to offset %d, and no copy covers them all: add a recent copy of the leader with -from. "+
+			"If a majority of the voters is lost, rebuild the quorum with -voters", own.dir, own.claimed.end)
+	}
+	p.Action, p.contents.history, p.contents.committed = Repair, p.chosen.history, own.committedEnd().end
+	p.keepVote()
+	p.Changes = append(p.Changes, "rewrite the log from intact data, "+p.contents.history.String())
+	if !own.hasElection {
+		epoch, err := p.newEpoch()
+		if err != nil {
+			return err
+		}
+		p.contents.election = noVote(epoch)
+		p.Changes = append(p.Changes, fmt.Sprintf("move to epoch %d, because the node's last vote is unknown", epoch))
+		p.Warnings = append(p.Warnings, "The quorum will hold one election when this node starts. If its epoch is already higher, give that to -seen-epoch.")
+	}
+	p.Steps = []string{"Start the node."}
+	p.contents.static = p.staticVoters()
+	return nil
+}
+
+// adopt copies a log that another voter has recovered.
+func (p *planner) adopt() error {
+	if err := p.checkMember(); err != nil {
+		return err
+	}
+	p.Action, p.Losses, p.contents.static = Adopt, p.losses(p.chosen.history), p.staticVoters()
+	p.keepVote()
+	p.Changes = append(p.Changes, fmt.Sprintf("copy the recovered log of %s, %s", p.chosen.dir, p.chosen.history))
+	p.Steps = []string{"Start the node. Follow the other steps that the recovery of the first voter printed."}
+	return nil
+}
+
+// keepVote keeps the node's epoch and vote, unless its new log has a later epoch.
+func (p *planner) keepVote() {
+	p.contents.election = p.own.election
+	if epoch := p.contents.history.end().epoch; epoch > p.own.election.Epoch || !p.own.hasElection {
+		p.contents.election = noVote(epoch)
+	}
+}
+
+func noVote(epoch int32) quorumstate.Election {
+	return quorumstate.Election{Epoch: epoch, Leader: quorumstate.None, Voted: quorumstate.None}
+}
+
+// newEpoch returns an epoch well above all that were seen, including those of earlier recoveries.
+func (p *planner) newEpoch() (int32, error) {
+	seen, err := p.dir.keptEpoch()
+	seen = max(seen, p.SeenEpoch)
+	for _, r := range p.replicas {
+		seen = max(seen, r.epoch())
+	}
+	if seen > math.MaxInt32-2*epochMargin {
+		return 0, fmt.Errorf("epoch %d leaves no room for a later one: leave out the copy that has it", seen)
+	}
+	return seen + epochMargin, err
+}

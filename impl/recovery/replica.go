@@ -1,0 +1,313 @@
+package recovery
+
+import (
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/quorumstate"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+// replica is the intact part of one copy of the log. Its files stay open, so that a running node
+// may delete them meanwhile.
+type replica struct {
+	dir, logDir string // as given by the caller, and the directory of the segments
+	meta        metaprops.Properties
+	election    quorumstate.Election
+	hasElection bool
+	// runs are sequences of consecutive batches, in the order of their offsets.
+	runs      [][]batch
+	zero      *snapshot.Reader
+	snapshots []*snapshot.Reader // without the zero checkpoint, oldest first
+	// The copy once reached claimed, and knew everything below committed to be committed.
+	claimed   position
+	committed int64
+	damage    []string
+	notes     []string
+	files     []io.Closer
+	history   *history
+}
+
+type segment struct {
+	fs.File
+	name string
+}
+
+// batch locates an intact batch.
+type batch struct {
+	position
+	base    int64
+	segment *segment
+	at      int64
+	size    int32
+	control *control // nil for data
+}
+
+// control holds the control records of a batch.
+type control struct {
+	change *log.LeaderChange
+	voters []log.Voter
+}
+
+func (b *batch) opensEpoch() bool { return b.control != nil && b.control.change != nil }
+
+// recovers reports whether a recovery wrote the batch. An elected leader has at least its own vote.
+func (b *batch) recovers() bool { return b.opensEpoch() && len(b.control.change.Granting) == 0 }
+
+// readReplica reads dir, which is a log directory or has one. An error means that nothing can be said
+// about the copy; damage is recorded in the result.
+func readReplica(fsys fs.FS, dir string) (*replica, error) {
+	r := &replica{dir: dir, logDir: path.Join(dir, metadata.LogDir), meta: metaprops.Properties{NodeID: metaprops.NoNode}}
+	parent := dir
+	names, err := fsys.List(dir)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case slices.Contains(names, metadata.LogDir):
+		if names, err = fsys.List(r.logDir); err != nil {
+			return nil, err
+		}
+	case slices.ContainsFunc(names, isLogFile):
+		r.logDir, parent = dir, path.Join(dir, "..")
+	default:
+		names = nil
+	}
+	if meta, err := metaprops.Read(fsys, parent); err == nil {
+		r.meta = meta
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		r.damaged("%v", err)
+	}
+	if len(names) == 0 {
+		return r, nil
+	}
+	// On a running node, this order makes the offsets no later, and the epoch no earlier, than the log.
+	r.readOffsets(fsys)
+	for _, name := range names {
+		var err error
+		if id, ok := snapshot.ParseFileName(name); ok {
+			err = r.readSnapshot(fsys, id)
+		} else if base, ok := segmentBase(name); ok {
+			err = r.readSegment(fsys, path.Join(r.logDir, name), base)
+		}
+		if errors.Is(err, fs.ErrPermission) {
+			r.close()
+			return nil, err
+		} else if err != nil {
+			r.damaged("%v", err)
+		}
+	}
+	r.readElection(fsys)
+	r.dropWrongEpochs()
+	return r, nil
+}
+
+func segmentBase(name string) (int64, bool) {
+	stem, ok := strings.CutSuffix(name, ".log")
+	base, err := strconv.ParseUint(stem, 10, 63)
+	return int64(base), ok && err == nil && len(stem) == 20
+}
+
+func isLogFile(name string) bool {
+	_, isSegment := segmentBase(name)
+	_, isSnapshot := snapshot.ParseFileName(name)
+	return isSegment || isSnapshot
+}
+
+func (r *replica) damaged(format string, args ...any) {
+	r.damage = append(r.damage, fmt.Sprintf(format, args...))
+}
+
+func (r *replica) close() {
+	for _, f := range r.files {
+		f.Close()
+	}
+}
+
+func (r *replica) claim(p position) {
+	r.claimed.end, r.claimed.epoch = max(r.claimed.end, p.end), max(r.claimed.epoch, p.epoch)
+}
+
+func (r *replica) readOffsets(fsys fs.FS) {
+	flushed, err := log.ReadFlushed(fsys, r.logDir)
+	if err != nil {
+		r.damaged("%v", err)
+	}
+	committed, err := driver.ReadCommitted(fsys, r.logDir)
+	if err != nil {
+		r.damaged("%v", err)
+	}
+	r.committed = int64(committed)
+	r.claim(position{end: max(flushed, r.committed)})
+}
+
+func (r *replica) readElection(fsys fs.FS) {
+	name := path.Join(r.logDir, quorumstate.FileName)
+	b, err := fs.ReadFile(fsys, name)
+	if err == nil {
+		r.election, _, err = quorumstate.Decode(b)
+	}
+	r.hasElection = err == nil
+	if err != nil && (!errors.Is(err, fs.ErrNotExist) || r.claimed.end > 0 || len(r.runs) > 0) {
+		r.damaged("%v", fs.About("read", name, err))
+	}
+}
+
+func (r *replica) readSnapshot(fsys fs.FS, id snapshot.ID) error {
+	r.claim(position{end: id.End, epoch: id.Epoch})
+	r.committed = max(r.committed, id.End)
+	s, err := snapshot.Open(fsys, r.logDir, id)
+	if err != nil {
+		return err
+	}
+	r.files = append(r.files, s)
+	if err := s.Verify(); err != nil {
+		return err
+	}
+	if id.End == 0 {
+		r.zero = s
+	} else {
+		r.snapshots = append(r.snapshots, s)
+	}
+	return nil
+}
+
+// readSegment adds the intact batches of a segment to runs. After damage it searches for the next
+// intact batch.
+func (r *replica) readSegment(fsys fs.FS, name string, next int64) error {
+	r.claim(position{end: next})
+	f, err := fs.OpenRead(fsys, name)
+	if err != nil {
+		return err
+	}
+	r.files = append(r.files, f)
+	size, err := f.Size()
+	if err != nil {
+		return fs.About("read", name, err)
+	}
+	seg := &segment{f, name}
+	in := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), int(min(size, 2*log.MaxBatchBytes))+log.HeaderSize)
+	good := int64(0) // the end of the last intact batch
+	for at := int64(0); at < size; {
+		// The checksum does not cover the base offset, so that must follow from the batch before.
+		b, err := peekBatch(in, size-at, next, next+at-good)
+		if err != nil {
+			return fs.About("read", name, err)
+		}
+		step := max(1, int(b.size))
+		if b.size > 0 {
+			if at > good {
+				r.damaged("%s: bytes %d to %d, which held offsets %d to %d, are damaged", name, good, at, next, b.base)
+			}
+			b.segment, b.at = seg, at
+			r.add(b)
+			next, good = b.end, at+int64(b.size)
+		}
+		in.Discard(step)
+		at += int64(step)
+	}
+	if tail := make([]byte, min(size-good, 1<<20)); len(tail) > 0 {
+		if _, err := f.ReadAt(tail, good); err != nil || !log.IsPadding(tail) {
+			r.notes = append(r.notes, fmt.Sprintf("%s: the last %d bytes, after offset %d, are not a whole batch: an unfinished write, or damage", name, size-good, next))
+		}
+	}
+	return nil
+}
+
+// peekBatch returns the batch at the reader's position if it is intact and its base offset is
+// between least and most. Otherwise the size of the result is 0.
+func peekBatch(in *bufio.Reader, left, least, most int64) (batch, error) {
+	if left < log.HeaderSize {
+		return batch{}, nil
+	}
+	head, err := in.Peek(log.HeaderSize)
+	if err != nil {
+		return batch{}, err
+	}
+	base, size := int64(binary.BigEndian.Uint64(head)), 12+int64(binary.BigEndian.Uint32(head[8:]))
+	if base < least || base > most || head[16] != 2 || size > min(left, log.MaxBatchBytes) {
+		return batch{}, nil
+	}
+	raw, err := in.Peek(int(size))
+	if err != nil {
+		return batch{}, err
+	}
+	it := log.NewBatches(raw)
+	if !it.Next() {
+		return batch{}, nil
+	}
+	found := it.Batch()
+	b := batch{position: positionOf(found), base: base, size: int32(size)}
+	if found.Control {
+		b.control = new(control)
+		if change, err := found.LeaderChange(); err == nil {
+			b.control.change = &change
+		}
+		err = found.Controls(func(_ log.Record, voters []log.Voter) error {
+			if voters != nil {
+				b.control.voters = voters
+			}
+			return nil
+		})
+	}
+	return b, err
+}
+
+func positionOf(b log.Batch) position {
+	return position{end: b.End, epoch: b.Epoch, checksum: binary.BigEndian.Uint32(b.Bytes[17:])}
+}
+
+func (r *replica) add(b batch) {
+	last := len(r.runs) - 1
+	if last < 0 || r.runs[last][len(r.runs[last])-1].end != b.base {
+		r.runs, last = append(r.runs, nil), last+1
+	}
+	r.runs[last] = append(r.runs[last], b)
+}
+
+// dropWrongEpochs removes batches whose epoch, which the checksum does not cover, cannot be right.
+// If two neighbours contradict each other, either may be wrong, and both go.
+func (r *replica) dropWrongEpochs() {
+	follows := func(a, b *batch) bool {
+		return a.epoch == b.epoch && !b.opensEpoch() || a.epoch < b.epoch && b.opensEpoch()
+	}
+	runs := r.runs
+	r.runs = nil
+	for _, run := range runs {
+		from := 0
+		keep := func(to int) {
+			if from < to {
+				r.runs = append(r.runs, run[from:to])
+				r.claim(run[to-1].position)
+			}
+			from = to + 1
+		}
+		for i := range run {
+			b := &run[i]
+			if b.epoch <= 0 || r.hasElection && b.epoch > r.election.Epoch ||
+				i > 0 && !follows(&run[i-1], b) || i+1 < len(run) && !follows(b, &run[i+1]) {
+				if i == 0 || from < i {
+					r.damaged("%s: the epoch at offset %d contradicts the next batch, the one before, or %s", b.segment.name, b.base, quorumstate.FileName)
+				}
+				r.claim(position{end: b.end})
+				keep(i)
+			}
+		}
+		keep(len(run))
+	}
+}
+
+// epoch returns the highest epoch that the copy has seen.
+func (r *replica) epoch() int32 { return max(r.claimed.epoch, r.election.Epoch) }
