@@ -133,7 +133,7 @@ type LossError struct {
 
 func (e *LossError) Error() string {
 	return fmt.Sprintf("%s: what is from offset %d to %d is committed, and replica %d, the leader of epoch %d, has it not: most voters have lost their disks, or were no voters before. "+
-		"Nothing was cut. To keep it, stop all voters and give them this log; to give it up, move the directory away and start again (docs/never.md says how)",
+		"Nothing was cut. To keep it, stop all voters and run kraftd recover (docs/recovery.md); to give it up, move the directory away and start again",
 		e.Dir, e.From, e.To, e.Leader, e.Epoch)
 }
 
