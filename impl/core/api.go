@@ -202,6 +202,9 @@ type DiskState struct {
 	// Committed is the offset below which a process before knew everything to be committed, 0
 	// if nobody noted it. It is no high watermark: it only says what no leader may take away.
 	Committed Offset
+	// Recovered are the offsets of voter sets that a recovery wrote (spec/recovery). They may differ
+	// from the set before in any way.
+	Recovered []Offset
 }
 
 // SnapshotID names a snapshot: of everything below End, where Epoch is the epoch of

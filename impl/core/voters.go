@@ -257,12 +257,6 @@ func (l *leaderState) reorder(r *Replica, before []ReplicaKey) {
 	l.heartbeat = min(l.heartbeat, r.now+r.heartbeatPeriod())
 }
 
-// opensEpoch reports whether a voter set follows the LeaderChange and KRaftVersion records that open
-// an epoch. A recovery sets any voters there (spec/recovery).
-func (d *DiskState) opensEpoch(s VoterSet) bool {
-	return slices.ContainsFunc(d.Epochs, func(e EpochStart) bool { return e.Start+2 == s.Offset })
-}
-
 // checkVoters refuses an impossible history of voter sets.
 func (d *DiskState) checkVoters() error {
 	for i, s := range d.VoterSets {
@@ -272,7 +266,7 @@ func (d *DiskState) checkVoters() error {
 			return errors.New(name + " is not of this log")
 		case i > 0 && s.Offset <= d.VoterSets[i-1].Offset:
 			return errors.New(name + " does not ascend")
-		case i > 0 && d.VoterSets[i-1].Offset >= 0 && !overlap(d.VoterSets[i-1].Voters, s.Voters) && !d.opensEpoch(s):
+		case i > 0 && d.VoterSets[i-1].Offset >= 0 && !overlap(d.VoterSets[i-1].Voters, s.Voters) && !slices.Contains(d.Recovered, s.Offset):
 			return errors.New(name + " differs from the one before by more than one voter")
 		}
 		if reason := checkVoters(s.Voters); reason != "" {

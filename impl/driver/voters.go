@@ -92,6 +92,24 @@ func (d *Driver) openVoterSets() error {
 	for _, s := range d.log.VoterSets() {
 		if s.Offset >= int64(d.disk.LogStart) && s.Offset < int64(d.disk.LogEnd) {
 			d.disk.VoterSets = append(d.disk.VoterSets, core.VoterSet{Offset: core.Offset(s.Offset), Voters: coreVoters(s.Voters)})
+			if err := d.noteRecovered(s.Offset); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// noteRecovered adds a voter set to DiskState.Recovered if its batch opens an epoch for which
+// nobody voted. Only a recovery writes such a batch.
+func (d *Driver) noteRecovered(offset int64) error {
+	var span log.Span
+	if err := d.log.Read(&span, offset, 1, d.log.EndOffset()); err != nil {
+		return err
+	}
+	if it := log.NewBatches(span.Bytes); it.Next() {
+		if change, err := it.Batch().LeaderChange(); err == nil && len(change.Granting) == 0 {
+			d.disk.Recovered = append(d.disk.Recovered, core.Offset(offset))
 		}
 	}
 	return nil
