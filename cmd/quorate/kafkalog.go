@@ -13,36 +13,36 @@ import (
 func newKafkaLog() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use:   "kafka-log FILE|DIR...",
+		Use:   "kafka-log FILE|DIR|ARCHIVE...",
 		Short: "Build a timeline of a Kafka quorum from its controller logs",
-		Long: `Tell what happened to a quorum of Apache Kafka, by its controllers' logs: elections, leaders
-and times without one, who was not reached, and the first thing that went wrong.
+		Long: `Show what happened to a quorum, from the logs of Kafka's controllers and brokers or of kraftd:
+elections, periods without a leader, errors, and the cause that still holds at the end.
 
-The logs may be of any level, also as Kafka writes them by default, and may begin at any time.
-They may be those of some nodes only, in any layout, as files or as what a collector has made
-of them; packed, rotated, in any order. A folder is searched for logs.
+The logs may have any level and layout, come from a collector, cover only some nodes, and begin
+at any time. They may be compressed, rotated and in any order. Directories and zip or tar
+archives are searched for logs, and "-" is standard input.
 
-` + "`quorate trace check -kafka-log`" + ` says whether what the controllers did was right, for which it
+` + "`quorate trace check -kafka-log`" + ` checks that the controllers followed the protocol. It
 needs logs at TRACE (docs/kafka-logs.md).
 
-Exit codes: 0 told, 2 a file that cannot be read, or no line about a quorum.`,
+Exit codes: 0 a timeline was printed, 2 an unreadable file, or no line about a quorum.`,
 		Example: `  quorate kafka-log server-1.log server-2.log server-3.log
   quorate kafka-log /var/log/kafka
   kubectl logs my-cluster-controller-3 | quorate kafka-log -`,
-		Args: some("kafka-log: which logs? Give those of all controllers, or their folder"),
+		Args: some("kafka-log: which logs? Give those of all controllers, or their directory"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			account, err := kafkalog.Tell(args...)
-			if account == nil || !account.Tells() {
+			timeline, err := kafkalog.ReadTimeline(args...)
+			if timeline.Empty() {
 				return err
 			}
 			w := cmd.OutOrStdout()
 			if asJSON {
-				return errors.Join(json.NewEncoder(w).Encode(account), err)
+				return errors.Join(json.NewEncoder(w).Encode(timeline), err)
 			}
-			_, wrong := fmt.Fprint(w, account.Text())
+			_, wrong := fmt.Fprint(w, timeline.Text())
 			return errors.Join(wrong, err)
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print it as an object of JSON")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the timeline as JSON")
 	return cmd
 }

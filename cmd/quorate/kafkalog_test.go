@@ -24,7 +24,7 @@ func TestKafkaLog(t *testing.T) {
 
 	code, stdout, stderr = quorate(append(logs, "-json")...)
 	require.Equal(t, exitHolds, code, stderr)
-	var account kafkalog.Account
+	var account kafkalog.Timeline
 	require.NoError(t, json.Unmarshal([]byte(stdout), &account))
 	require.Equal(t, []int32{1, 2, 3}, account.Voters)
 	require.Equal(t, kafkalog.Killed, account.First.Kind)

@@ -120,7 +120,7 @@ func hiddenFlags(cmd *cobra.Command, opt *traces.Options) {
 func kafkaLogs(w io.Writer, args []string) ([]traces.Recording, error) {
 	log, err := kafkalog.Read(args...)
 	if err != nil {
-		if log.Account.Tells() {
+		if !log.Account.Empty() {
 			fmt.Fprintln(w, log.Account.Text())
 		}
 		return nil, err

@@ -1,12 +1,11 @@
-// Package kafkalog reads the logs of Apache Kafka's controllers: as a trace, if they are at
-// TRACE, and at any level as an account of what the quorum did.
+// Package kafkalog reads the logs of Apache Kafka's controllers and brokers, and those of kraftd. Logs
+// at any level give a timeline with the causes of an outage. Kafka's logs at TRACE also give a trace.
 //
-// Read [Read] and [Tell] first. Files are put in order ([file]), and each line that has an entry
-// of Kafka gives it up, whatever is around it ([find]). Then an entry is one observation of one
-// node, in the order in which its single thread worked.
+// Start at [ReadTimeline] and [Read]. files.go puts files in order, entry.go and object.go extract
+// entries from any layout, and assemble.go attaches their exceptions.
 //
-// For an account, lines of elections, connections and faults are facts ([teller]), and all facts
-// by their dates make sense together ([sweep]).
+// For a timeline, builder.go, symptom.go and kraftd.go turn entries into facts, sweep.go follows the
+// leader through the facts of all nodes, and findings.go decides which causes hold at the end.
 //
 // For a trace, these are the lines:
 //
@@ -20,7 +19,6 @@
 // hold and how many a response has, files, nodes without a log. Requests are matched between
 // nodes by what they say ([match]), since Kafka's correlation ids are those of one node.
 //
-// A line that cannot be read, although it is of a kind that has to be, is an error that
-// names file and line. Lines of kinds that say nothing of the protocol are passed over;
-// those of unknown kinds are counted ([Log].Unknown).
+// A malformed line of a known kind is an error that names the file and the line. Lines that do not
+// concern the protocol are skipped, and those of unknown kinds are counted ([Log].Unknown).
 package kafkalog

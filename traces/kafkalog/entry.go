@@ -1,39 +1,83 @@
 package kafkalog
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 )
 
-// raft is the logger that says what replicas do.
+// raft is the logger of Kafka's replicas.
 const raft = "org.apache.kafka.raft"
 
-// find takes an entry of Kafka out of a line, whatever a log pattern, an operator or a
-// collector has put around it: dates, levels, classes and threads in any order, colours,
-// names of containers, an object of JSON. What every layout leaves as it is, is the message,
-// which begins with whose it is:
+// find extracts an entry from a line, whatever a log pattern or a collector has put around it:
+// dates, levels, classes and threads in any order, colours, container names, or a JSON object.
+// Every layout keeps the message, which often begins with a mark that names the node:
 //
 //	[2024-03-11 09:12:01,386] INFO [RaftManager id=1] text (org.apache.kafka.raft.QuorumState)
 //	2024-03-11 09:12:01 INFO  [kafka-1-raft-io-thread] QuorumState:719 - [RaftManager id=1] text
 //	{"log":"[2024-03-11 09:12:01,386] INFO [RaftManager id=1] text\n","stream":"stdout"}
 //
-// ok is false for what is no entry of Kafka: the rest of one, or another program's.
+// If the line begins no entry, ok is false and l.text is the line without its JSON wrapper.
 func find(s string) (l line, ok bool) {
 	s = strings.TrimSpace(plain(s))
 	if at := strings.Index(s, `{"`); at >= 0 {
-		if l, ok := inObject(s[at:], 0); ok {
+		if l, ok := inObject(s[at:], 0); ok || l.text != "" && (at == 0 || !hasLevel(s[:at])) {
 			return l, ok
 		}
 	}
 	return inText(s)
 }
 
-// inText is find in a line that is no object of JSON.
+func hasLevel(s string) bool {
+	level, _ := firstLevel(s)
+	return level != ""
+}
+
+// firstLevel returns the first level in capitals in s, and where it ends.
+func firstLevel(s string) (level string, end int) {
+	s = s[:min(len(s), longest)]
+	for begin := 0; begin < len(s); begin = end + 1 {
+		for end = begin; end < len(s) && !separator[s[end]]; {
+			end++
+		}
+		if word := s[begin:end]; word != "" && word[len(word)-1] <= 'Z' && levelOf(word) != "" {
+			return levelOf(word), end
+		}
+	}
+	return "", 0
+}
+
+// threadAndClass matches what Strimzi's and similar layouts put between the level and the message.
+var threadAndClass = regexp.MustCompile(`^(?:\[[^\]]*\] +)?([\w.$]+)(?::\d+)? +[-:] `)
+
+// inText is find for a line that is not JSON.
 func inText(s string) (l line, ok bool) {
-	head := s[:min(len(s), longest)]
-	l.text = s
-	if begin, end := l.whose(s); l.node >= 0 {
+	l.node, l.text = -1, s
+	if isFrame(s) {
+		return l, false
+	}
+	if l, ok := inAttributes(s); ok {
+		return l, ok
+	}
+	var head string
+	level, afterLevel := firstLevel(s)
+	thrown := exceptionIn(s)
+	if level != "" && thrown != "" && strings.Index(s, thrown) < afterLevel { // a word of its message
+		level = ""
+	}
+	if begin, end := l.findMark(s); l.node >= 0 && (level != "" || thrown == "" || begin < strings.Index(s, thrown)) {
 		head, l.text = s[max(0, begin-longest):begin], s[end:]
+	} else if l.node = -1; level != "" {
+		head, l.text = s[:afterLevel], strings.TrimLeft(s[afterLevel:], " \t]:|")
+		if m := threadAndClass.FindStringSubmatch(l.text[:min(len(l.text), 200)]); m != nil {
+			l.logger, l.text = m[1][strings.LastIndexByte(m[1], '.')+1:], l.text[len(m[0]):]
+		}
+	} else if exit, ok := inExit(s); ok {
+		return exit, ok
+	} else if thrown != "" {
+		return l, false
+	} else {
+		head = s[:min(len(s), longest)]
 	}
 	for word := range strings.FieldsFuncSeq(head, between) {
 		if level := levelOf(word); level != "" {
@@ -42,9 +86,12 @@ func inText(s string) (l line, ok bool) {
 			l.logger = class
 		}
 	}
+	if l.node < 0 {
+		l.level = level
+	}
 	l.when = lastDate(head)
 	l.text = strings.TrimSpace(l.text)
-	// The class behind the message, and what follows it.
+	// The class after the message, and anything that follows it.
 	for at, most := len(l.text), len(l.text)-longest; !ofProtocol(l.logger); {
 		if at = strings.LastIndex(l.text[:at], " ("); at < max(0, most) {
 			break
@@ -54,19 +101,19 @@ func inText(s string) (l line, ok bool) {
 			l.logger, l.text = classOf(name), l.text[:at]
 		}
 	}
-	return l, l.node >= 0 || l.logger != ""
+	return l, l.node >= 0 || ofProtocol(l.logger) || l.level != "" && (l.when != 0 || l.logger != "" || afterLevel < 10)
 }
 
-// longest is how much of a line before a message, or behind it, is looked through for what
-// belongs to it, in bytes; and longestMark how long the mark is with which a message begins.
+// longest bounds the bytes before and after a message that are searched for its level, class and
+// date. longestMark bounds the mark that begins a message.
 const (
 	longest     = 1000
 	longestMark = 100
 )
 
-// whose looks for the mark with which a message begins, as [RaftManager id=1] or, in a
-// simulation of Kafka's, [Node 1].
-func (l *line) whose(s string) (begin, end int) {
+// findMark finds the mark that begins a message, such as [RaftManager id=1] or, in Kafka's
+// simulation, [Node 1].
+func (l *line) findMark(s string) (begin, end int) {
 	l.node = -1
 	for at := 0; ; at++ {
 		next := strings.IndexByte(s[at:], '[')
@@ -92,22 +139,35 @@ func (l *line) whose(s string) (begin, end int) {
 	}
 }
 
-// between are the characters between the words of a head.
-func between(r rune) bool { return strings.ContainsRune(" \t[](){}<>=:,;|\"'", r) }
+// separator has the characters between the words before a message.
+var separator = func() (is [256]bool) {
+	for _, c := range []byte(" \t[](){}<>=:,;|\"'") {
+		is[c] = true
+	}
+	return is
+}()
+
+func between(r rune) bool { return r < 256 && separator[r] }
 
 func levelOf(word string) string {
-	if len(word) < 4 || len(word) > 5 {
+	if len(word) < 4 || len(word) > 9 {
 		return ""
 	}
 	switch word = strings.ToUpper(word); word {
 	case "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL":
 		return word
+	case "WARNING":
+		return "WARN"
+	case "SEVERE":
+		return "ERROR"
+	case "CRITICAL", "EMERGENCY":
+		return "FATAL"
 	}
 	return ""
 }
 
-// classOf is the name of a class of Kafka without its package, which layouts shorten or
-// leave out; empty if it is none.
+// classOf returns the name of a class without its package, which layouts shorten or omit. It
+// returns "" if word is no class.
 func classOf(word string) string {
 	at := strings.LastIndexByte(word, '.')
 	name := word[at+1:]
@@ -120,12 +180,12 @@ func classOf(word string) string {
 	return ""
 }
 
-// ofRaft says whether an entry is one of those that say what a replica does.
+// ofRaft reports whether an entry is from a replica's Raft layer.
 func (l *line) ofRaft() bool {
 	return ofProtocol(l.logger) || (l.context == "RaftManager" || l.context == "Node") && handlerOf(l.text) != nil
 }
 
-// plain is a line without the colours of a terminal and the spaces of a web page.
+// plain removes terminal colours and replaces no-break spaces.
 func plain(s string) string {
 	s = strings.ReplaceAll(s, "\u00a0", " ")
 	if !strings.Contains(s, "\x1b[") {

@@ -1,116 +1,111 @@
 package kafkalog
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// MaxFiles is how many files the logs of a cluster may have.
+// MaxFiles is the most log files that a cluster may have.
 const MaxFiles = 10_000
 
-// file is one of the files of a cluster's logs.
+// file is one log file.
 type file struct {
-	path string
-	// found: the user named its folder, so it need not be a log.
-	found bool
-	// skip: it is no text, or cannot be read.
-	skip bool
-	// when is the first date in it, 0 if there is none.
+	bundle.File
+	// when is its first date, or 0.
 	when int64
-	// once is a file that can be read only once, as a pipe.
-	once *ndjson.Lines
-	// backward: the newest entry comes first.
+	// backward reports whether the newest entry comes first.
 	backward bool
+	// entries counts its entries.
+	entries int64
+	// progress, if not nil, is called with the number of bytes read since the last call.
+	progress func(doing string, bytes int64)
 }
 
-// each gives every entry of Kafka, file by file, the oldest file first if all have dates. done is told
-// of each file that ends. A file that cannot be read ends it, unless it was found in a folder: then
-// the others are read all the same, and the error says which was not.
-func each(paths []string, see func(l *line), done func(f *file, lines int64)) error {
-	files, unread, err := inOrder(paths)
-	if err != nil {
-		return err
+// each calls see for every entry, file by file and the oldest file first if all have dates, and done
+// at the end of each file. It continues after a file that cannot be read, and returns all errors.
+func each(b *bundle.Bundle, see func(l *line), done func(f *file, lines int64)) error {
+	files, unread := inOrder(b)
+	if len(files) > MaxFiles {
+		return fmt.Errorf("%s: more than %d log files: name only those of controllers", files[MaxFiles].Arg, MaxFiles)
 	}
 	for i := range files {
-		err := files[i].each(see, done)
-		unread = errors.Join(unread, err)
-		if err != nil && !files[i].found {
-			break
+		in, err := files[i].open()
+		if err == nil {
+			err = errors.Join(files[i].read(in, see, done), in.Close())
 		}
+		unread = errors.Join(unread, err)
 	}
 	return unread
 }
 
-// maxHole is how many zero bytes a log may begin with.
+// maxHole is the most zero bytes that a log may begin with.
 const maxHole = 4 << 30
 
-// open opens a log behind its hole: where logrotate's copytruncate has cut a file, a writer
-// that does not append goes on where it was, and all before is zeros.
-func open(path string) (*ndjson.Lines, error) {
-	lines, err := ndjson.Open(path)
-	if err != nil || lines.SkipZeros(maxHole) {
-		return lines, err
-	}
-	return nil, errors.Join(fmt.Errorf("%s: it begins with more than %d GiB of zero bytes: if it is a log, `tr -d '\\0'` removes them", path, maxHole>>30), lines.Close())
+// openLog is an open log.
+type openLog struct {
+	*ndjson.Lines
+	file *os.File
 }
 
-func (f *file) each(see func(l *line), done func(f *file, lines int64)) error {
-	in := f.once
-	if in == nil {
-		var err error
-		if in, err = open(f.path); err != nil {
-			return err
-		}
+func (s openLog) Close() error { return errors.Join(s.Lines.Close(), s.file.Close()) }
+
+// open opens a log and skips its leading zeros. After logrotate's copytruncate, a writer that does
+// not append continues at its old position.
+func (f *file) open() (openLog, error) {
+	in, err := os.Open(f.Path)
+	if err != nil {
+		return openLog{}, err
 	}
-	defer in.Close()
-	return f.entries(in, see, done)
+	lines, err := ndjson.NewLines(in, f.Name)
+	if err != nil {
+		return openLog{}, errors.Join(err, in.Close())
+	}
+	s := openLog{lines, in}
+	if !lines.SkipZeros(maxHole) {
+		return openLog{}, errors.Join(fmt.Errorf("%s: it begins with more than %d GiB of zero bytes: if it is a log, `tr -d '\\0'` removes them", f.Name, maxHole>>30), s.Close())
+	}
+	return s, nil
 }
 
-func (f *file) entries(lines *ndjson.Lines, see func(l *line), done func(f *file, lines int64)) error {
-	var last int64
-	turns := 0
+// read calls see for each entry, including those before an error.
+func (f *file) read(lines openLog, see func(l *line), done func(f *file, lines int64)) error {
+	a := assembler{file: f, see: see, last: f.when}
 	begun := pieces{}
-	for {
+	for reported := int64(0); ; {
 		piece, err := lines.Next()
-		if err == io.EOF {
-			break
+		if n := lines.Offset() - reported; f.progress != nil && (n > 1<<20 || err != nil) {
+			f.progress("reading logs", n)
+			reported += n
 		}
 		if err != nil {
-			return err
+			a.end()
+			if err != io.EOF {
+				return err
+			}
+			break
 		}
 		text, whole := begun.join(piece)
 		if !whole {
 			continue
 		}
 		if several(text) {
-			return &Error{f.path, lines.Line(), errors.New("several entries are on this line of JSON: `jq .` gives each its own")}
+			a.end()
+			return &Error{f.Name, lines.Line(), errors.New("several entries are on this line of JSON: `jq .` gives each its own")}
 		}
-		l, ok := find(text)
-		if !ok {
-			continue
-		}
-		l.file, l.at = f.path, lines.Line()
-		switch {
-		case l.when == 0 || last == 0 || l.when == last:
-		case l.when < last:
-			turns++
-		default:
-			turns--
-		}
-		last = l.when
-		see(&l)
+		a.add(numbered{text, lines.Line()})
 	}
-	f.backward = turns > 0
+	f.backward = a.turns > 0
 	done(f, lines.Line())
 	return nil
 }
@@ -119,8 +114,7 @@ func (f *file) entries(lines *ndjson.Lines, see func(l *line), done func(f *file
 // "TIME stdout P text" is a piece of a line, and "TIME stdout F text" its end.
 type pieces map[string][]byte
 
-// join gives the line that b is, or ends. A line that never ends is lost, as what a process
-// was writing when it was killed.
+// join returns the line that b is or completes. A line that is never completed is dropped.
 func (p pieces) join(b []byte) (text string, whole bool) {
 	_, rest, _ := bytes.Cut(b, []byte(" "))
 	if !bytes.HasPrefix(rest, []byte("stdout ")) && !bytes.HasPrefix(rest, []byte("stderr ")) {
@@ -142,89 +136,48 @@ func (p pieces) join(b []byte) (text string, whole bool) {
 	return string(line), true
 }
 
-// inOrder finds the files, and puts them in the order in which they were written. unread is what is
-// wrong with those of folders that cannot be read.
-func inOrder(paths []string) (files []file, unread, err error) {
-	for _, path := range paths {
-		if path == "-" {
-			path = "/dev/stdin"
-		}
-		info, err := os.Stat(path)
-		if err != nil {
-			return nil, nil, err
-		}
-		if !info.IsDir() {
-			files = append(files, file{path: path})
+// dataFile matches the names of segments, snapshots and indexes, whose records may look like logs.
+var dataFile = regexp.MustCompile(`^\d{20}[.-]`)
+
+// inOrder returns the text files of a bundle in the order in which they were written, and an error for
+// those that cannot be read.
+func inOrder(b *bundle.Bundle) (files []file, unread error) {
+	unread = errors.Join(b.Unread...)
+	dated := true
+	for _, found := range b.Files {
+		f := file{File: found, progress: b.Progress}
+		if !f.Named && dataFile.MatchString(filepath.Base(f.Name)) || strings.HasSuffix(f.Name, ".jar") {
 			continue
 		}
-		found, wrong := search(path)
-		if files = append(files, found...); len(files) > MaxFiles {
-			return nil, nil, fmt.Errorf("%s: more than %d files: name those that are logs of controllers", path, MaxFiles)
+		text, err := f.begin()
+		if unread = errors.Join(unread, err); err == nil && (text || f.Named) {
+			files, dated = append(files, f), dated && (f.when != 0 || !f.Named)
 		}
-		unread = errors.Join(unread, wrong)
 	}
-	dated := true
-	for i := range files {
-		f := &files[i]
-		err := f.begin()
-		if err != nil && !f.found {
-			return nil, nil, err
-		}
-		unread, f.skip = errors.Join(unread, err), f.skip || err != nil
-		dated = dated && (f.when != 0 || f.found)
-	}
-	files = slices.DeleteFunc(files, func(f file) bool { return f.skip })
 	if dated {
 		slices.SortStableFunc(files, func(a, b file) int { return cmp.Compare(a.when, b.when) })
 	}
-	return files, unread, nil
-}
-
-// search finds the files in a folder. Of links to one file, as Kubernetes has them in
-// /var/log/containers, one counts.
-func search(folder string) (files []file, unread error) {
-	seen := map[string]bool{}
-	folder += string(filepath.Separator)                                         // it may be a link itself
-	filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error { // what fails is in unread
-		unread = errors.Join(unread, err)
-		info, err := os.Stat(path)
-		if err != nil || !info.Mode().IsRegular() { // as a link to what is gone
-			return nil
-		}
-		if target, err := filepath.EvalSymlinks(path); err == nil && !seen[target] {
-			seen[target] = true
-			files = append(files, file{path: path, found: true})
-		}
-		if len(files) > MaxFiles {
-			return fs.SkipAll
-		}
-		return nil
-	})
 	return files, unread
 }
 
-// begin looks for the first date of a file.
-func (f *file) begin() error {
-	lines, err := open(f.path)
+// begin finds the first date of a file, and reports whether the file is text.
+func (f *file) begin() (text bool, err error) {
+	lines, err := f.open()
 	if err != nil {
-		return err
+		return false, err
 	}
+	defer lines.Close()
 	head, err := lines.Peek(1 << 16)
-	if err != nil && err != io.EOF && err != bufio.ErrBufferFull {
-		return errors.Join(fmt.Errorf("%s: %w", f.path, err), lines.Close())
+	if len(head) == 0 && err != io.EOF {
+		return false, fmt.Errorf("%s: %w", f.Name, err)
 	}
+	a := assembler{file: &file{}, see: func(l *line) { f.when = cmp.Or(f.when, l.when) }}
 	begun := pieces{}
 	for piece := range bytes.Lines(head) {
-		text, _ := begun.join(piece)
-		if l, _ := find(text); l.when != 0 {
-			f.when = l.when
-			break
+		if text, whole := begun.join(piece); whole && f.when == 0 {
+			a.add(numbered{text: strings.TrimRight(text, "\r\n")})
 		}
 	}
-	f.skip = f.found && f.when == 0 && bytes.IndexByte(head, 0) >= 0
-	if info, err := os.Stat(f.path); err == nil && info.Mode().IsRegular() {
-		return lines.Close()
-	}
-	f.once = lines
-	return nil
+	a.end()
+	return f.when != 0 || bytes.IndexByte(head, 0) < 0, nil
 }

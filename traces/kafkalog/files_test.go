@@ -116,8 +116,10 @@ func TestFolder(t *testing.T) {
 	// One that is packed otherwise may be a log: it is named, and the others are told of.
 	zip := filepath.Join(logs, "a.zip")
 	require.NoError(t, os.WriteFile(zip, []byte("PK\x03\x04"), 0o600))
-	account, err := kafkalog.Tell(logs)
+	account, err := kafkalog.ReadTimeline(logs)
 	require.ErrorContains(t, err, zip+": a zip archive")
+	require.Len(t, account.Logs, 3)
+	account.Logs = nil
 	require.Equal(t, want.Account, account)
 	_, err = kafkalog.Read(logs)
 	require.ErrorContains(t, err, zip+": a zip archive")
@@ -127,7 +129,7 @@ func TestFolder(t *testing.T) {
 func TestFormsNotRead(t *testing.T) {
 	for start, want := range map[string]string{
 		"\xfd7zXZ\x00":                           "unpack it with unxz",
-		"PK\x03\x04":                             "unpack it with unzip",
+		"PK\x03\x04":                             "a zip archive that cannot be unpacked",
 		strings.Repeat("raft", 64) + "\x00ustar": "a tar archive",
 		"\x1f\x8b\x08":                           "unexpected EOF",
 		"":                                       "is empty",
@@ -183,7 +185,7 @@ func TestFileWithoutALine(t *testing.T) {
 	require.NoError(t, err)
 	empty := filepath.Join(t.TempDir(), "server.log")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
-	a, err := kafkalog.Tell(append(logs, empty)...)
+	a, err := kafkalog.ReadTimeline(append(logs, empty)...)
 	require.NoError(t, err)
 	require.Equal(t, []string{empty}, a.Unread)
 	require.Contains(t, a.Text(), empty+" is left out")
@@ -227,10 +229,10 @@ func TestCutAndPieced(t *testing.T) {
 func TestOverlap(t *testing.T) {
 	lines, dir := linesOf(t, "night-2"), t.TempDir()
 	whole := save(t, filepath.Join(dir, "server.log"), lines)
-	want, err := kafkalog.Tell(whole)
+	want, err := kafkalog.ReadTimeline(whole)
 	require.NoError(t, err)
 	for from := range lines {
-		got, err := kafkalog.Tell(whole, save(t, filepath.Join(dir, "copy.log"), lines[from:]))
+		got, err := kafkalog.ReadTimeline(whole, save(t, filepath.Join(dir, "copy.log"), lines[from:]))
 		require.NoError(t, err)
 		require.Equal(t, want.Signs, got.Signs, "from line %d", from+1)
 	}
@@ -243,10 +245,10 @@ func TestEntriesOnOneLine(t *testing.T) {
 	for _, line := range lines {
 		events, pairs = append(events, map[string]any{"message": line}), append(pairs, []string{"1700000000000000000", line})
 	}
-	want, err := kafkalog.Tell(write(t, "server.log", lines))
+	want, err := kafkalog.ReadTimeline(write(t, "server.log", lines))
 	require.NoError(t, err)
 	same := func(lines []string) {
-		got, err := kafkalog.Tell(write(t, "answer.json", lines))
+		got, err := kafkalog.ReadTimeline(write(t, "answer.json", lines))
 		require.NoError(t, err)
 		require.Len(t, got.Signs, len(want.Signs))
 		require.Equal(t, want.Elections, got.Elections)
@@ -258,7 +260,7 @@ func TestEntriesOnOneLine(t *testing.T) {
 	} {
 		text, err := json.Marshal(answer)
 		require.NoError(t, err)
-		_, err = kafkalog.Tell(write(t, "answer.json", []string{string(text)}))
+		_, err = kafkalog.ReadTimeline(write(t, "answer.json", []string{string(text)}))
 		require.ErrorContains(t, err, "answer.json:1: several entries are on this line of JSON: `jq .` gives each its own", name)
 		text, err = json.MarshalIndent(answer, "", "  ")
 		require.NoError(t, err)

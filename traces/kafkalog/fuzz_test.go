@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
@@ -29,9 +30,9 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		lines, err := ndjson.NewLines(strings.NewReader(text), "raft.log")
 		require.NoError(t, err)
-		r, log := newReading(), file{path: "raft.log"}
-		err = log.entries(lines, r.line, r.end)
-		r.teller.account()
+		r, log := newReading(), file{File: bundle.File{Name: "raft.log", Named: true}}
+		err = log.read(openLog{Lines: lines}, r.line, r.end)
+		r.builder.timeline().Text()
 		if err = r.finish(err); err == nil {
 			_, err = traces.Validate(r.log.Inputs(), traces.Options{Run: &r.log.Run})
 		}

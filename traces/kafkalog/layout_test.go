@@ -164,7 +164,7 @@ func TestLongLines(t *testing.T) {
 		for _, start := range []string{"", "[RaftManager id=1] ", "[RaftManager id=1] Completed transition to Leader(", "[RaftManager id=1] Starting voters are "} {
 			l, _ := find(start + strings.Repeat(part, size/len(part)))
 			l.text += ")"
-			newTeller().line(&l)
+			newBuilder().line(&l)
 		}
 	}
 }

@@ -11,7 +11,7 @@ type line struct {
 	file string
 	at   int64 // from 1
 	row  int64 // the same, counted through the files of the node
-	node int32 // whose entry it is, -1 if it does not say
+	node int32 // that wrote it, or -1
 	// context is what stands before the id of the node, as RaftManager.
 	context string
 	// level is TRACE, DEBUG, INFO, WARN, ERROR or FATAL, and logger the name of the class;
@@ -20,6 +20,14 @@ type line struct {
 	text          string
 	// when is the date of the entry in nanoseconds since 1970, 0 if it has none.
 	when int64
+	// undated: when was taken from a neighbouring entry, and serves only to order this one.
+	undated bool
+	// exception is the exception logged with the entry, and rootCause the last of its causes.
+	// inSnapshot reports whether it was thrown while a snapshot was read.
+	exception, rootCause string
+	inSnapshot           bool
+	// attributes are those of an entry of kraftd.
+	attributes map[string]string
 }
 
 func (l *line) fail(format string, args ...any) error {

@@ -1,8 +1,10 @@
 package kafkalog
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -10,51 +12,142 @@ import (
 	"time"
 )
 
-// deepest is how deep an object of JSON may lie in another's text: a layout of JSON in a
-// collector's.
+// deepest bounds how often JSON may be quoted in JSON, as when a collector wraps a JSON layout.
 const deepest = 4
 
-// inObject is find in an object of JSON, as collectors write it and layouts of log4j: one
-// of its texts is the line, or the message, and the others may say level, class and date.
+// inObject is find for a JSON object, as collectors and Log4j's layouts write them.
 func inObject(s string, depth int) (l line, ok bool) {
+	if depth > deepest || !strings.HasPrefix(s, "{") {
+		return l, false
+	}
 	var object map[string]any
 	d := json.NewDecoder(strings.NewReader(s))
 	d.UseNumber()
-	if depth > deepest || !strings.HasPrefix(s, "{") || d.Decode(&object) != nil {
+	if d.Decode(&object) != nil {
 		return l, false
 	}
+	return fromObject(object, depth)
+}
+
+// messageKeys are the fields that hold a message or a whole line, the most specific first.
+var messageKeys = []string{"message", "msg", "short_message", "log", "line", "textpayload", "body", "@message", "@m", "_raw"}
+
+// syslogLevels are the levels of GELF.
+var syslogLevels = map[string]string{"0": "FATAL", "1": "FATAL", "2": "FATAL", "3": "ERROR", "4": "WARN", "5": "INFO", "6": "INFO", "7": "DEBUG"}
+
+// fromObject returns the entry in an object. One field is the line or the message, and others may
+// give the level, the class, the date and the exception.
+func fromObject(object map[string]any, depth int) (l line, ok bool) {
 	var around line
+	var nanos int64
+	best := len(messageKeys) + 1
+	l.node = -1
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		if isExceptionKey(key) {
+			around.continues(exceptionText(object[key], object, key))
+		}
+	}
 	values(object, func(key, value string) {
-		if !ok {
+		lower := strings.ToLower(key)
+		rank := slices.Index(messageKeys, lower)
+		if rank < 0 && strings.Contains(value, "[") { // a line in a field of another name
+			rank = len(messageKeys)
+		}
+		if rank >= 0 && l.node < 0 {
 			inner, found := inObject(value, depth+1)
-			if !found {
-				inner, found = inText(strings.TrimSpace(plain(value)))
+			if !found && inner.text == "" {
+				first, rest, _ := strings.Cut(strings.TrimLeft(value, "\r\n"), "\n")
+				inner, found = inText(strings.TrimSpace(plain(first)))
+				if !found || inner.node < 0 && inner.when == 0 && inner.context == "" { // a bare message
+					inner.text, inner.level = strings.TrimSpace(plain(first)), ""
+					found = false
+				}
+				inner.continues(rest)
 			}
-			if found && inner.node >= 0 {
-				l, ok = inner, true
+			if found && inner.node >= 0 || rank < best && (found || rank < len(messageKeys)) {
+				l, ok, best = inner, found, rank
 				return
 			}
 		}
-		if level := levelOf(value); level != "" {
-			around.level = level
-		} else if class := classOf(value); class != "" {
-			around.logger = class
-		} else if date := dateOf(key, value); date != 0 && around.when == 0 {
-			around.when = date
+		switch {
+		case lower == "nanoofsecond" || lower == "timestampnanos":
+			nanos, _ = strconv.ParseInt(value, 10, 32)
+		case lower == "level" && syslogLevels[value] != "":
+			around.level = syslogLevels[value]
+		case levelOf(value) != "":
+			around.level = levelOf(value)
+		case classOf(value) != "" && (around.logger == "" || strings.Contains(lower, "logger") && !strings.Contains(lower, "fqcn")):
+			around.logger = classOf(value)
+		case around.when == 0:
+			around.when = dateOf(lower, value)
 		}
 	})
+	if around.when != 0 && around.when%1e9 == 0 {
+		around.when += nanos
+	}
+	if node, err := strconv.ParseInt(fmt.Sprint(object["node"]), 10, 32); err == nil && node >= 0 && l.node < 0 && object["msg"] != nil {
+		l = line{node: int32(node), context: kraftd, text: fmt.Sprint(object["msg"]), attributes: map[string]string{}}
+		for key, value := range object {
+			l.attributes[key] = fmt.Sprint(value)
+		}
+	}
 	l.level = cmp.Or(l.level, around.level)
 	l.logger = cmp.Or(l.logger, around.logger)
-	if l.when == 0 {
-		l.when = around.when // of the collector, which came later
+	l.when = cmp.Or(l.when, around.when) // a collector's date is later than the entry's
+	if around.exception != "" {
+		l.exception, l.rootCause, l.inSnapshot = around.exception, around.rootCause, around.inSnapshot
 	}
-	return l, ok
+	return l, ok || l.text != "" && l.level != "" && !isFrame(l.text) && (exceptionIn(l.text) != l.text || l.logger != "")
 }
 
-// values calls see for each text and number in an object, and in what is in it, in the
-// order of the keys.
+// isExceptionKey reports whether a field holds a part of an exception, in any of Log4j's JSON layouts.
+func isExceptionKey(key string) bool {
+	key = strings.ToLower(key)
+	return key == "error" || strings.HasPrefix(key, "error.") || key == "full_message" ||
+		strings.Contains(key, "exception") || strings.Contains(key, "throw") || strings.Contains(key, "stack")
+}
+
+// exceptionText returns a field of an exception as the lines of a stack trace.
+func exceptionText(v any, parent map[string]any, key string) string {
+	switch v := v.(type) {
+	case string:
+		if message, ok := parent["error.message"].(string); ok && key == "error.type" {
+			return v + ": " + message
+		} else if key == "error.message" {
+			return ""
+		}
+		return v
+	case []any:
+		if text, _ := json.Marshal(v); bytes.Contains(text, []byte("SnapshotReader")) {
+			return "at SnapshotReader"
+		}
+	case map[string]any:
+		field := func(keys ...string) string {
+			for _, key := range keys {
+				if s, ok := v[key].(string); ok {
+					return s
+				}
+			}
+			return ""
+		}
+		text := strings.TrimSuffix(field("name", "class", "type", "exception_class", "exceptionType")+": "+field("message", "exception_message"), ": ")
+		for _, key := range slices.Sorted(maps.Keys(v)) {
+			if key == "cause" || key == "causedBy" || strings.Contains(strings.ToLower(key), "stack") {
+				text += "\n" + exceptionText(v[key], v, key)
+			}
+		}
+		return text
+	}
+	return ""
+}
+
+// values calls see for each string and number in an object and its nested objects, in the order of
+// the keys. It skips exceptions.
 func values(object map[string]any, see func(key, value string)) {
 	for _, key := range slices.Sorted(maps.Keys(object)) {
+		if isExceptionKey(key) {
+			continue
+		}
 		switch v := object[key].(type) {
 		case string:
 			see(key, v)
@@ -75,8 +168,8 @@ func values(object map[string]any, see func(key, value string)) {
 	}
 }
 
-// several says whether a line is JSON with a list of entries, as searches answer. Collectors
-// may have one entry in several fields, so only a list of different ones counts.
+// several reports whether a line is JSON with a list of entries, as a search returns. Collectors
+// may repeat one entry in several fields, so only a list of different ones counts.
 func several(s string) bool {
 	const mark = "[RaftManager "
 	if strings.Count(s, mark) < 2 {
@@ -111,19 +204,19 @@ func several(s string) bool {
 	return found
 }
 
-// dates are the fields in which collectors and layouts say when an entry was written.
-var dates = []string{"timestamp", "time", "ts", "date", "timemillis", "epochsecond", "realtime_timestamp"}
+// dates are the fields in which collectors and layouts put the time of an entry.
+var dates = []string{"timestamp", "time", "ts", "date", "timemillis", "epochsecond", "timestampseconds", "realtime_timestamp"}
 
-// dateOf reads such a field, also as a number since 1970; 0 if it is none.
+// dateOf parses such a field, which may be a number since 1970. It returns 0 for other fields.
 func dateOf(key, value string) int64 {
 	if !slices.Contains(dates, strings.Trim(strings.ToLower(key), "@_")) {
 		return 0
 	}
-	whole, _, _ := strings.Cut(value, ".")
+	whole, fraction, _ := strings.Cut(value, ".")
 	if n, err := strconv.ParseInt(whole, 10, 64); err == nil {
 		for _, second := range []int64{1, 1e3, 1e6, 1e9} {
 			if n/second > 1e9 && n/second < 4e9 { // from 2001 to 2096
-				return n * (1e9 / second)
+				return n*(1e9/second) + int64(afterSeconds("."+fraction))/second
 			}
 		}
 		return 0
@@ -131,7 +224,7 @@ func dateOf(key, value string) int64 {
 	return lastDate(value)
 }
 
-// lastDate is the last date with a time of day in a text, in nanoseconds since 1970: where a
+// lastDate returns the last date with a time of day in a text, in nanoseconds since 1970: where a
 // collector has put its own before a line, that is Kafka's. 0 if there is none. A time of day
 // alone counts as of 1970.
 func lastDate(s string) int64 {
@@ -145,7 +238,7 @@ func lastDate(s string) int64 {
 			continue
 		}
 		hour, minute, second := clock.Clock()
-		since := time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute + time.Duration(second)*time.Second + behind(s[at+8:])
+		since := time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute + time.Duration(second)*time.Second + afterSeconds(s[at+8:])
 		if day, ok := dayBefore(s[:at]); ok {
 			return day.Add(since).UnixNano()
 		}
@@ -171,8 +264,8 @@ func dayBefore(s string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// behind is what the text after a time's seconds adds to it: a fraction, and a zone.
-func behind(s string) time.Duration {
+// afterSeconds returns what the fraction and the zone after a time's seconds add to it.
+func afterSeconds(s string) time.Duration {
 	var d time.Duration
 	if s != "" && (s[0] == ',' || s[0] == '.') {
 		n := 1

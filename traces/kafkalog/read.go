@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
@@ -18,11 +21,11 @@ import (
 // flush of what a leader appended, or of what a follower fetched.
 const Hidden = 2
 
-// MaxEntries is how many lines of the raft layer can be judged together. They take some 3 KB of
+// MaxEntries is how many lines of the raft layer can be validated together. They take some 3 KB of
 // memory each.
 const MaxEntries = 4_000_000
 
-// Log is what the logs of a cluster say.
+// Log is the trace in a cluster's logs.
 type Log struct {
 	Run traces.Run
 	// Events of each node, by id.
@@ -32,10 +35,10 @@ type Log struct {
 	// Unknown are lines of the protocol's classes of a kind that is not known, by their
 	// first words, with the first such line.
 	Unknown map[string]Unknown
-	// Account is what the lines say that Kafka writes by default.
-	Account *Account
-	// Missing are voters of which there is no log that says enough, and LeftOut is what is wrong
-	// with logs that were given.
+	// Account is the timeline, which needs only the lines that Kafka writes by default.
+	Account *Timeline
+	// Missing are the voters without a usable log, and LeftOut explains why given logs were
+	// not used.
 	Missing []int32
 	LeftOut []error
 
@@ -43,68 +46,100 @@ type Log struct {
 	nodes map[int32]*node
 }
 
-// Unknown is how often there were lines of some kind, and where the first is.
+// Unknown counts the lines of one kind, and locates the first.
 type Unknown struct {
 	File  string
 	Line  int64
 	Count int
 }
 
-// Read reads the logs of a cluster: files, or folders of them, in any order, each of one node
-// or of several. It unpacks what gzip, bzip2 and zstd have packed. Where several files of a
-// node say the same, as server.log and the console do, it is read once.
+// Read reads the logs of a cluster as a trace: files, directories or archives, in any order, each of
+// one node or of several. Files may be compressed with gzip, bzip2 or zstd. Lines that are in several
+// files of a node, such as server.log and the console, are read once.
 //
-// A log from which no run can be made out is an error, and so is a line that cannot be read.
-// What the quorum did is in the account all the same: then only that is of use.
+// It returns an error if the logs give no trace or a line cannot be parsed. Log.Account is valid even then.
 func Read(paths ...string) (*Log, error) {
 	r := newReading()
-	err := each(paths, r.line, r.end)
-	r.log.Account = r.teller.account()
+	b, err := bundle.Open(paths, nil)
+	if err == nil {
+		defer b.Close()
+		err = each(b, r.line, r.end)
+	}
+	r.log.Account = r.builder.timeline()
 	return r.log, r.finish(err)
 }
 
 // reading is a log while it is read.
 type reading struct {
-	log    *Log
-	nodes  map[int32]*node
-	teller *teller
-	failed error  // of the first line that cannot be read
-	file   string // the last one, of which
-	lines  int64  // entries of the raft layer were read
+	log     *Log
+	nodes   map[int32]*node
+	builder *builder
+	failed  error  // of the first line that cannot be read
+	file    string // the last one, of which
+	lines   int64  // entries of the raft layer were read
 }
 
-// Tell reads only what Kafka writes by default, of any level and any part of a log.
-func Tell(paths ...string) (*Account, error) {
-	t, lines := newTeller(), int64(0)
-	var last string // the file of the last entry
-	var unread []string
-	err := each(paths, func(l *line) { last = l.file; t.line(l) }, func(f *file, n int64) {
-		if lines += n; !f.found && f.path != last {
-			unread = append(unread, f.path)
-		}
-	})
-	a := t.account()
-	a.Unread = unread
-	switch {
+// ReadTimeline reads any part of the logs of controllers, brokers or kraftd, at any level. If it returns
+// an error, the timeline has what could be read.
+func ReadTimeline(paths ...string) (*Timeline, error) {
+	b, err := bundle.Open(paths, nil)
+	if err != nil {
+		return newBuilder().timeline(), err
+	}
+	defer b.Close()
+	a, lines, err := readTimeline(b)
+	switch names := strings.Join(paths, ", "); {
 	case err != nil:
-	case t.more:
-		err = fmt.Errorf("more than %d lines about the quorum, or %d with repeated ones: the rest is left out, give logs of a shorter time", MaxFacts, maxSaid)
 	case lines == 0:
-		err = fmt.Errorf("%s: nothing is in it", strings.Join(paths, ", "))
-	case !a.Tells():
-		err = fmt.Errorf("%s: no line about a quorum in %d lines: controllers write them to server.log, with [RaftManager id=1] before the message", strings.Join(paths, ", "), lines)
+		err = fmt.Errorf("%s: nothing is in it", names)
+	case a.Empty():
+		err = fmt.Errorf("%s: no line about a quorum in %d lines, and no error: give a controller's server.log, which has lines with [RaftManager id=1]", names, lines)
 	}
 	return a, err
+}
+
+// Tell is the old name of ReadTimeline.
+//
+// Deprecated: Use [ReadTimeline].
+func Tell(paths ...string) (*Timeline, error) { return ReadTimeline(paths...) }
+
+// ReadFiles is like [ReadTimeline] for files that quorate has listed already. An empty timeline is no error.
+func ReadFiles(b *bundle.Bundle) (*Timeline, error) {
+	a, _, err := readTimeline(b)
+	return a, err
+}
+
+// logName matches the names of logs, and otherLog those of them that other programs write.
+var (
+	logName  = regexp.MustCompile(`(?i)\.(log|out)\b`)
+	otherLog = regexp.MustCompile(`(?i)\bgc\b`)
+)
+
+func readTimeline(b *bundle.Bundle) (a *Timeline, lines int64, err error) {
+	t := newBuilder()
+	var logs, unread []string
+	err = each(b, t.line, func(f *file, n int64) {
+		switch base := filepath.Base(f.Name); {
+		case f.entries > 0:
+			logs = append(logs, f.Name)
+		case f.Named, n > 1 && logName.MatchString(base) && !otherLog.MatchString(base):
+			unread = append(unread, f.Name)
+		}
+		lines += n
+	})
+	a = t.timeline()
+	a.Logs, a.Unread = logs, unread
+	return a, lines, err
 }
 
 func newReading() *reading {
 	return &reading{
 		log:   &Log{Events: map[int32][]event.Event{}, Unknown: map[string]Unknown{}, where: map[int32][]where{}},
-		nodes: map[int32]*node{}, teller: newTeller(),
+		nodes: map[int32]*node{}, builder: newBuilder(),
 	}
 }
 
-// line takes an entry for the account, and, as long as all could be read, for the run.
+// line adds an entry to the timeline and, until one fails to parse, to the trace.
 func (r *reading) line(l *line) {
 	if l.file != r.file {
 		r.file, r.lines = l.file, 0
@@ -112,7 +147,11 @@ func (r *reading) line(l *line) {
 			n.fresh = true
 		}
 	}
-	r.teller.line(l)
+	entry := *l // which the builder may change
+	r.builder.line(&entry)
+	if l.undated {
+		l.when = 0
+	}
 	if !l.ofRaft() {
 		return
 	}
@@ -162,29 +201,29 @@ func (r *reading) finish(err error) error {
 	return r.log.finish(r.nodes)
 }
 
-// end is told of the end of a file.
+// end is called at the end of a file.
 func (r *reading) end(f *file, lines int64) {
 	r.log.Lines += lines
 	switch {
-	case f.found || r.failed != nil:
+	case !f.Named || r.failed != nil:
 	case lines == 0:
-		r.failed = fmt.Errorf("%s: the file is empty", f.path)
-	case r.file != f.path || r.lines == 0:
-		r.failed = fmt.Errorf("%s: no line of a controller's raft layer in %d lines: it writes [RaftManager id=1], and is in server.log unless the logger %s has a file of its own", f.path, lines, raft)
+		r.failed = fmt.Errorf("%s: the file is empty", f.Name)
+	case r.file != f.Name || r.lines == 0:
+		r.failed = fmt.Errorf("%s: no line of a controller's raft layer in %d lines: it writes [RaftManager id=1], and is in server.log unless the logger %s has a file of its own", f.Name, lines, raft)
 	}
 	if f.backward && r.lines > 0 {
-		r.failed = fmt.Errorf("%s: its newest line comes first: turn it round, as `tac` does", f.path)
+		r.failed = fmt.Errorf("%s: its newest line comes first: reverse it with `tac`", f.Name)
 	}
 }
 
 func sorted(nodes map[int32]*node) []int32 { return slices.Sorted(maps.Keys(nodes)) }
 
-// leaveOut leaves out nodes whose logs do not say enough, if the others are judged without them:
-// observers, and voters as long as one is left. It returns why nothing can be judged.
+// leaveOut leaves out nodes whose logs are not usable: observers, and voters as long as one is
+// left. It returns an error if nothing can be validated.
 func (log *Log) leaveOut(nodes map[int32]*node) error {
-	judged := false // somebody is, who votes
+	usable := false // the log of some voter
 	for id, n := range nodes {
-		judged = judged || n.traced && !n.observed(id)
+		usable = usable || n.traced && !n.observed(id)
 	}
 	for _, id := range sorted(nodes) {
 		err := nodes[id].untraced()
@@ -193,7 +232,7 @@ func (log *Log) leaveOut(nodes map[int32]*node) error {
 		}
 		switch {
 		case err == nil:
-		case !judged:
+		case !usable:
 			return err
 		default:
 			log.LeftOut = append(log.LeftOut, err)
@@ -203,7 +242,7 @@ func (log *Log) leaveOut(nodes map[int32]*node) error {
 	return nil
 }
 
-// finish ends all events, matches requests, and says who took part.
+// finish ends all events, matches requests, and records which nodes took part.
 func (log *Log) finish(nodes map[int32]*node) error {
 	var voters []int32
 	preVote := []int32{}

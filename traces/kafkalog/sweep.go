@@ -5,19 +5,32 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/internal/diagnosis"
 )
 
-// account makes sense of the facts of all nodes.
-func (t *teller) account() *Account {
-	a := &Account{From: moment(t.from), To: moment(t.to), Voters: t.voters, Nodes: slices.Sorted(maps.Keys(t.nodes)), Elections: []Election{}, Leaderless: []Leaderless{}, Signs: []Sign{}}
+// timeline combines the facts of all nodes.
+func (t *builder) timeline() *Timeline {
+	t.from = max(t.from, t.cutoff)
+	a := &Timeline{
+		From: moment(t.from), To: moment(t.to), Voters: t.voters, Nodes: slices.Sorted(maps.Keys(t.nodes)), Truncated: t.truncated,
+		Elections: []Election{}, Leaderless: []Leaderless{}, Signs: []Symptom{},
+	}
+	for _, f := range t.facts {
+		if f.when == 0 { // from a file without dates, such as the output of a failed start
+			f.when, f.last = t.to, t.to
+		}
+		a.roles = a.roles || f.kind == becomes
+	}
 	slices.SortStableFunc(t.facts, func(a, b *fact) int { return cmp.Compare(a.when, b.when) })
+	t.markOngoing()
 	firsthand := map[int32]bool{}
 	for _, f := range t.facts {
 		if f.kind == becomes && !f.second {
 			firsthand[f.node] = true
 		}
 	}
-	s := sweep{account: a, nodes: map[int32]view{}, epochs: map[int32]*Election{}, follow: map[int32]bool{}, resigned: map[int32]bool{}, leader: -1}
+	s := sweep{timeline: a, gone: t.gone(), nodes: map[int32]view{}, epochs: map[int32]*Election{}, follow: map[int32]bool{}, resigned: map[int32]bool{}, leader: -1}
 	next := map[int32]int64{}
 	for _, f := range slices.Backward(t.facts) {
 		if f.next = cmp.Or(next[f.node], t.to); f.kind == becomes {
@@ -25,7 +38,7 @@ func (t *teller) account() *Account {
 		}
 	}
 	seen := map[int32]bool{}
-	var before []*fact // what nodes were before the first line about it
+	var before []*fact // the first transition of each node, if it shows the state before
 	for _, f := range t.facts {
 		if f.kind == becomes && !seen[f.node] {
 			if seen[f.node] = true; f.before.role != "" {
@@ -43,7 +56,7 @@ func (t *teller) account() *Account {
 	if len(before) > 0 {
 		s.opened = before[0].before.epoch
 	}
-	if s.leader < 0 {
+	if s.leader < 0 && a.roles {
 		s.lose(t.from)
 		s.gap.Start = true
 	}
@@ -61,7 +74,8 @@ func (t *teller) account() *Account {
 			a.Elections = append(a.Elections, *e)
 		}
 	}
-	a.first()
+	a.Leader = s.leader
+	t.diagnose(a)
 	return a
 }
 
@@ -72,12 +86,14 @@ func moment(when int64) time.Time {
 	return time.Unix(0, when).UTC()
 }
 
-// sweep goes through the facts of all nodes by their dates.
+// sweep processes the facts of all nodes in the order of time.
 type sweep struct {
-	account *Account
-	nodes   map[int32]view
-	epochs  map[int32]*Election
-	opened  int32 // the highest epoch of before
+	timeline *Timeline
+	// gone has, for nodes that cannot be reached at the end, since when their own logs are silent.
+	gone   map[int32]int64
+	nodes  map[int32]view
+	epochs map[int32]*Election
+	opened int32 // the highest epoch that began before the logs
 	// leader of epoch, -1 if there is none, and who follows it.
 	leader, epoch int32
 	follow        map[int32]bool
@@ -93,10 +109,10 @@ func (s *sweep) take(f *fact) {
 		old := s.nodes[f.node]
 		s.nodes[f.node] = f.now
 		s.open(f, old)
-		// One that has read it from its disk, or that has found no majority for another, may
-		// follow a leader that is gone: it hears in time, or gives it up once more.
+		// A node that has just started, or has lost a pre-vote, may follow a leader that is gone.
+		// That counts only if it does not time out again.
 		again := f.stored || old.role == "Prospective" && old.epoch == f.now.epoch
-		if f.now.role == "Follower" && again && f.next-f.when <= f.now.patience*3/2 {
+		if f.now.role == "Follower" && again && (f.next-f.when <= f.now.patience*3/2 || s.isGone(f.now.leader, f.when)) {
 			break
 		}
 		s.see(f.node, f.now, f.when)
@@ -115,12 +131,19 @@ func (s *sweep) take(f *fact) {
 		if f.kind == Unheard {
 			f.peer = s.nodes[f.node].leader
 		}
-		if f.kind == Killed || f.kind == Stopped || f.kind == Resigned {
+		if f.kind == Killed || f.kind == Stopped || f.kind == Resigned || f.fatal {
 			s.see(f.node, view{role: "gone", epoch: s.epoch}, f.when)
 		}
-		s.account.Signs = append(s.account.Signs, Sign{
-			At: moment(f.when), Last: moment(f.last), Node: f.node, Kind: f.kind, Epoch: s.nodes[f.node].epoch, Peer: f.peer, Text: f.text, Count: f.count, File: f.file, Line: f.line,
-			order: s.order,
+		if f.kind == Waiting && !f.ongoing { // as at every start
+			return
+		}
+		at, last := moment(f.when), moment(f.last)
+		if f.undated {
+			at, last = time.Time{}, time.Time{}
+		}
+		s.timeline.Signs = append(s.timeline.Signs, Symptom{
+			At: at, Last: last, Node: f.node, Kind: f.kind, Epoch: s.nodes[f.node].epoch, Peer: f.peer, Text: f.text, Count: f.count, File: f.file, Line: f.line,
+			Exception: f.exception, Cause: f.cause, Fatal: f.fatal, Ongoing: f.ongoing, order: s.order, address: f.address,
 		})
 	}
 }
@@ -140,7 +163,7 @@ func (s *sweep) election(epoch int32, when int64) *Election {
 	return e
 }
 
-// open notes what a new role of a node says of its epoch.
+// open records what a node's new role shows about its epoch.
 func (s *sweep) open(f *fact, old view) {
 	now := f.now
 	if old.role == "Resigned" && now.role == "Unattached" && now.epoch > old.epoch {
@@ -171,7 +194,7 @@ func (s *sweep) open(f *fact, old view) {
 	}
 }
 
-// see notes whom a node sees as leader.
+// see records which leader a node knows.
 func (s *sweep) see(node int32, now view, when int64) {
 	switch {
 	case now.epoch < s.epoch, now.epoch <= s.over && now.role != "gone":
@@ -180,7 +203,7 @@ func (s *sweep) see(node int32, now view, when int64) {
 			s.leader, s.epoch = now.leader, now.epoch
 			clear(s.follow)
 		}
-		if now.role == "Follower" && (len(s.account.Voters) == 0 || slices.Contains(s.account.Voters, node)) {
+		if now.role == "Follower" && (len(s.timeline.Voters) == 0 || slices.Contains(s.timeline.Voters, node)) {
 			s.follow[node] = true
 		}
 		if s.gap != nil {
@@ -190,14 +213,20 @@ func (s *sweep) see(node int32, now view, when int64) {
 	case node == s.leader:
 		s.over = s.epoch
 		s.lose(when)
-	case s.follow[node]:
-		if delete(s.follow, node); len(s.follow) == 0 && now.role != "gone" {
+	case s.follow[node], s.isGone(s.leader, when):
+		maps.DeleteFunc(s.follow, func(id int32, _ bool) bool { return id == node || s.isGone(id, when) })
+		if len(s.follow) == 0 && now.role != "gone" {
 			s.lose(when)
 		}
 	}
 }
 
-// lose begins a time without a leader.
+func (s *sweep) isGone(node int32, when int64) bool {
+	since, gone := s.gone[node]
+	return gone && since <= when
+}
+
+// lose begins a period without a leader.
 func (s *sweep) lose(when int64) {
 	s.leader = -1
 	clear(s.follow)
@@ -206,17 +235,17 @@ func (s *sweep) lose(when int64) {
 
 func (s *sweep) close(when int64) {
 	s.gap.To, s.gap.to = moment(when), s.order
-	s.account.Leaderless = append(s.account.Leaderless, *s.gap)
+	s.timeline.Leaderless = append(s.timeline.Leaderless, *s.gap)
 	s.gap = nil
 }
 
 // quick is how long nodes may take to find a leader when they start.
 const quick = time.Minute
 
-// first finds the first thing that went wrong: of what led to the first time without a leader,
-// the earliest sign. Nodes that start need a leader first, and are not heard before they run.
-func (a *Account) first() {
-	led := 0 // when the leader of before was found
+// firstSymptom returns the earliest symptom that led to the first period without a leader or, if there
+// is none, the first one that is an error. Connections that fail while nodes start do not count.
+func (t *builder) firstSymptom(a *Timeline) *Symptom {
+	led := 0 // when the previous leader was found
 	for i := range a.Leaderless {
 		gap := &a.Leaderless[i]
 		if gap.short() {
@@ -226,31 +255,33 @@ func (a *Account) first() {
 		for j := range a.Signs {
 			s := &a.Signs[j]
 			lasts := !s.Last.IsZero() && !s.Last.Before(gap.From)
-			healed := s.Kind == Unreachable && gap.From.Sub(s.Last) > spell/2 // as one that has just started
-			if s.Kind != Started && !healed && s.order <= gap.to && (s.order >= led || lasts) {
-				a.First = s
-				return
+			healed := s.Kind == Unreachable && (gap.From.Sub(s.Last) > repeatGap/2 || gap.Start && gap.End && !s.Ongoing)
+			if s.Kind != Started && s.Cause != diagnosis.Transient && !healed && s.order <= gap.to && (s.order >= led || lasts) {
+				return s
 			}
 		}
 		for _, e := range a.Elections {
 			if e.order >= led && e.order <= gap.to {
-				node := int32(-1)
-				if len(e.Candidates) > 0 {
-					node = e.Candidates[0]
-				}
-				a.First = &Sign{At: e.At, Last: e.At, Node: node, Kind: Stood, Epoch: e.Epoch, Peer: -1, Count: 1}
-				return
+				return t.stood(&e)
 			}
 		}
 	}
-	for i := range a.Signs { // none led to a time without a leader: one that lasts, or is a fault
-		s := &a.Signs[i]
-		if lasts := a.To.Sub(s.Last) < spell && s.Last.Sub(s.At) > spell; lasts || s.Kind == Fault || s.Kind == Killed {
-			a.First = s
-			return
+	for i := range a.Signs {
+		if s := &a.Signs[i]; s.Cause != diagnosis.Transient && (s.Kind == Fault || s.Kind == Killed || s.Kind == Waiting || s.Kind == Refused && s.Ongoing) {
+			return s
 		}
 	}
+	return nil
 }
 
-// short says whether it is no more than what nodes that start need to find a leader.
+// stood returns an election as a symptom.
+func (t *builder) stood(e *Election) *Symptom {
+	node := int32(-1)
+	if len(e.Candidates) > 0 {
+		node = e.Candidates[0]
+	}
+	return &Symptom{At: e.At, Last: e.At, Node: node, Kind: Stood, Epoch: e.Epoch, Peer: -1, Count: 1, File: t.facts[e.order].file, Line: t.facts[e.order].line}
+}
+
+// short reports whether the period is no longer than starting nodes need to find a leader.
 func (l *Leaderless) short() bool { return l.Start && !l.End && l.Long() < quick }

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/traces/kafkalog"
 )
 
-// TestAccount: what logs at INFO tell, of several releases. -rewrite writes the accounts anew.
-func TestAccount(t *testing.T) {
-	datadriven.Walk(t, "testdata/account", func(t *testing.T, path string) {
+// TestTimeline: what logs at INFO tell, of several releases. -rewrite writes the accounts anew.
+func TestTimeline(t *testing.T) {
+	datadriven.Walk(t, "testdata/timeline", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			file := "testdata/"
 			var files []string
@@ -25,7 +25,7 @@ func TestAccount(t *testing.T) {
 				file = write(t, "server.log", strings.Split(d.Input, "\n"))
 				files = []string{file}
 			}
-			account, err := kafkalog.Tell(files...)
+			account, err := kafkalog.ReadTimeline(files...)
 			require.NoError(t, err)
 			text, err := json.Marshal(account)
 			require.NoError(t, err)
@@ -33,6 +33,6 @@ func TestAccount(t *testing.T) {
 			return strings.ReplaceAll(account.Text(), filepath.Dir(file)+"/", "")
 		})
 	})
-	_, err := kafkalog.Tell(write(t, "server.log", []string{"INFO nothing of Kafka", ""}))
+	_, err := kafkalog.ReadTimeline(write(t, "server.log", []string{"INFO nothing of Kafka", ""}))
 	require.ErrorContains(t, err, "no line about a quorum in 2 lines")
 }

@@ -1,0 +1,133 @@
+package kafkalog
+
+import (
+	"strings"
+)
+
+// assembler turns lines into entries. An entry may span lines: a stack trace follows its message,
+// and a JSON object may be indented.
+type assembler struct {
+	file *file
+	see  func(l *line)
+	// pending is the last entry, which a stack trace may still follow.
+	pending    line
+	hasPending bool
+	// last is the last date, and turns counts how much more often dates fell than rose.
+	last  int64
+	turns int
+	// object has the lines of an indented object so far, size their bytes, and indent the spaces before
+	// its brace. depth counts the objects around it that proved to be no entries.
+	object              []numbered
+	size, indent, depth int
+}
+
+type numbered struct {
+	text string
+	line int64
+}
+
+// maxObject bounds the bytes of an indented JSON object.
+const maxObject = 1 << 20
+
+// opensObject reports whether a line is the opening brace of an indented object, which may be in a list.
+func opensObject(s string) bool { return strings.Trim(s, " \t\r[,") == "{" }
+
+func indentOf(s string) int { return len(s) - len(strings.TrimLeft(s, " \t")) }
+
+func (a *assembler) add(n numbered) {
+	switch rest := strings.TrimSpace(n.text); {
+	case a.object == nil && a.depth <= deepest && opensObject(rest):
+		a.object, a.size, a.indent = []numbered{n}, 0, indentOf(n.text)
+	case a.object == nil:
+		a.entry(n)
+	case strings.HasPrefix(rest, "}") && indentOf(n.text) <= a.indent:
+		a.endObject()
+		if opensObject(rest[1:]) {
+			a.add(numbered{n.text[:indentOf(n.text)] + "{", n.line})
+		}
+	default:
+		a.object = append(a.object, n)
+		if a.size += len(n.text); a.size > maxObject {
+			a.endObject()
+		}
+	}
+}
+
+// endObject takes the buffered lines as one entry or, if they are a list of entries or not JSON, one by one.
+func (a *assembler) endObject() {
+	lines := a.object
+	a.object = nil
+	var b strings.Builder
+	b.WriteString("{")
+	for _, n := range lines[1:] {
+		b.WriteString(strings.TrimSpace(n.text))
+	}
+	b.WriteString("}")
+	if l, ok := inObject(b.String(), 0); ok && !several(b.String()) {
+		a.begin(&l, lines[0].line)
+		return
+	}
+	a.depth++
+	for _, n := range lines[1:] {
+		a.add(n)
+	}
+	a.depth--
+}
+
+// entry takes a line that begins an entry or continues the last one.
+func (a *assembler) entry(n numbered) {
+	l, ok := find(n.text)
+	if ok {
+		a.begin(&l, n.line)
+		return
+	}
+	thrown, uncaught := exceptionIn(l.text), strings.Contains(l.text, "Exception in thread ")
+	continued := a.hasPending && !uncaught && (a.pending.exception != "" || n.line <= a.pending.at+maxMessageLines)
+	switch {
+	case continued:
+		a.pending.continues(l.text)
+	case thrown != "": // from standard error, or pasted without its message
+		e := line{node: -1, level: "ERROR", when: l.when}
+		if strings.Contains(l.text, `Exception in thread "main"`) {
+			e.level = "FATAL"
+		}
+		e.continues(l.text)
+		a.begin(&e, n.line)
+	case strings.Contains(l.text, "Encountered fatal fault: "), strings.Contains(l.text, "Exiting Kafka due to"): // a layout without levels
+		a.begin(&line{node: -1, level: "ERROR", when: l.when, text: l.text}, n.line)
+	}
+}
+
+// maxMessageLines bounds the lines between an entry and its exception.
+const maxMessageLines = 20
+
+func (a *assembler) begin(l *line, at int64) {
+	a.flush()
+	l.file, l.at = a.file.Name, at
+	switch {
+	case l.when == 0:
+		l.when, l.undated = a.last, true
+	case a.last == 0 || l.when == a.last:
+	case l.when < a.last:
+		a.turns++
+	default:
+		a.turns--
+	}
+	a.pending, a.hasPending, a.last = *l, true, l.when
+}
+
+func (a *assembler) flush() {
+	if a.hasPending {
+		a.hasPending = false
+		a.file.entries++
+		a.see(&a.pending)
+	}
+}
+
+// end is called at the end of the file.
+func (a *assembler) end() {
+	for a.object != nil {
+		a.endObject()
+	}
+	a.flush()
+}

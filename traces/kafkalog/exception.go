@@ -1,0 +1,61 @@
+package kafkalog
+
+import (
+	"regexp"
+	"strings"
+)
+
+// javaException matches the line that begins a stack trace or one of its causes.
+var javaException = regexp.MustCompile(`(?:^|[\s|"])(?:[a-z]\w*\.)+[A-Z][\w$]*(?:Exception|Error|Throwable)(?:: .*|\s*$)`)
+
+// exceptionIn returns the exception that a line names, or "".
+func exceptionIn(s string) string {
+	if !strings.Contains(s, "Exception") && !strings.Contains(s, "Error") {
+		return ""
+	}
+	return strings.TrimLeft(javaException.FindString(s[:min(len(s), 4*longest)]), " \t|\"")
+}
+
+// isFrame reports whether a line is a frame of a stack trace, possibly after a collector's prefix.
+func isFrame(s string) bool {
+	return strings.HasPrefix(s, "at ") || strings.HasPrefix(s, "... ") || strings.Contains(s[:min(len(s), 200)], "\tat ")
+}
+
+// continues adds lines that follow the entry's message: exceptions and their frames.
+func (l *line) continues(text string) {
+	for s := range strings.Lines(text) {
+		if s = strings.TrimSpace(s); isFrame(s) {
+			l.inSnapshot = l.inSnapshot || strings.Contains(s, "SnapshotReader")
+		} else if e := strings.TrimSpace(exceptionIn(s)); e != "" && !strings.Contains(s, "Suppressed: ") {
+			if l.exception == "" {
+				l.exception = e
+			} else if !strings.HasSuffix(l.exception, e) {
+				l.rootCause = e
+			}
+		}
+	}
+}
+
+// thrown returns the entry's exception and its root cause, shortened.
+func (l *line) thrown() string {
+	if l.rootCause == "" {
+		return shorten(l.exception)
+	}
+	return shorten(l.exception) + "; caused by " + shorten(l.rootCause)
+}
+
+// longestText is the number of bytes that are kept of a message or an exception.
+const longestText = 400
+
+// shorten returns a copy of the beginning of s, without control characters.
+func shorten(s string) string {
+	if len(s) > longestText {
+		s = s[:longestText] + "…"
+	}
+	return strings.Clone(strings.Map(func(r rune) rune {
+		if r < ' ' || r >= 0x7f && r < 0xa0 {
+			return ' '
+		}
+		return r
+	}, strings.ToValidUTF8(s, "")))
+}

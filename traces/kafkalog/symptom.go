@@ -1,0 +1,170 @@
+package kafkalog
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/diagnosis"
+)
+
+const (
+	noConnection = "no connection"
+	otherCluster = "INCONSISTENT_CLUSTER_ID"
+)
+
+// patterns recognize Kafka's lines by their first words. The groups of rest are the other node (peer),
+// its address (at), and the reason (why).
+var patterns = []struct {
+	kind  Kind
+	start string
+	rest  *regexp.Regexp
+	text  string
+	cause diagnosis.Cause
+}{
+	{kind: Stopped, start: "Beginning graceful shutdown"},
+	{kind: Stopped, start: "shutting down"}, // of a ControllerServer
+	{kind: Resigned, start: "Received user request to resign"},
+	{kind: Unheard, start: "Become candidate due to fetch timeout"},
+	{kind: Unheard, start: "Transitioning to Prospective state due to fetch timeout"},
+	{kind: Unfollowed, start: "Did not receive fetch request from the majority"},
+	{Unreachable, "Connection to node ", regexp.MustCompile(`^(?P<peer>-?\d+) \((?P<at>[^)]*)\) could not be established`), noConnection, ""},
+	{Unreachable, "Connection to node ", regexp.MustCompile(`^(?P<peer>-?\d+) \((?P<at>[^)]*)\) terminated during authentication`), "the connection ended during authentication", diagnosis.Authentication},
+	{Refused, "Connection to node ", regexp.MustCompile(`^(?P<peer>-?\d+) \((?P<at>[^)]*)\) failed authentication due to: (?P<why>.*)`), "", diagnosis.Authentication},
+	{Unreachable, "Disconnecting from node ", regexp.MustCompile(`^(?P<peer>-?\d+) due to request timeout`), "no answer in time", ""},
+	{Unreachable, "Disconnecting from node ", regexp.MustCompile(`^(?P<peer>-?\d+) due to socket connection setup timeout`), "no connection in time", ""},
+	{Unreachable, "Error connecting to node ", regexp.MustCompile(`^(?P<at>\S+) \(id: (?P<peer>-?\d+)`), "no such name, or no route", ""},
+	{Refused, "Unexpected error ", regexp.MustCompile(`^(?P<why>\w+) in \w+ response`), "", ""},
+	{Refused, "Received cluster authorization error", nil, "CLUSTER_AUTHORIZATION_FAILED", ""},
+	{Refused, "Request ", regexp.MustCompile(`failed due to (?P<why>authentication error|unsupported version error)`), "", ""},
+	{Refused, "Voter key for VOTE or BEGIN_QUORUM_EPOCH request didn't match", nil, "its directory id is not that of the voter", diagnosis.DirectoryID},
+	{Refused, "Unable to register broker ", regexp.MustCompile(`^\d+ because the controller returned error (?P<why>\w+)`), "", ""},
+}
+
+var (
+	responseSource = regexp.MustCompile(`^\S+ \(id: (\d+)`)
+	voterKey       = regexp.MustCompile(`directoryId=(?:Optional\[)?([\w-]+).* local key \(.*, ([\w-]+)\)`)
+	blocksUpgrade  = regexp.MustCompile(`Invalid update version \d+ for feature \S+ (?:Broker|Controller) (\d+) only supports`)
+)
+
+// symptom takes an entry of Kafka that is not about roles or votes.
+func (t *builder) symptom(n *nodeLog, l *line, f *fact) {
+	for i := range patterns {
+		p := &patterns[i]
+		if !strings.HasPrefix(l.text, p.start) {
+			continue
+		}
+		f.kind, f.text, f.cause = p.kind, p.text, p.cause
+		if p.rest != nil {
+			groups := p.rest.FindStringSubmatch(l.text[len(p.start):])
+			if groups == nil {
+				continue
+			}
+			for i, name := range p.rest.SubexpNames() {
+				switch name {
+				case "peer":
+					id, _ := strconv.ParseInt(groups[i], 10, 32)
+					f.peer = int32(max(id, -1)) // bootstrap servers have lower ids
+				case "why":
+					f.text = groups[i]
+				case "at":
+					f.address = groups[i]
+				}
+			}
+		}
+		if f.kind == Unreachable && f.address != "" {
+			f.text += " to " + f.address
+		}
+		for _, mark := range []string{" source=", "replica key: "} { // since 3.9
+			if at := strings.LastIndex(l.text, mark); at >= 0 && f.kind == Refused {
+				if m := responseSource.FindStringSubmatch(l.text[at+len(mark):]); m != nil {
+					id, _ := strconv.ParseInt(m[1], 10, 32)
+					f.peer = int32(id)
+				}
+			}
+		}
+		if f.exception = l.thrown(); f.cause == "" && (f.kind == Refused || f.exception != "") {
+			f.cause = diagnosis.Classify("returned error " + f.text + " " + f.exception)
+		}
+		switch quorum := l.context == "RaftManager" || l.context == "Node" || strings.Contains(l.context, "ControllerChannelManager"); {
+		case f.kind == Unreachable && (f.peer == l.node || !quorum): // it does not listen yet, or the peer is a broker
+		case f.kind != Stopped:
+			t.add(l, f)
+		case !n.stopped && !n.failed && (quorum || l.context == "ControllerServer"):
+			n.stopped = true
+			t.add(l, f)
+		}
+		return
+	}
+	t.problem(l, &fact{node: l.node, peer: -1})
+}
+
+// problem takes any other entry. It keeps every error, and lower levels if they show a known cause.
+func (t *builder) problem(l *line, f *fact) {
+	has := func(parts ...string) bool {
+		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(l.text, part) })
+	}
+	f.kind, f.text = Reported, l.text
+	switch {
+	case l.level == "ERROR" || l.level == "FATAL":
+		f.kind, f.cause = Fault, classify(l)
+		f.fatal = l.level == "FATAL" || has("Encountered fatal fault", "Exiting Kafka due to", "Fatal error during", "Shutdown broker because",
+			"Shutting down because", "Got exception while starting SharedServer")
+		if n := t.nodes[f.node]; n != nil && f.fatal {
+			if n.failed = true; n.loading && f.cause == diagnosis.DamagedFile && strings.Contains(l.exception, "Record") {
+				f.cause = diagnosis.DamagedSnapshot
+			}
+		}
+	case l.level == "DEBUG" || l.level == "TRACE":
+		return
+	case l.context == "MetadataLoader" && has("know the high water mark"):
+		f.kind, f.text = Waiting, ""
+	case l.context == "RaftManager" && has("doesn't match the local key"):
+		m := voterKey.FindStringSubmatch(l.text)
+		if m == nil {
+			return
+		}
+		f.cause, f.text = diagnosis.DirectoryID, "its directory id is "+m[2]+", and that of the voter "+m[1]
+	case strings.HasPrefix(l.text, "Invalid update version"), strings.HasPrefix(l.text, "updateFeatures: "):
+		m := blocksUpgrade.FindStringSubmatch(l.text)
+		if m == nil {
+			return
+		}
+		id, _ := strconv.ParseInt(m[1], 10, 32)
+		f.cause, f.peer, f.open = diagnosis.DepartedNode, int32(id), true
+	case strings.HasPrefix(l.text, "Found invalid messages in log segment") && has("__cluster_metadata"):
+		f.cause = diagnosis.DamagedSegment
+	case l.level == "WARN" && (l.exception != "" || l.context == kraftd), strings.HasPrefix(l.text, "registerBroker: "), l.context == kraftd && has("REGISTRATION"):
+		if f.cause = classify(l); f.cause == "" || f.cause == diagnosis.Transient || f.cause == diagnosis.UnknownHost {
+			return
+		}
+	default:
+		return
+	}
+	f.exception = l.thrown()
+	t.add(l, f)
+}
+
+// classify returns the cause that an entry and its exception show, or "".
+func classify(l *line) diagnosis.Cause {
+	message := l.text
+	if len(message) > 600 { // a request is printed in the middle
+		message = message[:400] + message[len(message)-200:]
+	}
+	all := message + " " + shorten(l.exception) + " " + shorten(l.rootCause)
+	cause := diagnosis.Classify(all)
+	corrupt := strings.Contains(all, "CorruptRecordException") || strings.Contains(all, "InvalidRecordException")
+	switch {
+	case cause == diagnosis.Authorization && strings.Contains(all, "AuthorizerNotReady") && !strings.Contains(all, "clientId=raft-client"):
+		return diagnosis.Transient // clients are refused until the ACLs are loaded
+	case cause == diagnosis.Authentication && strings.Contains(l.context, "SocketServer"):
+		return "" // of any client
+	case cause != "":
+	case l.inSnapshot, strings.Contains(all, "handleLoadSnapshot") && (corrupt || strings.Contains(all, "NoSuchElementException")):
+		return diagnosis.DamagedSnapshot
+	case corrupt && (strings.Contains(all, "Got exception while starting") || strings.Contains(all, "fatal fault") || strings.Contains(all, "__cluster_metadata")):
+		return diagnosis.DamagedFile // a segment or a snapshot
+	}
+	return cause
+}

@@ -1,0 +1,139 @@
+package kafkalog
+
+import (
+	"time"
+
+	"github.com/quorate/quorate/internal/diagnosis"
+)
+
+// Timeline is the history of a quorum according to the lines that its nodes log by default.
+type Timeline struct {
+	// From and To are the times of the first and the last entry, or zero if entries have none. In logs
+	// without dates, times are in the year 1970.
+	From time.Time `json:"from,omitzero"`
+	To   time.Time `json:"to,omitzero"`
+	// Voters are the voters that the logs name, and Nodes the nodes that wrote the logs.
+	Voters []int32 `json:"voters"`
+	Nodes  []int32 `json:"nodes"`
+	// Elections are the epochs that began, in order.
+	Elections []Election `json:"elections"`
+	// Leaderless are the periods without a leader.
+	Leaderless []Leaderless `json:"leaderless"`
+	// Leader is the leader at the end: -1 if there is none, or if the logs do not show it.
+	Leader int32 `json:"leader"`
+	// Signs are all symptoms in order, including every ERROR line.
+	Signs []Symptom `json:"signs"`
+	// Findings are the causes that still hold at the end, the likely root cause first.
+	Findings []Finding `json:"findings"`
+	// First is the first symptom of Findings[0] or, without findings, of the first outage. It is nil
+	// if nothing went wrong.
+	First *Symptom `json:"first,omitempty"`
+	// Unread are the files that were named, or have the name of a log, but have no log entry.
+	Unread []string `json:"unread,omitempty"`
+	// Truncated reports whether events before From were dropped, because there were more than MaxFacts.
+	Truncated bool `json:"truncated,omitempty"`
+	// Logs are the files that have entries.
+	Logs []string `json:"-"`
+
+	roles bool // some line shows a role
+}
+
+// Finding is a cause with its evidence and the next step.
+type Finding = diagnosis.Finding
+
+// Account is the old name of Timeline.
+//
+// Deprecated: Use [Timeline].
+type Account = Timeline
+
+// Sign is the old name of Symptom.
+//
+// Deprecated: Use [Symptom].
+type Sign = Symptom
+
+// Empty reports whether the logs have no line about a quorum and no error.
+func (a *Timeline) Empty() bool { return len(a.Voters)+len(a.Elections)+len(a.Signs) == 0 && !a.roles }
+
+// Tells is the opposite of Empty.
+//
+// Deprecated: Use [Timeline.Empty].
+func (a *Timeline) Tells() bool { return !a.Empty() }
+
+// Election is what the logs show of an epoch.
+type Election struct {
+	Epoch int32 `json:"epoch"`
+	// At is when the first node entered it.
+	At time.Time `json:"at,omitzero"`
+	// Candidates are the nodes that stood. Granted and Refused are the nodes that logged granting or
+	// refusing a vote to another node.
+	Candidates []int32 `json:"candidates"`
+	Granted    []int32 `json:"granted,omitempty"`
+	Refused    []int32 `json:"refused,omitempty"`
+	// Leader is the winner, or -1, and Led the time at which it began to lead.
+	Leader int32     `json:"leader"`
+	Led    time.Time `json:"led,omitzero"`
+
+	order int // of its result among all facts
+}
+
+// Leaderless is a period without a leader.
+type Leaderless struct {
+	From time.Time `json:"from,omitzero"`
+	To   time.Time `json:"to,omitzero"`
+	// Start and End report whether the logs begin or end with it.
+	Start bool `json:"start,omitempty"`
+	End   bool `json:"end,omitempty"`
+	// PreVotes counts the rounds of pre-votes in it (KIP-996). A node that gets no majority of
+	// pre-votes does not stand, so no epoch begins.
+	PreVotes int `json:"preVotes,omitempty"`
+
+	from, to int // among all facts
+}
+
+// Long returns its duration.
+func (l *Leaderless) Long() time.Duration { return l.To.Sub(l.From) }
+
+// Kind is the kind of a symptom.
+type Kind string
+
+// Kinds of symptoms.
+const (
+	Started     Kind = "started"
+	Stopped     Kind = "stopped"            // on request
+	Killed      Kind = "killed"             // at the last line before another start
+	Resigned    Kind = "resigned"           // as leader
+	Stood       Kind = "stood for election" // only in Timeline.First
+	Unheard     Kind = "leader not heard"   // a follower's fetch timeout expired
+	Unfollowed  Kind = "majority not heard" // a leader resigned for lack of fetches
+	Unreachable Kind = "node not reached"   // Text gives the reason
+	Refused     Kind = "refused"            // by another node
+	Fault       Kind = "fault"              // any other error
+	Reported    Kind = "reported"           // a problem that is logged below ERROR
+	Waiting     Kind = "waiting"            // for the high watermark, which only a leader can give
+)
+
+// Symptom is a line that is not about roles or votes, or several lines that repeat it.
+type Symptom struct {
+	At    time.Time `json:"at,omitzero"`
+	Node  int32     `json:"node"` // -1 if unknown
+	Kind  Kind      `json:"kind"`
+	Epoch int32     `json:"epoch,omitempty"`
+	Peer  int32     `json:"peer"` // -1 if there is none, or only its address is known
+	Text  string    `json:"text,omitempty"`
+	// Exception is the exception that was logged with it, and that exception's root cause.
+	Exception string `json:"exception,omitempty"`
+	// Cause is what it points to, if that is known.
+	Cause diagnosis.Cause `json:"cause,omitempty"`
+	// Fatal reports whether it ends the process, and Ongoing whether it still holds at the end.
+	Fatal   bool `json:"fatal,omitempty"`
+	Ongoing bool `json:"ongoing,omitempty"`
+	// Count is the number of lines, the last of them at Last.
+	Count int       `json:"count"`
+	Last  time.Time `json:"last,omitzero"`
+	File  string    `json:"file"`
+	Line  int64     `json:"line"`
+
+	order int // among all facts, since logs may have no times
+	// address is where the node tried to reach the peer.
+	address string
+}
