@@ -79,7 +79,7 @@ const MaxFacts = 100_000
 
 // nodeLog is what a node's lines have shown so far.
 type nodeLog struct {
-	last line  // its latest entry
+	last line  // its latest entry with a mark
 	end  int64 // the latest time of any entry
 	// A process has begun, its replica ran, it was stopped, it had a fatal fault.
 	began, ran, stopped, failed bool
@@ -125,7 +125,8 @@ func (t *builder) line(l *line) {
 			f.node = l.node
 		}
 	}
-	if l.node < 0 {
+	marked := l.node >= 0
+	if !marked {
 		l.node = t.node
 	}
 	if t.node = l.node; l.node < 0 {
@@ -142,7 +143,9 @@ func (t *builder) line(l *line) {
 	} else {
 		t.kafkaLine(n, l)
 	}
-	n.last, n.end = line{file: l.file, at: l.at, when: l.when, undated: l.undated}, max(n.end, l.when)
+	if n.end = max(n.end, l.when); marked { // others may be from the next process, before it logs its start
+		n.last = line{file: l.file, at: l.at, when: l.when, undated: l.undated}
+	}
 }
 
 // kafkaLine takes an entry of Kafka.
