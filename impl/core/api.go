@@ -33,8 +33,8 @@ type Offset int64
 // UnknownOffset is the high watermark of a replica that does not know it.
 const UnknownOffset Offset = -1
 
-// NoHighWatermark in a Fetch request says that the sender cannot state its high
-// watermark (Fetch before version 18): a change of it alone wakes no such fetch.
+// NoHighWatermark in a Fetch request means that the sender cannot state its high watermark (Fetch before
+// version 18): a new high watermark alone does not wake such a fetch.
 const NoHighWatermark Offset = math.MaxInt64
 
 // DirectoryID is the id of a log directory; zero: not known.
@@ -48,13 +48,13 @@ func (d DirectoryID) String() string {
 	return base64.RawURLEncoding.EncodeToString(d[:])
 }
 
-// ReplicaKey is what is compared in votes and voter sets.
+// ReplicaKey identifies a replica in votes and voter sets.
 type ReplicaKey struct {
 	ID        ReplicaID
 	Directory DirectoryID
 }
 
-// NoKey is no replica.
+// NoKey stands for no replica.
 var NoKey = ReplicaKey{ID: NoReplica}
 
 // ConnID names a connection that the driver accepted. The core only hands it back.
@@ -105,7 +105,7 @@ const (
 	VoterNotFound           ErrorCode = 127
 )
 
-// PendingAppends is what Config.MaxPendingAppends is if it is 0.
+// PendingAppends is the default of Config.MaxPendingAppends.
 const PendingAppends = 10_000
 
 // Config of a replica. Zero limits get Kafka's defaults, and so do zero times where they fit
@@ -153,8 +153,8 @@ type Config struct {
 	Seed uint64
 	// Trace: give Event effects.
 	Trace bool
-	// Attach, with Trace: the first event tells all of the replica, as recording begins in
-	// its life, with this start.
+	// Attach, with Trace: the first event holds the replica's whole state, because earlier incarnations
+	// were not recorded.
 	Attach bool
 }
 
@@ -178,11 +178,10 @@ type EpochEnd struct {
 	End   Offset
 }
 
-// NoEpochEnd is no divergence.
+// NoEpochEnd means that the logs do not diverge.
 var NoEpochEnd = EpochEnd{Epoch: -1, End: UnknownOffset}
 
-// DiskState is what the driver found at the start. All of it is durable: what
-// recovery kept has been flushed.
+// DiskState is the state that the driver recovered at startup. All of it is durable.
 type DiskState struct {
 	// Election is the quorum-state file; HasElection false: there was none.
 	Election    Election
@@ -199,23 +198,22 @@ type DiskState struct {
 	// checkpoint, or of the snapshot at the log start, and those of KRaftVoters records
 	// behind it. None: kraft.version is 0.
 	VoterSets []VoterSet
-	// Committed is the offset below which a process before knew everything to be committed, 0
-	// if nobody noted it. It is no high watermark: it only says what no leader may take away.
+	// Committed is the offset below which an earlier process knew the log to be committed, or 0. It is
+	// not a high watermark: it only bounds truncation.
 	Committed Offset
 	// Recovered are the offsets of voter sets that a recovery wrote (spec/recovery). They may differ
 	// from the set before in any way.
 	Recovered []Offset
 }
 
-// SnapshotID names a snapshot: of everything below End, where Epoch is the epoch of
-// the last record of that (KIP-630). The zero value is none: the snapshot that ends
-// at 0, Kafka's bootstrap snapshot, is never served.
+// SnapshotID identifies the snapshot of all records below End, the last of which has Epoch (KIP-630).
+// The zero value means no snapshot: Kafka's bootstrap snapshot, which ends at 0, is never served.
 type SnapshotID struct {
 	End   Offset
 	Epoch Epoch
 }
 
-// NoSnapshot is no snapshot.
+// NoSnapshot stands for no snapshot.
 var NoSnapshot SnapshotID
 
 // Snapshot is one that is held.
@@ -256,8 +254,8 @@ type BatchInfo struct {
 	Controls []ControlRecord
 }
 
-// Message is a request or a response, as far as the protocol looks at it. A field
-// has one meaning; the comment says which messages carry it. Others are zero.
+// Message holds the fields of a request or response that the protocol uses. Each field has one meaning,
+// and its comment names the messages that carry it. In others it is zero.
 //
 // The core keeps no pointer into a message that it was given after Step returns,
 // and the driver keeps none into one of an Op after it has carried out the Op.
@@ -280,8 +278,8 @@ type Message struct {
 	// Leader that a response names, NoReplica if none.
 	Leader ReplicaID
 
-	// PreVote: Vote request, and its response, where it is not on the wire: who sent
-	// the request fills it in.
+	// PreVote: Vote request and response. The response lacks it on the wire, so the requester fills it
+	// in.
 	PreVote bool
 	// Granted: Vote response.
 	Granted bool
@@ -292,17 +290,17 @@ type Message struct {
 	// LastEpoch is the epoch of the record before Offset (Vote, Fetch requests).
 	LastEpoch Epoch
 
-	// HighWatermark: Fetch requests (what the follower knows, NoHighWatermark before
-	// version 18) and Fetch responses; UnknownOffset if not known.
+	// HighWatermark: Fetch requests (the follower's, NoHighWatermark before version 18) and Fetch
+	// responses; UnknownOffset if not known.
 	HighWatermark Offset
 	// MaxWait: Fetch requests. MaxBytes: those, and FetchSnapshot requests.
 	MaxWait  Ticks
 	MaxBytes int32
 	// Diverging: Fetch response; Epoch -1 if none (see NoEpochEnd).
 	Diverging EpochEnd
-	// InBatch: how many records lie between Offset, of a Fetch request, or Diverging.End, of its
-	// response, and the start of the batch of the receiver's log that it is in, 0 if it is
-	// between two. It is not on the wire: who received the message fills it in.
+	// InBatch is the number of records between the start of a batch in the receiver's log and the offset
+	// in it that a Fetch names: Offset in a request, Diverging.End in a response. It is 0 at a batch
+	// boundary. It is not on the wire: the receiver fills it in.
 	InBatch Offset
 	// Batches and Records: Fetch response; summaries of the whole batches in Records.
 	Batches []BatchInfo
@@ -320,18 +318,17 @@ type Message struct {
 	// Preferred successors: EndQuorumEpoch request.
 	Preferred []ReplicaKey
 
-	// Read is the read round that a BeginQuorumEpoch request is to confirm, 0 if
-	// none, and that its response so confirms. It is not on the wire: who sent the
-	// request fills it in. It is here for the trace.
+	// Read is the read round that a BeginQuorumEpoch request and its response confirm, or 0. It is for
+	// the trace, and not on the wire: the requester fills it in.
 	Read int64
 }
 
-// InputKind says what an Input is.
+// InputKind is the type of an Input.
 type InputKind uint8
 
 // Input kinds, with the fields of Input that they use.
 const (
-	// InputTick: only time has passed. Every input looks at the timers too.
+	// InputTick: only time has passed. Every input also checks the timers.
 	InputTick InputKind = iota
 	// InputRequest: Conn, Correlation, Message. At most one request of a connection
 	// may be unanswered.
@@ -339,9 +336,8 @@ const (
 	// InputResponse: Peer, Correlation, Message. With BeginQuorumEpoch, Size is that of the last
 	// Fetch or FetchSnapshot response to Peer if it may still be in transit, and else 0.
 	InputResponse
-	// InputRequestFailed: Peer, Correlation, Error (what went wrong, for the record
-	// only). No connection, closed connection, or a top-level error. Refused: nobody listens
-	// where Peer is to be found.
+	// InputRequestFailed: Peer, Correlation, Error (informational). The connection failed or closed, or
+	// the response had a top-level error. Refused: Peer's address refused the connection.
 	InputRequestFailed
 	// InputDisconnected: Conn was closed; its parked fetch is forgotten.
 	InputDisconnected
@@ -353,17 +349,17 @@ const (
 	InputAppend
 	// InputRead: Client wants an offset that a linearizable read must have applied.
 	InputRead
-	// InputResign: a leader is to step down. Nothing for other roles.
+	// InputResign makes a leader step down. Other roles ignore it.
 	InputResign
-	// InputSnapshotTaken: SnapshotID, Size. The state machine has written a snapshot and
-	// it is durable. What may be taken, [Replica.MayTakeSnapshot] says before; one that
-	// was overtaken since is given up (OpDeleteSnapshot).
+	// InputSnapshotTaken: SnapshotID, Size. The state machine has durably written a snapshot that
+	// [Replica.MayTakeSnapshot] allowed. If it has become obsolete since, it is deleted
+	// (OpDeleteSnapshot).
 	InputSnapshotTaken
-	// InputSnapshotVerified: SnapshotID, Transfer of an OpVerifySnapshot that is done, and
-	// Error: None if the snapshot is good. VoterSet is what its header has, nil if nothing.
+	// InputSnapshotVerified: SnapshotID, Transfer of an OpVerifySnapshot that is done, and Error: None
+	// if the snapshot is good. VoterSet holds the voters in its header, if any.
 	InputSnapshotVerified
-	// InputAdvanceLogStart: SnapshotID is one that is held and committed: what is before
-	// it is to go. Anything else changes nothing.
+	// InputAdvanceLogStart: SnapshotID, a held and committed snapshot at whose end the log should start.
+	// Any other id is ignored.
 	InputAdvanceLogStart
 	// InputAddVoter: Client wants Voter to become one; Early: an answer when the record is
 	// written, not when it is committed (AckWhenCommitted of AddRaftVoter, KIP-1186).
@@ -373,10 +369,10 @@ const (
 	InputVoterChecked
 	// InputRemoveVoter: Client wants the voter with the key of Voter to be none any more.
 	InputRemoveVoter
-	// InputUpdateVoter: Client tells of another Info of Voter, in Epoch, and with Error not
-	// None if that one cannot do the kraft.version in force.
+	// InputUpdateVoter: Client reports a new Info of Voter, in Epoch. Error is not None if the voter
+	// does not support the current kraft.version.
 	InputUpdateVoter
-	// InputBootstrap: Peer is one more replica that this one may ask who leads.
+	// InputBootstrap: Peer is another replica that may be asked for the leader.
 	InputBootstrap
 	// InputResponseArriving: Peer, Correlation of a request of whose response more bytes have
 	// arrived, but not all. It restarts the timers of a fetch.
@@ -391,7 +387,7 @@ type Input struct {
 	Correlation int32
 	Message     *Message
 	Error       ErrorCode
-	// Reason says why, in words: VoterChecked, UpdateVoter.
+	// Reason explains Error: VoterChecked, UpdateVoter.
 	Reason     string
 	Flush      FlushID
 	End        Offset
@@ -407,7 +403,7 @@ type Input struct {
 	Refused    bool
 }
 
-// OpKind says what an Op is.
+// OpKind is the type of an Op.
 type OpKind uint8
 
 // Op kinds, with the fields of Op that they use.
@@ -447,9 +443,8 @@ const (
 	OpSendResponse
 	// OpComplete: the operation of Client ended with Result.
 	OpComplete
-	// OpReceiveSnapshot: write Raw (still the driver's memory) at Position of the part of
-	// SnapshotID that was received so far from the leader of Epoch. Position 0 begins it
-	// anew.
+	// OpReceiveSnapshot: write Raw (still the driver's memory) at Position of the part of SnapshotID
+	// that was received so far from the leader of Epoch. Position 0 restarts it.
 	OpReceiveSnapshot
 	// OpVerifySnapshot: check all of the Size bytes received of SnapshotID, and make them
 	// durable, in the background; then give InputSnapshotVerified with the same Transfer.
@@ -458,15 +453,15 @@ const (
 	// that the log becomes empty and begins and ends at the end of it, durably, before
 	// the next Op. Then older snapshots are deleted.
 	OpInstallSnapshot
-	// OpAbandonSnapshot: delete what was received of SnapshotID.
+	// OpAbandonSnapshot: delete the received part of SnapshotID.
 	OpAbandonSnapshot
-	// OpAdvanceLogStart: the log is to begin at the end of SnapshotID, durably before the
-	// next Op; then older snapshots, and some day what is below, are deleted.
+	// OpAdvanceLogStart: move the log start to the end of SnapshotID, durably before the next Op. Then
+	// delete older snapshots and, eventually, the log below.
 	OpAdvanceLogStart
 	// OpDeleteSnapshot: delete SnapshotID, which was taken too late to be held.
 	OpDeleteSnapshot
-	// OpCheckVoter: ask Voter, which is to become one, what it can do, in the background;
-	// then give InputVoterChecked with the same Client.
+	// OpCheckVoter: ask the prospective Voter for its supported versions, in the background; then give
+	// InputVoterChecked with the same Client.
 	OpCheckVoter
 )
 
@@ -518,8 +513,8 @@ type Result struct {
 	Offset Offset
 }
 
-// Effects are what the driver must do after a Step. They belong to the caller, who
-// uses them again and again; New and Step reset them first.
+// Effects are the result of a Step, for the driver to carry out. The caller owns and reuses them; New
+// and Step reset them first.
 type Effects struct {
 	// Ops, to be carried out in this order.
 	Ops []Op
@@ -533,7 +528,7 @@ type Effects struct {
 	used   int // of events, in this step
 }
 
-// State is what can be observed of a replica.
+// State is the observable state of a replica.
 type State struct {
 	Role          Role
 	Epoch         Epoch

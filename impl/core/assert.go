@@ -11,7 +11,7 @@ type memory struct {
 	message Message
 }
 
-// remember keeps what the input said, but no pointer into it.
+// remember keeps a copy of the input without pointers.
 func (r *Replica) remember(in *Input) {
 	m := &r.memory[r.inputs%remembered]
 	r.inputs++

@@ -2,20 +2,19 @@ package core
 
 import "github.com/quorate/quorate/traces/event"
 
-// Attachable says whether recording can begin now: an event could not tell of a truncation
-// that is not durable, nor of a snapshot that is complete and not installed. Both pass.
+// Attachable reports whether recording can begin now. An event cannot describe a truncation that is not
+// durable, or a complete snapshot that is not installed. Both states are brief.
 func (r *Replica) Attachable() bool { return !r.log.truncating && !r.receiving.verifying }
 
-// Attach begins recording between two steps, when [Replica.Attachable]: from the next step
-// on each action has its event. The event that it returns tells where that begins; the
-// driver adds what it knows.
+// Attach begins recording between two steps, if [Replica.Attachable]. Every later action has an event.
+// The returned event describes the starting state; the driver completes it.
 func (r *Replica) Attach() *event.Event {
 	r.assert(r.Attachable(), "recording begins where no event can tell of it")
 	r.Trace(true)
 	return &event.Event{State: r.observed(), Attach: r.attachment()}
 }
 
-// attachment is what the specification knows of a replica and [event.State] does not say.
+// attachment returns the state that the specification has and [event.State] lacks.
 func (r *Replica) attachment() *event.Attach {
 	a := &event.Attach{Correlation: r.correlation, FetchingSize: r.receiving.size}
 	for _, s := range r.log.snapshots {
@@ -67,7 +66,7 @@ func (r *Replica) leading() *event.Leading {
 // Trace begins or ends to give events, between two steps.
 func (r *Replica) Trace(on bool) { r.cfg.Trace, r.recording = on, noRecording }
 
-// Detach is the event that says that recording ends here, between two steps.
+// Detach returns the event that ends a recording between two steps.
 func (r *Replica) Detach() *event.Event {
 	return &event.Event{State: r.observed(), Detach: &event.Detach{Correlation: r.correlation}}
 }

@@ -77,10 +77,10 @@ func overLimit(have, limit int, unit string) string {
 // A batch of several records is under way until the voters that keep up have all fetched again,
 // though for no more than a tick. Its writers often come back together, and so become one batch.
 func (r *Replica) Busy() bool {
-	return r.role == Leader && (r.hw < r.log.end || r.gathers())
+	return r.role == Leader && (r.hw < r.log.end || r.awaitsFetches())
 }
 
-// Stuck says whether a leader has committed nothing for [Patience], though there is something: it may
+// Stuck reports whether a leader has committed nothing for [Patience], though there is something: it may
 // be cut off.
 func (r *Replica) Stuck() bool {
 	return r.role == Leader && r.hw < r.log.end && r.now >= r.lead.committed+Patience
@@ -89,7 +89,7 @@ func (r *Replica) Stuck() bool {
 // Patience is how long a batch may be under way before too many wait for it.
 const Patience Ticks = 100
 
-func (r *Replica) gathers() bool {
+func (r *Replica) awaitsFetches() bool {
 	l := &r.lead
 	if r.log.end <= l.batch+1 || r.now > l.committed {
 		return false
@@ -214,9 +214,9 @@ func (r *Replica) askFlush() {
 	o.Flush, o.End = r.log.lastFlush, r.log.end
 }
 
-// flushed is the action Flush: more of the log is durable. A leader counts its own
-// records from here on, not from when it wrote them. A flush that began before the
-// latest truncation says nothing about what was written after it.
+// flushed is the action Flush: more of the log is durable. A leader counts its own records from here on,
+// not from when it wrote them. A flush that began before the latest truncation does not cover later
+// writes.
 func (r *Replica) flushed(in *Input) {
 	l := &r.log
 	r.assert(in.Flush <= l.lastFlush, "a flush that was never asked for")
@@ -239,9 +239,9 @@ func (r *Replica) flushed(in *Input) {
 	r.done(actFlush, nil)
 }
 
-// advanceHighWatermark moves the high watermark of a leader to what a majority of
-// voters has, if that is past the start of the epoch: strictly, so that it covers
-// a record of the epoch (KAFKA-12619).
+// advanceHighWatermark moves the high watermark of a leader to the offset that a majority of voters has
+// reached, if that is past the start of the epoch: strictly, so that it covers a record of the epoch
+// (KAFKA-12619).
 func (r *Replica) advanceHighWatermark() {
 	l := &r.lead
 	for i := range l.voters {
@@ -257,7 +257,7 @@ func (r *Replica) advanceHighWatermark() {
 	l.committed = r.now
 }
 
-// completeAppends tells clients what is committed.
+// completeAppends completes the appends that are committed.
 func (r *Replica) completeAppends() {
 	c := &r.clients
 	for c.head < len(c.waiting) && c.waiting[c.head].end <= r.hw {
@@ -273,8 +273,8 @@ func (r *Replica) completeAppends() {
 	}
 }
 
-// failAppends ends all appends on the loss of leadership. What is in the log may
-// yet be committed by another leader; what was only queued is gone for certain.
+// failAppends ends all appends on the loss of leadership. Another leader may still commit those in the
+// log; those that were only queued never take effect.
 func (r *Replica) failAppends() {
 	c := &r.clients
 	for _, w := range c.waiting[c.head:] {

@@ -2,8 +2,7 @@ package core
 
 import "slices"
 
-// Progress is what a leader knows of how far a replica has come. Times are Never if
-// there was none.
+// Progress is a leader's view of a replica. A time is Never if the event has not happened.
 type Progress struct {
 	Key ReplicaKey
 	// End is where its last valid fetch began; UnknownOffset if there was none.
@@ -19,13 +18,12 @@ const (
 	// observerSession is after how long an observer that does not fetch is forgotten
 	// (LeaderState.OBSERVER_SESSION_TIMEOUT_MS).
 	observerSession Ticks = 300_000
-	// maxObservers bounds those that are known: whoever may fetch can make up ids.
+	// maxObservers bounds the tracked observers, because a client can claim any id.
 	maxObservers = 1000
 )
 
-// follow notes a valid fetch, of a voter or of another replica. The protocol asks whether
-// one that is to become a voter has caught up. (LeaderState.ReplicaState.
-// updateFollowerState)
+// follow records a valid fetch of a voter or an observer. Adding a voter depends on whether it has
+// caught up. (LeaderState.ReplicaState.updateFollowerState)
 func (l *leaderState) follow(r *Replica, key ReplicaKey, offset Offset) {
 	if key.ID < 0 {
 		return
@@ -69,9 +67,9 @@ func (l *leaderState) forgetObservers(r *Replica) {
 	})
 }
 
-// Describe returns how far the voters are, in the order of the voter set, and then the
-// observers that have fetched in the last five minutes. False: it is no leader, and does
-// not know. A leader itself has caught up now, with the end of its log. (DescribeQuorum)
+// Describe returns the progress of the voters, in the order of the voter set, and of the observers that
+// have fetched in the last five minutes. ok is false unless the replica is the leader. The leader counts
+// as caught up now. (DescribeQuorum)
 func (r *Replica) Describe(now Ticks) (voters, observers []Progress, ok bool) {
 	if r.role != Leader {
 		return nil, nil, false

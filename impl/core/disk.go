@@ -10,7 +10,7 @@ import (
 func (d *DiskState) check(c *Config) error {
 	switch {
 	case d.HasElection && (d.Election.Epoch < 0 || d.Election.Epoch > MaxEpoch):
-		return errors.New("core: the epoch " + strconv.Itoa(int(d.Election.Epoch)) + " of the quorum state is none")
+		return errors.New("core: the epoch " + strconv.Itoa(int(d.Election.Epoch)) + " of the quorum state is invalid")
 	case d.LogEnd < 0:
 		return errors.New("core: the log end is negative")
 	case d.LogStart < 0 || d.LogStart > d.LogEnd:
@@ -27,7 +27,7 @@ func (d *DiskState) check(c *Config) error {
 	}
 	for i, e := range d.Epochs {
 		if e.Epoch > MaxEpoch {
-			return errors.New("core: the epoch " + strconv.Itoa(int(e.Epoch)) + " of the log is none")
+			return errors.New("core: the epoch " + strconv.Itoa(int(e.Epoch)) + " of the log is invalid")
 		}
 		if e.Epoch <= 0 || e.Start < 0 || e.Start >= d.LogEnd {
 			return errors.New("core: an epoch of the log has no records")
@@ -39,7 +39,7 @@ func (d *DiskState) check(c *Config) error {
 	return d.checkSnapshots()
 }
 
-// checkSnapshots: each snapshot is of what the log has, or had before its start.
+// checkSnapshots validates that each snapshot ends in the log or at its start.
 func (d *DiskState) checkSnapshots() error {
 	if d.LogStart > 0 && (len(d.Snapshots) == 0 || d.Snapshots[0].ID.End != d.LogStart) {
 		return errors.New("core: the log starts at " + strconv.FormatInt(int64(d.LogStart), 10) +
@@ -51,7 +51,7 @@ func (d *DiskState) checkSnapshots() error {
 			" in epoch " + strconv.Itoa(int(s.ID.Epoch))
 		switch {
 		case s.ID.End <= 0 || s.ID.Epoch <= 0 || s.ID.Epoch > MaxEpoch || s.Size <= 0:
-			return errors.New(name + " is none")
+			return errors.New(name + " is invalid")
 		case i > 0 && s.ID.End <= d.Snapshots[i-1].ID.End:
 			return errors.New(name + " does not ascend")
 		case !log.contains(s.ID):

@@ -1,8 +1,8 @@
 package core
 
-// sendVoteRequests asks the voters that have not answered. It waits until the log
-// is durable: a candidate could lose what it claimed in a crash, come back as
-// candidate of the same epoch, and be granted the same vote again.
+// sendVoteRequests asks the voters that have not answered. It waits until the log is durable: a
+// candidate could lose the records that it claimed in a crash, come back as candidate of the same epoch,
+// and be granted the same vote again.
 func (r *Replica) sendVoteRequests() {
 	if r.nominee.backingOff || tally(r.nominee.votes) != undecided || !r.log.settled() {
 		return
@@ -14,11 +14,11 @@ func (r *Replica) sendVoteRequests() {
 	}
 }
 
-// leaderRefuses: nobody listens where the leader did, which says more than its silence. The
-// fetch timer fires now, and the pre-vote that it begins is given up before anybody is asked:
-// so this replica no longer keeps others from being elected, and still asks its leader. If that
-// does not answer soon, it stands. The voters do so one after the other, lest they split the
-// votes, and each once, until the leader has answered again.
+// leaderRefuses handles a refused connection to the leader, which is stronger evidence than silence. The
+// fetch timer fires now, and the resulting pre-vote is abandoned before any request is sent. This
+// replica then grants pre-votes, and still fetches from its leader. If that does not answer soon, it
+// stands. Voters stand one after the other to avoid split votes, and each only once until the leader has
+// answered again.
 func (r *Replica) leaderRefuses() {
 	if !r.cfg.PreVote || !r.mayStand() || !r.follow.fetched {
 		return
@@ -55,7 +55,7 @@ func (r *Replica) handleVoteRequest(in *Input) {
 		if m.Epoch > r.epoch {
 			r.toUnattached(m.Epoch)
 		}
-		if r.meant(m) {
+		if r.addressedToSelf(m) {
 			answer.Granted = r.vote(m)
 		} else {
 			answer.Error = InvalidVoterKey
@@ -91,8 +91,7 @@ func (r *Replica) vote(m *Message) bool {
 	return yes
 }
 
-// handleVoteResponse notes one voter's answer. Whether it decides the election is
-// looked at after it (expireRole).
+// handleVoteResponse records one voter's answer. expireRole then checks whether it decides the election.
 func (r *Replica) handleVoteResponse(in *Input, p *peer, changed bool) {
 	m := in.Message
 	nominee := r.role == Candidate && !p.preVote || r.role == Prospective && p.preVote

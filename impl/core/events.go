@@ -40,7 +40,7 @@ const (
 	actUpdateVoter                    = "UpdateVoter"
 )
 
-// recording is what the action in progress did, for its event.
+// recording collects the changes of the current action, for its event.
 type recording struct {
 	persisted bool
 	changed   bool
@@ -57,8 +57,8 @@ var noArgs event.Args
 
 var noRecording = recording{truncated: -1, flushed: -1}
 
-// finish ends an action: what it changed of the election is made durable, then its
-// event is given, then what it sends. in is the message that it handled.
+// finish ends an action: it persists the election if that changed, emits the event, and then sends the
+// message. in is the input that the action handled.
 func (r *Replica) finish(action string, args event.Args, in *Input, send *Op) {
 	r.persist()
 	if r.cfg.Trace {
@@ -151,7 +151,7 @@ func (r *Replica) recordTruncation(to Offset) {
 	}
 }
 
-// recordReset notes that a snapshot took the place of the log.
+// recordReset records that a snapshot took the place of the log.
 func (r *Replica) recordReset(id SnapshotID) {
 	r.recording.snapshot, r.recording.reset, r.recording.flushed = id, true, id.End
 }
@@ -213,7 +213,7 @@ func appendBatch(runs []event.Run, b *BatchInfo) []event.Run {
 	return runs
 }
 
-// observed is the state in an event. The driver may add more, a digest say.
+// observed returns the state for an event. The driver may add to it, for example a digest.
 func (r *Replica) observed() event.State {
 	s := event.State{
 		Has: event.HasRole | event.HasEpoch | event.HasLeader | event.HasVoted | event.HasHighWatermark |

@@ -18,9 +18,9 @@ func (r *Replica) sendFetches() {
 	}
 }
 
-// fetchTarget: a follower asks its leader; who has none asks a bootstrap server, and
-// so does an observer that cannot reach its leader or hears nothing new from it
-// (nobody sends BeginQuorumEpoch to an observer).
+// fetchTarget returns the peer to fetch from. A follower uses its leader. A replica without one uses a
+// bootstrap server, and so does an observer whose leader is unreachable or silent, since observers get
+// no BeginQuorumEpoch.
 func (r *Replica) fetchTarget() *peer {
 	if r.role == Follower {
 		leader := r.peer(r.leader)
@@ -52,8 +52,8 @@ func (r *Replica) fetchTarget() *peer {
 	return nil
 }
 
-// mayAsk says whether a peer can be asked who leads: a bootstrap server, or a voter if no
-// others are configured, or if they are in the log.
+// mayAsk reports whether a peer can be asked for the leader: a bootstrap server, or a voter if no others
+// are configured, or if they are in the log.
 func (r *Replica) mayAsk(p *peer) bool {
 	known := p.voter >= 0 && (len(r.cfg.Bootstrap) == 0 || r.voterSet.Dynamic())
 	return (known || slices.Contains(r.cfg.Bootstrap, p.id)) && r.ready(p)
@@ -70,9 +70,8 @@ func (r *Replica) sendFetch(p *peer) {
 	r.request(actSendFetch, p, &m)
 }
 
-// handleFetchResponse truncates, or appends and learns the high watermark. The
-// common part has made this replica a follower if the response told it of the
-// leader. (KafkaRaftClient.handleFetchResponse)
+// handleFetchResponse truncates, or appends and learns the high watermark. The common part has made this
+// replica a follower if the response named the leader. (KafkaRaftClient.handleFetchResponse)
 func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 	m := in.Message
 	if r.role != Follower || r.leader != p.id {
@@ -88,8 +87,8 @@ func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 	r.persist() // the epoch before records of it
 	switch {
 	case m.Diverging.Epoch >= 0:
-		// The high watermark of this response may lie above what still diverges
-		// (KAFKA-14704): it is not looked at.
+		// The high watermark of this response is ignored: it may lie above records that still diverge
+		// (KAFKA-14704).
 		if to := r.log.truncationPoint(m.Diverging, m.InBatch); to >= 0 && to < r.log.end {
 			r.truncate(to)
 		} else {

@@ -10,8 +10,8 @@ type fetchRequest struct {
 	deadline    Ticks
 }
 
-// tell has a fetch wait no longer than a moment if there is a higher high watermark to tell of.
-// Records that come within it travel with that: one answer for each commit, and not two.
+// tell shortens a fetch's wait to one tick if the high watermark has risen. Records that arrive within
+// that tick share the response, so a commit costs one response instead of two.
 func (f *fetchRequest) tell(r *Replica) {
 	if f.message.HighWatermark < r.hw { // never with NoHighWatermark
 		f.deadline = min(f.deadline, r.now+1)
@@ -38,9 +38,9 @@ func (r *Replica) handleFetchRequest(in *Input) {
 	r.answerFetch(in, &answer, readTo)
 }
 
-// fetchRequest validates a fetch, notes the progress that it proves, and says what
-// to answer: records from its offset up to readTo, 0 if there are none. A fetch that is not valid proves
-// nothing (KAFKA-13141). (KafkaRaftClient.tryCompleteFetchRequest)
+// fetchRequest validates a fetch, records the progress that it proves, and returns the response: records
+// from its offset up to readTo, which is 0 if there are none. An invalid fetch proves nothing
+// (KAFKA-13141). (KafkaRaftClient.tryCompleteFetchRequest)
 func (r *Replica) fetchRequest(m *Message) (answer Message, readTo Offset) {
 	answer = Message{HighWatermark: UnknownOffset, Diverging: NoEpochEnd}
 	if answer.Error = r.checkFetchRequest(m); answer.Error != None {
@@ -55,8 +55,8 @@ func (r *Replica) fetchRequest(m *Message) (answer Message, readTo Offset) {
 		return answer, 0
 	}
 	if m.InBatch > 0 {
-		// The epochs agree, and the logs do not: disks that were formatted anew have used an epoch
-		// again. What came before the batch may be the same.
+		// The epochs agree, but the logs do not: reformatted disks have reused an epoch. The records
+		// before the batch may be the same.
 		answer.Diverging, answer.HighWatermark = EpochEnd{Epoch: m.LastEpoch, End: m.Offset - m.InBatch}, r.hw
 		return answer, 0
 	}
@@ -84,8 +84,8 @@ func (r *Replica) checkFetchRequest(m *Message) ErrorCode {
 	return r.checkLeaderRequest(m)
 }
 
-// checkLeaderRequest is common to Fetch and FetchSnapshot. A higher epoch is not taken
-// over here: who asks may only have heard of it.
+// checkLeaderRequest is common to Fetch and FetchSnapshot. It does not adopt a higher epoch, which the
+// sender may only have heard of.
 func (r *Replica) checkLeaderRequest(m *Message) ErrorCode {
 	switch {
 	case m.Epoch < r.epoch:
@@ -112,8 +112,8 @@ func (r *Replica) answerFetch(in *Input, answer *Message, readTo Offset) {
 	r.finish(actHandleFetchRequest, noArgs, in, &send)
 }
 
-// wakeParked completes the fetches that have something to learn, or have waited
-// long enough. A completion looks at everything again, progress too.
+// wakeParked completes the fetches that have something to learn, or have waited long enough. Completing
+// a fetch validates it again, and records its progress.
 func (r *Replica) wakeParked() {
 	kept := 0
 	for i := range r.parked {
@@ -149,7 +149,8 @@ func (r *Replica) unpark(conn ConnID) {
 	r.parked = kept
 }
 
-// failWaiting ends what waits for a leader that this replica no longer is.
+// failWaiting fails the fetches and client operations that wait on a replica that is no longer the
+// leader.
 func (r *Replica) failWaiting() {
 	for i := range r.parked {
 		f := &r.parked[i]

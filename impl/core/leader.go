@@ -2,7 +2,7 @@ package core
 
 import "slices"
 
-// leaderState is what a leader knows of the voters (LeaderState).
+// leaderState is a leader's view of the voters (LeaderState).
 type leaderState struct {
 	epochStart    Offset
 	changeWritten bool         // the LeaderChange record of the epoch
@@ -44,7 +44,7 @@ func (l *leaderState) start(r *Replica) {
 	r.restartCheckQuorum()
 }
 
-// leaderWork does what a leader has to do besides answering.
+// leaderWork performs a leader's duties other than answering requests.
 func (r *Replica) leaderWork() {
 	l := &r.lead
 	if !l.changeWritten {
@@ -62,7 +62,7 @@ func (r *Replica) leaderWork() {
 	if r.now >= l.heartbeat {
 		for i := range l.voters {
 			v := &l.voters[i]
-			// Who fetches knows its leader.
+			// A voter that fetches knows its leader.
 			if i != r.self && (!v.hasFetch || v.lastFetch+r.heartbeatPeriod() <= r.now) {
 				v.beginDue = true
 			}
@@ -73,7 +73,7 @@ func (r *Replica) leaderWork() {
 
 func (r *Replica) heartbeatPeriod() Ticks { return max(1, r.cfg.FetchTimeout/2) }
 
-// sendBeginQuorumEpochs tells voters who leads, and asks them to confirm reads.
+// sendBeginQuorumEpochs announces the leader to voters, and asks them to confirm reads.
 func (r *Replica) sendBeginQuorumEpochs() {
 	for i := range r.lead.voters {
 		v := &r.lead.voters[i]
@@ -102,7 +102,7 @@ func (r *Replica) handleBeginQuorumEpochRequest(in *Input) {
 		switch {
 		case !r.learn(m.Epoch, m.From.ID, true):
 			answer.Error = InvalidRequest
-		case !r.meant(m):
+		case !r.addressedToSelf(m):
 			answer.Error = InvalidVoterKey
 		}
 	}
@@ -155,7 +155,7 @@ func (r *Replica) sendEndQuorumEpochs() {
 	}
 }
 
-// sendEndQuorumEpoch tells one voter to elect another leader.
+// sendEndQuorumEpoch asks one voter to elect another leader.
 func (r *Replica) sendEndQuorumEpoch(p *peer) {
 	r.request(actSendEndQuorumEpoch, p, &Message{Kind: EndQuorumEpoch, Preferred: r.resigned.preferred})
 }
@@ -190,8 +190,7 @@ func (r *Replica) handleEndQuorumEpochResponse(in *Input, p *peer, changed bool)
 	}
 }
 
-// restartCheckQuorum gives the leader another 1.5 fetch timeouts. One that is the
-// only voter needs nobody.
+// restartCheckQuorum gives the leader another 1.5 fetch timeouts. A sole voter has no deadline.
 func (r *Replica) restartCheckQuorum() {
 	l := &r.lead
 	for i := range l.voters {
@@ -226,7 +225,7 @@ func (r *Replica) leaderWake() Ticks {
 	if len(r.lead.voters) > 1 || r.self < 0 {
 		wake = min(wake, r.lead.heartbeat)
 	}
-	if r.gathers() {
+	if r.awaitsFetches() {
 		wake = min(wake, r.now+1)
 	}
 	if r.change.active {

@@ -1,6 +1,6 @@
 package core
 
-// logState is what the core knows of the log: ends and epochs, no bytes.
+// logState is the core's view of the log: offsets and epochs, but no bytes.
 type logState struct {
 	start, end Offset
 	// flushed is the offset below which the log is known to be durable.
@@ -48,8 +48,8 @@ func (l *logState) endOffsetForEpoch(e Epoch) EpochEnd {
 }
 
 // diverges validates a fetch position against the log of the leader
-// (ReplicatedLog.validateOffsetAndEpoch). What it says counts if the position is not
-// below the log: see belowLog.
+// (ReplicatedLog.validateOffsetAndEpoch). Its result is valid only if the position is not below the log:
+// see belowLog.
 func (l *logState) diverges(offset Offset, epoch Epoch) (EpochEnd, bool) {
 	if offset == 0 && l.start == 0 {
 		return NoEpochEnd, false
@@ -60,11 +60,10 @@ func (l *logState) diverges(offset Offset, epoch Epoch) (EpochEnd, bool) {
 	return NoEpochEnd, false
 }
 
-// truncationPoint is where a follower cuts its log when the leader says that it
-// diverges (ReplicatedLog.truncateToEndOffset). More rounds may be needed. A log is cut between
-// batches: inBatch is how far the end that the leader names lies inside of one. An epoch
-// has one leader, and so the same batches in all logs; inBatch is 0 but where one was led
-// twice, by voters that had lost their disks.
+// truncationPoint returns the offset to which a follower truncates its log after a diverging response
+// (ReplicatedLog.truncateToEndOffset). More rounds may be needed. A log is cut between batches: inBatch
+// is how far the leader's end offset lies inside one. An epoch has one leader, and so the same batches
+// in all logs; inBatch is 0 unless voters that had lost their disks led an epoch twice.
 func (l *logState) truncationPoint(d EpochEnd, inBatch Offset) Offset {
 	local := EpochEnd{Epoch: 0, End: l.end}
 	if d.Epoch != 0 {

@@ -1,8 +1,8 @@
 package core
 
-// Loss is committed, and a leader would have this replica give it up. A majority always has
-// what is committed, and elects nobody who has not: so a majority has lost its disks, or was
-// made of voters that were none when this was committed.
+// Loss describes committed records that a leader has asked this replica to drop. A majority always holds
+// the committed records and elects only a replica that has them. So a majority has lost its disks, or
+// consists of replicas that were not voters at the time of the commit.
 type Loss struct {
 	// From is where the log would be cut, To up to where it is known to be committed.
 	From, To Offset
@@ -10,18 +10,17 @@ type Loss struct {
 	Epoch    Epoch
 }
 
-// Loss is what a leader would have had this replica give up; nil if none did. The replica has
-// not done so. It believes no such answer, so it will never follow that leader.
+// Loss returns the committed records that a leader has asked this replica to drop, or nil. The replica
+// ignores such responses, so it keeps the records and never follows that leader.
 func (r *Replica) Loss() *Loss { return r.loss }
 
 // committed is the offset below which everything is known to be committed, by this process or
 // one before it.
 func (r *Replica) committed() Offset { return max(r.hwFloor, r.kept) }
 
-// cutsCommitted finds a response that would have a follower cut off what it knows to
-// be committed. No leader says so: either it has lost its disk, or it lies. This is looked at
-// before anything else in a response, and nothing of it is believed. A
-// snapshot that is not wanted is of that kind.
+// cutsCommitted reports whether a response would make a follower drop records that it knows to be
+// committed, by truncation or by an unwanted snapshot. Only a leader that has lost its disk, or is
+// faulty, sends one. This check comes first, and the whole response is then ignored.
 func (r *Replica) cutsCommitted(m *Message) bool {
 	if m.Kind != Fetch || m.Error != None || m.Epoch != r.epoch {
 		return false

@@ -6,13 +6,11 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Changes of the voter set, by one voter at a time (KIP-853): AddRaftVoter, RemoveRaftVoter
-// and UpdateRaftVoter. The order of the checks is Kafka's. What it asks for first is that
-// the leader has committed a record of its epoch and that no other set is uncommitted:
-// without that two leaders could count disjoint majorities.
+// Changes of the voter set, by one voter at a time (KIP-853): AddRaftVoter, RemoveRaftVoter and
+// UpdateRaftVoter. The order of the checks is Kafka's. First, the leader must have committed a record of
+// its epoch, and no other set may be uncommitted: otherwise two leaders could count disjoint majorities.
 
-// caughtUpWithin is how long ago a replica may have fetched that is to become a voter
-// (LeaderState.isReplicaCaughtUp).
+// caughtUpWithin is the maximum age of a prospective voter's last fetch (LeaderState.isReplicaCaughtUp).
 const caughtUpWithin Ticks = 3_600_000
 
 // voterChange is the addition or removal in progress; there is one at most.
@@ -50,8 +48,8 @@ func (r *Replica) addVoter(in *Input) {
 	o.Client, o.Voter = in.Client, in.Voter
 }
 
-// voterChecked goes on when the new voter has said what it can do. It must have caught up:
-// else a majority might be one only when it has. (handleApiVersionsResponse)
+// voterChecked continues once the new voter has reported its versions. It must have caught up, or
+// commits might have to wait until it has. (handleApiVersionsResponse)
 func (r *Replica) voterChecked(in *Input) {
 	c := &r.change
 	if !c.active || c.client != in.Client || c.removes || c.record != UnknownOffset {
@@ -142,7 +140,7 @@ func (r *Replica) updateVoter(in *Input) {
 
 const noSuchVoter = "no voter has this id and this directory id"
 
-// checkVoterChange is what all changes have to pass; Error None if one does.
+// checkVoterChange performs the checks common to all changes. Error is None if they pass.
 func (r *Replica) checkVoterChange(in *Input) Result {
 	key := in.Voter.Key
 	switch {
@@ -153,13 +151,13 @@ func (r *Replica) checkVoterChange(in *Input) Result {
 	case r.role != Leader:
 		return Result{Error: NotLeaderOrFollower, Reason: "only the leader changes the voter set"}
 	case key.ID < 0:
-		return Result{Error: InvalidRequest, Reason: "an id of a voter is not negative"}
+		return Result{Error: InvalidRequest, Reason: "the voter's id must not be negative"}
 	case key.Directory == DirectoryID{}:
 		return Result{Error: InvalidRequest, Reason: "the directory id of the voter is missing"}
 	case in.Voter.Info == "" && in.Reason != "":
 		return Result{Error: InvalidRequest, Reason: in.Reason}
 	case in.Kind != InputRemoveVoter && in.Voter.Info == "":
-		return Result{Error: InvalidRequest, Reason: "it does not listen where the others would look for it: by the listener of the quorum"}
+		return Result{Error: InvalidRequest, Reason: "it has no endpoint for the quorum's listener name"}
 	}
 	r.expireVoterChange()
 	switch {
@@ -203,9 +201,9 @@ func (r *Replica) completeVoterChange() {
 
 func (r *Replica) expireVoterChange() {
 	if c := &r.change; c.active && r.now >= c.deadline {
-		late := Result{Error: RequestTimedOut, Unknown: c.record != UnknownOffset, Reason: "the voter did not say in time what it can do"}
+		late := Result{Error: RequestTimedOut, Unknown: c.record != UnknownOffset, Reason: "the voter did not report its supported versions in time"}
 		if late.Unknown {
-			late.Reason = "no majority of the new set had it in time"
+			late.Reason = "no majority of the new voter set replicated the change in time"
 		}
 		r.endVoterChange(late)
 	}
@@ -214,7 +212,7 @@ func (r *Replica) expireVoterChange() {
 // failVoterChange ends a change on the loss of leadership.
 func (r *Replica) failVoterChange() {
 	if r.change.active {
-		r.endVoterChange(Result{Error: NotLeaderOrFollower, Unknown: r.change.record != UnknownOffset, Reason: "the leader is none any more"})
+		r.endVoterChange(Result{Error: NotLeaderOrFollower, Unknown: r.change.record != UnknownOffset, Reason: "the leader has stepped down"})
 	}
 }
 
@@ -230,7 +228,7 @@ func (r *Replica) answerVoterChange(result Result) {
 	}
 }
 
-// leaves says whether a leader is not in the voter set any more, and that is committed: then
+// leaves reports whether a leader is not in the voter set any more, and that is committed: then
 // the others choose among themselves.
 func (r *Replica) leaves() bool {
 	return r.self < 0 && r.voterSet.Offset < r.hw

@@ -197,7 +197,7 @@ func TestRemovedLeaderStandsOnceMore(t *testing.T) {
 	require.Nil(t, g.change(InputRemoveVoter, testVoter(1, 1)))
 	g.flush()
 	g.step(Input{Kind: InputResign})
-	require.Equal(t, Result{Error: NotLeaderOrFollower, Unknown: true, Reason: "the leader is none any more"}, *g.result(7))
+	require.Equal(t, Result{Error: NotLeaderOrFollower, Unknown: true, Reason: "the leader has stepped down"}, *g.result(7))
 	require.Negative(t, g.r.self)
 	for until := g.now + 9000; g.now < until && g.state().Role != Leader; {
 		g.tick(g.now + 1)
@@ -260,7 +260,7 @@ func TestVoterChangeTimesOut(t *testing.T) {
 	for until := g.now + 2000; g.now < until && g.result(7) == nil; {
 		g.tick(g.now + 1)
 	}
-	require.Equal(t, Result{Error: RequestTimedOut, Unknown: true, Reason: "no majority of the new set had it in time"}, *g.result(7))
+	require.Equal(t, Result{Error: RequestTimedOut, Unknown: true, Reason: "no majority of the new voter set replicated the change in time"}, *g.result(7))
 	g.refuses(InputAddVoter, testVoter(4, 1), RequestTimedOut)
 	require.Len(t, g.r.voters, 2)
 	g.commit(testVoter(2, 1))
@@ -271,7 +271,7 @@ func TestVoterChangeTimesOut(t *testing.T) {
 	for until := g.now + 2000; g.now < until && g.result(7) == nil; {
 		g.tick(g.now + 1)
 	}
-	require.Equal(t, Result{Error: RequestTimedOut, Reason: "the voter did not say in time what it can do"}, *g.result(7))
+	require.Equal(t, Result{Error: RequestTimedOut, Reason: "the voter did not report its supported versions in time"}, *g.result(7))
 }
 
 // TestCaughtUp: who has had all there is within the hour.

@@ -18,7 +18,7 @@ func majorityOffset(ends []Offset) Offset {
 	return ends[len(ends)/2]
 }
 
-// ballot is what a nominee knows of the vote of one voter.
+// ballot is the state of one voter's vote, as a candidate or prospective sees it.
 type ballot uint8
 
 const (
@@ -56,7 +56,7 @@ func tally(votes []ballot) outcome {
 	return undecided
 }
 
-// matches says whether a key that may have no directory id names the replica
+// matches reports whether a key that may have no directory id names the replica
 // given: ids are equal, and directory ids if known has one.
 func (known ReplicaKey) matches(k ReplicaKey) bool {
 	return known.ID == k.ID && (known.Directory == DirectoryID{} || known.Directory == k.Directory)

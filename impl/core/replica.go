@@ -22,15 +22,16 @@ type Replica struct {
 	epoch  Epoch
 	leader ReplicaID
 	voted  ReplicaKey
-	// durable is what the quorum-state file holds. At the end of every action it
-	// equals (epoch, leader, voted): persist writes it where it does not.
+	// durable mirrors the quorum-state file. At the end of every action it equals (epoch, leader,
+	// voted): persist writes it where it does not.
 	durable Election
 	log     logState
 	// hw is the high watermark, UnknownOffset if not known. A new leader does not know
 	// it; hwFloor is the highest ever known to this process, below which nothing may
 	// be truncated.
 	hw, hwFloor Offset
-	// kept is what processes before knew to be committed, loss what a leader lacks of that.
+	// kept is the committed offset that earlier processes saved. loss is the part below it that a leader
+	// lacks.
 	kept Offset
 	loss *Loss
 
@@ -55,7 +56,7 @@ type Replica struct {
 	correlation int32
 	rng         uint64
 
-	// completed is the response in progress, with what its request said.
+	// completed is the response being handled, with the fields taken from its request.
 	completed        Input
 	completedMessage Message
 
@@ -65,8 +66,8 @@ type Replica struct {
 	inputs    uint64
 }
 
-// New makes the replica of a process that starts, from what its disk holds
-// (QuorumState.initialize). A configuration or a disk that cannot be is an error.
+// New returns the replica of a starting process, from the state on its disk (QuorumState.initialize). It
+// fails if the configuration or the disk is invalid.
 func New(cfg Config, disk DiskState, now Ticks, out *Effects) (*Replica, error) {
 	cfg.defaults()
 	if err := cfg.check(); err != nil {
@@ -104,8 +105,8 @@ func New(cfg Config, disk DiskState, now Ticks, out *Effects) (*Replica, error) 
 	return r, nil
 }
 
-// Step applies one input. It never blocks and reads no clock: what it does is a
-// function of the configuration, the disk at the start, and the inputs so far.
+// Step applies one input. It never blocks and reads no clock: its result is a function of the
+// configuration, the disk at the start, and the inputs so far.
 func (r *Replica) Step(now Ticks, in *Input, out *Effects) {
 	r.now = max(r.now, now)
 	r.out = out
@@ -154,7 +155,7 @@ func (r *Replica) Step(now Ticks, in *Input, out *Effects) {
 	r.poll()
 }
 
-// State is what can be observed of the replica now.
+// State returns the replica's observable state.
 func (r *Replica) State() State {
 	s := State{
 		Role: r.role, Epoch: r.epoch, Leader: r.leader, Voted: r.voted, HighWatermark: r.hw,
@@ -168,7 +169,7 @@ func (r *Replica) State() State {
 	return s
 }
 
-// poll does what is due: timers, the leader's work, requests.
+// poll handles expired timers, performs the leader's duties and sends requests.
 func (r *Replica) poll() {
 	r.expireRequests()
 	for n := 0; r.expireRole(); n++ {
@@ -211,9 +212,9 @@ func (r *Replica) restart(disk DiskState) {
 		r.resigned = resignedState{acked: make([]bool, len(r.voters))}
 		r.restartElectionTimerAlways()
 	case r.voted.ID != NoReplica && r.voted.matches(r.key()) && r.mayStand() && r.leader == NoReplica:
-		// One that lost to a leader it has followed since does not stand again: it may
-		// hold records of this epoch, and its request would be refused as invalid. Kafka
-		// looks at the vote alone (docs/divergence.md).
+		// One that lost to a leader it has followed since does not stand again: it may hold records of
+		// this epoch, and its request would be refused as invalid. Kafka checks only the vote
+		// (docs/divergence.md).
 		r.role = Candidate
 		r.nominee.start(r.voters, r.self)
 		r.nominee.retries = 1

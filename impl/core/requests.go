@@ -35,7 +35,7 @@ func (r *Replica) peer(id ReplicaID) *peer {
 	return &r.peers[len(r.peers)-1]
 }
 
-// knows says whether the driver can reach a replica by configuration.
+// knows reports whether the driver can reach a replica by configuration.
 func (r *Replica) knows(id ReplicaID) bool {
 	for i := range r.peers {
 		if r.peers[i].id == id {
@@ -45,7 +45,7 @@ func (r *Replica) knows(id ReplicaID) bool {
 	return false
 }
 
-// addBootstrap: there is one more that may know who leads.
+// addBootstrap adds a replica that may be asked for the leader.
 func (r *Replica) addBootstrap(id ReplicaID) {
 	if id == r.cfg.ID || slices.Contains(r.cfg.Bootstrap, id) {
 		return
@@ -67,8 +67,8 @@ func (r *Replica) anyBusy() bool {
 	return false
 }
 
-// resetConnections forgets every request in flight: who sent it has another role now. In
-// a new epoch a snapshot that is being received is forgotten with them.
+// resetConnections forgets every request in flight, because the role has changed. In a new epoch it also
+// abandons a snapshot transfer.
 func (r *Replica) resetConnections() {
 	if r.receiving.id != NoSnapshot && r.receiving.epoch != r.epoch {
 		r.abandon()
@@ -160,9 +160,8 @@ func (r *Replica) handleRequest(in *Input) {
 	}
 }
 
-// handleResponse does what is common to all responses (KafkaRaftClient.
-// maybeHandleCommonResponse), in its order. An answer that changes nothing is
-// dropped without an event.
+// handleResponse performs the steps common to all responses (KafkaRaftClient.
+// maybeHandleCommonResponse), in its order. An answer that changes nothing is dropped without an event.
 func (r *Replica) handleResponse(in *Input) {
 	p := r.awaited(in)
 	if p == nil || p.kind != in.Message.Kind || !in.Message.Response {
@@ -232,9 +231,8 @@ func (r *Replica) handleResponse(in *Input) {
 	}
 }
 
-// fencedVoterRequest checks what Vote, BeginQuorumEpoch and EndQuorumEpoch have in
-// common. Whether sender or receiver is a voter is not asked: voter sets may be
-// stale (KIP-853).
+// fencedVoterRequest performs the checks common to Vote, BeginQuorumEpoch and EndQuorumEpoch. It does
+// not check that sender or receiver is a voter: voter sets may be stale (KIP-853).
 func (r *Replica) fencedVoterRequest(m *Message) ErrorCode {
 	switch {
 	case m.Epoch < r.epoch:
@@ -245,13 +243,13 @@ func (r *Replica) fencedVoterRequest(m *Message) ErrorCode {
 	return None
 }
 
-// meant says whether a request was meant for this replica and this disk. It is
+// addressedToSelf reports whether a request was meant for this replica and this disk. It is
 // asked after the transition, as in Kafka.
-func (r *Replica) meant(m *Message) bool {
+func (r *Replica) addressedToSelf(m *Message) bool {
 	return m.To.ID < 0 || m.To.ID == r.cfg.ID && (m.To.Directory == DirectoryID{} || m.To.Directory == r.cfg.Directory)
 }
 
-// sendRequests sends what the role has to send to peers that are ready.
+// sendRequests sends the role's requests to the peers that are ready.
 func (r *Replica) sendRequests() {
 	switch r.role {
 	case Prospective, Candidate:
@@ -279,7 +277,7 @@ func (r *Replica) nextWake() Ticks {
 	}
 	switch r.role {
 	case Follower:
-		// An observer stays what it is, and a snapshot that is verified stops the timer.
+		// An observer never stands, and the timer is paused while a snapshot is verified.
 		if !r.receiving.verifying && (r.mayStand() || r.follow.deadline > r.now) {
 			wake = min(wake, r.follow.deadline)
 		}

@@ -1,8 +1,8 @@
 package core
 
-// Role transitions (QuorumState.transitionTo...). They change memory only; finish
-// makes the election durable at the end of the action. Every one of them forgets
-// the requests in flight, so that a late response meets nobody.
+// Role transitions (QuorumState.transitionTo...). They change memory only; finish makes the election
+// durable at the end of the action. Every one of them forgets the requests in flight, so that late
+// responses are ignored.
 
 type nomineeState struct {
 	votes []ballot // one for each voter
@@ -27,7 +27,7 @@ type followerState struct {
 	deadline Ticks // the fetch timer
 	// fetched: the leader has answered a fetch in this epoch.
 	fetched bool
-	// refused: nobody listened where the leader did, and it has not answered since.
+	// refused: the leader refused a connection, and has not answered since.
 	refused bool
 	// ended: the leader has sent EndQuorumEpoch.
 	ended bool
@@ -71,10 +71,10 @@ func (r *Replica) toFollower(epoch Epoch, leader ReplicaID) {
 	r.resetConnections()
 }
 
-// learn is maybeTransition: it takes over epoch and leader of a message. announced:
-// the leader itself says so. It returns false, and does nothing, if the message
-// contradicts what is known: a second leader of an epoch, or this replica as the
-// leader it is not. Kafka stops then; a peer shall not stop us.
+// learn is maybeTransition: it adopts the epoch and leader of a message. announced means that the leader
+// itself sent it. It returns false and does nothing if the message contradicts the replica's state: it
+// names a second leader of an epoch, or wrongly names this replica. Kafka stops in that case, but a peer
+// must not be able to stop a replica.
 func (r *Replica) learn(epoch Epoch, leader ReplicaID, announced bool) bool {
 	switch {
 	case leader < NoReplica:
@@ -158,9 +158,8 @@ func (r *Replica) becomeLeader() {
 	r.done(actBecomeLeader, nil)
 }
 
-// resign gives the leadership up, without a word to the disk: the file still says
-// that this replica leads the epoch, so it will not vote in it. The caller gives
-// the action its name: Resign, or CheckQuorumResign.
+// resign gives up the leadership without writing to disk: the file still records that this replica leads
+// the epoch, so it will not vote in it. action is Resign or CheckQuorumResign.
 func (r *Replica) resign(action string) {
 	r.assert(r.role == Leader, "only a Leader resigns")
 	r.role = Resigned
@@ -223,8 +222,8 @@ func (r *Replica) expireRole() bool {
 	return true
 }
 
-// postpone puts off what would end in a new epoch, as there is none after the last:
-// a replica in it can follow, lead and resign, and never stands again.
+// postpone defers the timers that would start a new epoch, because MaxEpoch is the last. A replica in it
+// can follow, lead and resign, but never stands again.
 func (r *Replica) postpone() {
 	later := r.now + r.cfg.ElectionTimeout
 	switch {

@@ -15,9 +15,9 @@ type receiving struct {
 	verifying bool
 }
 
-// wants says whether a follower needs a snapshot that its leader offers: it ends above
-// what is known to be committed, and the log does not have its last record. That log may
-// be longer and even end in a later epoch, where Kafka stops (docs/divergence.md).
+// wants reports whether a follower needs a snapshot that its leader offers: it ends above the known
+// committed offset, and the log does not have its last record. That log may be longer and even end in a
+// later epoch, where Kafka stops (docs/divergence.md).
 func (r *Replica) wants(id SnapshotID) bool {
 	return id.End > max(r.hwFloor, 0) && id.Epoch > 0 && id.Epoch <= r.epoch && !r.log.contains(id)
 }
@@ -52,10 +52,9 @@ func (r *Replica) sendFetchSnapshot(p *peer) {
 	r.request(actSendFetchSnapshot, p, &m)
 }
 
-// handleFetchSnapshotResponse takes a chunk; with the last one the snapshot is
-// verified. A response that is not what was asked for ends the transfer, and the next
-// fetch begins anew; Kafka stops then, but a peer shall not stop us.
-// (KafkaRaftClient.handleFetchSnapshotResponse)
+// handleFetchSnapshotResponse stores a chunk, and starts verification after the last one. A response
+// that does not match the request ends the transfer, and the next fetch restarts it. Kafka stops in that
+// case, but a peer must not be able to stop a replica. (KafkaRaftClient.handleFetchSnapshotResponse)
 func (r *Replica) handleFetchSnapshotResponse(in *Input, p *peer, changed bool) {
 	m, s := in.Message, &r.receiving
 	if r.role != Follower || r.leader != p.id || s.id == NoSnapshot {

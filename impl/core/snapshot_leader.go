@@ -1,8 +1,7 @@
 package core
 
-// handleFetchSnapshotRequest gives a chunk of a snapshot, or says why not. It leaves
-// nothing behind but that the voter was here. (KafkaRaftClient.
-// handleFetchSnapshotRequest)
+// handleFetchSnapshotRequest returns a chunk of a snapshot, or an error. Its only effect is to count the
+// voter for check-quorum. (KafkaRaftClient.handleFetchSnapshotRequest)
 func (r *Replica) handleFetchSnapshotRequest(in *Input) {
 	m := in.Message
 	answer := Message{Kind: FetchSnapshot, Response: true, SnapshotID: m.SnapshotID, Position: m.Position}
@@ -13,7 +12,7 @@ func (r *Replica) handleFetchSnapshotRequest(in *Input) {
 		answer.Size = size
 		length = int32(min(int64(max(m.MaxBytes, 0)), int64(r.cfg.MaxSnapshotBytes), size-m.Position))
 		if i := voterIndex(r.voters, m.From); i >= 0 {
-			// It follows, but where its log ends it has not said.
+			// The voter follows this leader, but has not reported its log end.
 			r.lead.voters[i].lastFetch, r.lead.voters[i].hasFetch = r.now, true
 			r.noteQuorum(i)
 		}

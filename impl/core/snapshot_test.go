@@ -55,9 +55,9 @@ func TestDiskWithSnapshots(t *testing.T) {
 		{disk(0, 9, log, SnapshotID{6, 5}), "not of this log"},
 		{disk(0, 9, log, SnapshotID{10, 5}), "not of this log"},
 		{disk(0, 9, log, SnapshotID{6, 2}, SnapshotID{6, 2}), "does not ascend"},
-		{disk(0, 9, log, SnapshotID{0, 1}), "is none"},
-		{disk(0, 9, log, SnapshotID{1, 0}), "is none"},
-		{noSize, "is none"},
+		{disk(0, 9, log, SnapshotID{0, 1}), "is invalid"},
+		{disk(0, 9, log, SnapshotID{1, 0}), "is invalid"},
+		{noSize, "is invalid"},
 		{disk(6, 9, []EpochStart{{5, 6}}, SnapshotID{6, 7}), "before that of its snapshot"},
 	} {
 		_, err := New(Config{ID: 1, Voters: voters(1, 2, 3)}, c.d, 0, &Effects{})

@@ -6,9 +6,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Snapshots (KIP-630). The state machine takes them, at a place that is committed;
-// a log may then begin at the end of one that is held. This file is what a replica
-// does by itself; snapshot_leader.go and snapshot_follower.go are the transfer.
+// Snapshots (KIP-630). The state machine takes them, at a committed offset; a log may then begin at the
+// end of one that is held. This file has the local actions; snapshot_leader.go and snapshot_follower.go
+// have the transfer.
 
 // Reasons why a snapshot may not be taken.
 var (
@@ -18,9 +18,9 @@ var (
 	ErrSnapshotEpoch       = errors.New("epoch of the snapshot is not that of its last record")
 )
 
-// MayTakeSnapshot says why the state machine may not take a snapshot, nil if it may.
-// Whether the snapshot ends between two batches is asked of the log. (KafkaMetadataLog.
-// createNewSnapshot; Kafka does not ask for the flush: docs/divergence.md)
+// MayTakeSnapshot returns why the state machine may not take a snapshot, or nil. The caller must check
+// that it ends at a batch boundary. (KafkaMetadataLog.createNewSnapshot; Kafka does not require the
+// flush: docs/divergence.md)
 func (r *Replica) MayTakeSnapshot(id SnapshotID) error {
 	l := &r.log
 	switch {
@@ -61,8 +61,8 @@ func (r *Replica) takeSnapshot(s Snapshot) {
 	r.finish(actTakeSnapshot, event.Args{Snapshot: s.ID.event()}, nil, nil)
 }
 
-// advanceLogStart is the action AdvanceLogStart: what is before a snapshot goes, older
-// snapshots too (KafkaMetadataLog.deleteBeforeSnapshot).
+// advanceLogStart is the action AdvanceLogStart: it drops the log and the snapshots before a snapshot
+// (KafkaMetadataLog.deleteBeforeSnapshot).
 func (r *Replica) advanceLogStart(in *Input) {
 	id, l := in.SnapshotID, &r.log
 	if !l.holds(id) || id.End <= l.start {
@@ -108,8 +108,8 @@ func (l *logState) size(id SnapshotID) int64 {
 	return 0
 }
 
-// contains says whether the log has, or begins after, the last record of a snapshot:
-// then it has what the snapshot holds.
+// contains reports whether the log has, or begins after, the last record of a snapshot: then it agrees
+// with the snapshot.
 func (l *logState) contains(id SnapshotID) bool {
 	if id.End <= l.start {
 		return id.End > 0 && id.End == l.start && id.Epoch == l.startEpoch()
@@ -124,10 +124,10 @@ func (l *logState) contains(id SnapshotID) bool {
 	return i > 0 && l.epochs[i-1].Epoch == id.Epoch
 }
 
-// belowLog says whether a fetch position is where the log cannot tell whether it
-// diverges, and only a snapshot helps: below the log start, at it with another epoch,
-// or in an epoch before the first snapshot (ReplicatedLog.validateOffsetAndEpoch). Who
-// has nothing gets the latest snapshot even if the log begins at 0.
+// belowLog reports whether a fetch position is where the log cannot tell whether it diverges, and only a
+// snapshot helps: below the log start, at it with another epoch, or in an epoch before the first
+// snapshot (ReplicatedLog.validateOffsetAndEpoch). A replica with an empty log gets the latest snapshot
+// even if the log begins at 0.
 func (l *logState) belowLog(offset Offset, epoch Epoch) bool {
 	if len(l.snapshots) == 0 {
 		return false
@@ -136,8 +136,7 @@ func (l *logState) belowLog(offset Offset, epoch Epoch) bool {
 	return offset == 0 || offset < l.start || offset == l.start && epoch != first.Epoch || epoch < first.Epoch
 }
 
-// advanceStart forgets what is below a snapshot that is held. The epoch in which the
-// log begins now begins there.
+// advanceStart drops the log below a held snapshot. The epoch in which the log begins now begins there.
 func (l *logState) advanceStart(id SnapshotID) {
 	l.start = id.End
 	for len(l.snapshots) > 0 && l.snapshots[0].ID.End < id.End {
@@ -154,8 +153,7 @@ func (l *logState) advanceStart(id SnapshotID) {
 	}
 }
 
-// reset makes the log empty at the end of a snapshot. Flushes that are under way say
-// nothing about it.
+// reset makes the log empty at the end of a snapshot. Flushes in progress do not apply to it.
 func (l *logState) reset(s Snapshot) {
 	l.start, l.end, l.flushed = s.ID.End, s.ID.End, s.ID.End
 	l.epochs = l.epochs[:0]

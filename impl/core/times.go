@@ -45,7 +45,7 @@ func (c Config) CheckTimes() error {
 			return errors.New("core: " + t.name + " is 1 ms, and a fetch waits at the leader for as long: want at least 2")
 		case c.MaxFetchWait > most:
 			return errors.New("core: MaxFetchWait is " + ms(c.MaxFetchWait) + " and " + t.name + " " + ms(t.value) + " (ms): followers would give up " +
-				"a leader that is well, as it may take so long to answer. Want a MaxFetchWait of at most " + ms(most) + ", or 0, which fits")
+				"a healthy leader that holds a fetch for so long. Want a MaxFetchWait of at most " + ms(most) + ", or 0, which fits")
 		}
 	}
 	return nil

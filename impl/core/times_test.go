@@ -38,9 +38,9 @@ func TestTimes(t *testing.T) {
 func TestTimesRefused(t *testing.T) {
 	for want, set := range map[string]Config{
 		"core: a time is negative": {AppendLinger: -1},
-		"core: MaxFetchWait is 500 and FetchTimeout 400 (ms): followers would give up a leader that is well, as it may take so long to answer. " +
+		"core: MaxFetchWait is 500 and FetchTimeout 400 (ms): followers would give up a healthy leader that holds a fetch for so long. " +
 			"Want a MaxFetchWait of at most 360, or 0, which fits": {FetchTimeout: 400, MaxFetchWait: 500},
-		"core: MaxFetchWait is 500 and RequestTimeout 500 (ms): followers would give up a leader that is well, as it may take so long to answer. " +
+		"core: MaxFetchWait is 500 and RequestTimeout 500 (ms): followers would give up a healthy leader that holds a fetch for so long. " +
 			"Want a MaxFetchWait of at most 450, or 0, which fits": {RequestTimeout: 500, MaxFetchWait: 500},
 		"core: FetchTimeout is 1 ms, and a fetch waits at the leader for as long: want at least 2": {FetchTimeout: 1},
 	} {

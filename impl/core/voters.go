@@ -37,7 +37,7 @@ const (
 	StaticVoters Offset = -2
 )
 
-// Dynamic says whether kraft.version is 1.
+// Dynamic reports whether kraft.version is 1.
 func (s *VoterSet) Dynamic() bool { return s.Offset != StaticVoters }
 
 // Find returns a member by id.
@@ -86,7 +86,7 @@ func (k ControlKind) String() string {
 	return [...]string{event.LeaderChange, event.KRaftVersion, event.KRaftVoters}[k]
 }
 
-// checkVoters says what is wrong with a set by itself, "" if nothing is.
+// checkVoters returns the reason why a set is invalid, or "".
 func checkVoters(voters []Voter) string {
 	if len(voters) == 0 {
 		return "a voter set is empty"
@@ -102,9 +102,9 @@ func checkVoters(voters []Voter) string {
 	return ""
 }
 
-// overlap says whether two sets differ by one voter at most, who came or went: then any
-// majority of one has a member of any of the other. VoterSet.hasOverlappingMajority lets
-// one come and another go at once, and that does not hold then (docs/findings.md).
+// overlap reports whether two sets differ by at most one added or removed voter: then any majority of
+// one has a member of any of the other. VoterSet.hasOverlappingMajority lets one come and another go at
+// once, and that does not hold then (docs/findings.md).
 func overlap(a, b []Voter) bool {
 	return outsiders(a, b)+outsiders(b, a) <= 1
 }
@@ -142,7 +142,7 @@ func (h *voterHistory) at(end Offset) *VoterSet {
 	return h.static
 }
 
-// mayFollow says whether a set may be appended after the last one.
+// mayFollow reports whether a set may be appended after the last one.
 func (h *voterHistory) mayFollow(voters []Voter) bool {
 	last := h.last()
 	return checkVoters(voters) == "" && (last.Offset < 0 || overlap(last.Voters, voters))
@@ -152,7 +152,7 @@ func (h *voterHistory) add(offset Offset, voters []Voter) {
 	h.sets = append(h.sets, &VoterSet{Offset: offset, Voters: slices.Clone(voters)})
 }
 
-// cut takes back the sets from an offset on, and says whether there were any
+// cut takes back the sets from an offset on, and reports whether there were any
 // (truncateNewEntries).
 func (h *voterHistory) cut(to Offset) bool {
 	n := len(h.sets)
@@ -166,8 +166,7 @@ func (h *voterHistory) cut(to Offset) bool {
 	return true
 }
 
-// forget drops the sets that nobody asks for any more, as the log starts at an offset
-// (truncateOldEntries).
+// forget drops the sets that a log starting at the offset no longer needs (truncateOldEntries).
 func (h *voterHistory) forget(start Offset) {
 	for len(h.sets) > 1 && h.sets[1].Offset < start {
 		h.sets = h.sets[1:]
@@ -181,8 +180,8 @@ func (r *Replica) VoterSet() *VoterSet { return r.voterSet }
 // start: that of a snapshot which ends there.
 func (r *Replica) VoterSetAt(end Offset) *VoterSet { return r.history.at(end) }
 
-// takeEffect makes the last voter set of the log the one in force. What is known of a
-// replica stays, whether it is a voter or not (LeaderState.updateVoterAndObserverStates).
+// takeEffect makes the last voter set of the log the one in force. A replica's progress is kept, whether
+// it is a voter or not (LeaderState.updateVoterAndObserverStates).
 func (r *Replica) takeEffect() {
 	before := r.voters
 	r.useVoters()
@@ -195,7 +194,7 @@ func (r *Replica) takeEffect() {
 	}
 }
 
-// useVoters finds out who the voters are, and puts their peers before others.
+// useVoters determines the current voters, and moves their peers to the front.
 func (r *Replica) useVoters() {
 	r.voterSet = r.history.last()
 	r.voters = make([]ReplicaKey, len(r.voterSet.Voters))
@@ -219,7 +218,7 @@ func (r *Replica) useVoters() {
 	r.self = voterIndex(r.voters, r.key())
 }
 
-// mayStand says whether this replica may stand for election: it is a voter, or was one before
+// mayStand reports whether this replica may stand for election: it is a voter, or was one before
 // a change of which it does not know that it is committed (Ongaro's thesis, 4.2.2). Of two
 // voters the leader may have removed itself, and go before the other has the record: then
 // it has the longer log, so the other cannot be elected. Kafka stays without a leader
@@ -239,7 +238,7 @@ func (r *Replica) mayStand() bool {
 // key is that of this replica.
 func (r *Replica) key() ReplicaKey { return ReplicaKey{ID: r.cfg.ID, Directory: r.cfg.Directory} }
 
-// reorder keeps what a leader knows of replicas when the voters were others before.
+// reorder carries a leader's state of each replica over to a new voter set.
 func (l *leaderState) reorder(r *Replica, before []ReplicaKey) {
 	states := make([]voterState, len(r.voters))
 	for i, key := range r.voters {

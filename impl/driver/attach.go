@@ -14,9 +14,8 @@ type Records struct {
 	Runs       []event.Run
 }
 
-// Records reads which records the log has, from its start up to an offset at most. It may
-// be called beside another method; what is committed stays true while the log starts
-// there.
+// Records reads which records the log has, from its start up to an offset at most. It may be called
+// beside another method; its committed part stays valid until the log start moves.
 func (d *Driver) Records(upTo int64) (Records, error) {
 	r := Records{Start: d.log.StartOffset()}
 	r.End = r.Start
@@ -66,7 +65,7 @@ func (d *Driver) Detach(r *core.Replica, h Hooks) error {
 	return d.tell(e, h)
 }
 
-// tell hands over an event that is no action.
+// tell records an event that is not an action.
 func (d *Driver) tell(e *event.Event, h Hooks) error {
 	if err := d.complete(e, Link{}); err != nil {
 		return err

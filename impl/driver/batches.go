@@ -7,11 +7,10 @@ import (
 	"github.com/quorate/quorate/impl/log"
 )
 
-// TakeBatches checks the records of a Fetch response that came from a peer, and
-// describes them in m.Batches (reusing its memory). The first bad batch ends the
-// records: m is left with the good ones before it, and the error says why. A
-// caller that wants Kafka's behaviour goes on if there are any, and takes the
-// request for failed if there are none.
+// TakeBatches checks the records of a Fetch response that came from a peer, and describes them in
+// m.Batches (reusing its memory). The first bad batch ends the records: m is left with the good ones
+// before it, and the error describes it. A caller that wants Kafka's behaviour goes on if there are any,
+// and treats the request as failed if there are none.
 func TakeBatches(m *core.Message) error {
 	m.Batches = m.Batches[:0]
 	if len(m.Records) == 0 {

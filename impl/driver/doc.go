@@ -1,8 +1,7 @@
-// Package driver carries out what a replica core asks for: it turns the ordered
-// Ops of a Step into writes to log and quorum state, completed trace events and
-// messages.
+// Package driver carries out the effects of a replica core: it turns the ordered Ops of a Step into
+// writes to log and quorum state, completed trace events and messages.
 //
-// Read [Open], [Driver.Apply] and [Hooks]. The loop of whoever uses it is
+// Read [Open], [Driver.Apply] and [Hooks]. A caller's loop is
 //
 //	d, err := driver.Open(fsys, dir, cfg)
 //	replica, err := core.New(cfg.Core, d.Disk(), now, &out)
@@ -12,10 +11,9 @@
 //		replica.Step(now(), in, &out)
 //	}
 //
-// Fields of events are read back from what happened: runs and digests are those
-// that the log returned, records of a response those that were read. An event
-// goes to the hooks after everything that it says is durable, and before what
-// it sends.
+// Fields of events are taken from the results: runs and digests are those that the log returned, records
+// of a response those that were read. An event goes to the hooks after its writes are durable, and
+// before its message is sent.
 //
 // Snapshots (snapshots.go) have an order of their own: one that was received has its
 // name, durably, before it empties the log, and one is durable before the log starts

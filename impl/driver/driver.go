@@ -28,15 +28,15 @@ type Config struct {
 	Unwanted func(id core.SnapshotID) bool
 }
 
-// Link says on which connection a message comes or goes, for the trace.
+// Link identifies the connection of a message, for the trace.
 type Link struct {
 	Conn event.Conn
 	// External: the other side is a client, not modelled as a replica.
 	External bool
 }
 
-// Hooks are what a Driver leaves to its user. They are called in the order of
-// the Ops, within Apply. An error of any stops the replica.
+// Hooks are the effects that a Driver leaves to its caller. They are called in the order of the Ops,
+// within Apply. An error of any stops the replica.
 //
 // A message, with its slices, is valid until the hook returns.
 type Hooks interface {
@@ -47,18 +47,17 @@ type Hooks interface {
 	// the event before the message is sent.
 	RequestLink(peer core.ReplicaID) Link
 	ResponseLink(conn core.ConnID) Link
-	// Record takes an event. When it returns, the event has reached what survives
-	// the process.
+	// Record stores an event. When it returns, the event survives the end of the process.
 	Record(e *event.Event) error
-	// Flush is to call [Driver.Flush], now or later, here or in another goroutine,
-	// and then to give the core InputFlushed with id and end.
+	// Flush must call [Driver.Flush], now or later, here or in another goroutine, and then give the core
+	// InputFlushed with id and end.
 	Flush(id core.FlushID, end core.Offset) error
-	// VerifySnapshot is to call [Driver.VerifySnapshot], now or later, here or in another
-	// goroutine, and then to give the core InputSnapshotVerified with id and transfer,
-	// with VerifiedVoters if it is good, and with an error code if it returned ErrBadSnapshot.
+	// VerifySnapshot must call [Driver.VerifySnapshot], now or later, here or in another goroutine, and
+	// then give the core InputSnapshotVerified with id and transfer, with VerifiedVoters if it is good,
+	// and with an error code if it returned ErrBadSnapshot.
 	VerifySnapshot(id core.SnapshotID, transfer int64) error
-	// CheckVoter is to ask a replica which levels of kraft.version it can do, now or later,
-	// here or in another goroutine, and then to give the core InputVoterChecked.
+	// CheckVoter must ask a replica which levels of kraft.version it supports, now or later, here or in
+	// another goroutine, and then give the core InputVoterChecked.
 	CheckVoter(client core.ClientID, v core.Voter) error
 	// SendRequest sends a request. One to the same peer that is not answered yet
 	// has been given up.
@@ -100,9 +99,9 @@ type Driver struct {
 	timestamp   int64
 }
 
-// Open opens log and quorum state in a directory, made if it is missing (its
-// parent must exist), and makes durable what it finds. It validates the directory before it changes
-// anything, and refuses one whose recovery would discard a record known to be committed.
+// Open opens log and quorum state in a directory, made if it is missing (its parent must exist), and
+// makes their content durable. It validates the directory before it changes anything, and refuses one
+// whose recovery would discard a record known to be committed.
 func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 	store := quorumstate.New(fsys, path.Join(dir, quorumstate.FileName), cfg.QuorumState)
 	election, found, err := store.Load()
@@ -136,8 +135,8 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 	return d, nil
 }
 
-// epochs are where epochs start in what a log has: it may remember one that starts
-// before its start, and the epoch of that when it is empty.
+// epochs returns where each epoch starts among the log's records. The log itself may also list an epoch
+// that starts before it does, or one without records.
 func epochs(l *log.Log) (starts []core.EpochStart) {
 	all, start, end := l.Epochs(), l.StartOffset(), l.EndOffset()
 	for i, e := range all {
@@ -157,11 +156,11 @@ func checkLog(l *log.Log) error {
 	return nil
 }
 
-// Interrupted says whether Apply was stopped in an action that writes, before
+// Interrupted reports whether Apply was stopped in an action that writes, before
 // its event was recorded.
 func (d *Driver) Interrupted() bool { return len(d.pending) > 0 }
 
-// Disk is what Open found, for core.New.
+// Disk returns the state that Open recovered, for core.New.
 func (d *Driver) Disk() core.DiskState { return d.disk }
 
 // Log is the log, for reading.
@@ -171,7 +170,7 @@ func (d *Driver) Log() *log.Log { return d.log }
 // a snapshot of another replica.
 func (d *Driver) Digest() (uint64, bool) { return d.log.Digest(), !d.rebased }
 
-// Recovered says what Open had to cut off the log.
+// Recovered describes the torn tail that Open cut off, if any.
 func (d *Driver) Recovered() log.Recovered { return d.recovered }
 
 // Events is how many events of this incarnation were recorded.
@@ -186,9 +185,9 @@ func (d *Driver) Close() error { return errors.Join(d.snap.close(), d.log.Close(
 // Abandon closes the files and flushes nothing, as the end of the process would.
 func (d *Driver) Abandon() error { return errors.Join(d.snap.close(), d.log.Abandon()) }
 
-// Apply carries out the effects of one Step (or of core.New, then in is nil), in
-// order. link is the connection that a message of in came on. After an error
-// nothing further was carried out, and the Driver is of no use any more.
+// Apply carries out the effects of one Step (or of core.New, then in is nil), in order. link is the
+// connection that a message of in came on. After an error nothing further was carried out, and the
+// Driver must not be used again.
 func (d *Driver) Apply(in *core.Input, link Link, ops []core.Op, h Hooks) error {
 	d.step++
 	d.changed, d.hasSaved = false, false // without a trace no event has taken them
@@ -311,9 +310,8 @@ func (d *Driver) truncate(op *core.Op) error {
 	return nil
 }
 
-// Locate says of a Fetch where in a batch of this log the offset of a request lies, or the end of
-// the leader's log in a response: the core knows no batches. Call it before the core is given the
-// message.
+// Locate sets m.InBatch for a Fetch request or response, because the core does not know batch
+// boundaries. Call it before the core gets the message.
 func (d *Driver) Locate(m *core.Message) {
 	offset := m.Offset
 	if m.Response {
@@ -370,8 +368,8 @@ func (d *Driver) record(ops []core.Op, i int, link Link, h Hooks) error {
 	return nil
 }
 
-// completeSend adds what the core does not know of a message: the connection,
-// and the records of a response.
+// completeSend adds the parts of a message that the core does not know: the connection, and the records
+// of a response.
 func (d *Driver) completeSend(e *event.Event, rest []core.Op, h Hooks) (link Link, err error) {
 	if len(rest) == 0 || len(e.Send) != 1 {
 		return link, fmt.Errorf("%s: event with %d messages, and %d ops after it", e.Action, len(e.Send), len(rest))
@@ -395,7 +393,7 @@ func (d *Driver) completeSend(e *event.Event, rest []core.Op, h Hooks) (link Lin
 	return link, nil
 }
 
-// complete adds what the driver knows of any event.
+// complete adds the driver's fields to an event.
 func (d *Driver) complete(e *event.Event, link Link) error {
 	e.Node, e.Inc, e.Seq, e.Step = d.node, d.cfg.Incarnation, d.seq+1, d.step
 	if e.Recv != nil {
@@ -421,8 +419,8 @@ func (d *Driver) complete(e *event.Event, link Link) error {
 	return d.check(e, start, end, flushed)
 }
 
-// check holds what the core says against the disk: an event must not claim more
-// than there is, and claims an election if its action saved one.
+// check validates an event against the disk: it must not claim more than is there, and must claim an
+// election if its action saved one.
 func (d *Driver) check(e *event.Event, start, end, flushed int64) error {
 	if e.State.LogEnd != end {
 		return fmt.Errorf("%s: log ends at %d for the core, at %d on disk", e.Action, e.State.LogEnd, end)
@@ -434,7 +432,7 @@ func (d *Driver) check(e *event.Event, start, end, flushed int64) error {
 		return err
 	}
 	if claims := e.Durable != nil && e.Durable.Election; claims != d.hasSaved {
-		return fmt.Errorf("%s: event says of an election that was saved: %v; it was: %v", e.Action, claims, d.hasSaved)
+		return fmt.Errorf("%s: the event claims a saved election: %v; one was saved: %v", e.Action, claims, d.hasSaved)
 	}
 	if e.Durable == nil {
 		return nil

@@ -15,29 +15,29 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// VotersError is about a directory of a static quorum that had other voters than it is to be
-// started with. Nothing was changed.
+// VotersError reports that the configured voters of a static quorum differ from those in the directory.
+// Nothing was changed.
 type VotersError struct {
-	// File says who the voters were.
+	// File lists the previous voters.
 	File string
-	// Disk are those, and Configured who they are to be, by id, ascending.
+	// Disk are the previous voters and Configured the new ones, in ascending order.
 	Disk, Configured []core.ReplicaID
 }
 
-// Unsafe says whether a majority of the configured voters may lack what a majority of the
-// others has committed. Two sets that differ by one voter always have a member in common.
+// Unsafe reports whether a majority of the configured voters may lack records that the previous voters
+// committed. Two sets that differ by one voter always have a member in common.
 func (e *VotersError) Unsafe() bool {
 	return len(e.Configured) == 0 || len(without(e.Disk, e.Configured))+len(without(e.Configured, e.Disk)) > 1
 }
 
 func (e *VotersError) Error() string {
 	if len(e.Configured) == 0 {
-		return fmt.Sprintf("%s: the quorum is static, with voters %s, and none are configured: without them nobody is elected", e.File, IDs(e.Disk))
+		return fmt.Sprintf("%s: the quorum is static, with voters %s, and none are configured: no leader can be elected without them", e.File, IDs(e.Disk))
 	}
 	if !e.Unsafe() {
 		return fmt.Sprintf("%s: the voters were %s, and are configured as %s", e.File, IDs(e.Disk), IDs(e.Configured))
 	}
-	return fmt.Sprintf("%s: the voters were %s, and are configured as %s: a majority of these may have nothing of what is committed, and it would be lost",
+	return fmt.Sprintf("%s: the voters were %s, and are configured as %s: a majority of these may lack the committed records, which would be lost",
 		e.File, IDs(e.Disk), IDs(e.Configured))
 }
 
@@ -59,9 +59,9 @@ func without(a, b []core.ReplicaID) (left []core.ReplicaID) {
 	return left
 }
 
-// CheckVoters compares the static voters of a configuration with those of the directory of a
-// log, and changes nothing. It returns a [*VotersError] if they differ and the replica was or
-// is to be one of them; an observer decides nothing.
+// CheckVoters compares the static voters of a configuration with those of the directory of a log, and
+// changes nothing. It returns a [*VotersError] if they differ and the replica is in either set; an
+// observer decides nothing.
 func CheckVoters(fsys fs.FS, dir string, id core.ReplicaID, configured []core.ReplicaID) error {
 	name := path.Join(dir, quorumstate.FileName)
 	disk, err := quorumstate.Voters(fsys, name)
@@ -84,7 +84,7 @@ func CheckVoters(fsys fs.FS, dir string, id core.ReplicaID, configured []core.Re
 	return e
 }
 
-// IsDynamic says whether a directory is known to be of a dynamic quorum by quorum-state or a
+// IsDynamic reports whether a directory is known to be of a dynamic quorum by quorum-state or a
 // checkpoint beside the log. It changes nothing.
 func IsDynamic(fsys fs.FS, dir string) (bool, error) {
 	if b, err := fs.ReadFile(fsys, path.Join(dir, quorumstate.FileName)); err == nil {
@@ -114,7 +114,7 @@ func IsDynamic(fsys fs.FS, dir string) (bool, error) {
 // errRead ends the opening of a log before anything is changed.
 var errRead = errors.New("only read")
 
-// hasVoterSets says whether a log has voter sets.
+// hasVoterSets reports whether a log has voter sets.
 func hasVoterSets(fsys fs.FS, dir string) (is bool, err error) {
 	_, _, err = log.OpenChecked(fsys, dir, log.Config{}, func(l *log.Log) error {
 		is = len(l.VoterSets()) > 0

@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// ErrBadSnapshot: what was received of a snapshot is no snapshot.
-var ErrBadSnapshot = errors.New("snapshot is no good")
+// ErrBadSnapshot means that a received snapshot is invalid.
+var ErrBadSnapshot = errors.New("snapshot is invalid")
 
-// snapshots is what a Driver has open of snapshots.
+// snapshots holds a Driver's open snapshot files.
 type snapshots struct {
 	fsys fs.FS
 	// mu is held while a snapshot is verified, which may be in another goroutine.
@@ -36,10 +36,9 @@ func loaded(id snapshot.ID) core.SnapshotID {
 	return core.SnapshotID{End: core.Offset(id.End), Epoch: core.Epoch(id.Epoch)}
 }
 
-// openSnapshots completes DiskState with the snapshots of the directory. A crash may
-// have come between a snapshot that was installed and the log that it replaces, or
-// between a log start and the deletion of what it made useless: that is made up for.
-// (KafkaMetadataLog.recoverSnapshots, truncateToLatestSnapshot)
+// openSnapshots adds the directory's snapshots to DiskState. It also finishes work that a crash
+// interrupted: emptying the log after a snapshot was installed, and deleting files after the log start
+// moved. (KafkaMetadataLog.recoverSnapshots, truncateToLatestSnapshot)
 func (d *Driver) openSnapshots() error {
 	names, err := d.snap.fsys.List(d.dir)
 	if err != nil {
@@ -52,8 +51,8 @@ func (d *Driver) openSnapshots() error {
 		}
 	}
 	if len(ids) > 0 && ids[0].End == 0 {
-		// The zero checkpoint (KIP-1170) is no state of a replica. It goes with what is
-		// before the log start.
+		// The zero checkpoint (KIP-1170) is not a snapshot of the replica. It is deleted once the log
+		// start has moved.
 		if d.log.StartOffset() > 0 {
 			if err := d.deleteSnapshot(ids[0]); err != nil {
 				return err
@@ -98,14 +97,14 @@ func (d *Driver) openSnapshots() error {
 	return nil
 }
 
-// contains says whether a log has the last record of a snapshot, or starts after it.
+// contains reports whether a log has the last record of a snapshot, or starts after it.
 func contains(l *log.Log, id snapshot.ID) bool {
 	epoch, ok := l.EpochOf(id.End - 1)
 	return ok && epoch == id.Epoch
 }
 
-// isRebased: the log began with a snapshot of another replica, so that its digests say
-// nothing about what was before.
+// isRebased reports whether the log began with another replica's snapshot, so that its digests do not
+// cover the earlier records.
 func isRebased(l *log.Log) bool {
 	digest, ok := l.DigestAt(l.StartOffset())
 	return !ok || digest == log.StartDigest(l.StartOffset(), l.StartEpoch())
@@ -153,7 +152,7 @@ func (d *Driver) receive(op *core.Op) error {
 	return s.part.Append(op.Position, op.Raw)
 }
 
-// discard forgets what was received.
+// discard deletes the partly received snapshot.
 func (s *snapshots) discard() error {
 	if s.part == nil {
 		return nil
@@ -169,8 +168,8 @@ func (d *Driver) abandon() error {
 	return d.snap.discard()
 }
 
-// VerifySnapshot checks what was received of a snapshot, as OpVerifySnapshot asks, and
-// flushes it. Errors: ErrBadSnapshot, which goes to the core; others end the replica.
+// VerifySnapshot checks a received snapshot, as OpVerifySnapshot asks, and flushes it. Errors:
+// ErrBadSnapshot, which goes to the core; others end the replica.
 func (d *Driver) VerifySnapshot(id core.SnapshotID) error {
 	s := &d.snap
 	s.mu.Lock()
@@ -220,8 +219,8 @@ func (d *Driver) advance(op *core.Op) error {
 	return err
 }
 
-// deleteBefore deletes the snapshots that end before one, the zero checkpoint too: the
-// log starts after it, so what it was for is committed (KIP-1170).
+// deleteBefore deletes the snapshots that end before one, the zero checkpoint too: the log starts after
+// it, so the bootstrap records are committed (KIP-1170).
 func (d *Driver) deleteBefore(id snapshot.ID) error {
 	ids, err := snapshot.List(d.snap.fsys, d.dir)
 	if err != nil {
@@ -251,7 +250,7 @@ func (d *Driver) deleteSnapshot(id snapshot.ID) error {
 	return nil
 }
 
-// fillChunk reads what a FetchSnapshot response carries.
+// fillChunk reads the chunk of a FetchSnapshot response.
 func (d *Driver) fillChunk(op *core.Op) error {
 	m, s := &op.Message, &d.snap
 	if op.MaxBytes <= 0 || m.Kind != core.FetchSnapshot {
@@ -283,7 +282,7 @@ func (d *Driver) fillChunk(op *core.Op) error {
 	return nil
 }
 
-// close closes the files; what was received so far is of no use to another process.
+// close closes the files. Another process does not resume a transfer.
 func (s *snapshots) close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

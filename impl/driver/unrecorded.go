@@ -10,8 +10,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// stop keeps what Unrecorded needs: the ops of the action that was in progress,
-// up to its event.
+// stop keeps the ops of the interrupted action, up to its event, for Unrecorded.
 func (d *Driver) stop(ops []core.Op, link Link) {
 	d.pending, d.pendingLink = nil, link
 	writes := false
@@ -29,15 +28,14 @@ func (d *Driver) stop(ops []core.Op, link Link) {
 	}
 }
 
-// Unrecorded is for a simulator. It tells of the action in which Apply was
-// stopped before its event was recorded, and which may have left something on
-// disk all the same.
+// Unrecorded is for a simulator. It describes the action in which Apply was stopped before its event was
+// recorded, and which may still have changed the disk.
 type Unrecorded struct {
 	// Event is the event as it would have been recorded, but with nothing sent.
 	Event *event.Event
 	// Log is the log as the action was to leave it, on the scratch file system.
 	Log *log.Log
-	// Election is what the action was to write; HasElection false: nothing.
+	// Election is the election that the action was about to write, if HasElection.
 	Election    core.Election
 	HasElection bool
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// The core keeps what a voter set says of a voter besides its key as a text that it does
-// not look into: a KRaftVoters record of that voter alone, without its key.
+// The core keeps a voter's endpoints and versions as an opaque string: a KRaftVoters record of that
+// voter alone, without its key.
 
 // Info is that text of a voter.
 func Info(v log.Voter) string {
@@ -68,8 +68,8 @@ func dynamicSet(set []core.Voter) []log.ControlRecord {
 	return SnapshotControls(&core.VoterSet{Voters: set})
 }
 
-// openVoterSets completes DiskState with the voter sets: that of what is before the log
-// start, and those of the log. (KRaftControlRecordStateMachine.updateState)
+// openVoterSets completes DiskState with the voter sets: the one in force at the log start, and those of
+// the log. (KRaftControlRecordStateMachine.updateState)
 func (d *Driver) openVoterSets() error {
 	before, offset := snapshot.ID{}, core.ZeroCheckpoint
 	if d.disk.LogStart > 0 {

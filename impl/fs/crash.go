@@ -17,7 +17,7 @@ import (
 //     lost, and reads as zeros then;
 //   - OpTruncate.
 //
-// What it keeps is applied in the order in which it was done.
+// The operations that it keeps are applied in their original order.
 type Chooser func(Op) bool
 
 // KeepAll keeps all that was not flushed.
@@ -54,10 +54,9 @@ func KeepRandom(seed uint64) Chooser {
 	}
 }
 
-// Crash returns the disk as it is found after a loss of power now: all that was
-// flushed, and of the rest what keep chooses. All of it is durable. The receiver
-// does not change, so one run can be crashed in many ways. Faults and counters
-// start anew.
+// Crash returns the disk as it is found after a loss of power now: all flushed operations, and the
+// others that keep chooses. All of it is durable. The receiver does not change, so one run can be
+// crashed in many ways. Faults and counters are reset.
 func (d *Double) Crash(keep Chooser) *Double {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -149,16 +148,15 @@ func (n *node) write(op Op, p []byte, off int64) {
 	n.pending = append(n.pending, dataOp{op: op, data: slices.Clone(p)})
 }
 
-// truncate is also what emptying a file by Create is.
+// truncate also serves Create, which empties a file.
 func (n *node) truncate(op Op, size int64) {
 	op.Kind, op.Off = OpTruncate, size
 	n.data = resize(n.data, size)
 	n.pending = append(n.pending, dataOp{op: op})
 }
 
-// loseWrites forgets what was written since the last flush, as Linux does when
-// writing back fails: the pages are clean and the process still sees them, but
-// no later flush writes them. The length is kept.
+// loseWrites forgets the writes since the last flush, as Linux does when writing back fails: the pages
+// are clean and the process still sees them, but no later flush writes them. The length is kept.
 func (n *node) loseWrites() {
 	kept := n.pending[:0]
 	for _, c := range n.pending {

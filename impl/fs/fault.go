@@ -43,7 +43,7 @@ func (o Op) String() string {
 	return fmt.Sprintf("%d %s %s off=%d len=%d", o.N, o.Kind, o.Path, o.Off, o.Len)
 }
 
-// Fault is what can be made to happen to one operation.
+// Fault is a failure that can be injected into an operation.
 type Fault int
 
 const (
@@ -90,8 +90,8 @@ func (d *Double) FailAt(n int, fault Fault) {
 	})
 }
 
-// Fail asks choose before each operation what shall happen to it. nil: nothing.
-// It is called with the disk locked and must not use it.
+// Fail calls choose before each operation to select its fault; nil injects none. choose runs with the
+// disk locked and must not use it.
 func (d *Double) Fail(choose func(Op) Fault) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

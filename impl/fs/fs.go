@@ -11,11 +11,11 @@ import (
 
 // Errors that every implementation wraps; test with errors.Is.
 var (
-	// ErrNotExist says that a file or directory is missing.
+	// ErrNotExist means that a file or directory is missing.
 	ErrNotExist = fs.ErrNotExist
-	// ErrExist says that a directory to be made is there already.
+	// ErrExist means that the directory already exists.
 	ErrExist = fs.ErrExist
-	// ErrPermission says that the process may not do that.
+	// ErrPermission means that the process lacks a permission.
 	ErrPermission = fs.ErrPermission
 )
 
@@ -50,9 +50,9 @@ type File interface {
 	Size() (int64, error)
 	// Truncate changes the length; what is added reads as zeros.
 	Truncate(size int64) error
-	// Sync makes content and length durable, not the name. After it has failed
-	// nothing is known of what was written since the last success, and another
-	// Sync that succeeds does not change that: stop using the file.
+	// Sync makes content and length durable, not the name. After a failure, the writes since the last
+	// success are in an unknown state, and another Sync that succeeds does not change that: stop using
+	// the file.
 	Sync() error
 }
 
@@ -109,8 +109,8 @@ func WriteFile(fsys FS, name string, content []byte) error {
 	return nil
 }
 
-// About says what was done with which file when an error came about, unless the error does:
-// those of an operating system have both.
+// About adds an operation and a file name to an error, unless it has them, as those of the operating
+// system do.
 func About(op, name string, err error) error {
 	var says *fs.PathError
 	if errors.As(err, &says) && says.Path == name {
@@ -151,7 +151,7 @@ func MkdirAll(fsys FS, dir string) error {
 		missing = append(missing, at)
 		at = path.Dir(at)
 	}
-	// Who may not even read what is above has not made what is in it.
+	// A process that may not read the parent did not create anything in it.
 	if err := fsys.SyncDir(path.Dir(at)); err != nil && !errors.Is(err, ErrPermission) {
 		return fmt.Errorf("flush directory %s: %w", path.Dir(at), err)
 	}

@@ -27,8 +27,8 @@ func (d *Double) Crashes() iter.Seq2[Fingerprint, func() *Double] {
 	}
 }
 
-// Clone returns a disk that is the same, also in what is not flushed. Faults are not
-// copied, counters go on.
+// Clone returns a copy of the disk, including its unflushed operations. Faults are not copied; counters
+// are.
 func (d *Double) Clone() *Double {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -39,7 +39,7 @@ func (d *Double) cloned() *Double {
 	return &Double{root: d.root.clone(map[*node]*node{}), ops: d.ops, reads: d.reads}
 }
 
-// Dead says whether the process was stopped by the fault [Crash].
+// Dead reports whether the process was stopped by the fault [Crash].
 func (d *Double) Dead() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -74,7 +74,7 @@ func (n *node) clone(memo map[*node]*node) *node {
 	return c
 }
 
-// image is what a crash leaves of a tree.
+// image is a tree as a crash leaves it.
 type image struct {
 	n     *node
 	print Fingerprint
@@ -138,7 +138,7 @@ func (p *product) next(left []string, text []byte) bool {
 	})
 }
 
-// of returns what a crash may leave of a file, each content once.
+// of returns each distinct content that a crash may leave in a file.
 func (e *images) of(n *node) []image {
 	if all, ok := e.contents[n]; ok {
 		return all

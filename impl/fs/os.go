@@ -23,7 +23,7 @@ func (f osFile) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-// MaxText is the largest file that somebody writes by hand, or a tool for keys, in bytes.
+// MaxText is the size limit of configuration, key and secret files, in bytes.
 const MaxText = 1 << 20
 
 // ReadText reads such a file, which may be a pipe. One that is larger is refused before it is
@@ -36,7 +36,7 @@ func ReadText(name string) ([]byte, error) {
 	defer f.Close()
 	b, err := io.ReadAll(io.LimitReader(f, MaxText+1))
 	if err == nil && len(b) > MaxText {
-		err = fmt.Errorf("%s: has more than %d bytes, the most for a file of configuration, keys or secrets: is it the right one?", name, MaxText)
+		err = fmt.Errorf("%s: has more than %d bytes, the limit for configuration, key and secret files: check the path", name, MaxText)
 	}
 	return b, err
 }

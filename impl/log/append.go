@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Appended says what an append did.
+// Appended is the result of an append.
 type Appended struct {
 	// Base is the offset of the first record appended, End the new end of the log.
 	Base, End int64
@@ -27,7 +27,7 @@ func (l *Log) AppendLeaderChange(epoch int32, leader int32, voters, granting []i
 	return l.appendOwn(epoch)
 }
 
-// AppendControl appends a batch of control records. Timestamp and errors as of
+// AppendControl appends a batch of control records. Timestamp and errors are those of
 // AppendLeaderChange.
 func (l *Log) AppendControl(epoch int32, timestamp int64, records ...ControlRecord) (Appended, error) {
 	l.buf = appendControlBatch(l.buf[:0], l.end, epoch, timestamp, records...)
@@ -105,7 +105,7 @@ func (l *Log) append(b []byte) (Appended, error) {
 		err = l.pad(seg, int64(len(b)))
 	}
 	if err != nil {
-		// A full disk may have taken the first batches, of which nobody has been told.
+		// A full disk may have taken the first batches, which were not acknowledged.
 		_ = seg.cut(seg.size)
 		return done, l.failLocked("write "+seg.name, err)
 	}
@@ -119,7 +119,7 @@ func (l *Log) append(b []byte) (Appended, error) {
 	return done, nil
 }
 
-// tail is what was appended last, if it is not large: followers and the state machine read it next.
+// tail caches the last append, unless it is large: followers and the state machine read it next.
 type tail struct {
 	base, end int64
 	bytes     []byte
@@ -137,7 +137,7 @@ func (t *tail) keep(b []byte, done Appended) {
 	t.bytes, t.runs = append(t.bytes[:0], b...), append(t.runs[:0], done.Runs...)
 }
 
-// add notes a batch that is in the file.
+// add records a batch that is in the file.
 func (l *Log) add(seg *segment, b Batch) {
 	if len(l.epochs) == 0 || b.Epoch > l.lastEpoch() {
 		l.epochs = startBelow(l.epochs, b.Base) // not one that began here and has no records

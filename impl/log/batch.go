@@ -79,10 +79,9 @@ func (b Batch) AppendRuns(runs []event.Run) []event.Run {
 	return runs
 }
 
-// BatchError says why bytes are not a sequence of batches that may be appended.
+// BatchError describes an invalid batch.
 type BatchError struct {
-	// Pos is the position in bytes, from the start of what was given, of the
-	// batch that is bad.
+	// Pos is the position of the invalid batch in the input, in bytes.
 	Pos int
 	// Offset is the offset that a batch there should have, -1 if any would do.
 	Offset int64

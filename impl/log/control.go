@@ -49,10 +49,9 @@ func (r Record) Control() ControlType {
 // snapshotVersion is the version of SnapshotHeaderRecord and SnapshotFooterRecord.
 const snapshotVersion = 0
 
-// AppendSnapshotHeaderBatch appends the control batch that a snapshot starts with.
-// lastTimestamp is that of the last record that the snapshot covers; both
-// timestamps are in milliseconds since 1970. more are what follows in the same batch:
-// KRaftVersion and KRaftVoters, from kraft.version 1 on.
+// AppendSnapshotHeaderBatch appends the control batch that a snapshot starts with. lastTimestamp is that
+// of the last record that the snapshot covers; both timestamps are in milliseconds since 1970. more are
+// further records of the same batch: KRaftVersion and KRaftVoters, from kraft.version 1 on.
 func AppendSnapshotHeaderBatch(dst []byte, base int64, epoch int32, lastTimestamp, timestamp int64, more ...ControlRecord) []byte {
 	value := binary.BigEndian.AppendUint16(nil, snapshotVersion)
 	value = binary.BigEndian.AppendUint64(value, uint64(lastTimestamp))
@@ -76,9 +75,8 @@ func appendControlBatch(dst []byte, base int64, epoch int32, timestamp int64, re
 	return seal(dst, start)
 }
 
-// ParseSnapshotHeader decodes the value of a SnapshotHeader record: the timestamp of
-// the last record that the snapshot covers, in milliseconds since 1970. ok is false
-// if it is none.
+// ParseSnapshotHeader decodes the value of a SnapshotHeader record: the timestamp of the last record
+// that the snapshot covers, in milliseconds since 1970. ok is false if it is malformed.
 func ParseSnapshotHeader(value []byte) (lastTimestamp int64, ok bool) {
 	if len(value) < 10 || binary.BigEndian.Uint16(value) != snapshotVersion || !onlyTags(value[10:]) {
 		return 0, false
@@ -86,12 +84,12 @@ func ParseSnapshotHeader(value []byte) (lastTimestamp int64, ok bool) {
 	return int64(binary.BigEndian.Uint64(value[2:])), true
 }
 
-// ParseSnapshotFooter says whether it is the value of a SnapshotFooter record.
+// ParseSnapshotFooter reports whether it is the value of a SnapshotFooter record.
 func ParseSnapshotFooter(value []byte) bool {
 	return len(value) >= 2 && binary.BigEndian.Uint16(value) == snapshotVersion && onlyTags(value[2:])
 }
 
-// onlyTags says whether b is a section of tagged fields and nothing else. Which fields
+// onlyTags reports whether b is a section of tagged fields and nothing else. Which fields
 // does not matter: a newer Kafka may add some.
 func onlyTags(b []byte) bool {
 	count, used := binary.Uvarint(b)

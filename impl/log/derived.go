@@ -33,10 +33,9 @@ func renderEpochs(epochs []EpochStart) []byte {
 	return b
 }
 
-// recoveryPoint is the file that says below which offset the log was flushed: 20
-// digits, a space, the CRC-32C of the digits in hexadecimal, a newline. It is
-// overwritten in place; it lies within one sector, which is written as a whole.
-// Kafka ignores the file.
+// recoveryPoint is the file that records the offset below which the log was flushed: 20 digits, a space,
+// the CRC-32C of the digits in hexadecimal, a newline. It is overwritten in place; it lies within one
+// sector, which is written as a whole. Kafka ignores the file.
 type recoveryPoint struct {
 	name    string
 	file    fs.File

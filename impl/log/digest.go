@@ -5,10 +5,10 @@ import (
 	"math/bits"
 )
 
-// chain returns the digest of a log at the end of a batch: XXH64 of the bytes of
-// the batch, seeded with the digest at its start. At offset 0 it is 0. It runs
-// at several bytes a cycle and depends on all of what is before, so that two
-// logs that agree at an offset have one digest there, and others hardly ever.
+// chain returns the digest of a log at the end of a batch: XXH64 of the bytes of the batch, seeded with
+// the digest at its start. At offset 0 it is 0. It runs at several bytes a cycle and depends on all
+// earlier batches, so that two logs that agree at an offset have one digest there, and others hardly
+// ever.
 func chain(previous uint64, batch []byte) uint64 {
 	return xxh64(previous, batch)
 }

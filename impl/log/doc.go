@@ -25,17 +25,15 @@
 // loses acknowledged records (Alagappan et al., "Protocol-Aware Recovery for
 // Consensus-Based Storage", FAST 2018). See [Open] for how they are told apart.
 //
-// What is below the start of the log is in a snapshot, which the package knows nothing
-// of:
+// The records below the start of the log are in a snapshot, which this package does not read:
 //
 //	AdvanceStart ──► log-start ──DeleteOld──► segments wholly below it are gone
 //	ResetTo: log-start says reset ──► segments go ──► an empty log at the snapshot's end
 //
-// The index files are for Kafka: they are what it would make of the segment, written
-// when a segment is left and when the log is closed, and compared with the batches,
-// and made anew, when it is opened. They are never flushed. An index in memory, 16
-// bytes for each batch, serves reads: a look-up takes a fraction of the time that one by
-// the entries of .index and the segment does (BenchmarkLookup).
+// The index files are for Kafka, and equal those that it would build. They are written when a segment is
+// rolled and when the log is closed, and are validated and rebuilt when it is opened. They are never
+// flushed. Reads use an index in memory, of 16 bytes for each batch, which is several times faster than
+// .index and the segment (BenchmarkLookup).
 //
 // Compression and transactions are not supported, and no segment is preallocated: a
 // flush is not faster for it (BenchmarkPreallocate), but it is for padding

@@ -7,10 +7,9 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// Flush makes durable what was appended and truncated before it was called, with
-// the names of new segments and leader-epoch-checkpoint. It costs one flush of a
-// file, and more only after a new segment, a new epoch, a truncation, or
-// RecoveryPointBytes. It does nothing if nothing changed. Error: ErrFailed.
+// Flush makes all earlier appends and truncations durable, with the names of new segments and
+// leader-epoch-checkpoint. It costs one flush of a file, and more only after a new segment, a new epoch,
+// a truncation, or RecoveryPointBytes. It does nothing if nothing changed. Error: ErrFailed.
 func (l *Log) Flush() error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()

@@ -20,9 +20,9 @@ const (
 	kafkaIndexSize = 10 << 20
 )
 
-// readForeign finds out whether Kafka has used the log since Open was called for the
-// last time. It leaves recovery-point and log-start as they are, and may have cut the log, begun
-// it anew at a snapshot, or deleted segments: then what they say is not believed.
+// readForeign detects whether Kafka has used the log since the last Open. Kafka does not update
+// recovery-point and log-start, but may have truncated the log, reset it to a snapshot, or deleted
+// segments. Both files are then ignored.
 func (l *Log) readForeign(names []string) error {
 	last := "" // the last segment
 	for _, name := range names {
@@ -63,9 +63,8 @@ func (l *Log) doubtStart(bases []int64) {
 	}
 }
 
-// forget removes the files that are not believed. After a crash it is as if only
-// Kafka had ever used the log: what tells that it has goes when these are durably gone
-// (see removeProducers).
+// forget removes the outdated files. After a crash, the log looks as if only Kafka had used it: the
+// evidence of Kafka's use is removed only after these files are durably gone (see removeProducers).
 func (l *Log) forget() error {
 	if !l.foreign {
 		return nil
@@ -81,8 +80,7 @@ func (l *Log) forget() error {
 	return nil
 }
 
-// removeProducers removes what tells that Kafka has used the log, when the files that
-// count from now on are written.
+// removeProducers removes the evidence that Kafka has used the log, once the new files are written.
 func (l *Log) removeProducers() error {
 	if len(l.producers) == 0 {
 		return nil

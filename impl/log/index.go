@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// sparse is what Kafka's index files of a segment hold. An entry is added before a
-// batch if more than Config.IndexIntervalBytes follow the last one
-// (LogSegment.append, LogSegment.recover).
+// sparse is the content of Kafka's index files for a segment. An entry is added before a batch if more
+// than Config.IndexIntervalBytes follow the last one (LogSegment.append, LogSegment.recover).
 type sparse struct {
 	offsets []offsetEntry
 	times   []timeEntry
@@ -48,7 +47,7 @@ const (
 	timeEntrySize   = 8 + 4
 )
 
-// add notes a batch at a position.
+// add records a batch at a position.
 func (x *sparse) add(timestamp int64, last uint32, pos, interval int64) {
 	if pos == 0 {
 		x.maxTime, x.firstTime, x.batches = -1, timestamp, true
@@ -76,8 +75,8 @@ func (x *sparse) withTime() []timeEntry {
 	return x.times
 }
 
-// cut takes back what is after a position, and returns from where batches have to be
-// looked at again for the largest timestamp.
+// cut removes the entries after a position, and returns the position from which batches must be read
+// again to find the largest timestamp.
 func (x *sparse) cut(size int64) (from int64) {
 	n := sort.Search(len(x.offsets), func(i int) bool { return int64(x.offsets[i].pos) >= size })
 	x.offsets = x.offsets[:n]
@@ -122,9 +121,8 @@ func (s *segment) indexName(suffix string) string {
 	return strings.TrimSuffix(s.name, segmentSuffix) + suffix
 }
 
-// writeIndex writes the index files of a segment, unless they are as they should be.
-// They follow from the batches and are not flushed: Open, as Kafka does, makes them
-// anew if they are not right.
+// writeIndex writes the index files of a segment, unless they are as they should be. They follow from
+// the batches and are not flushed: Open, as Kafka does, rebuilds them if they are wrong.
 func (l *Log) writeIndex(seg *segment) error {
 	for _, f := range []struct {
 		name    string
@@ -171,8 +169,7 @@ func (l *Log) removeIndex(seg *segment) error {
 	return nil
 }
 
-// cutIndex takes back what the indexes of a segment have of batches that it has no
-// more.
+// cutIndex removes the index entries of batches that were truncated.
 func (s *segment) cutIndex() error {
 	if s.size == 0 {
 		s.sparse = sparse{onDisk: s.sparse.onDisk}

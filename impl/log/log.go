@@ -19,17 +19,15 @@ type Config struct {
 	// SegmentBytes: a segment that would grow beyond it is left for a new one. 0
 	// is 1 GiB (metadata.log.segment.bytes); the most is 2 GiB - 1.
 	SegmentBytes int64
-	// RecoveryPointBytes: after so many bytes were flushed, the offset below which
-	// all is flushed is written durably itself, which costs a second flush. Damage
-	// below it is never taken for a torn tail. 0 is 1 MiB; 1 is at each Flush:
-	// then no damage to anything that was flushed is.
+	// RecoveryPointBytes is the number of flushed bytes after which Flush also saves the recovery point,
+	// at the cost of a second flush. Damage below that point is never mistaken for a torn tail. 0 is 1
+	// MiB; 1 saves it at every Flush.
 	RecoveryPointBytes int64
-	// SegmentMs: a segment is also left for a new one if its first batch and the next
-	// one are more than so many milliseconds apart, by their timestamps. 0 is 7 days
-	// (metadata.log.segment.ms).
+	// SegmentMs also rolls a segment when the timestamps of its first batch and the next one are more
+	// than this many milliseconds apart. 0 is 7 days (metadata.log.segment.ms).
 	SegmentMs int64
-	// IndexIntervalBytes: the index files have an entry for about so many bytes. 0 is
-	// 4096 (index.interval.bytes).
+	// IndexIntervalBytes is the approximate distance between index entries. 0 is 4096
+	// (index.interval.bytes).
 	IndexIntervalBytes int64
 	// PadBytes, if it is above 0, is the size of a block of the file system. The last segment is
 	// padded to the end of its block while the log is open, which makes small flushes quicker.
@@ -62,8 +60,8 @@ func (c Config) withDefaults() Config {
 
 // Errors that methods return wrapped; test with errors.Is.
 var (
-	// ErrFailed: a write, a flush or a check of what was read failed, in this call
-	// or before. The log cannot be used any more, and must not be retried.
+	// ErrFailed: a write, a flush or the check of a read failed, in this call or before. The log cannot
+	// be used any more, and must not be retried.
 	ErrFailed = errors.New("log has failed")
 	// ErrClosed: Close was called.
 	ErrClosed = errors.New("log is closed")
@@ -76,7 +74,7 @@ var (
 	ErrRecords = errors.New("records refused")
 )
 
-// CorruptError says which file is damaged, and where. It is never repaired.
+// CorruptError reports which file is damaged, and where. Such damage is never repaired automatically.
 type CorruptError struct {
 	File string
 	// Pos is the position in the file, in bytes.
@@ -116,8 +114,8 @@ type Log struct {
 	// mu, so that SaveRecoveryPoint does not delay a flush.
 	saving sync.Mutex
 	point  recoveryPoint // by saving; point.written by flushing
-	// saved is what leader-epoch-checkpoint says, by flushing: the first of epochs,
-	// each with a record that is durable.
+	// saved mirrors leader-epoch-checkpoint, guarded by flushing: the prefix of epochs that have a
+	// durable record.
 	saved []EpochStart
 
 	mu        sync.RWMutex
@@ -241,8 +239,7 @@ func (l *Log) Digest() uint64 {
 	return l.digest
 }
 
-// Bounds returns at once what [Log.StartOffset], [Log.EndOffset], [Log.FlushedEnd] and
-// [Log.Digest] do.
+// Bounds returns [Log.StartOffset], [Log.EndOffset], [Log.FlushedEnd] and [Log.Digest] atomically.
 func (l *Log) Bounds() (start, end, flushed int64, digest uint64) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -272,7 +269,7 @@ func (l *Log) digestAt(offset int64) (uint64, bool) {
 	return seg.digestBefore(i), true
 }
 
-// LastEpoch returns the epoch of the last record; if there is none StartEpoch.
+// LastEpoch returns the epoch of the last record, or StartEpoch if the log is empty.
 func (l *Log) LastEpoch() int32 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()

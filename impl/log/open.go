@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// Recovered says what Open found.
+// Recovered is the result of Open's recovery.
 type Recovered struct {
 	// End is the end offset of the log.
 	End int64
@@ -28,9 +28,8 @@ type Recovered struct {
 // exist), and makes durable all that it keeps. It reads every segment and checks
 // every batch: checksum, offsets without gaps, epochs that do not decrease.
 //
-// The first bad batch ends the log and what follows is cut off, if it can be the
-// trace of a crash; else the error is a [*CorruptError], and nothing is changed.
-// It is corruption
+// The first bad batch ends the log, and the rest is cut off if a crash can explain it. Otherwise the
+// error is a [*CorruptError], and nothing is changed. Damage is corruption
 //
 //   - in any segment but the last, since a segment is flushed before the next one
 //     is started;
@@ -43,19 +42,18 @@ type Recovered struct {
 //     zeros or padding before it show writes that never reached the disk: a crash
 //     may lose the first of two writes and keep the second.
 //
-// What stays undecided is damage above these, in the last batch, or with zeroed
-// sectors. Config.RecoveryPointBytes and [Log.SaveRecoveryPoint] bound how much that
-// can be; after Close it is nothing.
+// Above these offsets, damage in the last batch or with zeroed sectors cannot be told from a torn write.
+// Config.RecoveryPointBytes and [Log.SaveRecoveryPoint] bound how much that can be; after Close it is
+// nothing.
 //
-// The tail above the recovery point is written again before it is flushed:
-// after a failed flush of the process before, the system may hold pages that it
-// takes for written, and that no flush would write.
+// The tail above the recovery point is written again before it is flushed: after a failed flush in the
+// previous process, the kernel may hold pages that are marked clean but were never written.
 func Open(fsys fs.FS, dir string, cfg Config) (*Log, Recovered, error) {
 	return OpenChecked(fsys, dir, cfg, func(*Log) error { return nil })
 }
 
-// OpenChecked is Open with one more check, of what was found and before anything is
-// changed. If it fails, Open does. The check may look at the log, but not use it.
+// OpenChecked is like Open, but calls check after reading the log and before changing anything, and
+// fails if check does. check may inspect the log, but not modify it.
 func OpenChecked(fsys fs.FS, dir string, cfg Config, check func(*Log) error) (*Log, Recovered, error) {
 	l := &Log{fsys: fsys, dir: dir, cfg: cfg.withDefaults()}
 	found, err := l.open(check)
@@ -123,7 +121,7 @@ func (l *Log) open(check func(*Log) error) (Recovered, error) {
 	return found, l.removeProducers()
 }
 
-// writeIndexes makes the index files what follows from the batches.
+// writeIndexes rebuilds the index files from the batches.
 func (l *Log) writeIndexes(names []string) error {
 	if err := l.leftovers(names); err != nil {
 		return err
@@ -221,7 +219,7 @@ func (l *Log) scan(names []string) (Recovered, error) {
 		// The first segment is made durably before any of these files, and not removed
 		// before the next one is.
 		return Recovered{}, &CorruptError{File: path.Join(l.dir, segmentName(l.start.offset)), Offset: l.start.offset,
-			Reason: fmt.Sprintf("missing, but there is %s, %s or %s", pointFile, epochFile, startFile)}
+			Reason: fmt.Sprintf("the segment is missing, although %s, %s or %s exists", pointFile, epochFile, startFile)}
 	}
 	found, err := l.scanFrom(bases)
 	if err != nil {
@@ -331,7 +329,7 @@ func (l *Log) scanFrom(bases []int64) (found Recovered, err error) {
 	return found, nil
 }
 
-// repair makes what scan found durable, without the torn tail.
+// repair cuts off the torn tail, and makes the rest durable.
 func (l *Log) repair(found Recovered) error {
 	if len(l.segments) == 0 {
 		seg, err := l.create(l.end, l.digest)

@@ -11,7 +11,7 @@ import "bytes"
 // end (FileLogInputStream.nextBatch). At zeros it throws.
 const padByte = 0x7f
 
-// IsPadding says whether all that follows the last batch of a segment is padding.
+// IsPadding reports whether all that follows the last batch of a segment is padding.
 func IsPadding(rest []byte) bool { return filledWith(rest, padByte) }
 
 func filledWith(b []byte, c byte) bool { return bytes.Count(b, []byte{c}) == len(b) }

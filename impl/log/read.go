@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Span is what was read. Reused from read to read, it costs no allocation.
+// Span is the result of a read. Reusing it avoids allocations.
 type Span struct {
 	// Bytes are whole batches, as they are in the file.
 	Bytes []byte
@@ -19,12 +19,11 @@ type Span struct {
 	Runs []event.Run
 }
 
-// Read reads whole batches into span, whose former content it overwrites: from
-// the batch that holds the offset from, up to maxBytes bytes but at least one
-// batch, and no batch with records at or above upTo. It may return less than
-// there is (it stops at the end of a segment), and nothing if from is upTo or
-// the end of the log. What is read is checked; a bad checksum makes the log fail.
-// Errors: ErrOffset (from is not in the log), ErrFailed.
+// Read reads whole batches into span, whose former content it overwrites: from the batch that holds the
+// offset from, up to maxBytes bytes but at least one batch, and no batch with records at or above upTo.
+// It may return less than there is (it stops at the end of a segment), and nothing if from is upTo or
+// the end of the log. The batches are validated; a bad checksum makes the log fail. Errors: ErrOffset
+// (from is not in the log), ErrFailed.
 func (l *Log) Read(span *Span, from int64, maxBytes int, upTo int64) error {
 	corrupt, err := l.read(span, from, maxBytes, upTo)
 	if corrupt != nil {
@@ -74,8 +73,7 @@ func (l *Log) read(span *Span, from int64, maxBytes int, upTo int64) (corrupt, e
 		for len(epochs) > 1 && epochs[1].StartOffset <= b.Base {
 			epochs = epochs[1:]
 		}
-		// The epoch of a batch is outside its checksum: a follower could not tell that
-		// it is not what was written.
+		// The checksum does not cover a batch's epoch, so a follower could not detect damage to it.
 		if len(epochs) == 0 || b.Epoch != epochs[0].Epoch {
 			reason := fmt.Sprintf("the batch is of epoch %d, and was not when it was written", b.Epoch)
 			return &CorruptError{File: seg.name, Pos: pos + int64(it.pos-len(b.Bytes)), Offset: b.Base, Reason: reason}, nil

@@ -8,7 +8,7 @@ import (
 
 const leaderChangeVersion = 0
 
-// Record is one record of a batch, without what KRaft does not use.
+// Record is one record of a batch, with only the fields that KRaft uses.
 type Record struct {
 	Offset int64
 	// Key is nil if there is none; only control records have one.
@@ -56,7 +56,7 @@ func appendHeader(dst []byte, base int64, epoch int32, attributes uint16, count 
 	return binary.BigEndian.AppendUint32(dst, uint32(count))
 }
 
-// seal fills in what depends on the records of the batch that starts at start.
+// seal fills in the length, counts and checksum of the batch that begins at start.
 func seal(dst []byte, start int) []byte {
 	b := dst[start:]
 	binary.BigEndian.PutUint32(b[posLength:], uint32(len(b)-lengthOverhead))

@@ -12,8 +12,8 @@ import (
 // scanBytes is how much of a segment is read at once, in bytes.
 const scanBytes = 1 << 20
 
-// scanSegment adds the batches of a segment to the log, up to the first bad one,
-// and says what of the file is to be cut off.
+// scanSegment adds the batches of a segment to the log, up to the first bad one, and returns the part of
+// the file to cut off.
 func (l *Log) scanSegment(seg *segment, last bool) (Recovered, error) {
 	size, err := seg.file.Size()
 	if err != nil {
@@ -87,8 +87,7 @@ func (l *Log) scanBatches(seg *segment, size int64) (*BatchError, error) {
 	return nil, nil
 }
 
-// checkStart checks that the log starts between two batches, after one of the epoch
-// that it says.
+// checkStart checks that the log starts between two batches, after one of the epoch in log-start.
 func (l *Log) checkStart(b Batch) string {
 	switch start := l.start; {
 	case b.Base < start.offset && b.End > start.offset:
@@ -130,11 +129,10 @@ func findBatch(b []byte, end int64, epoch int32) int {
 	return 0
 }
 
-// lostSector says whether a sector was never written that holds some of the n
-// bytes between a log that ends at file position pos with the given end offset,
-// and a valid batch: all zeros or padding, where the log has something else. b is what
-// is in the file from pos on. A disk holds each sector as it was at one moment, and
-// what was not written since the file grew reads as zeros.
+// lostSector reports whether a sector was never written that holds some of the n bytes between a log
+// that ends at file position pos with the given end offset, and a valid batch: all zeros or padding,
+// where the log has something else. b is the file from pos on. A disk holds each sector as it was at one
+// moment, and one that was not written since the file grew reads as zeros.
 func lostSector(b []byte, n int, pos, end int64) bool {
 	for at := 0; at < n; {
 		next := at + fs.SectorSize - int((pos+int64(at))%fs.SectorSize)
@@ -149,7 +147,7 @@ func lostSector(b []byte, n int, pos, end int64) bool {
 	return false
 }
 
-// headNotZero says whether the first n bytes of a batch with the given base
+// headNotZero reports whether the first n bytes of a batch with the given base
 // offset have one that is not zero. The length field does.
 func headNotZero(n int, base int64) bool {
 	var head [posLength]byte

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// startFile is the file that says where the log starts: "start" or "reset", the
-// offset, the epoch of the record before it, the digest there, and the CRC-32C of
-// the text up to there. Kafka ignores it: there the log starts with its first
-// segment after a restart. It is missing as long as the log starts at 0.
+// startFile is the file that records where the log starts: "start" or "reset", the offset, the epoch of
+// the record before it, the digest there, and the CRC-32C of the text up to there. Kafka ignores it:
+// there the log starts with its first segment after a restart. It is missing as long as the log starts
+// at 0.
 const startFile = "log-start"
 
 // logStart is the content of the file.
@@ -24,8 +24,7 @@ type logStart struct {
 	epoch int32
 	// digest is the chained digest at offset.
 	digest uint64
-	// reset: what is in the segments is not of this log. The log is empty, and
-	// begins anew at offset.
+	// reset means that the segments are obsolete. The log is empty, and restarts at offset.
 	reset bool
 }
 
@@ -47,8 +46,8 @@ func parseStart(b []byte) (s logStart, ok bool) {
 	return s, s.offset > 0 && s.epoch >= 0 && string(s.render()) == string(b)
 }
 
-// StartDigest is a digest for a log that starts at an offset, where the digest of what
-// was before is not known. The epoch is that of the record before it.
+// StartDigest is a digest for a log that starts at an offset, where the digest of the earlier records is
+// not known. The epoch is that of the record before it.
 func StartDigest(offset int64, epoch int32) uint64 {
 	return chain(0, logStart{offset: offset, epoch: epoch}.render())
 }
@@ -65,7 +64,7 @@ func (l *Log) readStart() error {
 	}
 	var ok bool
 	if l.start, ok = parseStart(b); !ok {
-		return &CorruptError{File: name, Offset: -1, Reason: fmt.Sprintf("%q is not where a log starts, with a checksum", b)}
+		return &CorruptError{File: name, Offset: -1, Reason: fmt.Sprintf("%q is not a valid log start with a checksum", b)}
 	}
 	return nil
 }
@@ -74,8 +73,8 @@ func (l *Log) writeStart(s logStart) error {
 	return fs.WriteFile(l.fsys, path.Join(l.dir, startFile), s.render())
 }
 
-// StartOffset returns the offset of the first record: 0, or what AdvanceStart or
-// ResetTo made it, also before a restart.
+// StartOffset returns the offset of the first record: 0, or the one set by AdvanceStart or ResetTo, also
+// before a restart.
 func (l *Log) StartOffset() int64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -89,7 +88,7 @@ func (l *Log) StartEpoch() int32 {
 	return l.start.epoch
 }
 
-// IsBoundary says whether an offset is where a batch starts, or the end of the log.
+// IsBoundary reports whether an offset is where a batch starts, or the end of the log.
 // The end of a snapshot must be, or a follower that installs it would ask for a part
 // of a batch (KAFKA-14619).
 func (l *Log) IsBoundary(offset int64) bool {
@@ -115,11 +114,10 @@ func (l *Log) epochOf(offset int64) (int32, bool) {
 	return l.epochsFrom(offset)[0].Epoch, true
 }
 
-// AdvanceStart moves the start of the log up to an offset; epoch is that of the record
-// before it. That all before it is in a durable snapshot is the caller's duty. It is
-// durable when AdvanceStart returns, and nothing is deleted yet (see DeleteOld). At or
-// below the start it does nothing. Errors: ErrOffset (the end of no batch, or of a
-// batch of another epoch), ErrFailed.
+// AdvanceStart moves the start of the log up to an offset; epoch is that of the record before it. The
+// caller must ensure that a durable snapshot covers the earlier records. The start is durable when
+// AdvanceStart returns, and nothing is deleted yet (see DeleteOld). At or below the start it does
+// nothing. Errors: ErrOffset (the end of no batch, or of a batch of another epoch), ErrFailed.
 func (l *Log) AdvanceStart(offset int64, epoch int32) error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
@@ -163,16 +161,15 @@ func (l *Log) nextStart(offset int64, epoch int32) (logStart, error) {
 		return l.start, fmt.Errorf("start at %d after a record of epoch %d, which is of epoch %d: %w", offset, epoch, have, ErrOffset)
 	}
 	if l.start.offset > 0 && l.start.digest == StartDigest(l.start.offset, l.start.epoch) {
-		// What was before this start is not known, and so not what was before the next:
-		// after a restart that must show.
+		// The digest of the records before this start is unknown, and so is the next one. That must
+		// still be evident after a restart.
 		digest = StartDigest(offset, epoch)
 	}
 	return logStart{offset: offset, epoch: epoch, digest: digest}, nil
 }
 
-// collapse returns epochs of a log that starts where this one does: what began before
-// begins there (LeaderEpochFileCache.truncateFromStart). There is always an entry for
-// the start, be it of an epoch without records.
+// collapse clamps epochs to the start of the log (LeaderEpochFileCache.truncateFromStart). The result
+// always has an entry for the start, even if that epoch has no records.
 func (l *Log) collapse(epochs []EpochStart) []EpochStart {
 	if l.start.offset == 0 {
 		return epochs
@@ -241,10 +238,10 @@ func (l *Log) remove(seg *segment) error {
 	return nil
 }
 
-// ResetTo empties the log, to begin anew at the end of a snapshot that was installed:
-// end is its end, epoch that of the record before. The digest is that of a log which
-// has these records, or StartDigest if nobody knows. A crash leaves the old log or the
-// new one. Errors: ErrOffset (end is not above 0, epoch is negative), ErrFailed.
+// ResetTo empties the log, so that it restarts at the end of a snapshot that was installed: end is its
+// end, epoch that of the record before. The digest is that of a log which has these records, or
+// StartDigest if it is unknown. A crash leaves the old log or the new one. Errors: ErrOffset (end is not
+// above 0, epoch is negative), ErrFailed.
 func (l *Log) ResetTo(end int64, epoch int32, digest uint64) error {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()
@@ -293,9 +290,8 @@ func (l *Log) emptyAt(start logStart) {
 	l.truncated, l.newName, l.newEpochs = false, false, true
 }
 
-// finishReset removes the segments of the log before, which are l.old, and makes those
-// of the new one. The file that says so goes last: until then a crash leads here again.
-// Nothing is appended before.
+// finishReset removes the old segments, l.old, and creates the new one. It clears the reset mark in
+// log-start last, so that a crash until then repeats the reset. Nothing is appended before that.
 func (l *Log) finishReset() error {
 	for _, seg := range l.old {
 		if err := l.remove(seg); err != nil {

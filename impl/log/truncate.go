@@ -14,10 +14,9 @@ import (
 // allowed before; a crash may leave any end between the old one and the new.
 // Errors: ErrOffset (below the start), ErrFailed.
 //
-// Where it removes whole segments it does so durably, the last one first, so
-// that no crash leaves a gap; and the recovery point goes down durably before
-// anything else happens, and then leader-epoch-checkpoint: neither ever speaks of
-// what a crash may take away.
+// Where it removes whole segments it does so durably, the last one first, so that no crash leaves a gap;
+// and the recovery point goes down durably before anything else happens, and then
+// leader-epoch-checkpoint: neither ever covers records that a crash may lose.
 func (l *Log) TruncateTo(offset int64) (int64, error) {
 	l.flushing.Lock()
 	defer l.flushing.Unlock()

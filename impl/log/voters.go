@@ -64,8 +64,8 @@ func appendCompact(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))+1), s...)
 }
 
-// ParseKRaftVersion decodes the value of a KRaftVersion record: a level of kraft.version.
-// ok is false if it is none.
+// ParseKRaftVersion decodes the value of a KRaftVersion record: a level of kraft.version. ok is false if
+// it is malformed.
 func ParseKRaftVersion(value []byte) (level int16, ok bool) {
 	if len(value) < 4 || binary.BigEndian.Uint16(value) != votersVersion || !onlyTags(value[4:]) {
 		return 0, false
@@ -132,9 +132,8 @@ func (l *Log) noteVoters(b Batch) error {
 	return nil
 }
 
-// Controls calls yield with each record of a control batch, and the voters of one that has
-// a voter set. Errors: as of Records; a level of kraft.version that is not known here;
-// those of yield.
+// Controls calls yield with each record of a control batch, and the voters of one that has a voter set.
+// Errors: those of Records; an unsupported level of kraft.version; those of yield.
 func (b Batch) Controls(yield func(r Record, voters []Voter) error) error {
 	return b.Records(func(r Record) error {
 		switch r.Control() {
@@ -160,7 +159,7 @@ func (b Batch) Controls(yield func(r Record, voters []Voter) error) error {
 	})
 }
 
-// checkVoters refuses what is no voter set.
+// checkVoters rejects an invalid voter set.
 func checkVoters(voters []Voter) error {
 	for i, v := range voters {
 		if v.ID < 0 {

@@ -7,11 +7,10 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// Persist writes the files of directories, in the order given: those of data, and last, if
-// it is among them, that of the metadata log, whose path is given. A data directory that
-// cannot be written goes offline, as one whose disk fails later would; without that of the
-// metadata log there is no going on. When it returns nil, all that are online are durable,
-// and what they say may be used: not before (KIP-1262).
+// Persist writes the files of directories, in the order given: those of data, and last, if it is among
+// them, that of the metadata log, whose path is given. A data directory that cannot be written goes
+// offline, as one whose disk fails later would; a failure in that of the metadata log is an error. When
+// it returns nil, all online files are durable, and only then may their content be used (KIP-1262).
 func Persist(fsys fs.FS, write []Dir, metadata string, offline func(Dir, error)) error {
 	for _, d := range write {
 		err := Write(fsys, d.Path, d.Properties)
@@ -26,9 +25,9 @@ func Persist(fsys fs.FS, write []Dir, metadata string, offline func(Dir, error))
 	return nil
 }
 
-// Settle is for a start, before it uses what it has read: a process before may have been
-// killed between renaming a file and flushing its directory, so that a loss of power still
-// takes back what this one is going to tell others. Offline is as in [Persist].
+// Settle makes the files that a starting node has read durable. The previous process may have been
+// killed between renaming a file and flushing its directory, so a power loss could still undo an id that
+// this one is about to announce. Offline is as in [Persist].
 func Settle(fsys fs.FS, dirs []Dir, metadata string, offline func(Dir, error)) error {
 	for _, d := range dirs {
 		if !d.Formatted {

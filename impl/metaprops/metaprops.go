@@ -6,9 +6,9 @@
 // cluster, Decide is the table by which a node starts, and [Write] replaces one file as a
 // whole.
 //
-// Versions 0, 1 and 2 are read, and 1 and 2 written (Kafka's MetaProperties, and the
-// version 2 of KIP-1262, in which the cluster id may be missing). The package does not
-// lock directories: who starts or formats a node does that.
+// Versions 0, 1 and 2 are read, and 1 and 2 written (Kafka's MetaProperties, and the version 2 of
+// KIP-1262, in which the cluster id may be missing). The package does not lock directories: the caller
+// that starts or formats a node does.
 package metaprops
 
 import (
@@ -29,7 +29,7 @@ import (
 // FileName is the name of the file in a log directory.
 const FileName = "meta.properties"
 
-// NoNode says that a file of version 0 has no node id.
+// NoNode means that a file of version 0 has no node id.
 const NoNode int32 = -1
 
 // DirectoryID is the id of a directory; zero: it has none.
@@ -194,13 +194,13 @@ func Write(fsys fs.FS, dir string, p Properties) error {
 	return fs.WriteFile(fsys, path.Join(dir, FileName), content)
 }
 
-// Dir is a log directory with what it says of itself.
+// Dir is a log directory with the content of its meta.properties.
 type Dir struct {
 	Path string
 	Properties
 	// Formatted: there is a file. The zero Properties are of one that has none.
 	Formatted bool
-	// Err says why the file cannot be read.
+	// Err is the error from reading the file.
 	Err error
 }
 
@@ -261,7 +261,7 @@ func (s Set) Check(node int32, cluster string) error {
 	return errors.Join(errs...)
 }
 
-// ClusterID is what the directories say, empty if none says anything.
+// ClusterID returns the cluster id in the directories, or "" if none has one.
 func (s Set) ClusterID() string {
 	for _, d := range s.Dirs {
 		if d.ClusterID != "" {

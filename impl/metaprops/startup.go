@@ -7,15 +7,15 @@ import (
 	"slices"
 )
 
-// Start is what, beside the log directories, decides how a node starts.
+// Start holds the facts, besides the log directories, that decide how a node starts.
 type Start struct {
 	// Node is node.id.
 	Node int32
 	// Bootstrap: the node takes part in the election of the first leader, so that its
 	// directories must be formatted ([IsBootstrap]).
 	Bootstrap bool
-	// Zero is the cluster id in the zero checkpoint, Snapshot that in the latest snapshot
-	// of what was committed. Empty: there is none.
+	// Zero is the cluster id in the zero checkpoint, Snapshot that in the latest committed snapshot.
+	// Empty: there is none.
 	Zero, Snapshot string
 	// HasLog: the metadata directory has a log, or a snapshot of one.
 	HasLog bool
@@ -24,7 +24,7 @@ type Start struct {
 	KeepLog bool
 }
 
-// IsBootstrap says whether a node is a bootstrap controller of KIP-1262: a voter of a static
+// IsBootstrap reports whether a node is a bootstrap controller of KIP-1262: a voter of a static
 // quorum, unless those may start unformatted (the second revision), or a controller with a
 // zero checkpoint. That is more than there are: format gives a zero checkpoint to a
 // controller that is no voter, too.
@@ -37,19 +37,19 @@ func IsBootstrap(controller, staticVoter, hasZero, unformattedVoters bool) bool 
 
 // Decision is how a node starts.
 type Decision struct {
-	// ClusterID is that of the node; empty: it is to be learned from the quorum.
+	// ClusterID is that of the node; empty: it must be learned from the quorum.
 	ClusterID string
 	// Directory is the id of the metadata directory.
 	Directory DirectoryID
-	// Write are the directories whose file is to be written before anything else, in this
-	// order, that of the metadata log last: who has that has tried all others.
+	// Write are the directories whose file must be written first, in this order. That of the metadata
+	// log is last, so its file shows that all others were tried.
 	Write []Dir
 	// Offline are data directories that cannot be read, each with its Err.
 	Offline []Dir
 	// Online are the others, as they are once Write is done; that of the metadata log first.
 	Online Set
-	// DropLog: the log may be that of another cluster, and nothing tells. It is to be
-	// removed before anything is fetched, which an observer may always do.
+	// DropLog means that the log may belong to another cluster. It must be removed before anything is
+	// fetched, which is always safe for an observer.
 	DropLog bool
 	// Row is that of the table in docs/kip-1262.md.
 	Row string
@@ -58,9 +58,9 @@ type Decision struct {
 // ErrNotFormatted is wrapped by errors of directories that format has to prepare.
 var ErrNotFormatted = errors.New("not formatted")
 
-// Decide is the table of starts of docs/kip-1262.md. The set is what [Load] has read, the
-// directory of the metadata log first. newID draws directory ids. Errors name files, and
-// what is in them stays as it is.
+// Decide implements the table of starts in docs/kip-1262.md. The set is the result of [Load], with the
+// directory of the metadata log first. newID generates directory ids. Errors name the files, which are
+// left unchanged.
 func (s Set) Decide(o Start, newID func() DirectoryID) (Decision, error) {
 	if len(s.Dirs) == 0 {
 		return Decision{}, errors.New("there is no log directory")
@@ -82,9 +82,9 @@ func (s Set) Decide(o Start, newID func() DirectoryID) (Decision, error) {
 		case !dir.Formatted:
 			missing = append(missing, dir.Path)
 		case dir.ClusterID == "" && dir.NodeID == NoNode && dir.Directory == DirectoryID{} && len(dir.Other) == 0: // row 12
-			return Decision{}, fmt.Errorf("%s is empty, or names neither cluster nor node: it cannot be told whose it is", path.Join(dir.Path, FileName))
+			return Decision{}, fmt.Errorf("%s is empty, or names neither cluster nor node: its owner is unknown", path.Join(dir.Path, FileName))
 		case dir.Version == 0 && dir.ClusterID == "": // row 12
-			return Decision{}, fmt.Errorf("%s has version 0 and no cluster.id: it cannot be told whose it is", path.Join(dir.Path, FileName))
+			return Decision{}, fmt.Errorf("%s has version 0 and no cluster.id: its owner is unknown", path.Join(dir.Path, FileName))
 		case dir.ClusterID == "":
 			bare = append(bare, dir.Path)
 		}
@@ -122,7 +122,7 @@ func (s Set) readable() Set {
 	return Set{slices.DeleteFunc(slices.Clone(s.Dirs), func(d Dir) bool { return d.Err != nil })}
 }
 
-// refuse is what stops a start that no single file stops.
+// refuse returns the errors that do not follow from a single file.
 func (o Start) refuse(s Set, id string, missing, bare []string) error {
 	switch {
 	case o.Bootstrap && len(missing) > 0: // rows 1, 6, 7, 18
@@ -168,8 +168,8 @@ func row(id string, missing, bare, all int) string {
 	return "2, 3, 11"
 }
 
-// completed is what a file has to become, false if it may stay. One that is missing is
-// written in version 2; one that is there keeps its version and its ids.
+// completed returns the content that a file must get, or false if it may stay. A missing file is written
+// in version 2; an existing one keeps its version and its ids.
 func completed(d Dir, node int32, id string, newID func() DirectoryID) (Properties, bool) {
 	p := d.Properties
 	switch {

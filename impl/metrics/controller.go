@@ -31,7 +31,7 @@ func eventTimes(name, help string) prometheus.Summary {
 	})
 }
 
-// Decided notes the times of a decision, as a controller tells them.
+// Decided records the times of a decision, as a controller reports them.
 func (t *Tracker) Decided(waited, took time.Duration) {
 	t.waited.Observe(1000 * waited.Seconds())
 	t.took.Observe(1000 * took.Seconds())

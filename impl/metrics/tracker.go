@@ -1,5 +1,5 @@
-// Package metrics tells how a node fares: Prometheus metrics by the names of Kafka's
-// raft-metrics, and whether it is alive and ready.
+// Package metrics reports a node's health: Prometheus metrics by the names of Kafka's raft-metrics, and
+// whether it is alive and ready.
 //
 // Read [Tracker] first. It is the [node.Observer] of a node and keeps the figures; it is
 // a [prometheus.Collector] as well. [Handler] serves it by HTTP.
@@ -70,14 +70,14 @@ func NewTracker(self core.ReplicaKey, voters []node.Voter) *Tracker {
 
 var _ node.Observer = (*Tracker)(nil)
 
-// Watch says whom to ask what the node has to do with others.
+// Watch sets the source of the node's connection and replication figures.
 func (t *Tracker) Watch(network func() node.Network) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.network = network
 }
 
-// WatchController says whom to ask what is in the log.
+// WatchController sets the source of the controller's figures.
 func (t *Tracker) WatchController(figures func() controller.Figures) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -151,8 +151,8 @@ func (t *Tracker) grow(began, ended time.Time, s node.State) {
 	}
 }
 
-// Ready says whether the node takes part in a quorum that works: it knows the leader of
-// its epoch and what is committed. The reason is empty then.
+// Ready reports whether the node takes part in a quorum that works: it knows the leader of its epoch and
+// the high watermark. The reason is empty then.
 func (t *Tracker) Ready() (reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -175,7 +175,7 @@ func (t *Tracker) Ready() (reason string) {
 	return ""
 }
 
-// Alive says whether the loop of the node goes on: its last step is not older than
+// Alive reports whether the loop of the node goes on: its last step is not older than
 // limit. Every replica steps at least as often as its timers run out. The reason is
 // empty then.
 func (t *Tracker) Alive(limit time.Duration) (reason string) {
@@ -217,8 +217,8 @@ func (t *Tracker) stateName() string {
 	return "unattached"
 }
 
-// vote is current-vote: that of a leader and of a candidate is their own, and a
-// follower's is not told, as in Kafka.
+// vote is current-vote: that of a leader and of a candidate is their own, and a follower's is not
+// reported, as in Kafka.
 func (t *Tracker) vote() core.ReplicaKey {
 	switch t.state.Role {
 	case core.Leader, core.Candidate:

@@ -37,7 +37,7 @@ func (w *window) roll(at time.Time) {
 	}
 }
 
-// total is what the window has.
+// total returns the sum of the window's samples.
 func (w *window) total(at time.Time) sample {
 	if w.start.IsZero() {
 		return sample{}

@@ -18,14 +18,13 @@ import (
 // applyBytes is how much of the log is read for the machine at once.
 const applyBytes = 1 << 20
 
-// applier brings what is committed to the machine, and snapshots out of it, beside the
-// loop.
+// applier applies committed records to the machine and takes its snapshots, outside the loop.
 type applier struct {
 	n       *Node
 	machine Machine
 	wake    chan struct{} // something has changed; room for one
-	// applied is the offset after the last record that the machine has, -1 before it has
-	// loaded what there was at the start.
+	// applied is the offset after the machine's last record, or -1 until it has loaded the initial
+	// state.
 	applied atomic.Int64
 	writing atomic.Bool // a snapshot is being written
 	// postponed: no snapshot is taken, because retention is held back for a replica.
@@ -53,7 +52,7 @@ type waitingOp struct {
 	need   int64
 }
 
-// Applied is what the state machine has of log and snapshots, for metrics.
+// Applied describes the state machine's progress, for metrics.
 type Applied struct {
 	// Timestamp of the last record that was applied, in milliseconds since 1970; 0: none was.
 	Timestamp int64
@@ -78,7 +77,7 @@ func newApplier(n *Node, m Machine) *applier {
 	return a
 }
 
-// awake has the applier look what is new.
+// awake wakes the applier.
 func (a *applier) awake() {
 	select {
 	case a.wake <- struct{}{}:
@@ -89,9 +88,9 @@ func (a *applier) awake() {
 // retryAfter is how long a snapshot waits that is due and may not be taken yet.
 const retryAfter = 50 * time.Millisecond
 
-// unhurried is how long a follower has commits gather for its machine, after one that came alone. Nobody
-// waits for that, but to wake up for each takes time from the fetches, for which others wait.
-const unhurried = 5 * time.Millisecond
+// followerApplyDelay is how long a follower lets commits accumulate for its machine. No client waits for
+// them, and waking up for each would slow down fetches, which clients do wait for.
+const followerApplyDelay = 5 * time.Millisecond
 
 // run applies until the node stops.
 func (a *applier) run() {
@@ -113,12 +112,12 @@ func (a *applier) run() {
 		}
 		timer.Reset(next)
 		if !a.told.Self && a.applied.Load() > before {
-			time.Sleep(unhurried)
+			time.Sleep(followerApplyDelay)
 		}
 	}
 }
 
-// catchUp applies what is committed. next is when to look again if nothing happens.
+// catchUp applies the committed records. next is how long the applier may sleep.
 func (a *applier) catchUp() (next time.Duration, err error) {
 	if err := a.catchUpTo(a.n.state.Load()); err != nil {
 		return 0, err
@@ -140,7 +139,7 @@ func (a *applier) catchUpTo(s *State) error {
 		}
 	}
 	for {
-		a.tell(s)
+		a.notifyLeader(s)
 		applied := a.applied.Load()
 		if applied >= int64(s.HighWatermark) || a.n.ctx.Err() != nil {
 			return nil
@@ -161,7 +160,7 @@ func (a *applier) catchUpTo(s *State) error {
 	}
 }
 
-// apply applies what was read.
+// apply applies the batches in a.span.
 func (a *applier) apply() error {
 	it := log.NewBatches(a.span.Bytes)
 	for it.Next() {
@@ -171,7 +170,7 @@ func (a *applier) apply() error {
 			if a.records = batch.Records; err != nil {
 				return err
 			}
-			if err := contain(func() error { return a.machine.Apply(batch) }); err != nil {
+			if err := recovering(func() error { return a.machine.Apply(batch) }); err != nil {
 				return fmt.Errorf("apply the batch at offset %d: %w", b.Base, err)
 			}
 		}
@@ -202,7 +201,7 @@ func (a *applier) load(id core.SnapshotID) error {
 		return err
 	}
 	defer r.Close()
-	if err := contain(func() error { return a.machine.Load(r) }); err != nil {
+	if err := recovering(func() error { return a.machine.Load(r) }); err != nil {
 		return fmt.Errorf("load snapshot %s: %w", r.ID(), err)
 	}
 	a.epoch, a.timestamp = int32(id.Epoch), r.LastTimestamp()
@@ -218,8 +217,8 @@ func (a *applier) load(id core.SnapshotID) error {
 	return nil
 }
 
-// loadBootstrap hands over the zero checkpoint, if there is one. With the rules before
-// KIP-1170 it is a snapshot like any other, with what it says of the cluster's state.
+// loadBootstrap passes the zero checkpoint to the machine, if there is one. Before KIP-1170 it was
+// loaded like any other snapshot.
 func (a *applier) loadBootstrap() error {
 	bootstrapper, ok := a.machine.(Bootstrapper)
 	if !ok && !a.n.cfg.LoadsZeroAsSnapshot {
@@ -237,14 +236,14 @@ func (a *applier) loadBootstrap() error {
 	if !a.n.cfg.LoadsZeroAsSnapshot {
 		load = bootstrapper.LoadBootstrap
 	}
-	if err := contain(func() error { return load(r) }); err != nil {
+	if err := recovering(func() error { return load(r) }); err != nil {
 		return fmt.Errorf("load the zero checkpoint %s: %w", path.Join(a.n.logDir(), r.ID().FileName()), err)
 	}
 	return nil
 }
 
-// tell tells the machine who leads, if that is new.
-func (a *applier) tell(s *State) {
+// notifyLeader calls LeaderChange if the leader or the epoch has changed.
+func (a *applier) notifyLeader(s *State) {
 	l := Leadership{Epoch: int32(s.Epoch), Leader: s.Leader, Self: s.Leader == s.ID}
 	if l.Self && s.Role != core.Leader {
 		l.Leader, l.Self = core.NoReplica, false
@@ -254,13 +253,13 @@ func (a *applier) tell(s *State) {
 	}
 	a.told = l
 	// It returns nothing, but it may panic.
-	if err := contain(func() error { a.machine.LeaderChange(l); return nil }); err != nil {
+	if err := recovering(func() error { a.machine.LeaderChange(l); return nil }); err != nil {
 		a.n.fail(fmt.Errorf("state machine: leader change in epoch %d: %w", l.Epoch, err))
 	}
 }
 
-// contain calls the machine, whose panic ends the node and not the process.
-func contain(call func() error) (err error) {
+// recovering calls the machine, whose panic ends the node and not the process.
+func recovering(call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
@@ -286,9 +285,8 @@ func (a *applier) abandon() {
 	a.waiting = nil
 }
 
-// release ends the operations that had to wait for what is applied now. They stand in
-// the order in which they were committed, or nearly so: none waits for more than is
-// committed, so one that waits behind another waits for little.
+// release completes the operations whose records are now applied. The queue is nearly in commit order,
+// and all offsets in it are committed, so an operation behind another waits only briefly.
 func (a *applier) release() {
 	applied := a.applied.Load()
 	a.mu.Lock()

@@ -13,17 +13,17 @@ import (
 // clusterAuthorizationFailed: Kafka's CLUSTER_AUTHORIZATION_FAILED.
 const clusterAuthorizationFailed core.ErrorCode = 31
 
-// Anonymous is the principal of who does not say who he is.
+// Anonymous is the principal of a client without a certificate.
 const Anonymous = "User:ANONYMOUS"
 
-// Caller is who sends requests on a connection.
+// Caller identifies the sender of a request.
 type Caller struct {
 	// Principal is User: and the distinguished name of the certificate, or Anonymous.
 	Principal string
-	// Authorised: may do everything. Others may only ask for ApiVersions, and through a broker for what
-	// a [Guarded] service lets them.
+	// Authorised: the caller may send any request. Others may send only ApiVersions and, through a
+	// broker, the requests that a [Guarded] service allows.
 	Authorised bool
-	// Forwarded: a broker has sent it on for him, and has looked at it.
+	// Forwarded: a broker has parsed the request and forwarded it for the caller.
 	Forwarded bool
 	Addr      net.Addr
 	// ClientID is the client.id of the request.
@@ -34,14 +34,14 @@ type Caller struct {
 
 type callerKey struct{}
 
-// CallerOf is who sent the request that a Service handles.
+// CallerOf returns the sender of the request that a Service is handling.
 func CallerOf(ctx context.Context) Caller {
 	c, _ := ctx.Value(callerKey{}).(Caller)
 	return c
 }
 
-// caller is who is at the other end of a connection. chain is what TLS has verified of
-// it, empty if there is none.
+// caller identifies the other end of a connection. chain holds the certificates that TLS has verified,
+// if any.
 func (s *server) caller(conn net.Conn, chain []*x509.Certificate) Caller {
 	c := Caller{Principal: Anonymous, Addr: conn.RemoteAddr()}
 	if len(chain) > 0 {
@@ -51,8 +51,8 @@ func (s *server) caller(conn net.Conn, chain []*x509.Certificate) Caller {
 	return c
 }
 
-// authorise refuses a request of a client that may not ask it. Kafka's controller looks
-// at this before anything else (ControllerApis), and serves only ApiVersions to all.
+// authorise refuses a request that the client may not send. Kafka's controller checks this first
+// (ControllerApis), and serves only ApiVersions to everyone.
 func (c *inConn) authorise(req *wire.Request) bool {
 	if c.caller.Authorised || req.API == wire.ApiVersions {
 		return true

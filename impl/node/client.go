@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 )
 
-// Limits of what is put together for one append of the core.
+// Limits of a group of appends that the core gets as one.
 const (
 	groupRecords = 1000
 	groupBytes   = 1 << 20
@@ -19,17 +19,17 @@ const (
 
 // clientOp is an append, a change of the voter set, or a read.
 type clientOp struct {
-	records [][]byte
-	size    int
-	epoch   int32             // in which the append is to happen, 0: any
-	change  *core.Input       // of the voter set, nil: it is none
-	done    chan clientResult // room for one
-	taken   atomic.Bool       // by the loop, or back by who asked
-	row     *row              // of appends that it is one of, nil: of none
+	records  [][]byte
+	size     int
+	epoch    int32             // in which the append is to happen, 0: any
+	change   *core.Input       // of the voter set, nil: it is none
+	done     chan clientResult // room for one
+	taken    atomic.Bool       // by the loop, or back by who asked
+	sequence *sequence         // of appends that it is one of, nil: of none
 }
 
-// row are appends of one writer that mean nothing without those before them.
-type row struct{ broken error } // why one was refused; of the loop only
+// sequence are appends of one writer that mean nothing without those before them.
+type sequence struct{ broken error } // why one was refused; of the loop only
 
 // ops are appends that are over, to be used again.
 var ops = sync.Pool{New: func() any { return &clientOp{done: make(chan clientResult, 1)} }}
@@ -38,7 +38,7 @@ type clientResult struct {
 	offset int64
 	epoch  int32
 	err    error
-	with   *gathering // the other writers of its batch
+	with   *batcher // the other writers of its batch
 }
 
 // finished is a result that the core gave in the step in progress.
@@ -51,11 +51,10 @@ type finished struct {
 // epoch of the batch when they are committed and the state machine of this node has
 // applied them. Other nodes apply them too, sooner or later.
 //
-// An error is an [*OpError]. ErrNotLeader: its Leader is whom to ask instead, if known.
-// ErrBusy: too much is under way; to be tried again later. ErrTooLarge: never as one
-// batch. With all of these nothing has happened, nor will it, unless it is ErrUnknown
-// too: then the records may be committed, now or later, or never. So may those of a call
-// whose context ends while they are under way.
+// Errors are of type [*OpError]. ErrNotLeader: retry at its Leader, if known. ErrBusy: retry later.
+// ErrTooLarge: the records do not fit into one batch. In these cases nothing was written, unless the
+// error is also ErrUnknown: then the records may be committed, now or later. The same holds if the
+// context ends while they are in flight.
 //
 // While the node has as much to do as it can take, Propose waits for its turn, until the
 // context ends. It is ErrBusy if the leader commits nothing and MaxPendingAppends wait. The records
@@ -64,9 +63,9 @@ func (n *Node) Propose(ctx context.Context, records [][]byte) (offset int64, epo
 	return n.propose(ctx, 0, records)
 }
 
-// ProposeIn is [Node.Propose] in one epoch: in any other it is ErrNotLeader. So who makes
-// records from what its machine knows can be sure that no other leader's come in between:
-// [Leadership] tells from when on.
+// ProposeIn is like [Node.Propose], but fails with ErrNotLeader in any other epoch. A caller that
+// derives records from its machine's state can so rule out another leader's records in between.
+// [Leadership] reports when the machine is up to date in an epoch.
 func (n *Node) ProposeIn(ctx context.Context, epoch int32, records [][]byte) (offset int64, err error) {
 	offset, _, err = n.propose(ctx, epoch, records)
 	return offset, err
@@ -76,13 +75,13 @@ func (n *Node) ProposeIn(ctx context.Context, epoch int32, records [][]byte) (of
 // under way. When one fails, none after it happens, but those before it may have.
 func (n *Node) ProposeAll(ctx context.Context, epoch int32, batches iter.Seq[[][]byte]) (err error) {
 	var under []*clientOp
-	r := new(row)
+	r := new(sequence)
 	for records := range batches {
 		var op *clientOp
 		if op, err = appending(epoch, records); err != nil {
 			break
 		}
-		op.row = r
+		op.sequence = r
 		if err = n.submit(ctx, op); err != nil {
 			break
 		}
@@ -121,11 +120,10 @@ func appending(epoch int32, records [][]byte) (*clientOp, error) {
 	return op, nil
 }
 
-// Read is a linearizable read: when it returns, the state machine of this node has
-// applied everything that was acknowledged before Read was called, and what is read from
-// it then is as new as any node has. It costs a round of messages, which reads at the
-// same time share, and no write. offset is the end of what was committed. Only a leader
-// can say that; errors are those of [Node.Propose], but never ErrUnknown.
+// Read is a barrier for linearizable reads: when it returns, this node's state machine has applied
+// everything that was acknowledged before the call. It costs one round of messages, which concurrent
+// reads share, and no write. offset is the end of the committed log. Only the leader can serve it.
+// Errors are those of [Node.Propose], but never ErrUnknown.
 func (n *Node) Read(ctx context.Context) (offset int64, err error) {
 	r := n.do(ctx, &clientOp{done: make(chan clientResult, 1)})
 	return r.offset, r.err
@@ -166,8 +164,8 @@ func (n *Node) submit(ctx context.Context, op *clientOp) error {
 	return nil
 }
 
-// await waits for what becomes of an operation. Who has an append tells, also when the node ends, and
-// to wait for nothing else takes a twentieth off what a commit costs.
+// await waits for the result of an operation. An append always gets one, also when the node stops, and
+// waiting without a select saves a twentieth of a commit's cost.
 func (n *Node) await(ctx context.Context, op *clientOp) clientResult {
 	if op.records != nil && ctx.Done() == nil {
 		return n.over(op, <-op.done)
@@ -190,13 +188,13 @@ func (n *Node) await(ctx context.Context, op *clientOp) clientResult {
 	}
 }
 
-// over gives back an append that has its result: nobody else has it any more.
+// over returns a finished append to the pool.
 func (n *Node) over(op *clientOp, r clientResult) clientResult {
 	if r.with.returns() {
 		n.wakeLoop()
 	}
 	if op.records != nil {
-		op.records, op.row = nil, nil
+		op.records, op.sequence = nil, nil
 		op.taken.Store(false)
 		ops.Put(op)
 	}
@@ -222,8 +220,8 @@ func (l *loop) append(op *clientOp) error {
 			}
 			group, records, size = nil, nil, 0
 		}
-		if op.row != nil && op.row.broken != nil {
-			op.fail(op.row.broken)
+		if op.sequence != nil && op.sequence.broken != nil {
+			op.fail(op.sequence.broken)
 			continue
 		}
 		group, records, size = append(group, op), append(records, op.records...), size+op.size
@@ -248,7 +246,7 @@ func (l *loop) refuse() {
 	}
 }
 
-// next is another append that waits, nil if there is none.
+// next returns another queued append, or nil.
 func (l *loop) next() *clientOp {
 	select {
 	case op := <-l.n.appends:
@@ -277,8 +275,8 @@ func (l *loop) take(op *clientOp) bool {
 
 // fail ends an operation, and those after it in its row.
 func (op *clientOp) fail(err error) {
-	if op.row != nil {
-		op.row.broken = err
+	if op.sequence != nil {
+		op.sequence.broken = err
 	}
 	op.done <- clientResult{err: err}
 }
@@ -302,11 +300,11 @@ func (l *loop) request(in core.Input, group ...*clientOp) error {
 	return l.step(&input{Input: in})
 }
 
-// writes says whether an operation may have an effect.
+// writes reports whether an operation may have an effect.
 func (op *clientOp) writes() bool { return op.records != nil || op.change != nil }
 
-// finish ends what the core has completed in the step: at once what failed, and what is
-// committed when the machine has applied it.
+// finish ends the operations that the core completed in this step: failed ones at once, committed ones
+// when the machine has applied them.
 func (l *loop) finish() {
 	for _, f := range l.results {
 		group := l.waiting[f.client]
@@ -326,10 +324,10 @@ func (l *loop) finish() {
 			default:
 				if i == 0 {
 					epoch, _ = l.driver.Log().EpochOf(offset)
-					l.gathering = gather(len(group))
+					l.batcher = newBatcher(len(group))
 				}
 				next := offset + int64(len(op.records)) // the operation may be over, and another one, at once
-				l.n.applier.await(op, clientResult{offset: offset, epoch: epoch, with: l.gathering}, next)
+				l.n.applier.await(op, clientResult{offset: offset, epoch: epoch, with: l.batcher}, next)
 				offset = next
 			}
 		}
@@ -349,7 +347,7 @@ func (l *loop) abandon() {
 	l.n.refuseAll()
 }
 
-// stop ends an operation of a node that has ended. What the core has not seen has no effect.
+// stop fails an operation because the node has stopped. Its outcome is unknown if the core has seen it.
 func (op *clientOp) stop(seen bool) {
 	op.done <- clientResult{err: &OpError{Unknown: seen && op.writes(), Leader: core.NoReplica, Cause: ErrStopped}}
 }

@@ -214,7 +214,7 @@ func (c *Client) Do(ctx context.Context, q *Request) (*Response, error) {
 	return p, nil
 }
 
-// Err is the failure that a response tells of, nil if none.
+// Err returns the failure in the response, or nil.
 func (p *Response) Err() error {
 	if p.Error == "" {
 		return nil

@@ -25,7 +25,7 @@ type Voter struct {
 	Addr string
 }
 
-// HostPort is Addr in its parts; zero values if it is none.
+// HostPort splits Addr. It returns zero values if Addr is invalid.
 func (v Voter) HostPort() (host string, port int32) {
 	e, err := v.endpoint()
 	if err != nil {
@@ -50,17 +50,17 @@ type Config struct {
 	// ClientListen is host:port of the listener of the provisional client protocol.
 	// Empty: none.
 	ClientListen string
-	// ListenerName is what the quorum's listener is called in requests, in upper case
-	// (the first of controller.listener.names). All nodes must agree. Empty: CONTROLLER.
+	// ListenerName is the name of the quorum's listener in requests, in upper case (the first of
+	// controller.listener.names). All nodes must agree. Empty: CONTROLLER.
 	ListenerName string
 	// Voters of a static quorum, which counts as long as neither log nor zero checkpoint
 	// have a voter set (KIP-853). A node that is not a voter is an observer.
 	Voters []Voter
-	// Bootstrap are servers, host:port, that know who leads, for a node whose voter set is not
-	// static (controller.quorum.bootstrap.servers).
+	// Bootstrap are the servers, as host:port, that a node of a dynamic quorum asks for the leader
+	// (controller.quorum.bootstrap.servers).
 	Bootstrap []string
-	// Advertised is host:port at which other nodes reach the quorum's listener, as a dynamic
-	// voter set is to have it. Empty: the address of the listener.
+	// Advertised is the host:port that a dynamic voter set records for the quorum's listener. Empty: the
+	// address of the listener.
 	Advertised string
 	// AutoJoin: an observer becomes a voter of a dynamic voter set by itself, in place of
 	// one with its id and another directory (controller.quorum.auto.join.enable, KIP-1186).
@@ -70,12 +70,11 @@ type Config struct {
 	ClusterID string
 	// Properties is the file that has the cluster id, for messages. Empty: none has.
 	Properties string
-	// Discover: this is an observer that has yet to learn its cluster id. Of a log that it
-	// got from one leader and one of another it could not tell that they are of one
-	// cluster, so it ends with [ErrOtherLeader] instead of following a second one.
+	// Discover marks an observer that has yet to learn its cluster id. It cannot verify that two leaders
+	// belong to one cluster, so it stops with [ErrOtherLeader] instead of following a second one.
 	Discover bool
-	// LoadsZeroAsSnapshot: the machine is to take the zero checkpoint for committed state,
-	// as Kafka did before KIP-1170. For tests of upgrades.
+	// LoadsZeroAsSnapshot makes the machine load the zero checkpoint as committed state, as Kafka did
+	// before KIP-1170. It is for tests of upgrades.
 	LoadsZeroAsSnapshot bool
 	// Trace is the file to which events are appended. Empty: none are recorded.
 	Trace string
@@ -85,30 +84,30 @@ type Config struct {
 	DisablePreVote bool
 	// MaxFetch is the highest version of Fetch to use: 17 or 18 (0).
 	MaxFetch int16
-	// Core has timeouts and limits. What this Config says elsewhere is ignored in it;
-	// Seed 0 is one that differs from start to start.
+	// Core holds timeouts and limits. Its fields that this Config also has are ignored. Seed 0 selects a
+	// different seed at each start.
 	Core core.Config
 	// Log is how the log is kept. PadBytes 0 is 4096 here; -1: no padding.
 	Log log.Config
 	// MaxConnections bounds the accepted connections, but for those of voters. 0: 256.
 	MaxConnections int
-	// TLS, if not nil, is what the quorum's listener and connections to peers speak.
+	// TLS, if not nil, secures the quorum's listener and the connections to peers.
 	TLS *TLS
-	// SuperUsers are the principals that may ask for anything: the nodes of the quorum, and
-	// who administers it. Nil: everybody may.
+	// SuperUsers are the principals that may send any request: the nodes of the quorum and its
+	// administrators. Nil: everyone.
 	SuperUsers []string
 	limits     limits // zero: the default
-	// Observer, if not nil, is told of each step.
+	// Observer, if not nil, is called after each step.
 	Observer Observer
-	// Machine is what the quorum replicates. Nil: a [Values], which the node makes.
+	// Machine is the replicated state machine. Nil: a new [Values].
 	Machine Machine
 	// Service, if not nil, answers requests of clients.
 	Service Service
-	// Snapshots says when the machine is asked for a snapshot. Zero: never.
+	// Snapshots determines when the machine is asked for a snapshot. Zero: never.
 	Snapshots snapshot.Policy
-	// Retention says how much of log and snapshots is kept. Zero: 100 MiB, 7 days, as in
-	// Kafka. It is checked after each snapshot and every RetentionCheck (1 minute). So that
-	// MaxBytes bounds the directory, it also limits Log.SegmentBytes and Snapshots.MaxBytes.
+	// Retention limits the log and snapshots that are kept. Zero: 100 MiB, 7 days, as in Kafka. It is
+	// checked after each snapshot and every RetentionCheck (1 minute). So that MaxBytes bounds the
+	// directory, it also limits Log.SegmentBytes and Snapshots.MaxBytes.
 	Retention      snapshot.Retention
 	RetentionCheck time.Duration
 	// CatchUpBytes is how large a leader lets its log grow, despite Retention, for a replica that

@@ -98,7 +98,7 @@ func TestIncarnationAndTrace(t *testing.T) {
 	for _, last := range []string{"4", "11"} { // 5, 12
 		write(last)
 		require.NoError(t, os.WriteFile(cfg.Trace, text, 0o644))
-		refused("is of incarnation 12, and this is incarnation ")
+		refused("is at incarnation 12, but this process is incarnation ")
 	}
 	require.NoError(t, os.WriteFile(cfg.Trace, text, 0o644))
 	require.NoError(t, os.Remove(file))

@@ -29,8 +29,7 @@ func (d *direct) init(c net.Conn) {
 	}
 }
 
-// write returns how many bytes were taken. What is wrong with the connection, the next write that
-// may wait will tell.
+// write returns how many bytes were written. It ignores errors: the next blocking write reports them.
 func (d *direct) write(b []byte) int {
 	if d.raw == nil || len(b) > directBytes {
 		return 0

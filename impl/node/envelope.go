@@ -11,18 +11,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Guarded is a [Service] whose cluster may have rules about what clients of its brokers may do.
+// Guarded is a [Service] whose cluster may have access rules for the clients of its brokers.
 type Guarded interface {
-	// Guarded says whether there are any.
+	// Guarded reports whether there are any.
 	Guarded() bool
-	// Authorize judges a forwarded request of a client who is not among [Config.SuperUsers]. With code 0
-	// it is handled, for a [Caller] who is not Authorised.
+	// Authorize checks a forwarded request of a client that is not among [Config.SuperUsers]. If code is
+	// 0, the request is handled for a [Caller] that is not Authorised.
 	Authorize(who Caller, q kmsg.Request) (code int16, why string)
 }
 
-// envelope answers Envelope: a request that a broker forwards for a client, with his principal
-// (KIP-590). What is in it may be for the service, or about the quorum. That the node does not lead is
-// an error of the envelope, upon which the broker looks for the leader.
+// envelope answers Envelope: a request that a broker forwards with its client's principal (KIP-590). The
+// inner request may be for the service or about the quorum. If this node is not the leader, the envelope
+// itself fails, so that the broker looks for the leader.
 func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Response {
 	resp := q.ResponseKind().(*kmsg.EnvelopeResponse)
 	const length = 4 // of the size that starts a frame
@@ -54,7 +54,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 	}
 	var frame []byte
 	caller := Caller{Principal: client.Type + ":" + client.Name, Forwarded: true, TokenAuthenticated: client.TokenAuthenticated, Addr: &net.TCPAddr{IP: q.ClientHostAddress}}
-	if code, why := n.server.judgeForwarded(&caller, inner.Body); code != 0 {
+	if code, why := n.server.authorizeForwarded(&caller, inner.Body); code != 0 {
 		refusal := wire.Failed(inner.Body, code, why)
 		if refusal == nil { // its response has no place for an error
 			resp.ErrorCode = code
@@ -62,7 +62,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 		}
 		frame = n.codec.AppendBody(nil, inner.Header, refusal)
 	} else {
-		frame = n.answerAside(context.WithValue(ctx, callerKey{}, caller), nil, &inner)
+		frame = n.answerOutsideCore(context.WithValue(ctx, callerKey{}, caller), nil, &inner)
 	}
 	if len(frame) < length {
 		resp.ErrorCode = kerr.UnknownServerError.Code // the node stops
@@ -77,9 +77,9 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 	return resp
 }
 
-// judgeForwarded says why a client may not ask through a broker, which has judged nothing; 0 if he may.
-// It notes whether he may do all.
-func (s *server) judgeForwarded(who *Caller, q kmsg.Request) (code int16, why string) {
+// authorizeForwarded returns the error code and reason for refusing a forwarded request, or 0. Brokers
+// do not authorize these requests. It sets who.Authorised if the client may send any request.
+func (s *server) authorizeForwarded(who *Caller, q kmsg.Request) (code int16, why string) {
 	const refused = int16(clusterAuthorizationFailed)
 	service, _ := s.n.cfg.Service.(Guarded)
 	switch {

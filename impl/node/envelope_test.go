@@ -129,7 +129,7 @@ func TestForwardedWithSuperUsers(t *testing.T) {
 	s := &server{n: &Node{cfg: Config{Service: new(topicMaker)}}, allowed: map[string]bool{"User:admin": true}}
 	for user, want := range map[string]struct{ served, authorised bool }{"User:admin": {true, true}, "User:alice": {true, false}, Anonymous: {}} {
 		who := Caller{Principal: user}
-		code, _ := s.judgeForwarded(&who, new(kmsg.CreateTopicsRequest))
+		code, _ := s.authorizeForwarded(&who, new(kmsg.CreateTopicsRequest))
 		require.Equal(t, want.served, code == 0, user)
 		require.Equal(t, want.authorised, who.Authorised, user)
 	}

@@ -11,15 +11,14 @@ import (
 // ErrStopped is the error of every operation after the node was stopped.
 var ErrStopped = errors.New("node is stopped")
 
-// ErrNoSnapshot is what a machine says whose state may not be a snapshot now (see
-// [Machine]).
+// ErrNoSnapshot is returned by a [Machine] whose current state must not become a snapshot.
 var ErrNoSnapshot = errors.New("no snapshot of this state")
 
 // ErrOtherLeader ends a node that does not know its cluster id and was to follow another
 // leader. Its log has to be discarded before it is started again (KIP-1262).
-var ErrOtherLeader = errors.New("another leader, before the cluster id is known")
+var ErrOtherLeader = errors.New("the leader changed before the cluster id was known")
 
-// What an [*OpError] may be, for errors.Is.
+// Kinds of [*OpError], for errors.Is.
 var (
 	// ErrNotLeader: only a leader can do that.
 	ErrNotLeader = errors.New("node is not the leader")
@@ -40,7 +39,7 @@ type OpError struct {
 	Unknown bool
 	// Leader that the node knew, NoReplica if none.
 	Leader core.ReplicaID
-	// Reason says more than Code, in words; empty if there is no more to say.
+	// Reason explains Code. It may be empty.
 	Reason string
 	// Cause is set where Code is None.
 	Cause error
@@ -64,7 +63,7 @@ func (e *OpError) Error() string {
 // Unwrap returns Cause.
 func (e *OpError) Unwrap() error { return e.Cause }
 
-// Is says which of the errors above it is.
+// Is reports whether the error is of one of the kinds above.
 func (e *OpError) Is(target error) bool {
 	switch target {
 	case ErrUnknown:

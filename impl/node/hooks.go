@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// The hooks of the driver: what it leaves to the loop.
+// The loop implements the driver's hooks.
 var _ driver.Hooks = (*loop)(nil)
 
 func (l *loop) Record(e *event.Event) error {
@@ -30,7 +30,7 @@ func (l *loop) Record(e *event.Event) error {
 	if !l.optional {
 		return err
 	}
-	slog.Error("the trace ends: it cannot be written", "node", l.n.cfg.ID, "error", err)
+	slog.Error("stopped recording: the trace cannot be written", "node", l.n.cfg.ID, "error", err)
 	l.replica.Trace(false)
 	l.endTrace() // says the same again
 	return nil
@@ -56,7 +56,7 @@ func (l *loop) VerifySnapshot(id core.SnapshotID, transfer int64) error {
 	n.wg.Go(func() {
 		n.verifying.Add(1)
 		defer n.verifying.Add(-1)
-		defer n.probe.hear(n.start) // the leader was not silent: it was not asked
+		defer n.probe.recordContact(n.start) // the leader was not silent: it was not asked
 		in := input{}
 		in.Kind, in.SnapshotID, in.Transfer = core.InputSnapshotVerified, id, transfer
 		switch err := n.storage.VerifySnapshot(id); {
@@ -100,7 +100,7 @@ func (l *loop) Flush(id core.FlushID, end core.Offset) error {
 	return nil
 }
 
-// flushed flushes what the step has left to do.
+// flushed performs the flush that the step has asked for.
 func (l *loop) flushed() error {
 	for l.flush != nil {
 		in := input{Input: *l.flush}
@@ -129,7 +129,7 @@ func (l *loop) SendResponse(conn core.ConnID, correlation int32, m *core.Message
 		return nil // closed
 	}
 	if m.Kind == core.Fetch && m.Diverging.Epoch >= 0 {
-		l.tellFork(&a.has, m)
+		l.logDivergence(&a.has, m)
 	}
 	l.catchUp.Response(l.n.now(), a.has.of, m)
 	h := a.header

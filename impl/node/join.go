@@ -13,12 +13,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What a node does by itself where the voter set is in the log: it finds out who the bootstrap
-// servers are, tells the leader where it listens (KIP-853), and becomes a voter if it is
-// to (KIP-1186). It sends that on connections of its own, so that no fetch waits for it.
+// In a dynamic quorum, a node identifies the bootstrap servers, reports its address to the leader
+// (KIP-853), and joins as a voter if configured to (KIP-1186). These requests use their own connections,
+// so that they do not delay fetches.
 
-// bootstrap asks a server who it is, until it answers, and lets the core ask it who leads.
-// A server of Kafka does not tell; it gets a number of its own.
+// bootstrap asks a server for its id until it answers, and then lets the core ask it for the leader.
+// Kafka's servers report no id, and get a negative one.
 func (n *Node) bootstrap(addr string, index int) {
 	wait := n.minBackoff
 	for {
@@ -34,10 +34,10 @@ func (n *Node) bootstrap(addr string, index int) {
 				in.Peer = core.ReplicaID(-2 - index) // as Kafka numbers them
 				fallthrough
 			default:
-				n.book.told(in.Peer, addr)
+				n.addresses.learn(in.Peer, addr)
 			}
 			n.give(in)
-			n.meet(addr)
+			n.identifyBootstrap(addr)
 			return
 		}
 		select {
@@ -49,22 +49,22 @@ func (n *Node) bootstrap(addr string, index int) {
 	}
 }
 
-// meet looks whether a bootstrap server is a voter as the log has it, with its directory id. Then
-// it can be reached at this address, whatever the log says.
-func (n *Node) meet(addr string) {
+// identifyBootstrap checks whether a bootstrap server is a voter, by id and directory id. If so, this
+// address is an alternative to the one in the log.
+func (n *Node) identifyBootstrap(addr string) {
 	p := leaderless.Peer{Voter: leaderless.Voter{Key: core.NoKey, Addr: addr}}
-	if n.learn(&p) != nil || p.Says.ClusterID != n.ClusterID() {
+	if n.probePeer(&p) != nil || p.Says.ClusterID != n.ClusterID() {
 		return
 	}
 	if v, ok := n.State().VoterSet.Find(p.Says.Key.ID); ok && v.Key == p.Says.Key {
-		n.book.meet(v.Key.ID, addr)
+		n.addresses.setAlternate(v.Key.ID, addr)
 	}
 }
 
 // joiner keeps this node's entry in the voter set right.
 func (n *Node) joiner() { n.askFor(n.dueChange) }
 
-// askFor asks the leader for what is due. It looks every fetch timeout, as Kafka does
+// askFor sends the leader the requests that due returns. It checks every fetch timeout, as Kafka does
 // (FollowerState.updateVoterPeriodMs).
 func (n *Node) askFor(due func() (kmsg.Request, core.ReplicaID, error)) {
 	said := ""
@@ -75,16 +75,16 @@ func (n *Node) askFor(due func() (kmsg.Request, core.ReplicaID, error)) {
 			continue
 		}
 		if err == nil {
-			err = n.tell(leader, q)
+			err = n.requestChange(leader, q)
 		}
 		if err != nil && said != err.Error() && n.ctx.Err() == nil {
 			said = err.Error()
-			slog.Warn("the voter set is not what it should be", "node", int(n.cfg.ID), "error", err)
+			slog.Warn("cannot update this node's entry in the voter set", "node", int(n.cfg.ID), "error", err)
 		}
 	}
 }
 
-// dueChange is what is to be asked of the leader, nil if nothing.
+// dueChange returns the next voter change to request from the leader, or nil.
 func (n *Node) dueChange() (kmsg.Request, core.ReplicaID, error) {
 	s := n.State()
 	set := s.VoterSet
@@ -125,11 +125,11 @@ func (n *Node) dueChange() (kmsg.Request, core.ReplicaID, error) {
 	return q, s.Leader, nil
 }
 
-// tell asks the leader for a change of the voter set.
-func (n *Node) tell(leader core.ReplicaID, q kmsg.Request) error {
-	addr := n.book.addr(leader)
+// requestChange asks the leader for a change of the voter set.
+func (n *Node) requestChange(leader core.ReplicaID, q kmsg.Request) error {
+	addr := n.addresses.addr(leader)
 	if addr == "" {
-		return fmt.Errorf("it is not known where replica %d, the leader, listens", leader)
+		return fmt.Errorf("the address of the leader, replica %d, is unknown", leader)
 	}
 	r, err := n.Ask(n.ctx, addr, q)
 	if err != nil {
@@ -153,25 +153,25 @@ func (n *Node) tell(leader core.ReplicaID, q kmsg.Request) error {
 		}
 		return fmt.Errorf("%s: replica %d answers %s", what, leader, why)
 	}
-	slog.Info("the leader takes a change of the voter set", "node", int(n.cfg.ID), "request", what, "leader", int(leader))
+	slog.Info("the leader accepted a change of the voter set", "node", int(n.cfg.ID), "request", what, "leader", int(leader))
 	return nil
 }
 
-// ErrNotServed: who is asked does not know the request.
+// ErrNotServed means that the peer does not support the request.
 var ErrNotServed = dial.ErrNotServed
 
 // AskLeader is Ask for the leader that the node knows.
 func (n *Node) AskLeader(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
 	leader := n.Leader()
-	addr := n.book.addr(leader)
+	addr := n.addresses.addr(leader)
 	if leader == core.NoReplica || addr == "" {
 		return nil, &OpError{Code: core.NotLeaderOrFollower, Leader: leader}
 	}
 	return n.Ask(ctx, addr, q)
 }
 
-// Ask sends a request to a node at an address, on a connection of its own, with the newest
-// version that both know of what kmsg knows, and returns its answer.
+// Ask sends a request to the node at addr on a new connection, in the newest version that the peer and
+// kmsg support, and returns the response.
 func (n *Node) Ask(ctx context.Context, addr string, q kmsg.Request) (kmsg.Response, error) {
 	// The leader may take one to answer, and lingers before it writes.
 	timeout := 2*n.requestTimeout() + time.Duration(n.coreCfg.AppendLinger)*time.Millisecond

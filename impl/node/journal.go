@@ -15,11 +15,11 @@ import (
 // ErrOffset: an offset is not in the log, or not committed yet.
 var ErrOffset = log.ErrOffset
 
-// Committed reads batches of committed records, the protocol's own left out, from the one
-// that holds an offset on, up to maxBytes bytes of the log but at least one batch. next is
-// where to read on; it is from if nothing more is committed. It is for a machine that
-// keeps its state elsewhere and reads at a pace of its own ([Machine] tells when there is
-// more). An offset before the log start is ErrOffset.
+// Committed reads committed batches, without control records, starting with the one that holds the
+// offset from. It reads up to maxBytes bytes of the log, but at least one batch. next is the offset to
+// continue at; it equals from if nothing more is committed. Committed is for a machine that keeps its
+// state elsewhere and reads at its own pace ([Machine] is called when there is more). An offset before
+// the log start yields ErrOffset.
 func (n *Node) Committed(from int64, maxBytes int) (batches []Batch, next int64, err error) {
 	hw := int64(n.state.Load().HighWatermark)
 	if from >= hw {

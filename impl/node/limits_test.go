@@ -44,8 +44,8 @@ func open(t testing.TB, conn net.Conn) {
 // others, but stays, and the oldest of the others goes.
 func TestPlacesForVoters(t *testing.T) {
 	n, _ := follower(t, 1) // on a connection that says it is of voter 2
-	kept := n.server.places.kept
-	require.Equal(t, trialPlaces+2*3, kept)
+	kept := n.server.limiter.kept
+	require.Equal(t, trialSlots+2*3, kept)
 
 	var clients []*asker
 	for range 1 + kept {
@@ -128,7 +128,7 @@ func TestTimeLimits(t *testing.T) {
 		return n.Network().Refused[RefusedSlowReader] == 1
 	}, time.Minute, time.Millisecond)
 	require.Eventually(t, func() bool { s := n.Network(); return s.Unsent == 0 && s.Requests == 0 && s.Connections == 0 }, time.Minute, time.Millisecond)
-	for _, why := range []string{"too many connections", "has not arrived as a whole", "a response was not taken"} {
+	for _, why := range []string{"too many connections", "did not arrive completely", "the response was not read in time"} {
 		require.Contains(t, captured.String(), why)
 	}
 }
@@ -285,7 +285,7 @@ func TestReconnectBackoff(t *testing.T) {
 	}
 	captured := captureLogs(t)
 	n, _ := follower(t, 0)
-	d := new(dialing)
+	d := new(dialState)
 	for i, want := range []time.Duration{50, 100, 200, 400, 500, 500} {
 		began := time.Now()
 		n.dialed(d, 2, "h:1", fmt.Errorf("attempt %d", i/3))

@@ -25,17 +25,17 @@ type loop struct {
 	began    time.Time // of the step in progress, if there is an Observer
 	peers    map[core.ReplicaID]*peer
 	opened   int64 // connections to them
-	inbound  map[core.ConnID]*asked
+	inbound  map[core.ConnID]*inboundRequest
 	sends    []send
 	catchUp  *catchup.Tracker // of the replicas that fetch from this one
 	voterSet *core.VoterSet   // in force, as others have been told
 	followed *core.ReplicaID  // the leader so far, of a node without a cluster id
 
 	// Operations of clients.
-	client    core.ClientID
-	waiting   map[core.ClientID][]*clientOp
-	results   []finished
-	gathering *gathering // of the batch that was committed last
+	client  core.ClientID
+	waiting map[core.ClientID][]*clientOp
+	results []finished
+	batcher *batcher // of the batch that was committed last
 
 	// When the next step is due, since the start. The timer fires then or before, as setting it costs
 	// more than looking.
@@ -55,7 +55,7 @@ type loop struct {
 	deadline time.Time
 }
 
-// input is an input of the core with what the loop must know besides.
+// input is an input of the core, with its connection.
 type input struct {
 	core.Input
 	link     driver.Link
@@ -65,7 +65,7 @@ type input struct {
 	header   wire.Header
 }
 
-// send is what is kept back until the events of the step are written.
+// send is a message that is held back until the events of its step are written.
 type send struct {
 	to      *outConn
 	request outRequest
@@ -73,8 +73,8 @@ type send struct {
 	frame   *frame
 }
 
-// asked is the last request on an accepted connection.
-type asked struct {
+// inboundRequest is the last request on an accepted connection.
+type inboundRequest struct {
 	on     *inConn
 	header wire.Header
 	link   driver.Link // as the trace names the connection
@@ -83,7 +83,7 @@ type asked struct {
 
 func newLoop(n *Node) *loop {
 	l := &loop{
-		n: n, unlock: func() {}, peers: map[core.ReplicaID]*peer{}, inbound: map[core.ConnID]*asked{}, waiting: map[core.ClientID][]*clientOp{},
+		n: n, unlock: func() {}, peers: map[core.ReplicaID]*peer{}, inbound: map[core.ConnID]*inboundRequest{}, waiting: map[core.ClientID][]*clientOp{},
 	}
 	l.catchUp = catchup.NewTracker(n.cfg.Core)
 	l.effects.Reuse = true // an event is encoded within its step
@@ -97,7 +97,7 @@ func (l *loop) run() {
 	l.settle(l.carryOut(nil))
 	l.n.rest(l)
 	l.n.flusher.run(l.n)
-	l.n.attend()
+	l.n.worker()
 	<-l.n.loop // for good
 }
 
@@ -118,16 +118,16 @@ func (l *loop) settle(err error) {
 		l.n.fail(err)
 		return
 	}
-	if l.resigned && (!l.announcing() || !time.Now().Before(l.deadline)) {
+	if l.resigned && (!l.sendingEndQuorum() || !time.Now().Before(l.deadline)) {
 		l.n.fail(ErrStopped)
 		return
 	}
-	gathers := l.gathering.lasts()
-	if busy := gathers || l.replica.Busy(); l.settled != l.steps || busy != l.n.busy.Load() {
+	batching := l.batcher.waiting()
+	if busy := batching || l.replica.Busy(); l.settled != l.steps || busy != l.n.busy.Load() {
 		l.settled = l.steps
 		wake := l.untilWake()
-		if gathers {
-			wake = min(wake, time.Until(l.gathering.until))
+		if batching {
+			wake = min(wake, time.Until(l.batcher.until))
 		}
 		if busy {
 			wake = min(wake, time.Duration(core.Patience)*time.Millisecond)
@@ -142,8 +142,8 @@ func (l *loop) settle(err error) {
 	}
 }
 
-// StepsWithin is how long a node sleeps at most. An only voter that is idle has nothing to do,
-// and whoever watches it ([Observer]) is to see that it is well.
+// StepsWithin is the longest time between two steps. An idle sole voter has no timer, but its [Observer]
+// must see that it is alive.
 const StepsWithin = time.Second
 
 // untilWake is how long the loop may sleep.
@@ -159,8 +159,8 @@ func (l *loop) untilWake() time.Duration {
 	return max(d, 0)
 }
 
-// announcing says whether a leader that resigned still has somebody to tell.
-func (l *loop) announcing() bool {
+// sendingEndQuorum reports whether a resigned leader still awaits a response to EndQuorumEpoch.
+func (l *loop) sendingEndQuorum() bool {
 	if l.replica.State().Role != core.Resigned {
 		return false
 	}
@@ -172,7 +172,7 @@ func (l *loop) announcing() bool {
 	return false
 }
 
-// step gives the core an input and carries out what it asks for.
+// step gives the core an input and carries out the effects.
 func (l *loop) step(in *input) error {
 	l.begin()
 	now := l.n.now()
@@ -180,7 +180,7 @@ func (l *loop) step(in *input) error {
 	case core.InputRequest:
 		a := l.inbound[in.accepted.id]
 		if a == nil {
-			a = &asked{on: in.accepted}
+			a = &inboundRequest{on: in.accepted}
 			l.inbound[in.accepted.id] = a
 		}
 		a.header, a.link = in.header, in.link
@@ -196,13 +196,13 @@ func (l *loop) step(in *input) error {
 		delete(l.inbound, in.Conn)
 	case core.InputResponseArriving:
 		if in.Peer == l.replica.State().Leader {
-			l.n.probe.hear(l.n.start)
+			l.n.probe.recordContact(l.n.start)
 		}
 	case core.InputResponse, core.InputRequestFailed:
 		if in.Kind == core.InputResponse {
 			l.driver.Locate(in.Message)
 			if in.Message.Error == core.None && in.from.peer == l.replica.State().Leader {
-				l.n.probe.hear(l.n.start)
+				l.n.probe.recordContact(l.n.start)
 			}
 			if in.Message.Kind == core.BeginQuorumEpoch {
 				in.Size = l.catchUp.InTransit(in.Peer)
@@ -234,9 +234,8 @@ func (l *loop) step(in *input) error {
 	return l.loss()
 }
 
-// guarded calls the core. If an invariant of it is broken, nothing that it asked for
-// in this step is carried out: the replica ends as one whose storage fails does, and
-// the error has what the core remembers.
+// guarded calls the core. If an assertion fails, no effect of the step is carried out: the replica stops
+// as after a storage failure, and the error lists the core's last inputs.
 func (l *loop) guarded(call func() error) (err error) {
 	defer func() {
 		switch p := recover().(type) {
@@ -250,8 +249,7 @@ func (l *loop) guarded(call func() error) (err error) {
 	return call()
 }
 
-// carryOut carries out the effects of a step: storage and trace first, then what
-// others see.
+// carryOut carries out the effects of a step: storage and trace first, then messages and results.
 func (l *loop) carryOut(in *input) error {
 	l.steps++
 	if in == nil {
@@ -282,8 +280,8 @@ func (l *loop) carryOut(in *input) error {
 	return nil
 }
 
-// dispatch lets go what the step sends. Nothing here blocks: a connection has one
-// request or response at a time, and room for it.
+// dispatch sends the step's messages. It does not block: a connection has one request or response at a
+// time, and room for it.
 func (l *loop) dispatch() {
 	for i := range l.sends {
 		s := &l.sends[i]
@@ -297,7 +295,7 @@ func (l *loop) dispatch() {
 	l.sends = l.sends[:0]
 }
 
-// publish shows what the replica is now, and says whether that is news for the machine.
+// publish stores the replica's state for other goroutines, and reports whether the applier must wake up.
 func (l *loop) publish() bool {
 	l.useVoters()
 	now := State{State: l.replica.State(), ID: l.n.cfg.ID, Incarnation: l.n.incarnation, VoterSet: l.voterSet}
@@ -309,7 +307,7 @@ func (l *loop) publish() bool {
 	*s = now
 	l.n.state.Store(s)
 	if was != nil {
-		l.tellCut(was, s)
+		l.logTruncation(was, s)
 		l.noteChange(was, s)
 	}
 	return was == nil || s.HighWatermark > was.HighWatermark || s.LogStart > was.LogStart ||
@@ -358,14 +356,14 @@ func (l *loop) stopped() {
 	close(l.n.done)
 }
 
-// begin notes when a step begins, if somebody wants to know.
+// begin records the start time of a step, if there is an Observer.
 func (l *loop) begin() {
 	if l.n.cfg.Observer != nil {
 		l.began = time.Now()
 	}
 }
 
-// observe tells the observer of the step.
+// observe reports the step to the Observer.
 func (l *loop) observe() {
 	if l.n.cfg.Observer != nil {
 		l.n.cfg.Observer.Stepped(l.began, time.Now(), l.n.State())

@@ -5,30 +5,28 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// Machine is what the quorum replicates: it applies what is committed, in order, on
-// every node alike. Its methods are called one at a time, by a goroutine of the node's
-// that does nothing else, so a machine that is slow delays clients of this node and
-// nobody's elections. An error of any, or a panic, stops the node (see [Node.Err]):
-// a replica that could not apply a record is no replica any more.
+// Machine is the state machine that the quorum replicates. Every node applies the same committed records
+// in the same order. The methods are called one at a time, by a dedicated goroutine, so a slow machine
+// delays this node's clients but no election. An error or a panic in any method stops the node (see
+// [Node.Err]).
 type Machine interface {
 	// Apply applies a batch. Each batch follows the one before, but for the protocol's
 	// own records, which are left out.
 	Apply(b Batch) error
-	// Snapshot makes a cut of the state as it is now, for a snapshot of everything
-	// applied so far. write is called at most once, in another goroutine, while Apply
-	// goes on: it writes the state as it was when Snapshot was called. [ErrNoSnapshot]
-	// says that no snapshot may begin here; the node asks again after later batches.
+	// Snapshot captures the current state, for a snapshot of everything applied so far. write is called
+	// at most once, in another goroutine and concurrently with Apply: it must write the state as it was
+	// when Snapshot was called. Return [ErrNoSnapshot] if no snapshot may be taken here; the node asks
+	// again after later batches.
 	Snapshot() (write func(SnapshotWriter) error, err error)
 	// Load puts the state of a snapshot in the place of all that there is: at the start,
 	// and when this node was so far behind that it was sent a snapshot.
 	Load(r SnapshotReader) error
-	// LeaderChange tells of another leader or epoch, where the ones in between may be
-	// left out. That this node leads is told when everything of earlier epochs has been
-	// applied.
+	// LeaderChange reports a new leader or epoch. It may skip intermediate ones. This node's own
+	// leadership is reported once all records of earlier epochs are applied.
 	LeaderChange(l Leadership)
 }
 
-// Bootstrapper is a [Machine] that takes what format has left for the first leader.
+// Bootstrapper is a [Machine] that reads the records that format wrote for the first leader.
 type Bootstrapper interface {
 	// LoadBootstrap gives the records of the zero checkpoint, which are not committed
 	// and may never be (KIP-1170; Kafka's RaftClient.Listener.handleLoadBootstrap). It is
@@ -62,7 +60,7 @@ type SnapshotWriter interface {
 
 // SnapshotReader has the records of a snapshot.
 type SnapshotReader interface {
-	// ID says of what it is the snapshot.
+	// ID identifies the snapshot.
 	ID() snapshot.ID
 	// Records calls yield with each record in the order in which they were written,
 	// until it returns an error, which Records returns. The value is good during the
@@ -71,7 +69,7 @@ type SnapshotReader interface {
 	Records(yield func(value []byte) error) error
 }
 
-// Leadership is who leads.
+// Leadership identifies the leader of an epoch.
 type Leadership struct {
 	Epoch int32
 	// Leader is NoReplica if none is known, or if this node led and has resigned.

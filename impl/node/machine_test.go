@@ -146,7 +146,7 @@ func TestSnapshots(t *testing.T) {
 
 // A machine may refuse a snapshot that is due, and is asked again as more is applied.
 func TestSnapshotRefused(t *testing.T) {
-	var asked atomic.Int64
+	var inboundRequest atomic.Int64
 	of, adjust := journals(1, func(cfg *Config) {
 		cfg.Snapshots = snapshot.Policy{MaxBytes: 1}
 		j := cfg.Machine.(*journal)
@@ -154,13 +154,13 @@ func TestSnapshotRefused(t *testing.T) {
 			if call != "snapshot" || slices.Contains(j.texts(), "now") {
 				return nil
 			}
-			asked.Add(1)
+			inboundRequest.Add(1)
 			return fmt.Errorf("not yet: %w", ErrNoSnapshot)
 		}
 	})
 	c := newCluster(t, 1, true, adjust)
 	n := c.nodes[0]
-	for i := 0; asked.Load() < 3; i++ {
+	for i := 0; inboundRequest.Load() < 3; i++ {
 		c.append(fmt.Sprint("value ", i))
 	}
 	require.Equal(t, core.NoSnapshot, n.State().Snapshot)

@@ -165,7 +165,7 @@ func TestMalformedResponses(t *testing.T) {
 		{0xff, 0xff, 0xff, 0xff}, {0, 0, 0, 0}, framed(1, 2, 3), framed(0xff, 0xff, 0xff, 0xff, 0, 0),
 		[]byte("HTTP/1.1 400 Bad Request\r\n\r\n"), {}, {0x01, 0xff, 0xff, 0xff, 1, 2, 3},
 	}
-	asked := make(chan struct{}, 1000)
+	inboundRequest := make(chan struct{}, 1000)
 	go func() {
 		for i := 0; ; i++ {
 			conn, err := l.Accept()
@@ -175,7 +175,7 @@ func TestMalformedResponses(t *testing.T) {
 			bufio.NewReader(conn).ReadByte()
 			conn.Write(answers[i%len(answers)])
 			conn.Close()
-			asked <- struct{}{}
+			inboundRequest <- struct{}{}
 		}
 	}()
 	c := newCluster(t, 2, false, func(cfg *Config) {
@@ -184,7 +184,7 @@ func TestMalformedResponses(t *testing.T) {
 	c.append("a") // two of three
 	for range 2 * len(answers) {
 		select {
-		case <-asked:
+		case <-inboundRequest:
 		case <-time.After(10 * time.Second):
 			t.Fatal("the peer is not asked any more")
 		}

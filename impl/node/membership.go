@@ -18,21 +18,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Voter sets that are in the log (KIP-853): AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter, as
-// a leader answers them. The core makes the checks; what is asked of a voter before it
-// becomes one, and where voters listen, is here.
+// This file serves AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter (KIP-853). The core validates the
+// changes; the node probes a new voter and handles endpoints.
 
-// AddVoter makes a replica a voter, when it has caught up, and returns when that is committed.
-// Only a leader can, one change at a time. Errors are [*OpError]: DUPLICATE_VOTER,
-// INVALID_REQUEST (it does not know kraft.version 1, or does not listen where the others look
-// for it), REQUEST_TIMED_OUT (another change is under way, the replica is not reached or has
-// not caught up; it may be tried again), UNSUPPORTED_VERSION (the voter set is static).
+// AddVoter makes a replica a voter, when it has caught up, and returns when that is committed. Only a
+// leader can, one change at a time. Errors are [*OpError]: DUPLICATE_VOTER, INVALID_REQUEST (it does not
+// support kraft.version 1, or has no endpoint for the quorum's listener), REQUEST_TIMED_OUT (another
+// change is under way, the replica is not reached or has not caught up; it may be tried again),
+// UNSUPPORTED_VERSION (the voter set is static).
 func (n *Node) AddVoter(ctx context.Context, v log.Voter) error {
 	return n.change(ctx, &core.Input{Kind: core.InputAddVoter, Voter: n.coreVoter(v)})
 }
 
-// RemoveVoter makes a voter an observer, and returns when that is committed. A leader may
-// remove itself. Errors are as of AddVoter, and VOTER_NOT_FOUND.
+// RemoveVoter makes a voter an observer, and returns when that is committed. A leader may remove itself.
+// Errors are those of AddVoter, and VOTER_NOT_FOUND.
 func (n *Node) RemoveVoter(ctx context.Context, key core.ReplicaKey) error {
 	return n.change(ctx, &core.Input{Kind: core.InputRemoveVoter, Voter: core.Voter{Key: key}})
 }
@@ -56,7 +55,7 @@ func (n *Node) coreVoter(v log.Voter) core.Voter {
 func (n *Node) change(ctx context.Context, in *core.Input) error {
 	err := n.do(ctx, &clientOp{change: in, done: make(chan clientResult, 1)}).err
 	if op, ok := err.(*OpError); ok && op.Code != core.None {
-		n.sayRefused(in, op)
+		n.logRefusedChange(in, op)
 	}
 	return err
 }
@@ -65,13 +64,13 @@ var changeNames = map[core.InputKind]string{
 	core.InputAddVoter: "AddRaftVoter", core.InputRemoveVoter: "RemoveRaftVoter", core.InputUpdateVoter: "UpdateRaftVoter",
 }
 
-// sayRefused logs why a change was refused, if none was just before.
-func (n *Node) sayRefused(in *core.Input, err *OpError) {
-	now, last := time.Now().UnixNano(), n.saidChange.Load()
-	if now-last < int64(complainEvery) || !n.saidChange.CompareAndSwap(last, now) {
+// logRefusedChange logs why a change was refused, if none was just before.
+func (n *Node) logRefusedChange(in *core.Input, err *OpError) {
+	now, last := time.Now().UnixNano(), n.changeLoggedAt.Load()
+	if now-last < int64(logEvery) || !n.changeLoggedAt.CompareAndSwap(last, now) {
 		return
 	}
-	slog.Info("refuses a change of the voter set", "node", int(n.cfg.ID), "request", changeNames[in.Kind],
+	slog.Info("refused a change of the voter set", "node", int(n.cfg.ID), "request", changeNames[in.Kind],
 		"voter", voterText(in.Voter.Key), "error", err)
 }
 
@@ -129,9 +128,9 @@ func (n *Node) updateVoter(ctx context.Context, dst []byte, req *wire.Request, q
 	in := &core.Input{Kind: core.InputUpdateVoter, Voter: n.coreVoter(v), Epoch: core.Epoch(q.CurrentLeaderEpoch)}
 	switch level := n.codec.KRaftVersion(); {
 	case v.MinVersion < 0 || v.MaxVersion < v.MinVersion:
-		in.Voter.Info, in.Reason = "", "its range of kraft.version is none"
+		in.Voter.Info, in.Reason = "", "its kraft.version range is invalid"
 	case level < v.MinVersion || level > v.MaxVersion:
-		in.Error, in.Reason = core.InvalidRequest, fmt.Sprintf("it cannot do kraft.version %d", level)
+		in.Error, in.Reason = core.InvalidRequest, fmt.Sprintf("it does not support kraft.version %d", level)
 	}
 	code, _ := errorOf(n.change(ctx, in))
 	if s, ok = n.stateNow(); !ok {
@@ -161,7 +160,7 @@ func (n *Node) askVoter(c core.Voter) (v core.Voter, refused core.ErrorCode, why
 	addr := hostPort(e.Host, e.Port)
 	conn, err := n.dial(n.ctx, addr, n.requestTimeout())
 	if err != nil {
-		return c, core.RequestTimedOut, fmt.Sprintf("the leader does not reach it at %s: %v", addr, err)
+		return c, core.RequestTimedOut, fmt.Sprintf("the leader cannot reach it at %s: %v", addr, err)
 	}
 	conn.Close()
 	level := n.codec.KRaftVersion()
@@ -169,7 +168,7 @@ func (n *Node) askVoter(c core.Voter) (v core.Voter, refused core.ErrorCode, why
 	case conn.Peer.Node != core.NoReplica && conn.Peer.Node != c.Key.ID:
 		return c, core.RequestTimedOut, fmt.Sprintf("node %d answers at %s", conn.Peer.Node, addr)
 	case !can.OK || level < can.Min || level > can.Max:
-		return c, core.InvalidRequest, fmt.Sprintf("it cannot do kraft.version %d", level)
+		return c, core.InvalidRequest, fmt.Sprintf("it does not support kraft.version %d", level)
 	default:
 		said.MinVersion, said.MaxVersion = can.Min, can.Max
 	}

@@ -401,7 +401,7 @@ func TestVoterRequests(t *testing.T) {
 	require.EqualValues(t, 42, ask(leader, add(1, func(q *kmsg.AddRaftVoterRequest) { q.Listeners[0].Name = "EXTERNAL" })))
 	require.EqualValues(t, 126, ask(leader, add(0, func(q *kmsg.AddRaftVoterRequest) {})))
 	require.EqualValues(t, 7, ask(leader, add(1, func(q *kmsg.AddRaftVoterRequest) { q.Listeners[0].Port = 1 })), "nobody listens there")
-	require.Contains(t, why, "REQUEST_TIMED_OUT: the leader does not reach it at 127.0.0.1:1: ")
+	require.Contains(t, why, "REQUEST_TIMED_OUT: the leader cannot reach it at 127.0.0.1:1: ")
 	require.EqualValues(t, 7, ask(leader, add(1, func(q *kmsg.AddRaftVoterRequest) { q.VoterDirectoryID = [16]byte{9} })))
 	require.Equal(t, "REQUEST_TIMED_OUT: no replica of this id and this directory id fetches from the leader", why)
 	require.Eventually(t, func() bool { return ask(leader, add(1, func(q *kmsg.AddRaftVoterRequest) {})) == 0 }, time.Minute, 10*time.Millisecond)
@@ -414,7 +414,7 @@ func TestVoterRequests(t *testing.T) {
 	u.CurrentLeaderEpoch, u.VoterID, u.VoterDirectoryID = int32(leader.State().Epoch), 2, c.key(1).Directory
 	u.Listeners = []kmsg.UpdateRaftVoterRequestListener{{Name: "CONTROLLER", Host: "h", Port: 1}}
 	u.KRaftVersionFeature.MinSupportedVersion, u.KRaftVersionFeature.MaxSupportedVersion = 2, 3
-	require.EqualValues(t, 42, ask(leader, u), "it cannot do kraft.version 1")
+	require.EqualValues(t, 42, ask(leader, u), "it does not support kraft.version 1")
 	u.CurrentLeaderEpoch--
 	require.EqualValues(t, 74, ask(leader, u))
 

@@ -5,17 +5,17 @@ import (
 	"github.com/quorate/quorate/impl/ssl"
 )
 
-// What stands in packages of its own, under the names that it has here.
+// Aliases of types that moved to other packages.
 type (
 	// TLS has the keys and certificates of connections.
 	TLS = ssl.TLS
-	// TLSConfig says where they are.
+	// TLSConfig names the files of keys and certificates.
 	TLSConfig = ssl.Config
-	// ClientAuth says whether clients must have a certificate.
+	// ClientAuth reports whether clients must have a certificate.
 	ClientAuth = ssl.ClientAuth
 )
 
-// What clients are asked for.
+// Values of ClientAuth.
 const (
 	ClientAuthNone      = ssl.ClientAuthNone
 	ClientAuthRequested = ssl.ClientAuthRequested

@@ -48,7 +48,7 @@ type Node struct {
 	timer *time.Timer   // of the loop
 	busy  atomic.Bool   // appends wait for a step
 
-	// To the loop, and what it shows of the replica.
+	// Channels to the loop, and the state that it publishes.
 	inputs  chan input
 	ops     chan *clientOp // but appends
 	appends chan *clientOp
@@ -69,24 +69,24 @@ type Node struct {
 	checkpointer checkpointer // of its goroutine, and of release after it
 
 	// Beside the loop, each safe for concurrent use.
-	server       server
-	book         book
-	probe        leaderProbe
-	stalls       stallMonitor
-	tracing      tracing
-	flusher      flusher
-	clean        chan struct{} // the log start may have to move; room for one
-	verifying    atomic.Int32  // received snapshots that are being verified
-	inconsistent atomic.Bool   // a peer is of another cluster
-	saidChange   atomic.Int64  // when a refused change of the voter set was logged last, in nanoseconds since 1970
+	server         server
+	addresses      addressBook
+	probe          leaderProbe
+	stalls         stallMonitor
+	tracing        tracing
+	flusher        flusher
+	clean          chan struct{} // the log start may have to move; room for one
+	verifying      atomic.Int32  // received snapshots that are being verified
+	inconsistent   atomic.Bool   // a peer is of another cluster
+	changeLoggedAt atomic.Int64  // when a refused change of the voter set was logged last, in nanoseconds since 1970
 }
 
-// State is what can be seen of a node from outside.
+// State is the observable state of a node.
 type State struct {
 	core.State
 	ID          core.ReplicaID
 	Incarnation int32
-	// Applied is the offset up to which the state machine has applied what is committed.
+	// Applied is the offset below which the state machine has applied all records.
 	Applied int64
 	// VoterSet is the voter set in force, committed or not. It is not to be changed.
 	VoterSet *core.VoterSet
@@ -103,7 +103,7 @@ func (n *Node) now() core.Ticks { return core.Ticks(time.Since(n.start) / time.M
 // Addr is the address of the quorum's listener.
 func (n *Node) Addr() net.Addr { return n.listener.Addr() }
 
-// ClientAddr is the address of the listener of clients, nil if there is none.
+// ClientAddr returns the address of the client listener, or nil.
 func (n *Node) ClientAddr() net.Addr {
 	if n.clients == nil {
 		return nil
@@ -111,7 +111,7 @@ func (n *Node) ClientAddr() net.Addr {
 	return n.clients.Addr()
 }
 
-// State is what the node was after its last step.
+// State returns the node's state after its last step.
 func (n *Node) State() State {
 	applied := max(0, n.applier.applied.Load())
 	s := *n.state.Load()
@@ -134,7 +134,7 @@ func (n *Node) Values(from int64) []Value {
 // Done is closed when the node has stopped, for whatever reason.
 func (n *Node) Done() <-chan struct{} { return n.done }
 
-// Err says why the node stopped, nil if it was told to.
+// Err returns the error that stopped the node, or nil after Close or Kill.
 func (n *Node) Err() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -144,31 +144,28 @@ func (n *Node) Err() error {
 	return n.err
 }
 
-// Close stops the node. A leader resigns first and tells the others, for at most a
-// second.
+// Close stops the node. A leader resigns first and notifies the other voters, for at most a second.
 func (n *Node) Close() error {
 	n.closeOnce.Do(func() { n.resign <- struct{}{} })
 	<-n.done
 	return n.Err()
 }
 
-// Kill stops the node as a crash of its process would: nothing is flushed and nobody
-// is told.
+// Kill stops the node as a crash of its process would: nothing is flushed and no peer is notified.
 func (n *Node) Kill() {
 	n.fail(ErrStopped)
 	<-n.done
 }
 
-// LearnClusterID tells a node that was started without a cluster id which it is. From now
-// on its requests have it, on all connections. It must be durable before (KIP-1262).
+// LearnClusterID sets the cluster id of a node that was started without one. All later requests carry
+// it. The caller must have made it durable (KIP-1262).
 func (n *Node) LearnClusterID(id string) { n.codec.LearnClusterID(id) }
 
 // ClusterID is the cluster id that the node knows, empty if none.
 func (n *Node) ClusterID() string { return n.codec.Cluster() }
 
-// Inconsistent says whether a peer has refused a request as one of another cluster. That
-// ends no node by itself: a voter must not end because somebody has configured a peer of
-// it wrongly.
+// Inconsistent reports whether a peer has refused a request because of its cluster id. That alone does
+// not stop a node: a misconfigured peer must not stop a voter.
 func (n *Node) Inconsistent() bool { return n.inconsistent.Load() }
 
 // Fail stops the node, as a storage that fails does: for a machine that finds that it
@@ -201,10 +198,9 @@ func (n *Node) every(d time.Duration, wake <-chan struct{}) func(yield func() bo
 	}
 }
 
-// Observer is told what the loop does: for metrics, and for logs of what a replica has
-// become. The loop calls it, and waits for it.
+// Observer watches the loop, for metrics and for logging role changes. The loop waits for its calls.
 type Observer interface {
-	// Stepped is called at the start and after each step: when it began and ended, and
-	// what the replica is now. Between steps the loop waits.
+	// Stepped is called at the start and after each step, with the step's times and the resulting state.
+	// The loop is idle between steps.
 	Stepped(began, ended time.Time, s State)
 }

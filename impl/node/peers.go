@@ -22,15 +22,15 @@ import (
 // outConn is a connection to a peer, with a goroutine of its own: opened by its first request, gone
 // with its first error.
 type outConn struct {
-	n        *Node
-	peer     core.ReplicaID
-	addr     string
-	name     event.Conn
-	client   string // as which it introduces itself
-	dialing  *dialing
-	ctx      context.Context
-	drop     context.CancelFunc
-	requests chan outRequest // one at most
+	n         *Node
+	peer      core.ReplicaID
+	addr      string
+	name      event.Conn
+	client    string // as which it introduces itself
+	dialState *dialState
+	ctx       context.Context
+	drop      context.CancelFunc
+	requests  chan outRequest // one at most
 
 	conn    *dial.Conn // nil: not open
 	in, out []byte
@@ -53,19 +53,19 @@ type outRequest struct {
 	message     core.Message
 }
 
-// peer is what the loop has of another replica.
+// peer is the loop's connection state for another replica.
 type peer struct {
-	conn    *outConn // nil: none
-	busy    bool     // a request on it is not answered
-	last    int32    // the correlation of the latest request
-	dialing *dialing
+	conn      *outConn // nil: none
+	busy      bool     // a request on it is not answered
+	last      int32    // the correlation of the latest request
+	dialState *dialState
 }
 
 // peer has the connection on which the next request to a replica leaves.
 func (l *loop) peer(id core.ReplicaID) *peer {
-	p, addr := l.peers[id], l.n.book.addr(id)
+	p, addr := l.peers[id], l.n.addresses.addr(id)
 	if p == nil {
-		p = &peer{dialing: new(dialing)}
+		p = &peer{dialState: new(dialState)}
 		l.peers[id] = p
 	}
 	if p.conn != nil && !p.busy && p.conn.addr == addr {
@@ -79,8 +79,8 @@ func (l *loop) peer(id core.ReplicaID) *peer {
 	}
 	l.opened++
 	c := &outConn{
-		n: l.n, peer: id, addr: addr, requests: make(chan outRequest, 1), sent: make(chan wire.Expect, 1), dialing: p.dialing,
-		// A server of Kafka that has not told who it is has a number of ours.
+		n: l.n, peer: id, addr: addr, requests: make(chan outRequest, 1), sent: make(chan wire.Expect, 1), dialState: p.dialState,
+		// A bootstrap server of Kafka has a negative id that this node assigned.
 		name: event.Conn{From: int32(l.n.cfg.ID), To: max(-1, int32(id)), Inc: l.n.incarnation, N: l.opened},
 	}
 	c.client = clientID(c.name)
@@ -118,14 +118,15 @@ func (c *outConn) run() {
 				c.conn.SetDeadline(time.Time{}) // the core gives up what takes too long
 			}
 		}
-		if !c.tell(q.correlation, m, code, err) {
+		if !c.deliver(q.correlation, m, code, err) {
 			return
 		}
 	}
 }
 
-// tell gives the loop what became of a request. False: the connection is of no more use.
-func (c *outConn) tell(correlation int32, m *core.Message, code core.ErrorCode, err error) bool {
+// deliver passes the outcome of a request to the loop. It returns false if the connection is no longer
+// usable.
+func (c *outConn) deliver(correlation int32, m *core.Message, code core.ErrorCode, err error) bool {
 	in := input{from: c, link: driver.Link{Conn: c.name}}
 	in.Peer, in.Correlation = c.peer, correlation
 	switch {
@@ -144,12 +145,12 @@ func (c *outConn) tell(correlation int32, m *core.Message, code core.ErrorCode, 
 func (c *outConn) exchange(q *outRequest) (m *core.Message, code core.ErrorCode, err error) {
 	timeout := time.Duration(c.n.coreCfg.RequestTimeout) * time.Millisecond
 	if c.conn == nil {
-		if err := c.dialing.wait(c.ctx); err != nil {
+		if err := c.dialState.wait(c.ctx); err != nil {
 			return nil, 0, err
 		}
 		err := c.open(timeout)
 		if c.ctx.Err() == nil || err == nil {
-			c.n.dialed(c.dialing, c.peer, c.addr, err)
+			c.n.dialed(c.dialState, c.peer, c.addr, err)
 		}
 		if err != nil {
 			return nil, 0, err
@@ -193,7 +194,7 @@ func (c *outConn) response(expect wire.Expect) (m *core.Message, code core.Error
 		c.refused(code)
 		return nil, code, err
 	}
-	c.dialing.refusal.Store(0)
+	c.dialState.refusal.Store(0)
 	m.Batches = batches
 	if err := driver.TakeBatches(m); err != nil && len(m.Batches) == 0 {
 		return nil, 0, err
@@ -224,20 +225,20 @@ func (c *progressReader) Read(p []byte) (int, error) {
 // loop knows whether a request was on it.
 func (c *outConn) read() bool {
 	if err := c.conn.Await(); err != nil {
-		return c.tell(0, nil, 0, err)
+		return c.deliver(0, nil, 0, err)
 	}
 	select {
 	case expect := <-c.sent:
 		m, code, err := c.response(expect)
-		return c.tell(expect.Correlation, m, code, err)
+		return c.deliver(expect.Correlation, m, code, err)
 	default:
-		return c.tell(0, nil, 0, errUnasked)
+		return c.deliver(0, nil, 0, errUnsolicited)
 	}
 }
 
 var (
-	errUnasked = errors.New("a response without a request")
-	errGivenUp = errors.New("timed out")
+	errUnsolicited = errors.New("a response without a request")
+	errGivenUp     = errors.New("timed out")
 )
 
 // send has a request written. The loop calls it.
@@ -248,7 +249,7 @@ func (c *outConn) send(q outRequest) {
 	}
 	expect, code := c.encode(&q)
 	if code != core.None {
-		c.n.wg.Go(func() { c.tell(q.correlation, nil, code, nil) })
+		c.n.wg.Go(func() { c.deliver(q.correlation, nil, code, nil) })
 		return
 	}
 	c.sent <- expect
@@ -262,15 +263,15 @@ func (c *outConn) refused(code core.ErrorCode) {
 	if code == wire.InconsistentClusterID {
 		c.n.inconsistent.Store(true)
 	}
-	if (code == clusterAuthorizationFailed || code == wire.InconsistentClusterID) && c.dialing.refusal.Swap(int32(code)) != int32(code) {
+	if (code == clusterAuthorizationFailed || code == wire.InconsistentClusterID) && c.dialState.refusal.Swap(int32(code)) != int32(code) {
 		slog.Error("a peer refuses all requests", "node", int(c.n.cfg.ID), "peer", int(c.peer), "addr", c.addr, "error", codeName(code), "cluster", c.n.ClusterID())
 	}
 }
 
-// open connects, and makes sure of who is there.
+// open connects, and verifies the peer's id.
 func (c *outConn) open(timeout time.Duration) error {
 	if c.addr == "" {
-		return fmt.Errorf("it is not known where replica %d listens", c.peer)
+		return fmt.Errorf("the address of replica %d is unknown", c.peer)
 	}
 	conn, code, err := c.n.dialer.Dial(c.ctx, c.addr, timeout, c.client)
 	switch {
@@ -287,7 +288,7 @@ func (c *outConn) open(timeout time.Duration) error {
 	return nil
 }
 
-// dial connects to a node for somebody else than the loop. An [*OpError] is an answer that refuses.
+// dial connects to a node for a caller other than the loop. A refusal by the peer is an [*OpError].
 func (n *Node) dial(ctx context.Context, addr string, timeout time.Duration) (*dial.Conn, error) {
 	c, code, err := n.dialer.Dial(ctx, addr, timeout, fmt.Sprintf("%snode-%d", clientPrefix, n.cfg.ID))
 	if err == nil && code != core.None {
@@ -296,9 +297,9 @@ func (n *Node) dial(ctx context.Context, addr string, timeout time.Duration) (*d
 	return c, err
 }
 
-// dialing is how connecting to a peer fares. After a failure the next attempt waits, each
+// dialState is how connecting to a peer fares. After a failure the next attempt waits, each
 // time twice as long.
-type dialing struct {
+type dialState struct {
 	mu       sync.Mutex
 	failures int          // in a row; guarded by mu
 	since    time.Time    // the first of them; guarded by mu
@@ -322,16 +323,16 @@ func (n *Node) failing() map[core.ReplicaID]time.Time {
 	since := map[core.ReplicaID]time.Time{}
 	n.ask(func(l *loop) {
 		for id, p := range l.peers {
-			p.dialing.mu.Lock()
-			since[id] = p.dialing.since
-			p.dialing.mu.Unlock()
+			p.dialState.mu.Lock()
+			since[id] = p.dialState.since
+			p.dialState.mu.Unlock()
 		}
 	})
 	return since
 }
 
 // wait waits until the next attempt may be made.
-func (d *dialing) wait(ctx context.Context) error {
+func (d *dialState) wait(ctx context.Context) error {
 	d.mu.Lock()
 	left := time.Until(d.next)
 	d.mu.Unlock()
@@ -348,8 +349,8 @@ func (d *dialing) wait(ctx context.Context) error {
 	}
 }
 
-// done notes how an attempt ended, and logs it if it ended otherwise than the one before.
-func (n *Node) dialed(d *dialing, peer core.ReplicaID, addr string, err error) {
+// done records how an attempt ended, and logs it if it ended otherwise than the one before.
+func (n *Node) dialed(d *dialState, peer core.ReplicaID, addr string, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err == nil {
@@ -359,7 +360,7 @@ func (n *Node) dialed(d *dialing, peer core.ReplicaID, addr string, err error) {
 		d.failures, d.since, d.next, d.said = 0, time.Time{}, time.Time{}, ""
 		return
 	}
-	n.book.missed(peer, addr)
+	n.addresses.missed(peer, addr)
 	wait := n.maxBackoff
 	if d.failures < 16 {
 		wait = min(wait, n.minBackoff<<d.failures)
@@ -367,8 +368,8 @@ func (n *Node) dialed(d *dialing, peer core.ReplicaID, addr string, err error) {
 	if d.failures++; d.failures == 1 {
 		d.since = time.Now()
 	}
-	// A fifth more or less, so that those who lost a peer at the same time do not come back
-	// at the same time (ClusterConnectionStates).
+	// Add 20 % of jitter, so that nodes that lost a peer together do not reconnect together
+	// (ClusterConnectionStates).
 	d.next = time.Now().Add(time.Duration(float64(wait) * (0.8 + 0.4*rand.Float64())))
 	if n.ctx.Err() == nil && d.said != err.Error() {
 		d.said = err.Error()

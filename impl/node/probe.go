@@ -26,12 +26,12 @@ import (
 // leaderProbe finds out why the node has no leader, or whether it is not the only one: it asks the
 // others, on connections of its own, and leaves the rest to [leaderless.View].
 type leaderProbe struct {
-	heard atomic.Int64 // when the leader answered last, in nanoseconds after the start
-	cause atomic.Pointer[leaderless.Cause]
+	lastContact atomic.Int64 // when the leader answered last, in nanoseconds after the start
+	cause       atomic.Pointer[leaderless.Cause]
 
-	mu         sync.Mutex
-	strangers  map[string]stranger // by client; guarded by mu
-	complained time.Time           // of one of them; guarded by mu
+	mu           sync.Mutex
+	foreignNodes map[string]foreignNode // by client; guarded by mu
+	loggedAt     time.Time              // of one of them; guarded by mu
 }
 
 // Trouble explains why the node has no leader, why it does not catch up with its leader or, at a
@@ -45,11 +45,11 @@ func (n *Node) leaderTrouble() string {
 	return ""
 }
 
-// hear notes that the leader has answered.
-func (l *leaderProbe) hear(start time.Time) { l.heard.Store(int64(time.Since(start))) }
+// recordContact records that the leader has answered.
+func (l *leaderProbe) recordContact(start time.Time) { l.lastContact.Store(int64(time.Since(start))) }
 
-// patience is how long an election may take before somebody wants to know why.
-func (n *Node) patience() time.Duration {
+// probeDelay is how long the node may be without a leader before it probes its peers.
+func (n *Node) probeDelay() time.Duration {
 	return 2*n.electionTimeout() + time.Duration(cmp.Or(n.coreCfg.FetchTimeout, 2000))*time.Millisecond
 }
 
@@ -57,29 +57,29 @@ func (n *Node) electionTimeout() time.Duration {
 	return time.Duration(cmp.Or(n.coreCfg.ElectionTimeout, 1000)) * time.Millisecond
 }
 
-// look looks out until the node stops. Who has no leader asks the others again and again; a
-// leader does less and less often.
-func (n *Node) look() {
-	patience := max(n.patience(), 100*time.Millisecond)
+// probeLoop probes the peers until the node stops: regularly without a leader, and at growing intervals
+// as the leader.
+func (n *Node) probeLoop() {
+	probeDelay := max(n.probeDelay(), 100*time.Millisecond)
 	var due time.Time
 	var every time.Duration // of a leader
-	var heard int64
+	var lastContact int64
 	led, said := false, ""
-	for range n.every(patience/8, nil) {
+	for range n.every(probeDelay/8, nil) {
 		s := n.State()
 		leads := s.Role == core.Leader
 		if leads {
-			n.probe.hear(n.start)
+			n.probe.recordContact(n.start)
 		}
-		last := n.probe.heard.Load()
-		stalled := !leads && n.stalls.losesResponses(patience+n.requestTimeout())
-		if leads != led || !leads && last != heard || stalled { // the old cause no longer applies
+		last := n.probe.lastContact.Load()
+		stalled := !leads && n.stalls.losesResponses(probeDelay+n.requestTimeout())
+		if leads != led || !leads && last != lastContact || stalled { // the old cause no longer applies
 			n.probe.cause.Store(nil)
-			due, every, said = time.Time{}, patience/4, ""
+			due, every, said = time.Time{}, probeDelay/4, ""
 		}
-		led, heard = leads, last
+		led, lastContact = leads, last
 		silence := time.Since(n.start) - time.Duration(last)
-		if !leads && (silence < patience || n.verifying.Load() > 0 || stalled) || time.Now().Before(due) {
+		if !leads && (silence < probeDelay || n.verifying.Load() > 0 || stalled) || time.Now().Before(due) {
 			continue
 		}
 		var cause leaderless.Cause
@@ -89,9 +89,9 @@ func (n *Node) look() {
 			due, every = time.Now().Add(every), min(2*every, time.Minute)
 		} else {
 			cause = n.view(s, silence).Cause()
-			due = time.Now().Add(patience / 4)
+			due = time.Now().Add(probeDelay / 4)
 		}
-		if (n.State().Role == core.Leader) != leads || !leads && n.probe.heard.Load() != last {
+		if (n.State().Role == core.Leader) != leads || !leads && n.probe.lastContact.Load() != last {
 			continue // the others were asked for too long
 		}
 		n.probe.cause.Store(&cause)
@@ -118,7 +118,7 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 	}
 	known := []string{v.Addr}
 	for _, w := range s.VoterSet.Voters {
-		voter := leaderless.Voter{Key: w.Key, Addr: n.book.addr(w.Key.ID)}
+		voter := leaderless.Voter{Key: w.Key, Addr: n.addresses.addr(w.Key.ID)}
 		v.Self.Voters = append(v.Self.Voters, voter)
 		if w.Key.ID != n.cfg.ID && (s.Role != core.Leader || !v.Dynamic) {
 			v.Peers = append(v.Peers, leaderless.Peer{Voter: voter})
@@ -135,7 +135,7 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 	for i := range v.Peers {
 		p := &v.Peers[i]
 		asking.Go(func() {
-			if err := n.learn(p); err != nil {
+			if err := n.probePeer(p); err != nil {
 				p.Trouble, p.Reason = trouble(err)
 				p.Since = since[p.Key.ID]
 			}
@@ -148,12 +148,12 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 	return v
 }
 
-// errForeign is what a node says that is none of a quorum.
+// errForeign means that the peer is not a member of any quorum.
 var errForeign = errors.New("it does not serve Vote, as controllers do")
 
-// learn asks a peer who it is and what it knows. It is given more time than requests are, so
-// that a slow one is told from one that is not there.
-func (n *Node) learn(p *leaderless.Peer) error {
+// probePeer asks a peer for its identity and its view of the quorum. It waits longer than a request
+// timeout, to distinguish a slow peer from an absent one.
+func (n *Node) probePeer(p *leaderless.Peer) error {
 	s := &p.Says
 	s.Key, s.Leader, s.LogEnd = core.NoKey, core.NoReplica, core.UnknownOffset
 	timeout := max(2*n.requestTimeout(), 2*time.Second)
@@ -207,8 +207,8 @@ func (n *Node) learn(p *leaderless.Peer) error {
 	return nil
 }
 
-// askCluster asks a peer for its cluster id. Kafka's controllers do not tell before they have had
-// a leader, but their requests do.
+// askCluster asks a peer for its cluster id. Kafka's controllers do not report it before they have had a
+// leader, but their requests do.
 func (n *Node) askCluster(conn *dial.Conn, peer core.ReplicaID, timeout time.Duration) (string, error) {
 	if !conn.Peer.DescribesCluster {
 		return n.clusterOf(peer), nil
@@ -226,7 +226,7 @@ func (n *Node) askCluster(conn *dial.Conn, peer core.ReplicaID, timeout time.Dur
 	return c.ClusterID, nil
 }
 
-// trouble is why a peer cannot be asked, without what differs from one try to the next.
+// trouble classifies the error of a probe, without details that vary between attempts.
 func trouble(err error) (leaderless.Trouble, string) {
 	var name *net.DNSError
 	var code syscall.Errno
@@ -249,37 +249,37 @@ func trouble(err error) (leaderless.Trouble, string) {
 	return leaderless.Foreign, err.Error()
 }
 
-// stranger is a node of another cluster that has asked for something.
-type stranger struct {
+// foreignNode is a node of another cluster that has asked for something.
+type foreignNode struct {
 	cluster string
 	last    time.Time // when it did
 	said    bool      // it is in the log
 }
 
-// maxStrangers bounds those that are remembered.
-const maxStrangers = 100
+// maxForeignNodes bounds those that are remembered.
+const maxForeignNodes = 100
 
-// refusesStranger logs that a node of another cluster was refused, once as long as it goes on.
-func (n *Node) refusesStranger(conn net.Conn, req *wire.Request) {
+// logForeignNode logs that a node of another cluster was refused, once as long as it goes on.
+func (n *Node) logForeignNode(conn net.Conn, req *wire.Request) {
 	client, now := clientOf(req.ClientID), time.Now()
-	s := stranger{cluster: req.ClusterID[:min(len(req.ClusterID), 100)], last: now}
+	s := foreignNode{cluster: req.ClusterID[:min(len(req.ClusterID), 100)], last: now}
 	l := &n.probe
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	was, known := l.strangers[client]
-	if !known && len(l.strangers) >= maxStrangers {
+	was, known := l.foreignNodes[client]
+	if !known && len(l.foreignNodes) >= maxForeignNodes {
 		return
 	}
 	s.said = was.said && was.cluster == s.cluster && now.Sub(was.last) < time.Minute
-	if !s.said && now.Sub(l.complained) >= complainEvery {
-		s.said, l.complained = true, now
-		slog.Warn("refuses a node of another cluster", "node", int(n.cfg.ID), "from", conn.RemoteAddr().String(), "client", client,
+	if !s.said && now.Sub(l.loggedAt) >= logEvery {
+		s.said, l.loggedAt = true, now
+		slog.Warn("refused a node of another cluster", "node", int(n.cfg.ID), "from", conn.RemoteAddr().String(), "client", client,
 			"itsCluster", s.cluster, "cluster", n.ClusterID(), "file", n.cfg.Properties)
 	}
-	if l.strangers == nil {
-		l.strangers = map[string]stranger{}
+	if l.foreignNodes == nil {
+		l.foreignNodes = map[string]foreignNode{}
 	}
-	l.strangers[client] = s
+	l.foreignNodes[client] = s
 }
 
 // clusterOf is the cluster id of a node that was refused for it just now, empty if it was not.
@@ -287,14 +287,14 @@ func (n *Node) clusterOf(id core.ReplicaID) string {
 	l := &n.probe
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if s := l.strangers[fmt.Sprintf("node %d", id)]; time.Since(s.last) < n.patience() {
+	if s := l.foreignNodes[fmt.Sprintf("node %d", id)]; time.Since(s.last) < n.probeDelay() {
 		return s.cluster
 	}
 	return ""
 }
 
-// clientOf is a client id without what differs from connection to connection. Kafka's replicas
-// have their id in it too (KafkaRaftManager).
+// clientOf strips the connection number from a client id. Kafka's replicas also have their id in it
+// (KafkaRaftManager).
 func clientOf(id string) string {
 	if c, ok := parseClientID(id, core.NoReplica); ok {
 		return fmt.Sprintf("node %d", c.From)

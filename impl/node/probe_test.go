@@ -43,7 +43,7 @@ func TestOtherCluster(t *testing.T) {
 	c.append("a")
 	leader := c.leader()
 	require.Empty(t, c.nodes[leader].Trouble())
-	require.Positive(t, c.nodes[1-leader].probe.heard.Load(), "the follower hears from its leader")
+	require.Positive(t, c.nodes[1-leader].probe.lastContact.Load(), "the follower hears from its leader")
 
 	// Who asks it hears the same, and whom it takes for voters.
 	r, err := c.nodes[leader].Ask(context.Background(), c.voters[2].Addr, wire.DescribeQuorumRequest())
@@ -110,7 +110,7 @@ func TestOtherDisk(t *testing.T) {
 	n := c.start(0)
 	c.start(1)
 	says(t, n, "its directory id is "+c.key(1).Directory.String()+", and that of the voter "+was.Directory.String()+": the disk is another")
-	require.Empty(t, n.book.met)
+	require.Empty(t, n.addresses.met)
 }
 
 // Two nodes were each formatted as the only voter of the same cluster.
@@ -139,9 +139,9 @@ func TestStranger(t *testing.T) {
 	defer conn.Close()
 	defer other.Close()
 	for range 3 {
-		n.refusesStranger(conn, &wire.Request{Header: wire.Header{ClientID: "raft-client-2"}, ClusterID: "tset"})
+		n.logForeignNode(conn, &wire.Request{Header: wire.Header{ClientID: "raft-client-2"}, ClusterID: "tset"})
 	}
-	require.Equal(t, 1, strings.Count(said.String(), "refuses a node of another cluster"))
+	require.Equal(t, 1, strings.Count(said.String(), "refused a node of another cluster"))
 	require.Contains(t, said.String(), `client="node 2" itsCluster=tset cluster=test`)
 	require.Equal(t, "tset", n.clusterOf(2))
 	require.Empty(t, n.clusterOf(3))

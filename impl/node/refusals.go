@@ -25,7 +25,7 @@ const (
 	RefusedPrincipal
 	// RefusedSlowSender: a request did not arrive as a whole in time.
 	RefusedSlowSender
-	// RefusedSlowReader: a response was not taken in time.
+	// RefusedSlowReader: the response was not read in time in time.
 	RefusedSlowReader
 	// RefusedMemory: too much that others were to read had not been taken.
 	RefusedMemory
@@ -38,7 +38,7 @@ var refusalNames = [refusals]string{
 
 func (r Refusal) String() string { return refusalNames[r] }
 
-// Network is what a node has to do with others, for metrics.
+// Network holds a node's connection and replication figures, for metrics.
 type Network struct {
 	// Connections that were accepted and are open, and those of voters among them.
 	Connections, VoterConnections int
@@ -51,16 +51,16 @@ type Network struct {
 	// Stalls is why it does not catch up with its leader.
 	Stalls  Stalls
 	Applied Applied
-	// Observers are those that fetch from this leader; -1: it does not lead, or does not say so
-	// soon.
+	// Observers is the number that fetch from this leader; -1 if it is not the leader, or its loop is
+	// busy.
 	Observers int
-	// Refused counts what was refused since the start, by Refusal.
+	// Refused counts the refusals since the start, by Refusal.
 	Refused [refusals]uint64
 }
 
 // Network is how things are now.
 func (n *Node) Network() (s Network) {
-	s.Connections, s.VoterConnections = n.server.places.count()
+	s.Connections, s.VoterConnections = n.server.limiter.count()
 	s.Requests, s.Unsent = int(n.server.requests.Load()), n.server.unsent.Load()
 	if s.Observers = -1; n.State().Role != core.Leader {
 		s.Trouble = n.leaderTrouble()
@@ -90,8 +90,8 @@ func (n *Node) observers() int {
 	}
 }
 
-// complainEvery bounds how often a reason is logged: others must not fill the disk.
-const complainEvery = time.Second
+// logEvery bounds how often a reason is logged: others must not fill the disk.
+const logEvery = time.Second
 
 // refuse counts a refusal and logs it, if the reason was not logged just before.
 func (s *server) refuse(r Refusal, conn net.Conn, why string, args ...any) {
@@ -101,7 +101,7 @@ func (s *server) refuse(r Refusal, conn net.Conn, why string, args ...any) {
 func (s *server) refuseFrom(r Refusal, from net.Addr, why string, args ...any) {
 	s.refused[r].Add(1)
 	now, last := time.Now().UnixNano(), s.said[r].Load()
-	if now-last < int64(complainEvery) || !s.said[r].CompareAndSwap(last, now) {
+	if now-last < int64(logEvery) || !s.said[r].CompareAndSwap(last, now) {
 		return
 	}
 	args = append([]any{"node", int(s.n.cfg.ID), "from", from.String(), "reason", r.String(), "total", s.refused[r].Load()}, args...)

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// limits are what others may use of a node. Tests have tighter ones.
+// limits bound the resources that peers may use. Tests have tighter ones.
 type limits struct {
 	// handshake bounds a handshake of TLS.
 	handshake time.Duration
@@ -62,7 +62,7 @@ const (
 type server struct {
 	n        *Node
 	limits   limits
-	places   *places
+	limiter  *connLimiter
 	allowed  map[string]bool // principals that may all; nil: all may
 	large    chan struct{}   // has room for one request that is larger than others may be
 	accepted atomic.Uint64
@@ -78,7 +78,7 @@ func (s *server) init(n *Node) {
 		s.limits = defaultLimits
 	}
 	s.large = make(chan struct{}, 1)
-	s.places = newPlaces(n.cfg.ID, n.cfg.Voters, n.cfg.MaxConnections)
+	s.limiter = newConnLimiter(n.cfg.ID, n.cfg.Voters, n.cfg.MaxConnections)
 	if n.cfg.SuperUsers != nil {
 		s.allowed = map[string]bool{}
 		for _, user := range n.cfg.SuperUsers {
@@ -100,7 +100,7 @@ type inConn struct {
 
 	caller Caller
 	ctx    context.Context // of the requests that are answered beside the core
-	place  place           // guarded by places.mu, as is voter
+	slot   slot            // guarded by the limiter, as is voter
 	voter  core.ReplicaID
 	proven bool  // that it is of a replica; owned by read
 	large  int32 // the size of the one large request, if it has that; owned by read
@@ -170,8 +170,8 @@ func (s *server) serveReplica(conn net.Conn) {
 		s: s, id: core.ConnID(s.accepted.Add(1)), raw: conn, conn: conn,
 		out: make(chan *frame, 1), free: make(chan struct{}, 1), done: make(chan struct{}),
 	}
-	c.evict(s.places.take(c))
-	defer s.places.leave(c)
+	c.evict(s.limiter.take(c))
+	defer s.limiter.leave(c)
 	if !c.handshake() {
 		return
 	}
@@ -200,7 +200,7 @@ func (c *inConn) evict(other *inConn) {
 	}
 }
 
-// handshake finds out who is at the other end. Without TLS it does not.
+// handshake performs the TLS handshake, if any, and identifies the caller.
 func (c *inConn) handshake() bool {
 	t := c.s.n.cfg.TLS
 	if t == nil {
@@ -216,9 +216,9 @@ func (c *inConn) handshake() bool {
 	defer cancel()
 	conn := tls.Server(c.raw, cfg)
 	if err := conn.HandshakeContext(ctx); err != nil {
-		why := "the handshake of TLS failed"
+		why := "the TLS handshake failed"
 		if plain := new(tls.RecordHeaderError); errors.As(err, plain) {
-			why = "it speaks plain text, or something else, and the listener TLS"
+			why = "the listener requires TLS, and the client does not use it"
 		}
 		c.s.refuse(RefusedHandshake, c.raw, why, "error", err)
 		return false
@@ -231,7 +231,7 @@ func (c *inConn) handshake() bool {
 // await waits for the next request to begin, and sets the time by which it must end.
 func (c *inConn) await(r *bufio.Reader, trial time.Time) error {
 	deadline := time.Now().Add(c.s.limits.idle)
-	onTrial := c.s.places.onTrial(c)
+	onTrial := c.s.limiter.onTrial(c)
 	if onTrial {
 		deadline = trial
 	}
@@ -246,7 +246,7 @@ func (c *inConn) await(r *bufio.Reader, trial time.Time) error {
 	return nil
 }
 
-// request reads the next request, and says why if it is refused with its connection.
+// request reads the next request, and logs the reason if it is refused.
 func (c *inConn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept []byte, err error) {
 	limit, err := c.limit(r)
 	if err != nil {
@@ -257,7 +257,7 @@ func (c *inConn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept [
 	case errors.Is(err, wire.ErrMalformed):
 		c.s.refuse(RefusedFrame, c.raw, "the request is too large, or not in Kafka's protocol", "error", err)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		c.s.refuse(RefusedSlowSender, c.raw, "a request has not arrived as a whole", "after", c.s.limits.frame)
+		c.s.refuse(RefusedSlowSender, c.raw, "the request did not arrive completely in time", "after", c.s.limits.frame)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -315,8 +315,8 @@ func (c *inConn) answered() {
 	}
 }
 
-// read hands requests over until the connection fails or is of no more use. known
-// says whether the core has heard of it.
+// read dispatches requests until the connection fails or must be closed. known reports whether the core
+// has seen the connection.
 func (c *inConn) read() (known bool) {
 	r := bufio.NewReaderSize(c.conn, 4<<10)
 	var buf []byte
@@ -340,14 +340,14 @@ func (c *inConn) read() (known bool) {
 		}
 		allowed := limit == nil && c.authorise(req)
 		if allowed && req.ClusterID != "" {
-			c.s.n.refusesStranger(c.raw, req)
+			c.s.n.logForeignNode(c.raw, req)
 		}
 		if !allowed || req.Message.Kind == 0 || req.Invalid {
 			f := frames.Get().(*frame)
 			if limit != nil {
 				f.b = c.s.n.codec.AppendLimitRefusal(f.b[:0], req.Header, limit)
 			} else {
-				f.b = c.s.n.answerAside(c.ctx, f.b[:0], req)
+				f.b = c.s.n.answerOutsideCore(c.ctx, f.b[:0], req)
 			}
 			if len(f.b) == 0 {
 				return known
@@ -359,7 +359,7 @@ func (c *inConn) read() (known bool) {
 		}
 		if !c.proven {
 			c.proven = true
-			c.evict(c.s.places.proven(c, req.Message.From.ID))
+			c.evict(c.s.limiter.proven(c, req.Message.From.ID))
 		}
 		known = true
 		in := input{accepted: c, header: req.Header, link: c.name(req)}
@@ -371,15 +371,15 @@ func (c *inConn) read() (known bool) {
 	}
 }
 
-// named is what the last request made of the name; owned by read.
+// named caches the connection's name for the last request; owned by read.
 type named struct {
 	client string
 	from   core.ReplicaID
 	link   driver.Link
 }
 
-// name is what a trace calls the connection. A sender that does not tell who it is,
-// or another id than its request, is external.
+// name returns the connection's name in traces. It is external if the client id has no replica id, or
+// another one than the request.
 func (c *inConn) name(req *wire.Request) driver.Link {
 	if n := &c.named; n.client != req.ClientID || n.from != req.Message.From.ID || n.link == (driver.Link{}) {
 		*n = named{req.ClientID, req.Message.From.ID, c.link(req)}
@@ -394,7 +394,7 @@ func (c *inConn) link(req *wire.Request) driver.Link {
 	return driver.Link{External: true, Conn: event.Conn{From: -1, To: int32(c.s.n.cfg.ID), Inc: c.s.n.incarnation, N: int64(c.id)}}
 }
 
-// begin notes that the core has a request.
+// begin records that the core has a request.
 func (c *inConn) begin() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -419,8 +419,8 @@ func (c *inConn) respond(f *frame) {
 	c.hand(f)
 }
 
-// hand hands a response over to be written, whoever made it, unless too much waits for
-// others already. The caller holds mu.
+// hand queues a response for writing, unless too many bytes of responses are unread. The caller holds
+// mu.
 func (c *inConn) hand(f *frame) {
 	if n := c.now.write(f.b); n == len(f.b) {
 		f.free()
@@ -430,7 +430,7 @@ func (c *inConn) hand(f *frame) {
 		f.b = append(f.b[:0], f.b[n:]...)
 	}
 	c.unsent = int64(len(f.b))
-	if all := c.s.unsent.Add(c.unsent); all > c.s.limits.unsent && !c.s.places.isVoter(c) {
+	if all := c.s.unsent.Add(c.unsent); all > c.s.limits.unsent && !c.s.limiter.isVoter(c) {
 		c.s.refuse(RefusedMemory, c.raw, "too many bytes of responses are unread", "bytes", all, "limit", c.s.limits.unsent)
 		c.raw.Close()
 		return
@@ -442,7 +442,7 @@ func (c *inConn) hand(f *frame) {
 	}
 }
 
-// settle notes that the response was taken, or that the connection is closed and takes
+// settle records that the response was taken, or that the connection is closed and takes
 // none any more.
 func (c *inConn) settle(closed bool) {
 	c.mu.Lock()
@@ -465,7 +465,7 @@ func (c *inConn) write(stop <-chan struct{}) {
 			f.free()
 			if err != nil {
 				if errors.Is(err, os.ErrDeadlineExceeded) {
-					c.s.refuse(RefusedSlowReader, c.raw, "a response was not taken", "after", c.s.limits.write)
+					c.s.refuse(RefusedSlowReader, c.raw, "the response was not read in time", "after", c.s.limits.write)
 				}
 				c.raw.Close()
 				return

@@ -9,29 +9,28 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Service answers requests of Kafka's protocol that a replica knows nothing of.
+// Service answers the requests of Kafka's protocol that are not part of KRaft.
 type Service interface {
 	// APIs are those that it answers, with their versions. ApiVersions lists them.
 	APIs() map[wire.API]wire.Versions
-	// Handle answers a request, which has been read as its version says; that of the
-	// response is set later. It is called by the goroutine that reads the connection,
-	// and so any number of times at once, but once at a time for a connection. The
-	// context ends when the node stops, and has the [Caller].
+	// Handle answers a decoded request; the node sets the version of the response. It is called
+	// concurrently for different connections, and sequentially for one. The context carries the
+	// [Caller], and ends when the node stops.
 	Handle(ctx context.Context, q kmsg.Request) kmsg.Response
 }
 
-// Featured is a [Service] that tells ApiVersions of features.
+// Featured is a [Service] whose features are listed in ApiVersions responses.
 type Featured interface {
 	// Supported are the features that it knows, with the levels that it supports.
 	Supported() []wire.Feature
-	// Finalized are the levels in use, by what is committed below an offset; -1: none is
-	// known yet.
+	// Finalized returns the levels in use as of a committed offset, which is -1 if they are not known
+	// yet.
 	Finalized() (levels []wire.Feature, offset int64)
 }
 
-// answerAside answers a request that is not for the core. Without an answer the
-// connection is to be closed.
-func (n *Node) answerAside(ctx context.Context, dst []byte, req *wire.Request) []byte {
+// answerOutsideCore answers a request that is not for the core. If it appends nothing, the connection
+// must be closed.
+func (n *Node) answerOutsideCore(ctx context.Context, dst []byte, req *wire.Request) []byte {
 	switch {
 	case req.Refused != core.None:
 		return n.codec.AppendRefusal(dst, req, req.Refused)
@@ -64,14 +63,14 @@ func (n *Node) answerAside(ctx context.Context, dst []byte, req *wire.Request) [
 	return n.codec.AppendApiVersions(dst, req.Header, core.None)
 }
 
-// stateNow is the state of the replica: no earlier epoch or leader than any response has
-// told of, which State may have. false: the node stops.
+// stateNow returns the replica's state. Unlike State, it is never older than a response that was sent.
+// ok is false if the node is stopping.
 func (n *Node) stateNow() (s core.State, ok bool) {
 	ok = n.ask(func(l *loop) { s = l.replica.State() })
 	return s, ok
 }
 
-// describe is what the replica, as a leader, knows of the quorum.
+// describe returns the leader's view of the quorum.
 func (n *Node) describe() (q *wire.Quorum) {
 	if !n.ask(func(l *loop) { q = l.describe() }) {
 		s := n.State()
@@ -86,8 +85,8 @@ func (l *loop) describe() *wire.Quorum {
 	voters, observers, ok := l.replica.Describe(l.n.now())
 	q.Message = l.n.Trouble()
 	if !ok {
-		// Kafka's tools look no further than the error. Others, and nodes that have no leader
-		// themselves, may want to know who this is, and whom it takes for voters.
+		// Kafka's tools read only the error. Other tools, and nodes without a leader, need this node's
+		// identity and voters.
 		q.Error, q.HighWatermark = core.NotLeaderOrFollower, core.UnknownOffset
 		self := wire.QuorumReplica{Key: core.ReplicaKey{ID: l.n.cfg.ID, Directory: l.n.cfg.Directory}, LogEnd: s.LogEnd, LastFetch: -1, LastCaughtUp: -1}
 		votes := false
@@ -114,7 +113,7 @@ func (n *Node) replicas(all []core.Progress) (out []wire.QuorumReplica) {
 	return out
 }
 
-// wall is a time of the core in milliseconds since 1970, -1 if it is none.
+// wall converts a time of the core to milliseconds since 1970, and Never to -1.
 func (n *Node) wall(t core.Ticks) int64 {
 	if t == core.Never {
 		return -1

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// takeSnapshot begins a snapshot of what is applied, if one is due and may be taken.
-// next is when to look again.
+// takeSnapshot starts a snapshot of the applied state, if one is due and allowed. next is when to check
+// again.
 func (a *applier) takeSnapshot() (next time.Duration, err error) {
 	policy, passed := a.n.cfg.snapshotPolicy(a.snapshotBytes.Load()), time.Since(a.since).Milliseconds()
 	if a.writing.Load() || a.postponed.Load() {
@@ -24,7 +24,7 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 		}
 		return time.Hour, nil
 	}
-	// What is applied ends with a batch, as a snapshot must.
+	// The applied offset is the end of a batch, as that of a snapshot must be.
 	id := core.SnapshotID{End: core.Offset(a.applied.Load()), Epoch: core.Epoch(a.epoch)}
 	var refused error
 	var voters *core.VoterSet
@@ -41,7 +41,7 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 		return 0, fmt.Errorf("snapshot %s: %w", stored(id), refused)
 	}
 	var write func(SnapshotWriter) error
-	err = contain(func() (err error) { write, err = a.machine.Snapshot(); return err })
+	err = recovering(func() (err error) { write, err = a.machine.Snapshot(); return err })
 	if errors.Is(err, ErrNoSnapshot) {
 		return time.Hour, nil // still due: what is applied next wakes the applier
 	}
@@ -79,7 +79,7 @@ func (a *applier) freezeSnapshot(id snapshot.ID, timestamp int64, voters *core.V
 	if err != nil {
 		return 0, err
 	}
-	err = contain(func() error { return write(stoppable{w, a.n}) })
+	err = recovering(func() error { return write(stoppable{w, a.n}) })
 	if err == nil && a.n.ctx.Err() != nil {
 		err = ErrStopped
 	}

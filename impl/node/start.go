@@ -35,7 +35,7 @@ func Start(cfg Config) (*Node, error) {
 	n.dialer = dial.Dialer{TLS: cfg.TLS, Codec: n.codec}
 	n.server.init(n)
 	n.minBackoff, n.maxBackoff = n.cfg.reconnectBackoff()
-	n.codec.Told = n.book.answered
+	n.codec.Told = n.addresses.answered
 	n.codec.Known = n.whereIs
 	if cfg.Machine == nil {
 		n.values = new(Values)
@@ -47,7 +47,7 @@ func Start(cfg Config) (*Node, error) {
 		l.release()
 		return nil, withRemedy(err)
 	}
-	l.judgeLog()
+	l.warnAboutLog()
 	l.useVoters()
 	if _, votes := l.voterSet.Find(cfg.ID); votes {
 		if even := leaderless.Even(len(l.voterSet.Voters)); even != "" {
@@ -55,12 +55,12 @@ func Start(cfg Config) (*Node, error) {
 		}
 	}
 	l.publish()
-	n.wg.Go(n.attend)
+	n.wg.Go(n.worker)
 	n.wg.Go(n.applier.run)
 	n.wg.Go(n.cleaner)
 	n.wg.Go(func() { n.checkpointer.run(n) })
 	n.wg.Go(n.joiner)
-	n.wg.Go(n.look)
+	n.wg.Go(n.probeLoop)
 	for i, addr := range n.cfg.Bootstrap {
 		n.wg.Go(func() { n.bootstrap(addr, i) })
 	}
@@ -75,7 +75,7 @@ func Start(cfg Config) (*Node, error) {
 // open opens files and listeners and makes the core, with the effects of its start.
 func (l *loop) open() (err error) {
 	n := l.n
-	if err := n.judgeDisk(); err != nil {
+	if err := n.validateDisk(); err != nil {
 		return err
 	}
 	fsys, unlock, err := openDir(n.cfg.FS, n.cfg.Dir)
@@ -138,7 +138,7 @@ func (l *loop) open() (err error) {
 		case !errors.As(err, &unreachable):
 			return err
 		case len(n.cfg.Voters) == 0: // the set keeps the address that it has
-			slog.Warn("others do not learn where this node is: advertised.listeners can say it", "node", int(n.cfg.ID), "error", err)
+			slog.Warn("this node cannot announce its address: set advertised.listeners", "node", int(n.cfg.ID), "error", err)
 		}
 	}
 	return l.guarded(func() error {
@@ -156,7 +156,7 @@ func (l *loop) openTrace() (err error) {
 	}
 	n.tracing.begin(n.cfg.Trace)
 	if have := l.trace.LastIncarnation(); have >= n.incarnation {
-		return fmt.Errorf("%s: is of incarnation %d, and this is incarnation %d", n.cfg.Trace, have, n.incarnation)
+		return fmt.Errorf("%s: the trace is at incarnation %d, but this process is incarnation %d: move the trace away", n.cfg.Trace, have, n.incarnation)
 	}
 	if n.cfg.FS == nil { // else a crash is not of this process
 		if l.pending, err = pending.Open(n.cfg.Dir, n.self(), n.incarnation); err != nil {
@@ -175,7 +175,7 @@ func (l *loop) without(err error) error {
 	if err == nil || !n.cfg.TraceOptional {
 		return err
 	}
-	slog.Error("records no trace: it cannot be continued", "node", n.cfg.ID, "file", n.cfg.Trace, "error", err)
+	slog.Error("running without a trace: the file cannot be continued", "node", n.cfg.ID, "file", n.cfg.Trace, "error", err)
 	if l.trace != nil {
 		l.endTrace()
 	}
@@ -183,7 +183,7 @@ func (l *loop) without(err error) error {
 	return nil
 }
 
-// release gives back what open took. The loop and all other goroutines have ended.
+// release frees the resources that open acquired. The loop and all other goroutines have ended.
 func (l *loop) release() {
 	n := l.n
 	n.cancel()

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/impl/log"
 )
 
-// flusher makes the log of a leader durable beside the loop. What is asked for while a flush is under
-// way is done by the next one.
+// flusher flushes a leader's log outside the loop. Requests that arrive during a flush are served by the
+// next one.
 type flusher struct {
 	mu   sync.Mutex
 	id   core.FlushID // 0: none is asked for; guarded by mu
@@ -25,14 +25,15 @@ func (f *flusher) ask(id core.FlushID, end core.Offset) {
 	f.id, f.end = id, end
 }
 
-// waits says whether somebody has to call run.
+// waits reports whether a flush is requested and no goroutine is flushing.
 func (f *flusher) waits() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.id != 0 && !f.busy
 }
 
-// next takes what is asked for. Who has begun goes on until there is nothing, and nobody else begins.
+// next takes the requested flush. The goroutine that has begun flushing continues until none is left,
+// and no other begins meanwhile.
 func (f *flusher) next(begun bool) (flushed core.Input, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -68,7 +69,7 @@ func (n *Node) flushLog() error {
 	return nil
 }
 
-// storage is what may be used of the driver beside the loop.
+// storage is the part of the driver that may be used outside the loop.
 type storage interface {
 	Log() *log.Log
 	Records(upTo int64) (driver.Records, error)

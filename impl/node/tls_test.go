@@ -98,18 +98,18 @@ func TestMutualTLS(t *testing.T) {
 	c.append("a")
 	n := c.nodes[c.leader()]
 
-	stranger, err := dialTLS(t, n, a.tls("stranger", "127.0.0.1", ClientAuthNone))
+	foreignNode, err := dialTLS(t, n, a.tls("stranger", "127.0.0.1", ClientAuthNone))
 	require.NoError(t, err)
-	require.NotEmpty(t, ask[*kmsg.ApiVersionsResponse](stranger, apiVersions()).ApiKeys)
+	require.NotEmpty(t, ask[*kmsg.ApiVersionsResponse](foreignNode, apiVersions()).ApiKeys)
 	vote := voteRequest()
 	vote.Topics = nil // the principal is looked at first
-	require.EqualValues(t, 31, ask[*kmsg.VoteResponse](stranger, vote).ErrorCode)
-	require.EqualValues(t, 31, ask[*kmsg.BeginQuorumEpochResponse](stranger, beginRequest()).ErrorCode)
-	require.EqualValues(t, 31, ask[*kmsg.EndQuorumEpochResponse](stranger, endRequest()).ErrorCode)
-	require.EqualValues(t, 31, ask[*kmsg.FetchResponse](stranger, fetchRequest(1)).ErrorCode)
-	require.EqualValues(t, 31, ask[*kmsg.FetchSnapshotResponse](stranger, snapshotRequest(1, 1, 1)).ErrorCode)
-	require.EqualValues(t, 31, ask[*kmsg.DescribeQuorumResponse](stranger, kmsg.NewPtrDescribeQuorumRequest()).ErrorCode)
-	require.EqualValues(t, 31, ask[*kmsg.DescribeClusterResponse](stranger, kmsg.NewPtrDescribeClusterRequest()).ErrorCode)
+	require.EqualValues(t, 31, ask[*kmsg.VoteResponse](foreignNode, vote).ErrorCode)
+	require.EqualValues(t, 31, ask[*kmsg.BeginQuorumEpochResponse](foreignNode, beginRequest()).ErrorCode)
+	require.EqualValues(t, 31, ask[*kmsg.EndQuorumEpochResponse](foreignNode, endRequest()).ErrorCode)
+	require.EqualValues(t, 31, ask[*kmsg.FetchResponse](foreignNode, fetchRequest(1)).ErrorCode)
+	require.EqualValues(t, 31, ask[*kmsg.FetchSnapshotResponse](foreignNode, snapshotRequest(1, 1, 1)).ErrorCode)
+	require.EqualValues(t, 31, ask[*kmsg.DescribeQuorumResponse](foreignNode, kmsg.NewPtrDescribeQuorumRequest()).ErrorCode)
+	require.EqualValues(t, 31, ask[*kmsg.DescribeClusterResponse](foreignNode, kmsg.NewPtrDescribeClusterRequest()).ErrorCode)
 	require.Contains(t, captured.String(), principal("stranger"))
 	require.EqualValues(t, 7, n.Network().Refused[RefusedPrincipal])
 
@@ -175,7 +175,7 @@ func TestPlainTextAndTLS(t *testing.T) {
 	require.Error(t, err)
 	var timeout net.Error
 	require.False(t, errors.As(err, &timeout) && timeout.Timeout(), "it is closed: %v", err)
-	require.Eventually(t, func() bool { return strings.Contains(captured.String(), "it speaks plain text") }, time.Minute, time.Millisecond)
+	require.Eventually(t, func() bool { return strings.Contains(captured.String(), "the listener requires TLS") }, time.Minute, time.Millisecond)
 
 	plain := newCluster(t, 1, false, nil).nodes[0]
 	none, err := NewTLS(TLSConfig{Authorities: a.PEM})

@@ -15,11 +15,11 @@ import (
 
 // Errors of StartTrace and StopTrace.
 var (
-	ErrTracing    = errors.New("the node records already")
-	ErrNotTracing = errors.New("the node does not record")
+	ErrTracing    = errors.New("the node is already recording")
+	ErrNotTracing = errors.New("the node is not recording")
 )
 
-// tracing is what can be seen of the recording from outside.
+// tracing is the observable state of the recording.
 type tracing struct {
 	path   atomic.Pointer[string] // nil: nothing is recorded
 	events atomic.Int64
@@ -39,15 +39,13 @@ func (n *Node) Tracing() (path string, events int64) {
 	return path, n.tracing.events.Load()
 }
 
-// StartTrace begins to record, to a file that it makes. The first event has all of the
-// replica as it is then. It waits until an event can tell that: not while a truncation is
-// being flushed, nor while a snapshot that was received is verified. If the file cannot be
-// written later, recording ends and the node goes on, unlike with Config.Trace; a file
-// that ends so has no last event that says so. Errors: ErrTracing, ErrStopped, of the
-// file, of the context.
+// StartTrace starts recording to a new file. The first event holds the replica's whole state, so
+// StartTrace waits while a truncation is being flushed or a received snapshot is being verified. If a
+// later write fails, the recording ends without a final event and the node keeps running, unlike with
+// Config.Trace. Errors: ErrTracing, ErrStopped, and those of the file and the context.
 func (n *Node) StartTrace(ctx context.Context, path string) (err error) {
 	if n.cfg.FS != nil {
-		return errors.New("a trace of a node whose files are none of the operating system's")
+		return errors.New("cannot start a trace on a node with Config.FS set")
 	}
 	w, err := event.Create(path, n.self())
 	if err != nil {
@@ -98,12 +96,12 @@ func (l *loop) attach(w *event.Writer, known driver.Records) (done bool, err err
 		return false, err
 	}
 	l.optional = true
-	slog.Info("records a trace", "node", l.n.cfg.ID, "file", w.Name(), "logEnd", int64(l.replica.State().LogEnd))
+	slog.Info("recording a trace", "node", l.n.cfg.ID, "file", w.Name(), "logEnd", int64(l.replica.State().LogEnd))
 	return true, nil
 }
 
-// StopTrace ends the recording with an event that says so, and closes the file. Errors:
-// ErrNotTracing, ErrStopped, of the file.
+// StopTrace ends the recording with a final event, and closes the file. Errors: ErrNotTracing,
+// ErrStopped, and those of the file.
 func (n *Node) StopTrace() (err error) {
 	if !n.ask(func(l *loop) { err = l.detach() }) {
 		return ErrStopped
@@ -121,7 +119,7 @@ func (l *loop) detach() error {
 	if l.trace != nil {
 		err = errors.Join(err, l.endTrace())
 	}
-	slog.Info("records no trace any more", "node", l.n.cfg.ID, "file", name, "events", l.n.tracing.events.Load())
+	slog.Info("stopped recording a trace", "node", l.n.cfg.ID, "file", name, "events", l.n.tracing.events.Load())
 	return err
 }
 

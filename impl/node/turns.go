@@ -6,9 +6,9 @@ import (
 	"github.com/quorate/quorate/impl/core"
 )
 
-// The loop rests in a channel between steps. Who has something for it takes it out, does the step and
-// puts it back, so that no other goroutine has to wake up for that. Clients leave it to attend, as a
-// step may write to a disk that hangs, and they wait no longer than their contexts.
+// Between steps the loop rests in a channel. A goroutine with an input takes it out, runs the step and
+// puts it back, which saves waking another goroutine. Clients leave their steps to a worker, because a
+// step can block on a disk and they must not wait beyond their contexts.
 
 // give hands an input to the loop. False: the node stops.
 func (n *Node) give(in input) bool {
@@ -24,7 +24,8 @@ func (n *Node) give(in input) bool {
 	}
 }
 
-// turn does what waits if the loop rests, and an input unless that has to wait behind others.
+// turn runs the queued steps if the loop is resting, starting with in unless other inputs are queued
+// before it.
 func (n *Node) turn(in *input) (done bool) {
 	select {
 	case l := <-n.loop:
@@ -41,7 +42,7 @@ func (n *Node) turn(in *input) (done bool) {
 	return done
 }
 
-// rest puts the loop back. What came meanwhile is for attend.
+// rest puts the loop back, and wakes a worker if inputs have arrived meanwhile.
 func (n *Node) rest(l *loop) {
 	n.loop <- l
 	if len(n.inputs) > 0 || len(n.appends) > 0 && !n.busy.Load() {
@@ -56,9 +57,9 @@ func (n *Node) wakeLoop() {
 	}
 }
 
-// attend does what nobody else does, until the node stops. Two goroutines attend, as one may be
-// flushing.
-func (n *Node) attend() {
+// worker runs timers, client operations and flushes until the node stops. There are two workers, because
+// one may be flushing.
+func (n *Node) worker() {
 	for n.ctx.Err() == nil {
 		step := func(*loop) error { return nil }
 		select {
@@ -86,12 +87,12 @@ func (n *Node) attend() {
 	}
 }
 
-// atOnce bounds the steps that are done in one go, so that others have their turn.
-const atOnce = 16
+// maxStepsPerTurn bounds the steps that are done in one go, so that others have their turn.
+const maxStepsPerTurn = 16
 
-// work does what waits.
+// work runs the queued steps.
 func (l *loop) work() {
-	for range atOnce {
+	for range maxStepsPerTurn {
 		appends := l.n.appends
 		if l.n.busy.Load() {
 			appends = nil

@@ -15,9 +15,8 @@ type Value struct {
 	Value  []byte
 }
 
-// Values is the state machine of a node that is given none: it keeps every committed
-// value in memory, and so grows without bound. It is there for tests, and for runs whose
-// whole history is to be judged.
+// Values is the state machine of a node that is given none: it keeps every committed value in memory,
+// and so grows without bound. It is there for tests, and for runs whose whole history is checked.
 type Values struct {
 	mu  sync.Mutex
 	all []Value // guarded by mu; what is in it never changes
@@ -64,7 +63,7 @@ func (v *Values) Load(r SnapshotReader) error {
 	var all []Value
 	err := r.Records(func(b []byte) error {
 		if len(b) < 8 {
-			return fmt.Errorf("record of %d bytes is no value with its offset", len(b))
+			return fmt.Errorf("record of %d bytes is too short for an offset and a value", len(b))
 		}
 		all = append(all, Value{Offset: int64(binary.BigEndian.Uint64(b)), Value: slices.Clone(b[8:])})
 		return nil

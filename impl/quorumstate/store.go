@@ -16,7 +16,7 @@ const FileName = "quorum-state"
 // None is the leader or the vote where there is none.
 const None = -1
 
-// Election is what a replica may not forget.
+// Election is the state that a replica must not forget.
 type Election struct {
 	// Epoch is the epoch that the replica is in.
 	Epoch int32
@@ -28,7 +28,7 @@ type Election struct {
 	VotedDirectory [16]byte
 }
 
-// check refuses what no replica writes (ElectionState.fromQuorumStateData).
+// check rejects values that no replica writes (ElectionState.fromQuorumStateData).
 func (e Election) check() error {
 	switch {
 	case e.Epoch < 0:
@@ -45,7 +45,7 @@ func (e Election) check() error {
 	return nil
 }
 
-// Config says how the file is written.
+// Config determines how the file is written.
 type Config struct {
 	// Version is the data_version: 1 (kraft.version 1) or 0.
 	Version int16
@@ -73,14 +73,12 @@ func New(fsys fs.FS, name string, cfg Config) *Store {
 	return s
 }
 
-// Load returns what is in the file; found is false if there is none, and the
-// election is then of epoch 0 without leader and vote. Either data_version is
-// read. An error names the file; a damaged file is never taken for a missing
-// one, since that would allow a second vote in an epoch.
+// Load returns the election in the file; found is false if there is none, and the election is then of
+// epoch 0 without leader and vote. Either data_version is read. An error names the file; a damaged file
+// is never treated as a missing one, since that would allow a second vote in an epoch.
 //
-// What it returns is durable: the process that saved it may have died between
-// the rename and the flush of the directory, and a state that was acted on must
-// not go away with a loss of power.
+// The returned state is durable: the process that saved it may have died between the rename and the
+// flush of the directory, and a state that was acted on must not go away with a loss of power.
 func (s *Store) Load() (e Election, found bool, err error) {
 	e = Election{Leader: None, Voted: None}
 	if s.err != nil {

@@ -2,8 +2,8 @@ package sim
 
 import "github.com/quorate/quorate/impl/driver"
 
-// attach begins to record the node: now, as soon as an event can tell of it, or with its
-// next start if it is down.
+// attach begins to record the node: now, as soon as an event can describe it, or with its next start if
+// it is down.
 func (n *node) attach() error {
 	switch {
 	case !n.up:

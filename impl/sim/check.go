@@ -15,7 +15,7 @@ type boundary struct {
 	epoch  int32
 }
 
-// history is what the events of one node say of it.
+// history is a node's state according to its events.
 type history struct {
 	id     int32
 	voter  bool
@@ -23,7 +23,7 @@ type history struct {
 	log    []boundary // as recorded; what is flushed and what is not
 	// durable is the end below which all is flushed.
 	durable int64
-	// cut is what a truncation removed that is not known to be durable.
+	// cut holds the records removed by a truncation that is not known to be durable.
 	cut                  []boundary
 	epoch, leader, voted int32 // what the quorum-state file holds
 	seen                 bool
@@ -81,17 +81,17 @@ func (h *history) has(b boundary) bool {
 	return ok && have.digest == b.digest
 }
 
-// durably says whether a prefix of the log is flushed.
+// durably reports whether a prefix of the log is flushed.
 func (h *history) durably(b boundary) bool { return b.end <= h.durable && h.has(b) }
 
-// checker follows the events of a cluster and says which broke it. It knows
-// properties and no rules: what a leader is, not how one is made.
+// checker follows the events of a cluster and reports the first that violates a property. It knows
+// properties, not protocol rules.
 type checker struct {
 	nodes   []*history
 	voters  int
 	leaders map[int32]int32 // of an epoch
-	// committed are the boundaries below the highest high watermark ever exposed,
-	// with the epoch of who exposed it first.
+	// committed are the boundaries below the highest high watermark ever exposed, with the epoch of the
+	// replica that exposed it first.
 	committed []boundary
 	acked     int64           // end of the highest append acknowledged
 	values    map[int64]int64 // offset → operation acknowledged there, and back
@@ -313,7 +313,7 @@ func (c *checker) observeHighWatermark(h *history, e *event.Event) error {
 	return c.extend(h, e, last.end, b)
 }
 
-// extend notes that more is committed: HighWatermarkOnMajority, and
+// extend records that more is committed: HighWatermarkOnMajority, and
 // LeaderCompleteness of those that lead later epochs already.
 func (c *checker) extend(h *history, e *event.Event, from int64, to boundary) error {
 	first, ok := find(h.log, from)

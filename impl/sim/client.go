@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/log"
 )
 
-// client does one operation after the other. It follows whoever answered last.
+// client does one operation after the other. It starts at the node that answered last.
 type client struct {
 	id     int
 	leader int // the node that it asks first

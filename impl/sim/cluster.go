@@ -79,7 +79,7 @@ func newCluster(cfg Config, sinks Sinks) (*cluster, error) {
 	}, err
 }
 
-// where says how to find the place again.
+// where adds the seed, time and step to an error.
 func (c *cluster) where(err error) error {
 	preVote := "without Pre-Vote"
 	if c.knobs.preVote {
@@ -178,7 +178,7 @@ func (c *cluster) run() error {
 	return c.finish()
 }
 
-// until runs until a time, or until done says so.
+// until runs until a time, or until done returns true.
 func (c *cluster) until(end Time, done func() bool) error {
 	for !done() {
 		if at, ok := c.queue.next(); !ok || at > end {

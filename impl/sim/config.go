@@ -19,14 +19,14 @@ const (
 	Off
 )
 
-// Config of a run. What is zero is drawn from the seed, unless it says otherwise.
+// Config of a run. Zero fields are drawn from the seed, unless their comment differs.
 type Config struct {
 	Seed uint64
 	// Voters is 1 to 9; Observers is up to 9, -1 for none.
 	Voters, Observers int
 	PreVote           Choice
-	// Duration is how long, in virtual time, there are faults and clients. Steps
-	// ends that earlier, after so many steps of cores; 0: no limit.
+	// Duration is how long, in virtual time, there are faults and clients. Steps ends that earlier,
+	// after that many steps of cores; 0: no limit.
 	Duration Time
 	Steps    int64
 	Clients  int
@@ -70,13 +70,13 @@ type Config struct {
 	forgive func(error) error
 }
 
-// Sinks take what a run gives. Each may be nil. An error ends the run.
+// Sinks receive the output of a run. Each may be nil. An error ends the run.
 type Sinks struct {
 	// Event takes the events of all nodes, in order for each; the event may be kept.
 	Event func(e *event.Event) error
-	// Fault takes what goes wrong, as it does; what it is given is used once.
+	// Fault receives each fault as it happens. Its argument is not reused.
 	Fault func(h *Happening)
-	// Clock is told the virtual time before each event.
+	// Clock receives the virtual time before each event.
 	Clock func(now Time)
 	// Invoke and Return take the operations of clients, in order of time. Invoked
 	// with no Return: the run ended with an error before.
@@ -85,7 +85,7 @@ type Sinks struct {
 	Committed func(offset int64, value []byte) error
 }
 
-// OperationKind is what a client does.
+// OperationKind is the type of a client's operation.
 type OperationKind uint8
 
 // Kinds of operations.
@@ -146,8 +146,7 @@ type Stats struct {
 	Pairs     Pairs
 }
 
-// Sometimes is something that a run should meet now and then, or what depends
-// on it is not tested.
+// Sometimes is a rare event that runs must reach now and then, or the code for it is untested.
 type Sometimes int
 
 // Things that should happen sometimes.
@@ -186,7 +185,7 @@ const (
 	ReadRetried
 	// StorageFailed: a write or flush failed and stopped a replica.
 	StorageFailed
-	// BitFlipped: so did what was read.
+	// BitFlipped: a corrupt read stopped a replica.
 	BitFlipped
 	// SnapshotTaken: a state machine wrote a snapshot. This and what follows only
 	// happens with Config.Snapshots.
@@ -251,8 +250,7 @@ var sometimesNames = [numSometimes]string{
 // String returns the name.
 func (s Sometimes) String() string { return sometimesNames[s] }
 
-// May says whether runs of this configuration can meet something, as far as that depends on
-// what they have at all.
+// May reports whether runs of this configuration can reach an event.
 func (c Config) May(s Sometimes) bool {
 	switch {
 	case s >= SnapshotTaken && s < Paused:
@@ -295,13 +293,13 @@ func (s *Stats) Add(o *Stats) {
 	}
 }
 
-// Setup is what a run is made of, after drawing.
+// Setup is the size and mode of a run, after drawing.
 type Setup struct {
 	Voters, Observers int
 	PreVote           bool
 }
 
-// Setup returns what the seed and the rest of the configuration give.
+// Setup returns the Setup that follows from the seed and the configuration.
 func (c Config) Setup() (Setup, error) {
 	k, err := c.draw()
 	return Setup{Voters: k.voters, Observers: k.observers, PreVote: k.preVote}, err
@@ -317,7 +315,7 @@ func (c Config) Directory(id core.ReplicaID) core.DirectoryID {
 	return d
 }
 
-// knobs are what the seed decides once.
+// knobs are the parameters drawn from the seed.
 type knobs struct {
 	voters, observers, clients int
 	preVote                    bool

@@ -92,10 +92,9 @@ func (n *node) chooser() fs.Chooser {
 	return fs.KeepRandom(r.next())
 }
 
-// recovered holds the disk of a process that starts against what the events said
-// is durable: all of that must be there, and nothing that was never written. An
-// action whose event was not recorded, but whose effect survived, gets its event
-// now, or the trace would not explain the disk.
+// recovered compares the disk of a starting process with the durable state in its events: all of that
+// must be there, and nothing that was never written. An action whose effect survived without its event
+// gets the event now, so that the trace explains the disk.
 func (n *node) recovered(d *driver.Driver) error {
 	h := n.c.check.nodes[n.index]
 	old := n.interrupted
@@ -143,7 +142,7 @@ func (n *node) recovered(d *driver.Driver) error {
 	return nil
 }
 
-// explain says why the disk cannot be what the events left; empty if it can.
+// explain returns how the disk contradicts the events, or "".
 func explain(h *history, d *driver.Driver) string {
 	disk := d.Disk()
 	if e := disk.Election; disk.HasElection != h.seen && (h.seen || e.Epoch != 0) ||
@@ -172,7 +171,7 @@ func explain(h *history, d *driver.Driver) string {
 	return fmt.Sprintf("log ends at %d (digest %016x), and was never so", end, digest)
 }
 
-// keep takes over what recovery kept, all of which is durable now.
+// keep adopts the recovered state, all of which is durable now.
 func (h *history) keep(d *driver.Driver) {
 	l := d.Log()
 	var kept []boundary // what is before the start it has, as a snapshot

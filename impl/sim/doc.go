@@ -9,26 +9,25 @@
 //	                                                                  │
 //	                        disk (fs.Double), events ──► checks ──► sinks
 //
-// A replica may crash at any moment, also within Apply: between two Ops or in
-// an operation of the disk. What a crash leaves is then held against what the
-// events said is durable. After each event the cluster as a whole is checked
-// (check.go). At the end, and with [Config].Heals in between, all faults stop, and the
-// cluster must make progress within bounds, and in the end agree (finish.go).
+// A replica may crash at any moment, also within Apply: between two Ops or in an operation of the disk.
+// The disk after a crash is compared with the durable state in the events. After each event the cluster
+// as a whole is checked (check.go). At the end, and with [Config].Heals in between, all faults stop, and
+// the cluster must make progress within bounds, and in the end agree (finish.go).
 //
-// Faults have numbers, and can be left out by kind or one by one (script.go). [Shrink]
-// so makes of a run that fails a smaller one. Each link, node, client and fault draws
-// from numbers of its own, so that what is left out changes little else.
+// Faults are numbered, and can be left out by kind or one by one (script.go), which is how [Shrink]
+// reduces a failing run. Each link, node, client and fault has its own random stream, so that leaving
+// one out changes little else.
 //
-// What replicas do in which condition is counted, so that configurations can be held to bring
-// both about at once (pairs.go).
+// Pairs of an action and a condition are counted, so that tests can demand that each pair occurs
+// (pairs.go).
 //
 // With [Config].Pauses processes also stop and go on (pause.go).
 //
 // With [Config].SlowLinks links have limited bandwidth (bandwidth.go).
 //
-// With [Config].Snapshots every replica has a state machine (machine.go) that takes
-// snapshots, and what is installed is held against what others have applied.
+// With [Config].Snapshots every replica has a state machine (machine.go) that takes snapshots, and
+// installed snapshots are compared with the states of other replicas.
 //
-// There is one goroutine, no real clock, and no iteration over a map that could
-// show. The package knows no specification: whoever takes the events may.
+// There is one goroutine, no real clock, and no iteration over a map that could show. The package does
+// not import the specification; a sink may validate the events against it.
 package sim

@@ -27,7 +27,7 @@ func (c *cluster) strike() error {
 	for _, w := range c.knobs.weights {
 		total += w
 	}
-	// Each has numbers of its own, so that the others stay what they are if it is left out.
+	// Each has its own random stream, so that leaving it out does not change the others.
 	r := rng{state: c.faultRNG.next()}
 	at := r.below(total)
 	for fault, w := range c.knobs.weights {

@@ -52,7 +52,7 @@ func (c *cluster) endFaults() error {
 	return nil
 }
 
-// within demands that something comes about in so many rounds, and notes in how many.
+// within demands that done returns true within the given rounds, and records how many it took.
 func (c *cluster) within(stage, rounds int, property, what string, done func() bool) error {
 	began, round := c.now, c.round()
 	if stage > 0 {
@@ -184,7 +184,7 @@ func (c *cluster) describe() string {
 	return text
 }
 
-// final reads the committed log, and holds it against what was acknowledged.
+// final reads the committed log, and compares it with the acknowledged appends.
 func (c *cluster) final() error {
 	l := c.leader().driver.Log()
 	c.stats.Batches = int64(len(c.check.committed))

@@ -12,9 +12,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// moment is the state of a machine that has applied all below an offset. It is what a
-// snapshot holds, besides the digest of the log, so that the log of who installs it has
-// the digests of the others.
+// moment is the state of a machine that has applied all records below an offset. A snapshot holds it and
+// the log's digest, so that a replica that installs the snapshot has the same digests as the others.
 type moment struct {
 	hash    uint64 // of all records, in order
 	records int64
@@ -27,12 +26,12 @@ type machine struct {
 	now       moment
 	due       bool // a snapshot is to be taken
 	postponed bool // but not while retention is held back for a replica
-	// frozen is a snapshot that was written and of which no event says so yet.
+	// frozen is a snapshot that was written, and has no event yet.
 	frozen snapshot.ID
 }
 
-// machines is what all of them together have shown. They apply the same records, so
-// at an offset they have one state: also one that was loaded from a snapshot.
+// machines holds the states that any machine has reached. All apply the same records, so they must agree
+// at each offset, also after loading a snapshot.
 type machines struct {
 	moments map[int64]moment // only looked up
 	values  []applied        // in order, each once
@@ -44,7 +43,7 @@ type applied struct {
 	value  []byte
 }
 
-// reach notes the state of a node at an offset, or holds it against that of others.
+// reach records the state of a node at an offset, or holds it against that of others.
 func (m *machines) reach(n *node, offset int64, now moment, how string) error {
 	if m.moments == nil {
 		m.moments = map[int64]moment{}
@@ -238,8 +237,7 @@ func (n *node) load(id snapshot.ID) error {
 	return n.c.machines.reach(n, id.End, state, "loaded snapshot "+id.String())
 }
 
-// snapshotDigest is for the driver of this node: the digest of the log that a snapshot
-// tells.
+// snapshotDigest returns the log digest stored in a snapshot, for this node's driver.
 func (n *node) snapshotDigest(id core.SnapshotID) (uint64, error) {
 	digest, _, err := content(n.disk, snapshot.ID{End: int64(id.End), Epoch: int32(id.Epoch)})
 	return digest, err
@@ -275,8 +273,8 @@ func (n *node) verify(it *item) error {
 	return n.input(&in, driver.Link{})
 }
 
-// recoveredSnapshots holds the snapshots on the disk of a process that starts against
-// what the events said. One that was written just before the crash gets its event now.
+// recoveredSnapshots compares the snapshots of a starting process with its events. One that was written
+// just before the crash gets its event now.
 func (n *node) recoveredSnapshots(h *history, d *driver.Driver) error {
 	latest := event.SnapshotID{}
 	if s := d.Disk().Snapshots; len(s) > 0 {

@@ -48,8 +48,7 @@ func (n *node) outgoing(peer core.ReplicaID) *conn {
 	return cn
 }
 
-// close ends a connection for who opened it; the other side hears of it later,
-// or never.
+// close ends a connection at the end that opened it; the other side hears of it later, or never.
 func (c *cluster) close(cn *conn) {
 	if !cn.open {
 		return
@@ -79,8 +78,8 @@ func (c *cluster) dropConns(n *node) {
 	}
 }
 
-// link has the numbers of what goes from one node to another. Each direction has its own,
-// so that what happens to one message changes little for others.
+// link returns the random stream of one direction between two nodes. Each has its own, so that the fate
+// of one message changes little for others.
 func (c *cluster) link(from, to *node) *rng { return &c.links[from.index*len(c.nodes)+to.index] }
 
 // delay of a message.
@@ -159,7 +158,7 @@ func (n *node) SendRequest(peer core.ReplicaID, correlation int32, m *core.Messa
 	return nil
 }
 
-// requestArrives gives a request to who it is for, if that runs.
+// requestArrives delivers a request, if its receiver is running.
 func (c *cluster) requestArrives(it *item) error {
 	f := it.flight
 	cn, n := f.conn, f.conn.to
@@ -244,7 +243,7 @@ func (c *cluster) requestFails(it *item) error {
 	return n.input(&in, driver.Link{})
 }
 
-// disconnects tells who accepted a connection that it is closed.
+// disconnects notifies the accepting end that a connection is closed.
 func (c *cluster) disconnects(it *item) error {
 	cn := it.conn
 	gone := cn.gone

@@ -38,7 +38,7 @@ type node struct {
 
 	inc int32
 	up  bool
-	// committed is what a process notes of it (driver.NoteCommitted), here at once.
+	// committed stands for driver.NoteCommitted, without its delay.
 	committed core.Offset
 	paused    Time // until then, if that is to come
 	core      replica
@@ -262,7 +262,7 @@ func (n *node) full(op fs.Op) fs.Fault {
 	return fs.DiskFull
 }
 
-// roomAgain is when somebody has made room on the disk.
+// roomAgain ends a full disk.
 func (n *node) roomAgain() {
 	n.fullUntil = 0
 	n.disk.Restart()
@@ -406,7 +406,7 @@ func (n *node) Complete(id core.ClientID, result core.Result) error {
 	return n.c.completed(n, id, result)
 }
 
-// storageFault says whether an error is one that was asked for.
+// storageFault reports whether an error is one that was asked for.
 func storageFault(err error) bool {
 	var corrupt *log.CorruptError
 	var damaged *snapshot.CorruptError

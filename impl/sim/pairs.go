@@ -12,10 +12,10 @@ import (
 // Most bugs need two things at once: something happens to a replica that is in some condition.
 // A run counts each pair of them.
 
-// Doing is what a replica does, by its events.
+// Doing is an activity of a replica, as its events show it.
 type Doing int
 
-// What a replica does.
+// Activities.
 const (
 	Starts Doing = iota
 	Stands
@@ -34,7 +34,7 @@ const (
 	numDoings
 )
 
-// Condition is what a replica is in before it does something.
+// Condition is a replica's situation before a step.
 type Condition int
 
 // Conditions.
@@ -81,7 +81,7 @@ var never = [numDoings][]Condition{
 	ChangesVoters: {Receiving, UncommittedVoters, NoVoter}, // one change after the other, and by a voter
 }
 
-// Pairs counts what replicas did in which condition.
+// Pairs counts each activity under each condition.
 type Pairs [numDoings][numConditions]int64
 
 // Missing are the pairs that runs of a configuration should have, and that there were none of.
@@ -101,7 +101,7 @@ func (p *Pairs) Missing(c Config) (list []string) {
 	return list
 }
 
-// doings is what an event says that its replica does, as a set.
+// doings returns the set of activities in an event.
 func doings(e *event.Event, h *history) (set uint32) {
 	add := func(d Doing, does bool) {
 		if does {
@@ -137,10 +137,10 @@ func doings(e *event.Event, h *history) (set uint32) {
 	return set
 }
 
-// before notes what a replica is in before a step.
+// before records a replica's state before a step.
 func (n *node) before() { n.was, n.voters = n.core.State(), n.raw.VoterSet() }
 
-// in says whether a replica was in a condition before the step in progress.
+// in reports whether a replica was in a condition before the step in progress.
 func (n *node) in(what Condition) bool {
 	c, s := n.c, &n.was
 	h := c.check.nodes[n.index]
@@ -183,7 +183,7 @@ func (n *node) in(what Condition) bool {
 	return false
 }
 
-// meetPairs counts what an event is about.
+// meetPairs counts the pairs of an event.
 func (c *cluster) meetPairs(n *node, e *event.Event) {
 	set := doings(e, c.check.nodes[n.index])
 	if set == 0 || n.voters == nil {
@@ -199,7 +199,7 @@ func (c *cluster) meetPairs(n *node, e *event.Event) {
 	}
 }
 
-// String is a table in Markdown, with a dash for what cannot be.
+// String is a table in Markdown, with a dash for impossible pairs.
 func (p *Pairs) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "| | %s |\n|---|%s\n", strings.Join(conditionNames[:], " | "), strings.Repeat("---:|", int(numConditions)))

@@ -43,7 +43,7 @@ func (c *cluster) resume(n *node, inc int32) {
 	}
 }
 
-// waits puts off what is for a process that is stopped.
+// waits defers an item whose process is paused.
 func (c *cluster) waits(it *item) bool {
 	n := c.receiver(it)
 	if n == nil || !n.up || n.paused <= c.now {
@@ -59,7 +59,7 @@ func (c *cluster) waits(it *item) bool {
 	return true
 }
 
-// receiver is the node whose process takes what happens, nil if none does.
+// receiver returns the node that handles an item, or nil.
 func (c *cluster) receiver(it *item) *node {
 	switch it.kind {
 	case wake, requestFails, flushes, flushed, snapshots, verifies:

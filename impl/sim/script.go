@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Knob is something that a run may do without: a kind of fault, or what else makes it
-// larger than it need be.
+// Knob is a part of a run that can be left out: a kind of fault, or another feature that makes the run
+// larger.
 type Knob uint8
 
 // Knobs. Those up to Resign strike now and then; those up to Wipe happen to messages,
@@ -192,7 +192,7 @@ func (h *Happening) String() string {
 	return text
 }
 
-// happens numbers a fault that is to happen, and says whether it does.
+// happens numbers a fault that is to happen, and reports whether it does.
 func (c *cluster) happens(k Knob, a, b *node) bool {
 	c.stats.Faults++
 	if c.cfg.Skip.has(c.stats.Faults) {

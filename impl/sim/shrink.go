@@ -2,13 +2,13 @@ package sim
 
 import "math"
 
-// Shrink looks for a smaller run that fails too: with fewer steps, kinds of faults,
-// replicas, clients and single faults. fails makes a run and says whether it fails in the
-// same way; it is asked at most so many times. The result is a function of what fails says.
-// cfg itself must fail; stats is what its run gave.
+// Shrink searches for a smaller run that also fails: with fewer steps, kinds of faults, replicas,
+// clients and single faults. fails makes a run and reports whether it fails in the same way; it is
+// called at most runs times. The result depends only on its answers. cfg itself must fail, and stats
+// must be those of its run.
 //
-// What a run is made of is drawn from numbers of its own for each link, node, client and
-// fault, so that a fault that is left out changes little before it matters.
+// Each link, node, client and fault has its own random stream, so leaving out a fault changes little
+// before it matters.
 func Shrink(cfg Config, stats Stats, runs int, fails func(Config) (Stats, bool)) (Config, Stats) {
 	s := shrinker{best: cfg, stats: stats, left: runs, fails: fails}
 	if k, err := cfg.draw(); err == nil {

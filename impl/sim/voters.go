@@ -33,8 +33,8 @@ func (n *node) voterChecked(it *item) error {
 	return n.input(&in, driver.Link{})
 }
 
-// memberOf gives a replica of a quorum whose voters are in the log what it begins with: the first
-// voters have a zero checkpoint, the others nothing (Config.Members).
+// memberOf prepares the disk of a replica in a dynamic quorum: the initial voters get a zero checkpoint,
+// the others nothing (Config.Members).
 func (n *node) memberOf(voters, all int) error {
 	n.cfg.Voters = nil
 	n.cfg.Info = driver.Info(n.c.voter(n.id, 0))
@@ -106,7 +106,7 @@ func (c *cluster) changeVoters() error {
 	if err := n.input(&in, driver.Link{}); err != nil {
 		return err
 	}
-	// Who has a new set alone may come back when others have gone on without it.
+	// A leader that alone has a new set may come back after others have gone on without it.
 	if alone := n.up && n.raw.VoterSet().Offset >= n.core.State().HighWatermark; alone && r.chance(c.knobs.strand) && c.happens(Isolate, n, nil) {
 		c.partition(Isolate, n, r)
 	}
@@ -129,7 +129,7 @@ func (c *cluster) changed(n *node, id core.ClientID, result core.Result) (is boo
 	return true, nil
 }
 
-// meetVoters notes what an event says of voters.
+// meetVoters counts the voter changes in an event.
 func (c *cluster) meetVoters(n *node, e *event.Event) {
 	if e.Args.Voter != nil {
 		switch own := e.Args.Voter.ID == int32(n.id); {

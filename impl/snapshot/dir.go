@@ -46,11 +46,10 @@ func Delete(fsys fs.FS, dir string, id ID) error {
 	return remove(fsys, gone)
 }
 
-// Recover is for the start of a process. It removes what the last one left behind:
-// snapshots that were being written or removed, and those being received that are not
-// newer than what is there. It makes the names of the others durable, since the
-// process may have died between renaming and flushing. It returns the snapshots,
-// oldest first. The directory must exist.
+// Recover is called at startup. It removes the previous process's leftovers: snapshots that were being
+// written or removed, and those being received that are not newer than the latest one. It makes the
+// names of the others durable, since the process may have died between renaming and flushing. It returns
+// the snapshots, oldest first. The directory must exist.
 func Recover(fsys fs.FS, dir string) ([]ID, error) {
 	ids, err := List(fsys, dir)
 	if err != nil {
@@ -76,9 +75,9 @@ func Recover(fsys fs.FS, dir string) ([]ID, error) {
 	return ids, nil
 }
 
-// Covering returns the newest of the snapshots, given oldest first, that a log with a
-// start offset is read after; false if there is none and the log starts at 0. It is an
-// error if records are gone that no snapshot covers.
+// Covering returns the newest of the snapshots, given oldest first, that ends at or after the log start;
+// false if there is none and the log starts at 0. It is an error if records are gone that no snapshot
+// covers.
 func Covering(ids []ID, start int64) (ID, bool, error) {
 	for _, id := range slices.Backward(ids) {
 		if id.End >= start {

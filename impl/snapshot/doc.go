@@ -21,8 +21,7 @@
 // A snapshot is never changed. One that is damaged is a [*CorruptError], which names
 // file, byte and reason.
 //
-// When to take one is decided by [Policy], which are dropped by [Retention]: functions
-// of numbers, the caller has the clock. Who may take one, and of what, is not decided
-// here: the end of a snapshot must be the end of a batch, and at or below the high
-// watermark.
+// [Policy] decides when to take a snapshot, and [Retention] which to delete. Both are pure functions;
+// the caller has the clock. The caller must also ensure that a snapshot ends at the end of a batch, at
+// or below the high watermark.
 package snapshot

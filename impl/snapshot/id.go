@@ -47,8 +47,8 @@ func (id ID) stem() string {
 // FileName is the name of the file of a snapshot.
 func (id ID) FileName() string { return id.stem() + suffix }
 
-// Between the digits and the suffix of a .part file Kafka has a random number. Here
-// it is who writes it, so that two of one snapshot do not meet.
+// Between the digits and the suffix of a .part file Kafka has a random number. Here it is the writer's
+// name, so that two copies of one snapshot do not collide.
 const localPart = "-local"
 
 func fromPart(source int32) string { return fmt.Sprintf("-from-%d", source) }
@@ -64,8 +64,7 @@ const (
 	deleted      // being removed
 )
 
-// parse says what the file of a name is. who is the part of the name of a partial one
-// that says who writes it.
+// parse classifies a file name. For a partial snapshot, who is the part that names its writer.
 func parse(name string) (id ID, who string, k kind) {
 	stem := ""
 	switch {
@@ -96,7 +95,7 @@ func ParseFileName(name string) (ID, bool) {
 	return id, k == frozen
 }
 
-// CorruptError says which file is damaged, and where. It is never repaired.
+// CorruptError reports which file is damaged, and where. Such damage is never repaired automatically.
 type CorruptError struct {
 	File string
 	// Pos is the position in the file, in bytes, of the batch that is bad.

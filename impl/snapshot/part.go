@@ -20,7 +20,7 @@ type part struct {
 	file fs.File
 	size int64
 	err  error // sticky
-	// gone: there is no .part of ours any more.
+	// gone means that the .part file was renamed or removed.
 	gone bool
 }
 

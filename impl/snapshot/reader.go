@@ -61,10 +61,10 @@ func (r *Reader) Size() int64 { return r.size }
 // milliseconds since 1970.
 func (r *Reader) LastTimestamp() int64 { return r.lastTimestamp }
 
-// KRaftVersion is the kraft.version that was in force, 0 if the header does not say.
+// KRaftVersion is the kraft.version that was in force, 0 if the header has none.
 func (r *Reader) KRaftVersion() int16 { return r.kraftVersion }
 
-// Voters are the voters that were in force; none if the header does not say.
+// Voters returns the voters in the header, if any.
 func (r *Reader) Voters() []log.Voter { return r.voters }
 
 // ReadAt reads bytes of the file as they are, for another replica, which checks them
@@ -98,10 +98,9 @@ func (r *Reader) VerifyChecksums() error {
 	return it.Err()
 }
 
-// Records calls yield with each data record in order, until it returns an error,
-// which Records returns. The value is good during the call only. All that Verify
-// checks is checked, but what is damaged may show after records were given: nothing
-// counts before Records has returned nil.
+// Records calls yield with each data record in order, until it returns an error, which Records returns.
+// The value is valid only during the call. Records performs the checks of Verify, but may find damage
+// after it has yielded records: use them only if it returns nil.
 func (r *Reader) Records(yield func(value []byte) error) error {
 	it := r.Batches()
 	it.scan.unparsed = true // they are parsed here, once
@@ -148,6 +147,6 @@ func (it *Batches) Next() bool {
 // Batch returns the batch that Next moved to. Its bytes are good until Next.
 func (it *Batches) Batch() log.Batch { return it.scan.batch }
 
-// Err returns what ended the iteration too early: a [*CorruptError] or an error of the
-// file system. Batches are good as a snapshot only if it is nil at the end.
+// Err returns the error that ended the iteration too early: a [*CorruptError] or an error of the file
+// system. The batches form a valid snapshot only if it is nil at the end.
 func (it *Batches) Err() error { return it.scan.err }

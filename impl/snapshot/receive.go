@@ -24,11 +24,10 @@ type Partial struct {
 // Voters are the voters that the header has, once Verify has found it good; nil if none.
 func (p *Partial) Voters() []log.Voter { return p.voters }
 
-// Receive begins to receive a snapshot from a replica, or goes on where a process
-// before has ended: what it received from the same replica is kept, as far as it is
-// whole batches that are good. Two replicas may have the same snapshot in different
-// bytes, so what came from another is removed, and so is what is of another snapshot.
-// There is one Partial in a directory at a time.
+// Receive starts receiving a snapshot from a replica, or resumes an earlier process's transfer from the
+// same replica, keeping its complete, valid batches. Two replicas may encode one snapshot differently,
+// so parts from another replica are removed, as are those of other snapshots. A directory has one
+// Partial at a time.
 func Receive(fsys fs.FS, dir string, id ID, source int32) (*Partial, error) {
 	if err := id.check(); err != nil {
 		return nil, err
@@ -66,10 +65,9 @@ func Receive(fsys fs.FS, dir string, id ID, source int32) (*Partial, error) {
 	return p, nil
 }
 
-// resume keeps the good batches that the file starts with. A crash may have left
-// anything of what was never flushed. What is kept is written again: after a failed
-// flush of the process before, the system may hold pages that it takes for written,
-// and that no flush would write.
+// resume keeps the valid batches at the start of the file; after a crash, unflushed data may be
+// arbitrary. It writes them again: after a failed flush in the previous process, the kernel may hold
+// pages that are marked clean but were never written.
 func (p *Partial) resume() error {
 	size, err := p.file.Size()
 	if err != nil {
@@ -93,8 +91,8 @@ func (p *Partial) resume() error {
 	return nil
 }
 
-// Append adds a chunk, which need not be whole batches, at a position: the size of
-// what was received. Errors: ErrPosition, those of the file system.
+// Append adds a chunk, which need not be whole batches, at a position, which must equal Size. Errors:
+// ErrPosition, those of the file system.
 func (p *Partial) Append(position int64, chunk []byte) error {
 	if p.err != nil {
 		return p.err
@@ -105,8 +103,8 @@ func (p *Partial) Append(position int64, chunk []byte) error {
 	return p.write(chunk)
 }
 
-// Verify does the work of Freeze that takes long, and leaves the name to it: it checks
-// the file and flushes it. Errors as of Freeze.
+// Verify does the slow part of Freeze: it checks and flushes the file, without renaming it. Its errors
+// are those of Freeze.
 func (p *Partial) Verify() error {
 	if err := p.check(); err != nil {
 		return err
@@ -131,9 +129,8 @@ func (p *Partial) check() error {
 	return s.err
 }
 
-// Freeze checks that what was received is a whole snapshot, and makes it durable
-// under its name, in place of one that has it. Errors: [*CorruptError], after which
-// only Discard makes sense; those of the file system.
+// Freeze checks that the file is a whole snapshot, and makes it durable under its name, in place of one
+// that has it. Errors: [*CorruptError], after which only Discard makes sense; those of the file system.
 func (p *Partial) Freeze() error {
 	if err := p.check(); err != nil {
 		return err
@@ -141,10 +138,10 @@ func (p *Partial) Freeze() error {
 	return p.freeze()
 }
 
-// Discard removes what was received. After Freeze it does nothing.
+// Discard removes the partial file. After Freeze it does nothing.
 func (p *Partial) Discard() error { return p.discard() }
 
-// Close keeps what was received for the next Receive.
+// Close keeps the partial file for the next Receive.
 func (p *Partial) Close() error {
 	err := p.close()
 	p.gone = true

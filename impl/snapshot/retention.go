@@ -2,8 +2,8 @@ package snapshot
 
 import "github.com/quorate/quorate/impl/log"
 
-// Retention says how much is kept (KafkaMetadataLog.maybeClean). At least one snapshot
-// always is.
+// Retention limits the log and snapshots that are kept (KafkaMetadataLog.maybeClean). The latest
+// snapshot is always kept.
 type Retention struct {
 	// MaxBytes of log and snapshots: older ones are dropped while there are more
 	// (metadata.max.retention.bytes). Less than 0: no limit. Only whole segments are
@@ -24,10 +24,9 @@ type Stored struct {
 	LastTimestamp int64
 }
 
-// Keep says which snapshot is to be the oldest; false if nothing is to be dropped. The
-// log is then to start at its end, and everything before can be deleted. The snapshots
-// are given oldest first, the segments of the log too; now is in milliseconds since
-// 1970.
+// Keep returns the oldest snapshot to keep, or false if nothing should be dropped. The log can then
+// start at its end, and everything before it can be deleted. Snapshots and segments are given oldest
+// first; now is in milliseconds since 1970.
 func (r Retention) Keep(stored []Stored, segments []log.SegmentInfo, now int64) (ID, bool) {
 	total := int64(0)
 	for _, s := range stored {
@@ -57,7 +56,7 @@ func (r Retention) Keep(stored []Stored, segments []log.SegmentInfo, now int64) 
 	return stored[first].ID, true
 }
 
-// Policy says when a snapshot is due (SnapshotGenerator).
+// Policy determines when a snapshot is due (SnapshotGenerator).
 type Policy struct {
 	// MaxBytes of records after the last one
 	// (metadata.log.max.record.bytes.between.snapshots). 0: whatever the size.
@@ -67,7 +66,7 @@ type Policy struct {
 	MaxIntervalMs int64
 }
 
-// Due says whether it is time for a snapshot, by the bytes of committed records since
+// Due reports whether it is time for a snapshot, by the bytes of committed records since
 // the last one and the milliseconds since then.
 func (p Policy) Due(bytes, ms int64) bool {
 	if bytes <= 0 {

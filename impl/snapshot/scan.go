@@ -37,8 +37,8 @@ func newScanner(file io.ReaderAt, name string, id ID, size int64) *scanner {
 	return &scanner{file: file, name: name, id: id, size: size}
 }
 
-// next moves to the next batch, which may be the header or the footer. It returns
-// false after the footer, and with s.err set at what cannot be part of a snapshot.
+// next moves to the next batch, which may be the header or the footer. It returns false after the
+// footer, and with s.err set at an invalid batch.
 func (s *scanner) next() bool {
 	if s.err != nil {
 		return false
@@ -90,7 +90,7 @@ func (s *scanner) check(b log.Batch) string {
 	}
 	switch first := s.pos == 0; {
 	case first && !b.Control:
-		return "the first batch is no control batch, and a snapshot starts with a header"
+		return "the first batch is not a snapshot header"
 	case first:
 		return s.header(b)
 	case b.Control:

@@ -237,7 +237,7 @@ func TestStructure(t *testing.T) {
 		pos                   int // of the batch: 0 header, 1 data, 2 footer, 3 after all
 	}{
 		{"empty", "", "ends without a footer after 0 bytes", 0},
-		{"no header", with(dataHex, "0000000000000001", "0000000000000000"), "the first batch is no control batch", 0},
+		{"no header", with(dataHex, "0000000000000001", "0000000000000000"), "the first batch is not a snapshot header", 0},
 		{"footer first", with(footerHex, "0000000000000003", "0000000000000000"), "starts with SnapshotFooter instead", 0},
 		{"unknown first", with(headerHex, "0000 0003", "0000 0009"), "starts with control record of type 9", 0},
 		{"header version", with(headerHex, "0000 0000018bcfe56800 00", "0001 0000018bcfe56800 00"), "malformed SnapshotHeader", 0},

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// softwareName is what the names and versions of client software must be (KIP-511).
+// softwareName matches valid names and versions of client software (KIP-511).
 var softwareName = regexp.MustCompile(`^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$`)
 
 // readApiVersionsRequest refuses clients that name their software badly.
@@ -28,10 +28,9 @@ func readApiVersionsRequest(body []byte, version int16) (core.ErrorCode, error) 
 	return core.None, nil
 }
 
-// AppendApiVersions appends the frame of an ApiVersions response: what is served, by
-// which versions, and the features. A version of ApiVersions that is not served is
-// answered in version 0 with UnsupportedVersion and the versions of it that are
-// (KIP-511), and a request that is refused otherwise with nothing but the error.
+// AppendApiVersions appends the frame of an ApiVersions response, with the served APIs, their versions
+// and the features. An unsupported version of ApiVersions is answered in version 0, with
+// UnsupportedVersion and the supported versions (KIP-511). Any other refusal has only the error.
 func (c *Codec) AppendApiVersions(dst []byte, h Header, code core.ErrorCode) []byte {
 	r := kmsg.NewApiVersionsResponse()
 	r.Version, r.ErrorCode = h.Version, int16(code)
@@ -52,7 +51,7 @@ func (c *Codec) AppendApiVersions(dst []byte, h Header, code core.ErrorCode) []b
 	return endFrame(r.AppendTo(dst), start)
 }
 
-// features fills in what a response of version 3 or later says of features.
+// features fills in the features of a response of version 3 or later.
 func (c *Codec) features(r *kmsg.ApiVersionsResponse) {
 	if r.Version < 3 {
 		return
@@ -83,9 +82,9 @@ func (c *Codec) features(r *kmsg.ApiVersionsResponse) {
 	}
 }
 
-// nodeTag is a tagged field of ApiVersions responses that Kafka does not have, and ignores: the
-// id of the node, an int32. Who knows only the address of a bootstrap server learns by it
-// whom it talks to, before it sends anything that a trace has to name.
+// nodeTag is a tagged field of ApiVersions responses that Kafka does not have, and ignores: the id of
+// the node, an int32. It identifies a bootstrap server before the caller sends it anything that a trace
+// must name.
 const nodeTag = 0x71756f // "quo"
 
 // AppendApiVersionsRequest appends the frame of an ApiVersions request, the first on
@@ -100,21 +99,21 @@ func (c *Codec) AppendApiVersionsRequest(dst []byte, h Header) []byte {
 	return endFrame(r.AppendTo(dst), start)
 }
 
-// Peer is what a node says of itself in an ApiVersions response.
+// Peer describes a node by its ApiVersions response.
 type Peer struct {
 	// Versions are the newest ones that both ends understand.
 	Versions Negotiated
 	// Offered are all versions of all APIs that it serves.
 	Offered map[API]Versions
-	// Node is its id, NoReplica if it does not tell.
+	// Node is its id, or NoReplica if it reports none.
 	Node core.ReplicaID
-	// KRaftVersion is what it can do of kraft.version.
+	// KRaftVersion is the range of kraft.version that it supports.
 	KRaftVersion Versions
-	// DescribesCluster is what the function of this name says of it.
+	// DescribesCluster is the result of the function of that name for its response.
 	DescribesCluster bool
 }
 
-// DescribesCluster says whether a controller may be sent DescribeCluster now. One of ours always
+// DescribesCluster reports whether a controller may be sent DescribeCluster now. One of ours always
 // may. One of Kafka refuses it, and logs an error with a stack trace, until it has read a
 // metadata.version with KIP-919 from the log (ControllerApis.handleDescribeCluster).
 func DescribesCluster(r *kmsg.ApiVersionsResponse) bool {

@@ -6,8 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Requests of clients that somebody else answers: see [Codec.Extra]. Their bodies are
-// those of kmsg.
+// Client requests that the caller answers itself (see [Codec.Extra]) are decoded by kmsg.
 
 // requestOf is an empty request of a version, nil if kmsg does not know the API.
 func requestOf(h Header) kmsg.Request {
@@ -94,7 +93,7 @@ func (c *Codec) listed() []API {
 	return all
 }
 
-// aside says whether somebody else answers the requests of an API.
+// aside reports whether an API is one of [Codec.Extra].
 func (c *Codec) aside(api API) bool {
 	_, extra := c.Extra[api]
 	return extra && !slices.Contains(served[:], api)

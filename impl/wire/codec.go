@@ -43,33 +43,33 @@ type Codec struct {
 	// ClusterID is stated in requests and compared with that of requests received,
 	// unless one of them states none. Empty: none, until LearnClusterID.
 	ClusterID string
-	// PreVote: Vote up to version 2. Without it Vote is what it was before Kafka 4.0.
+	// PreVote enables Vote up to version 2. Without it, Vote is as before Kafka 4.0.
 	PreVote bool
-	// MaxFetch is the highest version of Fetch: 17, or 18 where a follower states its
-	// high watermark and is told of a higher one at once (KIP-1166). 0: 18.
+	// MaxFetch is the highest version of Fetch: 17, or 18 where a follower states its high watermark and
+	// learns of a higher one at once (KIP-1166). 0: 18.
 	MaxFetch int16
 
-	// Endpoints are where replicas can be reached, until UseVoters says it. Those of the
-	// leader are named in responses.
+	// Endpoints are where replicas can be reached, until UseVoters is called. Those of the leader are
+	// named in responses.
 	Endpoints map[core.ReplicaID]Endpoint
-	// Known, if not nil, says where a leader is that is no voter: itself a node always knows, and
-	// Kafka's do not go on from a leader without an address.
+	// Known, if not nil, returns the endpoint of a leader that is not a voter. A node always knows its
+	// own, and Kafka's replicas cannot follow a leader without an address.
 	Known func(core.ReplicaID) (Endpoint, bool)
 	// Told, if not nil, is called with the endpoint of a leader that a message has named.
 	Told func(core.ReplicaID, Endpoint)
-	// Node, if not nil, is told in ApiVersions responses: see nodeTag.
+	// Node, if not nil, is reported in ApiVersions responses: see nodeTag.
 	Node *core.ReplicaID
-	// Extra are APIs that somebody else answers, beside those of the quorum, which they
-	// cannot replace: see Request.Body.
+	// Extra are further APIs that the caller answers (see Request.Body). They cannot replace those of
+	// the quorum.
 	Extra map[API]Versions
 	// Listener is the name of the listener of the quorum (controller.listener.names);
 	// it must be the same at all replicas. Empty: CONTROLLER.
 	Listener string
-	// Features that are told of in ApiVersions, besides kraft.version.
+	// Features are listed in ApiVersions responses, besides kraft.version.
 	Features []Feature
-	// FinalizedFeatures, if not nil, are the levels in use, as they are committed below an
-	// offset. -1 is a node that has none yet: then none is told of (KAFKA-19964). Without
-	// the function they are those of Features.
+	// FinalizedFeatures, if not nil, returns the levels in use as of a committed offset. With offset -1
+	// the node has none yet, and none are listed (KAFKA-19964). If it is nil, the levels are those of
+	// Features.
 	FinalizedFeatures func() (levels []Feature, offset int64)
 
 	learned atomic.Pointer[string]
@@ -81,7 +81,7 @@ type voters struct {
 	endpoints map[core.ReplicaID]Endpoint
 }
 
-// UseVoters says where the voters of a dynamic set can be reached: kraft.version is 1.
+// UseVoters sets the endpoints of a dynamic voter set, and so kraft.version 1.
 func (c *Codec) UseVoters(endpoints map[core.ReplicaID]Endpoint) { c.voters.Store(&voters{endpoints}) }
 
 // where replicas can be reached.
@@ -92,7 +92,7 @@ func (c *Codec) where() map[core.ReplicaID]Endpoint {
 	return c.Endpoints
 }
 
-// whereIs says where a leader can be reached.
+// whereIs returns the endpoint of a leader.
 func (c *Codec) whereIs(leader core.ReplicaID) (Endpoint, bool) {
 	e, ok := c.where()[leader]
 	if !ok && leader >= 0 && c.Known != nil {
@@ -233,8 +233,8 @@ func (c *Codec) inconsistent(id *string) bool {
 	return id != nil && own != "" && *id != own
 }
 
-// stranger says whether a request is of another cluster, and keeps of which.
-func (c *Codec) stranger(req *Request, id *string) bool {
+// foreignCluster reports whether a request is of another cluster, and keeps of which.
+func (c *Codec) foreignCluster(req *Request, id *string) bool {
 	if !c.inconsistent(id) {
 		return false
 	}

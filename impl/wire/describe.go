@@ -21,13 +21,13 @@ const (
 	unsupportedEndpointType = 115
 )
 
-// Quorum is what a DescribeQuorum response tells. Times are milliseconds since 1970, -1
-// if there was none.
+// Quorum is the content of a DescribeQuorum response. Times are milliseconds since 1970, -1 if there was
+// none.
 type Quorum struct {
 	// Error is NotLeaderOrFollower if the replica does not lead. Voters and Observers have
 	// no more than its own log end then.
 	Error core.ErrorCode
-	// Message is what is wrong with the quorum, in words; empty: nothing is known to be.
+	// Message describes a known problem of the quorum, if any.
 	Message           string
 	Leader            core.ReplicaID
 	Epoch             core.Epoch
@@ -49,10 +49,9 @@ func DescribeQuorumRequest() kmsg.Request {
 	return r
 }
 
-// AppendDescribeQuorum appends the frame of a DescribeQuorum response. A request for
-// anything but the one partition is answered with an error for each that it names. Where
-// voters can be reached is told with an error too, which Kafka does not: so whoever asks
-// finds the leader.
+// AppendDescribeQuorum appends the frame of a DescribeQuorum response. A request for anything but the
+// one partition is answered with an error for each that it names. Unlike Kafka's, an error response also
+// has the voters' endpoints, so that the client can find the leader.
 func (c *Codec) AppendDescribeQuorum(dst []byte, req *Request, q *Quorum) []byte {
 	r := kmsg.NewDescribeQuorumResponse()
 	r.Version = req.Version

@@ -6,9 +6,9 @@ import (
 	"github.com/quorate/quorate/impl/core"
 )
 
-// appendFetchResponse is the only body that is written by hand: it is on the hot
-// path, and kmsg would allocate its nested slices for each. A test holds it
-// against kmsg. All versions that are served, 13 to 18, look alike.
+// appendFetchResponse is the only body that is written by hand: it is on the hot path, and kmsg would
+// allocate its nested slices for each. A test compares it with kmsg. All versions that are served, 13 to
+// 18, look alike.
 func (c *Codec) appendFetchResponse(dst []byte, version int16, m *core.Message) []byte {
 	be := binary.BigEndian
 	dst = be.AppendUint32(dst, 0) // throttle time

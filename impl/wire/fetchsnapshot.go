@@ -5,7 +5,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// snapshotID is an id as it came. What cannot name a snapshot names none.
+// snapshotID converts a received id. An invalid one becomes NoSnapshot.
 func snapshotID(end int64, epoch int32) core.SnapshotID {
 	if end <= 0 || epoch < 0 {
 		return core.NoSnapshot
@@ -34,7 +34,7 @@ func (c *Codec) readFetchSnapshotRequest(body []byte, version int16, req *Reques
 	if err := r.ReadFrom(body); err != nil {
 		return 0, err
 	}
-	if c.stranger(req, r.ClusterID) {
+	if c.foreignCluster(req, r.ClusterID) {
 		return InconsistentClusterID, nil
 	}
 	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
@@ -54,7 +54,7 @@ func (c *Codec) readFetchSnapshotRequest(body []byte, version int16, req *Reques
 func (c *Codec) appendFetchSnapshotResponse(dst []byte, version int16, m *core.Message) []byte {
 	p := kmsg.NewFetchSnapshotResponseTopicPartition()
 	p.ErrorCode, p.Size, p.Position, p.Bytes = int16(m.Error), m.Size, m.Position, m.Chunk
-	// Kafka names the snapshot only if there is no error. Who asked does not look then.
+	// Kafka names the snapshot only if there is no error; after one, the requester ignores it.
 	p.SnapshotID.EndOffset, p.SnapshotID.Epoch = int64(m.SnapshotID.End), int32(m.SnapshotID.Epoch)
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = int32(m.Leader), int32(m.Epoch)
 	r := kmsg.NewFetchSnapshotResponse()

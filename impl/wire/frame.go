@@ -11,13 +11,13 @@ import (
 const (
 	// MaxRequest bounds requests of any kind, and responses but those that follow.
 	MaxRequest = 1 << 20
-	// MaxBrokerRequest bounds those of brokers that have something on each of their partitions, or what
-	// a client sent (socket.request.max.bytes).
+	// MaxBrokerRequest bounds the requests in which a broker reports on all of its partitions, or
+	// forwards a client's request (socket.request.max.bytes).
 	MaxBrokerRequest = 100 << 20
 	// MaxMessage bounds the requests of replicas: they have a few hundred bytes, and a
 	// client id of at most 32 KiB. A body may become a hundred times as large in memory.
 	MaxMessage = 64 << 10
-	// MaxRecords is what is given to a Fetch or FetchSnapshot that asks for more, if one batch is not more
+	// MaxRecords caps the bytes that a Fetch or FetchSnapshot gets, unless a single batch is larger
 	// (KafkaRaftClient.MAX_FETCH_SIZE_BYTES).
 	MaxRecords = 8 << 20
 	// MaxResponse bounds responses: a Fetch response has at most the bytes asked
@@ -28,8 +28,7 @@ const (
 // firstRead is how much of a frame is read before its length is believed.
 const firstRead = 64 << 10
 
-// ErrMalformed is wrapped by every error that says that bytes are not what they
-// should be. The connection they came from is of no more use.
+// ErrMalformed is wrapped by every error about invalid bytes. Their connection should be closed.
 var ErrMalformed = errors.New("malformed")
 
 func malformed(format string, args ...any) error {
@@ -49,9 +48,9 @@ func LimitOf(frame []byte) int {
 	return MaxRequest
 }
 
-// ReadFrame reads a frame of at most limit bytes and returns what is in it, in buf
-// if it is large enough. Memory grows with the bytes that arrive, not with the
-// length that is announced. The error is io.EOF only between frames.
+// ReadFrame reads a frame of at most limit bytes and returns its content, in buf if it is large enough.
+// Memory grows with the bytes that arrive, not with the length that is announced. The error is io.EOF
+// only between frames.
 func ReadFrame(r io.Reader, limit int, buf []byte) ([]byte, error) {
 	// The length is read into buf too: a local array would escape to the heap.
 	if cap(buf) < 4 {

@@ -11,7 +11,7 @@ type Header struct {
 	ClientID string
 }
 
-// flexible says whether the request is of a version with tagged fields. Where the
+// flexible reports whether the request is of a version with tagged fields. Where the
 // version is too new to know, it is: newer versions do not lose them.
 func (h Header) flexible() bool {
 	switch h.API {
@@ -66,9 +66,8 @@ func readRequestHeader(frame []byte) (h Header, body []byte, err error) {
 	return h, body, nil
 }
 
-// appendResponseHeader writes header version 0, or 1 where the request was of a
-// flexible version, except for ApiVersions: its client does not know yet what the
-// other end understands.
+// appendResponseHeader writes header version 0, or 1 where the request was of a flexible version, except
+// for ApiVersions: its client does not know yet which versions the server supports.
 func appendResponseHeader(dst []byte, h Header) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, uint32(h.Correlation))
 	if h.API != ApiVersions && h.flexible() {

@@ -9,12 +9,12 @@ func invalid(m *core.Message) bool {
 		m.From.ID < 0 && !fetches(m)
 }
 
-// fetches: who fetches need not have an id.
+// fetches reports whether the message is a fetch, whose sender need not have an id.
 func fetches(m *core.Message) bool { return m.Kind == core.Fetch || m.Kind == core.FetchSnapshot }
 
-// Answer is the response to an Invalid request by a replica in an epoch that knows a
-// leader, or none. The checks and their order are those of KafkaRaftClient, but for an
-// epoch of 2^31 - 1, which is none here.
+// Answer is the response to an Invalid request by a replica in an epoch that knows a leader, or none.
+// The checks and their order are those of KafkaRaftClient, but for an epoch of 2^31 - 1, which is
+// invalid here.
 func (req *Request) Answer(epoch core.Epoch, leader core.ReplicaID) core.Message {
 	m := &req.Message
 	answer := core.Message{Kind: m.Kind, Response: true, Epoch: epoch, Leader: leader, PreVote: m.PreVote}

@@ -8,9 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// AppendRefusal appends the frame of a response that has nothing but an error, which
-// stands where that kind of response has it. There is none, and dst comes back as it
-// was, if it is not known where.
+// AppendRefusal appends the frame of a response that has only an error. It returns dst unchanged if that
+// kind of response has no known place for one.
 func (c *Codec) AppendRefusal(dst []byte, req *Request, code core.ErrorCode) []byte {
 	if req.API == ApiVersions {
 		return c.AppendApiVersions(dst, req.Header, code)

@@ -10,27 +10,26 @@ import (
 // Request is a request as it was read.
 type Request struct {
 	Header
-	// Refused is the error of a request that is answered by AppendRefusal: what other
-	// fields say means nothing then.
+	// Refused is the error for a request that AppendRefusal must answer. The other fields are then
+	// meaningless.
 	Refused core.ErrorCode
 	// ClusterID is that of the sender, if the request is refused for it.
 	ClusterID string
-	// Message is for the core; Kind is 0 if the request is another. If Invalid it is not
-	// for the core either: it says what no replica can mean, and Answer is the response.
+	// Message is for the core; Kind is 0 for other requests. If Invalid, no replica would send it: it
+	// does not go to the core, and Answer is the response.
 	Message core.Message
 	Invalid bool
-	// Body is the request if it is not for the core, nor ApiVersions: by AppendDescribeQuorum,
-	// AppendDescribeCluster, or, if somebody else answers it, AppendBody.
+	// Body is a request that is neither for the core nor ApiVersions. It is answered by
+	// AppendDescribeQuorum, AppendDescribeCluster or AppendBody.
 	Body kmsg.Request
 
-	// What a FetchSnapshot request named that is not there.
+	// The unknown partition that a FetchSnapshot request named.
 	topic     string
 	partition int32
 }
 
-// AppendRequest appends the frame of a request. The version in the header must be
-// one of Supported. The error is UnsupportedVersion if that version cannot say what
-// the message says: that a vote is a pre-vote.
+// AppendRequest appends the frame of a request. The version in the header must be one of Supported. The
+// error is UnsupportedVersion if that version cannot express a pre-vote.
 func (c *Codec) AppendRequest(dst []byte, h Header, m *core.Message) ([]byte, core.ErrorCode) {
 	h.API = apiOf(m.Kind)
 	if m.Kind == core.Vote && m.PreVote && h.Version < 2 {
@@ -117,8 +116,8 @@ func (c *Codec) appendFetchRequest(dst []byte, version int16, m *core.Message) [
 	return r.AppendTo(dst)
 }
 
-// ReadRequest reads the frame of a request into req, which keeps no part of it.
-// After an error the connection is to be closed, but a [*LimitError] may be answered first.
+// ReadRequest reads the frame of a request into req, which keeps no part of it. After an error the
+// connection must be closed, but a [*LimitError] may be answered first.
 func (c *Codec) ReadRequest(frame []byte, req *Request) error {
 	h, body, err := readRequestHeader(frame)
 	*req = Request{Header: h}
@@ -180,7 +179,7 @@ func (c *Codec) readVoteRequest(body []byte, version int16, req *Request, m *cor
 	if err := r.ReadFrom(body); err != nil {
 		return 0, err
 	}
-	if c.stranger(req, r.ClusterID) {
+	if c.foreignCluster(req, r.ClusterID) {
 		return InconsistentClusterID, nil
 	}
 	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||
@@ -201,7 +200,7 @@ func (c *Codec) readBeginRequest(body []byte, version int16, req *Request, m *co
 	if err := r.ReadFrom(body); err != nil {
 		return 0, err
 	}
-	if c.stranger(req, r.ClusterID) {
+	if c.foreignCluster(req, r.ClusterID) {
 		return InconsistentClusterID, nil
 	}
 	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||
@@ -226,7 +225,7 @@ func (c *Codec) readEndRequest(body []byte, version int16, req *Request, m *core
 	if err := r.ReadFrom(body); err != nil {
 		return 0, err
 	}
-	if c.stranger(req, r.ClusterID) {
+	if c.foreignCluster(req, r.ClusterID) {
 		return InconsistentClusterID, nil
 	}
 	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||
@@ -248,7 +247,7 @@ func (c *Codec) readFetchRequest(body []byte, version int16, req *Request, m *co
 	if err := r.ReadFrom(body); err != nil {
 		return 0, err
 	}
-	if c.stranger(req, r.ClusterID) {
+	if c.foreignCluster(req, r.ClusterID) {
 		return InconsistentClusterID, nil
 	}
 	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||

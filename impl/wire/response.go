@@ -63,8 +63,7 @@ func (c *Codec) appendEndResponse(dst []byte, version int16, m *core.Message) []
 	return r.AppendTo(dst)
 }
 
-// Expect says what a response answers: what the reader of it cannot know from its
-// bytes.
+// Expect holds the facts about a request that are needed to decode its response.
 type Expect struct {
 	Header
 	PreVote bool
@@ -73,7 +72,7 @@ type Expect struct {
 	Offset core.Offset
 }
 
-// ExpectFor is what the response to a request will answer.
+// ExpectFor returns the Expect for a request.
 func ExpectFor(h Header, m *core.Message) Expect {
 	h.API = apiOf(m.Kind)
 	e := Expect{Header: h, PreVote: m.PreVote, Read: m.Read}
@@ -91,10 +90,9 @@ func (e Expect) Limit() int {
 	return MaxRequest
 }
 
-// ReadResponse reads the frame of a response into m, whose Records are a part of it
-// and whose Batches the caller fills in when it has checked them. The code is a
-// top-level error; m then means nothing. After an error the connection is to be
-// closed.
+// ReadResponse reads the frame of a response into m, whose Records are a part of it and whose Batches
+// the caller fills in when it has checked them. The code is a top-level error; m then means nothing.
+// After an error the connection must be closed.
 func (c *Codec) ReadResponse(frame []byte, e Expect, m *core.Message) (core.ErrorCode, error) {
 	*m = core.Message{Kind: kindOf(e.API), Response: true, From: core.NoKey, To: core.NoKey, PreVote: e.PreVote, Read: e.Read}
 	body, err := readResponseHeader(frame, e.Header)

@@ -18,7 +18,7 @@ const (
 	UpdateRaftVoter API = 82
 )
 
-// Inconsistent says whether a cluster id, which may be missing, is of another cluster.
+// Inconsistent reports whether a cluster id, which may be missing, is of another cluster.
 func (c *Codec) Inconsistent(id *string) bool { return c.inconsistent(id) }
 
 // ListenerName is that of the listener of the quorum.

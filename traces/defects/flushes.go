@@ -210,6 +210,7 @@ var Flushes = []Flush{
 	{Site: "impl/setup/files.go: f.FS.SyncDir(dir)", Reason: "hands on a flush that is in this table where it is asked for"},
 	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze flushes as well; this one, beside it, makes that quick"},
 	{Site: "impl/kraftd/tracehttp.go: os.WriteFile(r.on(), []byte(run+\"\\n\"), 0o644)", Reason: "which trace a next process goes on with; the trace is no state of the replica"},
+	{Site: "impl/node/deprecated.go: l.Flush(id, end)", Reason: "forwards a deprecated method that the node itself does not call"},
 	{Site: "impl/node/hooks.go: l.trace.Flush()", Reason: "hands events from a buffer to the system; the trace is no state of the replica"},
 	{Site: "impl/driver/unrecorded.go: d.log.Flush()", Reason: "of a simulated machine, on a scratch disk"},
 }

@@ -1,5 +1,4 @@
-// Package story plays scripts: what happens to a small cluster, command by
-// command, and what each command leaves behind.
+// Package story plays scripts against a small cluster, and prints the changes that each command causes.
 //
 // A script in testdata is played by two casts, the specification and the replica
 // that the implementation consists of, and both must print the same text. The
@@ -23,7 +22,6 @@
 //	verified A [damaged]      the check of the snapshot that A received has ended
 //	settle [without=C]        flush and deliver until nothing is left to do
 //
-// Between commands a replica does at once what it has to do: a candidate with a
-// majority leads, a leader writes its LeaderChange record, a follower with a
-// durable log fetches. Time passes only by command.
+// Between commands a replica takes its due actions at once: a candidate with a majority leads, a leader
+// writes its LeaderChange record, a follower with a durable log fetches. Time passes only by command.
 package story

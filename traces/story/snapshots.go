@@ -9,7 +9,7 @@ import (
 // SnapshotParts is in how many parts snapshots are transferred, one after the other.
 const SnapshotParts = 2
 
-// Snapshots is what is shown of the snapshots of a replica, if there is anything.
+// Snapshots is the printed snapshot state of a replica.
 type Snapshots struct {
 	LogStart kraft.Offset
 	Latest   kraft.Snapshot

@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// specCast plays with replicas of the specification. It adds what a script does
-// not say: that a replica does at once what it has to do.
+// specCast plays with replicas of the specification. It adds the steps that scripts leave out: a replica
+// takes its due actions at once.
 type specCast struct {
 	ctx      kraft.Ctx
 	cluster  Cluster
@@ -20,7 +20,7 @@ type specCast struct {
 	out      kraft.Outbox
 }
 
-// wants is what a replica still has to send.
+// wants holds the messages that a replica still has to send.
 type wants struct {
 	role  kraft.Role
 	epoch kraft.Epoch
@@ -129,7 +129,7 @@ func (s *specCast) reset(id kraft.ID, process bool) {
 	})
 }
 
-// waiting says whether a request of id to dst is unanswered.
+// waiting reports whether a request of id to dst is unanswered.
 func (s *specCast) waiting(id, dst kraft.ID) bool {
 	open := func(m kraft.Msg) bool {
 		return !m.Late && (!m.Response && m.Src == id && m.Dst == dst || m.Response && m.Src == dst && m.Dst == id)
@@ -141,7 +141,7 @@ func (s *specCast) waitingForAny(id kraft.ID) bool {
 	return slices.ContainsFunc(s.replicas, func(r kraft.Replica) bool { return s.waiting(id, r.ID) })
 }
 
-// calm lets every replica do what it has to do, until nobody has.
+// calm runs the due actions of all replicas until none is left.
 func (s *specCast) calm() {
 	for moved := true; moved; {
 		moved = false
@@ -153,8 +153,7 @@ func (s *specCast) calm() {
 	}
 }
 
-// command takes an action that a script asks for, and what must follow. The error says why the
-// replica cannot.
+// command takes a script's action and those that must follow. The error explains why the replica cannot.
 func (s *specCast) command(a kraft.ActionID, id kraft.ID, count int64, cannot string) error {
 	if !s.take(a, id, nil, kraft.Args{Count: count}) {
 		return fmt.Errorf("%s %s", id, cannot)
@@ -220,8 +219,7 @@ func (s *specCast) duty(id kraft.ID) bool {
 				return true
 			}
 		case kraft.Unattached:
-			// Voters look for a leader too, and who was one; what they ask is left out of
-			// stories.
+			// Voters and former voters also look for a leader; stories leave out those requests.
 			if int(id) > s.cluster.Voters && !s.ctx.VotersOf(r).Has(id) && dst == 1 && !s.waitingForAny(id) && s.take(kraft.ActionSendFetch, id, nil, kraft.Args{Dst: dst}) {
 				return true
 			}
@@ -247,8 +245,7 @@ func (s *specCast) serve(id kraft.ID, w *wants) bool {
 	return false
 }
 
-// unpark answers a parked fetch that has something to learn, or whose leader is
-// none any more.
+// unpark answers a parked fetch that has something to learn, or whose leader has stepped down.
 func (s *specCast) unpark(id kraft.ID) bool {
 	r := s.at(id)
 	for i, m := range s.parked {
@@ -326,10 +323,10 @@ func (s *specCast) fire(id kraft.ID) bool {
 		!s.cluster.PreVote && s.take(kraft.ActionBecomeCandidate, id, nil, kraft.Args{}) || left
 }
 
-// alone says whether a replica is the only voter of the set in force.
+// alone reports whether a replica is the only voter of the set in force.
 func (s *specCast) alone(id kraft.ID) bool { return s.ctx.VotersOf(s.at(id)) == kraft.SetOf(id) }
 
-// leaves says whether a leader has taken itself out of the voter set, and that is committed.
+// leaves reports whether a leader has taken itself out of the voter set, and that is committed.
 func (s *specCast) leaves(r *kraft.Replica) bool {
 	return r.Role == kraft.Leader && !s.ctx.VotersOf(r).Has(r.ID) && r.HighWatermark == r.Log.End()
 }
@@ -362,8 +359,8 @@ func (s *specCast) Timeout(id kraft.ID) error {
 	return nil
 }
 
-// resign ends the lead of a replica, and notes whom it would have as its successor: the voter
-// with most of the log.
+// resign ends a replica's leadership, and records its preferred successor: the voter with the longest
+// log.
 func (s *specCast) resign(a kraft.ActionID, id kraft.ID, cannot string) error {
 	ends := s.at(id).End
 	if !s.take(a, id, nil, kraft.Args{}) {
@@ -380,8 +377,8 @@ func (s *specCast) resign(a kraft.ActionID, id kraft.ID, cannot string) error {
 	return nil
 }
 
-// Refused implements Cast. That the fetch timer fires at once, and then that of the pre-vote, is
-// all that the replica does: no rule says when a timer may.
+// Refused implements Cast. The replica only fires its fetch timer and then its pre-vote timer at once;
+// the specification lets a timer fire at any time.
 func (s *specCast) Refused(id kraft.ID) error {
 	if s.at(id).Role != kraft.Follower || !s.take(kraft.ActionBecomeProspective, id, nil, kraft.Args{}) ||
 		!s.take(kraft.ActionAbandonPreVote, id, nil, kraft.Args{}) {

@@ -17,7 +17,7 @@ type Cluster struct {
 	Dynamic bool
 }
 
-// Line is what is shown of a replica.
+// Line is the printed state of a replica.
 type Line struct {
 	Role          string
 	Epoch         kraft.Epoch
@@ -28,8 +28,7 @@ type Line struct {
 	Snapshots     Snapshots
 	// Voters are those of the set in force, shown where they are in the log.
 	Voters kraft.Set
-	// Served are the reads answered since the last look, by the offset that they
-	// must see.
+	// Served are the reads answered since the last call, by the offset that they must see.
 	Served []kraft.Offset
 }
 
@@ -60,7 +59,7 @@ type Cast interface {
 
 	// Snapshot: the state machine has written a snapshot of all below end.
 	Snapshot(id kraft.ID, end kraft.Offset) error
-	// AdvanceLogStart: the log is to begin at the end of a snapshot.
+	// AdvanceLogStart moves the log start to the end of a snapshot.
 	AdvanceLogStart(id kraft.ID, to kraft.Offset) error
 	// Verified: the check of a snapshot that was received has ended.
 	Verified(id kraft.ID, good bool) error
@@ -76,7 +75,7 @@ type Play struct {
 	shown   map[kraft.ID]string
 }
 
-// Command carries out one command and returns what it changed.
+// Command carries out one command and returns the changes.
 func (p *Play) Command(name string, args []string) (string, error) {
 	if name == "cluster" {
 		return p.start(args)

@@ -19,19 +19,19 @@ import (
 // versionsCorrelation is that of the first request on a connection; the core counts from 1.
 const versionsCorrelation = -1
 
-// ErrTLS is wrapped by what goes wrong before anything is said.
+// ErrTLS wraps the errors of a TLS handshake.
 var ErrTLS = errors.New("TLS")
 
-// ErrNotServed: who is asked does not know the request.
+// ErrNotServed means that the peer does not support the request.
 var ErrNotServed = errors.New("is not served")
 
-// Dialer has what all connections of a node share.
+// Dialer holds the settings that all connections of a node share.
 type Dialer struct {
 	TLS   *ssl.TLS // nil: none
 	Codec *wire.Codec
 }
 
-// Conn is a connection to a node that has told what it understands.
+// Conn is a connection to a node that has answered ApiVersions.
 type Conn struct {
 	net.Conn
 	Peer   wire.Peer
@@ -96,8 +96,8 @@ func (c *Conn) versions() (core.ErrorCode, error) {
 	}
 }
 
-// Ask sends one request, in the newest version that both know of what kmsg knows, and waits for
-// its answer.
+// Ask sends one request, in the newest version that the peer and kmsg support, and waits for the
+// response.
 func (c *Conn) Ask(q kmsg.Request, timeout time.Duration) (kmsg.Response, error) {
 	version, ok := c.Peer.Offered[wire.API(q.Key())]
 	if !ok {

@@ -1,12 +1,10 @@
 // Package pending keeps a trace whole over kills.
 //
-// A process can be killed when an action has changed a file and its event is not in
-// the trace yet: then the next incarnation finds on its disk what no event tells
-// of. So the actions of a step that are about to change files stand in a file of
-// their own before they do, and the next incarnation adds the one that was in
-// progress to the trace if its changes are found on the disk: what is recorded is
-// still what happened. Its sends never left. The file needs no flush: like the
-// trace, it has to survive the process, not the machine.
+// A process can be killed after an action has changed a file and before its event is in the trace. The
+// next incarnation would then find changes that no event explains. So the actions that are about to
+// change files are first written to a separate file, and the next incarnation appends the interrupted
+// one to the trace if it finds its changes on disk. That action's messages were never sent. The file
+// needs no flush: like the trace, it must survive the process, not the machine.
 package pending
 
 import (
@@ -24,8 +22,8 @@ import (
 // fileName is its name in the directory of the replica.
 const fileName = "trace.pending"
 
-// File is that file, mapped: a number of bytes, and from [mapped.Head] on so many, with
-// events in the binary form, each after its length.
+// File is that file, memory-mapped. It holds a byte count and, from [mapped.Head] on, that many bytes of
+// length-prefixed binary events.
 type File struct {
 	f    *mapped.File
 	path string
@@ -34,7 +32,7 @@ type File struct {
 	buf  []byte
 }
 
-// Write notes the actions of a step that change files. seq is that of the last event before
+// Write records the actions of a step that change files. seq is that of the last event before
 // the step, link where its message came from.
 func (p *File) Write(ops []core.Op, step, seq int64, link driver.Link) error {
 	p.buf = p.buf[:0]
@@ -119,9 +117,8 @@ func Open(dir string, node event.Node, inc int32) (*File, error) {
 	return p, nil
 }
 
-// Complete adds to a trace whose last event is given what its process did last, if it
-// is found on the disk: the action that it was killed in, and a snapshot that was
-// durable and not taken by the replica yet.
+// Complete appends to a trace what its process did after the event last, if the disk shows it: the
+// interrupted action, and a durable snapshot that the replica had not taken yet.
 func Complete(trace, dir string, last *event.Event, d *driver.Driver) error {
 	if err := completeAction(trace, dir, last, d); err != nil {
 		return err
@@ -177,7 +174,7 @@ func completeAction(trace, dir string, last *event.Event, d *driver.Driver) erro
 	return nil
 }
 
-// happened says whether the disk is as the action was to leave it.
+// happened reports whether the disk is as the action was to leave it.
 func happened(e *event.Event, d *driver.Driver) bool {
 	disk := d.Disk()
 	was := disk.Election

@@ -127,8 +127,8 @@ func TestLeaderWithoutCommittedRecords(t *testing.T) {
 	c := newCluster(t, 1, false, nil)
 	c.append("a")
 	n := c.nodes[0]
-	for highWatermark, says := range map[core.Offset]string{-1: "level=INFO msg=\"a replica is told", 50: "level=ERROR msg=\"a replica has committed records"} {
-		newLoop(n).tellFork(&position{2, 60, 1, highWatermark}, &core.Message{Diverging: core.EpochEnd{Epoch: 1, End: 40}})
+	for highWatermark, says := range map[core.Offset]string{-1: "level=INFO msg=\"a replica must truncate", 50: "level=ERROR msg=\"a replica has committed records"} {
+		newLoop(n).logDivergence(&position{2, 60, 1, highWatermark}, &core.Message{Diverging: core.EpochEnd{Epoch: 1, End: 40}})
 		require.Regexp(t, says+".* replica=2 from=40 to=60 epoch=1", captured.String())
 	}
 }

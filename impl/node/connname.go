@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Both ends of a connection must name it alike in their traces. Who accepts it
-// learns the name from the client id of the request header, which Kafka's format
-// has room for: quorate-<id>-<incarnation>-<counter>.
+// Both ends of a connection must name it alike in their traces. The accepting end learns the name from
+// the client id of the request header, which Kafka's format has room for:
+// quorate-<id>-<incarnation>-<counter>.
 
 const clientPrefix = "quorate-"
 

@@ -14,19 +14,17 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// What a directory says of its node and of its quorum is compared with the configuration
-// before anything is written, and what a leader says of the log with what is known to be
-// committed. docs/never.md is about both.
+// This file compares a directory with the configuration before anything is written, and a leader's log
+// with the records known to be committed. See docs/never.md.
 
-// VotersError refuses to start a node of a static quorum with voters that may lack what is
-// committed.
+// VotersError reports that the configured voters of a static quorum may lack committed records.
 type VotersError = driver.VotersError
 
 // OwnerError refuses to start a node on the directory of another one.
 type OwnerError struct {
-	// File says whose the directory is.
+	// File names the directory's owner.
 	File string
-	// What it says other than the configuration: node.id, cluster.id or directory.id.
+	// What is the key that differs from the configuration: node.id, cluster.id or directory.id.
 	What, Disk, Configured string
 }
 
@@ -34,8 +32,8 @@ func (e *OwnerError) Error() string {
 	return fmt.Sprintf("%s has %s %s, and the configuration has %s: the directory is that of another node", e.File, e.What, e.Disk, e.Configured)
 }
 
-// CheckDisk compares Dir with the rest of the configuration, and changes nothing. Start does so
-// first. It returns a [*VotersError], an [*OwnerError], or what keeps a file from being read.
+// CheckDisk compares Dir with the rest of the configuration, and changes nothing. Start does so first.
+// It returns a [*VotersError], an [*OwnerError], or an error from reading a file.
 func (c *Config) CheckDisk() error {
 	err := c.checkDisk()
 	var voters *VotersError
@@ -76,8 +74,8 @@ func (c *Config) voterIDs() (ids []core.ReplicaID) {
 	return ids
 }
 
-// judgeDisk is CheckDisk, and says what is allowed and may be a mistake.
-func (n *Node) judgeDisk() error {
+// validateDisk is CheckDisk, and warns about differences that are allowed but may be mistakes.
+func (n *Node) validateDisk() error {
 	err := n.cfg.checkDisk()
 	var voters *VotersError
 	if errors.As(err, &voters) && !voters.Unsafe() {
@@ -88,9 +86,8 @@ func (n *Node) judgeDisk() error {
 	return err
 }
 
-// judgeLog says what follows from the log for the configuration, and from an empty one for the
-// quorum.
-func (l *loop) judgeLog() {
+// warnAboutLog warns if the log overrides the configured voters, or if a voter's log is empty.
+func (l *loop) warnAboutLog() {
 	set, own := l.replica.VoterSet(), int(l.n.cfg.ID)
 	if len(l.n.cfg.Voters) > 0 && set.Dynamic() {
 		var ids []core.ReplicaID
@@ -124,7 +121,7 @@ func withRemedy(err error) error {
 		"or replace the disk while a majority is healthy (docs/never.md)", err)
 }
 
-// LossError ends a node whose leader has a log without what is committed. Nothing was cut.
+// LossError stops a node whose leader lacks committed records. The node's log was not truncated.
 type LossError struct {
 	core.Loss
 	// Dir is where the log is.
@@ -132,12 +129,12 @@ type LossError struct {
 }
 
 func (e *LossError) Error() string {
-	return fmt.Sprintf("%s: what is from offset %d to %d is committed, and replica %d, the leader of epoch %d, has it not: most voters have lost their disks, or were no voters before. "+
-		"Nothing was cut. To keep it, stop all voters and run kraftd recover (docs/recovery.md); to give it up, move the directory away and start again",
+	return fmt.Sprintf("%s: offsets %d to %d are committed, but replica %d, the leader of epoch %d, lacks them: most voters have lost their disks, or were not voters before. "+
+		"Nothing was cut. To keep them, stop all voters and run kraftd recover (docs/recovery.md); to give them up, move the directory away and start again",
 		e.Dir, e.From, e.To, e.Leader, e.Epoch)
 }
 
-// loss is what the leader would have had this node give up, nil if nothing.
+// loss returns a [*LossError] if the leader has asked this node to drop committed records.
 func (l *loop) loss() error {
 	if loss := l.replica.Loss(); loss != nil {
 		return &LossError{*loss, l.n.logDir()}
@@ -145,9 +142,9 @@ func (l *loop) loss() error {
 	return nil
 }
 
-// tellCut logs what the log has given up. That is ordinary where it is known what is committed,
-// since that is never cut.
-func (l *loop) tellCut(was, is *State) {
+// logTruncation logs a truncation. It warns only if the committed offset is unknown, because committed
+// records are never truncated.
+func (l *loop) logTruncation(was, is *State) {
 	if is.LogEnd >= was.LogEnd {
 		return
 	}
@@ -166,12 +163,12 @@ type position struct {
 	highWatermark core.Offset
 }
 
-// tellFork logs that a replica has records which the log of this leader has not. That is ordinary
+// logDivergence logs that a replica has records which the log of this leader has not. That is ordinary
 // after a leader was lost, but where the replica knows them to be committed.
-func (l *loop) tellFork(has *position, m *core.Message) {
-	level, what := slog.LevelInfo, "a replica is told to cut off records that this leader has not"
+func (l *loop) logDivergence(has *position, m *core.Message) {
+	level, what := slog.LevelInfo, "a replica must truncate records that this leader lacks"
 	if has.highWatermark != core.NoHighWatermark && has.highWatermark > m.Diverging.End {
-		level, what = slog.LevelError, "a replica has committed records that this leader has not: most voters have lost their disks, or were no voters before (docs/never.md)"
+		level, what = slog.LevelError, "a replica has committed records that this leader lacks: most voters have lost their disks, or were not voters before (docs/never.md)"
 	}
 	slog.Log(l.n.ctx, level, what, "node", int(l.n.cfg.ID), "replica", int(has.of), "from", int64(m.Diverging.End), "to", int64(has.end), "epoch", int(has.epoch))
 }

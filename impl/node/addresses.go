@@ -13,13 +13,13 @@ import (
 	"github.com/quorate/quorate/impl/wire"
 )
 
-// book knows where replicas can be reached: voters by their set, others by what leaders and
-// bootstrap servers have told.
-type book struct {
+// addressBook holds the addresses of replicas: of voters from the voter set, and of others from the
+// responses of leaders and bootstrap servers.
+type addressBook struct {
 	mu     sync.Mutex
 	voters map[core.ReplicaID]string // guarded by mu
 	others map[core.ReplicaID]string // guarded by mu
-	// last is what an answer said last, if others has it still; guarded by mu.
+	// last is the endpoint in the latest response, if others still has it; guarded by mu.
 	last struct {
 		id core.ReplicaID
 		at wire.Endpoint
@@ -31,7 +31,7 @@ type book struct {
 }
 
 // addr is host:port, empty if it is not known.
-func (b *book) addr(id core.ReplicaID) string {
+func (b *addressBook) addr(id core.ReplicaID) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.moved[id] {
@@ -43,7 +43,7 @@ func (b *book) addr(id core.ReplicaID) string {
 	return b.others[id]
 }
 
-func (b *book) use(voters map[core.ReplicaID]string) {
+func (b *addressBook) use(voters map[core.ReplicaID]string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for id, addr := range b.voters { // one that is none any more may still be the leader
@@ -55,25 +55,25 @@ func (b *book) use(voters map[core.ReplicaID]string) {
 	b.voters = voters
 }
 
-// maxTold bounds what is remembered of others: whoever answers can make up ids.
-const maxTold = 1000
+// maxLearned bounds the addresses learned from responses, because a peer can invent ids.
+const maxLearned = 1000
 
-func (b *book) told(id core.ReplicaID, addr string) {
+func (b *addressBook) learn(id core.ReplicaID, addr string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.note(id, addr)
 }
 
-// note is told, with mu.
-func (b *book) note(id core.ReplicaID, addr string) {
-	if b.others == nil || len(b.others) >= maxTold {
+// note is learn for a caller that holds mu.
+func (b *addressBook) note(id core.ReplicaID, addr string) {
+	if b.others == nil || len(b.others) >= maxLearned {
 		b.others = map[core.ReplicaID]string{}
 	}
 	b.others[id], b.last.at = addr, wire.Endpoint{}
 }
 
-// answered is told with an endpoint, which every answer of a leader has again.
-func (b *book) answered(id core.ReplicaID, e wire.Endpoint) {
+// answered is learn for the leader's endpoint, which every response repeats.
+func (b *addressBook) answered(id core.ReplicaID, e wire.Endpoint) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.last.id != id || b.last.at != e {
@@ -82,8 +82,8 @@ func (b *book) answered(id core.ReplicaID, e wire.Endpoint) {
 	}
 }
 
-// meet notes which voter a bootstrap server is.
-func (b *book) meet(id core.ReplicaID, addr string) {
+// setAlternate records which voter a bootstrap server is.
+func (b *addressBook) setAlternate(id core.ReplicaID, addr string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.met == nil {
@@ -92,9 +92,9 @@ func (b *book) meet(id core.ReplicaID, addr string) {
 	b.met[id] = addr
 }
 
-// missed notes that a replica was not found at an address. Voters whose addresses have all
+// missed records that a replica was not found at an address. Voters whose addresses have all
 // changed find each other so: the log has the old ones until there is a leader to change it.
-func (b *book) missed(id core.ReplicaID, addr string) {
+func (b *addressBook) missed(id core.ReplicaID, addr string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if met := b.met[id]; met != "" {
@@ -102,10 +102,10 @@ func (b *book) missed(id core.ReplicaID, addr string) {
 	}
 }
 
-// whereIs says where a replica can be reached that is no voter, for answers that name it as the
-// leader. It may be this node, which has removed itself.
+// whereIs returns the endpoint of a non-voter, for responses that name it as the leader. That may be
+// this node, after it has removed itself.
 func (n *Node) whereIs(id core.ReplicaID) (wire.Endpoint, bool) {
-	addr := n.book.addr(id)
+	addr := n.addresses.addr(id)
 	if id == n.cfg.ID {
 		own, err := n.ownVoter()
 		if err != nil {
@@ -129,7 +129,7 @@ func (l *loop) useVoters() {
 		for _, v := range l.n.cfg.Voters {
 			addrs[v.ID] = v.Addr
 		}
-		l.n.book.use(addrs)
+		l.n.addresses.use(addrs)
 		return
 	}
 	addrs, endpoints := map[core.ReplicaID]string{}, map[core.ReplicaID]wire.Endpoint{}
@@ -144,9 +144,9 @@ func (l *loop) useVoters() {
 		}
 		ids, voters = append(ids, id), append(voters, text)
 	}
-	l.n.book.use(addrs)
+	l.n.addresses.use(addrs)
 	l.n.codec.UseVoters(endpoints)
-	l.n.server.places.setVoters(l.n.cfg.ID, ids)
+	l.n.server.limiter.setVoters(l.n.cfg.ID, ids)
 	slog.Info("the voters are", "node", int(l.n.cfg.ID), "voters", strings.Join(voters, ","), "offset", int64(set.Offset))
 }
 

@@ -13,12 +13,12 @@ import (
 
 func TestGathering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		require.False(t, gather(1).lasts())
-		g := gather(2)
+		require.False(t, newBatcher(1).waiting())
+		g := newBatcher(2)
 		require.False(t, g.returns())
-		require.True(t, g.lasts())
+		require.True(t, g.waiting())
 		require.True(t, g.returns())
-		require.False(t, g.lasts())
+		require.False(t, g.waiting())
 	})
 }
 
