@@ -74,5 +74,5 @@ func TestQuorumTLS(t *testing.T) {
 	require.NoError(t, p.Process.Signal(syscall.SIGTERM))
 	require.NoError(t, p.Wait())
 	require.Contains(t, p.stderr.String(), `msg="TLS: new certificate" subject="CN=node,O=Quorate"`)
-	require.Contains(t, p.stderr.String(), "it speaks plain text")
+	require.Contains(t, p.stderr.String(), "the listener requires TLS")
 }

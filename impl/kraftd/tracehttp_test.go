@@ -55,7 +55,7 @@ func TestTraceSwitch(t *testing.T) {
 	for _, run := range []string{"", "../a", "a/b", ".a", "a%00"} {
 		refused(409, "letters, digits", "POST", "/trace?run="+run)
 	}
-	refused(409, "does not record", "DELETE", "/trace")
+	refused(409, "is not recording", "DELETE", "/trace")
 	refused(405, "GET, POST or DELETE", "PUT", "/trace")
 	refused(404, "", "GET", "/other")
 
@@ -68,7 +68,7 @@ func TestTraceSwitch(t *testing.T) {
 	}
 	file := filepath.Join(r.dir, "a", "node-1.events")
 	require.Equal(t, file, status(ask("POST", "/trace?run=a")))
-	refused(409, "records already", "POST", "/trace?run=b")
+	refused(409, "already recording", "POST", "/trace?run=b")
 	b, err := os.ReadFile(filepath.Join(r.dir, "a", "run.json"))
 	require.NoError(t, err)
 	require.JSONEq(t, `{"kind":"real","voters":[1],"preVote":true}`, string(b))

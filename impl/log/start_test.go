@@ -69,7 +69,7 @@ func TestStart(t *testing.T) {
 
 	// A log that does not fit where it says that it starts.
 	for _, c := range []struct{ content, reason string }{
-		{"nonsense", "not where a log starts"},
+		{"nonsense", "not a valid log start"},
 		{string(logStart{offset: 99, epoch: 7}.render()), "segment starts at offset 100"},
 		{string(logStart{offset: 101, epoch: 7}.render()), "flushed up to offset 101"},
 	} {

@@ -182,7 +182,7 @@ func TestPlainTextAndTLS(t *testing.T) {
 	require.NoError(t, err)
 	_, err = dialTLS(t, plain, none)
 	require.Error(t, err)
-	require.Contains(t, captured.String(), "it is no request of Kafka's protocol")
+	require.Contains(t, captured.String(), "not in Kafka's protocol")
 	require.EqualValues(t, 1, plain.Network().Refused[RefusedFrame])
 
 	// A peer that is not spoken to as it wants is a peer that cannot be reached.
