@@ -38,7 +38,7 @@ func TestBackupAndRecover(t *testing.T) {
 	o.format("-no-initial-controllers")
 	o.set("listener.security.protocol.map", "CONTROLLER:SASL_SSL")
 	o.set("ssl.keystore.location", "/no/such.jks")
-	expect(0, "Nothing was changed", restore...)
+	require.Contains(t, expect(0, "Nothing was changed", restore...), "may be lost too", "a backup is not a voter's latest state")
 	var plan recovery.Plan
 	require.NoError(t, json.Unmarshal([]byte(expect(0, "at 127.0.0.1:2", append(restore, "-json", "-dry-run=false")...)), &plan))
 	require.Equal(t, recovery.Rebuild, plan.Action)

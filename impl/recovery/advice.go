@@ -14,11 +14,11 @@ import (
 // advise adds the warnings and steps of a rebuild.
 func (p *planner) advise(voters []int32) {
 	old := p.oldVoters()
-	if present := p.presentVoters(old); 2*len(present) > len(old) {
+	if present := p.presentVoters(old); 2*len(present) <= len(old) {
+		p.Warnings = append(p.Warnings, "The copies do not include an intact majority of the old voters. Commits that no surviving copy has may be lost too, and cannot be listed.")
+	} else if len(p.Losses) == 0 {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("The copies include a majority of the old voters (%s of %s). If they are those voters' latest state, and not backups, "+
 			"the result has every committed record.", list(present), list(old)))
-	} else {
-		p.Warnings = append(p.Warnings, "The copies do not include an intact majority of the old voters. Commits that no surviving copy has may be lost too, and cannot be listed.")
 	}
 	gone := "Every old voter that is not recovered"
 	if ids := slices.DeleteFunc(slices.Clone(old), func(id int32) bool { return slices.Contains(voters, id) }); len(ids) > 0 {
@@ -29,7 +29,7 @@ func (p *planner) advise(voters []int32) {
 	brokers := p.brokers()
 	p.Steps = append(p.Steps, "Keep all nodes stopped until their step below.")
 	if others := voters[1:]; len(others) > 0 {
-		p.Steps = append(p.Steps, fmt.Sprintf("Recover the other voters (%s): on each, run this command with a copy of %s in -from.", list(others), p.dir.path))
+		p.Steps = append(p.Steps, fmt.Sprintf("Recover the other voters (%s): on each, run kraftd recover -config FILE -from COPY, where COPY is a copy of %s.", list(others), p.dir.path))
 	}
 	p.Steps = append(p.Steps, "Start the new voters.")
 	if len(brokers) == 0 {
@@ -53,7 +53,7 @@ func (p *planner) presentVoters(old []int32) (present []int32) {
 		}
 		replaced := slices.ContainsFunc(dynamic, func(v log.Voter) bool { return v.ID == id && v.Directory != r.meta.Directory && r.meta.NodeID == id })
 		related := p.chosen.history.shared(r.history) > 0 && r.history.end().end >= r.claimed.end
-		if slices.Contains(old, id) && !slices.Contains(present, id) && related && !replaced {
+		if slices.Contains(old, id) && !slices.Contains(present, id) && related && !replaced && !r.backup {
 			present = append(present, id)
 		}
 	}

@@ -13,6 +13,9 @@ import (
 	"github.com/quorate/quorate/impl/quorumstate"
 )
 
+// backupFile marks a log directory as a backup.
+const backupFile = "backup"
+
 // Backup copies a node's log to out, which must be new or empty, and verifies the copy. The node
 // may be running. The copy is a log that the node had at one moment, and holds every record that it
 // had written when Backup was called, unless its leader has since replaced that record.
@@ -71,7 +74,8 @@ func copyReplica(fsys fs.FS, cfg node.Config, out string, tolerate bool) ([]stri
 	if _, err := c.write(fsys, path.Join(out, staged)); err != nil {
 		return nil, err
 	}
-	if r.meta.NodeID != metaprops.NoNode {
+	err = fs.WriteFile(fsys, path.Join(out, staged, backupFile), []byte("Restore this backup with kraftd recover. Do not start a node on it.\n"))
+	if err == nil && r.meta.NodeID != metaprops.NoNode {
 		err = metaprops.Write(fsys, out, r.meta)
 	}
 	return r.damage, err

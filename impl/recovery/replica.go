@@ -27,6 +27,7 @@ type replica struct {
 	meta        metaprops.Properties
 	election    quorumstate.Election
 	hasElection bool
+	backup      bool // Backup wrote it, so it is not its node's latest state
 	// runs are sequences of consecutive batches, in the order of their offsets.
 	runs      [][]batch
 	zero      *snapshot.Reader
@@ -93,6 +94,7 @@ func readReplica(fsys fs.FS, dir string) (*replica, error) {
 	if len(names) == 0 {
 		return r, nil
 	}
+	r.backup = slices.Contains(names, backupFile)
 	// On a running node, this order makes the offsets no later, and the epoch no earlier, than the log.
 	r.readOffsets(fsys)
 	for _, name := range names {
