@@ -15,7 +15,7 @@ var (
 	fields = []string{
 		"Voters", "Observers", "PreVote", "Epochs", "Stand", "Records", "Crashes", "Disks", "Reads", "Resigns", "Late",
 		"InFlight", "Immediate", "Silent", "MergeFlush", "StaysDown", "Bootstrap", "CheckQuorum", "Park",
-		"Snapshots", "Parts", "Adds", "Removes", "Updates", "Changing", "Formed",
+		"Snapshots", "Parts", "Adds", "Removes", "Updates", "Changing", "Formed", "BeginsStatic",
 	}
 	words = []string{"Name", "Why", "Deep", "Unsafe"}
 )
@@ -108,7 +108,8 @@ Formed      == M.formed
 \* In how many parts a snapshot is transferred.
 Parts       == IF M.parts = 0 THEN 1 ELSE M.parts
 \* Whether the voter set may change, and by whom.
-Dynamic     == M.adds + M.removes + M.updates > 0
+BeginsStatic == M.beginsStatic
+Dynamic     == IF BeginsStatic THEN TRUE ELSE M.adds + M.removes + M.updates > 0
 Changing    == IF M.changing = {} THEN Replicas ELSE M.changing
 =============================================================================
 `)

@@ -79,6 +79,9 @@ type Info struct {
 	Constants  []Constant
 	Actions    []string
 	Properties []Property
+	// AddedActions names those of Actions that an earlier version of the specification lacked, and
+	// that its models never take. That version's checkpoints can then be resumed.
+	AddedActions []string
 	// Budgets has the entry of budget 0 too, which is unused. A limit of 0 takes
 	// the steps out of the model; only a higher one, used up, counts as met.
 	Budgets []BudgetInfo

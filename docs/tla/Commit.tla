@@ -5,13 +5,17 @@ EXTENDS Transition
 OwnRecord(r, kind) == [epoch |-> r.election.epoch, origin |-> r.id, kind |-> kind, voters |-> {}]
 VotersRecord(r, set) == [OwnRecord(r, "KRaftVoters") EXCEPT !.voters = set]
 
+\* The quorum began static, and the log of r does not have the upgrade.
+AwaitsUpgrade(r) == BeginsStatic /\ r.voters = {}
+
 \* A new leader writes the first record of its epoch; the first one of a quorum that can
 \* change writes who its voters are, in the same batch. KIP-595; KIP-853; KAFKA-12619.
 AppendLeaderChange(r) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ LeaderChangeMissing:: ~r.leaderChangeWritten
        /\ TruncationFlushed:: MayAppend(r)
-    THEN LET began == IF Dynamic /\ r.voters = {} THEN <<OwnRecord(r, "KRaftVersion"), VotersRecord(r, Voters)>> ELSE <<>>
+    THEN LET began == IF Dynamic /\ ~BeginsStatic /\ r.voters = {}
+                      THEN <<OwnRecord(r, "KRaftVersion"), VotersRecord(r, Voters)>> ELSE <<>>
          IN Done(TakeVoters([r EXCEPT !.log = @ \o <<OwnRecord(r, "LeaderChange")>> \o began, !.leaderChangeWritten = TRUE]))
     ELSE {}
 

@@ -35,11 +35,12 @@ VotersAt(log) == {k \in 1..Len(log) : log[k].kind = "KRaftVoters"}
 Last(at)      == CHOOSE k \in at : \A o \in at : o <= k
 LastVoters(log) == IF VotersAt(log) = {} THEN {} ELSE log[Last(VotersAt(log))].voters
 
-\* Whether an offset lies within the batch in which a leader writes the voter set behind
-\* its LeaderChange: nobody ever has a part of a batch.
+\* Whether an offset lies within the batch in which a leader writes the voter set, behind
+\* its LeaderChange or as an upgrade: nobody ever has a part of a batch.
 CutsBatch(log, o) ==
     IF o <= 0 \/ o >= Len(log) THEN FALSE
-    ELSE log[o + 1].kind = "KRaftVersion" \/ (log[o + 1].kind = "KRaftVoters" /\ log[o].kind = "KRaftVersion")
+    ELSE \/ log[o + 1].kind = "KRaftVersion" /\ log[o + 1].voters = {}
+         \/ log[o + 1].kind = "KRaftVoters" /\ log[o].kind = "KRaftVersion"
 
 \* Log matching of two logs: beyond the common prefix they share no (epoch, offset).
 Matches(a, b) ==

@@ -10,6 +10,7 @@ Writes(r, set, voter) == {Outcome(TakeVoters([r EXCEPT !.log = Append(@, VotersR
 AddVoter(r, voter) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ EpochCommitted:: MayChange(r)
+       /\ IsDynamic:: ~AwaitsUpgrade(r)
        /\ NoUncommittedChange:: ChangeCommitted(r)
        /\ NotInVoterSet:: voter \notin VoterSet(r)
     THEN Writes(r, VoterSet(r) \cup {voter}, voter)
@@ -19,6 +20,7 @@ AddVoter(r, voter) ==
 RemoveVoter(r, voter) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ EpochCommitted:: MayChange(r)
+       /\ IsDynamic:: ~AwaitsUpgrade(r)
        /\ NoUncommittedChange:: ChangeCommitted(r)
        /\ InVoterSet:: voter \in VoterSet(r)
        /\ NotLastVoter:: VoterSet(r) # {voter}
@@ -29,8 +31,18 @@ RemoveVoter(r, voter) ==
 UpdateVoter(r, voter) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ EpochCommitted:: MayChange(r)
+       /\ IsDynamic:: ~AwaitsUpgrade(r)
        /\ NoUncommittedChange:: ChangeCommitted(r)
        /\ InVoterSet:: voter \in VoterSet(r)
     THEN Writes(r, VoterSet(r), voter)
+    ELSE {}
+
+\* The leader of a static quorum writes kraft.version 1 and the voters, in one batch. The
+\* KRaftVersion record carries the voters too, which shows that it begins a batch.
+UpgradeKRaftVersion(r) ==
+    IF /\ IsLeader:: r.role = "Leader"
+       /\ LeaderChangePresent:: r.leaderChangeWritten
+       /\ IsStatic:: AwaitsUpgrade(r)
+    THEN Writes([r EXCEPT !.log = Append(@, [OwnRecord(r, "KRaftVersion") EXCEPT !.voters = Voters])], Voters, 0)
     ELSE {}
 =============================================================================

@@ -12,7 +12,7 @@ Model_single ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {}, mergeFlush |-> FALSE,
      staysDown |-> TRUE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* two voters: a majority is both.
 Model_pair ==
@@ -21,7 +21,7 @@ Model_pair ==
      late |-> 0, inFlight |-> 2, immediate |-> {}, silent |-> {}, mergeFlush |-> FALSE,
      staysDown |-> TRUE, bootstrap |-> TRUE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* elections without Pre-Vote, two messages in flight.
 Model_election ==
@@ -30,7 +30,7 @@ Model_election ==
      late |-> 0, inFlight |-> 2, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* Pre-Vote: prospective voters, and followers that refuse them.
 Model_prevote ==
@@ -39,7 +39,7 @@ Model_prevote ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* Pre-Vote, whole exchanges at once.
 Model_prevote_exchanges ==
@@ -48,7 +48,7 @@ Model_prevote_exchanges ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "EndQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a rolling upgrade: A knows pre-votes, B and C do not.
 Model_upgrade ==
@@ -57,7 +57,7 @@ Model_upgrade ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a leader commits its LeaderChange record, and a client's.
 Model_commit ==
@@ -66,7 +66,7 @@ Model_commit ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* figure 8 and KAFKA-12619: A and C lead by turns, whole exchanges at once.
 Model_figure8 ==
@@ -75,7 +75,7 @@ Model_figure8 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* figure 8 with single messages: A, C, A, C.
 Model_figure8_messages ==
@@ -84,7 +84,7 @@ Model_figure8_messages ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* KAFKA-10527: a leader that loses its unflushed tail.
 Model_leader_restart ==
@@ -93,7 +93,7 @@ Model_leader_restart ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> TRUE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* KAFKA-10661 and votes over a restart.
 Model_vote_restart ==
@@ -102,7 +102,7 @@ Model_vote_restart ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> TRUE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* KAFKA-10533: what is acknowledged and what is on disk.
 Model_flush ==
@@ -111,7 +111,7 @@ Model_flush ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* slow-flush is not here: the twin has no SlowFlush.
 
@@ -124,7 +124,7 @@ Model_divergence ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a crash between a truncation and its flush.
 Model_truncation_flush ==
@@ -133,7 +133,7 @@ Model_truncation_flush ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a follower that has diverged, whole exchanges at once.
 Model_truncation ==
@@ -142,7 +142,7 @@ Model_truncation ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a fetch response that arrives when its follower leads.
 Model_late_leader ==
@@ -151,7 +151,7 @@ Model_late_leader ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* messages that outlive their connection, and copies.
 Model_late ==
@@ -160,7 +160,7 @@ Model_late ==
      late |-> 1, inFlight |-> 2, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* linearizable reads over a change of leader.
 Model_reads ==
@@ -169,7 +169,7 @@ Model_reads ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote"}, silent |-> {}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* leaders that are shut down.
 Model_resign ==
@@ -178,7 +178,7 @@ Model_resign ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* leaders that are cut off give up.
 Model_check_quorum ==
@@ -187,7 +187,7 @@ Model_check_quorum ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> TRUE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* an observer finds the leader and follows.
 Model_observer ==
@@ -196,7 +196,7 @@ Model_observer ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* an observer beside three voters, over a change of leader.
 Model_observer_three ==
@@ -205,7 +205,7 @@ Model_observer_three ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* two linearizable reads, and votes that are asked for meanwhile.
 Model_reads_two ==
@@ -214,7 +214,7 @@ Model_reads_two ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "Fetch"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* four voters: an even majority.
 Model_four ==
@@ -223,7 +223,7 @@ Model_four ==
      late |-> 0, inFlight |-> 2, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* five voters.
 Model_five ==
@@ -232,7 +232,7 @@ Model_five ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* five voters, a copied message.
 Model_five_votes ==
@@ -241,7 +241,7 @@ Model_five_votes ==
      late |-> 1, inFlight |-> 2, immediate |-> {}, silent |-> {"BeginQuorumEpoch", "Fetch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* the plain box: anybody stands, four epochs, one message in flight.
 Model_four_epochs ==
@@ -250,7 +250,7 @@ Model_four_epochs ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* Pre-Vote over three epochs: A or C stand.
 Model_prevote_epochs ==
@@ -259,7 +259,7 @@ Model_prevote_epochs ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* four voters, two epochs.
 Model_four_two_epochs ==
@@ -268,7 +268,7 @@ Model_four_two_epochs ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* several rounds of divergence: A, C, A, C lead, with a client's record.
 Model_divergence_rounds ==
@@ -277,7 +277,7 @@ Model_divergence_rounds ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* two crashes over two epochs, everything else at once.
 Model_crashes ==
@@ -286,7 +286,7 @@ Model_crashes ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* A or C stand in five epochs.
 Model_five_epochs ==
@@ -295,7 +295,7 @@ Model_five_epochs ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* A stands first, then A or C in five more epochs: more than a thousand million states.
 Model_six_epochs ==
@@ -304,7 +304,7 @@ Model_six_epochs ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* three messages in flight.
 Model_three_in_flight ==
@@ -313,7 +313,7 @@ Model_three_in_flight ==
      late |-> 0, inFlight |-> 3, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* fetches that wait at the leader.
 Model_parked ==
@@ -322,7 +322,7 @@ Model_parked ==
      late |-> 0, inFlight |-> 2, immediate |-> {"Vote"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> TRUE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* snapshots: the log starts later, and whoever is behind or has nothing fetches a snapshot in two parts.
 Model_snapshot ==
@@ -331,7 +331,7 @@ Model_snapshot ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 2,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a snapshot for a follower that has diverged, whole exchanges at once.
 Model_snapshot_diverged ==
@@ -340,7 +340,7 @@ Model_snapshot_diverged ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a new leader while a snapshot is on its way in two parts.
 Model_snapshot_transfer ==
@@ -349,7 +349,7 @@ Model_snapshot_transfer ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 2,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a crash around snapshots: what is on disk.
 Model_snapshot_crash ==
@@ -358,7 +358,7 @@ Model_snapshot_crash ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 2,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* snapshots with single messages, one of which outlives its connection or is copied.
 Model_snapshot_late ==
@@ -367,7 +367,7 @@ Model_snapshot_late ==
      late |-> 1, inFlight |-> 2, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 2,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* snapshots over three epochs, with a client's record, fetches with single messages.
 Model_snapshot_epochs ==
@@ -376,7 +376,7 @@ Model_snapshot_epochs ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 2,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a voter that comes back under its old id without its disk.
 Model_lost_disk ==
@@ -385,7 +385,7 @@ Model_lost_disk ==
      late |-> 0, inFlight |-> 1, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a third voter joins two, from empty disks: the first leader writes the set, and a candidate may be unknown to those who vote for it.
 Model_add_voter ==
@@ -394,7 +394,7 @@ Model_add_voter ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
 
 \* a fourth voter joins three: the majority grows with the set.
 Model_add_fourth ==
@@ -403,7 +403,7 @@ Model_add_fourth ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* a leader takes itself out of four voters, and commits that and a client's record without counting itself, or loses both to another.
 Model_remove_leader ==
@@ -412,7 +412,7 @@ Model_remove_leader ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {1},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* with Pre-Vote: a leader that was taken out resigns and goes on as an observer, while another is elected without it.
 Model_leader_leaves ==
@@ -421,7 +421,7 @@ Model_leader_leaves ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "EndQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch", "EndQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {1},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* of two voters the leader is taken out, and stops before the other has the record: it has to be elected once more, from outside of its own set.
 Model_one_of_two ==
@@ -430,7 +430,7 @@ Model_one_of_two ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {1},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* two of three voters are removed one after the other, until one decides alone.
 Model_remove_two ==
@@ -439,7 +439,7 @@ Model_remove_two ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 2, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* changes of two leaders, of which one knows nothing of the other's (raft-dev 2015).
 Model_two_changes ==
@@ -448,7 +448,7 @@ Model_two_changes ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 2, updates |-> 0, changing |-> {1, 4},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* a voter is described anew in the set, before and after another joins.
 Model_update_voter ==
@@ -457,7 +457,7 @@ Model_update_voter ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* new-directory is not here: the twin has no directory ids.
 
@@ -472,7 +472,7 @@ Model_voters_messages ==
      late |-> 0, inFlight |-> 2, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 1, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* the same, and one message outlives its connection or is copied.
 Model_voters_late ==
@@ -481,7 +481,7 @@ Model_voters_late ==
      late |-> 1, inFlight |-> 2, immediate |-> {}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 1, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* the voter set is in a snapshot, and the log begins behind it.
 Model_voters_snapshot ==
@@ -490,7 +490,7 @@ Model_voters_snapshot ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 0, adds |-> 1, removes |-> 1, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* a crash takes a change of the voter set that was not flushed, and a restart reads the set that is left.
 Model_voters_crash ==
@@ -499,7 +499,7 @@ Model_voters_crash ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 2, updates |-> 0, changing |-> {2, 3},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* a linearizable read while the set changes, by a leader that is taken out of it.
 Model_voters_reads ==
@@ -508,7 +508,7 @@ Model_voters_reads ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* the same with four voters, so that two can elect a leader while the third confirms the old one.
 Model_removed_leader_reads ==
@@ -517,7 +517,7 @@ Model_removed_leader_reads ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* a static quorum of one, and two replicas beside it that stay observers, however often they start.
 Model_one_voter ==
@@ -526,7 +526,63 @@ Model_one_voter ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> FALSE]
+     formed |-> FALSE, beginsStatic |-> FALSE]
+
+\* a static quorum is upgraded by any of three leaders, and loses a voter; a later leader may truncate the upgrade.
+Model_to_dynamic ==
+    [voters |-> 3, observers |-> 0, preVote |-> {}, epochs |-> 3, stand |-> <<{1}, {2}, {1}>>,
+     records |-> 0, crashes |-> 0, disks |-> 0, reads |-> 0, resigns |-> 0,
+     late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
+     staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
+     parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {3},
+     formed |-> TRUE, beginsStatic |-> TRUE]
+
+\* an upgraded quorum loses two of three voters, so that it no longer overlaps the configured one.
+Model_to_dynamic_shrink ==
+    [voters |-> 3, observers |-> 0, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {2}>>,
+     records |-> 0, crashes |-> 0, disks |-> 0, reads |-> 0, resigns |-> 0,
+     late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
+     staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
+     parts |-> 0, adds |-> 0, removes |-> 2, updates |-> 0, changing |-> {2, 3},
+     formed |-> TRUE, beginsStatic |-> TRUE]
+
+\* a crash takes an upgrade that was not flushed, and the next leader may or may not have it.
+Model_to_dynamic_crash ==
+    [voters |-> 3, observers |-> 0, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {2}>>,
+     records |-> 0, crashes |-> 1, disks |-> 0, reads |-> 0, resigns |-> 0,
+     late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
+     staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
+     parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
+     formed |-> TRUE, beginsStatic |-> TRUE]
+
+\* the only voter upgrades and crashes, while two observers may have the upgrade that it loses.
+Model_to_dynamic_observers ==
+    [voters |-> 1, observers |-> 2, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {1, 2}>>,
+     records |-> 0, crashes |-> 1, disks |-> 0, reads |-> 0, resigns |-> 0,
+     late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
+     staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
+     parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
+     formed |-> TRUE, beginsStatic |-> TRUE]
+
+\* an observer learns of the upgrade from a snapshot, and becomes a voter.
+Model_to_dynamic_snapshot ==
+    [voters |-> 2, observers |-> 1, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {3}>>,
+     records |-> 0, crashes |-> 0, disks |-> 0, reads |-> 0, resigns |-> 0,
+     late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
+     staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
+     parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 0, changing |-> {},
+     formed |-> TRUE, beginsStatic |-> TRUE]
+
+\* the upgrade with three leaders, a crash and a removal.
+Model_to_dynamic_deep ==
+    [voters |-> 3, observers |-> 0, preVote |-> {}, epochs |-> 3, stand |-> <<{1}, {2}, {1}>>,
+     records |-> 0, crashes |-> 1, disks |-> 0, reads |-> 0, resigns |-> 0,
+     late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
+     staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
+     parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {3},
+     formed |-> TRUE, beginsStatic |-> TRUE]
+
+\* to-dynamic-lost-disk is not here: the twin has no directory ids.
 
 \* conditions of which no other model has each two together.
 Model_voters_1_with_pre_vote_A ==
@@ -535,7 +591,7 @@ Model_voters_1_with_pre_vote_A ==
      late |-> 1, inFlight |-> 2, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_voters_1_with_snapshots_1 ==
@@ -544,7 +600,7 @@ Model_voters_1_with_snapshots_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 1, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_voters_3_with_updates_1 ==
@@ -553,7 +609,7 @@ Model_voters_3_with_updates_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_observers_1_with_pre_vote_all ==
@@ -562,7 +618,7 @@ Model_observers_1_with_pre_vote_all ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_observers_1_with_reads_2 ==
@@ -571,7 +627,7 @@ Model_observers_1_with_reads_2 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_observers_1_with_resignations_1 ==
@@ -580,7 +636,7 @@ Model_observers_1_with_resignations_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_observers_1_with_snapshot_parts_2 ==
@@ -589,7 +645,7 @@ Model_observers_1_with_snapshot_parts_2 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_A_with_records_1 ==
@@ -598,7 +654,7 @@ Model_pre_vote_A_with_records_1 ==
      late |-> 1, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_all_with_records_1 ==
@@ -607,7 +663,7 @@ Model_pre_vote_all_with_records_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_A_with_crashes_1 ==
@@ -616,7 +672,7 @@ Model_pre_vote_A_with_crashes_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_all_with_crashes_1 ==
@@ -625,7 +681,7 @@ Model_pre_vote_all_with_crashes_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_A_with_reads_2 ==
@@ -634,7 +690,7 @@ Model_pre_vote_A_with_reads_2 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_all_with_reads_2 ==
@@ -643,7 +699,7 @@ Model_pre_vote_all_with_reads_2 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_all_with_late_1 ==
@@ -652,7 +708,7 @@ Model_pre_vote_all_with_late_1 ==
      late |-> 1, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_all_with_snapshots_1 ==
@@ -661,7 +717,7 @@ Model_pre_vote_all_with_snapshots_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_A_with_removes_1 ==
@@ -670,7 +726,7 @@ Model_pre_vote_A_with_removes_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_all_with_updates_1 ==
@@ -679,7 +735,7 @@ Model_pre_vote_all_with_updates_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_A_with_in_flight_2 ==
@@ -688,7 +744,7 @@ Model_pre_vote_A_with_in_flight_2 ==
      late |-> 0, inFlight |-> 2, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_all_with_in_flight_2 ==
@@ -697,7 +753,7 @@ Model_pre_vote_all_with_in_flight_2 ==
      late |-> 0, inFlight |-> 2, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_epochs_3_with_crashes_1 ==
@@ -706,7 +762,7 @@ Model_epochs_3_with_crashes_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_epochs_3_with_resignations_1 ==
@@ -715,7 +771,7 @@ Model_epochs_3_with_resignations_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_epochs_3_with_late_1 ==
@@ -724,7 +780,7 @@ Model_epochs_3_with_late_1 ==
      late |-> 1, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_epochs_3_with_snapshot_parts_2 ==
@@ -733,7 +789,7 @@ Model_epochs_3_with_snapshot_parts_2 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_epochs_3_with_in_flight_2 ==
@@ -742,7 +798,7 @@ Model_epochs_3_with_in_flight_2 ==
      late |-> 0, inFlight |-> 2, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_records_1_with_resignations_1 ==
@@ -751,7 +807,7 @@ Model_records_1_with_resignations_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_records_1_with_updates_1 ==
@@ -760,7 +816,7 @@ Model_records_1_with_updates_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_crashes_1_with_reads_2 ==
@@ -769,7 +825,7 @@ Model_crashes_1_with_reads_2 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_crashes_1_with_late_1 ==
@@ -778,7 +834,7 @@ Model_crashes_1_with_late_1 ==
      late |-> 1, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_crashes_1_with_snapshot_parts_2 ==
@@ -787,7 +843,7 @@ Model_crashes_1_with_snapshot_parts_2 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_crashes_1_with_adds_1 ==
@@ -796,7 +852,7 @@ Model_crashes_1_with_adds_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_crashes_1_with_updates_1 ==
@@ -805,7 +861,7 @@ Model_crashes_1_with_updates_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_crashes_1_with_in_flight_2 ==
@@ -814,7 +870,7 @@ Model_crashes_1_with_in_flight_2 ==
      late |-> 0, inFlight |-> 2, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> FALSE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_reads_2_with_resignations_1 ==
@@ -823,7 +879,7 @@ Model_reads_2_with_resignations_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_reads_2_with_late_1 ==
@@ -832,7 +888,7 @@ Model_reads_2_with_late_1 ==
      late |-> 1, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_reads_2_with_snapshots_1 ==
@@ -841,7 +897,7 @@ Model_reads_2_with_snapshots_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_reads_2_with_removes_1 ==
@@ -850,7 +906,7 @@ Model_reads_2_with_removes_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_reads_2_with_updates_1 ==
@@ -859,7 +915,7 @@ Model_reads_2_with_updates_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_reads_2_with_in_flight_2 ==
@@ -868,7 +924,7 @@ Model_reads_2_with_in_flight_2 ==
      late |-> 0, inFlight |-> 2, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_resignations_1_with_late_1 ==
@@ -877,7 +933,7 @@ Model_resignations_1_with_late_1 ==
      late |-> 1, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_resignations_1_with_snapshots_1 ==
@@ -886,7 +942,7 @@ Model_resignations_1_with_snapshots_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_resignations_1_with_updates_1 ==
@@ -895,7 +951,7 @@ Model_resignations_1_with_updates_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_late_1_with_snapshots_1 ==
@@ -904,7 +960,7 @@ Model_late_1_with_snapshots_1 ==
      late |-> 1, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_late_1_with_adds_1 ==
@@ -913,7 +969,7 @@ Model_late_1_with_adds_1 ==
      late |-> 1, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_late_1_with_removes_1 ==
@@ -922,7 +978,7 @@ Model_late_1_with_removes_1 ==
      late |-> 1, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_late_1_with_updates_1 ==
@@ -931,7 +987,7 @@ Model_late_1_with_updates_1 ==
      late |-> 1, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_snapshots_1_with_updates_1 ==
@@ -940,7 +996,7 @@ Model_snapshots_1_with_updates_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_snapshots_1_with_in_flight_2 ==
@@ -949,7 +1005,7 @@ Model_snapshots_1_with_in_flight_2 ==
      late |-> 0, inFlight |-> 2, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_snapshot_parts_2_with_adds_1 ==
@@ -958,7 +1014,7 @@ Model_snapshot_parts_2_with_adds_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 1, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_snapshot_parts_2_with_removes_1 ==
@@ -967,7 +1023,7 @@ Model_snapshot_parts_2_with_removes_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 1,
      parts |-> 2, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_removes_1_with_updates_1 ==
@@ -976,7 +1032,7 @@ Model_removes_1_with_updates_1 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_updates_1_with_in_flight_2 ==
@@ -985,7 +1041,7 @@ Model_updates_1_with_in_flight_2 ==
      late |-> 0, inFlight |-> 2, immediate |-> {"Vote", "BeginQuorumEpoch"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 1, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* conditions of which no other model has each two together.
 Model_pre_vote_all_with_epochs_3 ==
@@ -994,7 +1050,7 @@ Model_pre_vote_all_with_epochs_3 ==
      late |-> 0, inFlight |-> 1, immediate |-> {"Vote", "BeginQuorumEpoch", "Fetch", "FetchSnapshot"}, silent |-> {"BeginQuorumEpoch"}, mergeFlush |-> TRUE,
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
-     formed |-> TRUE]
+     formed |-> TRUE, beginsStatic |-> FALSE]
 
 M == CASE Model = "single" -> Model_single
        [] Model = "pair" -> Model_pair
@@ -1053,6 +1109,12 @@ M == CASE Model = "single" -> Model_single
        [] Model = "voters-reads" -> Model_voters_reads
        [] Model = "removed-leader-reads" -> Model_removed_leader_reads
        [] Model = "one-voter" -> Model_one_voter
+       [] Model = "to-dynamic" -> Model_to_dynamic
+       [] Model = "to-dynamic-shrink" -> Model_to_dynamic_shrink
+       [] Model = "to-dynamic-crash" -> Model_to_dynamic_crash
+       [] Model = "to-dynamic-observers" -> Model_to_dynamic_observers
+       [] Model = "to-dynamic-snapshot" -> Model_to_dynamic_snapshot
+       [] Model = "to-dynamic-deep" -> Model_to_dynamic_deep
        [] Model = "voters-1-with-pre-vote-A" -> Model_voters_1_with_pre_vote_A
        [] Model = "voters-1-with-snapshots-1" -> Model_voters_1_with_snapshots_1
        [] Model = "voters-3-with-updates-1" -> Model_voters_3_with_updates_1
@@ -1129,6 +1191,7 @@ Formed      == M.formed
 \* In how many parts a snapshot is transferred.
 Parts       == IF M.parts = 0 THEN 1 ELSE M.parts
 \* Whether the voter set may change, and by whom.
-Dynamic     == M.adds + M.removes + M.updates > 0
+BeginsStatic == M.beginsStatic
+Dynamic     == IF BeginsStatic THEN TRUE ELSE M.adds + M.removes + M.updates > 0
 Changing    == IF M.changing = {} THEN Replicas ELSE M.changing
 =============================================================================

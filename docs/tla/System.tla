@@ -148,6 +148,7 @@ StepAbandonSnapshot(i)     == Free(i, AbandonSnapshot(replica[i]))
 StepAddVoter(i)    == Paid(i, UNION {AddVoter(replica[i], v) : v \in Changing}, "adds")
 StepRemoveVoter(i) == Paid(i, UNION {RemoveVoter(replica[i], v) : v \in Changing}, "removes")
 StepUpdateVoter(i) == Paid(i, UNION {UpdateVoter(replica[i], v) : v \in Changing}, "updates")
+StepUpgradeKRaftVersion(i) == Free(i, UpgradeKRaftVersion(replica[i]))
 
 \* The handlers, one for each message in flight.
 StepHandle(m) ==
@@ -243,7 +244,7 @@ Next ==
          \/ StepResign(i) \/ StepCheckQuorumResign(i)
          \/ StepTakeSnapshot(i) \/ StepAdvanceLogStart(i) \/ StepSendFetchSnapshot(i)
          \/ StepInstallSnapshot(i) \/ StepAbandonSnapshot(i)
-         \/ StepAddVoter(i) \/ StepRemoveVoter(i) \/ StepUpdateVoter(i)
+         \/ StepAddVoter(i) \/ StepRemoveVoter(i) \/ StepUpdateVoter(i) \/ StepUpgradeKRaftVersion(i)
          \/ \E dst \in Replicas :
               \/ StepSendVoteRequest(i, dst) \/ StepSendBeginQuorumEpoch(i, dst)
               \/ StepSendEndQuorumEpoch(i, dst) \/ StepSendFetch(i, dst)

@@ -24,7 +24,7 @@ var sizes = map[string]size{
 	"bootstrap":  {models: 16, deep: 2, properties: 47, mutations: 37},
 	"snapshot":   {models: 13, deep: 1, properties: 18, mutations: 12},
 	"cluster-id": {models: 16, deep: 1, properties: 51, mutations: 35},
-	"membership": {models: 38, deep: 1, properties: 12, mutations: 19},
+	"membership": {models: 44, deep: 2, properties: 12, mutations: 22},
 }
 
 // paired are the concerns of which each two have a composed model. Membership is not among

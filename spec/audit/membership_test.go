@@ -22,6 +22,8 @@ type withoutGuard struct {
 	why    string
 }
 
+const staticChange = "the first voter set differs from the static one by one voter at most; the guard protects software that cannot read it"
+
 var changesUnguarded = []withoutGuard{
 	{kraft.ActionAddVoter, kraft.IsLeader, "update-voter", nil, "UniqueEpochOffset", ""},
 	{kraft.ActionRemoveVoter, kraft.IsLeader, "remove-two", nil, "UniqueEpochOffset", ""},
@@ -39,6 +41,12 @@ var changesUnguarded = []withoutGuard{
 	{kraft.ActionUpdateVoter, kraft.EpochCommitted, "update-voter", nil, "", "the set stays as it is, and so does every majority"},
 	{kraft.ActionUpdateVoter, kraft.NoUncommittedChange, "update-voter", nil, "", "the set stays as it is, and so does every majority"},
 	{kraft.ActionUpdateVoter, kraft.InVoterSet, "update-voter", nil, "", "the set stays as it is, whoever it is about"},
+	{kraft.ActionAddVoter, kraft.IsDynamic, "to-dynamic-snapshot", nil, "", staticChange},
+	{kraft.ActionRemoveVoter, kraft.IsDynamic, "to-dynamic-shrink", nil, "", staticChange},
+	{kraft.ActionUpdateVoter, kraft.IsDynamic, "to-dynamic-observers", []string{"updates", "1"}, "", staticChange},
+	{kraft.ActionUpgradeKRaftVersion, kraft.IsLeader, "to-dynamic-shrink", nil, "", "only a leader has written its LeaderChange"},
+	{kraft.ActionUpgradeKRaftVersion, kraft.LeaderChangePresent, "to-dynamic-observers", nil, "", "any record of the epoch commits it"},
+	{kraft.ActionUpgradeKRaftVersion, kraft.IsStatic, "to-dynamic-shrink", nil, "QuorumOverlap", ""},
 }
 
 // Every guard of a change of the voter set is missed by a property if it is taken away, or

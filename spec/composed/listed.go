@@ -30,7 +30,7 @@ var unused = []string{
 	"BecomeProspective", "AbandonPreVote", "CheckQuorumResign", "Resign", "LeaveResigned", "StartRead", "ServeRead", "LoseDisk",
 	"HandleBeginQuorumEpochResponse", "Duplicate", "CloseConnection",
 	"SendEndQuorumEpoch", "HandleEndQuorumEpochRequest", "HandleEndQuorumEpochResponse",
-	"AddVoter", "RemoveVoter", "UpdateVoter",
+	"AddVoter", "RemoveVoter", "UpdateVoter", "UpgradeKRaftVersion",
 }
 
 var listing = module.Listing[Model, Rules]{

@@ -44,6 +44,7 @@ const (
 	ActionHandleFetchResponse
 	ActionHandleFetchSnapshotRequest
 	ActionHandleFetchSnapshotResponse
+	ActionUpgradeKRaftVersion
 	NumReplicaActions
 
 	// What the environment does to messages follows.
@@ -132,9 +133,9 @@ var ActionTable = [NumActions]actionInfo{
 	ActionSendFetchSnapshot:              local("SendFetchSnapshot", SendFetchSnapshot, IsFollower, ToLeader, IsReceiving, LogFlushed).inOrder(),
 	ActionInstallSnapshot:                local("InstallSnapshot", InstallSnapshot, IsFollower, SnapshotReceived, SnapshotWanted, LogFlushed).inOrder(),
 	ActionAbandonSnapshot:                local("AbandonSnapshot", AbandonSnapshot, IsReceiving).inOrder().reads("drops what it has received of a snapshot"),
-	ActionAddVoter:                       local("AddVoter", AddVoter, IsLeader, EpochCommitted, NoUncommittedChange, NotInVoterSet).costs(budgetAdds),
-	ActionRemoveVoter:                    local("RemoveVoter", RemoveVoter, IsLeader, EpochCommitted, NoUncommittedChange, InVoterSet, NotLastVoter).costs(budgetRemoves),
-	ActionUpdateVoter:                    local("UpdateVoter", UpdateVoter, IsLeader, EpochCommitted, NoUncommittedChange, InVoterSet).costs(budgetUpdates),
+	ActionAddVoter:                       local("AddVoter", AddVoter, IsLeader, EpochCommitted, IsDynamic, NoUncommittedChange, NotInVoterSet).costs(budgetAdds),
+	ActionRemoveVoter:                    local("RemoveVoter", RemoveVoter, IsLeader, EpochCommitted, IsDynamic, NoUncommittedChange, InVoterSet, NotLastVoter).costs(budgetRemoves),
+	ActionUpdateVoter:                    local("UpdateVoter", UpdateVoter, IsLeader, EpochCommitted, IsDynamic, NoUncommittedChange, InVoterSet).costs(budgetUpdates),
 	ActionCrash:                          local("Crash", Crash, IsUp, KeepInRange).costs(BudgetCrashes),
 	ActionLoseDisk:                       local("LoseDisk", LoseDisk, IsUp).costs(budgetDisks),
 	ActionRestart:                        local("Restart", Restart, IsDown).inOrder(),
@@ -148,6 +149,7 @@ var ActionTable = [NumActions]actionInfo{
 	ActionHandleFetchResponse:            handler("HandleFetchResponse", HandleFetchResponse, Fetch, ofResponse, IsUp, TruncationFlushed, NotStale, NewerEpoch, NoError, NamesLeader, FromLeader, AnswersFetch, NamesSnapshot, SnapshotWanted, FetchDiverges, MovesForward),
 	ActionHandleFetchSnapshotRequest:     handler("HandleFetchSnapshotRequest", HandleFetchSnapshotRequest, FetchSnapshot, ofRequest, IsUp, ServesFetch, SnapshotHeld, PositionInSnapshot, PartInRange),
 	ActionHandleFetchSnapshotResponse:    handler("HandleFetchSnapshotResponse", HandleFetchSnapshotResponse, FetchSnapshot, ofResponse, IsUp, NotStale, NewerEpoch, NoError, NamesLeader, FromLeader, IsReceiving, PartFits),
+	ActionUpgradeKRaftVersion:            local("UpgradeKRaftVersion", UpgradeKRaftVersion, IsLeader, LeaderChangePresent, IsStatic).onlyIf(beginsStatic).with(twicePerLog).reads("upgrades the quorum to kraft.version 1"),
 	ActionDrop:                           {name: "Drop"},
 	ActionDuplicate:                      {name: "Duplicate"},
 	ActionCloseConnection:                {name: "CloseConnection"},
@@ -163,6 +165,9 @@ func ActionNames() (names []string) {
 	}
 	return names
 }
+
+// AddedActions returns the actions that released checkpoints do not know: see [contract.Info].
+func AddedActions() []string { return []string{ActionUpgradeKRaftVersion.String()} }
 
 // ActionNamed finds an action of a replica by its name.
 func ActionNamed(name string) (ActionID, bool) {
@@ -189,7 +194,7 @@ func (a ActionID) Budget() contract.Budget { return ActionTable[a].budget }
 
 // AboutMembership says whether an action happens only where the voter set may change.
 func (a ActionID) AboutMembership() bool {
-	return a == ActionAddVoter || a == ActionRemoveVoter || a == ActionUpdateVoter
+	return a == ActionAddVoter || a == ActionRemoveVoter || a == ActionUpdateVoter || a == ActionUpgradeKRaftVersion
 }
 
 // Handles says whether the action handles a message.

@@ -13,8 +13,8 @@ func AppendLeaderChange(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	}
 	r.Log.Append(ownRun(r, LeaderChange, 1))
 	r.LeaderChangeWritten = true
-	if c.Dynamic && (r.Voters == 0 || a.WithVoters) {
-		r.Log.Append(ownRun(r, KRaftVersion, 1))
+	if c.Dynamic && !c.awaitsUpgrade(r) && (r.Voters == 0 || a.WithVoters) {
+		r.Log.Append(c.MarkUpgrade(ownRun(r, KRaftVersion, 1)))
 		c.appendVoters(r, c.VoterSet(r))
 	}
 	return true

@@ -30,6 +30,7 @@ var Constants = []Constant{
 			}
 			return err
 		}),
+	choice("begins-static", func(m *Model) *bool { return &m.BeginsStatic }),
 	count("crashes", func(m *Model) *uint8 { return &m.Crashes }),
 	module.Text("stand", "who may stand in each epoch from 1, as A/A,C/all, or any", standText, parseStand),
 	count("records", func(m *Model) *uint8 { return &m.Records }),
@@ -127,6 +128,8 @@ func (m *Model) Check() error {
 		return fmt.Errorf("old-disks puts old copies in the place of lost disks: not with lost-disks=0")
 	case m.Rejoins && (m.Disks != 1 || m.Adds == 0 || m.Removes == 0 || m.Observers > 0):
 		return fmt.Errorf("rejoins replaces the disk of one voter: it needs lost-disks=1, removes, adds and observers=0")
+	case m.Rejoins && m.BeginsStatic:
+		return fmt.Errorf("rejoins needs a quorum that begins dynamic: set begins-static=false")
 	case m.MergeFlush && m.SlowFlush:
 		return fmt.Errorf("merge-flush ends a flush in the step that writes: not with slow-flush")
 	case m.MergeFlush && m.Crashes > 0:

@@ -41,6 +41,8 @@ type Ctx struct {
 	// is Dynamic (kraft.version 1, KIP-853).
 	Voters  Set
 	Dynamic bool
+	// BeginsStatic: a Dynamic quorum has kraft.version 0 until it is upgraded (upgrade.go).
+	BeginsStatic bool
 	// Directories: voters are known by id and directory, so that one that has lost its disk is no
 	// voter any more.
 	Directories bool
@@ -95,7 +97,7 @@ func (c *Ctx) VotersOf(r *Replica) Set { return c.VoterSet(r) }
 
 // IsVoter says whether r is in its own voter set, by id and directory.
 func (c *Ctx) IsVoter(r *Replica) bool {
-	return c.VoterSet(r).Has(r.ID) && r.NewDirectory == c.knowsAnew(r, r.ID)
+	return c.VoterSet(r).Has(r.ID) && c.knowsOwnDirectory(r)
 }
 
 // Trial watches guards, or drops one.
@@ -203,6 +205,8 @@ const (
 	NotInVoterSet
 	InVoterSet
 	NotLastVoter
+	IsStatic
+	IsDynamic
 	NumGuards
 )
 
@@ -215,7 +219,7 @@ var GuardNames = [NumGuards]string{
 	"WasGranted", "FromReader", "FromLeader", "AnswersFetch", "ServesFetch", "FetchIsValid", "FetchDiverges", "MovesForward", "OfVoter",
 	"IsFollower", "IsReceiving", "SnapshotIsLater", "SnapshotInLog", "BelowHighWatermark", "BelowFlushed", "LogStartIsLater", "SnapshotHeld",
 	"PositionInSnapshot", "PartInRange", "PartFits", "SnapshotReceived", "SnapshotWanted", "NotBelowLog", "NamesSnapshot",
-	"NoUncommittedChange", "NotInVoterSet", "InVoterSet", "NotLastVoter",
+	"NoUncommittedChange", "NotInVoterSet", "InVoterSet", "NotLastVoter", "IsStatic", "IsDynamic",
 }
 
 // AboutSnapshots says whether a guard of another action asks for snapshots.

@@ -32,6 +32,11 @@ func (c *Ctx) knowsAnew(r *Replica, id ID) bool {
 	return c.Rejoins && c.Quorum().rejoined(&r.Log, r.Log.End()).Has(id)
 }
 
+// knowsOwnDirectory reports whether r's voter set means r's directory by r's id. A static set means any.
+func (c *Ctx) knowsOwnDirectory(r *Replica) bool {
+	return r.NewDirectory == c.knowsAnew(r, r.ID) || c.awaitsUpgrade(r)
+}
+
 // forgetDirectory: a leader that adds a new directory drops what it knew of the old one.
 func (c *Ctx) forgetDirectory(r *Replica, id ID) {
 	if c.Rejoins && r.Role == Leader {

@@ -69,6 +69,7 @@ func SendVoteRequest(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	}
 	m := request(r, Vote, a.Dst)
 	m.PreVote, m.ToNewDirectory = r.Role == Prospective, c.knowsAnew(r, a.Dst)
+	m.ToAnyDirectory = c.awaitsUpgrade(r)
 	m.Offset, m.LastEpoch = r.Log.End(), r.Log.LastEpoch()
 	out.send(m)
 	return true

@@ -19,7 +19,7 @@ func (s *System) Attempts(action contract.ActionID, r *Replica, m *Msg, yield fu
 		b = 0
 	}
 	trial := new(Trial)
-	c := &Ctx{Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, Rejoins: s.Ctx.Rejoins, Old: s.Ctx.Old, Trial: trial}
+	c := &Ctx{Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, BeginsStatic: s.Ctx.BeginsStatic, Rejoins: s.Ctx.Rejoins, Old: s.Ctx.Old, Trial: trial}
 	s.Software(c, r.ID)
 	s.instances(a, r, m, func(args Args) {
 		at := contract.Attempt{Instance: contract.Instance{Action: action, Args: Pack(args)}, Budget: b}
@@ -83,6 +83,8 @@ func (s *System) Unoffered(action contract.ActionID) string {
 		return "leaders of the model give up by check-quorum only"
 	case a == ActionCheckQuorumResign && !m.CheckQuorum:
 		return "leaders of the model give up on request only"
+	case a == ActionUpgradeKRaftVersion && !m.BeginsStatic:
+		return "the model has no upgrade of kraft.version (begins-static)"
 	case !ActionTable[a].offeredIn(m):
 		return "the model does not satisfy the condition in the action's entry in ActionTable"
 	case a == ActionRestart && m.Crashes == 0 && m.Disks == 0:

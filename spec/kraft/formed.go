@@ -6,7 +6,7 @@ import "slices"
 // with which it begins, and knows that they are committed. It is reached by the actions, so
 // it is a state of the same model with empty disks, by the protocol as it should be.
 func (s *System) formed(all []Replica) Ghost {
-	f := &former{ctx: Ctx{Rules: s.clean, Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, Old: s.Ctx.Old}, all: all}
+	f := &former{ctx: Ctx{Rules: s.clean, Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, BeginsStatic: s.Ctx.BeginsStatic, Old: s.Ctx.Old}, all: all}
 	leader := ID(1)
 	if s.model.PreVote.Has(leader) {
 		f.do(leader, ActionBecomeProspective, Args{})

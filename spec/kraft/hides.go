@@ -59,6 +59,9 @@ func (m *Model) Hides() []string {
 	}
 	if m.Dynamic() {
 		add("Hidden is what a leader asks before it adds a voter: whether that is caught up, and knows the version.")
+		if m.BeginsStatic {
+			add("BeginsStatic: a leader may upgrade at any time. Hidden is how it learns the voters' directories, and a disk that is lost before its replica knows that the upgrade is committed.")
+		}
 		if m.Rejoins {
 			add("Rejoins: only who may be added loses its disk, and it is added with its new directory. Hidden are other lost disks, and a voter that comes back with the directory that it had.")
 		} else if m.Disks > 0 {

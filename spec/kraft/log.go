@@ -17,7 +17,7 @@ type RecordKind uint8
 const (
 	LeaderChange RecordKind = iota // written by a leader when its epoch begins
 	Data                           // written for a client
-	KRaftVersion                   // written by the first leader of a quorum that can change
+	KRaftVersion                   // written by the first leader of a quorum that can change, or by an upgrade
 	KRaftVoters                    // the voter set from here on (KIP-853)
 	// OwnKinds and above are of whoever puts the specification together with another. To
 	// a replica they are records of a client.
@@ -32,7 +32,7 @@ type Run struct {
 	Count  int64
 	Epoch  Epoch
 	Origin ID
-	Voters Set // of a KRaftVoters record
+	Voters Set // of a KRaftVoters record; see also [Ctx.MarkUpgrade]
 	Life   uint8
 	Kind   RecordKind
 }

@@ -54,6 +54,7 @@ func UpdateVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 func (c *Ctx) mayChange(r *Replica) bool {
 	return c.Require(IsLeader, r.Role == Leader) &&
 		c.Require(EpochCommitted, c.Rules.MayChange(r)) &&
+		c.Require(IsDynamic, !c.awaitsUpgrade(r)) &&
 		c.Require(NoUncommittedChange, c.Rules.ChangeCommitted(r))
 }
 
@@ -101,7 +102,7 @@ func VotersFrom(r *Replica, after Happened) Set {
 // vote does not count then. Kafka lets voters stand alone, and has such a quorum without a
 // leader for ever (docs/divergence.md). Ongaro 2014, 4.2.2.
 func electable(c *Ctx, r *Replica) bool {
-	if r.NewDirectory != c.knowsAnew(r, r.ID) {
+	if !c.knowsOwnDirectory(r) {
 		return false
 	}
 	if c.IsVoter(r) {
@@ -151,7 +152,7 @@ func (l *Log) VotersBelow(o Offset) (Set, Offset) {
 }
 
 // cutsBatch says whether an offset lies within the batch in which a leader writes the voter
-// set behind its LeaderChange: nobody ever has a part of a batch.
+// set, behind its LeaderChange or as an upgrade: nobody ever has a part of a batch.
 func (l *Log) cutsBatch(o Offset) bool {
 	if l.more != nil || o <= 0 || o >= l.end {
 		return false
@@ -160,7 +161,7 @@ func (l *Log) cutsBatch(o Offset) bool {
 	for i, r := range l.runs[:l.n] {
 		switch {
 		case at == o:
-			return r.Kind == KRaftVersion || r.Kind == KRaftVoters && i > 0 && l.runs[i-1].Kind == KRaftVersion
+			return r.Kind == KRaftVersion && r.Voters == 0 || r.Kind == KRaftVoters && i > 0 && l.runs[i-1].Kind == KRaftVersion
 		case at > o:
 			return false
 		}

@@ -82,8 +82,8 @@ type Msg struct {
 	Late bool
 	// NewDirectory of the sender. ToNewDirectory: a Vote request is for that of the receiver.
 	NewDirectory, ToNewDirectory bool
-	//lint:ignore U1000 what is interned has no padding
-	spare uint8
+	// ToAnyDirectory: the sender of a Vote request is static, and names the receiver by id alone.
+	ToAnyDirectory bool
 }
 
 // Outbox is what an action sends.

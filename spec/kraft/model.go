@@ -33,6 +33,8 @@ type Model struct {
 	// Adds, Removes and Updates are how many changes of the voter set are begun (KIP-853); if
 	// none is, the quorum is static (kraft.version 0). Observers may be added.
 	Adds, Removes, Updates uint8
+	// BeginsStatic: the quorum has kraft.version 0 until a leader upgrades it; then it may change.
+	BeginsStatic bool
 	// Changing are those that may be added, removed and updated; empty: all.
 	Changing Set
 	// Formed: A leads epoch 1 in the beginning, and all have the first records of it.
@@ -88,7 +90,7 @@ var listed struct {
 func List(models []Model, pins map[string]Pin) { listed.models, listed.pins = models, pins }
 
 // Dynamic says whether the voter set may change (kraft.version 1).
-func (m *Model) Dynamic() bool { return m.Adds+m.Removes+m.Updates > 0 }
+func (m *Model) Dynamic() bool { return m.Adds+m.Removes+m.Updates > 0 || m.BeginsStatic }
 
 // KindSet is a set of kinds of messages.
 type KindSet uint8
@@ -178,6 +180,9 @@ func (m *Model) Constants() string {
 	}
 	if m.Changing != 0 {
 		s += " of " + m.Changing.String()
+	}
+	if m.BeginsStatic {
+		s += ", static until upgraded"
 	}
 	if m.OldDisks {
 		s += ", old copies of disks"

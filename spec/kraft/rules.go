@@ -87,6 +87,9 @@ type Rules struct {
 	// Base is the set that a change starts from, With and Without what it makes of it.
 	Base          func(c *Ctx, r *Replica) Set
 	With, Without func(r *Replica, voters Set, id ID) Set
+	// MayUpgrade: a leader's log lacks the upgrade to kraft.version 1. UpgradedVoters is the set that it writes.
+	MayUpgrade     func(r *Replica) bool
+	UpgradedVoters func(c *Ctx, r *Replica) Set
 
 	// MaySnapshot: what is below end may be in a snapshot.
 	MaySnapshot func(r *Replica, end Offset) bool
@@ -155,12 +158,14 @@ func CleanRules() *Rules {
 		FlushEnded:       func(*Replica) {},
 		MayExpose:        func(r *Replica, hw Offset) bool { return hw > r.EpochStart },
 		CountsAsProgress: func(_ *Replica, _ *Msg, valid bool) bool { return valid },
-		KnowsDirectory:   func(c *Ctx, r *Replica, m *Msg) bool { return m.NewDirectory == c.knowsAnew(r, m.Src) },
-		TruncationPoint:  truncationPoint,
-		MayAppend:        func(r *Replica) bool { return !r.TruncationPending() },
-		MayDrain:         func(r *Replica, accepted Epoch) bool { return r.Role == Leader && r.Election.Epoch == accepted },
-		TakesLate:        func(*Replica, *Msg) bool { return false },
-		MayRead:          func(r *Replica) bool { return r.HighWatermark != Unknown },
+		KnowsDirectory: func(c *Ctx, r *Replica, m *Msg) bool {
+			return m.NewDirectory == c.knowsAnew(r, m.Src) || c.awaitsUpgrade(r)
+		},
+		TruncationPoint: truncationPoint,
+		MayAppend:       func(r *Replica) bool { return !r.TruncationPending() },
+		MayDrain:        func(r *Replica, accepted Epoch) bool { return r.Role == Leader && r.Election.Epoch == accepted },
+		TakesLate:       func(*Replica, *Msg) bool { return false },
+		MayRead:         func(r *Replica) bool { return r.HighWatermark != Unknown },
 		IsConfirmed: func(c *Ctx, r *Replica) bool {
 			voters := c.VoterSet(r)
 			return (r.Confirmed & voters).Len() >= c.Rules.Majority(voters.Len())
@@ -175,6 +180,8 @@ func CleanRules() *Rules {
 		Base:                 func(c *Ctx, r *Replica) Set { return c.VoterSet(r) },
 		With:                 func(_ *Replica, voters Set, id ID) Set { return voters.With(id) },
 		Without:              func(_ *Replica, voters Set, id ID) Set { return voters &^ SetOf(id) },
+		MayUpgrade:           func(r *Replica) bool { return r.Voters == 0 },
+		UpgradedVoters:       func(c *Ctx, _ *Replica) Set { return c.Voters },
 		MaySnapshot:          func(r *Replica, end Offset) bool { return end <= r.HighWatermark },
 		MaySnapshotUnflushed: func(*Replica) bool { return false },
 		Snapshot:             func(r *Replica, end Offset) Snapshot { return Snapshot{End: end, Epoch: r.epochBefore(end)} },
@@ -195,7 +202,7 @@ func CleanRules() *Rules {
 // mayGrant is the table of KIP-595 and KIP-996: EpochState.canGrantVote and
 // canGrantPreVote of each role. The epoch of m is ours by now.
 func mayGrant(c *Ctx, r *Replica, m *Msg) bool {
-	if r.NewDirectory != m.ToNewDirectory {
+	if r.NewDirectory != m.ToNewDirectory && !m.ToAnyDirectory {
 		return false // asked is the voter of another directory
 	}
 	upToDate := m.LastEpoch > r.Log.LastEpoch() ||

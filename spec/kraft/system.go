@@ -69,17 +69,18 @@ func NewSystem(m *Model, v Variant) *System {
 	if v.Mutation != nil {
 		v.Mutation.Override(s.changed)
 	}
-	s.Ctx = Ctx{Rules: s.changed, Voters: m.VoterSet(), Dynamic: m.Dynamic(), Directories: m.Dynamic(), Rejoins: m.Rejoins, Old: m.old(), Trial: &s.trial}
+	s.Ctx = Ctx{Rules: s.changed, Voters: m.VoterSet(), Dynamic: m.Dynamic(), BeginsStatic: m.BeginsStatic, Directories: m.Dynamic(), Rejoins: m.Rejoins, Old: m.old(), Trial: &s.trial}
 	s.About = &contract.Info{
-		Name:        m.Name,
-		Constants:   []contract.Constant{{Name: "model", Value: m.Constants()}},
-		Actions:     ActionNames(),
-		Properties:  Properties,
-		Bounds:      []string{"epochs", "who may stand"},
-		MaxInFlight: m.InFlight,
-		Hides:       m.Hides(),
-		Legend:      "[L1A 2Cx3] is a log: the LeaderChange record of A's epoch 1, three client records of C's epoch 2; V2C{BC} in it a voter set that C writes; exposed is what any leader's high watermark ever covered, chosen what no later leader may lack",
-		FormatStep:  func(who int, i contract.Instance) string { return FormatStep(m, who, i) },
+		Name:         m.Name,
+		Constants:    []contract.Constant{{Name: "model", Value: m.Constants()}},
+		Actions:      ActionNames(),
+		AddedActions: AddedActions(),
+		Properties:   Properties,
+		Bounds:       []string{"epochs", "who may stand"},
+		MaxInFlight:  m.InFlight,
+		Hides:        m.Hides(),
+		Legend:       "[L1A 2Cx3] is a log: the LeaderChange record of A's epoch 1, three client records of C's epoch 2; V2C{BC} in it a voter set that C writes; exposed is what any leader's high watermark ever covered, chosen what no later leader may lack",
+		FormatStep:   func(who int, i contract.Instance) string { return FormatStep(m, who, i) },
 		Budgets: []contract.BudgetInfo{
 			{}, {Name: "client records", Limit: m.Records}, {Name: "crashes", Limit: m.Crashes}, {Name: "lost disks", Limit: m.Disks},
 			{Name: "reads", Limit: m.Reads}, {Name: "resignations", Limit: m.Resigns}, {Name: "late messages", Limit: m.Late},
@@ -326,6 +327,12 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 		if s.model.Rejoins && !s.model.changing().Has(r.ID) {
 			return
 		}
+		if s.model.BeginsStatic {
+			// The upgrade names first directories. Models of static quorums cover earlier losses.
+			if _, at := r.Log.VotersBelow(max(r.HighWatermark, 0)); at < 0 {
+				return
+			}
+		}
 		yield(Args{})
 		if s.model.OldDisks {
 			batchEndsIn(&r.Disk, 1, r.Disk.End()-1, yield)
@@ -509,7 +516,7 @@ func (s *System) CheckPair(a, b *Replica) contract.Props { return CheckPair(a, b
 // Refusal is the guard that keeps r from taking an instance, NoGuard if none does.
 func (s *System) Refusal(r *Replica, m *Msg, i contract.Instance) Guard {
 	trial := Trial{}
-	c := Ctx{Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, Rejoins: s.Ctx.Rejoins, Old: s.Ctx.Old, Trial: &trial}
+	c := Ctx{Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, BeginsStatic: s.Ctx.BeginsStatic, Rejoins: s.Ctx.Rejoins, Old: s.Ctx.Old, Trial: &trial}
 	s.Software(&c, r.ID)
 	next := *r
 	var out Outbox

@@ -329,3 +329,30 @@ func TestLimitsOfResumedRuns(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, figures(want), figures(got))
 }
+
+// gridWithAction is a grid with one more action, which is never taken, before the others.
+type gridWithAction struct {
+	grid
+	added []string
+}
+
+func (g *gridWithAction) Info() *contract.Info {
+	info := *g.grid.Info()
+	info.Actions, info.AddedActions = append([]string{"New"}, info.Actions...), g.added
+	return &info
+}
+
+// A checkpoint from before an action was added keeps its counts under their names.
+func TestResumeWithAddedAction(t *testing.T) {
+	dir := t.TempDir()
+	g := grid{sample.Grid{Side: 100}}
+	before, err := Run(&g, Options{Checkpoint: dir, MaxDepth: 20})
+	require.NoError(t, err)
+	_, err = Run(&gridWithAction{g, nil}, Options{Resume: dir, MaxDepth: 20})
+	require.ErrorContains(t, err, "is of another search")
+	after, err := Run(&gridWithAction{g, []string{"New"}}, Options{Resume: dir, MaxDepth: 20})
+	require.NoError(t, err)
+	assert.NotZero(t, before.Actions[0].Fired)
+	assert.Zero(t, after.Actions[0].Fired)
+	assert.Equal(t, before.Actions, after.Actions[1:])
+}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -23,6 +24,7 @@ func (s *search[S]) resume() (more bool, err error) {
 		return false, fmt.Errorf("resume: %w", err)
 	}
 	dir := filepath.Join(s.opt.Resume, m.dir())
+	s.insertAddedActions(m)
 	s.leaveOutAdded(m.Model.Digest)
 	if why := s.identity().differs(m.Model); why != "" {
 		return false, fmt.Errorf("resume: %s is of another search: %s", dir, why)
@@ -46,6 +48,28 @@ func (s *search[S]) resume() (more bool, err error) {
 	s.last = &report.SavedAt{Dir: s.opt.Resume, Depth: m.Depth, Distinct: m.Distinct}
 	s.limitedBy = s.limit(m.Distinct)
 	return s.limitedBy == "", nil
+}
+
+// insertAddedActions updates the manifest of a checkpoint that was written before
+// [contract.Info.AddedActions] existed: its digest, and its counts by action.
+func (s *search[S]) insertAddedActions(m *manifest) {
+	added := func(name string) bool { return slices.Contains(s.info.AddedActions, name) }
+	old := *s.info
+	old.Actions = slices.DeleteFunc(slices.Clone(old.Actions), added)
+	for without := range len(old.Properties) + 1 {
+		if digest(&old, without) != m.Model.Digest {
+			continue
+		}
+		m.Model.Digest = digest(s.info, without)
+		for i, name := range s.info.Actions {
+			if added(name) {
+				copy(m.Fired[i+1:], m.Fired[i:])
+				copy(m.Within[i+1:], m.Within[i:])
+				m.Fired[i], m.Within[i] = 0, 0
+			}
+		}
+		return
+	}
 }
 
 // leaveOutAdded keeps the search from judging properties that were added after a checkpoint with

@@ -8,7 +8,7 @@ import (
 )
 
 // Mutations are all known mutations, in the order of the protocol.
-var Mutations = slices.Concat(logMutations, snapshotMutations, membershipMutations)
+var Mutations = slices.Concat(logMutations, snapshotMutations, membershipMutations, upgradeMutations)
 
 var logMutations = []kraft.Mutation{
 	{

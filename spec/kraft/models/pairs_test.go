@@ -78,9 +78,9 @@ func eachPair(show func(a, b value)) {
 	}
 }
 
-// have says whether a standing model has both values.
+// have reports whether a standing model has both values. Models of the upgrade do not count.
 func have(m *kraft.Model, a, b value) bool {
-	return !m.Deep && m.Unsafe == "" && a.in(m) && b.in(m) && counts(m, a)
+	return !m.Deep && m.Unsafe == "" && !m.BeginsStatic && a.in(m) && b.in(m) && counts(m, a)
 }
 
 // counts says whether a pair that begins with a value says anything in a model. Where fewer than

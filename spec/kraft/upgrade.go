@@ -1,0 +1,48 @@
+package kraft
+
+// The upgrade of a static quorum to a dynamic one: kraft.version 0 to 1 (KIP-853). A replica is
+// static while its log has no voter set. It then takes the voters from its configuration, and
+// knows them by id alone. Like any voter set, the upgrade is in force as soon as it is in a
+// replica's log, and a truncation or a crash may take it back.
+
+// UpgradeKRaftVersion: the leader of a static quorum writes kraft.version 1 and the configured
+// voters, with their directories, in one batch. Replicas with and without the batch have the same
+// majorities, so the leader need not have committed a record of its epoch. KIP-853
+// "Upgrading kraft.version"; LeaderState.maybeAppendUpgradedKRaftVersion.
+func UpgradeKRaftVersion(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
+	if !c.Require(IsLeader, r.Role == Leader) ||
+		!c.Require(LeaderChangePresent, r.LeaderChangeWritten) ||
+		!c.Require(IsStatic, c.BeginsStatic && c.Rules.MayUpgrade(r)) {
+		return false
+	}
+	r.Log.Append(c.MarkUpgrade(ownRun(r, KRaftVersion, 1)))
+	c.appendVoters(r, c.Rules.UpgradedVoters(c, r))
+	return true
+}
+
+// awaitsUpgrade reports whether the quorum began static and r's log does not have the upgrade.
+func (c *Ctx) awaitsUpgrade(r *Replica) bool { return c.BeginsStatic && r.Voters == 0 }
+
+// MarkUpgrade returns a run as the log holds it. In a quorum that began static, a KRaftVersion
+// record carries the static voters. That shows that it begins a batch, also after a LeaderChange.
+func (c *Ctx) MarkUpgrade(run Run) Run {
+	if c.BeginsStatic && run.Kind == KRaftVersion {
+		run.Voters = c.Voters
+	}
+	return run
+}
+
+func beginsStatic(m *Model) bool { return m.BeginsStatic }
+
+// twicePerLog offers the upgrade until a log has two. That bounds the variants without IsStatic.
+func twicePerLog(_ *Model, r *Replica, yield func(Args)) {
+	n := 0
+	for _, run := range r.Log.Runs() {
+		if run.Kind == KRaftVersion {
+			n++
+		}
+	}
+	if n < 2 {
+		yield(Args{})
+	}
+}
