@@ -113,6 +113,7 @@ simulate: build ## Simulate clusters (SIMSEEDS=1-2000) and validate each run
 	bin/tracegen -sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen -sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen -sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated
+	bin/tracegen -sim -check -members -begins-static -seeds 1-100 -parallel $(PARALLEL) -out out/simulated
 
 demo: build ## Show failover, a snapshot and disk replacement on three local nodes; with Java, add Kafka brokers
 	go build -o bin/ ./examples/configs ./examples/brokers

@@ -42,9 +42,10 @@ func newGenerator(seed uint64, run *Run) *generator {
 	if err != nil {
 		panic(err)
 	}
+	who.Dynamic = who.Dynamic || run == upgrading
 	n := len(who.IDs)
 	g := &generator{
-		rng: rand.New(rand.NewPCG(seed, 7)), who: who, ctx: kraft.Ctx{Rules: kraft.CleanRules(), Voters: who.Voters, Dynamic: who.Dynamic},
+		rng: rand.New(rand.NewPCG(seed, 7)), who: who, ctx: kraft.Ctx{Rules: kraft.CleanRules(), Voters: who.Voters, Dynamic: who.Dynamic, BeginsStatic: run == upgrading},
 		replicas: make([]kraft.Replica, n), events: make([][]event.Event, n), inc: make([]int32, n), seq: make([]int64, n), step: make([]int64, n),
 		conns: make([]int64, n), reads: make([]int64, n), asked: make([]bool, n),
 	}
@@ -331,7 +332,7 @@ func (g *generator) once() {
 // change changes the voter set.
 func (g *generator) change(i int, who kraft.ID) bool {
 	a := []kraft.ActionID{kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter}[g.rng.IntN(3)]
-	return g.local(i, a, kraft.Args{Voter: who})
+	return g.local(i, kraft.ActionUpgradeKRaftVersion, kraft.Args{}) || g.local(i, a, kraft.Args{Voter: who})
 }
 
 // generate records a walk of so many events.

@@ -85,6 +85,7 @@ func MutateFields(inputs []Input, opt Options) (*MutationReport, error) {
 		}
 		all = append(all, Events(in.Name, events))
 	}
+	opt.beginsStatic = (opt.Run == nil || opt.Run.KRaftVersion == 0) && showsUpgrade(all)
 	v, err := newValidator(all, opt)
 	if err != nil {
 		return nil, err

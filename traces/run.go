@@ -24,8 +24,8 @@ type Run struct {
 	// Voters is the voter set in the beginning, Observers the other replicas.
 	Voters    []int32 `json:"voters"`
 	Observers []int32 `json:"observers,omitempty"`
-	// KRaftVersion is 0 if the voter set stays as it is, and 1 if it is in the log and may
-	// change (KIP-853).
+	// KRaftVersion is that of the beginning: 0 if the voter set is static, and 1 if it is in the
+	// log and may change (KIP-853). A run with 0 may be upgraded.
 	KRaftVersion int16 `json:"kraftVersion,omitempty"`
 	// AsksVoters: a follower that is a voter, and whose leader does not answer, asks other
 	// voters too, as an observer does. Kafka's has since 4.0

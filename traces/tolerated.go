@@ -23,6 +23,7 @@ const (
 	ElectionRewritten  = step.ElectionRewritten
 	ResignedForgets    = step.ResignedForgets
 	ObserverRefuses    = step.ObserverRefuses
+	OutsiderFetched    = step.OutsiderFetched
 )
 
 // Differences are the tolerated differences with the reasons.

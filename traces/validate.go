@@ -36,7 +36,8 @@ type Options struct {
 	At    func(events int64)
 	Every int64
 
-	pruneEvery int64 // for tests
+	beginsStatic bool  // the run is static until an upgrade
+	pruneEvery   int64 // for tests
 }
 
 // Verdict is what came of a validation.
@@ -85,6 +86,10 @@ type Result struct {
 // can be explained in too many ways to follow them as worlds.
 func Validate(inputs []Input, opt Options) (*Result, error) {
 	res, err := validate(inputs, opt, likely)
+	if errors.Is(err, step.ErrStatic) && showsUpgrade(inputs) {
+		opt.beginsStatic = true
+		res, err = validate(inputs, opt, likely)
+	}
 	if err != nil || res.Verdict == Accepted || res.Verdict == Rejected && opt.Hidden == 0 {
 		return res, err
 	}
@@ -214,6 +219,7 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 	if err != nil {
 		return nil, err
 	}
+	who.Dynamic = who.Dynamic || opt.beginsStatic
 	unsaid, err := run.Unlogged.check()
 	if err != nil {
 		return nil, err
@@ -236,7 +242,7 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 		rules.MayAsk = func(*kraft.Ctx, *kraft.Replica, kraft.ID) bool { return true }
 		opt.Rules = &rules
 	}
-	step := &step.Verifier{Who: who, Unsaid: unsaid, Ctx: kraft.Ctx{Rules: opt.Rules, Voters: who.Voters, Dynamic: who.Dynamic, Trial: opt.Trial}}
+	step := &step.Verifier{Who: who, Unsaid: unsaid, Ctx: kraft.Ctx{Rules: opt.Rules, Voters: who.Voters, Dynamic: who.Dynamic, BeginsStatic: opt.beginsStatic, Trial: opt.Trial}}
 	for n, id := range who.IDs {
 		if run.Unlogged != nil {
 			b.Each[n] = run.Unlogged.Hidden

@@ -24,12 +24,14 @@ var (
 	single   = &Run{Voters: []int32{4}, PreVote: PreVote{All: true}}
 	observed = &Run{Voters: []int32{1, 2}, Observers: []int32{3, 4}, PreVote: PreVote{All: true}}
 	changing = &Run{Voters: []int32{1, 2, 3}, Observers: []int32{4, 5}, PreVote: PreVote{All: true}, KRaftVersion: 1}
+	// The generator upgrades the quorum of this run.
+	upgrading = &Run{Voters: []int32{1, 2, 3}, Observers: []int32{4}, PreVote: PreVote{All: true}}
 )
 
 // TestGenerated: walks through the specification are accepted, with nothing hidden.
 func TestGenerated(t *testing.T) {
 	taken, reached, abandoned := map[string]int{}, map[string]bool{}, 0
-	for name, run := range map[string]*Run{"three": three, "old": old, "mixed": mixed, "single": single, "observed": observed, "changing": changing} {
+	for name, run := range map[string]*Run{"three": three, "old": old, "mixed": mixed, "single": single, "observed": observed, "changing": changing, "upgrading": upgrading} {
 		for seed := range uint64(20) {
 			g := newGenerator(seed, run)
 			g.forgets = true

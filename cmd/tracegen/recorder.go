@@ -61,7 +61,7 @@ type recorder struct {
 func newRecorder(cfg sim.Config, setup sim.Setup) *recorder {
 	r := &recorder{pending: map[int64]sim.Operation{}, standing: -1, run: &traces.Run{PreVote: traces.PreVote{All: setup.PreVote}}}
 	r.history.Header = history.Header{Run: fmt.Sprintf("seed %d", cfg.Seed), Clock: "us"}
-	if cfg.Members {
+	if cfg.Members && !cfg.BeginsStatic {
 		r.run.KRaftVersion = 1
 	}
 	for i := range setup.Voters + setup.Observers {

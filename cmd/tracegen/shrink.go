@@ -72,6 +72,7 @@ func (s *simulation) line(cfg *sim.Config) string {
 	add("no-pauses", !cfg.Pauses, true)
 	add("members", cfg.Members, true)
 	add("slow-links", cfg.SlowLinks, true)
+	add("begins-static", cfg.Members && cfg.BeginsStatic, true)
 	switch only := cfg.Without.Others(); {
 	case cfg.Without == 0:
 	case only == 0:

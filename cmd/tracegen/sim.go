@@ -48,6 +48,7 @@ func newSim(flags *flag.FlagSet) *simulation {
 	flags.BoolVar(&s.noPauses, "no-pauses", false, "with -sim: no process stops and goes on, and no partition comes and goes quickly")
 	flags.BoolVar(&s.base.Members, "members", false, "with -sim: the voters are in the log, and change (KIP-853)")
 	flags.BoolVar(&s.base.SlowLinks, "slow-links", false, "with -sim: limit the bandwidth of links; replicas must catch up while clients write")
+	flags.BoolVar(&s.base.BeginsStatic, "begins-static", false, "with -members: the voters are static until a leader upgrades kraft.version")
 	flags.IntVar(&s.base.Heals, "heals", 1, "with -sim: how often, in between, all faults stop until the cluster has made progress")
 	flags.StringVar(&s.without, "without", "", "with -sim: kinds of faults to leave out, with commas, as loss,crash")
 	flags.StringVar(&s.only, "only", "", "with -sim: leave out all kinds of faults but these; none: all")

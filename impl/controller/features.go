@@ -78,6 +78,11 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 		r.Feature = u.Feature
 		resp.Results = append(resp.Results, r)
 	}
+	if refused := upgradeKRaftVersion(ctx, *quorum, q); refused != nil {
+		resp.ErrorCode, resp.ErrorMessage = refused.fields()
+		resp.Results = nil
+		return resp
+	}
 	if q.ValidateOnly {
 		return resp
 	}
@@ -131,9 +136,8 @@ func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeat
 		why = fmt.Sprintf("Upgrade type %d is not supported.", u.UpgradeType)
 	case to < 0:
 		why = "A feature version cannot be less than 0."
-	case u.Feature == metadata.KRaftVersionFeature && to != was:
-		why = fmt.Sprintf("It is %d, and cannot be changed here: voters are static or in the log from the beginning.", was)
-	case u.Feature == metadata.KRaftVersionFeature:
+	case u.Feature == metadata.KRaftVersionFeature && to < was && u.UpgradeType != upgrade:
+		why = "Can't downgrade the version of this feature."
 	default:
 		why = c.unsupported(u.Feature, to)
 	}
@@ -176,6 +180,10 @@ func (c *Controller) levelRecords(u kmsg.UpdateFeaturesRequestFeatureUpdate) (re
 	if u.MaxVersionLevel == c.levels()[u.Feature] {
 		return nil
 	}
+	if u.Feature == metadata.KRaftVersionFeature {
+		// The level is in a control record. Brokers publish it with the next metadata record.
+		return [][]byte{metadata.AppendNoOp(nil)}
+	}
 	records = append(records, metadata.AppendFeatureLevel(nil, u.Feature, u.MaxVersionLevel))
 	if u.Feature == metadata.VersionFeature && u.MaxVersionLevel >= int16(metadata.ClusterIDVersion) {
 		records = append(records, metadata.AppendClusterID(nil, c.knownID()))
@@ -209,11 +217,12 @@ func (c *Controller) insyncRecord() []byte {
 
 // unsupported says who cannot have a level of a feature.
 func (c *Controller) unsupported(feature string, to int16) string {
-	i := slices.IndexFunc(c.Supported(), func(f wire.Feature) bool { return f.Name == feature })
+	supported := append(c.Supported(), wire.Feature{Name: metadata.KRaftVersionFeature, Max: wire.MaxKRaftVersion})
+	i := slices.IndexFunc(supported, func(f wire.Feature) bool { return f.Name == feature })
 	if i < 0 {
 		return "This controller does not know this feature."
 	}
-	if own := c.Supported()[i]; to < own.Min || to > own.Max {
+	if own := supported[i]; to < own.Min || to > own.Max {
 		return fmt.Sprintf("This controller supports levels %d to %d.", own.Min, own.Max)
 	}
 	c.mu.RLock()

@@ -377,6 +377,9 @@ const (
 	// InputResponseArriving: Peer, Correlation of a request of whose response more bytes have
 	// arrived, but not all. It restarts the timers of a fetch.
 	InputResponseArriving
+	// InputUpgradeKRaftVersion: Client wants a static quorum to become dynamic. VoterSet has the
+	// id and Info of each configured voter. With ValidateOnly nothing is written.
+	InputUpgradeKRaftVersion
 )
 
 // Input is one thing that happened to the replica.
@@ -401,6 +404,8 @@ type Input struct {
 	Epoch      Epoch
 	Early      bool
 	Refused    bool
+
+	ValidateOnly bool
 }
 
 // OpKind is the type of an Op.
@@ -416,7 +421,7 @@ const (
 	// KRaftVoters record. (In all appends End is the log end after it.)
 	OpAppendLeaderChange
 	// OpAppendVoters: append a control batch of one KRaftVoters record at Base with Epoch
-	// and VoterSet.
+	// and VoterSet; if Dynamic, with a KRaftVersion record before it.
 	OpAppendVoters
 	// OpAppendData: append one batch with Records at Base with Epoch.
 	OpAppendData

@@ -124,4 +124,4 @@ func (r *Replica) describe() string {
 
 var inputNames = [...]string{"Tick", "Request", "Response", "RequestFailed", "Disconnected",
 	"Flushed", "Append", "Read", "Resign", "SnapshotTaken", "SnapshotVerified", "AdvanceLogStart",
-	"AddVoter", "VoterChecked", "RemoveVoter", "UpdateVoter", "Bootstrap", "ResponseArriving"}
+	"AddVoter", "VoterChecked", "RemoveVoter", "UpdateVoter", "Bootstrap", "ResponseArriving", "UpgradeKRaftVersion"}

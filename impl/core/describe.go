@@ -30,6 +30,7 @@ func (l *leaderState) follow(r *Replica, key ReplicaKey, offset Offset) {
 	}
 	i := voterIndex(r.voters, key)
 	if i >= 0 {
+		l.voters[i].directory = key.Directory
 		key = r.voters[i] // as the voter set has it
 	}
 	p := l.progressOf(key)

@@ -18,7 +18,7 @@
 // log start), snapshot_leader.go, snapshot_follower.go, requests.go (one request in
 // flight per peer, and timers), slowlink.go (timers during long responses), events.go (what a trace records), and the pure parts
 // quorum.go, log.go and disk.go. Which voter set is in force is in voters.go, and how a
-// leader changes it in membership.go. An action of the specification is one function of
+// leader changes it in membership.go and upgrade.go. An action of the specification is one function of
 // that name.
 //
 // A replica asks for a flush of its log by askFlush, in commit.go: a leader once for all

@@ -38,6 +38,7 @@ const (
 	actAddVoter                       = "AddVoter"
 	actRemoveVoter                    = "RemoveVoter"
 	actUpdateVoter                    = "UpdateVoter"
+	actUpgradeKRaftVersion            = "UpgradeKRaftVersion"
 )
 
 // recording collects the changes of the current action, for its event.

@@ -17,7 +17,8 @@ type leaderState struct {
 }
 
 type voterState struct {
-	end       Offset // from its valid fetches; the leader's own is its flushed end
+	end       Offset      // from its valid fetches; the leader's own is its flushed end
+	directory DirectoryID // from its last valid fetch
 	lastFetch Ticks
 	hasFetch  bool
 	fetched   bool // since the check-quorum timer was set

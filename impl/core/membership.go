@@ -166,7 +166,7 @@ func (r *Replica) checkVoterChange(in *Input) Result {
 	case r.hw == UnknownOffset:
 		return Result{Error: RequestTimedOut, Reason: "the leader has not committed a record of its epoch yet"}
 	case !r.voterSet.Dynamic():
-		return Result{Error: UnsupportedVersion, Reason: "the voter set is static: controller.quorum.voters of the configuration"}
+		return Result{Error: UnsupportedVersion, Reason: "the voter set is static: upgrade kraft.version to 1 first"}
 	case r.voterSet.Offset < 0, r.voterSet.Offset >= r.hw:
 		return Result{Error: RequestTimedOut, Reason: "the change before this one is not committed yet"}
 	}

@@ -147,6 +147,8 @@ func (r *Replica) Step(now Ticks, in *Input, out *Effects) {
 		r.removeVoter(in)
 	case InputUpdateVoter:
 		r.updateVoter(in)
+	case InputUpgradeKRaftVersion:
+		r.upgradeKRaftVersion(in)
 	case InputBootstrap:
 		r.addBootstrap(in.Peer)
 	case InputResponseArriving:

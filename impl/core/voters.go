@@ -11,7 +11,7 @@ import (
 // Voter sets (KIP-853). The set in force is the last that the log has, committed or not,
 // and the snapshot that the log continues counts as part of it: a set takes effect when
 // its record is appended, and truncation takes it back. Where there is none, kraft.version
-// is 0 and the set is that of the configuration, for ever.
+// is 0 and the set is that of the configuration, until an upgrade (upgrade.go).
 
 // Voter is a member of a voter set.
 type Voter struct {
@@ -242,8 +242,11 @@ func (r *Replica) key() ReplicaKey { return ReplicaKey{ID: r.cfg.ID, Directory: 
 func (l *leaderState) reorder(r *Replica, before []ReplicaKey) {
 	states := make([]voterState, len(r.voters))
 	for i, key := range r.voters {
-		if j := slices.Index(before, key); j >= 0 {
+		if j := voterIndex(before, key); j >= 0 {
 			states[i] = l.voters[j]
+			if p := l.progressOf(before[j]); p != nil {
+				p.Key = key // an upgrade adds the directory id
+			}
 			continue
 		}
 		states[i].end = UnknownOffset

@@ -271,7 +271,11 @@ func (d *Driver) append(op *core.Op) error {
 		}
 		done, err = d.log.AppendLeaderChange(int32(op.Epoch), d.node.ID, d.ids[0], d.ids[1], d.timestamp, more...)
 	case core.OpAppendVoters:
-		done, err = d.log.AppendControl(int32(op.Epoch), d.timestamp, log.KRaftVotersControl(Voters(op.VoterSet)))
+		records := dynamicSet(op.VoterSet)
+		if !op.Dynamic {
+			records = records[1:] // the log has the KRaftVersion record
+		}
+		done, err = d.log.AppendControl(int32(op.Epoch), d.timestamp, records...)
 	case core.OpAppendData:
 		done, err = d.log.AppendData(int32(op.Epoch), op.Records, d.timestamp)
 	case core.OpAppendRaw:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
@@ -47,8 +48,11 @@ func (o *options) load(name string) error {
 	static := isStatic(c)
 	if !static {
 		o.node.Bootstrap, o.node.AutoJoin = c.Bootstrap, c.AutoJoin
-		if at := slices.IndexFunc(c.Advertised, func(l config.Listener) bool { return l.Name == listener.Name }); c.Controller && at >= 0 {
-			o.node.Advertised = Reached(c.Advertised[at].Addr)
+	}
+	if at := slices.IndexFunc(c.Advertised, func(l config.Listener) bool { return l.Name == listener.Name }); c.Controller && at >= 0 {
+		// Without a host, the node's address in controller.quorum.voters is better than a guess of its name.
+		if addr := c.Advertised[at].Addr; !c.IsVoter() || !strings.HasPrefix(addr, ":") {
+			o.node.Advertised = Reached(addr)
 		}
 	}
 	o.node.Snapshots = snapshot.Policy{MaxBytes: c.Log.SnapshotBytes, MaxIntervalMs: c.Log.SnapshotInterval.Milliseconds()}

@@ -73,7 +73,7 @@ func TestFromFile(t *testing.T) {
 		"advertised.listeners has n1:7, but the voters of a static quorum are told 127.0.0.1:9, as controller.quorum.voters says",
 	}, o.warnings)
 	require.Equal(t, node.Config{
-		ID: 1, Dir: dir + "/m", Listen: "127.0.0.1:0", ListenerName: "C", Voters: []node.Voter{{ID: 1, Addr: "127.0.0.1:9"}},
+		ID: 1, Dir: dir + "/m", Listen: "127.0.0.1:0", ListenerName: "C", Advertised: "n1:7", Voters: []node.Voter{{ID: 1, Addr: "127.0.0.1:9"}},
 		Core:       core.Config{ElectionTimeout: 10, FetchTimeout: 2000, ElectionBackoffMax: 1000, RequestTimeout: 2000, RetryBackoff: 20, AppendLinger: 3, MaxFetchBytes: 1 << 20, MaxSnapshotBytes: 1 << 20},
 		Log:        o.node.Log,
 		Snapshots:  snapshot.Policy{MaxBytes: 20 << 20, MaxIntervalMs: 3600 * 1000},

@@ -125,11 +125,7 @@ func (l *loop) useVoters() {
 	}
 	l.voterSet = set
 	if !set.Dynamic() {
-		addrs := map[core.ReplicaID]string{}
-		for _, v := range l.n.cfg.Voters {
-			addrs[v.ID] = v.Addr
-		}
-		l.n.addresses.use(addrs)
+		l.n.useStaticVoters()
 		return
 	}
 	addrs, endpoints := map[core.ReplicaID]string{}, map[core.ReplicaID]wire.Endpoint{}

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/leaderless"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -101,14 +102,7 @@ func (n *Node) dueChange() (kmsg.Request, core.ReplicaID, error) {
 	case is && there == self:
 		return nil, 0, nil
 	case is && there.Key == self.Key:
-		q := kmsg.NewPtrUpdateRaftVoterRequest()
-		q.ClusterID, q.CurrentLeaderEpoch = cluster, int32(s.Epoch)
-		q.VoterID, q.VoterDirectoryID = own.ID, own.Directory
-		q.KRaftVersionFeature.MinSupportedVersion, q.KRaftVersionFeature.MaxSupportedVersion = own.MinVersion, own.MaxVersion
-		for _, e := range own.Endpoints {
-			q.Listeners = append(q.Listeners, kmsg.UpdateRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
-		}
-		return q, s.Leader, nil
+		return n.updateRequest(own, s.Epoch), s.Leader, nil
 	case !n.cfg.AutoJoin || n.cfg.Directory == core.DirectoryID{}:
 		return nil, 0, nil
 	case is: // the disk that this node had before
@@ -123,6 +117,18 @@ func (n *Node) dueChange() (kmsg.Request, core.ReplicaID, error) {
 		q.Listeners = append(q.Listeners, kmsg.AddRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
 	}
 	return q, s.Leader, nil
+}
+
+// updateRequest returns the UpdateRaftVoter request that describes this node to the leader of an epoch.
+func (n *Node) updateRequest(own log.Voter, epoch core.Epoch) kmsg.Request {
+	q := kmsg.NewPtrUpdateRaftVoterRequest()
+	q.ClusterID, q.CurrentLeaderEpoch = kmsg.StringPtr(n.ClusterID()), int32(epoch)
+	q.VoterID, q.VoterDirectoryID = own.ID, own.Directory
+	q.KRaftVersionFeature.MinSupportedVersion, q.KRaftVersionFeature.MaxSupportedVersion = own.MinVersion, own.MaxVersion
+	for _, e := range own.Endpoints {
+		q.Listeners = append(q.Listeners, kmsg.UpdateRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
+	}
+	return q
 }
 
 // requestChange asks the leader for a change of the voter set.

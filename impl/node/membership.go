@@ -25,7 +25,7 @@ import (
 // leader can, one change at a time. Errors are [*OpError]: DUPLICATE_VOTER, INVALID_REQUEST (it does not
 // support kraft.version 1, or has no endpoint for the quorum's listener), REQUEST_TIMED_OUT (another
 // change is under way, the replica is not reached or has not caught up; it may be tried again),
-// UNSUPPORTED_VERSION (the voter set is static).
+// UNSUPPORTED_VERSION (the voter set is static: see [Node.UpgradeKRaftVersion]).
 func (n *Node) AddVoter(ctx context.Context, v log.Voter) error {
 	return n.change(ctx, &core.Input{Kind: core.InputAddVoter, Voter: n.coreVoter(v)})
 }
@@ -163,7 +163,7 @@ func (n *Node) askVoter(c core.Voter) (v core.Voter, refused core.ErrorCode, why
 		return c, core.RequestTimedOut, fmt.Sprintf("the leader cannot reach it at %s: %v", addr, err)
 	}
 	conn.Close()
-	level := n.codec.KRaftVersion()
+	const level = 1 // in force, or about to be
 	switch can := conn.Peer.KRaftVersion; {
 	case conn.Peer.Node != core.NoReplica && conn.Peer.Node != c.Key.ID:
 		return c, core.RequestTimedOut, fmt.Sprintf("node %d answers at %s", conn.Peer.Node, addr)
@@ -191,6 +191,9 @@ func (n *Node) ownVoter() (log.Voter, error) {
 	e, err := Voter{Addr: addr}.endpoint()
 	if err != nil {
 		return log.Voter{}, fmt.Errorf("node: advertised: %w", err)
+	}
+	if configured, ok := n.codec.Endpoints[n.cfg.ID]; ok && !config.Reachable(e.Host) {
+		e = configured // it listens on all interfaces, and was reached there while the quorum was static
 	}
 	if !config.Reachable(e.Host) {
 		return log.Voter{}, &config.AddressError{Addr: addr, Voters: []int32{int32(n.cfg.ID)}}

@@ -33,6 +33,9 @@ type dynamicCluster struct {
 	trace bool
 	calm  bool // leaders stay, however busy the machine is
 
+	static      []Voter // the configured voters
+	beganStatic int     // how many voters the quorum had before its upgrade, 0 if it began dynamic
+
 	started []bool
 }
 
@@ -65,7 +68,9 @@ func (c *dynamicCluster) judge() {
 		if c.disks[i] > 0 || !c.trace {
 			return
 		}
-		if i > 0 {
+		if i > 0 && i < c.beganStatic {
+			run.Voters, run.KRaftVersion = append(run.Voters, int32(i+1)), 0
+		} else if i > 0 {
 			run.Observers = append(run.Observers, int32(i+1))
 		}
 		if name := c.traceName(i); c.started[i] {
@@ -121,6 +126,9 @@ func (c *dynamicCluster) start(i int) *Node {
 	cfg := Config{
 		ID: c.key(i).ID, Directory: c.key(i).Directory, Dir: c.path(i), Listen: c.addrs[i], Bootstrap: slices.Clone(c.addrs), ClusterID: "test", AutoJoin: c.join,
 		Core: core.Config{ElectionTimeout: 150, FetchTimeout: 300, ElectionBackoffMax: 100, RequestTimeout: 1000},
+	}
+	if c.static != nil {
+		cfg.Voters, cfg.Bootstrap = c.static, nil
 	}
 	if c.calm {
 		cfg.Core.FetchTimeout = 60_000

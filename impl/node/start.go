@@ -60,6 +60,7 @@ func Start(cfg Config) (*Node, error) {
 	n.wg.Go(n.cleaner)
 	n.wg.Go(func() { n.checkpointer.run(n) })
 	n.wg.Go(n.joiner)
+	n.wg.Go(n.announce)
 	n.wg.Go(n.probeLoop)
 	for i, addr := range n.cfg.Bootstrap {
 		n.wg.Go(func() { n.bootstrap(addr, i) })

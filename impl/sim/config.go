@@ -50,6 +50,8 @@ type Config struct {
 	// SlowLinks: links have limited bandwidth, and every replica must catch up while clients
 	// write (see bandwidth.go). Not drawn; it needs Snapshots.
 	SlowLinks bool
+	// BeginsStatic, with Members: the voters are static until a leader upgrades kraft.version. Not drawn.
+	BeginsStatic bool
 	// Without leaves kinds of faults out, Skip single faults, by their number (see
 	// Happening): how a run that failed is made smaller. Not drawn.
 	Without Knobs
@@ -422,11 +424,14 @@ func (c Config) draw() (knobs, error) {
 	k.override(c)
 	if c.Members {
 		r := &rng{state: mix(c.Seed ^ 0x6d656d)}
-		k.preVote, k.dirsKnown = true, true
+		k.preVote, k.dirsKnown = true, !c.BeginsStatic
 		k.observers = max(k.observers, 1)
 		k.changeEvery = pick(r, 100*millisecond, 300*millisecond, second)
 		if !c.NoFaults {
 			k.strand = 200
+		}
+		if c.BeginsStatic { // upgrade early, and often cut off the leader that has just done so
+			k.changeEvery, k.strand = 100*millisecond, 3*k.strand
 		}
 		// With Pre-Vote a leader comes late only if votes take about as long as candidates wait.
 		k.delayMax = max(k.delayMax, pick(r, 0, Time(k.core.ElectionTimeout)*millisecond*3/4))

@@ -131,7 +131,7 @@ func doings(e *event.Event, h *history) (set uint32) {
 		add(AdvancesStart, true)
 	case "ServeRead":
 		add(ServesRead, true)
-	case "AddVoter", "RemoveVoter", "UpdateVoter":
+	case "AddVoter", "RemoveVoter", "UpdateVoter", "UpgradeKRaftVersion":
 		add(ChangesVoters, true)
 	}
 	return set

@@ -36,12 +36,14 @@ func (n *node) voterChecked(it *item) error {
 // memberOf prepares the disk of a replica in a dynamic quorum: the initial voters get a zero checkpoint,
 // the others nothing (Config.Members).
 func (n *node) memberOf(voters, all int) error {
-	n.cfg.Voters = nil
+	if !n.c.cfg.BeginsStatic {
+		n.cfg.Voters = nil
+	}
 	n.cfg.Info = driver.Info(n.c.voter(n.id, 0))
 	for i := range all {
 		n.cfg.Bootstrap = append(n.cfg.Bootstrap, core.ReplicaID(i+1))
 	}
-	if n.index >= voters {
+	if n.index >= voters || n.c.cfg.BeginsStatic {
 		return nil
 	}
 	var set []log.Voter
@@ -96,6 +98,11 @@ func (c *cluster) changeVoters() error {
 	c.changes[c.lastAttempt] = n
 	in := core.Input{Client: c.lastAttempt, Epoch: n.core.State().Epoch, Voter: driver.CoreVoter(c.voter(who.id, 0)), Early: r.chance(300)}
 	switch _, is := n.raw.VoterSet().Find(who.id); {
+	case c.cfg.BeginsStatic && (r.chance(100) || !n.raw.VoterSet().Dynamic() && r.chance(500)):
+		in.Kind = core.InputUpgradeKRaftVersion
+		for _, v := range c.nodes { // the core must leave out the observers
+			in.VoterSet = append(in.VoterSet, driver.CoreVoter(c.voter(v.id, 0)))
+		}
 	case r.chance(100):
 		in.Kind, in.Voter = core.InputUpdateVoter, driver.CoreVoter(c.voter(who.id, 1+r.below(3)))
 	case is:

@@ -84,6 +84,9 @@ type voters struct {
 // UseVoters sets the endpoints of a dynamic voter set, and so kraft.version 1.
 func (c *Codec) UseVoters(endpoints map[core.ReplicaID]Endpoint) { c.voters.Store(&voters{endpoints}) }
 
+// UseStaticVoters undoes UseVoters: kraft.version is 0, and Endpoints apply.
+func (c *Codec) UseStaticVoters() { c.voters.Store(nil) }
+
 // where replicas can be reached.
 func (c *Codec) where() map[core.ReplicaID]Endpoint {
 	if v := c.voters.Load(); v != nil {

@@ -10,8 +10,8 @@ import (
 // Requests that change the voter set (KIP-853). UpdateRaftVoter tells the leader where a voter
 // can be reached, and what it supports. A voter of Kafka sends it to each leader, also
 // where the voter set is static (kraft.version 0): there the leader keeps it in memory,
-// for when the voter set becomes dynamic. Here it never does so by itself, and nothing is
-// kept.
+// for when the voter set becomes dynamic. Here nothing is kept: an upgrade takes the
+// directory ids from fetches, and asks the voters what they support.
 const (
 	AddRaftVoter    API = 80
 	RemoveRaftVoter API = 81

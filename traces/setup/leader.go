@@ -181,8 +181,8 @@ func (v *validator) appendOrdinary(_ *node, s *state, e *event.Event) {
 	v.enabled(e, v.boot.AppendOrdinary(&w.Controller))
 }
 
-// upgradeFeatures is a write of a client as well: another metadata.version, the node's cluster
-// id behind it if that has one.
+// upgradeFeatures validates a client's change of features. A metadata.version that has a cluster id
+// must be followed by the node's.
 func (v *validator) upgradeFeatures(n *node, s *state, e *event.Event) {
 	v.appendOrdinary(n, s, e)
 	if s.idle {
@@ -191,9 +191,10 @@ func (v *validator) upgradeFeatures(n *node, s *state, e *event.Event) {
 	level, id := int16(0), ""
 	for i, one := range e.Records {
 		switch {
-		case i == 0 && one.Kind == event.MetaVersion:
+		case one.Kind == event.Data: // other features, and the configurations that they need
+		case level == 0 && one.Kind == event.MetaVersion:
 			level = one.Level
-		case i == 1 && one.Kind == event.ClusterIDRec:
+		case i > 0 && e.Records[i-1].Kind == event.MetaVersion && one.Kind == event.ClusterIDRec:
 			id = one.Cluster
 		default:
 			panic(because("UpgradeFeatures writes no %s", text(one)))

@@ -67,6 +67,10 @@ func (v *Verifier) Apply(w *View, n int, base *kraft.Replica, first bool, e *eve
 		Same(c, "action", kraft.ActionRestart.String(), e.Action)
 	case w.Mute[n]:
 		c.Differ("send", "the message of the event before", "nothing, and the incarnation goes on")
+	case servesOutsider(e):
+		if v.unchanged(c, w, n, base, e) {
+			v.Tolerate(OutsiderFetched)
+		}
 	default:
 		was := len(v.Outcomes)
 		v.attemptOne(w, n, base, e, c)
@@ -74,6 +78,28 @@ func (v *Verifier) Apply(w *View, n int, base *kraft.Replica, first bool, e *eve
 			v.abandoned(w, n, base, e)
 		}
 	}
+}
+
+// servesOutsider reports whether an event only handles a fetch of a node that takes no part in the
+// run, such as a Kafka broker.
+func servesOutsider(e *event.Event) bool {
+	m := e.Recv
+	return m != nil && m.External && m.Conn.From < 0 && !m.Response && len(Sends(e)) == 0 &&
+		(m.Kind == event.Fetch && e.Action == kraft.ActionHandleFetchRequest.String() ||
+			m.Kind == event.FetchSnapshot && e.Action == kraft.ActionHandleFetchSnapshotRequest.String())
+}
+
+// unchanged adds the outcome in which nothing happens, and reports true, if the event shows no change.
+func (v *Verifier) unchanged(c *Comparison, w *View, n int, base *kraft.Replica, e *event.Event) bool {
+	before := c.N
+	v.State(c, base, &e.State)
+	v.logChange(c, kraft.ActionAppend, base, base, e.Log)
+	v.durable(c, kraft.ActionAppend, base, base, e.Durable)
+	v.digest(c, w, n, base, base, e)
+	if c.N == before {
+		*v.outcome() = Outcome{Replica: *base, Stutter: true, Read: w.Reading[n]}
+	}
+	return c.N == before
 }
 
 // attemptOne tries the action that an event names, or all of them.
@@ -106,13 +132,7 @@ func (v *Verifier) anything(w *View, n int, base *kraft.Replica, e *event.Event,
 	}
 	if !Receives(e) && len(Sends(e)) == 0 {
 		try := Comparison{Verbose: c.Verbose}
-		v.State(&try, base, &e.State)
-		v.logChange(&try, kraft.ActionAppend, base, base, e.Log)
-		v.durable(&try, kraft.ActionAppend, base, base, e.Durable)
-		v.digest(&try, w, n, base, base, e)
-		if try.N == 0 {
-			*v.outcome() = Outcome{Replica: *base, Stutter: true, Read: w.Reading[n]}
-		} else if try.N < least.N {
+		if !v.unchanged(&try, w, n, base, e) && try.N < least.N {
 			least = try
 		}
 	}

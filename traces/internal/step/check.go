@@ -13,6 +13,9 @@ import (
 // number of events that a trace may hold.
 const MaxRecords = math.MaxInt32
 
+// ErrStatic is wrapped by the error of an event that shows a voter set in a static run.
+var ErrStatic = errors.New("a run whose voter set is static (kraftVersion 0)")
+
 // Check finds what no event may have, whatever the specification says: nothing at
 // all, names that are not in the schema's vocabulary, numbers of records that no
 // step can have, and nodes that take no part.
@@ -122,8 +125,8 @@ func (m *Members) checkEnds(e *event.Event) error {
 // checkVoters is check for what only a quorum has whose voters may change.
 func (m *Members) checkVoters(e *event.Event) error {
 	if !m.Dynamic {
-		if e.Args.Voter != nil || e.State.Has&event.HasVoters != 0 || e.Attach != nil && e.Attach.Voters != nil {
-			return errors.New("voters in a run whose voter set is static (kraftVersion 0)")
+		if e.Args.Voter != nil || e.Action == kraft.ActionUpgradeKRaftVersion.String() || e.State.Has&event.HasVoters != 0 || e.Attach != nil && e.Attach.Voters != nil {
+			return fmt.Errorf("voters in %w", ErrStatic)
 		}
 		return nil
 	}
@@ -169,7 +172,7 @@ func (m *Members) checkKind(r *event.Run) error {
 	case event.LeaderChange, event.Data:
 	case event.KRaftVersion, event.KRaftVoters:
 		if !m.Dynamic {
-			return fmt.Errorf("a %s record in a run whose voter set is static (kraftVersion 0)", r.Kind)
+			return fmt.Errorf("a %s record in %w", r.Kind, ErrStatic)
 		}
 	default:
 		return fmt.Errorf("unknown kind of record %q", r.Kind)

@@ -49,6 +49,7 @@ const (
 	ElectionRewritten  Tolerated = "quorum state written again at a restart"
 	ResignedForgets    Tolerated = "high watermark forgotten by a leader that resigned"
 	ObserverRefuses    Tolerated = "pre-vote refused by an observer"
+	OutsiderFetched    Tolerated = "fetch of a node outside the run"
 )
 
 // Differences are the tolerated differences with the reasons.
@@ -61,6 +62,8 @@ var Differences = map[Tolerated]string{
 	ReadNotOnWire: "The number of a read is not in BeginQuorumEpoch; only who sent the request knows it, from the correlation id. The answering side may say 0.",
 	DiedBeforeSending: "An action that took effect on disk may be the last of a process, before its answer left: to have sent nothing then is to have sent a message that is lost. " +
 		"Only the last event of an incarnation may leave its message out.",
+	OutsiderFetched: "A node that does not name its connections, such as a Kafka broker, is no replica of the run. Its fetches must change nothing " +
+		"at the node that handles them. The responses are not checked.",
 	ElectionRewritten: "A process writes the quorum-state file when it starts, even if nothing has changed.",
 	ResignedForgets: "A leader that resigns keeps its high watermark in the specification; in Kafka it knows none until it learns it again (ResignedState.highWatermark). " +
 		"To know less of what is committed is always safe: every start does so. The specification is made to forget it there too, and goes on from that.",

@@ -115,7 +115,7 @@ func (v *Verifier) guarded(g kraft.Guard, r *kraft.Replica, args kraft.Args, m *
 		return fmt.Sprintf("%d bytes from %d of %d", args.Count, m.Position, args.Size)
 	case kraft.IsReceiving, kraft.SnapshotReceived, kraft.SnapshotWanted:
 		return fmt.Sprintf("fetching %s of %d, log start %d, log end %d, hw %d", r.Fetching.String(), r.Fetching.Size, r.LogStart, r.Log.End(), r.HighWatermark)
-	case kraft.NoUncommittedChange, kraft.NotInVoterSet, kraft.InVoterSet, kraft.NotLastVoter:
+	case kraft.NoUncommittedChange, kraft.NotInVoterSet, kraft.InVoterSet, kraft.NotLastVoter, kraft.IsStatic, kraft.IsDynamic:
 		return fmt.Sprintf("voter %d, voters %v, hw %d, log %s", v.Who.Node(args.Voter), v.Who.nodeIDs(v.Ctx.VotersOf(r)), r.HighWatermark, RunsText(v.Who.RecordedAs(r.Log.Runs())))
 	case kraft.EpochCommitted:
 		return fmt.Sprintf("hw %d, epoch start %d", r.HighWatermark, r.EpochStart)

@@ -247,7 +247,7 @@ func (ws *Engine) runOf(run event.Run) kraft.Run {
 	if leader, ok := ws.Queue.Leaders[run.Epoch]; ok {
 		out.Origin, _ = ws.Who.Spec(leader)
 	}
-	return out
+	return ws.Step.Ctx.MarkUpgrade(out)
 }
 
 // below adds what a log has below its start, whose last record is of an epoch: as another

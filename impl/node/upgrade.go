@@ -1,0 +1,107 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// UpgradeKRaftVersion makes a static quorum dynamic (kraft.version 1), so that [Node.AddVoter] and
+// [Node.RemoveVoter] work. The leader writes [Config.Voters] to the log, each with its directory id,
+// and returns when that is committed. It returns nil at once if the quorum is dynamic already. There
+// is no downgrade.
+//
+// Every voter must be running, and have a [Config.Directory]. Errors are [*OpError]: ErrNotLeader;
+// REQUEST_TIMED_OUT (a voter is down or has not fetched yet, or the upgrade did not commit in time;
+// the call may be repeated); INVALID_REQUEST (a voter lacks a directory id or kraft.version 1).
+func (n *Node) UpgradeKRaftVersion(ctx context.Context) error { return n.upgrade(ctx, false) }
+
+// CheckKRaftUpgrade returns the error with which [Node.UpgradeKRaftVersion] would be refused, and
+// changes nothing.
+func (n *Node) CheckKRaftUpgrade(ctx context.Context) error { return n.upgrade(ctx, true) }
+
+func (n *Node) upgrade(ctx context.Context, validateOnly bool) error {
+	in := &core.Input{Kind: core.InputUpgradeKRaftVersion, ValidateOnly: validateOnly}
+	if s := n.State(); s.Role != core.Leader {
+		return &OpError{Code: core.NotLeaderOrFollower, Leader: s.Leader}
+	} else if !s.VoterSet.Dynamic() {
+		var err error
+		if in.VoterSet, err = n.describeStaticVoters(); err != nil {
+			return err
+		}
+	}
+	return n.do(ctx, &clientOp{change: in, done: make(chan clientResult, 1)}).err
+}
+
+// describeStaticVoters returns the configured voters with their endpoints, and with the levels of
+// kraft.version that each reports now.
+func (n *Node) describeStaticVoters() ([]core.Voter, error) {
+	voters, errs := make([]core.Voter, len(n.cfg.Voters)), make([]error, len(n.cfg.Voters))
+	var asking sync.WaitGroup
+	for i, v := range n.cfg.Voters {
+		e, _ := v.endpoint() // checked at the start
+		voters[i] = driver.CoreVoter(log.Voter{
+			ID: int32(v.ID), MaxVersion: wire.MaxKRaftVersion, Endpoints: []log.VoterEndpoint{endpoint(n.codec.ListenerName(), e.Host, e.Port)},
+		})
+		if v.ID == n.cfg.ID {
+			continue
+		}
+		asking.Go(func() {
+			var code core.ErrorCode
+			var why string
+			if voters[i], code, why = n.askVoter(voters[i]); code != core.None {
+				errs[i] = &OpError{Code: code, Leader: n.cfg.ID, Reason: fmt.Sprintf("every voter must be running and support kraft.version 1, but for voter %d %s", v.ID, why)}
+			}
+		})
+	}
+	asking.Wait()
+	return voters, cmp.Or(errs...)
+}
+
+// useStaticVoters switches to the configured voters: at the start, and when an upgrade is truncated.
+func (n *Node) useStaticVoters() {
+	addrs := map[core.ReplicaID]string{}
+	for _, v := range n.cfg.Voters {
+		addrs[v.ID] = v.Addr
+	}
+	n.addresses.use(addrs)
+	if n.codec.KRaftVersion() > 0 {
+		n.codec.UseStaticVoters()
+		n.server.limiter.setVoters(n.cfg.ID, n.cfg.voterIDs())
+		slog.Warn("the upgrade to kraft.version 1 was not committed: the configured voters apply again", "node", int(n.cfg.ID))
+	}
+}
+
+// announce sends UpdateRaftVoter to each leader of a static quorum, until that leader has answered.
+// A leader that runs Kafka upgrades kraft.version only after it has this request from every voter.
+func (n *Node) announce() {
+	if n.cfg.Directory == (core.DirectoryID{}) {
+		return
+	}
+	var announced core.Epoch
+	for range n.every(time.Duration(n.coreCfg.FetchTimeout)*time.Millisecond/2, nil) {
+		s := n.State()
+		if _, voter := s.VoterSet.Find(n.cfg.ID); !voter || s.VoterSet.Dynamic() || s.Role != core.Follower || s.Epoch == announced || n.ClusterID() == "" {
+			continue
+		}
+		own, err := n.ownVoter()
+		if err != nil {
+			continue
+		}
+		r, err := n.AskLeader(n.ctx, n.updateRequest(own, s.Epoch))
+		// Any other answer is final. Kafka before 4.1, which has no upgrade, answers UNSUPPORTED_VERSION.
+		if errors.Is(err, ErrNotServed) || err == nil && r.(*kmsg.UpdateRaftVoterResponse).ErrorCode != int16(core.RequestTimedOut) {
+			announced = s.Epoch
+		}
+	}
+}
