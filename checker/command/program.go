@@ -24,6 +24,8 @@ import (
 // Program is a command line around modules: check, find, why, diff, live, graph, simulate,
 // replay, models and bugs, and what else it has.
 type Program struct {
+	// Interrupted, if not nil, is called before a signal ends the process.
+	Interrupted func()
 	// Name is what it is called by, Short what it does.
 	Name, Short, Example string
 	Modules              []*module.Module
@@ -67,6 +69,9 @@ func (p *Program) Main() {
 	go func() {
 		s := <-told
 		if !awaited.Load() {
+			if p.Interrupted != nil {
+				p.Interrupted()
+			}
 			os.Exit(128 + int(s.(syscall.Signal)))
 		}
 		cancel()

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/checker/command"
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/spec/audit"
 )
 
@@ -30,11 +31,12 @@ var program = &command.Program{
   quorate check -mutate KAFKA-12619 -format html -o bug.html
   quorate find -model election 'count(replicas, .role == "Leader") > 1'`,
 	Modules: audit.Modules, Suite: audit.Suite, Help: help, Nearby: "make nearby",
-	Groups: []*cobra.Group{{ID: groupRuns, Title: "Recorded runs and logs:"}},
+	Interrupted: bundle.RemoveAll,
+	Groups:      []*cobra.Group{{ID: groupRuns, Title: "Recorded runs and logs:"}},
 	More: func() []*cobra.Command {
 		prove := newProve()
 		prove.GroupID = command.GroupModels
-		all := []*cobra.Command{newTraceCommand(), newHistoryCommand(), newKafkaLog(), newMetadata(), newDefects()}
+		all := []*cobra.Command{newTraceCommand(), newHistoryCommand(), newDoctor(), newKafkaLog(), newMetadata(), newDefects()}
 		for _, cmd := range all {
 			cmd.GroupID = groupRuns
 			matching(cmd)

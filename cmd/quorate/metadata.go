@@ -20,8 +20,7 @@ func newMetadata() *cobra.Command {
 }
 
 func newMetadataCheck() *cobra.Command {
-	var format, file string
-	var asJSON bool
+	var out reportFlags
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE|ARCHIVE...",
 		Short: "Show partition leadership changes and check them against the specification",
@@ -39,25 +38,14 @@ damaged or unreadable file.`,
   quorate metadata check -format html -o cluster.html controller-1 controller-2 controller-3`,
 		Args: some("metadata check: which log? Give the directory __cluster_metadata-0 of a controller or broker, or one above it"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if asJSON {
-				format = "json"
-			}
-			write := map[string]func(*metadatalog.Report, io.Writer) error{
-				"text": (*metadatalog.Report).WriteText, "html": (*metadatalog.Report).WriteHTML,
-				"json": func(r *metadatalog.Report, w io.Writer) error {
-					e := json.NewEncoder(w)
-					e.SetIndent("", "  ")
-					return e.Encode(r)
-				},
-			}[format]
-			if write == nil {
-				return fmt.Errorf("metadata check: -format %s: use text, json or html", format)
+			if err := out.validate("metadata check"); err != nil {
+				return err
 			}
 			r, err := metadatalog.Check(args...)
 			if err != nil {
 				return err
 			}
-			if err := writeTo(cmd.OutOrStdout(), file, func(w io.Writer) error { return write(r, w) }); err != nil {
+			if err := out.write(cmd, r); err != nil {
 				return err
 			}
 			switch {
@@ -71,12 +59,49 @@ damaged or unreadable file.`,
 			return nil
 		},
 	}
-	f := cmd.Flags()
-	f.StringVar(&format, "format", "text", "text, json, or html (a page with a timeline)")
-	f.BoolVar(&asJSON, "json", false, "short for -format json")
-	f.StringVarP(&file, "output", "o", "", "write to this file")
-	command.Complete(cmd, "format", command.Fixed("text", "json", "html"))
+	out.register(cmd)
 	return cmd
+}
+
+// reportFlags select the format and the destination of a report.
+type reportFlags struct {
+	format, file string
+	asJSON       bool
+}
+
+func (o *reportFlags) register(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&o.format, "format", "text", "text, json, or html (a page with a timeline)")
+	f.BoolVar(&o.asJSON, "json", false, "short for -format json")
+	f.StringVarP(&o.file, "output", "o", "", "write to this file")
+	command.Complete(cmd, "format", command.Fixed("text", "json", "html"))
+}
+
+func (o *reportFlags) validate(name string) error {
+	if o.asJSON {
+		o.format = "json"
+	}
+	if o.format != "text" && o.format != "json" && o.format != "html" {
+		return fmt.Errorf("%s: -format %s: use text, json or html", name, o.format)
+	}
+	return nil
+}
+
+func (o *reportFlags) write(cmd *cobra.Command, r interface {
+	WriteText(io.Writer) error
+	WriteHTML(io.Writer) error
+}) error {
+	return writeTo(cmd.OutOrStdout(), o.file, func(w io.Writer) error {
+		switch o.format {
+		case "text":
+			return r.WriteText(w)
+		case "html":
+			return r.WriteHTML(w)
+		}
+		e := json.NewEncoder(w)
+		e.SetIndent("", "  ")
+		return e.Encode(r)
+	})
 }
 
 // writeTo writes to a file, or to w if none is named.

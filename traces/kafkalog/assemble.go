@@ -95,6 +95,8 @@ func (a *assembler) entry(n numbered) {
 		a.begin(&e, n.line)
 	case strings.Contains(l.text, "Encountered fatal fault: "), strings.Contains(l.text, "Exiting Kafka due to"): // a layout without levels
 		a.begin(&line{node: -1, level: "ERROR", when: l.when, text: l.text}, n.line)
+	case l.text != "" && !strings.HasPrefix(l.text, "Picked up "): // the JVM echoes its options
+		a.file.unknown++
 	}
 }
 

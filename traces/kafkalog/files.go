@@ -26,8 +26,8 @@ type file struct {
 	when int64
 	// backward reports whether the newest entry comes first.
 	backward bool
-	// entries counts its entries.
-	entries int64
+	// entries counts its entries, and unknown the lines that belong to none.
+	entries, unknown int64
 	// progress, if not nil, is called with the number of bytes read since the last call.
 	progress func(doing string, bytes int64)
 }

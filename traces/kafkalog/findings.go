@@ -56,7 +56,7 @@ func (t *builder) holds(f *fact, exited bool) bool {
 	case f.fatal:
 		return true
 	case f.kind == Waiting:
-		return n.caughtUp < f.last+1 && n.led < f.last+1 && n.end-f.last < fresh && (n.caughtUp > 0 || t.to > 0 || !n.ran)
+		return max(n.caughtUp, n.led) < max(f.last, 1) && n.end-f.last < fresh && (t.to > 0 || !n.ran)
 	case f.peer >= 0 && n.connected[f.peer] >= max(f.last, 1) && (f.kind == Unreachable || f.open && f.kind == Refused), f.kind == Refused && f.peer < 0 && n.registered > f.last:
 		return false
 	case f.cause == diagnosis.DuplicateBroker && f.kind == Reported && t.registered > f.last:
@@ -99,8 +99,8 @@ func (t *builder) gone() map[int32]int64 {
 	return gone
 }
 
-// evidence returns a symptom as evidence.
-func (s *Symptom) evidence() diagnosis.Evidence {
+// Evidence returns the symptom with its file and line.
+func (s *Symptom) Evidence() diagnosis.Evidence {
 	text := s.describe(s.Node)
 	if s.Count > 1 {
 		text += fmt.Sprintf(" (%d times)", s.Count)
@@ -137,7 +137,7 @@ func (d *diagnoser) report(cause diagnosis.Cause, summary string, symptoms ...*S
 	seen := map[Symptom]bool{}
 	for _, s := range symptoms {
 		if key := (Symptom{Node: s.Node, Peer: s.Peer, Kind: s.Kind, Epoch: map[bool]int32{true: s.Epoch}[s.Kind == Stood || s.Kind == Reported]}); !seen[key] {
-			seen[key], evidence = true, append(evidence, s.evidence())
+			seen[key], evidence = true, append(evidence, s.Evidence())
 		}
 	}
 	d.first[cause] = cmp.Or(d.first[cause], symptoms[0])

@@ -122,7 +122,7 @@ func readTimeline(b *bundle.Bundle) (a *Timeline, lines int64, err error) {
 		switch base := filepath.Base(f.Name); {
 		case f.entries > 0:
 			logs = append(logs, f.Name)
-		case f.Named, n > 1 && logName.MatchString(base) && !otherLog.MatchString(base):
+		case f.Named, f.unknown > 0 && logName.MatchString(base) && !otherLog.MatchString(base):
 			unread = append(unread, f.Name)
 		}
 		lines += n

@@ -1,0 +1,140 @@
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/traces/metadatalog"
+)
+
+// readMetadata adds the findings in the copies of the metadata log.
+func (r *Report) readMetadata(files []bundle.File) {
+	m, err := metadatalog.CheckFiles(files)
+	if err != nil {
+		r.Unread = append(r.Unread, err.Error())
+	}
+	if m == nil {
+		if i := slices.IndexFunc(files, func(f bundle.File) bool { return f.Named && metadatalog.IsDataFile(f.Name) }); i >= 0 && err == nil {
+			r.Unread = append(r.Unread, files[i].Name+": give the whole directory that has it")
+		}
+		return
+	}
+	r.Copies, r.Notes = m.Copies, append(r.Notes, m.Unchecked...)
+	for _, c := range m.Copies {
+		if len(c.Voters) > 0 && (r.voters == nil || c.Name == m.Checked) {
+			r.voters = c.Voters
+		}
+	}
+	if !r.compareIDs(m) {
+		r.Unread = append(r.Unread, m.Unread...)
+	}
+	for _, d := range m.Damage {
+		cause, known := map[string]diagnosis.Cause{"segment": diagnosis.DamagedSegment, "snapshot": diagnosis.DamagedSnapshot, "quorum-state": diagnosis.DamagedState}[d.Kind]
+		if !known {
+			cause = diagnosis.DamagedFile
+		}
+		c := m.Copies[slices.IndexFunc(m.Copies, func(c metadatalog.Copy) bool { return c.Name == d.Copy })]
+		r.add(cause, fmt.Sprintf("%s has a damaged %s", diagnosis.Nodes(c.Node), d.Kind), diagnosis.Evidence{File: d.File, Text: d.Problem})
+		for i := range r.Findings { // this advice knows the other copies
+			if f := &r.Findings[i]; f.Cause == cause {
+				if f.Advice = d.Remedy + "."; cause != diagnosis.DamagedFile {
+					f.Command = "kraftd recover -config CONFIG"
+				}
+			}
+		}
+	}
+	for _, d := range m.Divergences {
+		if !d.Lost {
+			r.Notes = append(r.Notes, d.Text)
+			continue
+		}
+		r.add(diagnosis.LostRecords, fmt.Sprintf("the quorum has lost the records at offsets %d to %d, which %s still has", d.From, d.To, d.Copy), diagnosis.Evidence{File: d.Copy, Text: d.Text})
+	}
+	r.checkCluster(m)
+}
+
+// compareIDs reports copies with the wrong cluster id or directory id, and whether cluster ids differ.
+func (r *Report) compareIDs(m *metadatalog.Report) (differ bool) {
+	properties := func(c metadatalog.Copy) string { return filepath.Join(filepath.Dir(c.Name), "meta.properties") }
+	clusters := map[string][]int32{}
+	var ids, disks []diagnosis.Evidence
+	var replaced []int32
+	for _, c := range m.Copies {
+		if c.Cluster != "" {
+			clusters[c.Cluster] = append(clusters[c.Cluster], c.Node)
+			ids = append(ids, diagnosis.Evidence{File: properties(c), Text: fmt.Sprintf("node.id=%d, cluster.id=%s", c.Node, c.Cluster)})
+		}
+		for _, v := range r.voters {
+			if v.ID == c.Node && v.Directory != "" && c.Directory != "" && !slices.ContainsFunc(m.Copies, func(c metadatalog.Copy) bool { return c.Directory == v.Directory }) {
+				replaced = append(replaced, c.Node)
+				disks = append(disks, diagnosis.Evidence{File: properties(c), Text: fmt.Sprintf("directory.id=%s, but the voter set has %s", c.Directory, v.Directory)})
+			}
+		}
+	}
+	if len(replaced) > 0 {
+		r.add(diagnosis.DirectoryID, "the voter set has another directory id for "+diagnosis.Nodes(replaced...)+": disks were replaced or formatted again", disks...)
+	}
+	if len(clusters) < 2 {
+		return false
+	}
+	sorted := slices.Sorted(maps.Keys(clusters))
+	slices.SortStableFunc(sorted, func(a, b string) int { return len(clusters[a]) - len(clusters[b]) })
+	odd, most := sorted[0], sorted[len(sorted)-1]
+	r.add(diagnosis.ClusterID, fmt.Sprintf("the cluster id is %s on %s, but %s on %s", odd, diagnosis.Nodes(clusters[odd]...), most, diagnosis.Nodes(clusters[most]...)), ids...)
+	return true
+}
+
+// checkCluster adds the findings about registrations and partitions.
+func (r *Report) checkCluster(m *metadatalog.Report) {
+	at := func(format string, args ...any) diagnosis.Evidence {
+		return diagnosis.Evidence{File: m.Checked, Text: fmt.Sprintf(format, args...)}
+	}
+	level := m.Features[metadata.VersionFeature]
+	for _, n := range m.Registrations {
+		supports := at("offset %d: %s %d (%s) registered with metadata.version %d to %d, and the cluster has %d", n.Offset, n.Role, n.ID, n.State, n.Min, n.Max, level)
+		switch {
+		case n.BlocksUpgrade:
+			f := r.add(diagnosis.DepartedNode, fmt.Sprintf("%s %d is %s but still registered, and holds metadata.version at %s or below", n.Role, n.ID, n.State, metadata.Version(n.Max)), supports)
+			if n.Role == "controller" {
+				f.Command = "kraftd recover -config CONFIG -drop-controller ID"
+			}
+			f.Fill("ID", fmt.Sprint(n.ID))
+		case n.Max > 0 && n.Max < level && (n.State == "voter" || n.State == "unfenced"):
+			r.add(diagnosis.OldRelease, diagnosis.Nodes(n.ID)+" "+diagnosis.OldRelease.Problem(), supports)
+		}
+	}
+	for _, f := range m.ForeignDirectories {
+		if m.LeaderlessNow > 0 || m.Ended-f.LastTime < (10*time.Minute).Milliseconds() {
+			r.add(diagnosis.DuplicateBroker, fmt.Sprintf("two processes use the broker id %d", f.Broker), at("%s", f.Text()))
+		} else {
+			r.Notes = append(r.Notes, "Earlier, "+f.Text())
+		}
+	}
+	if i := slices.IndexFunc(m.Violations, func(v metadatalog.Violation) bool { return v.Rule != "LogMatching" }); i >= 0 && len(m.ForeignDirectories) == 0 {
+		v := m.Violations[i]
+		r.add(diagnosis.BrokenRule, "a controller broke the rule "+v.Rule, at("offset %d: %s", v.Offset, v.Says))
+	}
+	if m.LeaderlessNow > 0 {
+		var evidence []diagnosis.Evidence
+		for _, topic := range slices.Sorted(maps.Keys(m.Offline)) {
+			evidence = append(evidence, at("at offset %d, %s has %s without a leader", m.To-1, topic, count(len(m.Offline[topic]), "partition")))
+		}
+		r.add(diagnosis.Offline, "the metadata log ends with "+count(m.LeaderlessNow, "partition")+" without a leader", evidence...)
+	}
+	if n := m.Elections.Unclean; n > 0 {
+		r.Notes = append(r.Notes, count(n, "unclean election")+" may have lost messages. `quorate metadata check` lists the partitions")
+	}
+}
+
+// inArchive reports whether a name is that of an unpacked file, which a command cannot open.
+func inArchive(name string) bool {
+	_, err := os.Stat(name)
+	return err != nil
+}

@@ -1,0 +1,192 @@
+package doctor
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/ssl"
+	"github.com/quorate/quorate/internal/diagnosis"
+	"github.com/quorate/quorate/kafka/records"
+)
+
+// Probe says which live nodes to ask. It sends only ApiVersions and DescribeQuorum.
+type Probe struct {
+	Addresses []string
+	// TLS is nil for plaintext.
+	TLS *ssl.TLS
+	// Timeout bounds the wait for a leader, or for a node to say why there is none.
+	Timeout time.Duration
+}
+
+// Response is what one node answered.
+type Response struct {
+	Address string `json:"address"`
+	// Text is the answer or the error.
+	Text string `json:"text"`
+
+	answered bool
+	// quorum is the answer of a leader, and nil from other nodes.
+	quorum *kmsg.DescribeQuorumResponseTopicPartition
+	// trouble is kraftd's own diagnosis, and others are the addresses of the voters.
+	trouble string
+	others  []string
+}
+
+// describe asks one node.
+func (p *Probe) describe(ctx context.Context, address string) Response {
+	r := Response{Address: address}
+	response, err := p.request(ctx, address)
+	if err != nil {
+		r.Text = "no answer: " + err.Error()
+		return r
+	}
+	if response.ErrorCode != 0 || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+		r.Text = fmt.Sprintf("it refuses to describe the quorum: %v", kerr.ErrorForCode(response.ErrorCode))
+		return r
+	}
+	for _, n := range response.Nodes {
+		for _, l := range n.Listeners[:min(1, len(n.Listeners))] {
+			r.others = append(r.others, net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port))))
+		}
+	}
+	q := &response.Topics[0].Partitions[0]
+	if r.answered, r.Text = true, "it is not the leader"; q.ErrorCode == 0 {
+		r.quorum, r.Text = q, fmt.Sprintf("node %d leads epoch %d, with the high watermark %d", q.LeaderID, q.LeaderEpoch, q.HighWatermark)
+	}
+	if q.ErrorMessage != nil && diagnosis.Classify(*q.ErrorMessage) != "" {
+		r.trouble = *q.ErrorMessage
+		r.Text += ": " + r.trouble
+	}
+	return r
+}
+
+func (p *Probe) request(ctx context.Context, address string) (*kmsg.DescribeQuorumResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, min(p.Timeout, 5*time.Second))
+	defer cancel()
+	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.ClientID("quorate-doctor"), kgo.DisableClientMetrics(), kgo.Dialer(p.dial))
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	q := kmsg.NewPtrDescribeQuorumRequest()
+	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	response, err := q.RequestWith(ctx, client.SeedBrokers()[0])
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = errors.New("the request timed out")
+	}
+	return response, err
+}
+
+func (p *Probe) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if p.TLS == nil {
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	host, _, _ := net.SplitHostPort(address) // dialing reports a bad address
+	return (&tls.Dialer{Config: p.TLS.Client(host)}).DialContext(ctx, network, address)
+}
+
+// round asks the given nodes and, if none of them leads, the voters that they name.
+func (p *Probe) round(ctx context.Context) (all []Response) {
+	const maxNodes = 50
+	for next := p.Addresses; len(next) > 0 && len(all) < maxNodes; {
+		responses := make([]Response, len(next))
+		var wg sync.WaitGroup
+		for i, address := range next {
+			wg.Go(func() { responses[i] = p.describe(ctx, address) })
+		}
+		wg.Wait()
+		if all, next = append(all, responses...), nil; slices.ContainsFunc(all, func(r Response) bool { return r.quorum != nil }) {
+			break
+		}
+		for _, r := range responses {
+			for _, address := range r.others {
+				if len(next) < maxNodes && !slices.Contains(next, address) && !slices.ContainsFunc(all, func(r Response) bool { return r.Address == address }) {
+					next = append(next, address)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// ask adds the findings of the live nodes. They take precedence over logs, which may be old.
+func (r *Report) ask(ctx context.Context, p *Probe) {
+	for deadline := time.Now().Add(p.Timeout); ; time.Sleep(500 * time.Millisecond) {
+		r.Live = p.round(ctx)
+		if slices.ContainsFunc(r.Live, func(l Response) bool { return l.quorum != nil || l.trouble != "" }) || time.Now().After(deadline) || ctx.Err() != nil ||
+			!slices.ContainsFunc(r.Live, func(l Response) bool { return l.answered }) {
+			break
+		}
+	}
+	r.leader = -1
+	var live Report
+	var leader *Response
+	for i, l := range r.Live {
+		evidence := diagnosis.Evidence{File: l.Address, Text: l.Text}
+		if cause := diagnosis.Classify(l.trouble); cause != "" {
+			live.add(cause, "the node at "+l.Address+" "+cause.Problem(), evidence).Fill("HOST:PORT", l.Address)
+		}
+		if l.quorum == nil {
+			continue
+		}
+		if leader != nil && leader.quorum.LeaderID != l.quorum.LeaderID && !slices.ContainsFunc(l.quorum.CurrentVoters, func(v replicaState) bool { return v.ReplicaID == leader.quorum.LeaderID }) {
+			live.add(diagnosis.VotersDiffer, "two nodes each lead a quorum of their own", diagnosis.Evidence{File: leader.Address, Text: leader.Text}, evidence)
+		}
+		leader = &r.Live[i]
+	}
+	if leader == nil {
+		r.Findings = append(r.Findings, live.Findings...)
+		r.Bring = append(r.Bring, "the controller listeners' addresses of all voters, and -command-config if they use TLS")
+		return
+	}
+	r.leader = leader.quorum.LeaderID
+	live.checkVoters(leader)
+	if len(live.Findings) == 0 {
+		r.Findings = slices.DeleteFunc(r.Findings, func(f diagnosis.Finding) bool {
+			over := slices.Contains([]diagnosis.Cause{diagnosis.LostMajority, diagnosis.NoVoters, diagnosis.DirectoryID}, f.Cause)
+			if over {
+				r.Notes = append(r.Notes, "All voters follow a leader now, so this is over: "+f.Summary)
+			}
+			return over
+		})
+	}
+	r.Findings = append(r.Findings, live.Findings...)
+}
+
+type replicaState = kmsg.DescribeQuorumResponseTopicPartitionReplicaState
+
+// checkVoters reports voters that do not fetch from the leader.
+func (r *Report) checkVoters(leader *Response) {
+	const silence = 30 * time.Second
+	q := leader.quorum
+	var now int64 // by the leader's clock
+	for _, v := range q.CurrentVoters {
+		now = max(now, v.LastFetchTimestamp)
+	}
+	for _, v := range q.CurrentVoters {
+		if v.ReplicaID == q.LeaderID || v.LogEndOffset >= 0 && now-v.LastFetchTimestamp < silence.Milliseconds() {
+			continue
+		}
+		text := fmt.Sprintf("voter %d has not fetched in epoch %d", v.ReplicaID, q.LeaderEpoch)
+		if v.LastFetchTimestamp > 0 {
+			text = fmt.Sprintf("voter %d last fetched %s ago", v.ReplicaID, (time.Duration(now-v.LastFetchTimestamp) * time.Millisecond).Round(time.Second))
+		}
+		cause, summary := diagnosis.Unreachable, fmt.Sprintf("voter %d does not fetch from the leader, node %d", v.ReplicaID, q.LeaderID)
+		if i := slices.IndexFunc(q.Observers, func(o replicaState) bool { return o.ReplicaID == v.ReplicaID }); i >= 0 {
+			cause, summary = diagnosis.DirectoryID, diagnosis.Nodes(v.ReplicaID)+" "+diagnosis.DirectoryID.Problem()
+			text += fmt.Sprintf("; its directory id is %s, and an observer of that id has %s", records.UUID(v.ReplicaDirectoryID), records.UUID(q.Observers[i].ReplicaDirectoryID))
+		}
+		r.add(cause, summary, diagnosis.Evidence{File: leader.Address, Text: text})
+	}
+}

@@ -1,0 +1,86 @@
+package doctor
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"unicode"
+)
+
+// Headline returns the verdict and the summary as a sentence.
+func (r *Report) Headline() string {
+	return map[Verdict]string{Healthy: "Nothing is wrong", Broken: "Cause", Inconclusive: "Not enough evidence"}[r.Verdict] + ": " + r.Summary + "."
+}
+
+// Input describes what was read.
+func (r *Report) Input() string {
+	var parts []string
+	for _, kind := range []struct {
+		n    int
+		noun string
+	}{{len(r.Logs), "log file"}, {len(r.Configurations), "configuration"}, {len(r.Copies), "metadata log"}, {len(r.Live), "live node"}} {
+		if kind.n > 0 {
+			parts = append(parts, count(kind.n, kind.noun))
+		}
+	}
+	if len(parts) == 0 {
+		parts = []string{"nothing"}
+	}
+	text := "Examined " + strings.Join(parts, ", ")
+	if r.Ignored > 0 {
+		text += "; ignored " + count(r.Ignored, "file") + " of other kinds"
+	}
+	return text + "."
+}
+
+// History summarizes the logs, or returns "" if there are none.
+func (r *Report) History() string {
+	if len(r.Logs) == 0 {
+		return ""
+	}
+	return r.logs.Summary()
+}
+
+// WriteText writes the cause, the evidence and the next step, then what was examined.
+func (r *Report) WriteText(w io.Writer) error {
+	var b strings.Builder
+	line := func(format string, args ...any) { // names and messages must not control the terminal
+		b.WriteString(strings.Map(func(c rune) rune {
+			if c != '\n' && unicode.IsControl(c) {
+				return ' '
+			}
+			return c
+		}, fmt.Sprintf(format+"\n", args...)))
+	}
+	line("%s", r.Headline())
+	for i, f := range r.Findings {
+		if i > 0 {
+			line("\nAlso: %s.", f.Summary)
+		}
+		line("\n  Evidence")
+		for _, e := range f.Evidence {
+			line("    %s", e)
+		}
+		line("  Next step\n    %s\n    $ %s", f.Advice, f.Command)
+	}
+	list := func(title string, n int, item func(int) any) {
+		const most = 20
+		if n > 0 {
+			line("\n%s", title)
+		}
+		for i := range min(n, most) {
+			line("  %v", item(i))
+		}
+		if n > most {
+			line("  (and %d more; -json lists all)", n-most)
+		}
+	}
+	list("Not explained", len(r.Unexplained), func(i int) any { return r.Unexplained[i] })
+	list("Not read", len(r.Unread), func(i int) any { return r.Unread[i] })
+	list("Bring", len(r.Bring), func(i int) any { return r.Bring[i] })
+	list("Notes", len(r.Notes), func(i int) any { return r.Notes[i] + "." })
+	list("Live nodes", len(r.Live), func(i int) any { return r.Live[i].Address + ": " + r.Live[i].Text })
+	line("\n%s", strings.TrimSpace(r.Input()+"\n"+r.History()))
+	_, err := io.WriteString(w, b.String())
+	return err
+}

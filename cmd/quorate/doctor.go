@@ -1,0 +1,143 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/checker/command"
+	"github.com/quorate/quorate/cmd/internal/doctor"
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/ssl"
+	"github.com/quorate/quorate/internal/bundle"
+)
+
+func newDoctor() *cobra.Command {
+	var out reportFlags
+	var controllers, clientFile string
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use:   "doctor [PATH...]",
+		Short: "Find out why a KRaft cluster is broken, and what to do next",
+		Long: `Name the cause of a broken KRaft cluster, with the evidence and the next step.
+
+Give any mix of logs (of Kafka's controllers and brokers, or of kraftd), configurations, data
+directories, and zip or tar archives of them. "-" is standard input, for pasted lines. With
+-bootstrap-controller, the running nodes are asked too. Nothing is changed. See docs/doctor.md.
+
+Exit codes: 0 nothing is wrong, 1 a cause was found, 2 usage, 3 not enough evidence.`,
+		Example: `  quorate doctor support-bundle.zip
+  quorate doctor /var/log/kafka /var/lib/kafka/data /etc/kafka/server.properties
+  kubectl logs my-cluster-controller-3 | quorate doctor -
+  quorate doctor -bootstrap-controller 10.0.0.1:9093,10.0.0.2:9093,10.0.0.3:9093
+  quorate doctor -format html -o report.html support-bundle.zip`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := out.validate("doctor"); err != nil {
+				return err
+			}
+			probe, err := newProbe(controllers, clientFile, timeout)
+			if err != nil {
+				return fmt.Errorf("doctor: %w", err)
+			}
+			if len(args) == 0 && probe == nil {
+				if isDevice(os.Stdin) {
+					return errors.New(`doctor: no input: give logs, data directories or an archive, "-" to paste lines, or -bootstrap-controller`)
+				}
+				args = []string{"-"}
+			}
+			progress := progressLine{w: cmd.ErrOrStderr()}
+			files, err := bundle.Open(args, progress.add)
+			if err != nil {
+				progress.end()
+				return err
+			}
+			defer files.Close()
+			r := doctor.Examine(cmd.Context(), files, probe)
+			progress.end()
+			if err := out.write(cmd, r); err != nil {
+				return err
+			}
+			return map[doctor.Verdict]error{doctor.Broken: command.Violated, doctor.Inconclusive: command.Limit}[r.Verdict]
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&controllers, "bootstrap-controller", "", "also ask the controllers at these `HOST:PORT`s, separated by commas")
+	f.StringVar(&clientFile, "command-config", "", "properties `FILE` with security.protocol=SSL and ssl.* keys")
+	f.DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for the controllers")
+	out.register(cmd)
+	return cmd
+}
+
+// newProbe returns the probe that the flags describe, or nil.
+func newProbe(controllers, clientFile string, timeout time.Duration) (*doctor.Probe, error) {
+	if controllers == "" {
+		if clientFile != "" {
+			return nil, errors.New("-command-config needs -bootstrap-controller")
+		}
+		return nil, nil
+	}
+	p := &doctor.Probe{Timeout: timeout}
+	for address := range strings.SplitSeq(controllers, ",") {
+		address = strings.TrimSpace(address)
+		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
+			return nil, fmt.Errorf("-bootstrap-controller: %q is not HOST:PORT", address)
+		}
+		p.Addresses = append(p.Addresses, address)
+	}
+	if clientFile == "" {
+		return p, nil
+	}
+	c, err := config.LoadClient(clientFile)
+	if err == nil && c.Protocol != config.Plaintext {
+		p.TLS, err = ssl.New(ssl.Config{
+			Keystore: c.SSL.Keystore, Key: c.SSL.Key, Chain: c.SSL.Chain, Truststore: c.SSL.Truststore, Authorities: c.SSL.Authorities, AnyHost: c.SSL.AnyHost,
+		})
+	}
+	return p, err
+}
+
+// isDevice reports whether w is a terminal or another character device.
+func isDevice(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := f.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+// progressLine shows how much of a large input has been processed. A terminal gets one line that is
+// rewritten, and a file gets a line now and then.
+type progressLine struct {
+	w            io.Writer
+	doing        string
+	bytes, shown int64
+	open         bool // the line has no newline yet
+}
+
+func (p *progressLine) add(doing string, bytes int64) {
+	if doing != p.doing {
+		p.doing, p.bytes, p.shown = doing, 0, 0
+	}
+	switch p.bytes += bytes; {
+	case p.bytes-p.shown < 16<<20:
+	case isDevice(p.w):
+		p.shown, p.open = p.bytes, true
+		fmt.Fprintf(p.w, "\r%s: %d MiB    ", doing, p.bytes>>20)
+	case p.bytes-p.shown >= 256<<20:
+		p.shown = p.bytes
+		fmt.Fprintf(p.w, "%s: %d MiB\n", doing, p.bytes>>20)
+	}
+}
+
+func (p *progressLine) end() {
+	if p.open {
+		fmt.Fprintf(p.w, "\r%40s\r", "")
+	}
+}
