@@ -1,9 +1,10 @@
-// Package leaderless says why a node has no leader.
+// Package leaderless explains why a node has no leader.
 //
-// A [View] is what the node knows: of itself, and of each [Peer] that it has asked.
-// [View.Cause] makes of it one [Cause], in words that the log, readyz and kraftd quorum
-// describe all print: what is so, both values, the file or the address, and what to do.
-// [View.Rival] says whether another node leads the same cluster.
+// A [View] holds the node's own state and the response of each [Peer] that it has probed.
+// [View.Cause] turns it into one [Cause], whose text appears in the log, in readyz and in kraftd quorum
+// describe: the problem, the conflicting values, the file or address, and the remedy.
+// [View.Rival] reports whether another node leads the same cluster.
 //
-// It is a function: who asks the peers, and when, is the node's business.
+// The package does no I/O: the node decides when to probe its peers. Package internal/diagnosis
+// recognizes these texts in logs.
 package leaderless

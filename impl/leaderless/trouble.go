@@ -10,17 +10,17 @@ import (
 // Trouble is what keeps a peer out of an election.
 type Trouble uint8
 
-// Troubles that asking shows. Those below are seen in what a peer says.
+// The exported troubles are results of a probe. The others are found in a peer's response.
 const (
 	// Fine: it has answered.
 	Fine Trouble = iota
 	// Silent: nobody answers at its address.
 	Silent
-	// Nameless: its name is not known here.
+	// Nameless: its name does not resolve.
 	Nameless
-	// Insecure: the two do not come to speak TLS.
+	// Insecure: the TLS handshake fails.
 	Insecure
-	// Foreign: what answers is no controller.
+	// Foreign: the server at its address is not a controller.
 	Foreign
 	// Refuses: it does not serve this node.
 	Refuses
@@ -31,15 +31,15 @@ const (
 	otherVoters
 )
 
-// finding is the trouble with a peer, in words that fit for several.
+// finding is the trouble with a peer, worded so that several peers can share it.
 type finding struct {
 	kind Trouble
 	what string
 	peer *Peer
 }
 
-// judge says what is wrong with a peer.
-func (v *View) judge(p *Peer) finding {
+// check returns the trouble with a peer.
+func (v *View) check(p *Peer) finding {
 	found := func(kind Trouble, format string, args ...any) finding {
 		return finding{kind, fmt.Sprintf(format, args...), p}
 	}
@@ -79,12 +79,12 @@ func (v *View) judge(p *Peer) finding {
 	return finding{}
 }
 
-// advice is what to do about a trouble.
+// advice returns the remedy for a trouble.
 func (v *View) advice(kind Trouble) string {
 	switch kind {
 	case Silent:
 		if v.Dynamic {
-			return "Start what does not run. If addresses have changed, controller.quorum.bootstrap.servers must have those of today, at all nodes"
+			return "Start what does not run. If addresses have changed, controller.quorum.bootstrap.servers must list the current ones on all nodes"
 		}
 		return "Start what does not run, or correct its address in controller.quorum.voters, at all nodes"
 	case Nameless:
@@ -94,7 +94,7 @@ func (v *View) advice(kind Trouble) string {
 	case Foreign:
 		return "The address must be that of the listener in controller.listener.names, and both ends must use the same security protocol"
 	case Refuses:
-		return "Who refuses needs the principal of this node in super.users"
+		return "Add this node's principal to super.users on the nodes that refuse it"
 	case otherCluster:
 		return "If one id is mistyped, correct cluster.id in the meta.properties that has it, in each log directory, and start that node again; else the address is that of a node of another cluster"
 	case otherNode:
@@ -103,7 +103,7 @@ func (v *View) advice(kind Trouble) string {
 		return "Give the node its old disk back. Once there is a leader, a new disk can take the place of the old one: kraftd quorum remove-controller, then add-controller"
 	}
 	if v.Dynamic {
-		return "The nodes were not formatted with the same -initial-controllers, or one was removed: format what has no data anew"
+		return "The nodes were not formatted with the same -initial-controllers, or one was removed: format the nodes without data again"
 	}
 	return "controller.quorum.voters must be the same at all nodes"
 }

@@ -13,9 +13,9 @@ import (
 // View is what a node knows of its quorum.
 type View struct {
 	Self Replica
-	// File has the cluster id of Self, empty: none has.
+	// File is the file with the cluster id of Self, or empty.
 	File string
-	// Addr is where Self is reached, as it says of itself.
+	// Addr is the address that Self advertises.
 	Addr string
 	// Dynamic: the voters are those of the log, and not of the configuration.
 	Dynamic bool
@@ -32,7 +32,7 @@ type Voter struct {
 	Addr string
 }
 
-// Replica is what a replica says of itself.
+// Replica is the state that a replica reports.
 type Replica struct {
 	Key       core.ReplicaKey
 	ClusterID string         // empty: it knows none, or does not say
@@ -42,10 +42,10 @@ type Replica struct {
 	Voters    []Voter        // nil: it has none, or does not say
 }
 
-// Peer is what a node has learnt of another.
+// Peer is the result of probing another node.
 type Peer struct {
-	Voter // whom it looks for, and where; without an id it is a bootstrap server
-	// Trouble is how asking it went, and Reason what the system or the peer said.
+	Voter // the expected node and its address; without an id it is a bootstrap server
+	// Trouble is the result of the probe, and Reason the error from the system or the peer.
 	Trouble Trouble
 	Reason  string
 	Since   time.Time     // of the trouble
@@ -55,14 +55,14 @@ type Peer struct {
 
 // Cause is why there is no leader. The zero value is none that is known.
 type Cause struct {
-	// Key is equal for causes of which one line in a log is enough: Text has times.
+	// Key is equal for causes that need to be logged only once. Text may contain times.
 	Key, Text string
 }
 
-// Needed is how many of n voters elect a leader.
+// Needed returns the majority of n voters.
 func Needed(n int) int { return n/2 + 1 }
 
-// Even warns of a voter set that survives no more than a smaller one; empty: it is none.
+// Even returns a warning if n voters tolerate no more failures than n-1, and otherwise "".
 func Even(n int) string {
 	if n == 0 || n%2 == 1 {
 		return ""
@@ -78,8 +78,8 @@ func count(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// Cause says why there is no leader: what keeps voters out of an election, if that leaves no
-// majority, and else what those that take part say.
+// Cause returns why there is no leader: the troubles that keep voters out of an election if no
+// majority remains, and otherwise what the remaining voters report.
 func (v *View) Cause() Cause {
 	var found []finding
 	voters := len(v.Self.Voters)
@@ -89,7 +89,7 @@ func (v *View) Cause() Cause {
 	}
 	for i := range v.Peers {
 		p := &v.Peers[i]
-		if f := v.judge(p); f.kind != Fine {
+		if f := v.check(p); f.kind != Fine {
 			found = append(found, f)
 		} else if p.Key.ID != core.NoReplica {
 			part++
@@ -110,7 +110,7 @@ func (v *View) Cause() Cause {
 	if i := slices.IndexFunc(v.Self.Voters, func(w Voter) bool { return same(w.Key, v.Self.Key) }); v.Dynamic && v.Self.Voters[i].Addr != v.Addr {
 		head += fmt.Sprintf(". Addresses have changed: the log has this node at %s, and it is at %s", v.Self.Voters[i].Addr, v.Addr)
 	}
-	return v.tell("few", head, found)
+	return v.cause("few", head, found)
 }
 
 func only(part int) string {
@@ -120,7 +120,7 @@ func only(part int) string {
 	return fmt.Sprintf("only %d do", part)
 }
 
-// votes says whether the node is one of its voters.
+// votes reports whether the node is one of its voters.
 func (v *View) votes() bool { return find(v.Self.Voters, v.Self.Key) }
 
 // find looks for a replica among voters; where a directory id is not known, any will do.
@@ -137,10 +137,10 @@ func same(a, b core.ReplicaKey) bool {
 func (v *View) observes(found []finding) Cause {
 	head := "this node is no voter, and needs one that leads"
 	if ok := v.answering(); len(ok) > 0 {
-		return v.tell("observer", fmt.Sprintf("%s: no leader is known to %s. Ask there for the reason: kraftd quorum describe -status -bootstrap-controller %s",
+		return v.cause("observer", fmt.Sprintf("%s: no leader is known to %s. Ask there for the reason: kraftd quorum describe -status -bootstrap-controller %s",
 			head, strings.Join(names(ok), ", "), ok[0].Addr), found)
 	}
-	return v.tell("observer", head, found)
+	return v.cause("observer", head, found)
 }
 
 // noVoters is the cause where nobody has a voter set.
@@ -148,12 +148,12 @@ func (v *View) noVoters(found []finding) Cause {
 	const hint = "this node knows no voters, as one that is to join a quorum (-no-initial-controllers)"
 	ok := v.answering()
 	if len(ok) == 0 {
-		return v.tell("no voters", hint+", and finds nobody who does", found)
+		return v.cause("no voters", hint+", and finds nobody who does", found)
 	}
 	if slices.ContainsFunc(ok, func(p *Peer) bool { return len(p.Says.Voters) > 0 || p.Says.LogEnd == core.UnknownOffset }) {
 		return v.observes(found)
 	}
-	return v.tell("no voters", fmt.Sprintf("%s, and so was every node that answers (%s). One must begin: format one node anew with -standalone, "+
+	return v.cause("no voters", fmt.Sprintf("%s, and so was every node that answers (%s). One must begin: format one node anew with -standalone, "+
 		"and add the others (kraftd quorum add-controller)", hint, strings.Join(names(ok), ", ")), found)
 }
 
@@ -165,7 +165,7 @@ func (v *View) undecided(found []finding) Cause {
 		}
 		about := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return f.peer.Key.ID != p.Says.Leader })
 		if len(about) > 0 {
-			return v.tell("leader not reached", fmt.Sprintf("%s has the leader %d, which this node cannot follow", name(p), p.Says.Leader), about)
+			return v.cause("leader not reached", fmt.Sprintf("%s has the leader %d, which this node cannot follow", name(p), p.Says.Leader), about)
 		}
 	}
 	if empty := v.empty(); len(empty) > 0 && Needed(len(v.Self.Voters)) > len(v.Self.Voters)-len(empty) {
@@ -183,7 +183,7 @@ func (v *View) undecided(found []finding) Cause {
 	if v.Without < 10*v.Election {
 		return Cause{} // bad luck, so far
 	}
-	return v.tell("undecided", fmt.Sprintf("%s, which are enough, and no election has ended with a leader. If that goes on, the timeouts "+
+	return v.cause("undecided", fmt.Sprintf("%s, which are enough, and no election has ended with a leader. If that goes on, the timeouts "+
 		"(controller.quorum.election.timeout.ms is %d) are too short for these machines", strings.Join(names(v.answering()), ", "), v.Election.Milliseconds()), found)
 }
 
@@ -200,16 +200,15 @@ func (v *View) empty() (list []*Peer) {
 // answering are the peers without any trouble.
 func (v *View) answering() (list []*Peer) {
 	for i := range v.Peers {
-		if p := &v.Peers[i]; v.judge(p).kind == Fine {
+		if p := &v.Peers[i]; v.check(p).kind == Fine {
 			list = append(list, p)
 		}
 	}
 	return list
 }
 
-// Rival says which other nodes lead the same cluster, with voters that do not include this
-// leader: each leads a quorum of its own, and none has what the others write. Else it says
-// whether that may come about.
+// Rival reports other nodes that lead the same cluster with a voter set that excludes this leader.
+// Each leads a separate quorum. If there are none, it reports voter sets that could lead to that.
 func (v *View) Rival() Cause {
 	key, rivals := "rival", []string(nil)
 	for i := range v.Peers {
@@ -229,22 +228,22 @@ func (v *View) Rival() Cause {
 		v.Self.ClusterID, strings.Join(rivals, ", "), ids(v.Self.Voters))}
 }
 
-// others says that nodes of a static quorum go by other voters than this leader does.
+// others reports nodes of a static quorum whose voter set differs from this leader's.
 func (v *View) others() Cause {
 	var found []finding
 	for i := range v.Peers {
-		if f := v.judge(&v.Peers[i]); f.kind == otherVoters && !v.Dynamic {
+		if f := v.check(&v.Peers[i]); f.kind == otherVoters && !v.Dynamic {
 			found = append(found, f)
 		}
 	}
 	if len(found) == 0 {
 		return Cause{}
 	}
-	return v.tell("voters", "there may be another leader some day, since not all nodes go by the same voters", found)
+	return v.cause("voters", "there may be another leader some day, since not all nodes go by the same voters", found)
 }
 
-// tell puts a cause together: the head, what was found, and once for each kind what to do.
-func (v *View) tell(key, head string, found []finding) Cause {
+// cause builds a Cause from a first sentence, the findings, and one remedy for each kind of finding.
+func (v *View) cause(key, head string, found []finding) Cause {
 	slices.SortStableFunc(found, func(a, b finding) int { return cmp.Compare(a.kind, b.kind) })
 	var texts, advice []string
 	for i := 0; i < len(found); {
@@ -290,7 +289,7 @@ func ids(voters []Voter) string {
 	return list(voters, func(w Voter) string { return fmt.Sprint(w.Key.ID) })
 }
 
-// texts are voters with what tells two of one id apart.
+// texts formats voters with their directory ids.
 func texts(voters []Voter) string {
 	return list(voters, func(w Voter) string {
 		if w.Key.Directory == (core.DirectoryID{}) {

@@ -81,7 +81,7 @@ func TestCause(t *testing.T) {
 		"the leader is not reached": {func(v *View) { silent(&v.Peers[1]); v.Peers[0].Says.Leader = 3 },
 			[]string{"node 2 at h2:9093 has the leader 3, which this node cannot follow. Node 3 at h3:9093: no answer since"}},
 		"the addresses have changed": {func(v *View) { both(silent)(v); v.Dynamic, v.Addr = true, "new:1" },
-			[]string{"the log has this node at h1:9093, and it is at new:1", "controller.quorum.bootstrap.servers must have those of today"}},
+			[]string{"the log has this node at h1:9093, and it is at new:1", "controller.quorum.bootstrap.servers must list the current ones"}},
 		"no voter": {func(v *View) { v.Self.Key = key(4) },
 			[]string{"this node is no voter, and needs one that leads: no leader is known to node 2 at h2:9093, node 3 at h3:9093", "-bootstrap-controller h2:9093"}},
 		"no voter, and nobody answers": {func(v *View) { both(silent)(v); v.Self.Key = key(4) },

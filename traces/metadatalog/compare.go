@@ -1,7 +1,6 @@
 package metadatalog
 
 import (
-	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -144,23 +143,29 @@ func firstDifference(a, b *replica) (inA, inB records.Batch, found bool) {
 
 // advise sets the remedy of each damaged file.
 func (r *Report) advise(ref *replica, all []*replica) {
+	voters := ref.Voters
+	for _, l := range all {
+		if len(voters) == 0 {
+			voters = l.Voters
+		}
+	}
 	var intact []string
 	seen := map[int32]bool{}
 	for _, l := range all {
 		diverged := slices.ContainsFunc(r.Divergences, func(d Divergence) bool { return d.Copy == l.Name })
-		if !l.Damaged && !diverged && l.End > 0 && l.isVoter(ref.Voters) && !seen[l.Node] && cmp.Or(l.Cluster, ref.Cluster) == ref.Cluster {
+		if !l.Damaged && !diverged && l.End > 0 && l.isVoter(voters) && !seen[l.Node] && (ref.Cluster == "" || l.Cluster == ref.Cluster) {
 			intact, seen[l.Node] = append(intact, l.Name), true
 		}
 	}
 	for i := range r.Damage {
 		d := &r.Damage[i]
 		l := all[slices.IndexFunc(all, func(l *replica) bool { return l.Name == d.Copy })]
-		switch voters := len(ref.Voters); {
-		case l.Node >= 0 && voters > 0 && !l.isVoter(ref.Voters):
+		switch {
+		case l.Node >= 0 && len(voters) > 0 && !l.isVoter(voters):
 			d.Remedy = fmt.Sprintf("Node %d is not a voter. If the quorum has a leader, stop the node and move %s away: it fetches the log again", l.Node, l.Name)
-		case voters > 0 && len(intact) > voters/2:
+		case len(voters) > 0 && len(intact) > len(voters)/2:
 			d.Remedy = fmt.Sprintf("The intact copies %s are a majority of the %d voters. Once they have a leader, replace the damaged disk (docs/never.md, \"One disk is lost\")",
-				strings.Join(intact, " and "), voters)
+				strings.Join(intact, " and "), len(voters))
 		default:
 			d.Remedy = "These copies do not show an intact majority of the voters, so delete nothing. Check the other controllers' and the brokers' copies too; " +
 				"`kraftd recover` prints a plan from them"

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/cmd/internal/doctor"
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/node/loopback"
+)
+
+func TestDoctor(t *testing.T) {
+	const (
+		leads   = "[2026-01-02 03:04:05,000] INFO [QuorumController id=1] Becoming the active controller at epoch 3, next write offset 1.\n"
+		strange = "[2026-01-02 03:04:06,000] ERROR <script>something new</script> (kafka.server.Foo)\n"
+		config  = "process.roles=controller\r\nssl.key.password=secret\r\nnode.id=%d\r\ncontroller.quorum.voters=%s\r\n"
+		state   = "d/__cluster_metadata-0/quorum-state"
+	)
+	for _, c := range []struct {
+		files map[string]string
+		code  int
+		want  string
+	}{
+		{map[string]string{"server.log": leads, "pod.yaml": "kind: Pod\n"}, exitHolds, "Nothing is wrong: node 1 leads"},
+		{map[string]string{"server.log": leads + strange}, 3, "server.log:2: node 1 logs an error: <script>"},
+		{map[string]string{"server.log": leads, "other.log": "unknown\n"}, 3, "other.log: no log entry"},
+		{map[string]string{"server.log": leads, "old.zip": "PK\x03\x04"}, 3, "old.zip: a zip archive that cannot be unpacked"},
+		{map[string]string{"server.log": leads, state: ""}, exitViolated, "has a damaged quorum-state"},
+		{map[string]string{state: `{"leaderEpoch":1}`}, 3, "the metadata files are intact, but"},
+		{map[string]string{"a": fmt.Sprintf(config, 1, "1@a:1"), "b": fmt.Sprintf(config, 2, "1@a:1,2@b:1")}, exitViolated, "b:4: controller.quorum.voters=1@a:1,2@b:1"},
+	} {
+		dir := t.TempDir()
+		for name, text := range c.files {
+			require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
+			require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+		}
+		code, text, stderr := quorate("doctor", dir)
+		assert.Equal(t, c.code, code, text+stderr)
+		assert.Contains(t, text, c.want)
+		_, asJSON, _ := quorate("doctor", "-json", dir)
+		var r doctor.Report
+		require.NoError(t, json.Unmarshal([]byte(asJSON), &r))
+		assert.True(t, strings.HasPrefix(text, r.Headline()), asJSON)
+		_, page, _ := quorate("doctor", "-format", "html", dir)
+		assert.Contains(t, page, "</html>")
+		assert.NotContains(t, page, "<script>")
+		assert.NotContains(t, text+asJSON+page, "secret")
+	}
+}
+
+// TestDoctorAsksNodes: a node without a majority gives its own diagnosis.
+func TestDoctorAsksNodes(t *testing.T) {
+	addr := loopback.Addr(t)
+	code, text, _ := quorate("doctor", "-bootstrap-controller", addr)
+	assert.Equal(t, 3, code)
+	assert.Contains(t, text, addr+": no answer")
+	for want, voters := range map[string][]node.Voter{
+		"Nothing is wrong: node 1 leads the quorum.": {{ID: 1, Addr: addr}},
+		"cannot reach a majority of the voters":      {{ID: 1, Addr: addr}, {ID: 2, Addr: loopback.Addr(t)}, {ID: 3, Addr: loopback.Addr(t)}},
+	} {
+		n, err := node.Start(node.Config{ID: 1, Dir: t.TempDir(), Listen: addr, Voters: voters, ClusterID: "c", Core: core.Config{ElectionTimeout: 50, FetchTimeout: 100}})
+		require.NoError(t, err)
+		_, text, _ = quorate("doctor", "-bootstrap-controller", addr, "-timeout", "1m")
+		assert.Contains(t, text, want)
+		require.NoError(t, n.Close())
+	}
+}
