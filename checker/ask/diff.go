@@ -124,7 +124,7 @@ func Diff(a, b Runnable, opt DiffOptions) (*Comparison, error) {
 
 type comparer interface {
 	diff(b Runnable, opt DiffOptions) (*Comparison, error)
-	side() observable
+	side(opt *explore.Options) observable
 }
 
 func (e erased[S]) diff(other Runnable, opt DiffOptions) (c *Comparison, err error) {
@@ -137,7 +137,7 @@ func (e erased[S]) diff(other Runnable, opt DiffOptions) (c *Comparison, err err
 	c = &Comparison{A: opt.A, B: opt.B, Legend: e.Info().Legend}
 	o, sameType := other.(erased[S])
 	if len(opt.On) == 0 && len(opt.Actions) == 0 && sameType {
-		d := newDiffer(e.spec, o.spec)
+		d := newDiffer(e.spec, o.spec, &opt.Options)
 		if d.beginAlike() {
 			return c, d.compare(c, &opt)
 		}
@@ -152,7 +152,13 @@ func (e erased[S]) diff(other Runnable, opt DiffOptions) (c *Comparison, err err
 	if len(opt.On) == 0 && len(opt.Actions) == 0 {
 		return nil, errors.New("the two begin in different states: say which fields to compare")
 	}
-	return c, compareOn(e.side(), b.side(), c, &opt)
+	sideA, sideB := e.side(&opt.Options), b.side(&opt.Options)
+	if err := compareOn(sideA, sideB, c, &opt); err != nil {
+		return nil, err
+	}
+	sideA.finish()
+	sideB.finish()
+	return c, nil
 }
 
 // pair is a state that both sides are in, or one that only one side can go to.
@@ -174,14 +180,15 @@ type differ[S any] struct {
 	a, b   explore.Spec[S]
 	fa, fb func(*S) uint64
 	info   *contract.Info
+	opt    *explore.Options
 }
 
-func newDiffer[S any](a, b explore.Spec[S]) *differ[S] {
+func newDiffer[S any](a, b explore.Spec[S], opt *explore.Options) *differ[S] {
 	info := *a.Info()
 	info.Properties = []contract.Property{
 		{Name: "only A", Kind: contract.Always}, {Name: "only B", Kind: contract.Always},
 	}
-	return &differ[S]{a: a, b: b, fa: explore.FingerprintOf(a), fb: explore.FingerprintOf(b), info: &info}
+	return &differ[S]{a: a, b: b, fa: explore.FingerprintOf(a), fb: explore.FingerprintOf(b), info: &info, opt: opt}
 }
 
 // beginAlike says whether the sides have an initial state in common.
@@ -211,7 +218,8 @@ func (d *differ[S]) Describe(p *pair) []contract.Field {
 }
 
 func (d *differ[S]) Fork() explore.Spec[pair] {
-	w := &differWorker[S]{differ: d, a: explore.Fork(d.a), b: explore.Fork(d.b)}
+	w := &differWorker[S]{differ: d, a: explore.NewValidator(explore.Fork(d.a), d.opt), b: explore.NewValidator(explore.Fork(d.b), d.opt)}
+	w.a.Bits, w.b.Bits = explore.PropertyBits{}, explore.PropertyBits{}
 	w.sinkA = explore.NewCollector(func(c explore.Successor[S]) { w.ofA = append(w.ofA, w.step(c, w.fa)) })
 	w.sinkB = explore.NewCollector(func(c explore.Successor[S]) { w.ofB = append(w.ofB, w.step(c, w.fb)) })
 	return w
@@ -220,9 +228,16 @@ func (d *differ[S]) Fork() explore.Spec[pair] {
 // differWorker is a fork for one worker.
 type differWorker[S any] struct {
 	*differ[S]
-	a, b         explore.Spec[S]
+	a, b         *explore.Validator[S]
 	sinkA, sinkB *explore.Sink[S]
 	ofA, ofB     []sideStep[S]
+}
+
+// Inspect and Finish implement explore.SelfValidating.
+func (w *differWorker[S]) Inspect(*pair) {}
+func (w *differWorker[S]) Finish() {
+	w.a.Finish()
+	w.b.Finish()
 }
 
 // sideStep is a step and the state that it leads to.

@@ -34,7 +34,8 @@ import (
 // and since. A question is asked of a behaviour as a whole, from its first state on,
 // but that a predicate alone may hold anywhere. The behaviour is finite: "always P"
 // says nothing of what could follow its last state.
-func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (*report.Result, error) {
+func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (_ *report.Result, err error) {
+	defer explore.Recover(&err)
 	env, ok := spec.(contract.Environment[S])
 	if !ok {
 		return nil, fmt.Errorf("%s gives no names for predicates: its specification needs the method Env", spec.Info().Name)
@@ -48,7 +49,7 @@ func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (*repor
 		return q.find(opt)
 	}
 	machines := sync.Pool{New: func() any { return new(vm.VM) }}
-	r, err := explore.Search(spec, opt, func(s *S) contract.Props {
+	matches := func(s *S) contract.Props {
 		machine := machines.Get().(*vm.VM)
 		defer machines.Put(machine)
 		out, err := machine.Run(only.program, env.Env(s))
@@ -59,11 +60,16 @@ func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (*repor
 			return 1
 		}
 		return 0
-	})
-	if r != nil {
-		r.Question = text
 	}
-	return r, err
+	r, err := explore.Search(spec, opt, matches)
+	if err != nil {
+		return nil, err
+	}
+	if n := len(r.Witness); n > 0 && matches(new(r.Witness[n-1].State.(S))) == 0 {
+		return nil, explore.Mistake("%s: Env gives different values for the same state: it must depend on nothing but the state", r.Spec)
+	}
+	r.Question = text
+	return r, nil
 }
 
 // find searches the behaviours that may still answer.
@@ -74,7 +80,7 @@ func (q *inquiry[S]) find(opt explore.Options) (*report.Result, error) {
 	if err := explore.CheckParcel[S](); err != nil {
 		return nil, err
 	}
-	r, err := exploreAsked(newAsking(q).Fork(), opt, func(s *asked) contract.Props {
+	r, err := exploreAsked(newAsking(q, opt.SkipValidation).Fork(), opt, func(s *asked) contract.Props {
 		if q.automaton.Accepts(uint32(s.Q)) {
 			return 1
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"html"
+	"slices"
 	"strings"
 
 	"gonum.org/v1/gonum/graph"
@@ -120,18 +121,34 @@ func Graph[S any](spec explore.Spec[S], limit int) (_ *StateGraph, err error) {
 		finger = f.Fingerprint
 	}
 	known := map[uint64]*StateNode{}
-	var states []*S // of g.Nodes
+	var states []*S      // of g.Nodes
+	var paths [][]uint32 // to them, as successor numbers
+	var steps []explore.Successor[S]
+	valid := explore.NewValidator(spec, &explore.Options{})
+	sink := explore.NewCollector(func(c explore.Successor[S]) {
+		c.State = new(*c.State)
+		steps = append(steps, c)
+	})
 	// expand adds the steps of a state, and the states that they lead to; of nil the initial ones.
 	expand := func(from *StateNode, state *S) error {
-		for _, c := range explore.Successors(spec, state) {
+		var path []uint32
+		if steps, sink.Edge = nil, 0; from == nil {
+			valid.Init(sink)
+		} else {
+			path, paths[from.Number] = paths[from.Number], nil
+			explore.Expand(spec, state, func() []uint32 { return path }, func() { valid.Next(state, sink) })
+		}
+		for _, c := range steps {
 			fp := finger(c.State)
 			if known[fp] == nil {
 				if len(states) == limit {
 					return fmt.Errorf("%s has more than %d: %w", info.Name, limit, ErrTooManyStates)
 				}
-				violated, _ := spec.Check(c.State)
+				var violated contract.Props
+				way := append(slices.Clip(path), c.Edge)
+				explore.Expand(spec, c.State, func() []uint32 { return way }, func() { violated, _ = spec.Check(new(*c.State)) })
 				known[fp] = g.addState(from, spec.Describe(c.State), namesIn(info, violated))
-				states = append(states, c.State)
+				states, paths = append(states, c.State), append(paths, way)
 			}
 			if to := known[fp]; from != nil {
 				line := &StepLine{
@@ -154,6 +171,7 @@ func Graph[S any](spec explore.Spec[S], limit int) (_ *StateGraph, err error) {
 			return nil, err
 		}
 	}
+	valid.Finish()
 	return g, nil
 }
 

@@ -98,6 +98,7 @@ type observable interface {
 	view(id int32) uint64
 	moves(id int32) []move
 	Size() int
+	finish()
 	// Trace is the behaviour that begins with a state of initial and takes moves.
 	Trace(start int32, moves []move) ([]report.TraceStep, error)
 	// blame says what keeps the side, in one of the given states, from the last step
@@ -105,10 +106,32 @@ type observable interface {
 	blame(v *Divergence, l *lookout, among []int32)
 }
 
-func (e erased[S]) side() observable { return &observedSide[S]{Spec: e.spec} }
+func (e erased[S]) side(opt *explore.Options) observable { return newSide(e.spec, opt) }
+
+func newSide[S any](spec explore.Spec[S], opt *explore.Options) *observedSide[S] {
+	o := &observedSide[S]{Spec: spec, valid: explore.NewValidator(spec, opt)}
+	o.valid.Bits = explore.PropertyBits{}
+	return o
+}
+
+func (o *observedSide[S]) finish() { o.valid.Finish() }
+
+// pathTo returns the successor numbers of a path to a state, through moves that are known.
+func (o *observedSide[S]) pathTo(id int32) []uint32 {
+	if edge, ok := o.startEdges[id]; ok {
+		return []uint32{edge}
+	}
+	for from := range id { // the state that led to it first has a lower number
+		if i := slices.IndexFunc(o.steps[from], func(m move) bool { return m.to == id }); i >= 0 {
+			return append(o.pathTo(from), o.steps[from][i].edge)
+		}
+	}
+	return nil
+}
 
 type observedSide[S any] struct {
 	explore.Spec[S]
+	valid  *explore.Validator[S]
 	look   *lookout
 	finger func(*S) uint64
 	number map[uint64]int32
@@ -141,7 +164,7 @@ func (o *observedSide[S]) Observe(l *lookout) error {
 		}
 		o.actions[i] = true
 	}
-	o.Init(explore.NewCollector(func(c explore.Successor[S]) {
+	o.valid.Init(explore.NewCollector(func(c explore.Successor[S]) {
 		id := o.add(c.State)
 		if _, ok := o.startEdges[id]; !ok {
 			o.starts = append(o.starts, id)
@@ -216,7 +239,7 @@ func (o *observedSide[S]) moves(id int32) []move {
 		}
 	}
 	o.take.Edge = 0
-	o.Next(&state, o.take)
+	explore.Expand(o.Spec, &state, func() []uint32 { return o.pathTo(id) }, func() { o.valid.Next(&state, o.take) })
 	o.steps[id] = slices.Clip(list)
 	return o.steps[id]
 }
@@ -226,7 +249,16 @@ func (o *observedSide[S]) Trace(start int32, moves []move) ([]report.TraceStep, 
 	for _, m := range moves {
 		edges = append(edges, m.edge)
 	}
-	return explore.Retrace(o.Spec, o.Info(), edges)
+	trace, err := explore.Retrace(o.Spec, o.Info(), edges)
+	if err != nil {
+		return nil, err
+	}
+	for i, m := range slices.Insert(slices.Clone(moves), 0, move{to: start}) {
+		if o.finger(new(trace[i].State.(S))) != o.finger(&o.states[m.to]) {
+			return nil, explore.NotRepeatable(o.Info(), "a path leads to another state")
+		}
+	}
+	return trace, nil
 }
 
 // mostBlamed is how many of the states that a side may be in are looked at for what

@@ -29,6 +29,9 @@ type Replayed struct {
 	Loop  *int               `json:"loop,omitempty"`
 	// Violated lists properties that Trace violates, and where first.
 	Violated []ReplayViolation `json:"violated,omitempty"`
+	// UnknownActions are the names of steps in the trace that are no actions of the
+	// specification. They were not compared.
+	UnknownActions []string `json:"unknown_actions,omitempty"`
 	// Rejection says why it is none.
 	Rejection *Rejection `json:"rejection,omitempty"`
 }
@@ -81,25 +84,31 @@ func (m Mismatch) String() string {
 const nearest = 3
 
 // Replay looks for a behaviour of spec, step by step, whose states are as f says. What
-// f does not say of a state may be anything. Unknown variables are an error, as is it
-// if more than limit states fit one state of f.
+// f does not say of a state may be anything. A step that f names by an action of spec must be
+// that action; any other may also be a stuttering step, which changes nothing. Unknown variables
+// are an error, as are a trace with nothing to compare, and more than limit states that fit
+// one state of f.
 func Replay[S any](ctx context.Context, spec explore.Spec[S], f *report.ITF, limit int) (_ *Replayed, err error) {
 	defer explore.Recover(&err)
 	if err := explore.CheckSpec(spec); err != nil {
 		return nil, err
 	}
 	r := &replay[S]{ctx: ctx, spec: spec, finger: explore.FingerprintOf(spec), info: spec.Info(), f: f, limit: limit}
+	r.valid = explore.NewValidator(spec, &explore.Options{})
 	return r.run()
 }
 
 type replay[S any] struct {
-	ctx    context.Context
-	spec   explore.Spec[S]
-	finger func(*S) uint64
-	info   *contract.Info
-	f      *report.ITF
-	limit  int
-	layers [][]replayNode[S] // states of the specification that fit state i
+	ctx       context.Context
+	spec      explore.Spec[S]
+	finger    func(*S) uint64
+	info      *contract.Info
+	f         *report.ITF
+	limit     int
+	valid     *explore.Validator[S]
+	variables map[string]bool   // see describesLater
+	steps     []namedStep       // that lead to state i
+	layers    [][]replayNode[S] // states of the specification that fit state i
 }
 
 type replayNode[S any] struct {
@@ -111,11 +120,59 @@ type replayNode[S any] struct {
 // replayParent is a state of the layer before, and which of its successors a state is.
 type replayParent struct {
 	index int
-	edge  uint32
+	edge  uint32 // or stutterEdge
+}
+
+const stutterEdge = ^uint32(0)
+
+// resolveSteps looks up the names of the trace's steps, and fails if nothing can be compared.
+func (r *replay[S]) resolveSteps(out *Replayed) error {
+	compared := false
+	for i := range r.f.States {
+		step := namedStep{action: -1}
+		if i > 0 && i < len(r.f.Steps) {
+			step = resolveStep(r.info, r.f.Steps[i])
+		}
+		if name, _ := splitStep(step.Step); step.action < 0 && name != "" && !slices.Contains(out.UnknownActions, name) && len(out.UnknownActions) < 20 {
+			out.UnknownActions = append(out.UnknownActions, name)
+		}
+		r.steps = append(r.steps, step)
+		compared = compared || step.action >= 0 || len(r.f.States[i]) > 0 || r.f.Network[i] != nil
+	}
+	if !compared {
+		return fmt.Errorf("the trace has nothing to compare: no value of a variable, and no action of %s (%s)", r.info.Name, strings.Join(r.info.Actions, ", "))
+	}
+	return nil
+}
+
+// retrace is explore.Retrace for a path that may stutter. It verifies the path against the trace.
+func (r *replay[S]) retrace(edges []uint32) (trace []report.TraceStep, err error) {
+	real, err := explore.Retrace(r.spec, r.info, withoutStuttering(edges))
+	if err != nil {
+		return nil, err
+	}
+	for i, edge := range edges {
+		if edge == stutterEdge {
+			trace = append(trace, report.TraceStep{Process: -1, Step: stuttering, State: trace[i-1].State, Fields: trace[i-1].Fields})
+		} else {
+			trace, real = append(trace, real[0]), real[1:]
+		}
+		if t := &trace[i]; i < len(r.steps) && len(r.mismatches(i, t.Fields))+len(r.steps[i].mismatches(r.info, t.Process, t.Instance)) > 0 {
+			return nil, explore.NotRepeatable(r.info, "a path no longer fits the trace")
+		}
+	}
+	return trace, nil
+}
+
+func withoutStuttering(edges []uint32) []uint32 {
+	return slices.DeleteFunc(slices.Clone(edges), func(e uint32) bool { return e == stutterEdge })
 }
 
 func (r *replay[S]) run() (*Replayed, error) {
 	out := &Replayed{Spec: r.info.Name, Processes: r.info.Processes, Legend: r.info.Legend}
+	if err := r.resolveSteps(out); err != nil {
+		return nil, err
+	}
 	for i := range r.f.States {
 		if err := r.ctx.Err(); err != nil {
 			return nil, err
@@ -131,6 +188,7 @@ func (r *replay[S]) run() (*Replayed, error) {
 			break
 		}
 	}
+	r.valid.Finish()
 	last := len(r.layers) - 1
 	edges := r.edges(last, 0)
 	if l := r.f.Loop; l != nil && out.Rejection == nil {
@@ -141,7 +199,7 @@ func (r *replay[S]) run() (*Replayed, error) {
 		}
 	}
 	var err error
-	if out.Trace, err = explore.Retrace(r.spec, r.info, edges); err != nil {
+	if out.Trace, err = r.retrace(edges); err != nil {
 		return nil, err
 	}
 	if out.Rejection == nil {
@@ -157,6 +215,12 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 	index := map[uint64]int{} // -1 for states that do not fit
 	parent := 0
 	take := func(c explore.Successor[S]) {
+		if differs := r.steps[i].mismatches(r.info, c.Process, c.Instance); len(differs) > 0 {
+			if len(layer) == 0 {
+				near = keepNearest(near, r.nearStep(i, &c, append(differs, r.mismatches(i, r.spec.Describe(c.State))...)))
+			}
+			return
+		}
 		fp := r.finger(c.State)
 		at, seen := index[fp]
 		if !seen {
@@ -167,11 +231,9 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 			at = len(layer)
 			if differs := r.mismatches(i, fields); len(differs) > 0 {
 				at = -1
-				step := NearStep{Step: "initial state", Message: c.Detail.Message, Differs: differs}
-				if i > 0 {
-					step.Actor, step.Step = r.info.ProcessName(c.Process), r.info.StepText(c.Process, c.Instance)
+				if c.Edge != stutterEdge {
+					near = keepNearest(near, r.nearStep(i, &c, differs))
 				}
-				near = keepNearest(near, step)
 			} else if len(layer) < r.limit {
 				layer = append(layer, replayNode[S]{state: *c.State, fp: fp})
 			} else if err == nil {
@@ -184,19 +246,33 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 		}
 	}
 	if i == 0 {
-		r.spec.Init(explore.NewCollector(take))
+		r.valid.Init(explore.NewCollector(take))
 	} else {
 		for parent = range r.layers[i-1] {
 			state := r.layers[i-1][parent].state
-			r.spec.Next(&state, explore.NewCollector(take))
+			path := func() []uint32 { return withoutStuttering(r.edges(i-1, parent)) }
+			explore.Expand(r.spec, &state, path, func() { r.valid.Next(&state, explore.NewCollector(take)) })
 			if err != nil || r.ctx.Err() != nil {
 				break
+			}
+		}
+		if r.steps[i].action < 0 && r.steps[i].process == nil {
+			for parent = range r.layers[i-1] {
+				take(explore.Successor[S]{State: &r.layers[i-1][parent].state, Process: -1, Edge: stutterEdge})
 			}
 		}
 		err = cmp.Or(r.ctx.Err(), err)
 	}
 	r.layers = append(r.layers, layer)
 	return near, err
+}
+
+func (r *replay[S]) nearStep(i int, c *explore.Successor[S], differs []Mismatch) NearStep {
+	step := NearStep{Step: "initial state", Message: c.Detail.Message, Differs: differs}
+	if i > 0 {
+		step.Actor, step.Step = r.info.ProcessName(c.Process), r.info.StepText(c.Process, c.Instance)
+	}
+	return step
 }
 
 // keepNearest adds a step to the nearest, fewest differences first.
@@ -211,7 +287,7 @@ func keepNearest(list []NearStep, s NearStep) []NearStep {
 func (r *replay[S]) unknown(fields []contract.Field) error {
 	var known []string
 	add := func(path string) {
-		if part, _, _ := strings.Cut(path, "."); !slices.Contains(known, part) {
+		if part := variableOf(path); !slices.Contains(known, part) {
 			known = append(known, part)
 		}
 	}
@@ -223,7 +299,7 @@ func (r *replay[S]) unknown(fields []contract.Field) error {
 	}
 	for i, state := range r.f.States {
 		for _, f := range state {
-			if part, _, _ := strings.Cut(f.Path, "."); !slices.Contains(known, part) {
+			if part := variableOf(f.Path); !slices.Contains(known, part) && !r.describesLater(part) {
 				return fmt.Errorf("state %d of the trace has variable %q; %s has %s", i, part, r.info.Name, strings.Join(known, ", "))
 			}
 		}
@@ -231,17 +307,30 @@ func (r *replay[S]) unknown(fields []contract.Field) error {
 	return nil
 }
 
+func variableOf(path string) string { return path[:strings.IndexAny(path+".", ".[")] }
+
+// describesLater reports whether one of the first states of the model has a variable. A list that
+// is described element by element has no field while it is empty.
+func (r *replay[S]) describesLater(variable string) bool {
+	if r.variables == nil {
+		r.variables = map[string]bool{}
+		side := newSide(r.spec, &explore.Options{SkipValidation: true})
+		if side.Observe(newLookout(nil, nil)) == nil {
+			for i := range min(len(side.states), sampleStates) {
+				for _, f := range r.spec.Describe(&side.states[i]) {
+					r.variables[variableOf(f.Path)] = true
+				}
+			}
+		}
+	}
+	return r.variables[variable]
+}
+
 // mismatches are what state i of the behaviour says and these fields do not.
 func (r *replay[S]) mismatches(i int, fields []contract.Field) []Mismatch {
-	has := make(map[string]string, len(fields))
-	for _, f := range fields {
-		has[f.Path] = f.Value
-	}
 	var list []Mismatch
-	for _, want := range r.f.States[i] {
-		if got, ok := has[want.Path]; !ok || got != want.Value {
-			list = append(list, Mismatch{want.Path, want.Value, got})
-		}
+	for _, c := range r.f.Differences(i, fields) {
+		list = append(list, Mismatch{c.Path, c.Old, c.New})
 	}
 	if network := r.f.Network[i]; network != nil {
 		list = append(list, bagMismatches(network, fields)...)
@@ -317,10 +406,13 @@ func (r *replay[S]) close(l int) ([]uint32, bool) {
 			edge := slices.IndexFunc(explore.Successors(r.spec, &r.layers[last][n].state), func(c explore.Successor[S]) bool {
 				return r.finger(c.State) == r.layers[l][start].fp
 			})
-			if edge < 0 {
-				continue
-			}
 			tail := []uint32{uint32(edge)}
+			if edge < 0 {
+				if r.layers[last][n].fp != r.layers[l][start].fp {
+					continue
+				}
+				tail[0] = stutterEdge
+			}
 			for i, at := last, n; i > l; i-- {
 				p := from[i][at]
 				tail = append(tail, p.edge)
@@ -339,6 +431,9 @@ func (r *replay[S]) violated(edges []uint32) []ReplayViolation {
 	var all contract.Props
 	var state *S
 	for i, edge := range edges {
+		if edge == stutterEdge {
+			continue
+		}
 		c := explore.Successors(r.spec, state)[edge]
 		state = c.State
 		now, _ := r.spec.Check(state)
@@ -369,6 +464,9 @@ func (r *Replayed) WriteText(w io.Writer) error {
 	}
 	if most := slices.Max(r.Fitting); most > 1 {
 		p.Line("  what the trace does not say may be otherwise: up to %d states of the model fit one of its", most)
+	}
+	if len(r.UnknownActions) > 0 {
+		p.Line("  not compared, since the model has no such action: %s", strings.Join(r.UnknownActions, ", "))
 	}
 	for _, v := range r.Violated {
 		p.Line("  state %d violates %s", v.State, v.Property)

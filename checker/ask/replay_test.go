@@ -47,7 +47,7 @@ func TestReplayRejects(t *testing.T) {
 	// What it does not say may be anything, and it is all told.
 	r = replayText(t, spec, `{"states": [{"x": 0}, {}, {"x": 1}]}`)
 	assert.True(t, r.Accepted)
-	assert.Equal(t, []int{1, 2, 1}, r.Fitting)
+	assert.Equal(t, []int{1, 3, 2}, r.Fitting, "a step may stutter")
 
 	// The place of a message counts, and so do those that the trace leaves out.
 	sys := &sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 1}
@@ -167,13 +167,10 @@ func TestReadITFRefuses(t *testing.T) {
 		`{"states": [{"x": {"#map": [` + strings.Repeat("[1,1],", 1e5) + `1]}}]}`:                 "more than 10000 values beside each other",
 		`{"states": [` + strings.Repeat("{},", 1e5) + `{}]}`:                                      "100001 states, want 1 to 100000",
 		`{"states": [{"x": null}]}`:                                                               "null is no value",
-		`{"states": [{"x": [1]}]}`:                                                                "a sequence cannot be compared",
-		`{"states": [{"x": {"#set": [1]}}]}`:                                                      "x: a #set cannot be compared",
-		`{"states": [{"x": {"y": {"#tup": [1]}}}]}`:                                               "x.y: a #tup cannot",
 		`{"states": [{"x": {"#bigint": "4.5"}}]}`:                                                 "#bigint is 4.5",
+		`{"states": [{"x": {"#bag": []}}]}`:                                                       "#bag is no value of ITF",
 		`{"states": [{"x": {"#map": 4}}]}`:                                                        "#map is no list",
 		`{"states": [{"x": {"#map": [[1]]}}]}`:                                                    "no pair",
-		`{"states": [{"x": {"#map": [[[1], 2]]}}]}`:                                               "neither number",
 		`{"states": [{"a::x": 1, "b::x": 2}]}`:                                                    `state 0 has two variables x: "a::x" and "b::x"`,
 		`{"state": [[1, {"x": 1}], [1, {"x": 2}]]}`:                                               "state 1 of 2, or it is there twice",
 		`{"state": [[1]]}`:                                                                        "want states as [number, values]",
@@ -212,8 +209,6 @@ func TestReadITFForms(t *testing.T) {
 		require.NoError(t, err, name)
 		assert.ElementsMatch(t, []contract.Field{{Path: "A.role", Value: "Leader"}, {Path: "A.epoch", Value: "2"}}, f.States[0], name)
 	}
-	_, err := report.ReadITF(strings.NewReader(`{"states": [{"A": {"tag": "Some", "value": {"#tup": [1]}}}]}`))
-	assert.ErrorContains(t, err, "#tup cannot be compared")
 	f, err := report.ReadITF(strings.NewReader(`{"states": [{"nodes": {"#map": [["A", {"role": "Leader"}], ["B", {"role": "Follower"}]]}}]}`))
 	require.NoError(t, err)
 	assert.Equal(t, [][]contract.Field{{{Path: "nodes.A.role", Value: "Leader"}, {Path: "nodes.B.role", Value: "Follower"}}}, f.States)

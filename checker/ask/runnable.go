@@ -24,9 +24,12 @@ type Runnable interface {
 }
 
 // Erase makes a Runnable of a specification.
-func Erase[S any](spec explore.Spec[S]) Runnable { return erased[S]{spec} }
+func Erase[S any](spec explore.Spec[S]) Runnable { return erased[S]{spec: spec} }
 
-type erased[S any] struct{ spec explore.Spec[S] }
+type erased[S any] struct {
+	spec    explore.Spec[S]
+	without *func(contract.ActionID) map[string]Runnable // see WithDroppedGuards
+}
 
 func (e erased[S]) Info() *contract.Info                            { return e.spec.Info() }
 func (e erased[S]) Run(opt explore.Options) (*report.Result, error) { return explore.Run(e.spec, opt) }
@@ -34,10 +37,10 @@ func (e erased[S]) Find(predicate string, opt explore.Options) (*report.Result, 
 	return Find(e.spec, predicate, opt)
 }
 func (e erased[S]) Why(action, at string, opt explore.Options) (*WhyResult, error) {
-	return Why(e.spec, action, at, opt)
+	return e.why(action, at, opt)
 }
 func (e erased[S]) WhyStep(action string, step int, opt explore.Options) (*WhyResult, error) {
-	return WhyStep(e.spec, action, step, opt)
+	return e.whyStep(action, step, opt)
 }
 func (e erased[S]) Graph(limit int) (*StateGraph, error) { return Graph(e.spec, limit) }
 

@@ -164,7 +164,7 @@ func (q *inquiry[S]) compile(p *formula.Phrase) (*predicate, error) {
 // knows refuses names of fields that no state has.
 func (q *inquiry[S]) knows(fields []string) error {
 	l := newLookout(fields, nil)
-	side := &observedSide[S]{Spec: q.spec}
+	side := newSide(q.spec, &explore.Options{SkipValidation: true})
 	if err := side.Observe(l); err != nil {
 		return err
 	}
@@ -249,14 +249,15 @@ type asked struct {
 // question.
 type asking[S any] struct {
 	*inquiry[S]
-	info   *contract.Info
-	finger func(*S) uint64
+	info           *contract.Info
+	finger         func(*S) uint64
+	skipValidation bool
 }
 
-func newAsking[S any](q *inquiry[S]) *asking[S] {
+func newAsking[S any](q *inquiry[S], skipValidation bool) *asking[S] {
 	info := *q.spec.Info()
 	info.Properties = nil
-	return &asking[S]{inquiry: q, info: &info, finger: explore.FingerprintOf(q.spec)}
+	return &asking[S]{inquiry: q, info: &info, finger: explore.FingerprintOf(q.spec), skipValidation: skipValidation}
 }
 
 func (a *asking[S]) Info() *contract.Info { return a.info }
@@ -277,9 +278,14 @@ func (a *asking[S]) Describe(s *asked) []contract.Field {
 
 func (a *asking[S]) Fork() explore.Spec[asked] {
 	w := &askingWorker[S]{asking: a, spec: explore.Fork(a.spec)}
-	w.sink = explore.NewCollector(w.took)
+	w.sink, w.valid = explore.NewCollector(w.took), explore.NewValidator(w.spec, &explore.Options{SkipValidation: a.skipValidation})
+	w.valid.Bits = explore.PropertyBits{}
 	return w
 }
+
+// Inspect and Finish implement explore.SelfValidating.
+func (w *askingWorker[S]) Inspect(*asked) {}
+func (w *askingWorker[S]) Finish()        { w.valid.Finish() }
 
 // Narrate has the words of the specification that is asked.
 func (a *asking[S]) Narrate(before, after *asked, step *report.TraceStep, messages []explore.Traffic) string {
@@ -290,6 +296,7 @@ func (a *asking[S]) Narrate(before, after *asked, step *report.TraceStep, messag
 type askingWorker[S any] struct {
 	*asking[S]
 	spec    explore.Spec[S]
+	valid   *explore.Validator[S]
 	sink    *explore.Sink[S]
 	out     *explore.Sink[asked]
 	from    *asked // nil: initial states are taken
@@ -305,12 +312,12 @@ type judgedState struct{ fp, atoms uint64 }
 
 func (w *askingWorker[S]) Init(out *explore.Sink[asked]) {
 	w.begin(nil, out)
-	w.spec.Init(w.sink)
+	w.valid.Init(w.sink)
 }
 
 func (w *askingWorker[S]) Next(s *asked, out *explore.Sink[asked]) {
 	w.begin(s, out)
-	w.spec.Next(explore.Opened[S](&s.S), w.sink)
+	w.valid.Next(explore.Opened[S](&s.S), w.sink)
 	out.Met |= w.sink.Met
 }
 

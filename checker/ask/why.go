@@ -24,6 +24,9 @@ type WhyResult struct {
 	LimitedBy string        `json:"limited_by,omitempty"`
 	// Unoffered is why the model never has the action.
 	Unoffered string `json:"unoffered,omitempty"`
+	// SingleGuards means that refusals were found by dropping one guard at a time, so a step
+	// that several conditions refuse is not counted.
+	SingleGuards bool `json:"single_guards,omitempty"`
 	// Distinct counts the states looked at, Considered those in which the model offers
 	// an instance, and Enabled those in which nothing refuses one.
 	Distinct   uint64 `json:"distinct"`
@@ -72,7 +75,12 @@ func (at *WhyAttempt) text() string {
 // Why explores a specification and says what keeps its processes from an action. With
 // at, a question as of Find, only the nearest state that answers it is looked at.
 func Why[S any](spec explore.Spec[S], action, at string, opt explore.Options) (*WhyResult, error) {
-	w, e, a, err := askWhy(spec, action)
+	return erased[S]{spec: spec}.why(action, at, opt)
+}
+
+func (x erased[S]) why(action, at string, opt explore.Options) (*WhyResult, error) {
+	spec := x.spec
+	w, e, a, err := x.askWhy(action)
 	switch {
 	case err != nil:
 		return nil, err
@@ -88,7 +96,12 @@ func Why[S any](spec explore.Spec[S], action, at string, opt explore.Options) (*
 // that Run finds with these options: the first state has number 0. It is an error if no
 // property is violated.
 func WhyStep[S any](spec explore.Spec[S], action string, step int, opt explore.Options) (*WhyResult, error) {
-	w, e, a, err := askWhy(spec, action)
+	return erased[S]{spec: spec}.whyStep(action, step, opt)
+}
+
+func (x erased[S]) whyStep(action string, step int, opt explore.Options) (*WhyResult, error) {
+	spec := x.spec
+	w, e, a, err := x.askWhy(action)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +132,8 @@ func actionNamed(info *contract.Info, name string) (contract.ActionID, error) {
 	return contract.ActionID(i), nil
 }
 
-func askWhy[S any](spec explore.Spec[S], action string) (*WhyResult, explore.Attempter[S], contract.ActionID, error) {
+func (x erased[S]) askWhy(action string) (*WhyResult, attempter[S], contract.ActionID, error) {
+	spec := x.spec
 	info := spec.Info()
 	a, err := actionNamed(info, action)
 	if err != nil {
@@ -127,13 +141,20 @@ func askWhy[S any](spec explore.Spec[S], action string) (*WhyResult, explore.Att
 	}
 	e, ok := spec.(explore.Attempter[S])
 	if !ok || !e.CanExplain() {
-		return nil, nil, 0, fmt.Errorf("%s does not say why steps are refused: its actions have no named guards", info.Name)
+		if x.without == nil {
+			return nil, nil, 0, fmt.Errorf("%s cannot report why steps are refused: its actions have no named guards; name them in module.Listing, or implement contract.Explainer", info.Name)
+		}
+		without := (*x.without)(a)
+		if without == nil {
+			return nil, nil, 0, fmt.Errorf("%s is explained by dropping each guard in turn, so why cannot be combined with a dropped guard", info.Name)
+		}
+		return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, SingleGuards: true}, newGuardDropper(spec, without), a, nil
 	}
 	return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, Unoffered: e.Unoffered(a)}, e, a, nil
 }
 
 // lookAt tells of the nearest state that answers a question.
-func lookAt[S any](w *WhyResult, spec explore.Spec[S], e explore.Attempter[S], a contract.ActionID, at string, opt explore.Options) error {
+func lookAt[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID, at string, opt explore.Options) error {
 	r, err := Find(spec, at, opt)
 	if err != nil {
 		return err
@@ -150,7 +171,7 @@ func lookAt[S any](w *WhyResult, spec explore.Spec[S], e explore.Attempter[S], a
 }
 
 // lookAtLast tells of the state in which w.Trace ends.
-func lookAtLast[S any](w *WhyResult, spec explore.Spec[S], e explore.Attempter[S], a contract.ActionID) {
+func lookAtLast[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID) {
 	if w.Unoffered != "" {
 		return
 	}
@@ -167,7 +188,7 @@ func lookAtLast[S any](w *WhyResult, spec explore.Spec[S], e explore.Attempter[S
 }
 
 // lookEverywhere counts over all states.
-func lookEverywhere[S any](w *WhyResult, spec explore.Spec[S], e explore.Attempter[S], a contract.ActionID, opt explore.Options) error {
+func lookEverywhere[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID, opt explore.Options) error {
 	opt.KeepGoing, opt.Properties = true, nil
 	t := &tally{names: map[string]int{}}
 	r, err := explore.Search(spec, opt, func(s *S) contract.Props {
@@ -260,6 +281,8 @@ func (w *WhyResult) WriteBrief(out io.Writer) error {
 	return w.write(&report.Printer{W: out, Brief: true})
 }
 
+const singleGuardsNote = "  guards were dropped one at a time: a step that several guards, or a bound, refuse is not listed"
+
 func (w *WhyResult) write(p *report.Printer) error {
 	if w.Trace != nil {
 		if w.Property != "" {
@@ -275,7 +298,9 @@ func (w *WhyResult) write(p *report.Printer) error {
 		p.Line("%s is never enabled in %s: %s", w.Action, w.Spec, w.Unoffered)
 		return p.Err
 	case w.Trace != nil:
-		if len(w.At) == 0 {
+		if w.SingleGuards {
+			p.Line(singleGuardsNote)
+		} else if len(w.At) == 0 {
 			p.Line("  nobody could take it there: the model offers it to none, or no message is there to handle")
 		}
 		for _, at := range w.At {
@@ -289,7 +314,9 @@ func (w *WhyResult) write(p *report.Printer) error {
 	default:
 		p.Line("%s is never enabled in the %s states of %s", w.Action, report.Thousands(w.Distinct), w.Spec)
 	}
-	if w.Considered == 0 {
+	if w.SingleGuards {
+		p.Line(singleGuardsNote)
+	} else if w.Considered == 0 {
 		p.Line("  there is nobody who could take it: no message that it handles is ever in flight, or the model offers it to none")
 		p.Line("  (an exchange that the model takes at once has no message in flight)")
 		return p.Err

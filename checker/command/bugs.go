@@ -42,6 +42,9 @@ protocol. Exits with 1 if a bug goes unnoticed. With -list they are only listed.
 			if list {
 				return nameBugs(cmd.OutOrStdout(), bugNames(modules), f.json)
 			}
+			if len(bugNames(modules)) == 0 {
+				return errors.New("there is no bug to check: list mutations in module.Listing")
+			}
 			return p.tryBugs(cmd, f, modules)
 		},
 	}

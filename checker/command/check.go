@@ -74,6 +74,7 @@ other tools (-format itf, Apalache's format). Several models end with a table;
 		},
 	}
 	f.register(cmd)
+	f.registerWithinBounds(cmd)
 	f.output.registerReport(cmd)
 	models.register(cmd, "a model, a pattern as 'figure8*', or all; may be given several times")
 	cmd.Flags().StringSliceVar(&only, "module", nil, "only models of this module; known: "+strings.Join(known, ", "))
@@ -131,14 +132,40 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 		}
 	}
 	if done == 0 {
-		return other
+		return cmp.Or(other, errors.New("no model was selected, so nothing was checked: name one with -model (large models need -deep)"))
 	}
 	if done > 1 && c.why == "" && f.output.Format == formatText {
 		if err := writeSummary(cmd.OutOrStdout(), f.output.runs); err != nil {
 			return err
 		}
 	}
+	for _, m := range f.program.Modules {
+		if goals := unreachedInAll(m, f.output.runs); len(goals) > 0 && f.variant() == (module.Variant{}) {
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s: no model of %s reaches %s\n", f.program.Name, m.Name, strings.Join(goals, ", "))
+			worst = Violated
+		}
+	}
 	return f.output.End(worst)
+}
+
+// unreachedInAll returns the goals that no run reached, if every model of a module but the deep
+// ones was run to its end.
+func unreachedInAll(m *module.Module, runs []*runReport) (goals []string) {
+	reached := map[string]bool{}
+	for _, model := range m.Models {
+		i := slices.IndexFunc(runs, func(r *runReport) bool { return r.runName == runName{Model: model.Name, Module: m.Name} })
+		if i < 0 && model.Deep {
+			continue
+		} else if i < 0 || !runs[i].OK || runs[i].Status == checker.Found {
+			return nil
+		}
+		goals = append(goals, runs[i].Never()...)
+		for _, p := range runs[i].Properties {
+			reached[p.Name] = reached[p.Name] || p.Verdict == "reached"
+		}
+	}
+	slices.Sort(goals)
+	return slices.DeleteFunc(slices.Compact(goals), func(goal string) bool { return reached[goal] })
 }
 
 // checkOne explores one model and shows what came of it.
@@ -164,11 +191,23 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 	if err != nil {
 		return 0, err
 	}
+	open, err := e.MarkVacuous(f.variant(), r, opt)
+	if err != nil {
+		return 0, err
+	}
 	if err := f.write(e, r); err != nil {
 		return 0, err
 	}
+	if r.Status == checker.Holds && !f.output.quiet() {
+		if len(open) > 0 {
+			fmt.Fprintf(cmd.OutOrStdout(), "  Goals that this model never reaches: %d. check -module %s fails unless some model does.\n", len(open), e.Module().Name)
+		}
+		if slices.ContainsFunc(e.Module().LiveModels(), func(l module.Live) bool { return l.Name == e.Name }) {
+			fmt.Fprintf(cmd.OutOrStdout(), "  Liveness was not checked: %s live -model %s\n", f.program.Name, e.Name)
+		}
+	}
 	code, note := e.Judge(f.variant(), r)
-	if note != "" && !f.output.quiet() {
+	if note != "" && r.Vacuity == "" && !f.output.quiet() {
 		fmt.Fprintf(cmd.OutOrStdout(), "  %s\n", note)
 		if strings.HasPrefix(note, gate.NotPinned) {
 			fmt.Fprintf(cmd.OutOrStdout(), "  %s\n", e.Changed())

@@ -27,6 +27,8 @@ type runFlags struct {
 	mutate    string
 	dropGuard string
 	on        string
+
+	skipValidation, withinBounds bool
 }
 
 func (f *runFlags) register(cmd *cobra.Command) {
@@ -51,6 +53,15 @@ func (f *runFlags) registerLimits(cmd *cobra.Command) {
 	f.progress.Register(cmd)
 	flags.BoolVar(&f.json, "json", false, "write JSON")
 	Profiled(cmd)
+	f.registerValidation(cmd)
+}
+
+func (f *runFlags) registerValidation(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.skipValidation, "skip-validation", false, "do not test the specification for mistakes, such as a nondeterministic Next or a false symmetry")
+}
+
+func (f *runFlags) registerWithinBounds(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.withinBounds, "within-bounds", false, "for liveness, treat a step that a bound blocks as disabled")
 }
 
 func (f *runFlags) registerVariant(cmd *cobra.Command) {
@@ -123,7 +134,7 @@ func (f *runFlags) check(*cobra.Command, []string) error {
 func (f *runFlags) options(cmd *cobra.Command) checker.Options {
 	o := f.progress.Options(cmd)
 	o.Context, o.Workers, o.MaxDistinct, o.MaxDepth, o.Exact = Context(cmd), f.workers, f.maxStates, f.maxDepth, f.exact
-	o.Symmetry = f.symmetry
+	o.Symmetry, o.SkipValidation, o.WithinBounds = f.symmetry, f.skipValidation, f.withinBounds
 	f.store.set(&o)
 	o.Notes = cmd.ErrOrStderr()
 	if v := f.variant(); v != (module.Variant{}) {

@@ -41,6 +41,12 @@ Bugs that they are meant for:
 		Args:    cobra.NoArgs,
 		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if len(p.lives()) == 0 {
+				return errors.New("there is no liveness property to check: give the specification the methods Liveness() *contract.Liveness and Atoms, or list live models in module.Listing")
+			}
+			if len(models) == 0 && f.mutate == "" && len(p.lives()) == 1 && len(p.liveBugNames()) == 0 {
+				models = p.liveNames()
+			}
 			settings, err := parseSettings(set)
 			if err != nil {
 				return err
@@ -60,6 +66,8 @@ Bugs that they are meant for:
 	f.output.Register(cmd)
 	f.output.registerDetails(cmd)
 	Profiled(cmd)
+	f.registerValidation(cmd)
+	f.registerWithinBounds(cmd)
 	flags.StringVar(&f.mutate, "mutate", "", "explore with this mutation of the protocol")
 	flags.StringSliceVar(&models, "model", nil, "a live model; may be given several times")
 	flags.StringArrayVar(&set, "set", nil, "set a constant of the model, as epochs=3; may be given several times")
@@ -85,8 +93,9 @@ type liveModel struct {
 
 func (p *Program) lives() (list []liveModel) {
 	for _, m := range p.Modules {
-		for i := range m.Lives {
-			list = append(list, liveModel{&m.Lives[i], m})
+		lives := m.LiveModels()
+		for i := range lives {
+			list = append(list, liveModel{&lives[i], m})
 		}
 	}
 	return list
@@ -177,7 +186,7 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 	for _, l := range models {
 		live := *l.Live
 		live.Set = slices.Concat(live.Set, set)
-		r, err := l.module.RunLive(&live, f.mutate, checker.Options{Context: Context(cmd), Properties: properties})
+		r, err := l.module.RunLive(&live, f.mutate, checker.Options{Context: Context(cmd), Properties: properties, WithinBounds: f.withinBounds, SkipValidation: f.skipValidation})
 		if err != nil {
 			return explainLimit(cmd.ErrOrStderr(), err)
 		}
@@ -197,11 +206,14 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 			}
 		}
 		worst = worst.Worse(Verdict(r.Status.ExitCode()))
-		if f.mutate == "" && properties == nil && set == nil && !f.output.quiet() && r.Status == checker.Holds && module.LivePinOf(r) != l.Pin {
+		if f.mutate == "" && properties == nil && set == nil && r.Status == checker.Holds && l.Pin != (module.LivePin{}) && module.LivePinOf(r) != l.Pin {
+			worst = Violated
+			if f.output.quiet() {
+				continue
+			}
 			fmt.Fprintf(out, "  %s: pinned are %s states, %s in which the assumptions may hold, and %s fair components\n  (%s).\n",
 				gate.NotPinned, gate.Count(l.Pin.Distinct), gate.Count(l.Pin.Suffix), gate.Count(l.Pin.Fair), l.module.LivePinned)
 			fmt.Fprintf(out, "  If you wanted other behaviour, run check -module %s. If all hold, pin the new numbers.\n", l.module.Name)
-			worst = Violated
 		}
 	}
 	return f.output.End(worst)
@@ -220,7 +232,7 @@ func (p *Program) liveAll(cmd *cobra.Command, f *runFlags, properties []string) 
 	if properties != nil || f.output.Format != formatText {
 		return fmt.Errorf("-property, -format and -json go with -model or -mutate")
 	}
-	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: checker.Options{Context: Context(cmd), Workers: f.workers}}
+	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: checker.Options{Context: Context(cmd), Workers: f.workers, WithinBounds: f.withinBounds, SkipValidation: f.skipValidation}}
 	if err := g.InTheEnd(p.Modules, true); err != nil {
 		return explainLimit(cmd.ErrOrStderr(), err)
 	}

@@ -54,7 +54,7 @@ and what it may be.`,
 
 // showModel lists the constants of a model; those of a live one are in its source.
 func (p *Program) showModel(tw *tabwriter.Writer, name string) error {
-	if l, err := p.liveNamed(name); err == nil {
+	if l, err := p.liveNamed(name); err == nil && l.Model != name {
 		fmt.Fprintf(tw, "%s: %s\n", l.Name, l.Why)
 		fmt.Fprintf(tw, "  module\t%s\n", l.module.Name)
 		fmt.Fprintf(tw, "  states\t%s, of which %s in the suffix, %s fair (pinned in %s)\n", gate.Count(l.Pin.Distinct), gate.Count(l.Pin.Suffix), gate.Count(l.Pin.Fair), l.module.LivePinned)
@@ -112,7 +112,7 @@ func (m *modelFlags) choose(v module.Variant) ([]*gate.Case, error) {
 		list, err = m.described()
 	default:
 		for _, name := range m.names {
-			if slices.Contains(m.program.liveNames(), name) {
+			if _, err := gate.Find(m.program.Modules, name); err != nil && slices.Contains(m.program.liveNames(), name) {
 				return nil, fmt.Errorf("%s is a live model: %s live -model %s", name, m.program.Name, name)
 			}
 		}

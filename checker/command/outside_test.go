@@ -60,12 +60,12 @@ func TestOutside(t *testing.T) {
 		{"check -model jugs -mutate x", 2, "no such variant"},
 		{"find -model jugs big==4", 0, "BigToSmall"},
 		{"find big==4", 0, "BigToSmall"},
-		{"why -model jugs FillBig", 2, "does not say why"},
+		{"why -model jugs FillBig", 2, "no named guards"},
 		{"diff -model jugs base base", 0, "the same behaviours"},
 		{"graph -model jugs", 0, "digraph"},
 		{"simulate -model jugs -behaviours 5", 0, "no violation seen"},
-		{"bugs", 0, ""},
-		{"live", 0, ""},
+		{"bugs", 2, "no bug to check"},
+		{"live", 2, "no liveness property to check"},
 		{"help find", 0, "jugs find -model jugs 'QUESTION'"},
 	} {
 		out, code := run("./jugs", strings.Fields(c.args)...)

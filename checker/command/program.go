@@ -159,7 +159,7 @@ Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O e
 	cmd.SetHelpCommandGroupID(GroupOther)
 	cmd.SetCompletionCommandGroupID(GroupOther)
 	for _, sub := range []*cobra.Command{p.check(), p.live(), p.find(), p.diff(), p.why(), p.simulate(), p.graph(), p.replay(), p.models(), p.bugs()} {
-		sub.GroupID = GroupModels
+		sub.GroupID, sub.PersistentPreRunE = GroupModels, refuseEmpty
 		cmd.AddCommand(sub)
 	}
 	if p.More != nil {
@@ -168,6 +168,15 @@ Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O e
 	cmd.AddCommand(p.version())
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return flagError(err) })
 	return cmd
+}
+
+// refuseEmpty refuses an empty -property, as from a shell variable that is not set: it would
+// select no property.
+func refuseEmpty(cmd *cobra.Command, _ []string) error {
+	if f := cmd.Flag("property"); f != nil && f.Changed && f.Value.String() == "[]" {
+		return errors.New("-property is empty: name a property, or leave the flag out to check all")
+	}
+	return nil
 }
 
 // about is the paragraph that a program has on a command, or else what is true of any.

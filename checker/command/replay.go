@@ -15,20 +15,22 @@ func (p *Program) replay() *cobra.Command {
 	f, models := p.flags()
 	var variables []string
 	var limit int
+	var ignoreActions bool
 	cmd := &cobra.Command{
 		Use:   "replay FILE.itf.json -model NAME",
 		Short: "Validate a trace from Apalache, Quint or TLC against a model",
-		Long: `Say whether a trace in the Informal Trace Format (ITF) of Apalache and Quint, or in the
-JSON of TLC (-dumpTrace json), is a behaviour of a model, and if not, which state cannot
-be, and what the model has instead.
+		Long: `Check that a trace is a behaviour of a model. If it is not, show the first impossible
+state and the nearest steps of the model. The trace is in the Informal Trace Format
+(ITF) of Apalache and Quint, or in the JSON of TLC (-dumpTrace json).
 
 Variables are those that -format itf writes: a record for each process, network as a
-map from messages to copies, ghost and budget. What a trace does not say of a state may
-be anything; of network it says all. Each state must follow from the one before it in
-one step; a trace with a loop must go back to the same state, not to a similar one.
+map from messages to copies, ghost and budget. A variable or record field that the trace
+omits may have any value; network must list all messages. Each state must follow from
+the one before it in one step, which must be the action that the trace names. A step
+without a name of the model may also stutter. A loop must return to the same state.
 
-Exits with 0 if it is one, even if it violates a property, which is said; with 1 if it
-is none.`,
+Exits with 0 if the trace is accepted, even if it violates a property (which is
+reported), and with 1 if it is rejected.`,
 		Example: p.example("replay", "FILE.itf.json -model MODEL"),
 		Args:    cobra.ExactArgs(1),
 		PreRunE: f.check,
@@ -48,6 +50,9 @@ is none.`,
 			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
+			if ignoreActions {
+				trace.Steps = nil
+			}
 			ctx := Context(cmd)
 			r, err := model.Replay(ctx, trace, limit)
 			if errors.Is(err, ask.ErrTooManyStates) || ctx.Err() != nil && err != nil {
@@ -65,6 +70,7 @@ is none.`,
 	f.registerVariant(cmd)
 	models.register(cmd, "the model")
 	cmd.Flags().StringSliceVar(&variables, "vars", nil, "the variables to compare (default: all that the trace has)")
+	cmd.Flags().BoolVar(&ignoreActions, "ignore-actions", false, "compare only variables, not the actions that the trace names")
 	cmd.Flags().IntVar(&limit, "max-states", 100_000, "give up, with exit code 3, if more states of the model fit one of the trace")
 	return cmd
 }

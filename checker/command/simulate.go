@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/checker/simulate"
 )
 
@@ -58,6 +59,7 @@ interrupted.`,
 	f.variant.registerVariant(cmd)
 	f.variant.progress.Register(cmd)
 	Profiled(cmd)
+	f.variant.registerValidation(cmd)
 	flags := cmd.Flags()
 	flags.Uint64Var(&f.opt.Seed, "seed", 1, "what all random choices come from")
 	flags.Uint64Var(&f.opt.Behaviours, "behaviours", 0, "stop after so many behaviours (default: no limit)")
@@ -116,7 +118,7 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 		}
 		f.opt.Weights[name] = x
 	}
-	f.opt.Context, f.opt.Workers = Context(cmd), f.variant.workers
+	f.opt.Context, f.opt.Workers, f.opt.SkipValidation = Context(cmd), f.variant.workers, f.variant.skipValidation
 	p := f.variant.progress.Options(cmd)
 	f.opt.Progress, f.opt.ProgressAfter, f.opt.ProgressEvery, f.opt.ProgressInPlace = p.Progress, p.ProgressAfter, p.ProgressEvery, p.ProgressInPlace
 	return nil
@@ -130,6 +132,11 @@ func (f *simulateFlags) run(cmd *cobra.Command, e *gate.Case) error {
 	r, err := model.Simulate(f.opt)
 	if err != nil {
 		return err
+	}
+	if r.Status == report.NoViolation {
+		if r.Vacuity = simulationVacuity(r); r.Vacuity != "" {
+			r.Status = report.Vacuous
+		}
 	}
 	out := &f.variant.output
 	answer := struct {
@@ -146,6 +153,19 @@ func (f *simulateFlags) run(cmd *cobra.Command, e *gate.Case) error {
 		return err
 	}
 	return out.End(Verdict(r.Status.ExitCode()))
+}
+
+// simulationVacuity returns why a simulation has checked nothing, or "".
+func simulationVacuity(r *simulate.Result) string {
+	switch {
+	case len(r.Properties) == 0:
+		return "no property was checked: list one in Info.Properties"
+	case r.Behaviours == 0:
+		return "no behaviour was completed: allow more time with -seconds"
+	case r.Steps == 0:
+		return "no step was taken: check the guards, the bounds and -weight"
+	}
+	return ""
 }
 
 // again is the command that takes a behaviour again.

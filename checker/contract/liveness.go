@@ -30,7 +30,8 @@ type StepSet struct {
 
 // Fairness is that a behaviour does not pass over steps for ever. Weak: if from
 // some state on one of the steps is always enabled, one is taken. Strong: if one is
-// enabled again and again, one is taken again and again.
+// enabled again and again, one is taken again and again. As in TLA+, a step that leaves the
+// state unchanged counts neither as enabled nor as taken.
 type Fairness struct {
 	Name   string
 	Strong bool
@@ -93,6 +94,9 @@ type Liveness struct {
 	// assumptions hold must stop only steps of Finally.Never.
 	Limits     []StepLimit
 	Properties []LivenessProperty
+	// WithinBounds asks for a verdict on the bounded model: a step that a bound or budget blocks
+	// counts as disabled. Without it, a run in which a bound blocks a step has no verdict.
+	WithinBounds bool
 	// Assumes says in words what Fair and Finally assume.
 	Assumes string
 }

@@ -53,6 +53,7 @@ type Case struct {
 	Pinned string
 	// listed is the name that the model had before constants were set, and set their flags.
 	listed string
+	base   *module.Model // the model before that
 	set    []string
 }
 
@@ -85,6 +86,7 @@ func (c *Case) With(list []module.Setting) (*Case, error) {
 	}
 	changed := Of(m)
 	changed.Variant, changed.listed, changed.set = c.Variant, cmp.Or(c.listed, c.Name), slices.Clone(c.set)
+	changed.base = cmp.Or(c.base, c.Model)
 	for _, s := range list {
 		flag := " -set " + s.Name + "="
 		changed.set = append(slices.DeleteFunc(changed.set, func(old string) bool { return strings.HasPrefix(old, flag) }), flag+s.Value)
@@ -120,6 +122,8 @@ func (c *Case) Explore(opt checker.Options) (*checker.Result, error) {
 func (c *Case) Judge(asked module.Variant, r *checker.Result) (v Verdict, note string) {
 	v = Verdict(r.Status.ExitCode())
 	switch {
+	case r.Status == report.Vacuous:
+		return Violated, "VACUOUS: " + r.Vacuity
 	case asked != (module.Variant{}) || v == Limit:
 	case c.Expect.Verdict != "":
 		if !c.Expect.met(r) {

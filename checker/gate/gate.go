@@ -29,6 +29,8 @@ type Gate struct {
 	Cut   bool
 	// changed: some count is another than the one that is pinned.
 	changed bool
+	// blocked: something that should happen does not, so new counts must not be pinned.
+	blocked bool
 	// summary says where things are wrong, and covers so many of Wrong.
 	summary []string
 	covered int
@@ -49,7 +51,7 @@ func (g *Gate) Modules(modules []*module.Module) error {
 		if err := g.Models(m, fmt.Sprintf("Models of %s: %s", m.Name, m.Doc), fmt.Sprintf("%d mutations", len(m.Mutations))); err != nil {
 			return err
 		}
-		lives += len(m.Lives)
+		lives += len(m.LiveModels())
 	}
 	if lives == 0 || g.Cut {
 		return nil
@@ -80,6 +82,9 @@ func (g *Gate) Verdict() Verdict {
 		if g.changed {
 			fmt.Fprintln(g.Out, "A count with * is another than the one that is pinned: a change reaches other states than before.")
 		}
+		if g.blocked {
+			fmt.Fprintln(g.Out, "Something that should happen is never reached, so properties may hold only because progress is\nblocked. Look for a wrong guard or a bound that is too low. Do not pin these counts.")
+		}
 		if g.OnlyChanged() {
 			fmt.Fprintln(g.Out, "No model violates a property that it should not. If you wanted other behaviour,\npin the new counts. If you did not, it is a mistake.")
 		}
@@ -98,8 +103,8 @@ func (g *Gate) sum(before int, what string, names []string) {
 	}
 }
 
-// OnlyChanged says that counts are not as pinned, and no property is violated.
-func (g *Gate) OnlyChanged() bool { return g.changed && len(g.broken) == 0 && !g.Cut }
+// OnlyChanged says that counts are not as pinned, no property is violated, and every goal is reached.
+func (g *Gate) OnlyChanged() bool { return g.changed && len(g.broken) == 0 && !g.Cut && !g.blocked }
 
 // broken is a model that violates properties, and the command that shows how.
 type broken struct{ command, model, properties string }
@@ -151,6 +156,12 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 	var seconds float64
 	atFirst, rows, wrong := g.Wrong, 0, []string{}
 	reached, fired := map[string]bool{}, map[string]bool{}
+	var goals []string // those of the listing, and of each model
+	for _, p := range m.Properties {
+		if p.Kind == checker.Sometimes {
+			goals = append(goals, p.Name)
+		}
+	}
 	for i := range m.Models {
 		c := Of(&m.Models[i])
 		if c.Deep && !g.Deep {
@@ -173,7 +184,18 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		verdict := g.Judge(c.Model, res)
 		if c.Meets != "" && res.LimitedBy == "" && slices.Contains(res.Never(), c.Meets) {
 			g.Wrong++
+			g.blocked = g.blocked || res.Status == checker.Holds
 			verdict += ", " + c.Meets + " NEVER REACHED"
+		}
+		if lost := c.lost(res); lost != "" && res.Status == checker.Holds {
+			g.Wrong++
+			g.blocked, verdict = true, verdict+", "+lost
+		}
+		live := slices.ContainsFunc(m.LiveModels(), func(l module.Live) bool { return l.Model == c.Name })
+		if why := vacuity(c.Model, res); why != "" && res.Status == checker.Holds && (len(res.Properties) > 0 || !live) {
+			g.Wrong++
+			g.blocked = g.blocked || len(res.Properties) > 0
+			res.Status, res.Vacuity, verdict = report.Vacuous, why, "VACUOUS: "+why
 		}
 		text := ""
 		if budgets {
@@ -187,6 +209,9 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		}
 		distinct, generated, seconds = distinct+res.Distinct, generated+res.Generated, seconds+res.Seconds
 		for _, p := range res.Properties {
+			if p.Kind == checker.Sometimes.String() && !slices.Contains(goals, p.Name) {
+				goals = append(goals, p.Name)
+			}
 			reached[p.Name] = reached[p.Name] || p.Verdict == "reached"
 		}
 		for _, a := range res.Actions {
@@ -198,18 +223,17 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 	if err := tw.Flush(); err != nil || g.Cut {
 		return err
 	}
-	var missing []string
-	for _, p := range m.Properties {
-		if p.Kind == checker.Sometimes && !reached[p.Name] {
-			missing = append(missing, p.Name)
-		}
+	if rows == 0 {
+		return fmt.Errorf("module %s has no model to check (large models need -deep)", m.Name)
 	}
+	missing := slices.DeleteFunc(goals, func(goal string) bool { return reached[goal] })
 	for _, a := range m.Actions {
 		if !fired[a] && !slices.Contains(m.Mutants, a) {
 			missing = append(missing, a)
 		}
 	}
 	g.Wrong += len(missing)
+	g.blocked = g.blocked || len(missing) > 0 && len(g.broken) == 0 // a violation ends a run early
 	g.sum(g.Wrong-len(missing), "Never reached in any model of "+m.Name, missing)
 	return nil
 }
@@ -281,6 +305,7 @@ func (g *Gate) Judge(m *module.Model, res *checker.Result) string {
 		return fmt.Sprintf("%s violated, as expected", m.Unsafe)
 	case m.Unsafe != "":
 		g.Wrong++
+		g.blocked = true
 		return fmt.Sprintf("%s is expected to be violated", m.Unsafe)
 	case len(violated) > 0:
 		g.Wrong++

@@ -19,6 +19,9 @@ import (
 // does not end in time claims nothing, and changes no verdict. The note names the first violation, and shows
 // it with command, to which it adds the model.
 func (c *Case) Larger(out io.Writer, command string, v module.Variant, base *checker.Result, opt checker.Options, each time.Duration) (verdict Verdict, note string, err error) {
+	if len(c.raised()) == 0 {
+		return 0, "", fmt.Errorf("-larger: %s has no numeric constant to raise: list its constants in a module.Listing", c.Name)
+	}
 	const row = "  %-38s %12s %8s  %s\n" // printed as they come
 	fmt.Fprintf(out, "\n  With one more of each, for %v at most:\n\n"+row, each, "", "states", "seconds", "verdict")
 	all := cmp.Or(opt.Context, context.Background())

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/quorate/quorate/checker"
@@ -22,8 +23,9 @@ type liveRun struct {
 
 // runLives judges the live models of a module, as they are or with each bug.
 func (g *Gate) runLives(m *module.Module, bugs bool) (all []liveRun, err error) {
-	for i := range m.Lives {
-		l := &m.Lives[i]
+	lives := m.LiveModels()
+	for i := range lives {
+		l := &lives[i]
 		if !bugs {
 			all = append(all, liveRun{Live: l})
 			continue
@@ -33,7 +35,7 @@ func (g *Gate) runLives(m *module.Module, bugs bool) (all []liveRun, err error) 
 		}
 	}
 	results, err := AtOnce(g.Options.Workers, len(all), func(i int) (*liveness.Result, error) {
-		opt, id := checker.Options{Context: g.Options.Context}, ""
+		opt, id := checker.Options{Context: g.Options.Context, WithinBounds: g.Options.WithinBounds, SkipValidation: g.Options.SkipValidation}, ""
 		if bug := all[i].bug; bug != nil {
 			opt.Properties, id = []string{bug.Property}, bug.ID
 		}
@@ -52,13 +54,13 @@ func (r *liveRun) asPinned() bool {
 		p := &r.Properties[0]
 		return p.Verdict == "violated" && p.Stem == r.bug.Stem && p.Cycle == r.bug.Cycle
 	}
-	return r.Pin == module.LivePinOf(r.Result) && r.Hopeless == 0
+	return r.Pin == (module.LivePin{}) || r.Pin == module.LivePinOf(r.Result) && r.Hopeless == 0
 }
 
 // InTheEnd writes a line for each live model of modules, and compares it with its pin; with
 // bugs it then puts back each bug that they catch.
 func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
-	fmt.Fprintf(g.Out, "What comes about in the end (suffix: states in which the assumptions may hold;\nfair: components in which a behaviour may stay; * differs from what is pinned)\n\n")
+	fmt.Fprintf(g.Out, "Liveness (suffix: states in which the assumptions may hold;\nfair: components in which a behaviour may stay; * differs from what is pinned)\n\n")
 	tw := report.NewColumns(g.Out)
 	fmt.Fprintln(tw, "live model\tstates\tsuffix\tcomponents\tfair\tproperties\tseconds")
 	before, rows, wrong := g.Wrong, 0, []string{}
@@ -79,12 +81,16 @@ func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 					violated = append(violated, p.Name)
 				}
 			}
+			if len(r.Within) > 0 {
+				text += " (within the bounds: " + strings.Join(r.Within, ", ") + ")"
+			}
+			g.blocked = g.blocked || r.Status == report.Vacuous || r.Hopeless > 0 && !r.asPinned()
 			g.breaks("live", r.Name, violated)
 			if !r.asPinned() {
 				g.changed = true
 				mark = fmt.Sprintf("* (pinned %s, %s, %s)", Count(r.Pin.Distinct), Count(r.Pin.Suffix), Count(r.Pin.Fair))
 			}
-			if rows++; mark+text != "" {
+			if rows++; mark != "" || held < len(r.Properties) {
 				g.Wrong, wrong = g.Wrong+1, append(wrong, r.Name)
 			}
 			fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s%s\t%d hold%s\t%.2f\n", r.Name, Count(r.Distinct), Count(r.Suffix), Count(r.Components), Count(r.Fair), mark, held, text, r.Seconds)

@@ -121,6 +121,14 @@ func (l *liveRun[S]) labelOf(process int, i contract.Instance, lost bool) uint16
 
 // conditions are the fairness conditions that edge e from state s is a step of.
 func (g *liveGraph) conditions(s, e uint32) uint64 {
+	if g.to[e] == s {
+		return 0 // it changes nothing
+	}
+	return g.conditionsOfLabel(s, e)
+}
+
+// conditionsOfLabel is conditions for a step that is known to change the state.
+func (g *liveGraph) conditionsOfLabel(s, e uint32) uint64 {
 	if g.label[e]&neverBit != 0 {
 		return 0
 	}
@@ -221,7 +229,7 @@ func (t *liveTable[S]) grow() {
 }
 
 // build explores the state graph.
-func (l *liveRun[S]) build(opt *explore.Options) error {
+func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 	if err := explore.CheckSpec[S](l.spec); err != nil {
 		return err
 	}
@@ -230,6 +238,33 @@ func (l *liveRun[S]) build(opt *explore.Options) error {
 	if opt.Exact && !l.exact {
 		return plain
 	}
+	valid := explore.NewValidator[S](l.spec, opt)
+	valid.Bits = explore.PropertyBits{} // invariants are not checked
+	var from uint32
+	var expanding *S
+	var state S
+	var judging *explore.Successor[S] // whose atoms are being computed
+	defer func() {
+		p := recover()
+		if p == nil {
+			return
+		}
+		at := expanding
+		if judging != nil {
+			at = judging.State
+		}
+		err = explore.LocateByEdges(explore.AsError(p), l.spec, at, func() (edges []uint32) {
+			if expanding != nil {
+				edges = l.firstPath(from)
+			}
+			if judging != nil {
+				edges = append(edges, judging.Edge)
+			}
+			return edges
+		})
+	}()
+	var current explore.Successor[S]
+	var scratch S
 	table := &liveTable[S]{run: l}
 	final := l.live.Finally
 	number := func(c *explore.Successor[S], wanted func(a contract.Atoms) bool) uint32 {
@@ -239,7 +274,10 @@ func (l *liveRun[S]) build(opt *explore.Options) error {
 		}
 		place, id := table.find(fp, c.State)
 		if id == noNode {
-			a := l.spec.Atoms(c.State)
+			current, scratch = *c, *c.State // Atoms gets a copy
+			judging = &current
+			a := l.spec.Atoms(&scratch)
+			judging = nil
 			if !wanted(a) {
 				return noNode
 			}
@@ -248,7 +286,7 @@ func (l *liveRun[S]) build(opt *explore.Options) error {
 		}
 		return id
 	}
-	l.spec.Init(explore.NewCollector(func(c explore.Successor[S]) {
+	valid.Init(explore.NewCollector(func(c explore.Successor[S]) {
 		l.initials = append(l.initials, number(&c, func(contract.Atoms) bool { return true }))
 	}))
 	if len(l.initials) == 0 {
@@ -257,7 +295,6 @@ func (l *liveRun[S]) build(opt *explore.Options) error {
 	masks := map[uint64]uint16{}
 	var atoms contract.Atoms
 	var enabled uint64
-	var from uint32
 	sink := explore.NewCollector(func(c explore.Successor[S]) {
 		label := l.labelOf(c.Process, c.Instance, c.Lost)
 		for i := range l.labels[label].never {
@@ -272,7 +309,6 @@ func (l *liveRun[S]) build(opt *explore.Options) error {
 		l.to = append(l.to, from)
 		l.label = append(l.label, label)
 		e := len(l.to) - 1
-		enabled |= l.conditions(from, uint32(e))
 		never := label&neverBit != 0
 		to := number(&c, func(a contract.Atoms) bool {
 			early := a&final.From == final.From
@@ -282,6 +318,9 @@ func (l *liveRun[S]) build(opt *explore.Options) error {
 			}
 			return !final.FromEnds || early || !never && a&final.Always == final.Always
 		})
+		if to != from {
+			enabled |= l.conditionsOfLabel(from, uint32(e))
+		}
 		if to == noNode || l.past(atoms) && never {
 			l.label[e] |= neverBit // it leads to where no suffix is
 			return
@@ -298,8 +337,8 @@ func (l *liveRun[S]) build(opt *explore.Options) error {
 		l.first = append(l.first, uint32(len(l.to)))
 		atoms, enabled = l.atoms[from], 0
 		sink.Edge, sink.Met = 0, 0
-		state := *l.states.at(from)
-		l.spec.Next(&state, sink)
+		state, expanding = *l.states.at(from), &state
+		valid.Next(&state, sink)
 		l.enabled = append(l.enabled, enabled)
 		mask, ok := masks[sink.Met]
 		if !ok {
@@ -313,7 +352,19 @@ func (l *liveRun[S]) build(opt *explore.Options) error {
 		l.bounded = append(l.bounded, mask)
 	}
 	l.first = append(l.first, uint32(len(l.to)))
+	expanding = nil
+	valid.Finish()
 	return nil
+}
+
+// firstPath returns the successor numbers of the path by which build first reached a state.
+func (l *liveRun[S]) firstPath(s uint32) []uint32 {
+	if i := slices.Index(l.initials, s); i >= 0 {
+		return []uint32{uint32(i)}
+	}
+	e := uint32(slices.Index(l.to, s))
+	parent, _ := slices.BinarySearch(l.first, e+1)
+	return append(l.firstPath(uint32(parent-1)), e-l.first[parent-1])
 }
 
 // bytes is what the graph holds.

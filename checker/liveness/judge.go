@@ -1,8 +1,10 @@
 package liveness
 
 import (
+	"fmt"
 	"math/bits"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
@@ -120,7 +122,7 @@ func (l *liveRun[S]) judgeAll(r *Result, selected []string) error {
 	region, _ := l.spreadOut(anything, nil)
 	suffix := region.states(func(uint32) bool { return true })
 	r.Suffix = uint64(len(suffix))
-	if err := l.checkBounds(suffix); err != nil {
+	if err := l.checkBounds(r, suffix); err != nil {
 		return err
 	}
 	all := findFair(&l.liveGraph, suffix, nil)
@@ -199,14 +201,32 @@ func (l *liveRun[S]) judge(r *Result, p *contract.LivenessProperty, all *fairCom
 	entry := hit / 4
 	stem := way.back(hit)
 	cycle := l.cycle(fair.scc, entry, !avoids, q)
-	trace, err := explore.Retrace[S](l.spec, l.info, append(slices.Clone(stem), cycle...))
+	edges := slices.Concat(stem, cycle)
+	trace, err := explore.Retrace[S](l.spec, l.info, edges)
 	if err != nil {
 		return err
 	}
 	loop := len(stem) - 1
+	visits, ok := l.revisit(trace, edges)
+	if !ok || !l.refutes(q, visits, loop) {
+		return explore.NotRepeatable(l.info, "the counterexample to "+p.Name+" is no fair loop that violates it")
+	}
+	var met uint64
+	for _, v := range visits[loop:] {
+		met |= v.bounds
+	}
+	var because []string
+	for ; met != 0 && l.within; met &= met - 1 {
+		if bit := bits.TrailingZeros64(met); !l.excused(bit) {
+			because = append(because, fmt.Sprintf("the bound %q blocks a step at the end of this behaviour, so the protocol without the bound may go on", l.boundName(bit)))
+		}
+	}
 	verdict.Stem, verdict.Cycle = loop, len(cycle)
+	if len(cycle) == 0 {
+		verdict.Unchanging = strings.Join(visits[loop].idle, "; ")
+	}
 	r.Violations = append(r.Violations, report.Violation{
-		Property: p.Name, Kind: p.Form.String(), Doc: p.Doc, Trace: trace, Loop: &loop,
+		Property: p.Name, Kind: p.Form.String(), Doc: p.Doc, Trace: trace, Loop: &loop, Because: because,
 	})
 	return nil
 }
@@ -223,7 +243,7 @@ func (l *liveRun[S]) vacuous(q question, all *fairComponents) bool {
 
 // checkBounds refuses a bound that is met in the suffix, unless it stops only what
 // the assumptions rule out, and a budget that a step of the suffix spends.
-func (l *liveRun[S]) checkBounds(suffix []uint32) error {
+func (l *liveRun[S]) checkBounds(r *Result, suffix []uint32) error {
 	var met [explore.BoundBits]uint64
 	for _, s := range suffix {
 		for m := l.masks[l.bounded[s]]; m != 0; m &= m - 1 {
@@ -232,6 +252,10 @@ func (l *liveRun[S]) checkBounds(suffix []uint32) error {
 	}
 	for bit, states := range met {
 		if states == 0 {
+			continue
+		}
+		if l.within {
+			r.Within = append(r.Within, l.boundName(bit))
 			continue
 		}
 		if !l.excused(bit) {

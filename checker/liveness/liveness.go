@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// RunLiveness judges the liveness properties of spec on its whole state graph.
+// Run checks the liveness properties of spec on its whole state graph.
 //
 // A behaviour is an endless sequence of states from an initial state on, each of
 // which is reached from the one before it by a step or is the same: a behaviour may
@@ -21,7 +21,8 @@ import (
 //   - in the end the assumptions hold: from some state on, its suffix satisfies
 //     [Finally], and
 //   - it is fair: each [Fairness] holds of its steps. A step of Finally.Never does
-//     not count for fairness, neither as enabled nor as taken; stuttering is no step.
+//     not count for fairness, neither as enabled nor as taken. As in TLA+, neither does
+//     a step that leaves the state unchanged.
 //
 // A property holds if every behaviour that is judged has it, from the initial state
 // on, not only in the suffix. It is vacuous, and does not hold, if no behaviour is
@@ -33,14 +34,26 @@ import (
 // depth, symmetry, states taken for equal by less than all of their parts, and a
 // bound or budget that keeps a step from being taken in the suffix, unless that step
 // is one of Finally.Never: the property would hold or fail because of the bound, not
-// because of the protocol. See [LimitError].
+// because of the protocol. See [LimitError]. Options.WithinBounds or
+// Liveness.WithinBounds asks for the verdict on the bounded model instead.
 //
 // Invariants are not judged. The run takes one goroutine, and keeps the graph in
 // memory: a state of size n with e steps costs about n+30+6e bytes.
-func Run[S any](spec explore.LiveSpec[S], opt explore.Options) (result *Result, err error) {
+func Run[S any](spec explore.LiveSpec[S], opt explore.Options) (*Result, error) {
+	return RunWith(spec, nil, opt)
+}
+
+// RunWith is Run with other liveness properties than those of spec, unless live is nil.
+func RunWith[S any](spec explore.LiveSpec[S], live *contract.Liveness, opt explore.Options) (result *Result, err error) {
 	defer explore.Recover(&err)
+	if live == nil {
+		live = spec.Liveness()
+	}
+	if live == nil {
+		return nil, fmt.Errorf("%s: liveness: no property", spec.Info().Name)
+	}
 	began := time.Now()
-	l := &liveRun[S]{spec: spec, info: spec.Info(), live: spec.Liveness()}
+	l := &liveRun[S]{spec: spec, info: spec.Info(), live: live, within: opt.WithinBounds || live.WithinBounds}
 	if err := l.refuse(&opt); err != nil {
 		return nil, err
 	}
@@ -78,11 +91,13 @@ type LimitError struct {
 func (e *LimitError) Error() string {
 	if e.Spends != "" {
 		return fmt.Sprintf("%s: no verdict: %s is a step that may be taken for ever, and costs the budget %q: the property would be judged by the budget; "+
-			"make it free, or let the model assume that it stops", e.Spec, e.Spends, e.Bound)
+			"make it free, let the model assume that it stops, or "+withinAdvice, e.Spec, e.Spends, e.Bound)
 	}
 	return fmt.Sprintf("%s: no verdict: the bound %q keeps steps from being taken in %d states after which the assumptions hold: the property would be judged by the bound; "+
-		"raise it, or let the model assume that these steps stop (the nearest such state is %d steps away)", e.Spec, e.Bound, e.States, len(e.Trace)-1)
+		"raise it, let the model assume that these steps stop, or "+withinAdvice+" (the nearest such state is %d steps away)", e.Spec, e.Bound, e.States, len(e.Trace)-1)
 }
+
+const withinAdvice = "get a verdict within the bounds with -within-bounds or Liveness.WithinBounds"
 
 // liveRun is one run.
 type liveRun[S any] struct {
@@ -94,6 +109,7 @@ type liveRun[S any] struct {
 	states   pagedStates[S]
 	exact    bool
 	canceled bool
+	within   bool // bounds count as guards
 }
 
 // refuse returns an error for what cannot be judged.
@@ -115,7 +131,7 @@ func (l *liveRun[S]) refuse(opt *explore.Options) error {
 		return fail("%d atoms, the limit is 64", len(l.live.Atoms))
 	case len(l.live.Fair) > 64:
 		return fail("%d fairness conditions, the limit is 64", len(l.live.Fair))
-	case len(l.live.Properties) == 0:
+	case len(l.live.Properties) == 0 || opt.Properties != nil && len(opt.Properties) == 0:
 		return fail("no property")
 	}
 	known := contract.Atoms(1)<<len(l.live.Atoms) - 1

@@ -160,6 +160,9 @@ func (n *naive) in(e int, sets []contract.StepSet) bool {
 
 func (n *naive) never(e int) bool { return n.in(e, n.live.Finally.Never) }
 
+// changes is the subscript of TLA+: WF_v(A) and SF_v(A) are about <<A>>_v.
+func (n *naive) changes(e int) bool { return n.edges[e].from != n.edges[e].to }
+
 // recurring is what a behaviour does again and again: edges, and states.
 type recurring struct{ edges, states uint64 }
 
@@ -173,12 +176,12 @@ func (n *naive) fair(r recurring) bool {
 			}
 			enabled := false
 			for _, e := range n.out[s] {
-				enabled = enabled || n.in(e, f.Steps) && !n.never(e)
+				enabled = enabled || n.in(e, f.Steps) && !n.never(e) && n.changes(e)
 			}
 			everywhere, somewhere = everywhere && enabled, somewhere || enabled
 		}
 		for e := range n.edges {
-			taken = taken || r.edges>>e&1 == 1 && n.in(e, f.Steps)
+			taken = taken || r.edges>>e&1 == 1 && n.in(e, f.Steps) && n.changes(e)
 		}
 		if !taken && (f.Strong && somewhere || !f.Strong && everywhere) {
 			return false

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// LiveResult is what a liveness run found.
+// Result is what a liveness run found.
 type Result struct {
 	Spec      string   `json:"spec"`
 	Processes []string `json:"processes,omitempty"`
@@ -37,6 +37,8 @@ type Result struct {
 	NonTrivial uint64 `json:"non_trivial"`
 	Fair       uint64 `json:"fair"`
 	FairEnds   uint64 `json:"fair_ends"`
+	// Within names the bounds that blocked steps, in a run that was asked for a verdict within them.
+	Within []string `json:"within_bounds,omitempty"`
 	// Idle names fairness conditions that are never enabled in the suffix.
 	Idle []string `json:"idle,omitempty"`
 
@@ -53,7 +55,7 @@ type Result struct {
 	Bytes    uint64  `json:"bytes"`
 }
 
-// LivePropertyResult is the judgement of one liveness property.
+// PropertyResult is the judgement of one liveness property.
 type PropertyResult struct {
 	Name string `json:"name"`
 	Form string `json:"form"`
@@ -64,6 +66,8 @@ type PropertyResult struct {
 	// begins to repeat, and of what repeats. A cycle of 0: nothing happens any more.
 	Stem  int `json:"stem,omitempty"`
 	Cycle int `json:"cycle,omitempty"`
+	// Unchanging lists the fair steps that remain possible then, but change nothing.
+	Unchanging string `json:"unchanging,omitempty"`
 }
 
 // WriteText writes the result for a reader: counterexamples, verdicts, and what
@@ -81,6 +85,9 @@ func (r *Result) write(p *report.Printer) error {
 	if r.Status == report.Limit {
 		reason = " (" + r.LimitedBy + ")"
 	}
+	if len(r.Within) > 0 {
+		reason += " (within the bounds: " + strings.Join(r.Within, ", ") + ")"
+	}
 	p.Line("%s: %s%s", r.Spec, r.Status, reason)
 	for _, v := range r.Violations {
 		loop, last := *v.Loop, len(v.Trace)-1
@@ -93,11 +100,21 @@ func (r *Result) write(p *report.Printer) error {
 		p.Legend(&v, r.Legend)
 		p.Trace(v.Trace)
 		if loop == last {
-			p.Line("  The behaviour then stutters for ever: no step is taken that fairness asks for, as none is enabled.")
+			p.Line("  The behaviour then stutters for ever: no fair action can change the state.")
+			for _, c := range r.Properties {
+				if c.Name == v.Property && c.Unchanging != "" {
+					p.Line("  These steps may repeat, and change nothing: %s", c.Unchanging)
+				}
+			}
 		} else {
 			p.Line("  The behaviour then repeats from step %d: state %d is state %d again.", loop+1, last, loop)
 		}
 		p.Violates(&v)
+		if !p.Brief {
+			for _, why := range v.Because {
+				p.Line("    %s", why)
+			}
+		}
 	}
 	if len(r.Violations) > 0 {
 		p.Line("")

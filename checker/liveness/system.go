@@ -17,3 +17,6 @@ func Interned[R, M, G comparable](sys contract.LiveSystem[R, M, G]) Spec[explore
 func Flat[R, M, G comparable](sys contract.LiveSystem[R, M, G]) Spec[explore.FlatState[R, M, G]] {
 	return explore.FlatLive(sys)
 }
+
+// Of returns a specification as one with liveness properties, if it or its System declares them.
+func Of[S any](spec explore.Spec[S]) (Spec[S], bool) { return explore.LiveOf(spec) }

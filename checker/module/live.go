@@ -35,6 +35,28 @@ type LiveMutation struct {
 	Stem, Cycle  int
 }
 
+// LiveModels returns the live models that the module lists. If it lists none, those are its models
+// whose specifications declare liveness properties themselves.
+func (m *Module) LiveModels() (list []Live) {
+	if len(m.Lives) > 0 {
+		return m.Lives
+	}
+	for i := range m.Models {
+		model := &m.Models[i]
+		if model.made == nil {
+			continue
+		}
+		s, err := model.made(Variant{})
+		if err == nil && !s.ownLiveness {
+			break // all models have the same type
+		}
+		if err == nil && model.Unsafe == "" {
+			list = append(list, Live{Name: model.Name, Why: model.Why, Model: model.Name})
+		}
+	}
+	return list
+}
+
 // RunLive judges a live model, under a mutation unless that is empty.
 func (m *Module) RunLive(l *Live, mutation string, opt checker.Options) (*liveness.Result, error) {
 	s, err := m.live(l, mutation)

@@ -3,11 +3,11 @@ package module
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -148,7 +148,7 @@ func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
 	defer func() { // as checker.Interned does if a type cannot be a state
 		switch p := recover().(type) {
 		case nil:
-		case runtime.Error:
+		case interface{ RuntimeError() }:
 			panic(p)
 		case error:
 			err = p
@@ -181,7 +181,26 @@ func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
 			return none, err
 		}
 	}
-	return b.New(m, rules, drop), nil
+	unchanged := *rules // New may write to them
+	s := b.New(m, rules, drop)
+	if d, ok := s.Runnable.(guardDropper); ok && b.GuardsOf != nil {
+		s.Runnable = d.WithDroppedGuards(func(a contract.ActionID) map[string]checker.Runnable {
+			if v.DropGuard != "" {
+				return nil // only one can be dropped at a time
+			}
+			without := map[string]checker.Runnable{}
+			for _, g := range b.GuardsOf(uint8(a)) {
+				without[b.Guards[g]] = b.New(m, new(unchanged), Drop{Action: uint8(a), Guard: g}).Runnable
+			}
+			return without
+		})
+	}
+	return s, nil
+}
+
+// guardDropper is implemented by what checker.Erase returns.
+type guardDropper interface {
+	WithDroppedGuards(without func(contract.ActionID) map[string]checker.Runnable) checker.Runnable
 }
 
 // unknownMutation names those that safety can catch.
@@ -218,7 +237,8 @@ func (b *Listing[M, R]) GuardNamed(name string) (Drop, error) {
 	return Drop{}, unknown("guard of "+action, guard, names)
 }
 
-// One is the module of a specification that lists nothing: it is its only model.
+// One returns the module whose only model is s. If s has liveness properties (it is a
+// liveness.Spec, or an interned contract.LiveSystem), that is a live model too.
 func One[S any](s checker.Spec[S]) *Module {
 	info := s.Info()
 	return Of(&Listing[struct{}, struct{}]{

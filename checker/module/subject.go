@@ -9,22 +9,50 @@ import (
 // Subject is a model that can be explored, whatever the type of its states.
 type Subject struct {
 	checker.Runnable
+	// live checks the given liveness properties, or the subject's own if they are nil.
 	live func(*contract.Liveness, checker.Options) (*liveness.Result, error)
+	// ownLiveness is set if the specification declares liveness properties itself.
+	ownLiveness bool
 }
 
 // Plain is a subject with states of type S.
-func Plain[S any](s checker.Spec[S]) Subject { return Subject{Runnable: checker.Erase(s)} }
+func Plain[S any](s checker.Spec[S]) Subject {
+	subject := Subject{Runnable: checker.Erase(s)}
+	if live, ok := liveness.Of(s); ok {
+		subject.ownLiveness = true
+		subject.live = func(l *contract.Liveness, opt checker.Options) (*liveness.Result, error) {
+			return liveness.RunWith(live, l, opt)
+		}
+	}
+	return subject
+}
+
+// tupleSubject and runTuples are not generic and not inlined, so that the engine is compiled for
+// tuples once, here, and not again in each package that lists a System.
+//
+//go:noinline
+func tupleSubject(s checker.Spec[checker.Tuple]) Subject { return Plain(s) }
+
+//go:noinline
+func runTuples(s liveness.Spec[checker.Tuple], opt checker.Options) (*liveness.Result, error) {
+	return liveness.Run(s, opt)
+}
 
 // Interned is a subject of processes that exchange messages.
 func Interned[R, M, G comparable](s contract.System[R, M, G]) Subject {
-	return Plain(checker.Interned(s))
+	return tupleSubject(checker.Interned(s))
 }
 
 // Stepped is a subject that hands its steps to a function.
 func Stepped[S any](s Spec[S]) Subject {
 	subject := Plain[S](stepped[S]{s})
 	if judge, ok := s.(Judge[S]); ok {
+		own, declares := s.(interface{ Liveness() *contract.Liveness })
+		subject.ownLiveness = declares
 		subject.live = func(l *contract.Liveness, opt checker.Options) (*liveness.Result, error) {
+			if l == nil && declares {
+				l = own.Liveness()
+			}
 			return liveness.Run(liveness.Spec[S](lasting[S]{stepped[S]{s}, judge, l}), opt)
 		}
 	}
@@ -64,6 +92,6 @@ func (l lasting[S]) Atoms(s *S) contract.Atoms { return l.judge.Atoms(s) }
 // Lasting is a subject that is asked only what comes about in the end.
 func Lasting[R, M, G comparable](s contract.LiveSystem[R, M, G]) Subject {
 	return Subject{live: func(_ *contract.Liveness, opt checker.Options) (*liveness.Result, error) {
-		return liveness.Run(liveness.Interned(s), opt)
+		return runTuples(liveness.Interned(s), opt)
 	}}
 }

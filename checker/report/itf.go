@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -176,7 +177,36 @@ type ITF struct {
 	Network [][]contract.Field
 	// Loop is the state that follows the last one, if any.
 	Loop *int
+	// Steps has, for each state, what the trace says about the step that led to it. It is nil if
+	// the trace names no step.
+	Steps []ITFStep
+
+	values []itfValue // of each state, as a record
 }
+
+// ITFStep is a step as a trace names it. Either part may be empty.
+type ITFStep struct {
+	// Step is the name of an action, perhaps with arguments, as "Take(2)".
+	Step  string
+	Actor string
+}
+
+// itfStepOf reads the step from a state: from its metadata, or where Quint writes it.
+func itfStepOf(state map[string]json.RawMessage) ITFStep {
+	var meta map[string]json.RawMessage
+	_ = json.Unmarshal(state[itfMeta], &meta) // the format allows any metadata
+	text := func(candidates ...json.RawMessage) (s string) {
+		for _, raw := range candidates {
+			if json.Unmarshal(raw, &s) == nil && s != "" {
+				break
+			}
+		}
+		return s
+	}
+	return ITFStep{text(state[itfAction], meta["step"], meta["action"]), text(meta["actor"])}
+}
+
+const itfAction = "mbt::actionTaken"
 
 // ReadITF reads a behaviour in the Informal Trace Format as Apalache and Quint write it, or in
 // TLC's own JSON. Only the variables named are kept, or all if none is.
@@ -199,8 +229,10 @@ func ReadITF(r io.Reader, only ...string) (*ITF, error) {
 	if len(file.State) > 0 {
 		file.Counterexample = file.tlcTrace
 	}
+	array, actions := itfSequence, map[int]string{}
 	if tlc := &file.Counterexample; len(tlc.State) > 0 {
-		if err := tlc.read(&file.States, &file.Loop); err != nil {
+		array = itfArray
+		if err := tlc.read(&file.States, &file.Loop, actions); err != nil {
 			return nil, fmt.Errorf("TLC: %w", err)
 		}
 	}
@@ -240,19 +272,29 @@ func ReadITF(r io.Reader, only ...string) (*ITF, error) {
 			}
 		}
 		for _, name := range only {
-			if _, ok := full[itfVariableName(name)]; !ok && i == 0 {
+			if _, ok := full[itfVariableName(name)]; !ok && i == 0 && s[name] == nil {
 				return nil, fmt.Errorf("ITF: state %d says nothing of variable %q", i, name)
 			}
 		}
 		var fields, network []contract.Field
+		state := itfValue{kind: itfRecordOf}
 		for _, name := range slices.Sorted(maps.Keys(full)) {
 			if len(only) > 0 && !slices.Contains(only, name) && !slices.Contains(only, full[name]) {
 				continue
 			}
-			if err := readITFVariable(name, s[full[name]], &fields, &network); err != nil {
+			v, err := readITFVariable(name, s[full[name]], array, &network)
+			if err != nil {
 				return nil, fmt.Errorf("ITF: state %d: %w", i, err)
 			}
+			fields = v.flatten(name, fields)
+			state.keys, state.items = append(state.keys, itfValue{kind: itfAtom, text: name}), append(state.items, v)
 		}
+		step := itfStepOf(s)
+		if step.Step = cmp.Or(step.Step, actions[i]); step != (ITFStep{}) {
+			out.Steps = append(out.Steps, make([]ITFStep, len(file.States)-len(out.Steps))...)
+			out.Steps[i] = step
+		}
+		out.values = append(out.values, state)
 		out.States, out.Network = append(out.States, fields), append(out.Network, network)
 	}
 	return out, nil
@@ -273,12 +315,13 @@ func jsonError(err error) error {
 	return err
 }
 
-func readITFVariable(path string, raw json.RawMessage, fields, network *[]contract.Field) error {
+// readITFVariable returns the value of a variable, or stores it in network if it is the messages in flight.
+func readITFVariable(path string, raw json.RawMessage, array itfKind, network *[]contract.Field) (none itfValue, _ error) {
 	var bag struct {
 		Map json.RawMessage `json:"#map"`
 	}
 	if path != NetworkPart || json.Unmarshal(raw, &bag) != nil || bag.Map == nil {
-		return readITFValue(path, raw, fields, 0)
+		return parseITFValue(path, raw, array, 0)
 	}
 	pairs := []contract.Field{}
 	err := eachITFPair(path, bag.Map, func(key string, value json.RawMessage) error {
@@ -287,59 +330,19 @@ func readITFVariable(path string, raw json.RawMessage, fields, network *[]contra
 		return err
 	})
 	if err != nil {
-		return err
+		return none, err
 	}
 	slices.SortFunc(pairs, func(a, b contract.Field) int { return strings.Compare(a.Path, b.Path) })
 	for i, p := range pairs {
 		if n, err := strconv.Atoi(p.Value); err != nil || n < 1 {
-			return fmt.Errorf("%s: %s copies of %q", path, p.Value, p.Path)
+			return none, fmt.Errorf("%s: %s copies of %q", path, p.Value, p.Path)
 		}
 		if i > 0 && pairs[i-1].Path == p.Path {
-			return fmt.Errorf("%s: %q twice", path, p.Path)
+			return none, fmt.Errorf("%s: %q twice", path, p.Path)
 		}
 	}
 	*network = pairs
-	return nil
-}
-
-// readITFValue adds the scalars of a value by their paths. What could not be written is as if
-// nothing was said of it. Each level is read when it is its turn, so that a long sequence, which
-// cannot be compared, costs nothing.
-func readITFValue(path string, raw json.RawMessage, fields *[]contract.Field, depth int) error {
-	const others = "cannot be compared; give numbers, truth values, text or records of them, or name the variables to compare (-vars)"
-	text, ok, err := itfText(raw)
-	switch {
-	case err != nil:
-		return fmt.Errorf("%s: %w", path, err)
-	case ok:
-		*fields = append(*fields, contract.Field{Path: path, Value: text})
-		return nil
-	case raw[0] != '{':
-		return fmt.Errorf("%s: a sequence %s", path, others)
-	case depth == maxITFDepth:
-		return fmt.Errorf("%s: records within each other to a depth of more than %d", path, maxITFDepth)
-	}
-	record, err := itfRecord(raw)
-	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
-	}
-	if _, ok := record["#unserializable"]; ok {
-		return nil
-	}
-	if entries, ok := record["#map"]; ok {
-		return eachITFPair(path, entries, func(key string, value json.RawMessage) error {
-			return readITFValue(path+"."+key, value, fields, depth+1)
-		})
-	}
-	for _, name := range slices.Sorted(maps.Keys(record)) {
-		if strings.HasPrefix(name, "#") {
-			return fmt.Errorf("%s: a %s %s", path, name, others)
-		}
-		if err := readITFValue(path+"."+name, record[name], fields, depth+1); err != nil {
-			return err
-		}
-	}
-	return nil
+	return none, nil
 }
 
 // eachITFPair takes the entries of a map whose keys are scalars.

@@ -20,7 +20,7 @@ const (
 	// Found and Absent are the answers of Find.
 	Found  Status = "found"
 	Absent Status = "absent"
-	// Vacuous: a liveness property holds only for want of behaviours to judge.
+	// Vacuous: no property is violated, but only because there was nothing to check.
 	Vacuous Status = "vacuous"
 )
 
@@ -58,6 +58,8 @@ type Result struct {
 	Status    Status   `json:"status"`
 	// LimitedBy says what ended the run if Status is Limit.
 	LimitedBy string `json:"limited_by,omitempty"`
+	// Vacuity says why nothing was checked if Status is Vacuous.
+	Vacuity string `json:"vacuity,omitempty"`
 	// Checkpoint is the one to go on from, if there is one and the run was ended.
 	Checkpoint *SavedAt `json:"checkpoint,omitempty"`
 	// Question is what Find was asked.

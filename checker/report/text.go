@@ -26,6 +26,9 @@ func (r *Result) HasBehaviour() bool { return len(r.Violations)+len(r.Witness)+l
 
 func (r *Result) write(p *Printer) error {
 	p.Line("%s: %s%s", r.Spec, r.Status, r.reason())
+	if r.Vacuity != "" {
+		p.paragraph("  ", r.Vacuity)
+	}
 	for i, v := range r.Violations {
 		also := i > 0 && v.Restates != ""
 		if !also || !p.Brief {

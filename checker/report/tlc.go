@@ -14,7 +14,8 @@ type tlcTrace struct {
 }
 
 // read gives the states in order, and that to which the last action goes back, if it does.
-func (t *tlcTrace) read(states *[]json.RawMessage, loop **int) error {
+// It stores the name of each action by the index of the state that it leads to.
+func (t *tlcTrace) read(states *[]json.RawMessage, loop **int, actions map[int]string) error {
 	*states = make([]json.RawMessage, len(t.State))
 	for _, s := range t.State {
 		n, err := tlcNumber(s)
@@ -38,6 +39,10 @@ func (t *tlcTrace) read(states *[]json.RawMessage, loop **int) error {
 		to, err2 := tlcNumber(ends[1])
 		if err := errors.Join(err, err2); err != nil {
 			return err
+		}
+		var action struct{ Name string }
+		if json.Unmarshal(a[1], &action) == nil && to == from+1 {
+			actions[to-1] = action.Name
 		}
 		if from == len(t.State) && to >= 1 && to <= from {
 			back := to - 1

@@ -46,6 +46,8 @@ type Options struct {
 	Even bool
 	// KeepGoing goes on after a violation.
 	KeepGoing bool
+	// SkipValidation is as in checker.Options.
+	SkipValidation bool
 	// Raw leaves counterexamples as they were found.
 	Raw bool
 	// Show keeps the steps of the first behaviour, for a reader.
@@ -68,10 +70,12 @@ type Result struct {
 	Legend    string        `json:"legend,omitempty"`
 	Status    report.Status `json:"status"`
 	LimitedBy string        `json:"limited_by,omitempty"`
-	Mode      string        `json:"mode"` // "walks" or "swarm"
-	Seed      uint64        `json:"seed"`
-	First     uint64        `json:"first"`
-	Depth     int           `json:"depth"`
+	// Vacuity says why nothing was checked if Status is Vacuous.
+	Vacuity string `json:"vacuity,omitempty"`
+	Mode    string `json:"mode"` // "walks" or "swarm"
+	Seed    uint64 `json:"seed"`
+	First   uint64 `json:"first"`
+	Depth   int    `json:"depth"`
 
 	// Behaviours counts those that came to their end, Steps what they took. Judged
 	// counts states: every successor of a visited state is judged, taken or not.
@@ -187,13 +191,15 @@ func Run[S any](spec explore.Spec[S], opt Options) (*Result, error) {
 	}
 	walks := make([]*simulator[S], n)
 	for i := range walks {
-		w, err := explore.NewWalker(spec, opt.Properties)
+		w, err := explore.NewWalker(spec, &explore.Options{Properties: opt.Properties, SkipValidation: opt.SkipValidation})
 		if err != nil {
 			return nil, err
 		}
 		walks[i] = &simulator[S]{Walker: w, run: run}
+		w.Path = func() []uint32 { return walks[i].path }
 		if opt.Swarm > 0 {
 			walks[i].swarm = &swarm[S]{memory: newBounded(opt.Swarm)}
+			w.Path = walks[i].swarm.stack.Path
 			defer store.FreeWords(walks[i].swarm.memory.slots)
 		}
 	}
@@ -285,7 +291,7 @@ func actionWeights(info *contract.Info, named map[string]float64) ([]float64, er
 
 // work takes behaviours until there are none left.
 func (w *simulator[S]) work() (err error) {
-	defer explore.Recover(&err)
+	defer w.Recover(&err)
 	run := w.run
 	for {
 		k := run.next.Add(1) - 1
@@ -371,7 +377,8 @@ func (run *simulation[S]) add(k uint64, o *outcome) {
 }
 
 // finish judges what was counted.
-func (run *simulation[S]) finish(walks []*simulator[S]) (*Result, error) {
+func (run *simulation[S]) finish(walks []*simulator[S]) (_ *Result, err error) {
+	defer explore.Recover(&err)
 	r := run.result
 	// Of an interrupted run some outcomes wait for one that never came.
 	rest := slices.Sorted(maps.Keys(run.early))
@@ -381,6 +388,7 @@ func (run *simulation[S]) finish(walks []*simulator[S]) (*Result, error) {
 		}
 	}
 	for _, w := range walks {
+		w.Finish()
 		for i := range r.Actions {
 			r.Actions[i].Within += w.Sink.Within[i]
 		}

@@ -21,7 +21,7 @@ func (r *Result) WriteBrief(w io.Writer, reproduce func(behaviour uint64) string
 }
 
 func (r *Result) write(p *report.Printer, reproduce func(behaviour uint64) string) error {
-	p.Line("%s: %s%s", r.Spec, r.Status, report.Prefixed(": ", r.LimitedBy))
+	p.Line("%s: %s%s", r.Spec, r.Status, report.Prefixed(": ", r.LimitedBy+r.Vacuity))
 	for i, v := range r.Violations {
 		steps := len(v.Trace) - 1
 		p.Line("")
@@ -72,7 +72,7 @@ func (r *Result) counts(p *report.Printer) {
 	}
 	p.Line("  %.2f s, %s states judged a second, workers %d", r.Seconds, explore.Round(float64(r.Judged)/max(r.Seconds, 1e-9)), r.Workers)
 	if len(r.Violations) == 0 {
-		p.Line("  a simulation proves nothing about what it did not come by: quorate check does, if the model is small enough")
+		p.Line("  a simulation proves nothing about the states that it did not visit: use check, if the model is small enough")
 	}
 	// Beside a behaviour only what bears on it.
 	brief := len(r.Violations)+len(r.Behaviour) > 0

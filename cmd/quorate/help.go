@@ -42,8 +42,9 @@ exchange that a model takes at once, action and process are those that begin it.
   quorate diff -model commit records=1 records=2 -count
   quorate diff -model upgrade pre-vote=none pre-vote=all -fields epoch,leader,voted
   quorate diff -model commit base drop=SendFetch.LogFlushed -fields log,flushed -actions BecomeLeader`},
-	"why": {About: `Only models of the module election have named guards, and can say why; those of
-other modules cannot. quorate models has the module of each.`, Example: `  quorate why -model commit Resign
+	"why": {About: `Models of the module election report every guard and bound that refuses a step. Those
+of bootstrap, clusterid and kafkasql report the steps that a single guard refuses. The
+other modules have no named guards.`, Example: `  quorate why -model commit Resign
   quorate why -model vote-restart BecomeLeader
   quorate why -model commit BecomeLeader -at 'any(replicas, .role == "Candidate")'
   quorate why -model figure8 Append -at 'exposed == 1 then changed("log")'

@@ -32,7 +32,7 @@ func TestWhy(t *testing.T) {
 		{"why -model four-epochs -max-states 1000 LeaveResigned", exitLimit, []string{"in none of the", "that were looked at (states)"}},
 		{"why -model commit -drop-guard BecomeLeader.HasMajority BecomeLeader", exitHolds, []string{"first after 1 step\n"}},
 		{"why -model commit BecomeLeder", exitUsage, []string{`no action "BecomeLeder"; it has`}},
-		{"why -model elect3_2 BecomeLeader", exitUsage, []string{"does not say why steps are refused"}},
+		{"why -model elect3_2 BecomeLeader", exitUsage, []string{"cannot report why steps are refused"}},
 		{"why -model commit BecomeLeader -at exposd==1", exitUsage, []string{"unknown name exposd"}},
 		{"why -model commit BecomeLeader -at exposed==9", exitUsage, []string{"no state of commit answers"}},
 		{"why BecomeLeader", exitUsage, []string{"which model?"}},
@@ -69,4 +69,12 @@ func TestWhyWritesJSON(t *testing.T) {
 		}
 		assert.Equal(t, first, &w)
 	}
+}
+
+// A module whose guards can be dropped is explained by dropping them.
+func TestWhyByDroppingGuards(t *testing.T) {
+	var out strings.Builder
+	code := program.Run(t.Context(), strings.Fields("why -model kafkasql-t-local BecomeReady"), &out, &out)
+	assert.Zero(t, code, out.String())
+	assert.Regexp(t, `ReachedEnd +in [1-9]`, out.String())
 }

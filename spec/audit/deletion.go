@@ -59,6 +59,7 @@ func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Delet
 		d := list[i]
 		for _, m := range used[d] {
 			opt := checker.Options{Workers: 1, Properties: outcomes, MaxDistinct: 5 * clean[m].Distinct}
+			opt.SkipValidation = true // the clean model was validated
 			res, err := checker.Run(checker.Interned(kraft.NewSystem(m, d.variant())), opt)
 			if d.Property, err = caughtBy(clean[m], res, err); err != nil {
 				return d, fmt.Errorf("model %s: %w", m.Name, err)

@@ -37,6 +37,7 @@ var DeletionModels = map[string][]string{
 func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDeletion, error) {
 	clean := map[string]*checker.Result{}
 	run := func(model, guard string, opt checker.Options) (*checker.Result, error) {
+		opt.SkipValidation = guard != "" // the clean model is validated
 		return gate.Explore(c, model, nil, module.Variant{DropGuard: guard}, opt)
 	}
 	for _, m := range models {

@@ -43,7 +43,17 @@ func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
 	for i, name := range info.Actions {
 		r.Actions[i] = report.ActionCount{Name: name, Fired: c.Fired[i], Within: c.Within[i]}
 	}
-	for _, l := range Limits(info) {
+	limits := Limits(info)
+	for bit, states := range c.Bits { // those that Info leaves out
+		switch {
+		case states == 0 || slices.ContainsFunc(limits, func(l Limit) bool { return l.Bit == bit }):
+		case bit == InFlightBit:
+			limits = append(limits, Limit{report.BoundCount{Name: "messages", Kind: "in flight"}, bit})
+		default:
+			limits = append(limits, Limit{report.BoundCount{Name: fmt.Sprintf("bound %d", bit), Kind: "bound"}, bit})
+		}
+	}
+	for _, l := range limits {
 		l.States = c.Bits[l.Bit]
 		r.Bounds = append(r.Bounds, l.BoundCount)
 	}
@@ -62,6 +72,9 @@ func (s *search[S]) result() (*report.Result, error) {
 	r := &report.Result{
 		LimitedBy: s.limitedBy, Partial: s.partial, Exact: s.opt.Exact, Memory: s.memory, TableBytes: s.memory.Tables,
 		Distinct: s.distinct(), Initial: s.levels[0], Depth: s.depth, Widest: slices.Max(s.levels), Levels: s.levels, Workers: len(s.workers),
+	}
+	if s.serial {
+		r.Workers = 1
 	}
 	totals := s.totals()
 	totals.fill(r, s.info, s.began)
@@ -103,14 +116,15 @@ func (s *search[S]) judge(r *report.Result) error {
 	r.Properties = verdicts(s.info, s.selected, known, s.reached, s.limitedBy != "" || s.endedByViolation())
 	for i := range each(known&^s.restating, known&s.restating) {
 		r.Status = report.Violated
-		if i >= len(s.info.Properties) {
-			return fmt.Errorf("%s: property %d is violated and has no name", s.info.Name, i)
-		}
-		trace, err := s.Trace(s.found[i].Ref)
+		edges, err := s.edges(s.found[i].Ref)
 		if err != nil {
 			return err
 		}
-		r.Violations = append(r.Violations, violation(s.workers[0].spec, i, trace))
+		v, err := violation(s.workers[0].spec, i, edges)
+		if err != nil {
+			return err
+		}
+		r.Violations = append(r.Violations, v)
 	}
 	return nil
 }
@@ -146,7 +160,7 @@ func (s *search[S]) judgeGoal(r *report.Result) error {
 	}
 	for i := range each(s.known) {
 		r.Status = report.Found
-		trace, err := s.Trace(s.found[i].Ref)
+		trace, err := s.traceTo(s.found[i].Ref, s.found[i].FP)
 		if err != nil {
 			return err
 		}

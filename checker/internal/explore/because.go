@@ -23,8 +23,12 @@ func (s *interned[R, M, G]) explainViolation(v *report.Violation, property int, 
 	}
 }
 
-// violation describes a property that fails at the end of a behaviour.
-func violation[S any](spec Spec[S], property int, trace []report.TraceStep) report.Violation {
+// violation rebuilds and verifies the counterexample to a property.
+func violation[S any](spec Spec[S], property int, edges []uint32) (report.Violation, error) {
+	trace, err := retraceShowing(spec, property, edges)
+	if err != nil {
+		return report.Violation{}, err
+	}
 	p := spec.Info().Properties[property]
 	v := report.Violation{Property: p.Name, Kind: p.Kind.String(), Doc: p.Doc, Restates: p.Restates, Trace: trace}
 	if a, ok := spec.(accuser[S]); ok {
@@ -32,5 +36,5 @@ func violation[S any](spec Spec[S], property int, trace []report.TraceStep) repo
 		before, after := trace[max(0, last-1)].State.(S), trace[last].State.(S)
 		a.explainViolation(&v, property, &before, &after)
 	}
-	return v
+	return v, nil
 }

@@ -2,7 +2,7 @@ package explore
 
 import (
 	"bytes"
-	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -27,6 +27,8 @@ type dictionary[R, M, G comparable] struct {
 	steps     contract.Steps[R, M]
 	fateList  contract.Fates[M]
 	scratch   []transition
+	bits      PropertyBits
+	samples   systemSamples
 	propIndex map[judged]uint16
 }
 
@@ -87,7 +89,7 @@ func (s *dictionary[R, M, G]) enterMessage(id uint32, m *M, h uint64) {
 	way := s.ways.Grow(id)
 	way.hash, way.route = h, s.sys.Route(m)
 	if int(way.route.Dst) >= s.processes {
-		panic(fmt.Errorf("message %s goes to process %d of %d", s.sys.DescribeMessage(m), way.route.Dst, s.processes))
+		panic(Mistake("message %s goes to process %d of %d: Route.Dst counts from 0, in the order of Info.Processes", s.sys.DescribeMessage(m), way.route.Dst, s.processes))
 	}
 }
 
@@ -103,6 +105,7 @@ func (s *dictionary[R, M, G]) fillLocal(process int, id uint32, b contract.Budge
 	s.reset()
 	s.sys.Local(&r, b, &s.steps)
 	s.unchanged("Local", id, &r)
+	s.record(question{id: id, budget: b})
 	l := s.list(process, id)
 	atomic.StoreUint64(cell, uint64(l))
 	return l
@@ -120,6 +123,7 @@ func (s *dictionary[R, M, G]) fillDeliver(process int, id, message uint32) listi
 	s.reset()
 	s.sys.Deliver(&r, &m, &s.steps)
 	s.unchanged("Deliver", id, &r)
+	s.record(question{id: id, message: message})
 	l := s.list(process, id)
 	s.deliver.put(key, l)
 	return l
@@ -139,6 +143,7 @@ func (s *dictionary[R, M, G]) fillFates(message uint32) {
 	for _, f := range s.fateList.List {
 		to := fate{instance: f.Instance, n: int(f.N), budget: f.Budget}
 		s.budgetExists(f.Budget)
+		requireNamedAction(s.info, f.Instance.Action)
 		for k := range to.n {
 			to.becomes[k] = s.internMessage(&f.Becomes[k])
 			to.delta += s.ways.At(to.becomes[k]).hash
@@ -152,13 +157,18 @@ func (s *dictionary[R, M, G]) reset() { s.steps.List, s.steps.Bounded = s.steps.
 
 func (s *dictionary[R, M, G]) unchanged(method string, id uint32, r *R) {
 	if !bytes.Equal(s.layout.process.bytes(r), store.BytesOf(s.procs.Values.At(id))) {
-		panic(fmt.Errorf("%s changed the process that it was given", method))
+		who := method
+		if n := len(s.steps.List); n > 0 { // the first step that ends in the modified process, or the last
+			k := slices.IndexFunc(s.steps.List, func(e contract.Step[R, M]) bool { return e.Next == *r })
+			who += ", in " + actionName(s.info, s.steps.List[(k+n)%n].Instance.Action) + ","
+		}
+		panic(Mistake("%s: %s modifies the process that it was given: change a copy instead (step.Next = *r, then change step.Next)", s.info.Name, who))
 	}
 }
 
 func (s *dictionary[R, M, G]) budgetExists(b contract.Budget) {
 	if b != 0 && int(b) >= s.budgets {
-		panic(fmt.Errorf("budget %d is not among Info.Budgets", b))
+		panic(Mistake("budget %d is not among Info.Budgets", b))
 	}
 }
 
@@ -210,14 +220,16 @@ func (s *dictionary[R, M, G]) internProps(p judged) uint16 {
 	return id
 }
 
-// eyes implements observer, with scratch memory for one worker.
-type eyes[R, M, G comparable] struct {
+// workerObserver implements observer, with scratch memory for one worker.
+type workerObserver[R, M, G comparable] struct {
 	*dictionary[R, M, G]
 	view  contract.View[R]
 	ghost G
+	again G   // for inspectObserve
+	calls int // of Observe
 }
 
-func (w *eyes[R, M, G]) Observe(t *Tuple, actor int, old uint32) (uint32, contract.Props) {
+func (w *workerObserver[R, M, G]) Observe(t *Tuple, actor int, old uint32) (uint32, contract.Props) {
 	s := w.dictionary
 	for i := range s.processes {
 		w.view.P[i] = s.outlineOf(t[i], contract.SightWatched)
@@ -227,6 +239,10 @@ func (w *eyes[R, M, G]) Observe(t *Tuple, actor int, old uint32) (uint32, contra
 	before := s.ghosts.Values.At(t.ghost())
 	w.ghost = *before
 	violated := s.sys.Observe(&w.ghost, &w.view)
+	s.bits.require("Observe", violated, 0)
+	if w.calls++; w.calls <= inspectFirst || w.calls%256 == 0 {
+		w.inspectObserve(t, old, violated)
+	}
 	if bytes.Equal(s.layout.ghost.bytes(&w.ghost), store.BytesOf(before)) {
 		return t.ghost(), violated // the usual case, and cheaper than its hash
 	}
@@ -266,14 +282,18 @@ func (s *dictionary[R, M, G]) outlineOf(id uint32, of contract.Sight) *R {
 	return s.outlines.Values.At(s.persons.At(id).outline[of])
 }
 
-func (w *eyes[R, M, G]) checkOne(outline, ghost uint32) contract.Props {
-	return w.sys.CheckOne(w.outlines.Values.At(outline), w.ghosts.Values.At(ghost))
+func (w *workerObserver[R, M, G]) checkOne(outline, ghost uint32) contract.Props {
+	violated := w.sys.CheckOne(w.outlines.Values.At(outline), w.ghosts.Values.At(ghost))
+	w.bits.require("CheckOne", violated, 0)
+	return violated
 }
 
-func (w *eyes[R, M, G]) checkPair(a, b uint32) contract.Props {
-	return w.sys.CheckPair(w.outlines.Values.At(a), w.outlines.Values.At(b))
+func (w *workerObserver[R, M, G]) checkPair(a, b uint32) contract.Props {
+	violated := w.sys.CheckPair(w.outlines.Values.At(a), w.outlines.Values.At(b))
+	w.bits.require("CheckPair", violated, 0)
+	return violated
 }
 
-func (w *eyes[R, M, G]) describeMessage(id uint32) string {
+func (w *workerObserver[R, M, G]) describeMessage(id uint32) string {
 	return w.sys.DescribeMessage(w.messages.Values.At(id))
 }

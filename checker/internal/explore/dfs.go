@@ -30,13 +30,14 @@ func depthFirst[S any](spec Spec[S], opt Options) (result *report.Result, err er
 	case opt.Workers > 1:
 		return nil, fmt.Errorf("a depth-first search has one worker, not %d", opt.Workers)
 	}
-	w, err := NewWalker(spec, opt.Properties)
+	w, err := NewWalker(spec, &opt)
 	if err != nil {
 		return nil, err
 	}
-	d := &dive[S]{Walker: w, opt: opt, seen: store.NewSeen(16, opt.MaxDepth > 0), began: time.Now()}
+	d := &depthSearch[S]{Walker: w, opt: opt, seen: store.NewSeen(16, opt.MaxDepth > 0), began: time.Now()}
 	defer d.seen.Free()
-	defer Recover(&err)
+	w.Path = d.stack.Path
+	defer w.Recover(&err)
 	d.Begin()
 	if len(d.Kids) == 0 {
 		return nil, fmt.Errorf("%s has no initial state", d.Info.Name)
@@ -45,11 +46,17 @@ func depthFirst[S any](spec Spec[S], opt Options) (result *report.Result, err er
 	defer stop()
 	initial := d.push(1)
 	d.explore()
+	d.Finish()
+	if d.cut == 0 && d.limitedBy == "" && !d.done {
+		if err := validateMerging(w.spec, &opt, w.Selected, uint64(d.seen.N)); err != nil {
+			return nil, err
+		}
+	}
 	return d.result(initial)
 }
 
-// dive is a depth-first search.
-type dive[S any] struct {
+// depthSearch is a depth-first search.
+type depthSearch[S any] struct {
 	*Walker[S]
 	opt       Options
 	seen      *store.Seen
@@ -74,7 +81,7 @@ const (
 	maxDepth = depthOf // of a bound
 )
 
-func (d *dive[S]) explore() {
+func (d *depthSearch[S]) explore() {
 	context := ContextOf(&d.opt)
 	bounded := d.opt.MaxDepth > 0
 	for n := uint64(0); d.stack.N > 0 && !d.done; n++ {
@@ -132,7 +139,7 @@ func (d *dive[S]) explore() {
 }
 
 // push judges the kids, and puts those on the stack that are new, the first on top.
-func (d *dive[S]) push(depth uint32) (fresh int) {
+func (d *depthSearch[S]) push(depth uint32) (fresh int) {
 	var touched uint64
 	for i := range d.Kids {
 		touched ^= d.seen.Touch(d.Kids[i].Fp)
@@ -164,7 +171,7 @@ func (d *dive[S]) push(depth uint32) (fresh int) {
 	return fresh
 }
 
-func (d *dive[S]) note(violated contract.Props, edge uint32) {
+func (d *depthSearch[S]) note(violated contract.Props, edge uint32) {
 	edges := append(d.stack.Path(), edge)
 	for i := range each(violated) {
 		d.found[i] = edges
@@ -173,7 +180,7 @@ func (d *dive[S]) note(violated contract.Props, edge uint32) {
 	d.done = violated&^d.Restating != 0 && !d.opt.KeepGoing
 }
 
-func (d *dive[S]) result(initial int) (*report.Result, error) {
+func (d *depthSearch[S]) result(initial int) (*report.Result, error) {
 	if d.cut > 0 && !d.done && d.limitedBy == "" {
 		d.limitedBy = "depth"
 	}

@@ -17,7 +17,7 @@ func (b *blurred) Fingerprint(s *sample.GridState) uint64 { return uint64(s.X)<<
 // TestExactMissesNothing has states share fingerprints.
 func TestExactMissesNothing(t *testing.T) {
 	for _, workers := range []int{1, 2, 8} {
-		r, err := Run(&blurred{grid{sample.Grid{Side: 100}}}, Options{Workers: workers, tableBits: 12})
+		r, err := Run(&blurred{grid{sample.Grid{Side: 100}}}, Options{Workers: workers, tableBits: 12, SkipValidation: true})
 		require.NoError(t, err)
 		assert.Less(t, r.Distinct, uint64(101*101), "the test needs fingerprints that collide")
 		assert.NotZero(t, r.Omission)

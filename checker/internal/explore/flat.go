@@ -41,6 +41,9 @@ type flat[R, M, G comparable] struct {
 
 func (f *flat[R, M, G]) Info() *contract.Info { return f.info }
 
+// locks marks a specification whose Next takes a lock.
+func (f *flat[R, M, G]) locks() {}
+
 func (f *flat[R, M, G]) Init(out *Sink[FlatState[R, M, G]]) {
 	f.sys.Init(func(processes []R, network []M, ghost G) {
 		var s FlatState[R, M, G]

@@ -26,7 +26,7 @@ func intern[R, M, G comparable](sys contract.System[R, M, G]) *interned[R, M, G]
 	}
 	s := &dictionary[R, M, G]{
 		sys: sys, procs: store.NewInterner[R](), messages: store.NewInterner[M](), ghosts: store.NewInterner[G](),
-		propIndex: map[judged]uint16{}, layout: layoutsOf[R, M, G](),
+		propIndex: map[judged]uint16{}, layout: layoutsOf[R, M, G](), bits: propertyBits(info),
 	}
 	s.info, s.processes, s.maxFlight = info, len(info.Processes), info.MaxInFlight
 	s.ghostHash = &s.ghosts.Hashes
@@ -79,7 +79,7 @@ type interned[R, M, G comparable] struct {
 
 func (s *interned[R, M, G]) Fork() Spec[Tuple] {
 	return &internedWorker[R, M, G]{
-		interned: s, w: &tupleWorker{tuples: &s.tuples, components: s.dictionary, observer: &eyes[R, M, G]{dictionary: s.dictionary}},
+		interned: s, w: &tupleWorker{tuples: &s.tuples, components: s.dictionary, observer: &workerObserver[R, M, G]{dictionary: s.dictionary}},
 	}
 }
 
@@ -90,6 +90,8 @@ func (s *interned[R, M, G]) Info() *contract.Info { return s.info }
 func (s *interned[R, M, G]) Init(out *Sink[Tuple]) {
 	var list []Tuple
 	s.mu.Lock()
+	unlock := sync.OnceFunc(s.mu.Unlock)
+	defer unlock()
 	s.sys.Init(func(processes []R, network []M, ghost G) {
 		if len(processes) != s.processes || len(network) > s.maxFlight {
 			panic(fmt.Errorf("initial state with %d processes and %d messages, for %d and at most %d",
@@ -105,7 +107,7 @@ func (s *interned[R, M, G]) Init(out *Sink[Tuple]) {
 		t[tupleGhost] = s.internGhostLocked(&ghost)
 		list = append(list, t)
 	})
-	s.mu.Unlock()
+	unlock()
 	for _, t := range list {
 		*out.Slot() = t
 		out.Commit(-1, contract.Instance{}, 0, 0)
@@ -145,10 +147,7 @@ func (s *interned[R, M, G]) Describe(t *Tuple) []contract.Field {
 func (s *interned[R, M, G]) GuardCounts() []contract.GuardCount {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if g, ok := s.sys.(contract.GuardCounter); ok {
-		return g.GuardCounts()
-	}
-	return nil
+	return minus(s.rawGuardCounts(), s.samples.repeated)
 }
 
 // Env implements Environment.

@@ -142,7 +142,7 @@ func (m meddler) Deliver(r *sample.RelayR, msg *sample.RelayM, out *contract.Ste
 func TestStepsMustNotChangeWhatTheySee(t *testing.T) {
 	for _, method := range []string{"Local", "Deliver"} {
 		_, err := Run(Interned(meddler{&sample.Relay{Processes: 2, InFlight: 1, MaxSeq: 1}, method}), Options{})
-		assert.ErrorContains(t, err, method+" changed the process")
+		assert.Regexp(t, method+`, in action \w+, modifies the process`, err)
 	}
 }
 

@@ -4,7 +4,11 @@ import "github.com/quorate/quorate/checker/contract"
 
 // InternedLive is Interned for a System with liveness properties.
 func InternedLive[R, M, G comparable](sys contract.LiveSystem[R, M, G]) LiveSpec[Tuple] {
-	return &internedLive[R, M, G]{intern(sys), sys}
+	s := intern(sys)
+	if len(s.info.Properties) == 0 { // only liveness is checked
+		s.bits = PropertyBits{}
+	}
+	return &internedLive[R, M, G]{s, sys}
 }
 
 type internedLive[R, M, G comparable] struct {
@@ -52,4 +56,20 @@ type LiveSpec[S any] interface {
 	Liveness() *contract.Liveness
 	// Atoms returns the predicates that hold in s.
 	Atoms(s *S) contract.Atoms
+}
+
+// LiveOf returns a specification as one with liveness properties, if it or its System has them.
+func LiveOf[S any](spec Spec[S]) (LiveSpec[S], bool) {
+	if live, ok := spec.(LiveSpec[S]); ok {
+		return live, true
+	}
+	if s, ok := spec.(interface{ asLive() (LiveSpec[S], bool) }); ok {
+		return s.asLive()
+	}
+	return nil, false
+}
+
+func (s *interned[R, M, G]) asLive() (LiveSpec[Tuple], bool) {
+	sys, ok := s.sys.(contract.LiveSystem[R, M, G])
+	return &internedLive[R, M, G]{s, sys}, ok
 }

@@ -27,7 +27,7 @@ func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], fun
 	case opt.Workers > 1:
 		return nil, nil, fmt.Errorf("a search for %s has one worker, not %d", what, opt.Workers)
 	}
-	w, err := NewWalker(spec, opt.Properties)
+	w, err := NewWalker(spec, &opt)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -46,6 +46,7 @@ func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], fun
 
 // result is what a survey counted.
 func (s *survey[S]) result(began time.Time) *report.Result {
+	s.Finish()
 	r := &report.Result{
 		LimitedBy: s.limitedBy, Distinct: s.Size(), Initial: s.initials,
 		Depth: len(s.levels), Levels: s.levels, TableBytes: s.seen.Peak,
@@ -73,7 +74,7 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 		return nil, err
 	}
 	defer stop()
-	defer Recover(&err)
+	defer s.Recover(&err)
 	wanted, err := (&Options{Properties: names}).selected(s.Info)
 	if err != nil {
 		return nil, err
@@ -110,7 +111,7 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 		r.Status = report.Absent
 	}
 	for _, i := range order {
-		trace, err := Retrace(s.spec, s.Info, s.edges(ways[i]))
+		trace, err := retraceShowing(s.spec, i, s.edges(ways[i]))
 		if err != nil {
 			return nil, err
 		}
@@ -138,7 +139,7 @@ func (d *actionCounts) within(c *actionCounts) bool {
 // that differ: in the property, in the last action, or in that neither has all the
 // actions of the other, so that none is another in a different order, or with steps
 // added. It does not go on from states that violate. Properties that restate a guard
-// are left out, unless they are named.
+// are left out, unless they are named or nothing else is violated.
 func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Result, err error) {
 	began := time.Now()
 	s, stop, err := startSurvey(spec, opt, "several counterexamples")
@@ -146,19 +147,22 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 		return nil, err
 	}
 	defer stop()
-	defer Recover(&err)
+	defer s.Recover(&err)
 	type example struct {
 		property int
 		last     contract.ActionID
 		counts   actionCounts
 		way      store.Ref
 	}
-	var list []example
+	var list, restated []example
 	var known contract.Props
 	s.actions = []contract.ActionID{}
 	s.run(func(k *Kid[S], way store.Ref, violated, _ contract.Props) (follow, more bool) {
 		violated |= k.Violated
 		if opt.Properties == nil {
+			for i := range each(violated & s.Restating &^ known) {
+				restated, known = append(restated, example{property: i, way: way}), known|1<<i
+			}
 			violated &^= s.Restating
 		}
 		if violated == 0 {
@@ -182,7 +186,10 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 		return false, len(list) < opt.Counterexamples
 	})
 	r := s.result(began)
-	ended := s.limitedBy != "" || len(list) == opt.Counterexamples
+	ended := s.limitedBy != "" || len(list) > 0 // what follows a violation was not explored
+	if len(list) == 0 {
+		list = restated
+	}
 	r.Properties = verdicts(s.Info, s.Selected, known, s.reached, ended)
 	for _, e := range list {
 		v, err := s.Violation(e.property, s.edges(e.way))

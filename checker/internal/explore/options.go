@@ -54,6 +54,13 @@ type Options struct {
 	// Coverage also counts what each action and guard did, and samples where the time
 	// went. It slows the run by some percent.
 	Coverage bool
+	// SkipValidation turns off the sampled checks of the specification itself: that Next is
+	// deterministic and leaves its input alone, and that a declared symmetry is one. The verdict
+	// is wrong if it is not so. Counterexamples are verified in any case.
+	SkipValidation bool
+	// WithinBounds makes a liveness run treat the bounds of the model as guards: see
+	// contract.Liveness.WithinBounds.
+	WithinBounds bool
 	// Order is that in which states are visited.
 	Order report.Order
 	// Progress gets a line about the run every ProgressEvery (0: one second), from

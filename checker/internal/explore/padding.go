@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"fmt"
 	"reflect"
 
 	"github.com/quorate/quorate/checker/internal/store"
@@ -70,7 +69,7 @@ func (l *layout[T]) requireNilPointers(x *T) {
 	for _, p := range l.pointers {
 		for _, b := range store.BytesOf(x)[p.offset:][:p.size] {
 			if b != 0 {
-				panic(fmt.Errorf("field %s holds a pointer, so states would share what it points to: store the value itself", p.name))
+				panic(Mistake("field %s holds a pointer, so states would share what it points to: store the value itself", p.name))
 			}
 		}
 	}

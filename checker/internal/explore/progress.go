@@ -149,7 +149,7 @@ func (s *search[S]) reportProgress() (stop func()) {
 }
 
 // report reports on a depth-first run.
-func (d *dive[S]) report() (stop func()) {
+func (d *depthSearch[S]) report() (stop func()) {
 	rate := Meter{At: d.began}
 	return LinesOf(&d.opt, d.began, func(now time.Time) string {
 		generated := d.shown.generated.Load()

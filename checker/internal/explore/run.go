@@ -2,16 +2,13 @@ package explore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/internal/formula"
 	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
@@ -85,6 +82,7 @@ type search[S any] struct {
 	began      time.Time
 	limitedBy  string
 	partial    bool
+	serial     bool // Next writes to the specification, so only one worker may call it
 
 	level    []*chunk
 	shares   [2][]share // of the chunks in memory, and of those on disk
@@ -96,6 +94,7 @@ type search[S any] struct {
 
 	ended   context.Context
 	failure error
+	culprit *worker[S] // that failed
 	failed  sync.Once
 }
 
@@ -146,16 +145,26 @@ func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (res
 	if err := s.auditTable(); err != nil {
 		return nil, err
 	}
-	return s.result()
+	for _, w := range s.workers {
+		w.valid.Finish()
+	}
+	if result, err = s.result(); err != nil {
+		return nil, err
+	}
+	if s.limitedBy == "" && !s.endedByViolation() {
+		if err := validateMerging(s.workers[0].spec, &opt, selected, result.Distinct); err != nil {
+			return nil, err
+		}
+	}
+	return result, nil
 }
 
 // begin makes the initial states the first level, and says whether to expand it.
 func (s *search[S]) begin() (more bool, err error) {
 	w := s.workers[0]
-	w.sink.parent = store.Initial
-	w.spec.Init(w.sink)
-	w.sink.current = nil
-	w.drain()
+	if w.begin(); s.failure != nil {
+		return false, s.locateFailure()
+	}
 	clear(w.sink.fired[:])
 	if err := s.settleLevel(); err != nil {
 		return false, err
@@ -222,7 +231,10 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 		if opt.Explain && goal == nil && opt.Resume == "" {
 			w.cuts = newCutTally(w.spec)
 		}
-		w.sink.w = w
+		w.sink.w, w.valid = w, NewValidator(w.spec, &opt)
+		if goal != nil { // a question ignores properties
+			w.valid.Bits = PropertyBits{}
+		}
 		if opt.Coverage {
 			w.tally = &actionMeter{}
 			w.sink.tally, w.sink.aside = w.tally, true
@@ -351,6 +363,11 @@ func (s *search[S]) expandLevel() error {
 	}
 	s.share()
 	active := s.workers[:min(len(s.workers), len(s.level))]
+	if s.serial {
+		active = active[:1]
+	} else if len(active) == 1 {
+		defer s.watchSharing()()
+	}
 	var wg sync.WaitGroup
 	for _, w := range active[1:] {
 		wg.Go(func() { s.expandSome(w) })
@@ -358,7 +375,7 @@ func (s *search[S]) expandLevel() error {
 	s.expandSome(active[0])
 	wg.Wait()
 	if s.failure != nil {
-		return s.failure
+		return s.locateFailure()
 	}
 	if err := s.auditLevel(); err != nil {
 		return err
@@ -374,8 +391,34 @@ func (s *search[S]) recoverInto() {
 	}
 }
 
+// recoverWorker is recoverInto for a worker, which knows the state that it was working on.
+func (s *search[S]) recoverWorker(w *worker[S]) {
+	if p := recover(); p != nil {
+		s.failed.Do(func() { s.failure, s.culprit = AsError(p), w })
+		s.halt.Store(true)
+	}
+}
+
+// locateFailure adds the path to the failure of a worker, once all workers have stopped.
+func (s *search[S]) locateFailure() error {
+	w := s.culprit
+	if w == nil {
+		return s.failure
+	}
+	if i := w.checking - 1; i >= 0 {
+		return Locate(s.failure, w.spec, &w.sink.ring[i], func() ([]report.TraceStep, error) { return s.Trace(w.sink.refs[i]) })
+	}
+	return Locate(s.failure, w.spec, w.sink.current, func() ([]report.TraceStep, error) {
+		ref, err := s.refOf(w.sink.parent)
+		if err != nil {
+			return nil, err
+		}
+		return s.Trace(ref)
+	})
+}
+
 func (s *search[S]) expandSome(w *worker[S]) {
-	defer s.recoverInto()
+	defer s.recoverWorker(w)
 	for !s.halt.Load() {
 		i := s.take(w.id)
 		if i < 0 {
@@ -413,34 +456,3 @@ func (s *search[S]) distinctNow() uint64 {
 func (s *search[S]) refOf(o store.Ordinal) (store.Ref, error) {
 	return s.log(o.Worker()).At(o.Index())
 }
-
-// Recover is deferred to make a panic of a specification an error.
-func Recover(err *error) {
-	if p := recover(); p != nil {
-		*err = AsError(p)
-	}
-}
-
-// AsError turns a panic of a specification into an error with its place.
-func AsError(p any) error {
-	var e *ModelError
-	if err, ok := p.(error); ok && errors.As(err, &e) {
-		return e
-	}
-	switch err := p.(type) {
-	case *formula.PredicateError:
-		return err
-	case *store.Fault:
-		return err
-	}
-	return &ModelError{Cause: p, Stack: string(debug.Stack())}
-}
-
-// ModelError is a panic of a specification: a value that does not fit the
-// model, or a mistake in it.
-type ModelError struct {
-	Cause any
-	Stack string
-}
-
-func (e *ModelError) Error() string { return fmt.Sprintf("model error: %v\n%s", e.Cause, e.Stack) }

@@ -28,8 +28,9 @@ const (
 
 // Shrink returns the edges of a behaviour that violates the property, at most as long
 // as the one given. Every step is validated by taking it. Same input, same output.
-func Shrink[S any](spec Spec[S], property int, edges []uint32) ([]uint32, error) {
-	w, err := NewWalker(spec, nil)
+func Shrink[S any](spec Spec[S], property int, edges []uint32) (_ []uint32, err error) {
+	defer Recover(&err)
+	w, err := NewWalker(spec, &Options{SkipValidation: true})
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +68,7 @@ func (z *shrinker[S]) along(edges []uint32) ([]Kid[S], error) {
 	z.w.Begin()
 	for i, e := range edges {
 		if int(e) >= len(z.w.Kids) {
-			return nil, fmt.Errorf("%s: successor %d of a state is not there the second time", z.w.Info.Name, e)
+			return nil, NotRepeatable(z.w.Info, "a step of a path is missing")
 		}
 		k := z.w.Kids[e]
 		path = append(path, k)
@@ -106,7 +107,7 @@ func (z *shrinker[S]) shortcut(edges []uint32) ([]uint32, error) {
 			}
 		}
 		if best < 0 {
-			return nil, fmt.Errorf("%s: a counterexample does not violate the second time", z.w.Info.Name)
+			return nil, NotRepeatable(z.w.Info, "a counterexample violates nothing")
 		}
 		out = append(out, z.w.Kids[best].Edge)
 		i = far

@@ -25,7 +25,7 @@ func TestShrinkByDropping(t *testing.T) {
 			property = i
 		}
 	}
-	w, err := NewWalker(spec, nil)
+	w, err := NewWalker(spec, &Options{})
 	require.NoError(t, err)
 	edges := edgesOf(t, w, trace)
 	z := &shrinker[Tuple]{w: w, property: 1 << property, near: 1, steps: retaken}

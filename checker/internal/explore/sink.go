@@ -34,6 +34,10 @@ type Sink[S any] struct {
 	aside   bool         // collect or tally is set
 	Plain   bool         // collect wants no details
 	lost    bool         // an answer is lost within the step
+	keep    bool         // collect prepares the next slot, which is otherwise zeroed
+	bits    PropertyBits
+	novel   bool                     // one of the first steps of some action was committed
+	uses    [math.MaxUint8 + 1]uint8 // steps of each action, up to inspectUses
 	Detail  Detail
 	near    []uint64 // slots to prefetch from: those of a little while ago will do
 	fired   [math.MaxUint8 + 1]uint64
@@ -78,6 +82,9 @@ func (k *Sink[S]) Slot() *S { return &k.ring[k.n] }
 // (-1: none, the environment), with the Always properties that the step
 // violates and the Sometimes properties that it reaches.
 func (k *Sink[S]) Commit(process int, i contract.Instance, violated, reached contract.Props) {
+	if k.uses[i.Action] < inspectUses || violated|reached != 0 {
+		k.notice(i.Action, violated, reached)
+	}
 	if k.collect != nil {
 		k.hand(0, everything, process, i, violated, reached)
 		return
@@ -86,6 +93,17 @@ func (k *Sink[S]) Commit(process int, i contract.Instance, violated, reached con
 		k.w.canon.Canonical(&k.ring[k.n])
 	}
 	k.commit(k.w.fingerprint(&k.ring[k.n]), everything, process, i, violated, reached)
+}
+
+// notice validates the property bits of a step, and counts the first steps of its action.
+func (k *Sink[S]) notice(a contract.ActionID, violated, reached contract.Props) {
+	if k.bits.misplaced(violated, reached) {
+		panic(k.bits.mistake(actionName(k.bits.info, a), violated, reached))
+	}
+	if k.uses[a] < inspectUses {
+		k.uses[a]++
+		k.novel = true
+	}
 }
 
 // commit is Commit for specifications of this package, which know the
@@ -126,6 +144,10 @@ func (k *Sink[S]) hand(fp uint64, hint uint32, process int, i contract.Instance,
 	})
 	k.Edge++
 	k.lost, k.Detail = false, Detail{}
+	if !k.keep {
+		var zero S
+		k.ring[k.n] = zero
+	}
 }
 
 // Bounded records that bound b kept a step of the current state from being

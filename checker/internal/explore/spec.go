@@ -56,7 +56,7 @@ func successors[S any](spec Spec[S], from *S, plain bool) (list []Successor[S]) 
 	if from == nil {
 		spec.Init(sink)
 	} else {
-		spec.Next(from, sink)
+		spec.Next(new(*from), sink)
 	}
 	return list
 }

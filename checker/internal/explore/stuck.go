@@ -44,5 +44,5 @@ func (s *search[S]) wayToStuck() ([]report.TraceStep, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.Trace(ref)
+	return s.traceTo(ref, d.FP)
 }

@@ -44,6 +44,8 @@ func (s *survey[S]) Size() uint64 { return uint64(len(s.log)) }
 
 func (s *survey[S]) run(see visit[S]) {
 	var level, next []S
+	var at store.Ordinal
+	s.Path = func() []uint32 { return s.edges(s.log[at]) }
 	s.Begin()
 	next, more := s.take(store.Initial, next, see)
 	s.initials = s.Size()
@@ -72,8 +74,9 @@ func (s *survey[S]) run(see visit[S]) {
 				s.limitedBy = "states"
 				return
 			}
+			at = store.Ordinal(base) + store.Ordinal(i)
 			s.expand(&level[i])
-			if next, more = s.take(store.Ordinal(base)+store.Ordinal(i), next, see); !more {
+			if next, more = s.take(at, next, see); !more {
 				return
 			}
 		}

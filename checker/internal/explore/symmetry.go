@@ -173,7 +173,7 @@ func reduce[S any](spec Spec[S], opt *Options, selected contract.Props, question
 // representative, and the step to the next is the same image of the step there.
 func realEdges[S any](spec Spec[S], canon contract.SymmetricSpec[S], edges []uint32) ([]uint32, error) {
 	missing := func(k int) error {
-		return fmt.Errorf("%s: step %d of a counterexample has no counterpart: exchanging processes does not give a behaviour (is a field not permuted?)", spec.Info().Name, k)
+		return Mistake("%s: invalid symmetry: step %d of a path has no counterpart once processes are exchanged: check that all processes follow the same rules, and that every field is permuted", spec.Info().Name, k)
 	}
 	finger := FingerprintOf(spec)
 	var representative, real *S
@@ -188,11 +188,14 @@ func realEdges[S any](spec Spec[S], canon contract.SymmetricSpec[S], edges []uin
 		list = successors(spec, real, true)
 		at := int(edge) // the initial state is taken as it is
 		if k > 0 {
-			at = slices.IndexFunc(list, func(c Successor[S]) bool {
+			same := func(c Successor[S]) bool {
 				image := *c.State
 				canon.Canonical(&image)
-				return c.Instance.Action == want.Instance.Action && c.Violated == want.Violated && finger(&image) == finger(want.State)
-			})
+				return c.Violated == want.Violated && finger(&image) == finger(want.State)
+			}
+			if at = slices.IndexFunc(list, func(c Successor[S]) bool { return c.Instance.Action == want.Instance.Action && same(c) }); at < 0 {
+				at = slices.IndexFunc(list, same) // each process may have actions of its own
+			}
 		}
 		if at < 0 {
 			return nil, missing(k)

@@ -197,7 +197,7 @@ func (v *verification[S]) state(key string, s *S) error {
 		}
 	}
 	if !inOrbit {
-		return fmt.Errorf("%s: the representative of a state is none of its images (state %v)", info.Name, v.spec.Describe(s))
+		return fmt.Errorf("%s: invalid symmetry: the canonical state is not a permutation of the original (state %v)", info.Name, v.spec.Describe(s))
 	}
 	return nil
 }

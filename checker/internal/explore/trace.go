@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -12,6 +11,15 @@ import (
 // Trace rebuilds the behaviour that ends with the step r, by taking the steps
 // of the log again.
 func (s *search[S]) Trace(r store.Ref) ([]report.TraceStep, error) {
+	edges, err := s.edges(r)
+	if err != nil {
+		return nil, err
+	}
+	return Retrace(s.workers[0].spec, s.info, edges)
+}
+
+// edges returns the successor numbers of the behaviour that ends with the step r.
+func (s *search[S]) edges(r store.Ref) ([]uint32, error) {
 	var edges []uint32
 	for {
 		edges = append(edges, r.Edge())
@@ -24,27 +32,61 @@ func (s *search[S]) Trace(r store.Ref) ([]report.TraceStep, error) {
 		}
 	}
 	slices.Reverse(edges)
-	spec := s.workers[0].spec
-	if canon := s.workers[0].canon; canon != nil {
-		var err error
-		if edges, err = realEdges(spec, canon, edges); err != nil {
-			return nil, err
-		}
+	if w := s.workers[0]; w.canon != nil {
+		return realEdges(w.spec, w.canon, edges)
 	}
-	return Retrace(spec, s.info, edges)
+	return edges, nil
+}
+
+// traceTo is Trace for a path that must end in the state with a fingerprint.
+func (s *search[S]) traceTo(r store.Ref, fp uint64) ([]report.TraceStep, error) {
+	trace, err := s.Trace(r)
+	if err != nil {
+		return nil, err
+	}
+	w, last := s.workers[0], trace[len(trace)-1].State.(S)
+	if w.canon != nil {
+		w.canon.Canonical(&last)
+	}
+	if w.fingerprint(&last) != fp {
+		return nil, NotRepeatable(s.info, "a path ends in another state")
+	}
+	return trace, nil
+}
+
+// retraceShowing is Retrace for a behaviour whose last state or step must violate a property,
+// or reach it if it is a Sometimes property.
+func retraceShowing[S any](spec Spec[S], property int, edges []uint32) ([]report.TraceStep, error) {
+	info := spec.Info()
+	trace, last, err := retrace(spec, info, edges)
+	if err != nil {
+		return nil, err
+	}
+	violated, reached := spec.Check(last.State)
+	switch p := info.Properties[property]; {
+	case p.Kind == contract.Sometimes && (reached|last.reached)>>property&1 == 0:
+		return nil, NotRepeatable(info, "the witness of "+p.Name+" does not reach it")
+	case p.Kind != contract.Sometimes && (violated|last.Violated)>>property&1 == 0:
+		return nil, NotRepeatable(info, "the counterexample to "+p.Name+" does not violate it")
+	}
+	return trace, nil
 }
 
 // Retrace is the behaviour that takes of the initial states, and then of the
 // successors of each state, the one with the next number.
 func Retrace[S any](spec Spec[S], info *contract.Info, edges []uint32) ([]report.TraceStep, error) {
-	var steps []report.TraceStep
+	steps, _, err := retrace(spec, info, edges)
+	return steps, err
+}
+
+func retrace[S any](spec Spec[S], info *contract.Info, edges []uint32) (steps []report.TraceStep, c *Successor[S], err error) {
 	var state *S
 	for _, edge := range edges {
 		list := Successors(spec, state)
 		if int(edge) >= len(list) {
-			return nil, fmt.Errorf("%s: successor %d of a state is not there the second time", info.Name, edge)
+			return nil, nil, NotRepeatable(info, "a step of a path is missing")
 		}
-		c := &list[edge]
+		c = &list[edge]
 		next := report.TraceStep{Process: -1, Step: "initial state"}
 		if state == nil {
 			next.Sentence = Narrate(spec, c.State, c.State, &next, nil)
@@ -58,8 +100,8 @@ func Retrace[S any](spec Spec[S], info *contract.Info, edges []uint32) ([]report
 			next.Inner[j].Actor = info.ProcessName(next.Inner[j].Process)
 		}
 		state = c.State
-		next.State, next.Fields = *state, spec.Describe(state)
+		next.State, next.Fields = *state, spec.Describe(new(*state))
 		steps = append(steps, next)
 	}
-	return steps, nil
+	return steps, c, nil
 }

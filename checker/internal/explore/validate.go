@@ -18,6 +18,13 @@ func CheckInfo(info *contract.Info) error {
 		return fmt.Errorf("%s has %d budgets, the limit is %d", info.Name, len(info.Budgets), contract.MaxBudgets)
 	case len(info.Bounds) > BudgetBit:
 		return fmt.Errorf("%s has %d bounds, the limit is %d", info.Name, len(info.Bounds), BudgetBit)
+	case len(info.Budgets) > 0 && info.Budgets[0].Limit > 0:
+		return fmt.Errorf("%s: budget %q is entry 0 of Info.Budgets, which stands for free steps and is never counted: put {} before it", info.Name, info.Budgets[0].Name)
+	}
+	for _, p := range info.Properties {
+		if p.Kind > contract.Sometimes {
+			return fmt.Errorf("%s: property %s has kind %d: want Invariant, Always or Sometimes", info.Name, p.Name, p.Kind)
+		}
 	}
 	return nil
 }

@@ -22,6 +22,14 @@ type Walker[S any] struct {
 	// Kids are the successors of the state that was expanded last.
 	Kids []Kid[S]
 
+	// Path returns the successor numbers that lead to the state that was expanded last.
+	Path func() []uint32
+
+	valid     *Validator[S]
+	checked   S
+	expanding *S      // nil before the first state
+	checking  *Kid[S] // nil outside Check
+
 	totals
 	reached contract.Props
 }
@@ -36,17 +44,18 @@ type Kid[S any] struct {
 	Edge, hint        uint32
 }
 
-func NewWalker[S any](spec Spec[S], properties []string) (*Walker[S], error) {
+// NewWalker returns a walker that checks the properties of opt.
+func NewWalker[S any](spec Spec[S], opt *Options) (*Walker[S], error) {
 	info := spec.Info()
 	if err := CheckSpec(spec); err != nil {
 		return nil, err
 	}
-	opt := Options{Properties: properties}
 	selected, err := opt.selected(info)
 	if err != nil {
 		return nil, err
 	}
 	w := &Walker[S]{Info: info, spec: Fork(spec), Selected: selected, Restating: restating(info)}
+	w.valid = NewValidator(w.spec, opt)
 	w.finger, _ = w.spec.(contract.Fingerprinter[S])
 	w.hinted, _ = w.spec.(hinted[S])
 	w.Sink = NewCollector(w.add)
@@ -68,7 +77,8 @@ func (w *Walker[S]) add(c Successor[S]) {
 // Begin sets kids to the initial states.
 func (w *Walker[S]) Begin() {
 	w.Kids, w.Sink.Edge = w.Kids[:0], 0
-	w.spec.Init(w.Sink)
+	w.expanding = nil
+	w.valid.Init(w.Sink)
 	for i := range w.Kids {
 		w.Kids[i].hint = everything
 	}
@@ -99,7 +109,8 @@ func (w *Walker[S]) expand(s *S) {
 func (w *Walker[S]) Enumerate(s *S) {
 	k := w.Sink
 	w.Kids, k.Edge, k.Met = w.Kids[:0], 0, 0
-	w.spec.Next(s, k)
+	w.expanding = s
+	w.valid.Next(s, k)
 	if k.Edge > store.MaxEdge {
 		panic("checker: a state has more successors than an edge number can hold")
 	}
@@ -107,13 +118,43 @@ func (w *Walker[S]) Enumerate(s *S) {
 
 // Check judges the state of a kid, whose parent was judged before.
 func (w *Walker[S]) Check(c *Kid[S]) (violated, reached contract.Props) {
+	w.checking = c
 	if w.hinted != nil {
 		violated, reached = w.hinted.checkChanged(&c.State, c.hint)
 	} else {
-		violated, reached = w.spec.Check(&c.State)
+		w.checked = c.State // a copy, in case Check writes to it
+		violated, reached = w.spec.Check(&w.checked)
 	}
-	w.reached |= reached
+	w.valid.Bits.require("Check", violated, reached)
+	w.reached, w.checking = w.reached|reached, nil
 	return violated & w.Selected, reached
+}
+
+// Finish ends the validation of the specification.
+func (w *Walker[S]) Finish() {
+	w.expanding = nil
+	w.valid.Finish()
+}
+
+// Recover is deferred to turn a panic into an error with the path to its state.
+func (w *Walker[S]) Recover(err *error) {
+	p := recover()
+	if p == nil {
+		return
+	}
+	state := w.expanding
+	if w.checking != nil {
+		state = &w.checking.State
+	}
+	*err = LocateByEdges(AsError(p), w.spec, state, func() (edges []uint32) {
+		if w.expanding != nil {
+			edges = w.Path()
+		}
+		if w.checking != nil {
+			edges = append(edges, w.checking.Edge)
+		}
+		return edges
+	})
 }
 
 // tell fills a result with what was counted.
@@ -124,9 +165,5 @@ func (w *Walker[S]) tell(r *report.Result, began time.Time) {
 
 // Violation is a violated property with the behaviour of these edges.
 func (w *Walker[S]) Violation(property int, edges []uint32) (report.Violation, error) {
-	trace, err := Retrace(w.spec, w.Info, edges)
-	if err != nil {
-		return report.Violation{}, err
-	}
-	return violation(w.spec, property, trace), nil
+	return violation(w.spec, property, edges)
 }

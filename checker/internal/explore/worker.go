@@ -21,6 +21,8 @@ type worker[S any] struct {
 	run      *search[S]
 	id       int
 	spec     Spec[S]
+	valid    *Validator[S]
+	checking int // 1 + the place in the ring of the state that is being checked; 0: none
 	hinted   hinted[S]
 	finger   contract.Fingerprinter[S]
 	canon    contract.SymmetricSpec[S] // nil: states stand for themselves
@@ -84,6 +86,17 @@ func fingerprint[S any](f contract.Fingerprinter[S], s *S) uint64 {
 	return max(fp, 1)
 }
 
+// begin emits the initial states. Init finds zeros in each slot.
+func (w *worker[S]) begin() {
+	defer w.run.recoverWorker(w)
+	w.sink.parent = store.Initial
+	w.valid.Init(NewCollector(func(c Successor[S]) {
+		*w.sink.Slot() = *c.State
+		w.sink.Commit(c.Process, c.Instance, c.Violated, c.reached)
+	}))
+	w.drain()
+}
+
 // expand takes the steps of every state of c.
 func (w *worker[S]) expand(c *chunk) {
 	data, err := c.load(w.reading)
@@ -102,10 +115,10 @@ func (w *worker[S]) expand(c *chunk) {
 		k.parent, k.Edge, k.Met = c.base+store.Ordinal(i), 0, 0
 		k.current = &w.state
 		if w.tally == nil {
-			w.spec.Next(&w.state, k)
+			w.valid.Next(&w.state, k)
 		} else {
 			w.tally.begin(w.run.depth)
-			w.spec.Next(&w.state, k)
+			w.valid.Next(&w.state, k)
 			w.tally.end()
 		}
 		w.generated += uint64(k.Edge)
@@ -170,8 +183,10 @@ func (w *worker[S]) drain() {
 		i := bits.TrailingZeros64(fresh)
 		w.keep(&k.ring[i], w.shelf.places[i])
 		w.log.Add(k.refs[i])
+		w.checking = i + 1
 		w.check(&k.ring[i], k.fps[i], k.refs[i], k.hints[i])
 	}
+	w.checking = 0
 }
 
 const mostSpare = 64
@@ -235,8 +250,9 @@ func (w *worker[S]) check(s *S, fp uint64, r store.Ref, hint uint32) {
 	} else {
 		violated, reached = w.spec.Check(s)
 	}
-	w.sink.reached |= reached
-	if violated != 0 {
+	if violated|reached != 0 {
+		w.valid.Bits.require("Check", violated, reached)
+		w.sink.reached |= reached
 		w.note(violated, finding{FP: fp, Ref: r})
 	}
 }

@@ -110,7 +110,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-crash", Property: "LeaderElectedAndStays",
 		},
-		Stem: 7, Cycle: 1,
+		Stem: 7, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -122,7 +122,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-append", Property: "LeaderElectedAndStays",
 		},
-		Stem: 5, Cycle: 1,
+		Stem: 5, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -170,7 +170,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-old", Property: "CatchesUp",
 		},
-		Stem: 10, Cycle: 4,
+		Stem: 10, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -187,7 +187,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-old", Property: "CatchesUp",
 		},
-		Stem: 10, Cycle: 4,
+		Stem: 10, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -200,7 +200,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-old", Property: "AppendEnds",
 		},
-		Stem: 8, Cycle: 2,
+		Stem: 8, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -212,7 +212,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-old", Property: "CatchesUp",
 		},
-		Stem: 13, Cycle: 4,
+		Stem: 13, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -224,7 +224,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-old", Property: "AppendEnds",
 		},
-		Stem: 10, Cycle: 4,
+		Stem: 10, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -237,7 +237,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-old", Property: "AppendEnds",
 		},
-		Stem: 14, Cycle: 4,
+		Stem: 14, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -249,7 +249,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-observer", Property: "CatchesUp",
 		},
-		Stem: 8, Cycle: 4,
+		Stem: 8, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -263,7 +263,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-observer", Property: "CatchesUp",
 		},
-		Stem: 12, Cycle: 2,
+		Stem: 12, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -290,7 +290,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-remove", Property: "CatchesUp",
 		},
-		Stem: 10, Cycle: 2,
+		Stem: 10, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -305,7 +305,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-leader-leaves", Property: "CutOffLeaderGivesUp",
 		},
-		Stem: 4, Cycle: 2,
+		Stem: 4, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -320,7 +320,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-add", Property: "LeaderElectedAndStays",
 		},
-		Stem: 4, Cycle: 4,
+		Stem: 4, Cycle: 3,
 	},
 }
 

@@ -1,0 +1,68 @@
+package ask
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/explore"
+)
+
+// attempter lists the instances of an action in a state, with what refuses each.
+type attempter[S any] interface {
+	Unoffered(a contract.ActionID) string
+	Attempts(s *S, a contract.ActionID, yield func(process int, message string, at *contract.Attempt))
+}
+
+// WithDroppedGuards lets Why explain a specification that is no contract.Explainer, but whose
+// guards can be dropped. For an action, without returns the specification without each of its
+// guards, by the name of the guard, or nil if a guard is dropped already.
+func (e erased[S]) WithDroppedGuards(without func(contract.ActionID) map[string]Runnable) Runnable {
+	e.without = &without
+	return e
+}
+
+// guardDropper finds the steps that one guard refuses: those that appear when it is dropped.
+type guardDropper[S any] struct {
+	spec    explore.Spec[S]
+	guards  []string
+	without []explore.Spec[S]
+}
+
+func newGuardDropper[S any](spec explore.Spec[S], without map[string]Runnable) *guardDropper[S] {
+	d := &guardDropper[S]{spec: spec, guards: slices.Sorted(maps.Keys(without))}
+	for _, name := range d.guards {
+		d.without = append(d.without, without[name].(erased[S]).spec)
+	}
+	return d
+}
+
+func (d *guardDropper[S]) Unoffered(contract.ActionID) string { return "" }
+
+func (d *guardDropper[S]) Attempts(s *S, a contract.ActionID, yield func(process int, message string, at *contract.Attempt)) {
+	type step struct {
+		process  int
+		instance contract.Instance
+	}
+	var enabled []step
+	var refused []contract.Refusal
+	sink := explore.NewCollector(func(c explore.Successor[S]) {
+		this := step{c.Process, c.Instance}
+		if c.Instance.Action != a || slices.Contains(enabled, this) {
+			return
+		}
+		if refused == nil {
+			enabled = append(enabled, this)
+		}
+		yield(c.Process, "", &contract.Attempt{Instance: c.Instance, Refused: refused})
+	})
+	sink.Plain = true
+	d.spec.Next(new(*s), sink)
+	for i, spec := range d.without {
+		refused = []contract.Refusal{{Name: d.guards[i]}}
+		func() {
+			defer func() { _ = recover() }() // an action may rely on the guard that was dropped
+			spec.Next(new(*s), sink)
+		}()
+	}
+}

@@ -1,0 +1,128 @@
+package gate
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
+)
+
+// vacuity returns why a run that holds has checked nothing, or "" if it has checked something.
+func vacuity(m *module.Model, r *checker.Result) string {
+	if len(r.Properties) > 0 {
+		return blocked(r)
+	}
+	if slices.ContainsFunc(m.Module().LiveModels(), func(l module.Live) bool { return l.Model == m.Name }) {
+		return "no safety property was checked: the command live checks the liveness properties"
+	}
+	return "no property was checked: list one in Info.Properties"
+}
+
+// blocked returns what keeps a model from taking any step, or from sending any message.
+func blocked(r *checker.Result) string {
+	var bounds []string
+	for _, b := range r.Bounds {
+		switch {
+		case b.Kind == "in flight" && b.Limit == 0 && b.States > 0:
+			return "no message can be sent, since Info.MaxInFlight is 0: set it to the number of messages that may be in flight"
+		case b.States > 0 || b.Kind == "budget" && b.Limit == 0:
+			bounds = append(bounds, b.Name)
+		}
+	}
+	switch {
+	case r.Generated > 0 || len(r.Actions) == 0 && bounds == nil:
+		return ""
+	case bounds != nil:
+		return fmt.Sprintf("no step was taken, so only the initial states were checked: raise the bound %s, or check the guards", strings.Join(bounds, " or "))
+	}
+	return "no step was taken, so only the initial states were checked: check Init and the guards"
+}
+
+// mostProbed is how many states of a module's other models are searched for a goal that one
+// model does not reach.
+const mostProbed = 200_000
+
+// MarkVacuous changes the status of a run that holds to vacuous if it has checked nothing, or if no
+// model of the module reaches one of its goals. If the other models are too large to find
+// that out, it returns the goals that remain open.
+func (c *Case) MarkVacuous(asked module.Variant, r *checker.Result, opt checker.Options) (open []string, err error) {
+	if r.Status != checker.Holds || c.Expect.Verdict == "never" || c.NeverReached(asked, r) != "" || asked == (module.Variant{}) && c.lost(r) != "" {
+		return nil, nil
+	}
+	probe := checker.Options{Context: opt.Context, Workers: 1, MaxDistinct: mostProbed}
+	why, never := vacuity(c.Model, r), r.Never()
+	if why != "" && len(r.Properties) > 0 && c.blockedBySettings(asked, probe) {
+		why = ""
+	}
+	if why == "" && len(never) == len(r.Properties) && opt.Properties != nil {
+		why = "the properties that were asked for are never reached: " + strings.Join(never, ", ")
+	} else if len(never) > 0 {
+		never, sure, err := c.unreached(asked, never, probe)
+		switch {
+		case err != nil:
+			return nil, err
+		case !sure:
+			open = never
+		case len(never) > 0:
+			why = fmt.Sprintf("no model of %s reaches %s: a guard may be wrong, or a bound too low", c.Module().Name, strings.Join(never, ", ")) + report.Prefixed("; ", why)
+		}
+	}
+	if why != "" {
+		r.Status, r.Vacuity, open = report.Vacuous, why, nil
+	}
+	return open, nil
+}
+
+// blockedBySettings reports whether the model is blocked only because of constants that were set.
+func (c *Case) blockedBySettings(asked module.Variant, opt checker.Options) bool {
+	if c.base == nil {
+		return false
+	}
+	run, err := c.base.New(c.Under(asked))
+	if err != nil {
+		return false
+	}
+	r, err := run.Run(opt)
+	return err == nil && blocked(r) == ""
+}
+
+// unreached returns those goals that the other models of the module do not reach either.
+func (c *Case) unreached(asked module.Variant, goals []string, opt checker.Options) (_ []string, sure bool, err error) {
+	m, pinned := c.Module(), uint64(0)
+	var others []*module.Model
+	for i := range m.Models {
+		if other := &m.Models[i]; other != c.Model {
+			others, pinned = append(others, other), pinned+other.Distinct
+		}
+	}
+	if pinned > mostProbed {
+		return goals, false, nil
+	}
+	sure = true
+	for _, other := range others {
+		run, err := other.New(c.Under(asked))
+		if errors.Is(err, module.ErrNoVariant) {
+			continue
+		} else if err != nil {
+			return nil, false, err
+		}
+		opt.Properties = slices.DeleteFunc(slices.Clone(goals), func(goal string) bool {
+			return !slices.ContainsFunc(run.Info().Properties, func(p checker.Property) bool { return p.Name == goal })
+		})
+		if len(opt.Properties) == 0 {
+			continue
+		}
+		r, err := run.Witnesses(opt.Properties, opt)
+		if err != nil {
+			return nil, false, fmt.Errorf("model %s: %w", other.Name, err)
+		}
+		reached := judged(r, "reached")
+		goals = slices.DeleteFunc(goals, func(goal string) bool { return slices.Contains(reached, goal) })
+		sure = sure && r.Status != checker.Limit
+	}
+	return goals, sure || len(goals) == 0, nil
+}

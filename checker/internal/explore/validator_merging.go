@@ -1,0 +1,135 @@
+package explore
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/store"
+)
+
+// merging validates that the states which a search took for one, by symmetry or by a
+// fingerprint of the specification's own, behave alike. It explores the model without merging:
+// breadth first, and then in random walks.
+type merging[S any] struct {
+	spec   Spec[S]
+	finger func(*S) uint64
+	canon  contract.SymmetricSpec[S] // nil without symmetry
+	props  contract.Props
+	first  map[uint64]S // without symmetry: the first state with each fingerprint
+}
+
+// validateMerging runs after a search that visited so many states and gave a verdict.
+func validateMerging[S any](spec Spec[S], opt *Options, selected contract.Props, visited uint64) (err error) {
+	m := &merging[S]{spec: spec, finger: FingerprintOf(spec), props: selected, first: map[uint64]S{}}
+	if opt.Symmetry {
+		m.canon, _ = spec.(contract.SymmetricSpec[S])
+	}
+	_, ownFingerprint := spec.(contract.Fingerprinter[S])
+	_, wraps := spec.(SelfValidating[S])
+	if t, ok := spec.(turner); ok && m.canon != nil {
+		if order, _ := t.permutations(); order == 1 {
+			return nil
+		}
+	}
+	if opt.SkipValidation || m.canon == nil && (!ownFingerprint || wraps || opt.Exact || CheckPlain[S]() != nil) {
+		return nil
+	}
+	var state *S
+	var path []uint32
+	defer func() {
+		if p := recover(); p != nil {
+			err = LocateByEdges(AsError(p), spec, state, func() []uint32 { return path })
+		}
+	}()
+
+	type node struct {
+		state *S
+		path  []uint32
+	}
+	queue, seen := []node{{}}, map[string]bool{}
+	for at := 0; at < len(queue); at++ {
+		state, path = queue[at].state, queue[at].path
+		for _, c := range m.expand(state) {
+			if key := string(store.BytesOf(c.State)); !seen[key] && len(queue) <= inspectFirst {
+				seen[key] = true
+				queue = append(queue, node{c.State, append(slices.Clip(path), c.Edge)})
+			}
+		}
+	}
+	if len(queue) <= inspectFirst {
+		return nil // that was every state
+	}
+	const longestWalk = 256
+	random := rand.New(rand.NewPCG(1, 1))
+	state, path = nil, nil
+	for range inspectFirst/2 + visited/inspectEvery {
+		list := m.expand(state)
+		if len(list) == 0 || len(path) == longestWalk {
+			state, path = nil, nil
+			continue
+		}
+		c := list[random.IntN(len(list))]
+		state, path = c.State, append(path, c.Edge)
+	}
+	return nil
+}
+
+// expand returns the successors of s, or the initial states if s is nil. It panics if the state
+// that stands for s behaves differently.
+func (m *merging[S]) expand(s *S) []Successor[S] {
+	list := successors(m.spec, s, true)
+	if s == nil {
+		return list
+	}
+	other := *s
+	if m.canon != nil {
+		m.canon.Canonical(&other)
+	} else if first, ok := m.first[m.finger(s)]; ok {
+		other = first
+	} else {
+		m.first[m.finger(s)] = *s
+	}
+	if slices.Equal(store.BytesOf(s), store.BytesOf(&other)) {
+		return list
+	}
+	info := m.spec.Info()
+	violated, reached := m.spec.Check(s)
+	violatedThere, reachedThere := m.spec.Check(&other)
+	for i := range each((violated ^ violatedThere | reached ^ reachedThere) & m.props & (1<<len(info.Properties) - 1)) {
+		panic(m.mistake(&other, "property "+info.Properties[i].Name+" tells them apart"))
+	}
+	there := successors(m.spec, &other, true)
+	ours, theirs := m.outcomes(list), m.outcomes(there)
+	for i, c := range slices.Concat(list, there) {
+		if i < len(ours) && !slices.Contains(theirs, ours[i]) || i >= len(ours) && !slices.Contains(ours, theirs[i-len(ours)]) {
+			panic(m.mistake(&other, "a step of "+actionName(info, c.Instance.Action)+" in one has no counterpart in the other"))
+		}
+	}
+	return list
+}
+
+// outcomes returns what a search would see of each step.
+func (m *merging[S]) outcomes(list []Successor[S]) (seen []probedStep) {
+	for _, c := range list {
+		t := *c.State
+		if m.canon != nil {
+			m.canon.Canonical(&t)
+		}
+		seen = append(seen, probedStep{fp: m.finger(&t), judged: judged{c.Violated & m.props, c.reached & m.props}})
+	}
+	return seen
+}
+
+func (m *merging[S]) mistake(other *S, difference string) *ModelError {
+	name, text := m.spec.Info().Name, ""
+	for _, f := range m.spec.Describe(other) {
+		text += ", " + f.Path + " " + f.Value
+	}
+	if m.canon == nil {
+		return Mistake("%s: Fingerprint is the same for two states that differ%s: it must cover every field that a step or property reads\n  the other state%s",
+			name, ": "+difference, text)
+	}
+	return Mistake("%s: invalid symmetry: a state and its canonical form are not interchangeable: %s. Either the processes do not all follow the same rules, "+
+		"or Canonical (in a System, a Permute method) misses a field, or gives interchangeable states different forms\n  the canonical form%s", name, difference, text)
+}

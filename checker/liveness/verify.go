@@ -1,0 +1,98 @@
+package liveness
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/report"
+)
+
+// visit is a state of a lasso, as the specification describes it when asked again.
+type visit struct {
+	fp    uint64
+	atoms contract.Atoms
+	// step leads to the next state; the last state has none.
+	step liveStep
+	// enabled has the fairness conditions that some step from here satisfies, taken those
+	// that step does.
+	enabled, taken uint64
+	bounds         uint64
+	// idle describes the fair steps from here that change nothing.
+	idle []string
+}
+
+func (v *visit) in(step liveStep, sets []contract.StepSet) bool {
+	return slices.ContainsFunc(sets, func(s contract.StepSet) bool { return passes(&s, step) && begins(&s, v.atoms) })
+}
+
+// revisit takes the steps of a trace again, without the state graph.
+func (l *liveRun[S]) revisit(trace []report.TraceStep, edges []uint32) (visits []visit, ok bool) {
+	finger := explore.FingerprintOf[S](l.spec)
+	for i := range trace {
+		state := trace[i].State.(S)
+		v := visit{fp: finger(&state), atoms: l.spec.Atoms(&state)}
+		found := i+1 == len(trace)
+		sink := explore.NewCollector(func(c explore.Successor[S]) {
+			step, fair := liveStep{c.Process, c.Instance.Action, c.Lost, c.Instance.Args}, uint64(0)
+			for k, f := range l.live.Fair {
+				if v.in(step, f.Steps) && !v.in(step, l.live.Finally.Never) {
+					fair |= 1 << k
+				}
+			}
+			if fair != 0 && finger(c.State) == v.fp {
+				if text := report.Taken(l.info.ProcessName(c.Process), l.info.StepText(c.Process, c.Instance), ""); !slices.Contains(v.idle, text) {
+					v.idle = append(v.idle, text)
+				}
+				fair = 0
+			}
+			v.enabled |= fair
+			if i+1 < len(trace) && c.Edge == edges[i+1] {
+				v.step, v.taken, found = step, fair, finger(c.State) == finger(new(trace[i+1].State.(S)))
+			}
+		})
+		if l.spec.Next(&state, sink); !found {
+			return nil, false
+		}
+		v.bounds = sink.Met
+		visits = append(visits, v)
+	}
+	return visits, true
+}
+
+// refutes reports whether a lasso that repeats from visit loop is closed, fair, satisfies the
+// assumptions, and violates the property.
+func (l *liveRun[S]) refutes(q question, visits []visit, loop int) bool {
+	last, final := len(visits)-1, &l.live.Finally
+	always, ever, taken, unsatisfied := ^uint64(0), uint64(0), uint64(0), false
+	for i := loop; i <= last; i++ {
+		v := &visits[i]
+		always, ever, taken = always&v.enabled, ever|v.enabled, taken|v.taken
+		unsatisfied = unsatisfied || !q.satisfied(v.atoms)
+	}
+	if visits[last].fp != visits[loop].fp || (always&l.weak|ever&l.strong)&^taken != 0 {
+		return false
+	}
+	// Going backwards: from state i on the assumptions hold, and nothing awaited happens.
+	assumed, quiet, began, violated := true, true, false, false
+	for i := last; i >= 0; i-- {
+		v := &visits[i]
+		assumed = assumed && v.atoms&final.Always == final.Always && (i == last || !v.in(v.step, final.Never))
+		quiet = quiet && !q.satisfied(v.atoms) && (i == last || !v.in(v.step, q.Steps))
+		if i > loop {
+			continue
+		}
+		began = began || assumed && v.atoms&final.From == final.From
+		switch q.Form {
+		case contract.Eventually:
+			violated = quiet
+		case contract.LeadsTo:
+			violated = violated || quiet && v.atoms&q.P == q.P
+		case contract.AlwaysEventually:
+			violated = violated || quiet
+		case contract.EventuallyAlways:
+			violated = unsatisfied
+		}
+	}
+	return began && violated
+}
