@@ -32,26 +32,9 @@ type slowLink struct {
 }
 
 func newSlowLink(t testing.TB, to string, rate int64) *slowLink {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	t.Cleanup(func() { listener.Close() })
-	l := &slowLink{addr: listener.Addr().String()}
+	l := new(slowLink)
 	l.rate.Store(rate)
-	go func() {
-		for {
-			in, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			out, err := net.Dial("tcp", to)
-			if err != nil {
-				in.Close()
-				continue
-			}
-			go func() { io.Copy(out, in); out.Close() }()
-			go func() { l.forward(in, out); in.Close() }()
-		}
-	}()
+	l.addr = proxy(t, to, l.forward)
 	return l
 }
 
@@ -175,6 +158,16 @@ func TestCatchUpOnASlowLink(t *testing.T) {
 	require.Less(t, most, 6, "snapshots do not pile up meanwhile")
 	end := r.leader.State().LogEnd
 	r.writeUntil(300_000, time.Minute, func() bool { return r.leader.State().LogStart >= end })
+}
+
+// With TLS, responses are read under a deadline of the connection, which must move too.
+func TestCatchUpOnASlowLinkWithTLS(t *testing.T) {
+	cfg := smallCatchUp
+	cfg.TLS = newAuthority(t, "ca").tls("node", "127.0.0.1", ClientAuthNone)
+	r := newCatchUpRun(t, cfg, 600_000)
+	r.join()
+	r.writeUntil(100_000, time.Minute, r.caughtUp)
+	require.Less(t, r.link.sent.Load(), 1_500_000+r.written.Load(), "the chunk is sent once")
 }
 
 func TestStallsAreReported(t *testing.T) {

@@ -17,13 +17,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// cutter is a listener that hands connections on, and cuts each after some bytes of what
-// comes back.
-func cutter(t testing.TB, to string, after int64) (addr string, cuts *atomic.Int64) {
+// proxy forwards connections to an address. respond copies the responses of each, and then it is closed.
+func proxy(t testing.TB, to string, respond func(client, server net.Conn)) (addr string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
-	cuts = new(atomic.Int64)
 	go func() {
 		for {
 			in, err := l.Accept()
@@ -40,15 +38,23 @@ func cutter(t testing.TB, to string, after int64) (addr string, cuts *atomic.Int
 				out.Close()
 			}()
 			go func() {
-				if n, _ := io.CopyN(in, out, after); n == after {
-					cuts.Add(1)
-				}
+				respond(in, out)
 				in.Close()
 				out.Close()
 			}()
 		}
 	}()
-	return l.Addr().String(), cuts
+	return l.Addr().String()
+}
+
+// cutter is a proxy that cuts each connection after some bytes of responses.
+func cutter(t testing.TB, to string, after int64) (addr string, cuts *atomic.Int64) {
+	cuts = new(atomic.Int64)
+	return proxy(t, to, func(client, server net.Conn) {
+		if n, _ := io.CopyN(client, server, after); n == after {
+			cuts.Add(1)
+		}
+	}), cuts
 }
 
 // A follower that has lost its disk, or is far behind, comes back by the leader's
