@@ -98,3 +98,15 @@ func TestCauseAtTheEnd(t *testing.T) {
 		assert.Equal(t, c.want, got, a.Text())
 	}
 }
+
+// TestEpochsBeginAgain: the logs go on after all disks were formatted.
+func TestEpochsBeginAgain(t *testing.T) {
+	a, err := kafkalog.ReadTimeline(write(t, "server.log", []string{
+		"[2026-01-02 03:00:00,000] INFO [RaftManager id=1] Completed transition to Leader(localId=1, epoch=9)",
+		"[2026-01-02 03:10:00,000] INFO [RaftManager id=1] Beginning graceful shutdown",
+		"[2026-01-02 03:20:00,000] INFO [RaftManager id=1] Completed transition to Unattached(epoch=0, voters=[1]) from null",
+		"[2026-01-02 03:20:01,000] INFO [RaftManager id=1] Completed transition to Leader(localId=1, epoch=1)",
+	}))
+	require.NoError(t, err)
+	assert.EqualValues(t, 1, a.Leader)
+}

@@ -101,6 +101,7 @@ type sweep struct {
 	resigned      map[int32]bool // epochs that a leader began when it had resigned: no elections
 	gap           *Leaderless
 	order         int
+	elected       int64 // when a node last became leader
 }
 
 func (s *sweep) take(f *fact) {
@@ -109,6 +110,12 @@ func (s *sweep) take(f *fact) {
 		old := s.nodes[f.node]
 		s.nodes[f.node] = f.now
 		s.open(f, old)
+		if f.now.role == "Leader" && !f.second {
+			if f.now.epoch <= s.epoch && s.elected != 0 && f.when-s.elected > int64(quick) { // the disks were restored or formatted
+				s.epoch, s.over = 0, 0
+			}
+			s.elected = f.when
+		}
 		// A node that has just started, or has lost a pre-vote, may follow a leader that is gone.
 		// That counts only if it does not time out again.
 		again := f.stored || old.role == "Prospective" && old.epoch == f.now.epoch
