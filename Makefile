@@ -30,18 +30,21 @@ help: ## List the targets
 build: ## Build the commands into bin/
 	go build -o bin/ ./cmd/...
 
+# brief runs a command and prints one line. It prints the command's output if that fails, or with DETAILS=1.
+brief = $(if $(DETAILS),$(2),@printf '%-48s' '$(1)'; out=$$($(2) 2>&1) && echo ok || { echo FAILED; printf '%s\n' "$$out"; exit 1; })
+
 check: build ## Check models, bugs and recorded runs, and smoke-test the benchmarks: 2 to 5 minutes
-	bin/quorate check
-	bin/quorate bugs
-	bin/quorate prove
-	bin/quorate trace check -hidden 0 traces/recorded
-	bin/quorate history check traces/recorded
-	go test -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench
+	bin/quorate check $(if $(DETAILS),-details)
+	$(call brief,known bugs,bin/quorate bugs)
+	$(call brief,proofs,bin/quorate prove)
+	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
+	$(call brief,recorded histories,bin/quorate history check traces/recorded)
+	$(call brief,benchmark smoke test,go test -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench)
 	@echo 'check: models, bugs, proofs, recorded runs and their histories are all as they should be.'
 	@echo 'check: not covered: larger models (make check-deep), fresh runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
 check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME), a soak test and fuzzing
-	bin/quorate check -deep
+	bin/quorate check -deep -details
 	bin/quorate live -model live-kafkasql-a-lock -set unread=6
 	bin/quorate bugs
 	bin/quorate prove -deep

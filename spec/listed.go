@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/live"
@@ -34,8 +35,16 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 	},
 	New: func(m *kraft.Model, v *kraft.Variant, d module.Drop) module.Subject {
 		v.DropAction, v.DropGuard = kraft.ActionID(d.Action), kraft.Guard(d.Guard)
-		return module.Interned(kraft.NewSystem(m, *v))
+		return Subject(kraft.NewSystem(m, *v))
 	},
+}
+
+// Subject is module.Interned for the types of KRaft. It is not inlined, so that an edit of the
+// specification compiles the generic engine for those types in this package only.
+//
+//go:noinline
+func Subject(sys contract.System[kraft.Replica, kraft.Msg, kraft.Ghost]) module.Subject {
+	return module.Interned(sys)
 }
 
 // Without is the protocol without a guard, which is named as Action.Guard.

@@ -25,10 +25,11 @@ func (p *Program) check() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [-module NAME]... [-model NAME]... [-file FILE]... [-mutate ID] [-drop-guard Action.Guard]",
 		Short: "Check the properties of models in every reachable state",
-		Long: `Explore all reachable states of the named models and judge their properties.
-Without -model and -file: those that the mutation is meant for; without a mutation
-either, all of them, against their pinned numbers` + p.about("check", ".") + `
-With -module: only the models of those specifications, and their liveness.
+		Long: `Explore all reachable states of the named models and check their properties.
+Without -model and -file, check the models that catch the mutation. Without a mutation,
+check all models against their pinned counts` + p.about("check", ".") + `
+With -module, check only the models of those modules, and their liveness.
+A run that checks nothing, or a goal that no model reaches, is vacuous (exit code 1).
 
 A counterexample is text, or a sequence diagram (-format svg or html), or a trace for
 other tools (-format itf, Apalache's format). Several models end with a table;
@@ -76,15 +77,15 @@ other tools (-format itf, Apalache's format). Several models end with a table;
 	f.register(cmd)
 	f.registerWithinBounds(cmd)
 	f.output.registerReport(cmd)
-	models.register(cmd, "a model, a pattern as 'figure8*', or all; may be given several times")
+	models.register(cmd, "a model, a pattern as 'NAME*', or all; may be given several times")
 	cmd.Flags().StringSliceVar(&only, "module", nil, "only models of this module; known: "+strings.Join(known, ", "))
 	Complete(cmd, "module", Fixed(known...))
-	cmd.Flags().StringSliceVar(&c.properties, "property", nil, "a property to judge; may be given several times (default: all)")
+	cmd.Flags().StringSliceVar(&c.properties, "property", nil, "a property to check; may be given several times (default: all)")
 	cmd.Flags().BoolVar(&c.keepGoing, "keep-going", false, "explore past violations")
 	cmd.Flags().BoolVar(&c.deep, "deep", false, "without -model: the big models too")
 	cmd.Flags().BoolVar(&c.projected, "projected", false, "also count the states that differ in more than budgets")
-	cmd.Flags().BoolVar(&c.explain, "explain", false, "say what the verdict rests on: which bounds cut which actions, and what the model leaves out")
-	cmd.Flags().StringVar(&c.why, "why", "", "say what keeps replicas from this action instead, as "+p.Name+" why does")
+	cmd.Flags().BoolVar(&c.explain, "explain", false, "report which bounds block which actions, and what the model omits")
+	cmd.Flags().StringVar(&c.why, "why", "", "explain why this action is disabled instead, as "+p.Name+" why does")
 	cmd.Flags().DurationVar(&c.larger, "larger", 0, "if the model holds, raise each of its bounds by one, and explore each for this long at most, as 5s")
 	c.explore.register(cmd, p)
 	Complete(cmd, "why", p.of(actionsOf))
@@ -259,7 +260,7 @@ func (p *Program) worth(cmd *cobra.Command, model string) {
 
 // suite is check without a model: all modules are held to what they list.
 func (p *Program) suite(cmd *cobra.Command, f *runFlags, deep bool) error {
-	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: f.options(cmd), Deep: deep}
+	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: f.options(cmd), Deep: deep, Brief: !f.output.Details}
 	g.Record = func(c *gate.Case, r *checker.Result, v Verdict) { f.output.record(c, module.Variant{}, r, v, "") }
 	explore := p.Suite
 	if explore == nil {
@@ -272,6 +273,9 @@ func (p *Program) suite(cmd *cobra.Command, f *runFlags, deep bool) error {
 		return err
 	}
 	v := g.Verdict()
+	if v == Holds && g.Brief && p.Suite != nil {
+		fmt.Fprintln(g.Out, "All checks pass. -details prints their tables.")
+	}
 	if g.OnlyChanged() {
 		p.worth(cmd, "NAME")
 	}

@@ -34,16 +34,15 @@ A side is a model and what is changed in it, joined by +:
   election                     another model
   mutation=ID                  a mutation of the protocol: ` + p.Name + ` bugs
   drop=Action.Guard            without a guard
-  on=A,B                       only these replicas run what the two above change
+  on=A,B                       apply the two above only to these processes
   NAME=VALUE                   a constant: ` + p.Name + ` models NAME
 
 Where both sides begin in the same state, whole states and steps are compared: a bound
-or a budget of one side counts as a difference. Where they do not (Pre-Vote on one
-side, another number of replicas), and with -fields or -actions, only those are
+or a budget of one side counts as a difference. Where they do not (as with another
+number of processes), and with -fields or -actions, only those are
 looked at: every sequence of changes of the fields that one side can show, with any
 other steps between them, must be one of the other. That is exact too, but follows
-sets of states, which may need much memory. Without -fields it looks at
-` + strings.Join(observedByDefault, ", ") + `.
+sets of states, which may need much memory. ` + p.about("diff", "Name the fields with -fields.") + `
 
 Exits with 0 if the behaviours are the same, 1 if they differ, 3 if a limit was
 reached before that could be said.`,
@@ -89,8 +88,8 @@ reached before that could be said.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringSliceVar(&opt.On, "fields", nil, "compare only these fields of states, as role,epoch or A.log")
-	flags.StringSliceVar(&opt.Actions, "actions", nil, "look at these steps too, with the replica that takes them")
+	flags.StringSliceVar(&opt.On, "fields", nil, "compare only these fields of states, as FIELD,FIELD or PROCESS.FIELD")
+	flags.StringSliceVar(&opt.Actions, "actions", nil, "also compare these actions, and the process that takes them")
 	flags.BoolVar(&opt.First, "first", false, "stop at the first difference, whichever side it is on")
 	flags.BoolVar(&opt.Count, "count", false, "explore both sides to the end and count what states they have in common")
 	f.registerLimits(cmd)

@@ -26,7 +26,7 @@ func (x *exploreFlags) register(cmd *cobra.Command, p *Program) {
 	flags.StringVar(&x.order, "order", "bfs", "bfs: breadth first; dfs: depth first, by one worker, whose counterexamples are rarely the shortest")
 	flags.IntVar(&x.counterexamples, "counterexamples", 1, "stop after so many that differ in more than the order of their steps, by one worker")
 	flags.StringSliceVar(&x.witness, "witness", nil, "show a shortest behaviour that reaches this Sometimes property, or all; may be given several times")
-	flags.BoolVar(&x.coverage, "coverage", false, "also tell what each action and guard did, where the time went, and what may be vacuous")
+	flags.BoolVar(&x.coverage, "coverage", false, "also report counts and time for each action and guard, and possible vacuity")
 	Complete(cmd, "order", Fixed("bfs", "dfs"))
 	Complete(cmd, "witness", p.of(propertiesOf))
 }

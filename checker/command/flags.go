@@ -67,7 +67,7 @@ func (f *runFlags) registerWithinBounds(cmd *cobra.Command) {
 func (f *runFlags) registerVariant(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.mutate, "mutate", "", "explore with this mutation of the protocol")
 	cmd.Flags().StringVar(&f.dropGuard, "drop-guard", "", "explore without this guard, named as Action.Guard")
-	cmd.Flags().StringVar(&f.on, "on", "", "the replicas that run the changed software, as A,B; the others run that of the protocol (default: all)")
+	cmd.Flags().StringVar(&f.on, "on", "", "apply -mutate or -drop-guard only to these processes, as A,B (default: all)")
 	Complete(cmd, "mutate", f.program.completeMutations)
 	Complete(cmd, "drop-guard", f.program.of(guardsOf))
 }

@@ -19,8 +19,7 @@ func (p *Program) graph() *cobra.Command {
 		Short: "Export the state graph of a small model",
 		Long: `Write the reachable states of a small model as a graph. A node is a state, named
 by what it changed in the state before it on a shortest way; edges are steps. Models
-of more than -max-states states are refused, with exit code 3; small ones are 2pc3,
-single and truncation.`,
+of more than -max-states states are refused, with exit code 3.`,
 		Example: p.example("graph", "-model MODEL"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

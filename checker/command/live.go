@@ -24,13 +24,15 @@ func (p *Program) live() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "live [-model NAME]... [-mutate ID]",
 		Short: "Check liveness properties",
-		Long: `Judge the liveness properties of models` + p.about("live", ".") + ` A counterexample is a lasso: a way
-to some state, and a cycle that repeats for ever and is fair. Each model says what
-it assumes; a bound of the model that would decide the question is refused, with
-exit code 2, and a property without a behaviour to judge is vacuous, with exit code 1.
+		Long: `Check the liveness properties of models` + p.about("live", ".") + `
 
-Without -model: all of them, against their pinned numbers, and every liveness bug.
-With -mutate: the models that are meant for that bug.
+A counterexample is a lasso: a path to some state, then a fair cycle that repeats for
+ever. Each model states its assumptions. If a bound blocks a step there is no verdict
+(exit code 2) unless -within-bounds is given. A property that no behaviour tests is
+vacuous (exit code 1).
+
+Without -model, check all live models against their pinned counts, and every liveness
+bug. With -mutate, check the models that catch that bug.
 
 Live models:
 ` + wrapped(strings.Join(p.liveNames(), ", ")) + `
@@ -70,8 +72,8 @@ Bugs that they are meant for:
 	f.registerWithinBounds(cmd)
 	flags.StringVar(&f.mutate, "mutate", "", "explore with this mutation of the protocol")
 	flags.StringSliceVar(&models, "model", nil, "a live model; may be given several times")
-	flags.StringArrayVar(&set, "set", nil, "set a constant of the model, as epochs=3; may be given several times")
-	flags.StringSliceVar(&properties, "property", nil, "a property to judge; may be given several times (default: all)")
+	flags.StringArrayVar(&set, "set", nil, "set a constant of the model, as NAME=VALUE; may be given several times")
+	flags.StringSliceVar(&properties, "property", nil, "a property to check; may be given several times (default: all)")
 	var known, bugs []string
 	for _, l := range p.lives() {
 		known = append(known, l.Name+"\t"+l.Why)

@@ -18,8 +18,9 @@ func (p *Program) models() *cobra.Command {
 	return &cobra.Command{
 		Use:   "models [NAME]",
 		Short: "List the models, or the constants of one",
-		Long: `List the models, or the constants of one: its name for -set and for files, its value,
-and what it may be.`,
+		Long: `List the models. Those marked (deep) are large, and check runs them only with -deep or
+by name. With a name, list the bugs that the model catches and its constants: the name
+for -set and for files, the value, and the allowed values.`,
 		Example: p.example("models", "MODEL"),
 		Args:    cobra.MaximumNArgs(1),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, text string) ([]string, cobra.ShellCompDirective) {
@@ -34,21 +35,36 @@ and what it may be.`,
 				return p.showModel(tw, args[0])
 			}
 			list, families := gate.Cases(p.Modules)
+			var rows [][3]string
 			for _, c := range append(list, families...) {
-				catches := ""
-				if ids := c.Catches(); len(ids) > 0 {
-					catches = "; catches " + strings.Join(ids, ", ")
+				why := c.Why
+				if c.Deep {
+					why = "(deep) " + why
 				}
-				fmt.Fprintf(tw, "%s\t%s\t%s%s\n", c.Name, c.Module().Name, c.Doc(), catches)
+				rows = append(rows, [3]string{c.Name, c.Module().Name, why})
 			}
-			if lives := p.lives(); len(lives) > 0 {
-				fmt.Fprintf(tw, "\nLive models, which %s live judges:\n", p.Name)
-				for _, l := range lives {
-					fmt.Fprintf(tw, "%s\t%s\t%s\n", l.Name, l.module.Name, l.Why)
-				}
+			writeModels(tw, rows)
+			rows = nil
+			for _, l := range p.lives() {
+				rows = append(rows, [3]string{l.Name, l.module.Name, l.Why})
+			}
+			if len(rows) > 0 {
+				fmt.Fprintf(tw, "\nLive models, which %s live checks:\n", p.Name)
+				writeModels(tw, rows)
 			}
 			return tw.Flush()
 		},
+	}
+}
+
+// writeModels writes rows of name, module and purpose, wrapped at 100 columns.
+func writeModels(tw *tabwriter.Writer, rows [][3]string) {
+	names, modules := 0, 0
+	for _, row := range rows {
+		names, modules = max(names, len(row[0])), max(modules, len(row[1]))
+	}
+	for _, row := range rows {
+		fmt.Fprintf(tw, "%s\t%s\t%s\n", row[0], row[1], strings.Join(report.Fold(row[2], max(30, 96-names-modules)), "\n\t\t"))
 	}
 }
 
@@ -69,6 +85,9 @@ func (p *Program) showModel(tw *tabwriter.Writer, name string) error {
 		return err
 	}
 	fmt.Fprintf(tw, "%s: %s\n", c.Name, c.Doc())
+	if ids := c.Catches(); len(ids) > 0 {
+		fmt.Fprintln(tw, wrapped("catches "+strings.Join(ids, ", ")))
+	}
 	for _, v := range c.Values() {
 		fmt.Fprintf(tw, "  %s\t%s\t%s\n", v.Name, v.Value, v.Values)
 	}
@@ -86,8 +105,8 @@ type modelFlags struct {
 // register adds the flags; usage is that of -model.
 func (m *modelFlags) register(cmd *cobra.Command, usage string) {
 	cmd.Flags().StringSliceVar(&m.names, "model", nil, usage)
-	cmd.Flags().StringArrayVar(&m.files, "file", nil, "a file that describes models, in TOML; see docs/models")
-	cmd.Flags().StringArrayVar(&m.set, "set", nil, "set a constant of the model, as epochs=3; may be given several times")
+	cmd.Flags().StringArrayVar(&m.files, "file", nil, "a TOML file with a [[model]] table for each model")
+	cmd.Flags().StringArrayVar(&m.set, "set", nil, "set a constant of the model, as NAME=VALUE; may be given several times")
 	Complete(cmd, "model", m.program.completeModels)
 	Complete(cmd, "set", m.program.completeSettings)
 }
@@ -191,7 +210,7 @@ func (p *Program) unknownToSafety(id string) error {
 		for i := range m.Mutations {
 			switch mu := &m.Mutations[i]; {
 			case mu.ID == id && m.OnlyInTheEnd(mu):
-				return fmt.Errorf("%s breaks what comes about in the end, which is judged by: %s live -mutate %s", id, p.Name, id)
+				return fmt.Errorf("%s breaks only a liveness property; check it with: %s live -mutate %s", id, p.Name, id)
 			case mu.ID == id:
 				return nil
 			case !m.OnlyInTheEnd(mu):

@@ -55,7 +55,7 @@ func (o *Output) Register(cmd *cobra.Command) {
 
 // registerDetails is for commands that show behaviours in brief.
 func (o *Output) registerDetails(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&o.Details, "details", false, "show the fields that each step changes, its messages, and what was counted")
+	cmd.Flags().BoolVar(&o.Details, "details", false, "show the fields that each step changes, its messages, and all tables")
 }
 
 // tell writes a text in brief, unless details are asked for, and says how to see more of a

@@ -31,7 +31,7 @@ func (p *Program) simulate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "simulate -model NAME [-seed S] [-behaviours N] [-seconds T] [-swarm]",
 		Short: "Sample random behaviours of a model too large to check exhaustively",
-		Long: `Take random behaviours of a model, and judge every state that is a step away from
+		Long: `Take random behaviours of a model, and check every state that is a step away from
 them. Behaviour K of seed S is always the same, whatever the number of workers; a
 counterexample is made as short as its steps allow, and ends with the command that
 takes it again.
@@ -40,8 +40,8 @@ With -swarm each behaviour is a search instead: depth first, in an order, to a d
 and without some of the actions that are drawn from its number, and bounded in states
 and memory. Swarms find what needs several rare steps, walks what needs many steps.
 
-Exits with 0 if no violation was seen, which proves nothing, 1 if one was, and 3 if
-interrupted.`,
+Exits with 0 if no violation was seen, which proves nothing, 1 if one was or nothing
+was checked, and 3 if interrupted.`,
 		Example: p.example("simulate", "-model MODEL"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -61,16 +61,16 @@ interrupted.`,
 	Profiled(cmd)
 	f.variant.registerValidation(cmd)
 	flags := cmd.Flags()
-	flags.Uint64Var(&f.opt.Seed, "seed", 1, "what all random choices come from")
+	flags.Uint64Var(&f.opt.Seed, "seed", 1, "the seed of all random choices")
 	flags.Uint64Var(&f.opt.Behaviours, "behaviours", 0, "stop after so many behaviours (default: no limit)")
 	flags.Int64Var(&f.behaviour, "behaviour", -1, "take this behaviour alone, and show its steps")
 	flags.IntVar(&f.opt.Depth, "depth", 100, "end each behaviour after so many steps")
 	flags.Float64Var(&f.seconds, "seconds", 10, "stop after so many seconds; 0: no limit")
 	flags.BoolVar(&f.swarm, "swarm", false, "searches in random parts of the model, instead of walks")
 	flags.IntVar(&f.states, "swarm-states", 100_000, "states that a search of a swarm expands at most; it remembers about 16 bytes for each")
-	flags.StringArrayVar(&f.weights, "weight", nil, "multiply the chance of an action, as Crash=0.1; 0 switches it off; may be given several times")
-	flags.BoolVar(&f.opt.Even, "even", false, "draw actions evenly; otherwise every behaviour has likes of its own")
-	flags.StringSliceVar(&f.opt.Properties, "property", nil, "a property to judge; may be given several times (default: all)")
+	flags.StringArrayVar(&f.weights, "weight", nil, "multiply the chance of an action, as ACTION=0.1; 0 switches it off; may be given several times")
+	flags.BoolVar(&f.opt.Even, "even", false, "draw actions evenly; by default, each behaviour draws its own action weights")
+	flags.StringSliceVar(&f.opt.Properties, "property", nil, "a property to check; may be given several times (default: all)")
 	flags.BoolVar(&f.opt.KeepGoing, "keep-going", false, "go on after a violation")
 	flags.BoolVar(&f.opt.Raw, "raw", false, "show counterexamples as they were found, not shortened")
 	flags.IntVar(&f.variant.workers, "workers", 0, "goroutines that take behaviours (default: one for each core)")

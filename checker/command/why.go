@@ -18,16 +18,15 @@ func (p *Program) why() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "why -model NAME ACTION [-at 'question' | -step K]",
 		Short: "Explain why an action is disabled",
-		Long: `Say what keeps replicas from an action: in how many states each guard, bound or
-budget refuses it, in how many it alone does so, and the nearest of these states. A
-guard that refuses is taken as granted to see whether another one would refuse too.
+		Long: `Explain why an action is disabled: in how many states each guard, bound or budget
+refuses it, in how many it is the only one, and the nearest such state. Each guard that
+refuses is then assumed to hold, to see whether another refuses too.
 
-With -at the nearest state that answers a question (as of ` + p.Name + ` find) is shown, and
-what refuses the action there, for each replica and message. With -step K it is state K
-of the counterexample that ` + p.Name + ` check finds, so a mutation or a dropped guard goes
-with it.
+With -at, show the nearest state that matches a query (see ` + p.Name + ` find), and what
+refuses the action there for each process and message. With -step K, use state K of the
+counterexample that ` + p.Name + ` check finds with the same mutation or dropped guard.
 
-` + p.about("why", "Only a specification whose steps say why they are refused can answer.") + `
+` + p.about("why", "The specification must have named guards.") + `
 
 Exits with 0 if the action is enabled in a state that was asked about, 1 if it is not.`,
 		Example: p.example("why", "-model MODEL ACTION"),

@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
@@ -20,6 +21,8 @@ type Gate struct {
 	Options checker.Options
 	// Deep has it explore the big models too.
 	Deep bool
+	// Brief makes Section print one line for a part that passes, instead of its tables.
+	Brief bool
 	// Record, if there is one, is told of each run.
 	Record func(*Case, *checker.Result, Verdict)
 
@@ -58,6 +61,29 @@ func (g *Gate) Modules(modules []*module.Module) error {
 	}
 	fmt.Fprintln(g.Out)
 	return g.InTheEnd(modules, false)
+}
+
+// Section runs one part of a suite. If the gate is brief, it prints the part's tables only if
+// something in them is wrong, and one line otherwise.
+func (g *Gate) Section(title string, part func(*Gate) error) error {
+	if !g.Brief {
+		return part(g)
+	}
+	var tables strings.Builder
+	out, wrong, began := g.Out, g.Wrong, time.Now()
+	fmt.Fprintf(out, "%-48s", title)
+	g.Out = &tables
+	err := part(g)
+	g.Out = out
+	switch {
+	case err != nil || g.Wrong > wrong:
+		fmt.Fprintf(out, "FAILED\n\n%s\n", tables.String())
+	case g.Cut:
+		fmt.Fprintln(out, "limit reached")
+	default:
+		fmt.Fprintf(out, "ok  %5.1f s\n", time.Since(began).Seconds())
+	}
+	return err
 }
 
 // Outcome says whether all is as it should be.

@@ -36,7 +36,7 @@ exchange that a model takes at once, action and process are those that begin it.
   quorate find -model figure8 'action == "BecomeLeader" and process == "A" then action == "BecomeLeader" and process == "C"'
   quorate find -model divergence 'exposed == 1 then changed("log") while never changed("epoch")'
   quorate find -model commit 'eventually(chosen == 1) and never(was.exposed < exposed)'`},
-	"diff": {Example: `  quorate diff -model four base drop=BecomeLeader.HasMajority
+	"diff": {About: "Without -fields it compares\nepoch, leader, voted, log and highWatermark.", Example: `  quorate diff -model four base drop=BecomeLeader.HasMajority
   quorate diff -model figure8 base mutation=KAFKA-12619 -format html -o difference.html
   quorate diff -model vote-restart base mutation=vote-forgotten+on=B
   quorate diff -model commit records=1 records=2 -count

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -60,7 +61,7 @@ func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Delet
 		for _, m := range used[d] {
 			opt := checker.Options{Workers: 1, Properties: outcomes, MaxDistinct: 5 * clean[m].Distinct}
 			opt.SkipValidation = true // the clean model was validated
-			res, err := checker.Run(checker.Interned(kraft.NewSystem(m, d.variant())), opt)
+			res, err := spec.Subject(kraft.NewSystem(m, d.variant())).Run(opt)
 			if d.Property, err = caughtBy(clean[m], res, err); err != nil {
 				return d, fmt.Errorf("model %s: %w", m.Name, err)
 			}
@@ -96,7 +97,7 @@ func exercised(models []*kraft.Model, workers int) (map[Deletion][]*kraft.Model,
 	clean := map[*kraft.Model]*checker.Result{}
 	for _, m := range models {
 		seen := &watcher{System: kraft.NewSystem(m, kraft.Variant{}), merged: m.MergeFlush, used: map[Deletion]bool{}}
-		res, err := checker.Run(checker.Interned[kraft.Replica, kraft.Msg, kraft.Ghost](seen), checker.Options{Workers: workers})
+		res, err := spec.Subject(seen).Run(checker.Options{Workers: workers})
 		if err != nil {
 			return nil, nil, fmt.Errorf("model %s: %w", m.Name, err)
 		}

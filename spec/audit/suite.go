@@ -13,8 +13,19 @@ import (
 // Suite is what `quorate check` does without a model: all specifications against what they
 // list, and what nobody would notice in them.
 func Suite(g *gate.Gate) error {
-	for _, part := range []func(*gate.Gate) error{explored, abstract, pairs, byConcern, examples, symmetry, deletions, inTheEnd} {
-		if err := part(g); err != nil || g.Cut {
+	type section struct {
+		title string
+		run   func(*gate.Gate) error
+	}
+	sections := []section{{"models of " + replication().Name, explored}}
+	for _, m := range Specifications[1:] {
+		sections = append(sections, section{"models of " + m.Name, func(g *gate.Gate) error { return abstract(g, m) }})
+	}
+	sections = append(sections,
+		section{"pairs of concerns", pairs}, section{"coverage by concern", byConcern}, section{"counts known from other checkers", examples},
+		section{"symmetry", symmetry}, section{"dropped guards and effects", deletions}, section{"liveness", inTheEnd})
+	for _, s := range sections {
+		if err := g.Section(s.title, s.run); err != nil || g.Cut {
 			return err
 		}
 	}
@@ -36,20 +47,14 @@ func explored(g *gate.Gate) error {
 	return spill(g)
 }
 
-// abstract explores the models of the others.
-func abstract(g *gate.Gate) error {
-	for _, m := range Specifications[1:] {
-		log := "over an abstract log"
-		if len(m.Models[0].Of) > 0 {
-			log = "over the log of the specification"
-		}
-		fmt.Fprintln(g.Out)
-		err := g.Models(m, fmt.Sprintf("Models of %s: %s, %s", m.Name, m.Doc, log), fmt.Sprintf("%d mutations, see quorate bugs -module %s", len(m.Mutations), m.Name))
-		if err != nil || g.Cut {
-			return err
-		}
+// abstract explores the models of another module.
+func abstract(g *gate.Gate, m *module.Module) error {
+	log := "over an abstract log"
+	if len(m.Models[0].Of) > 0 {
+		log = "over the log of the specification"
 	}
-	return nil
+	fmt.Fprintln(g.Out)
+	return g.Models(m, fmt.Sprintf("Models of %s: %s, %s", m.Name, m.Doc, log), fmt.Sprintf("%d mutations, see quorate bugs -module %s", len(m.Mutations), m.Name))
 }
 
 // spillModel is explored a second time by `quorate check -deep`, within a quarter of

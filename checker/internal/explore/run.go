@@ -231,6 +231,7 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 		if opt.Explain && goal == nil && opt.Resume == "" {
 			w.cuts = newCutTally(w.spec)
 		}
+		w.sink.canon, w.sink.finger = w.canon, w.finger
 		w.sink.w, w.valid = w, NewValidator(w.spec, &opt)
 		if goal != nil { // a question ignores properties
 			w.valid.Bits = PropertyBits{}

@@ -28,7 +28,9 @@ type Sink[S any] struct {
 	current *S
 	Met     uint64
 	reached contract.Props
-	w       *worker[S] // nil when collect is set
+	w       sinkOwner                 // nil when collect is set
+	canon   contract.SymmetricSpec[S] // nil without symmetry
+	finger  contract.Fingerprinter[S]
 	collect func(Successor[S])
 	tally   *actionMeter // nil unless coverage is counted
 	aside   bool         // collect or tally is set
@@ -46,6 +48,13 @@ type Sink[S any] struct {
 	refs    [ringSize]store.Ref
 	hints   [ringSize]uint32
 	ring    [ringSize]S
+}
+
+// sinkOwner is the worker of a sink. It is an interface so that a package which only mentions
+// Sink does not compile the whole search for its type of states.
+type sinkOwner interface {
+	drain()
+	stepViolates(violated contract.Props, fp uint64, process int, i contract.Instance)
 }
 
 // Successor is what a collecting sink passes on.
@@ -89,10 +98,10 @@ func (k *Sink[S]) Commit(process int, i contract.Instance, violated, reached con
 		k.hand(0, everything, process, i, violated, reached)
 		return
 	}
-	if k.w.canon != nil {
-		k.w.canon.Canonical(&k.ring[k.n])
+	if k.canon != nil {
+		k.canon.Canonical(&k.ring[k.n])
 	}
-	k.commit(k.w.fingerprint(&k.ring[k.n]), everything, process, i, violated, reached)
+	k.commit(fingerprint(k.finger, &k.ring[k.n]), everything, process, i, violated, reached)
 }
 
 // notice validates the property bits of a step, and counts the first steps of its action.
