@@ -21,7 +21,7 @@ func TestNamesOfBugsAndLiveModels(t *testing.T) {
 		{"bugs -list -module kafkaqsl", exitUsage, []string{`did you mean "kafkasql"`}},
 		{"models", exitHolds, []string{"Live models", "live-kafkasql-t"}},
 		{"models live-kafkasql-t", exitHolds, []string{"live-kafkasql-t: ", "quorate live -model live-kafkasql-t", "catches"}},
-		{"why -help", exitHolds, []string{"Only models of the module election"}},
+		{"why -help", exitHolds, []string{"Models of the module election"}},
 	} {
 		code, stdout, stderr := quorate(strings.Fields(c.args)...)
 		assert.Equal(t, c.code, code, "%s\n%s%s", c.args, stdout, stderr)

@@ -43,7 +43,7 @@ func TestLiveByName(t *testing.T) {
 		{"live -help", exitHolds, []string{"live-kafkasql-writer", "live-bootstrap", "damaged-counts-as-recent", "etcd-8243"}},
 		{"__complete live -model live-c", exitHolds, []string{"live-cluster-id-booting\tthe same of a cluster"}},
 		{"__complete live -mutate mov", exitHolds, []string{"moving-target\tready is whoever"}},
-		{"check -mutate moving-target", exitUsage, []string{"moving-target breaks what comes about in the end, which is judged by: quorate live -mutate moving-target"}},
+		{"check -mutate moving-target", exitUsage, []string{"moving-target breaks only a liveness property; check it with: quorate live -mutate moving-target"}},
 		{"check -mutate moving-target -model kafkasql-t-endless", exitHolds, []string{"kafkasql-t-endless"}}, // no safety property sees it
 		{"bugs show moving-target", exitHolds, []string{"Others write all the time", "RecoveryEnds"}},
 	} {

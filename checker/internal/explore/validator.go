@@ -16,6 +16,8 @@ const (
 	inspectFirst = 2048
 	inspectEvery = 2048
 	inspectUses  = 8
+	// A breadth-first search compares the input of Next before and after in so many states.
+	comparedStates = 1 << 15
 	// Finish expands at most so many states again.
 	maxSamples = 1024
 )
@@ -105,6 +107,16 @@ func (v *Validator[S]) Next(s *S, out *Sink[S]) {
 			panic(v.modified("Next"))
 		}
 	}
+}
+
+// takeWait returns how many states the caller may expand without the validator, and counts
+// them as expanded. That is none in the first states of a search. Later, comparing the input of
+// every call would cost several percent.
+func (v *Validator[S]) takeWait() (states int) {
+	if v.inspected > inspectFirst+comparedStates/inspectEvery {
+		states, v.wait = v.wait, 0
+	}
+	return states
 }
 
 func (v *Validator[S]) equal(a, b *S) bool {

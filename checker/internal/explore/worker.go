@@ -18,31 +18,32 @@ type hinted[S any] interface {
 // worker expands states: it owns a sink, the log of the states that it found,
 // and the chunks of the next level that hold them.
 type worker[S any] struct {
-	run      *search[S]
-	id       int
-	spec     Spec[S]
-	valid    *Validator[S]
-	checking int // 1 + the place in the ring of the state that is being checked; 0: none
-	hinted   hinted[S]
-	finger   contract.Fingerprinter[S]
-	canon    contract.SymmetricSpec[S] // nil: states stand for themselves
-	sink     *Sink[S]
-	tally    *actionMeter // nil unless coverage is counted
-	seen     *store.Handle
-	log      store.ParentLog
-	codec    store.Codec[S]
-	state    S      // that is being expanded
-	before   S      // the last one packed into cur
-	blank    S      // zero, for codec
-	cur      *chunk // to which new states go; nil: none yet
-	next     []*chunk
-	spare    []*chunk // that it expanded, whose memory its caches still have
-	spilled  int      // of next, from its beginning
-	spilling []byte
-	reading  []byte           // for chunks on disk
-	in, out  *store.SpillFile // chunks of this level and of the next; nil: all in memory
-	suspects suspects[S]      // used if there is a disk
-	shelf    shelf            // filled if the search is exact
+	run       *search[S]
+	id        int
+	spec      Spec[S]
+	valid     *Validator[S]
+	unchecked int // states to expand before valid is used again
+	checking  int // 1 + the place in the ring of the state that is being checked; 0: none
+	hinted    hinted[S]
+	finger    contract.Fingerprinter[S]
+	canon     contract.SymmetricSpec[S] // nil: states stand for themselves
+	sink      *Sink[S]
+	tally     *actionMeter // nil unless coverage is counted
+	seen      *store.Handle
+	log       store.ParentLog
+	codec     store.Codec[S]
+	state     S      // that is being expanded
+	before    S      // the last one packed into cur
+	blank     S      // zero, for codec
+	cur       *chunk // to which new states go; nil: none yet
+	next      []*chunk
+	spare     []*chunk // that it expanded, whose memory its caches still have
+	spilled   int      // of next, from its beginning
+	spilling  []byte
+	reading   []byte           // for chunks on disk
+	in, out   *store.SpillFile // chunks of this level and of the next; nil: all in memory
+	suspects  suspects[S]      // used if there is a disk
+	shelf     shelf            // filled if the search is exact
 
 	projector    contract.Projector[S]
 	projectedFPs [ringSize]uint64
@@ -103,7 +104,7 @@ func (w *worker[S]) expand(c *chunk) {
 	if err != nil {
 		panic(&store.Fault{Cause: err})
 	}
-	k := w.sink
+	k, start := w.sink, data
 	clear(store.BytesOf(&w.state))
 	for i := range c.n {
 		if w.run.archive != nil {
@@ -114,8 +115,16 @@ func (w *worker[S]) expand(c *chunk) {
 		}
 		k.parent, k.Edge, k.Met = c.base+store.Ordinal(i), 0, 0
 		k.current = &w.state
-		if w.tally == nil {
+		if w.unchecked > 0 {
+			w.unchecked--
+			if w.spec.Next(&w.state, k); k.novel {
+				k.novel = false
+				w.reload(start, i)
+				w.valid.inspect(&w.state)
+			}
+		} else if w.tally == nil {
 			w.valid.Next(&w.state, k)
+			w.unchecked = w.valid.takeWait()
 		} else {
 			w.tally.begin(w.run.depth)
 			w.valid.Next(&w.state, k)
@@ -146,6 +155,16 @@ func (w *worker[S]) expand(c *chunk) {
 		w.spare = append(w.spare, c)
 	} else {
 		w.run.chunks.put(c)
+	}
+}
+
+// reload unpacks state i of a chunk again, in case Next has modified it.
+func (w *worker[S]) reload(data []byte, i int) {
+	for n := range i + 1 {
+		if n == 0 || w.run.archive != nil {
+			clear(store.BytesOf(&w.state))
+		}
+		data = w.codec.Unpack(data, &w.state)
 	}
 }
 
