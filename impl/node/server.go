@@ -328,8 +328,8 @@ func (c *inConn) read() (known bool) {
 			return known
 		}
 		req, kept, err := c.request(r, buf)
-		var limit *wire.LimitError
-		if err != nil && !errors.As(err, &limit) {
+		limit, _ := err.(*wire.LimitError) // errors.As would allocate for every request
+		if err != nil && limit == nil {
 			return known
 		}
 		buf = kept
