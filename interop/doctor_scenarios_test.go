@@ -115,7 +115,7 @@ var scenarios = map[string]func(r *incident){
 	"permissions": func(r *incident) {
 		m := r.single(nil)
 		name := filepath.Join(m.dir, []string{"", metadataLogDir, metadataLogDir + "/00000000000000000000.log", "meta.properties"}[r.IntN(4)])
-		require.NoError(r, os.Chmod(name, 0o100))
+		require.NoError(r, os.Chmod(name, 0))
 		r.launch(m, "unshare", "--user") // without the privileges that root has
 		r.await(m)
 		r.linger(8)

@@ -84,6 +84,7 @@ func TestCauseAtTheEnd(t *testing.T) {
 		{"directory-id", []string{start(0), down(1, 7), at(60, "INFO [RaftManager id=1] Voter key for VOTE or BEGIN_QUORUM_EPOCH request didn't match the receiver's replica key: a:1 (id: 2 rack: null)")}},
 		{"voters-differ", []string{start(0), at(0, "INFO [RaftManager id=2] Completed transition to Unattached(epoch=0, voters=[2]) from null")}},
 		{"cluster-id", []string{`Exception in thread "main" java.lang.RuntimeException: Invalid cluster.id in: /d/meta.properties. Expected a, but read b`}},
+		{"damaged-segment", []string{at(1, "WARN [LogLoader partition=__cluster_metadata-0, dir=/d] Corruption found in segment 0, truncating to offset 15")}},
 		{"fatal-fault", []string{at(1, "ERROR Encountered fatal fault: something new")}},
 		{"lost-majority", []string{kraftd}},
 		{"", []string{kraftd, `time=2026-01-02T03:00:09Z level=INFO msg="is Leader" node=1 epoch=1 leader=1`}},

@@ -133,7 +133,7 @@ func (t *builder) problem(l *line, f *fact) {
 		}
 		id, _ := strconv.ParseInt(m[1], 10, 32)
 		f.cause, f.peer, f.open = diagnosis.DepartedNode, int32(id), true
-	case strings.HasPrefix(l.text, "Found invalid messages in log segment") && has("__cluster_metadata"):
+	case l.level == "WARN" && has("Found invalid messages in log segment", "Corruption found in segment") && has("__cluster_metadata"):
 		f.cause = diagnosis.DamagedSegment
 	case l.level == "WARN" && (l.exception != "" || l.context == kraftd), strings.HasPrefix(l.text, "registerBroker: "), l.context == kraftd && has("REGISTRATION"):
 		if f.cause = classify(l); f.cause == "" || f.cause == diagnosis.Transient || f.cause == diagnosis.UnknownHost {
