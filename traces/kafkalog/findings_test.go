@@ -111,3 +111,14 @@ func TestEpochsBeginAgain(t *testing.T) {
 	require.NoError(t, err)
 	assert.EqualValues(t, 1, a.Leader)
 }
+
+// TestWholeSeconds: within one second, a follower's line may sort before the candidacy of its leader.
+func TestWholeSeconds(t *testing.T) {
+	a, err := kafkalog.ReadTimeline(write(t, "server.log", []string{
+		"2026-01-02 03:00:00 INFO [RaftManager id=1] Completed transition to FollowerState(epoch=1, leader=2)",
+		"2026-01-02 03:00:00 INFO [RaftManager id=2] Completed transition to CandidateState(localId=2, epoch=1)",
+		"2026-01-02 03:00:00 INFO [RaftManager id=2] Completed transition to Leader(localId=2, epoch=1)",
+	}))
+	require.NoError(t, err)
+	assert.EqualValues(t, 2, a.Leader)
+}

@@ -217,6 +217,7 @@ func (s *sweep) see(node int32, now view, when int64) {
 			s.close(when)
 		}
 	case s.leader < 0:
+	case node == s.leader && now.epoch == s.epoch && now.role == "Candidate": // before it won: clocks differ, or count whole seconds
 	case node == s.leader:
 		s.over = s.epoch
 		s.lose(when)
