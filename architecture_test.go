@@ -77,7 +77,7 @@ var table = []row{
 	{"docs/models", nil, "files"},
 	{"traces/recorded", nil, "files"},
 	{"bench", []string{"..."}, "benchmarks measure everything"},
-	{"interop", []string{"impl/..."}, "Kafka is held against the implementation, and knows no model"},
+	{"interop", []string{"impl/...", "kafka/...", "interop/..."}, "Kafka is held against the implementation, and knows no model"},
 }
 
 func TestImports(t *testing.T) {

@@ -3,13 +3,20 @@
 package interop
 
 import (
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"math/rand/v2"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/impl/configdef"
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/interop/internal/differential"
 	"github.com/stretchr/testify/require"
 )
 
@@ -39,5 +46,59 @@ func TestDefinitions(t *testing.T) {
 	require.Positive(t, passwords)
 	if header, _, _ := strings.Cut(string(committed), "\n"); strings.Contains(header, kafka.version) {
 		require.Equal(t, definitions(generated), definitions(committed))
+	}
+}
+
+// TestValuesLoad gives random values of every key to the parsers of this Kafka's brokers. They must load each value
+// that the rules for their release accept. For topics, the rules must also accept each value that they load.
+func TestValuesLoad(t *testing.T) {
+	level, err := metadata.ParseVersion(kafka.version)
+	if err != nil {
+		t.Skipf("there are no rules for Kafka %s yet", kafka.version)
+	}
+	rules := configdef.Rules{Releases: configdef.ReleaseOf(int16(level)), Static: configdef.ValuesOf(map[string]string{"remote.log.storage.system.enable": "true"})}
+	type sample struct {
+		resource    int8
+		name, value string
+		refused     *configdef.Error
+	}
+	var samples []sample
+	var input strings.Builder
+	r := rand.New(rand.NewPCG(1, 1))
+	for _, of := range []struct {
+		name     string
+		resource int8
+		values   int // for each key
+	}{{"topic", configdef.Topic, 500}, {"group", configdef.Group, 500}, {"metrics", configdef.Metrics, 20_000}, {"broker", configdef.Broker, 200}} {
+		for _, name := range rules.Keys(of.resource, func(string) (string, bool) { return "", true }) {
+			if of.resource == configdef.Broker && !configdef.Inherited(name) {
+				continue // a broker ignores invalid values of other keys
+			}
+			for range of.values {
+				value := differential.Value(r, of.resource, name)
+				refused := rules.Validate(of.resource, nil, configdef.ValuesOf(map[string]string{name: value}), []string{name})
+				samples = append(samples, sample{of.resource, name, value, refused})
+				fmt.Fprintln(&input, of.name, name, base64.StdEncoding.EncodeToString([]byte(configdef.Stored(of.resource, name, value))))
+			}
+		}
+	}
+	cmd := javaCommand(t.Context(), t, filepath.Join(t.TempDir(), "log"), "testdata/Loads.java")
+	cmd.Stdin, cmd.Stderr = strings.NewReader(input.String()), t.Output()
+	out, err := cmd.Output()
+	require.NoError(t, err)
+	results := strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")
+	require.Len(t, results, len(samples))
+	accepted, wrong := 0, map[string]bool{}
+	for i, s := range samples {
+		if s.refused == nil {
+			accepted++
+		}
+		if loads := results[i] == "ok"; s.refused == nil && !loads || s.refused != nil && loads && s.resource == configdef.Topic {
+			wrong[fmt.Sprintf("%s=%+q: kraftd: %v; Kafka: %.150s", s.name, s.value, s.refused, results[i])] = true
+		}
+	}
+	t.Logf("Kafka %s: %d of %d values were accepted", kafka.version, accepted, len(samples))
+	if len(wrong) > 0 {
+		t.Errorf("%d values:\n%s", len(wrong), firstLines(strings.Join(slices.Sorted(maps.Keys(wrong)), "\n"), 30))
 	}
 }

@@ -33,7 +33,7 @@ type stub struct {
 	epoch int64
 }
 
-func (b *stub) register() error {
+func (b *stub) registration() *kmsg.BrokerRegistrationRequest {
 	q := kmsg.NewPtrBrokerRegistrationRequest()
 	q.Version, q.BrokerID, q.ClusterID, q.IncarnationID, q.PreviousBrokerEpoch = 4, b.id, stubCluster, [16]byte{byte(b.id)}, -1
 	q.Listeners = []kmsg.BrokerRegistrationRequestListener{{Name: "PLAINTEXT", Host: "127.0.0.1", Port: 9}}
@@ -48,7 +48,11 @@ func (b *stub) register() error {
 		f, _ := metadata.FeatureOf(name)
 		feature(name, f.Max())
 	}
-	r, err := ask(b.addr, q)
+	return q
+}
+
+func (b *stub) register() error {
+	r, err := ask(b.addr, b.registration())
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 // (ReplicationControlManager.alterPartition).
 func AlterPartition(m *image.Image, q *kmsg.AlterPartitionRequest, e *Env) ([][]byte, *kmsg.AlterPartitionResponse) {
 	resp := q.ResponseKind().(*kmsg.AlterPartitionResponse)
-	if stale(m, q.BrokerID, q.BrokerEpoch) {
+	if len(q.Topics) > 0 && stale(m, q.BrokerID, q.BrokerEpoch) {
 		resp.ErrorCode = kerr.StaleBrokerEpoch.Code
 		return nil, resp
 	}

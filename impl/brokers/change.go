@@ -181,6 +181,9 @@ func difference(p, n *records.PartitionRecord) records.PartitionChangeRecord {
 	if len(r.EligibleLeaderReplicas) == len(p.EligibleLeaderReplicas) && subset(r.EligibleLeaderReplicas, p.EligibleLeaderReplicas) {
 		r.EligibleLeaderReplicas = nil // in another order
 	}
+	if len(p.Directories) == 0 && slices.Equal(n.Directories, make([]records.UUID, len(p.Replicas))) {
+		r.Directories = nil // a partition from before directories had ids has only migrating ones
+	}
 	if p.LeaderRecoveryState != n.LeaderRecoveryState {
 		r.LeaderRecoveryState = n.LeaderRecoveryState
 	}

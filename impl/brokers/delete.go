@@ -50,9 +50,9 @@ func DeleteTopics(m *image.Image, q *kmsg.DeleteTopicsRequest, e *Env) ([][]byte
 		case byID == (of.Topic != nil):
 			wrong = refused(kerr.InvalidRequest, "give either a topic's name or its id")
 		case byID:
-			wrong, reported = repeated(ids, of.TopicID)
+			wrong, reported = repeated(ids, "topic", of.TopicID)
 		default:
-			wrong, reported = repeated(names, *of.Topic)
+			wrong, reported = repeated(names, "topic", *of.Topic)
 		}
 		var t *records.TopicRecord
 		if wrong == nil && !reported {

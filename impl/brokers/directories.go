@@ -56,12 +56,12 @@ func (d *draft) moves(id int32, topic records.UUID, partition int32, dir records
 	case !d.owns(d.m.Brokers[id], dir):
 		return kerr.LogDirNotFound
 	}
-	n, c := *p, cause{gone: nobody, election: d.allowed(p)}
+	n, c := *p, cause{gone: nobody}
 	n.Directories = make([]records.UUID, len(p.Replicas)) // migrating, if they were not known
 	copy(n.Directories, p.Directories)
 	n.Directories[slices.Index(p.Replicas, id)] = dir
 	if !serves(d.m.Brokers[id], dir) {
-		n.Isr, c.gone = without(p.Isr, id), id
+		n.Isr, c.gone, c.election = without(p.Isr, id), id, d.allowed(p)
 	}
 	d.change(p, n, c)
 	return nil

@@ -1,7 +1,10 @@
 package brokers
 
 import (
+	"fmt"
+
 	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/kafka/records"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,9 +17,8 @@ func ElectLeaders(m *image.Image, q *kmsg.ElectLeadersRequest, e *Env) ([][]byte
 	how := preferred
 	if q.ElectionType == 1 {
 		how = unclean
-	} else if q.ElectionType != 0 {
-		resp.ErrorCode = kerr.InvalidRequest.Code
-		return nil, resp
+	} else if q.ElectionType != 0 && (q.Topics == nil || len(q.Topics) > 0) {
+		return nil, wire.Failed(q, kerr.InvalidRequest.Code, fmt.Sprintf("Unknown election type %d", q.ElectionType)).(*kmsg.ElectLeadersResponse)
 	}
 	d := &draft{Env: e, m: m}
 	add := func(topic string, partitions ...kmsg.ElectLeadersResponseTopicPartition) {
@@ -37,9 +39,7 @@ func ElectLeaders(m *image.Image, q *kmsg.ElectLeadersRequest, e *Env) ([][]byte
 					all = append(all, d.elected(t.Name, p.PartitionID, how))
 				}
 			}
-			if all != nil {
-				add(t.Name, all...)
-			}
+			add(t.Name, all...)
 		}
 	}
 	return d.records, resp

@@ -78,7 +78,7 @@ func TestAlterPartition(t *testing.T) {
 	assert.Zero(t, r.asks(1, []int32{1, 2, 3}).ErrorCode)
 
 	q := kmsg.NewPtrAlterPartitionRequest()
-	q.Version, q.BrokerID = 2, 1
+	q.Version, q.BrokerID, q.Topics = 2, 1, []kmsg.AlterPartitionRequestTopic{{TopicID: orders}}
 	_, resp := AlterPartition(r.m, q, r.at())
 	assert.Equal(t, kerr.StaleBrokerEpoch.Code, resp.ErrorCode)
 	q.BrokerEpoch = r.m.Brokers[1].BrokerEpoch

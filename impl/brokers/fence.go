@@ -41,12 +41,12 @@ func (d *draft) fence(b *image.Broker) {
 	d.write(&records.BrokerRegistrationChangeRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch, Fenced: 1})
 }
 
-// unfence lets a broker take part, which may lead where nobody does (handleBrokerUnfenced).
+// unfence activates a broker, and then tries to elect a leader for each partition without one (handleBrokerUnfenced).
 func (d *draft) unfence(b *image.Broker) {
 	d.write(&records.BrokerRegistrationChangeRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch, Fenced: -1})
 	m := d.image()
 	for p := range m.Partitions() {
-		if p.Leader == nobody && slices.Contains(p.Replicas, b.BrokerID) {
+		if p.Leader == nobody {
 			d.change(p, *p, cause{gone: nobody, election: d.allowed(p)})
 		}
 	}

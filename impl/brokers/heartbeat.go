@@ -25,6 +25,7 @@ func Heartbeat(m *image.Image, q *kmsg.BrokerHeartbeatRequest, e *Env) ([][]byte
 	resp.IsCaughtUp = q.CurrentMetadataOffset >= b.Offset
 	switch {
 	case b.Fenced && q.WantShutdown:
+		d.leaves(b.BrokerID, false) // it may be the last member of an ISR from before ELR was enabled
 		resp.ShouldShutdown = true
 	case b.Fenced:
 		if resp.IsCaughtUp && !q.WantFence && !b.InControlledShutdown {

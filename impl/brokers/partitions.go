@@ -28,7 +28,7 @@ func CreatePartitions(m *image.Image, q *kmsg.CreatePartitionsRequest, e *Env) (
 	quota := d.mutationQuota(q.Version >= 3)
 	for i := range q.Topics {
 		t := &q.Topics[i]
-		wrong, reported := repeated(times, t.Topic)
+		wrong, reported := repeated(times, "topic", t.Topic)
 		switch {
 		case added > MaxRecords:
 			wrong = refusedBatch

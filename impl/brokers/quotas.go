@@ -1,8 +1,12 @@
 package brokers
 
 import (
+	"cmp"
+	"maps"
 	"math"
-	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/kafka/records"
@@ -36,32 +40,32 @@ type party struct {
 func AlterQuotas(m *image.Image, q *kmsg.AlterClientQuotasRequest, e *Env) ([][]byte, *kmsg.AlterClientQuotasResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.AlterClientQuotasResponse)
-	times, total := map[entity]int{}, 0
+	times := map[string]int{}
 	for _, entry := range q.Entries {
-		who, _ := entityOf(entry.Entity)
-		times[who]++
-		total += len(entry.Ops)
+		times[nameOf(partsOf(entry))]++
 	}
-	tooMany := refuseCount(total, "quotas")
 	for _, entry := range q.Entries {
-		var out kmsg.AlterClientQuotasResponseEntry
-		var parts []records.EntityData
-		for _, p := range entry.Entity {
-			out.Entity = append(out.Entity, kmsg.AlterClientQuotasResponseEntryEntity{Type: p.Type, Name: p.Name})
-			parts = append(parts, records.EntityData{EntityType: p.Type, EntityName: p.Name})
+		parts := partsOf(entry)
+		wrong, reported := repeated(times, "entity", nameOf(parts))
+		if reported {
+			continue
 		}
-		who, wrong := entityOf(entry.Entity)
-		switch {
-		case wrong != nil:
-		case tooMany != nil:
-			wrong = tooMany
-		case times[who] > 1:
-			wrong = refused(kerr.InvalidRequest, "the entity is named %d times", times[who])
-		default:
+		var out kmsg.AlterClientQuotasResponseEntry
+		for _, p := range parts {
+			out.Entity = append(out.Entity, kmsg.AlterClientQuotasResponseEntryEntity{Type: p.EntityType, Name: p.EntityName})
+		}
+		who, invalid := entityOf(parts)
+		if wrong = cmp.Or(wrong, invalid); wrong == nil {
 			wrong = d.limit(parts, who.ip.given, entry.Ops)
 		}
 		out.ErrorCode, out.ErrorMessage = wrong.fields()
 		resp.Entries = append(resp.Entries, out)
+	}
+	if len(d.records) > MaxRecords {
+		for i := range resp.Entries {
+			resp.Entries[i].ErrorCode, resp.Entries[i].ErrorMessage = refusedBatch.fields()
+		}
+		return nil, resp
 	}
 	if q.ValidateOnly {
 		return nil, resp
@@ -69,30 +73,55 @@ func AlterQuotas(m *image.Image, q *kmsg.AlterClientQuotasRequest, e *Env) ([][]
 	return d.records, resp
 }
 
-// entityOf is the entity of a request, or why there is none.
-func entityOf(parts []kmsg.AlterClientQuotasRequestEntryEntity) (entity, *refusal) {
+// partsOf returns the parts of an entity, sorted by type. If a type is repeated, its last name counts.
+func partsOf(entry kmsg.AlterClientQuotasRequestEntry) (parts []records.EntityData) {
+	names := map[string]*string{}
+	for _, p := range entry.Entity {
+		names[p.Type] = p.Name
+	}
+	for _, kind := range slices.Sorted(maps.Keys(names)) {
+		parts = append(parts, records.EntityData{EntityType: kind, EntityName: names[kind]})
+	}
+	return parts
+}
+
+// nameOf returns a unique name for an entity.
+func nameOf(parts []records.EntityData) string {
+	var all []string
+	for _, p := range parts {
+		name := "<default>"
+		if p.EntityName != nil {
+			name = strconv.Quote(*p.EntityName)
+		}
+		all = append(all, p.EntityType+"="+name)
+	}
+	return strings.Join(all, ",")
+}
+
+// entityOf validates the parts of an entity.
+func entityOf(parts []records.EntityData) (entity, *refusal) {
 	var who entity
 	places := map[string]*party{"user": &who.user, "client-id": &who.client, "ip": &who.ip}
 	for _, p := range parts {
-		at := places[p.Type]
+		at := places[p.EntityType]
 		switch {
-		case at == nil || at.given:
-			return entity{}, refused(kerr.InvalidRequest, "entity type %q: want user, client-id or ip, each once at most", p.Type)
-		case p.Name == nil:
-		case *p.Name == "":
-			return entity{}, refused(kerr.InvalidRequest, "the name of the %s is empty", p.Type)
-		case unreadable(*p.Name):
+		case at == nil:
+			return entity{}, refused(kerr.InvalidRequest, "entity type %q: want user, client-id or ip", p.EntityType)
+		case p.EntityName == nil:
+		case *p.EntityName == "":
+			return entity{}, refused(kerr.InvalidRequest, "the name of the %s is empty", p.EntityType)
+		case unreadable(*p.EntityName):
 			return entity{}, refusedText
 		default:
-			at.name = *p.Name
+			at.name = *p.EntityName
 		}
 		at.given = true
 	}
 	if who.ip.given == (who.user.given || who.client.given) {
 		return entity{}, refused(kerr.InvalidRequest, "an entity is a user, a client-id, both, or an ip")
 	}
-	if addr, err := netip.ParseAddr(who.ip.name); who.ip.name != "" && (err != nil || addr.Zone() != "") {
-		return entity{}, refused(kerr.InvalidRequest, "%q is no IP address, and the controllers look up no names", who.ip.name)
+	if addr, ok := parseAddress(who.ip.name); who.ip.name != "" && (!ok || addr.Zone() != "") {
+		return entity{}, refused(kerr.InvalidRequest, "%q is not an IP address, and the controllers do not look up host names", who.ip.name)
 	}
 	return who, nil
 }

@@ -27,7 +27,7 @@ func TestQuotas(t *testing.T) {
 		{"user", []op{rate}, 1, ""},
 		{"user", []op{rate}, 0, ""},
 		{"user", []op{gone}, 1, ""},
-		{"ip", []op{{Key: "connection_creation_rate", Value: 5}}, 0, "no IP address"},
+		{"ip", []op{{Key: "connection_creation_rate", Value: 5}}, 0, "not an IP address"},
 	} {
 		entry := kmsg.AlterClientQuotasRequestEntry{Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: c.kind, Name: new("alice")}}, Ops: c.ops}
 		all, resp := AlterQuotas(r.m, &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{entry}}, r.at())

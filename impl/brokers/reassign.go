@@ -1,6 +1,7 @@
 package brokers
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/quorate/quorate/impl/image"
@@ -14,7 +15,7 @@ import (
 func AlterPartitionReassignments(m *image.Image, q *kmsg.AlterPartitionAssignmentsRequest, e *Env) ([][]byte, *kmsg.AlterPartitionAssignmentsResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.AlterPartitionAssignmentsResponse)
-	resp.AllowReplicationFactorChange = q.AllowReplicationFactorChange
+	resp.AllowReplicationFactorChange = q.AllowReplicationFactorChange || len(q.Topics) == 0
 	for _, t := range q.Topics {
 		topic := kmsg.NewAlterPartitionAssignmentsResponseTopic()
 		topic.Topic = t.Topic
@@ -49,12 +50,12 @@ func (d *draft) reassign(topic string, x kmsg.AlterPartitionAssignmentsRequestTo
 	// Who was to come and is not wanted any more goes, like any other replica.
 	n := *p
 	n.Replicas, n.AddingReplicas, n.RemovingReplicas = slices.Clone(x.Replicas), nil, nil
-	for _, id := range x.Replicas {
+	for _, id := range slices.Sorted(slices.Values(x.Replicas)) {
 		if !slices.Contains(p.Replicas, id) || slices.Contains(p.AddingReplicas, id) {
 			n.AddingReplicas = append(n.AddingReplicas, id)
 		}
 	}
-	for _, id := range p.Replicas {
+	for _, id := range slices.Sorted(slices.Values(p.Replicas)) {
 		if !slices.Contains(x.Replicas, id) {
 			n.Replicas, n.RemovingReplicas = append(n.Replicas, id), append(n.RemovingReplicas, id)
 		}
@@ -100,11 +101,10 @@ func (d *draft) cancel(topic string, p *records.PartitionRecord) *refusal {
 // ListPartitionReassignments answers ListPartitionReassignments, and writes nothing.
 func ListPartitionReassignments(m *image.Image, q *kmsg.ListPartitionReassignmentsRequest, _ *Env) ([][]byte, *kmsg.ListPartitionReassignmentsResponse) {
 	resp := q.ResponseKind().(*kmsg.ListPartitionReassignmentsResponse)
-	list := func(t *records.TopicRecord, asked func(int32) bool) {
-		topic := kmsg.NewListPartitionReassignmentsResponseTopic()
-		topic.Topic = t.Name
-		for p := range m.PartitionsOf(t.TopicID) {
-			if len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 && asked(p.PartitionID) {
+	list := func(t *records.TopicRecord, partitions iter.Seq[*records.PartitionRecord]) {
+		topic := kmsg.ListPartitionReassignmentsResponseTopic{Topic: t.Name}
+		for p := range partitions {
+			if p != nil && len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {
 				topic.Partitions = append(topic.Partitions, kmsg.ListPartitionReassignmentsResponseTopicPartition{
 					Partition: p.PartitionID, Replicas: p.Replicas, AddingReplicas: p.AddingReplicas, RemovingReplicas: p.RemovingReplicas,
 				})
@@ -116,12 +116,16 @@ func ListPartitionReassignments(m *image.Image, q *kmsg.ListPartitionReassignmen
 	}
 	for _, x := range q.Topics {
 		if t := m.Topic(x.Topic); t != nil {
-			list(t, func(p int32) bool { return slices.Contains(x.Partitions, p) })
+			var named []*records.PartitionRecord
+			for _, n := range x.Partitions {
+				named = append(named, m.Partition(t.TopicID, n))
+			}
+			list(t, slices.Values(named))
 		}
 	}
 	if q.Topics == nil {
 		for t := range m.Topics() {
-			list(t, func(int32) bool { return true })
+			list(t, m.PartitionsOf(t.TopicID))
 		}
 	}
 	return nil, resp

@@ -45,3 +45,14 @@ func (r *refusal) fields() (code int16, message *string) {
 	}
 	return r.code, kmsg.StringPtr(r.message)
 }
+
+// repeated refuses a thing that a request names more than once. reported is set from the second call on,
+// since the response has one entry for it.
+func repeated[T comparable](times map[T]int, kind string, name T) (wrong *refusal, reported bool) {
+	n := times[name]
+	if n > 1 {
+		times[name] = 0
+		return refused(kerr.InvalidRequest, "%s %v is named %d times", kind, name, n), false
+	}
+	return nil, n == 0
+}

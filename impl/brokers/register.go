@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metadata"
@@ -55,7 +56,7 @@ func refuse(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) *kerr.Err
 	if q.IsMigratingZkBroker {
 		return kerr.BrokerIDNotRegistered
 	}
-	if m.Version() >= hasDirs && !ownDirs(m, q) || slices.ContainsFunc(q.Listeners, invalidListener) || q.Rack != nil && unreadable(*q.Rack) {
+	if q.BrokerID < 0 || m.Version() >= hasDirs && !ownDirs(m, q) || slices.ContainsFunc(q.Listeners, invalidListener) || q.Rack != nil && unreadable(*q.Rack) {
 		return kerr.InvalidRegistration
 	}
 	return supports(m, q, e)
@@ -77,10 +78,10 @@ func ownDirs(m *image.Image, q *kmsg.BrokerRegistrationRequest) bool {
 	return len(dirs) > 0
 }
 
-// invalidListener reports whether other brokers could not read a listener. The protocols are PLAINTEXT, SSL,
+// invalidListener reports whether other brokers could not read or reach a listener. The protocols are PLAINTEXT, SSL,
 // SASL_PLAINTEXT and SASL_SSL.
 func invalidListener(l kmsg.BrokerRegistrationRequestListener) bool {
-	return l.SecurityProtocol < 0 || l.SecurityProtocol > 3 || unreadable(l.Name, l.Host)
+	return l.SecurityProtocol < 0 || l.SecurityProtocol > 3 || l.Name == "" || strings.TrimSpace(l.Host) == "" || l.Port == 0 || unreadable(l.Name, l.Host)
 }
 
 // supports holds a broker against the levels of all features: those that it does not name are at 0

@@ -93,17 +93,23 @@ var (
 	leadingZero = regexp.MustCompile(`\b0+(\d)`)
 )
 
-// parseBlock parses a CIDR block as Kafka does (CidrUtils). Unlike Go, Kafka accepts leading zeros, a sign
-// before the length of an IPv6 prefix, brackets and zones, and it rejects IPv4 addresses in IPv6 form.
-func parseBlock(text string) (netip.Prefix, bool) {
-	host, length, _ := strings.Cut(leadingZero.ReplaceAllString(text, "$1"), "/")
-	if strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]") {
-		host = host[1 : len(host)-1]
+// parseAddress parses an IP address as Java does, which accepts leading zeros, and brackets around IPv6.
+func parseAddress(text string) (netip.Addr, bool) {
+	if strings.HasPrefix(text, "[") && strings.HasSuffix(text, "]") && strings.Contains(text, ":") {
+		text = text[1 : len(text)-1]
 	}
-	addr, err := netip.ParseAddr(host)
-	bits, ok := configdef.ParseInt(length, 32)
+	addr, err := netip.ParseAddr(leadingZero.ReplaceAllString(text, "$1"))
+	return addr, err == nil
+}
+
+// parseBlock parses a CIDR block as Kafka does (CidrUtils). Unlike Go, Kafka accepts leading zeros and a sign
+// before the length of an IPv6 prefix, and rejects IPv4 addresses in IPv6 form.
+func parseBlock(text string) (netip.Prefix, bool) {
+	host, length, _ := strings.Cut(text, "/")
+	addr, validAddr := parseAddress(host)
+	bits, validBits := configdef.ParseInt(length, 32)
 	block := netip.PrefixFrom(addr, int(bits))
-	return block, err == nil && ok && block.IsValid() && !addr.Is4In6() && (addr.Is6() || ipv4Block.MatchString(text))
+	return block, validAddr && validBits && block.IsValid() && !addr.Is4In6() && (addr.Is6() || ipv4Block.MatchString(text))
 }
 
 // May says whether an operation on a resource is allowed, and not denied.

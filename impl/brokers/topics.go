@@ -36,7 +36,7 @@ func CreateTopics(m *image.Image, q *kmsg.CreateTopicsRequest, e *Env) ([][]byte
 	rules, quota := RulesOf(m, e.Settings), d.mutationQuota(q.Version >= 6)
 	for i := 0; i < len(q.Topics) && max(partitions, len(d.records)) <= MaxRecords; i++ {
 		t := &q.Topics[i]
-		wrong, reported := repeated(times, t.Topic)
+		wrong, reported := repeated(times, "topic", t.Topic)
 		if reported {
 			continue
 		}
@@ -67,17 +67,6 @@ func newTopicResult(name string) kmsg.CreateTopicsResponseTopic {
 	out.Topic, out.NumPartitions, out.ReplicationFactor = name, -1, -1
 	out.Configs = []kmsg.CreateTopicsResponseTopicConfig{} // Kafka's client fails on null
 	return out
-}
-
-// repeated refuses a topic that a request names more than once. reported is set from the second call on,
-// since the response has one entry for the topic.
-func repeated[T comparable](times map[T]int, topic T) (wrong *refusal, reported bool) {
-	n := times[topic]
-	if n > 1 {
-		times[topic] = 0
-		return refused(kerr.InvalidRequest, "topic %v is named %d times", topic, n), false
-	}
-	return nil, n == 0
 }
 
 // count is how many partitions a topic is to have.

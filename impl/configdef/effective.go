@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Source is where a value comes from (ConfigSource in DescribeConfigs).
@@ -92,13 +93,18 @@ func (r Rules) inherited(d *definition) (all []Setting) {
 func (r Rules) Describe(resource int8, name string, own Values) (effective Setting, synonyms []Setting) {
 	d := r.lookup(resource, name)
 	effective = r.Resolve(resource, name, own)
-	if effective.Value != nil {
-		if v, want := d.parse(*effective.Value); want == "" {
+	if effective.Value != nil && !d.internal {
+		if v, want := d.parse(*effective.Value); want == "" && name == "retention.ms" && v.number < 0 {
+			effective.Value = new("-1") // a broker's key may be any negative number
+		} else if want == "" {
 			effective.Value = &v.text
 		}
 	}
 	if effective.Source == ownSource[resource] {
 		synonyms = append(synonyms, effective)
+	} else if name == assignorName { // the first one is the default
+		first, _, _ := strings.Cut(r.static(assignors), ",")
+		effective.Value = &first
 	}
 	inherited := r.inherited(d)
 	if i := slices.IndexFunc(inherited, func(s Setting) bool { return s.Name == d.inherits[0].name }); i >= 0 {
@@ -106,6 +112,9 @@ func (r Rules) Describe(resource int8, name string, own Values) (effective Setti
 	}
 	if resource == Group && d.inherits == nil && d.initial != nil {
 		synonyms = append(synonyms, Setting{name, d.initial, FromDefault})
+	}
+	if effective.Source = FromDefault; synonyms != nil {
+		effective.Source = synonyms[0].Source
 	}
 	return effective, synonyms
 }

@@ -119,6 +119,9 @@ func (r Rules) checkValue(resource int8, name, value string) *Error {
 	if resource == Broker && strings.Contains(value, "${") {
 		return nil // a broker's configuration provider replaces it
 	}
+	if n, ok := ParseInt(trim(value), 64); resource == Broker && (name == "log.retention.ms" || name == "log.cleaner.threads") && ok && n == 0 {
+		return invalid("%s must not be 0", name) // Kafka then applies none of the dynamic settings
+	}
 	for _, d := range definitions()[resource][baseName(resource, name)] {
 		if d.releases&r.releases() == 0 {
 			continue
@@ -131,10 +134,11 @@ func (r Rules) checkValue(resource int8, name, value string) *Error {
 }
 
 // Stored returns the text to store for a valid value. That is the value itself, except where Kafka accepts
-// surrounding spaces but then fails on them: brokers in a group's integers, and controllers in
-// min.insync.replicas.
+// surrounding spaces but then fails on them: brokers in replication rates and the integers of groups and (in 3.9) client metrics,
+// and controllers in min.insync.replicas.
 func Stored(resource int8, name, value string) string {
-	if resource == Group && TypeOf(resource, name) == Int || name == "min.insync.replicas" {
+	if (resource == Group || resource == Metrics) && TypeOf(resource, name) == Int || name == "min.insync.replicas" ||
+		resource == Broker && (strings.HasSuffix(name, ".throttled.rate") || name == "replica.alter.log.dirs.io.max.bytes.per.second") {
 		return trim(value)
 	}
 	return value
@@ -192,6 +196,8 @@ const (
 	emptyPolicy = 28
 )
 
+const assignorName, assignors = "streams.assignor.name", "group.streams.assignors"
+
 // groupLimits returns the broker keys that bound a group key, if they exist: group.share.min.session.timeout.ms
 // and group.share.max.session.timeout.ms for share.session.timeout.ms.
 func groupLimits(name string) (least, most string) {
@@ -217,9 +223,9 @@ func (r Rules) checkGroup(after Values, set []string) *Error {
 			if len(list) != len(Elements(value)) {
 				return invalid("%s must not contain duplicate tag keys", name)
 			}
-		case "streams.assignor.name":
+		case assignorName:
 			// An entry with a dot is a Java class, whose assignor's name only a broker knows.
-			if known := r.static("group.streams.assignors"); !slices.Contains(Elements(known), value) && !strings.Contains(known, ".") {
+			if known := r.static(assignors); !slices.Contains(Elements(known), value) && !strings.Contains(known, ".") {
 				return invalid("%s %q is not in group.streams.assignors (%s)", name, value, known)
 			}
 		case "errors.deadletterqueue.topic.name":

@@ -22,7 +22,7 @@ func (d *definition) parse(value string) (v parsed, want string) {
 	v.text = trim(value)
 	switch d.kind {
 	case Boolean:
-		if v.text = strings.ToLower(v.text); v.text != "true" && v.text != "false" {
+		if v.text = strings.ToLower(strings.ToUpper(v.text)); v.text != "true" && v.text != "false" {
 			return v, "true or false"
 		}
 	case Short, Int, Long:

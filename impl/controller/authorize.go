@@ -31,6 +31,7 @@ var needs = map[kmsg.Key]kmsg.ACLOperation{
 	kmsg.ExpireDelegationToken:      byResource,
 	kmsg.DescribeQuorum:             kmsg.ACLOperationDescribe,
 	kmsg.ListPartitionReassignments: kmsg.ACLOperationDescribe,
+	kmsg.AllocateProducerIDs:        kmsg.ACLOperationClusterAction,
 	kmsg.AlterClientQuotas:          kmsg.ACLOperationAlterConfigs,
 	kmsg.CreateACLs:                 kmsg.ACLOperationAlter,
 	kmsg.DeleteACLs:                 kmsg.ACLOperationAlter,

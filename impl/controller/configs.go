@@ -62,7 +62,7 @@ var duplicateResource = &refusal{invalidRequest, "Duplicate resource."}
 func (b *configBatch) alter(ch *change, q *kmsg.IncrementalAlterConfigsRequestResource) *refusal {
 	r := resource{int8(q.ResourceType), q.ResourceName}
 	switch {
-	case !slices.Contains([]int8{topicResource, brokerResource, loggerResource, metricsResource, groupResource}, r.kind):
+	case !knownResource(r.kind):
 		return &refusal{unsupportedVersion, fmt.Sprintf("Unknown resource type %d.", r.kind)}
 	case r.kind == loggerResource:
 		return checkResource(r)
@@ -119,7 +119,7 @@ func (b *configBatch) values(r resource, before configdef.Values, ops []kmsg.Inc
 				return nil, &refusal{invalidConfig, fmt.Sprintf("Can't %s to key %s because its type is not LIST.", op.Op, op.Name)}
 			}
 			if op.Value == nil {
-				return nil, &refusal{invalidRequest, fmt.Sprintf("Null value not supported for : %s", op.Name)}
+				return nil, &refusal{invalidConfig, fmt.Sprintf("Null value not supported for : %s", op.Name)}
 			}
 			if old, ok := before(op.Name); ok {
 				list = old

@@ -177,7 +177,7 @@ func TestAlter(t *testing.T) {
 		{"topic foo remote.copy.disable = true", 40, "Unknown topic config name", nil},
 		{"topic foo segment.bytes = 3000000000", 40, "want an integer of 32 bits", nil},
 		{"topic foo retention.ms + 5", 40, "Can't APPEND to key retention.ms because its type is not LIST.", nil},
-		{"topic foo cleanup.policy +", 42, "Null value not supported", nil},
+		{"topic foo cleanup.policy +", 40, "Null value not supported", nil},
 		{"topic foo retention.ms ? 1", 42, "Unknown operation type 9", nil},
 		{"topic foo what.is.that = 1", 40, "Unknown topic config name: what.is.that", nil},
 		{"topic foo what.is.that x", 0, "", nil},

@@ -26,6 +26,11 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 		_, err = (*quorum).Read(ctx)
 	}
 	refused := refusalOf(err)
+	for _, r := range q.Resources {
+		if kind := int8(r.ResourceType); refused == nil && !knownResource(kind) {
+			refused = &refusal{invalidRequest, fmt.Sprintf("Unexpected resource type %d.", kind)}
+		}
+	}
 	resp := kmsg.NewPtrDescribeConfigsResponse()
 	most := cmp.Or(c.describes, maxDescribed)
 	tooMuch := &refusal{messageTooLarge, fmt.Sprintf("An answer has at most %d bytes of configurations, and this would have more: ask for fewer resources at a time, or for some names only.", most)}
@@ -35,7 +40,9 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 		out.ResourceType, out.ResourceName = r.ResourceType, r.ResourceName
 		of := resource{int8(r.ResourceType), r.ResourceName}
 		wrong, full := refused, left < 0
-		if wrong == nil {
+		if wrong == nil && of == (resource{topicResource, ""}) {
+			wrong = &refusal{invalidTopic, "The topic name is empty."}
+		} else if wrong == nil {
 			wrong = checkResource(of)
 		}
 		if wrong == nil {

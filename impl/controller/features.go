@@ -63,20 +63,21 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 		levels[u.Feature] = u.MaxVersionLevel
 	}
 	var records [][]byte
+	last := map[string]int{} // of a feature that is repeated, the last update counts
 	for i, u := range q.FeatureUpdates {
-		refused := c.checkUpdate(q.Version, u, levels)
-		if slices.ContainsFunc(q.FeatureUpdates[:i], func(o kmsg.UpdateFeaturesRequestFeatureUpdate) bool { return o.Feature == u.Feature }) {
-			refused = &refusal{invalidRequest, u.Feature + " is given twice"}
+		last[u.Feature] = i
+	}
+	for i, u := range q.FeatureUpdates {
+		resp.Results = append(resp.Results, kmsg.UpdateFeaturesResponseResult{Feature: u.Feature})
+		if last[u.Feature] != i {
+			continue
 		}
-		if refused != nil {
-			resp.ErrorCode, resp.ErrorMessage = refused.fields()
-			*resp.ErrorMessage = "The update failed for all features since the following feature had an error: " + *resp.ErrorMessage
+		if refused := c.checkUpdate(q.Version, u, levels); refused != nil {
+			resp.ErrorCode, resp.Results = refused.code, nil
+			resp.ErrorMessage = new("The update failed for all features since the following feature had an error: " + refused.message)
 			return resp
 		}
 		records = append(records, c.levelRecords(u)...)
-		r := kmsg.NewUpdateFeaturesResponseResult()
-		r.Feature = u.Feature
-		resp.Results = append(resp.Results, r)
 	}
 	if refused := upgradeKRaftVersion(ctx, *quorum, q); refused != nil {
 		resp.ErrorCode, resp.ErrorMessage = refused.fields()
@@ -126,7 +127,7 @@ func (c *Controller) kraftVersion() int16 {
 func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeatureUpdate, levels map[string]int16) *refusal {
 	was, to := c.levels()[u.Feature], u.MaxVersionLevel
 	if version == 0 {
-		if u.UpgradeType = upgrade; u.AllowDowngrade {
+		if u.UpgradeType = upgrade; u.AllowDowngrade && to < was {
 			u.UpgradeType = 2 // one that loses nothing
 		}
 	}

@@ -128,8 +128,8 @@ func TestUpdateFeaturesSupport(t *testing.T) {
 	r.FeatureUpdates = append(r.FeatureUpdates, one)
 	require.Zero(t, unknown.Handle(context.Background(), r).(*kmsg.UpdateFeaturesResponse).ErrorCode)
 	require.Equal(t, v13, unknown.version())
-	r.ValidateOnly, r.FeatureUpdates = false, append(r.FeatureUpdates, one)
-	require.EqualValues(t, 42, unknown.Handle(context.Background(), r).(*kmsg.UpdateFeaturesResponse).ErrorCode)
+	r.ValidateOnly, r.FeatureUpdates = false, append(r.FeatureUpdates, kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: "other.version", MaxVersionLevel: 1, UpgradeType: upgrade})
+	require.EqualValues(t, invalidUpdateVersion, unknown.Handle(context.Background(), r).(*kmsg.UpdateFeaturesResponse).ErrorCode)
 	require.Equal(t, v13, unknown.version())
 	// Version 0 has downgrades by another field.
 	r.Version, r.FeatureUpdates = 0, r.FeatureUpdates[:1]

@@ -27,8 +27,8 @@ func registerController(m *image.Image, q *kmsg.ControllerRegistrationRequest, _
 		return nil, resp
 	}
 	for _, l := range q.Listeners {
-		if l.SecurityProtocol < 0 || l.SecurityProtocol > lastProtocol {
-			resp.ErrorCode, resp.ErrorMessage = invalidRegistration, kmsg.StringPtr("Unknown security protocol in the listener "+l.Name)
+		if l.SecurityProtocol < 0 || l.SecurityProtocol > lastProtocol || l.Name == "" || l.Host == "" || l.Port == 0 {
+			resp.ErrorCode, resp.ErrorMessage = invalidRegistration, kmsg.StringPtr("Unknown security protocol, empty name or host, or port 0 in the listener "+l.Name)
 			return nil, resp
 		}
 	}

@@ -1,6 +1,10 @@
 package controller
 
-import "github.com/quorate/quorate/impl/configdef"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/impl/configdef"
+)
 
 // Types of resources (ConfigResource.Type).
 const (
@@ -11,3 +15,7 @@ const (
 	metricsResource      = configdef.Metrics
 	groupResource        = configdef.Group
 )
+
+func knownResource(kind int8) bool {
+	return slices.Contains([]int8{topicResource, brokerResource, loggerResource, metricsResource, groupResource}, kind)
+}

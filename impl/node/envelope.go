@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/wire"
@@ -18,6 +19,12 @@ type Guarded interface {
 	// Authorize checks a forwarded request of a client that is not among [Config.SuperUsers]. If code is
 	// 0, the request is handled for a [Caller] that is not Authorised.
 	Authorize(who Caller, q kmsg.Request) (code int16, why string)
+}
+
+// notForwarded are the requests of a controller that Kafka refuses in an Envelope, beside those of replicas.
+var notForwarded = []kmsg.Key{
+	kmsg.Envelope, kmsg.BrokerRegistration, kmsg.BrokerHeartbeat, kmsg.ControllerRegistration, kmsg.AlterPartition, kmsg.AssignReplicasToDirs,
+	kmsg.DescribeCluster, kmsg.DescribeConfigs, kmsg.DescribeACLs, kmsg.UpdateRaftVoter,
 }
 
 // envelope answers Envelope: a request that a broker forwards with its client's principal (KIP-590). The
@@ -48,7 +55,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 	case err != nil:
 		resp.ErrorCode = kerr.UnsupportedVersion.Code
 		return resp
-	case inner.Body == nil || inner.API == wire.Envelope: // of a replica, or of who knows no versions yet
+	case inner.Body == nil || slices.Contains(notForwarded, kmsg.Key(inner.API)):
 		resp.ErrorCode = kerr.InvalidRequest.Code
 		return resp
 	}

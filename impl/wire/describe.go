@@ -100,16 +100,22 @@ func quorumReplicas(all []QuorumReplica) (out []kmsg.DescribeQuorumResponseTopic
 func (c *Codec) AppendDescribeCluster(dst []byte, req *Request, leader core.ReplicaID) []byte {
 	const controllers = 2
 	r := kmsg.NewDescribeClusterResponse()
-	r.Version, r.EndpointType, r.ControllerID = req.Version, controllers, -1
-	switch req.Body.(*kmsg.DescribeClusterRequest).EndpointType {
+	r.Version, r.ControllerID = req.Version, -1
+	switch q := req.Body.(*kmsg.DescribeClusterRequest); q.EndpointType {
 	case controllers:
-		r.ClusterID, r.ControllerID = c.Cluster(), int32(leader)
+		r.EndpointType, r.ClusterID, r.ControllerID = controllers, c.Cluster(), int32(leader)
+		if q.IncludeClusterAuthorizedOperations { // a client that may use the listener may do everything
+			r.ClusterAuthorizedOperations = 1<<kmsg.ACLOperationCreate | 1<<kmsg.ACLOperationAlter | 1<<kmsg.ACLOperationDescribe | 1<<kmsg.ACLOperationClusterAction |
+				1<<kmsg.ACLOperationDescribeConfigs | 1<<kmsg.ACLOperationAlterConfigs | 1<<kmsg.ACLOperationIdempotentWrite
+		}
 		for _, id := range c.nodes() {
 			e := c.where()[id]
 			r.Brokers = append(r.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: int32(id), Host: e.Host, Port: int32(e.Port)})
 		}
 	case 1:
-		r.ErrorCode = mismatchedEndpointType
+		if r.ErrorCode = mismatchedEndpointType; req.Version == 0 { // which has no such error
+			r.ErrorCode = int16(core.InvalidRequest)
+		}
 	default:
 		r.ErrorCode = unsupportedEndpointType
 	}

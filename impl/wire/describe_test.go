@@ -103,7 +103,7 @@ func TestDescribeCluster(t *testing.T) {
 		version int16
 		kind    int8
 		code    int16
-	}{{1, 2, 0}, {1, 1, 114}, {0, 1, 114}, {1, 3, 115}, {1, -1, 115}} {
+	}{{1, 2, 0}, {1, 1, 114}, {0, 1, 42}, {1, 3, 115}, {1, -1, 115}} {
 		r := kmsg.NewPtrDescribeClusterRequest()
 		r.Version, r.EndpointType = c.version, c.kind
 		frame := describing.AppendDescribeCluster(nil, asked(t, r), 2)

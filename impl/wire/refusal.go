@@ -77,6 +77,7 @@ func Failed(q kmsg.Request, code int16, message string) kmsg.Response {
 	case *kmsg.CreateTopicsResponse:
 		for _, of := range q.(*kmsg.CreateTopicsRequest).Topics {
 			out := kmsg.NewCreateTopicsResponseTopic()
+			out.Configs = []kmsg.CreateTopicsResponseTopicConfig{}
 			out.ErrorCode, out.ErrorMessage, out.Topic = code, says, of.Topic
 			r.Topics = append(r.Topics, out)
 		}
@@ -100,6 +101,33 @@ func Failed(q kmsg.Request, code int16, message string) kmsg.Response {
 	case *kmsg.AlterConfigsResponse:
 		for _, of := range q.(*kmsg.AlterConfigsRequest).Resources {
 			r.Resources = append(r.Resources, kmsg.AlterConfigsResponseResource{ErrorCode: code, ErrorMessage: says, ResourceType: of.ResourceType, ResourceName: of.ResourceName})
+		}
+	case *kmsg.ElectLeadersResponse: // version 0 has errors only for partitions
+		r.ErrorCode = code
+		for _, of := range q.(*kmsg.ElectLeadersRequest).Topics {
+			out := kmsg.ElectLeadersResponseTopic{Topic: of.Topic}
+			for _, n := range of.Partitions {
+				out.Partitions = append(out.Partitions, kmsg.ElectLeadersResponseTopicPartition{Partition: n, ErrorCode: code, ErrorMessage: says})
+			}
+			r.Topics = append(r.Topics, out)
+		}
+	case *kmsg.AlterPartitionAssignmentsResponse:
+		r.ErrorCode, r.ErrorMessage = code, says
+		for _, of := range q.(*kmsg.AlterPartitionAssignmentsRequest).Topics {
+			out := kmsg.AlterPartitionAssignmentsResponseTopic{Topic: of.Topic}
+			for _, p := range of.Partitions {
+				out.Partitions = append(out.Partitions, kmsg.AlterPartitionAssignmentsResponseTopicPartition{Partition: p.Partition, ErrorCode: code, ErrorMessage: says})
+			}
+			r.Topics = append(r.Topics, out)
+		}
+	case *kmsg.ListPartitionReassignmentsResponse:
+		r.ErrorCode, r.ErrorMessage = code, says
+		for _, of := range q.(*kmsg.ListPartitionReassignmentsRequest).Topics {
+			out := kmsg.ListPartitionReassignmentsResponseTopic{Topic: of.Topic}
+			for _, n := range of.Partitions {
+				out.Partitions = append(out.Partitions, kmsg.ListPartitionReassignmentsResponseTopicPartition{Partition: n})
+			}
+			r.Topics = append(r.Topics, out)
 		}
 	case *kmsg.CreateACLsResponse:
 		for range q.(*kmsg.CreateACLsRequest).Creations {

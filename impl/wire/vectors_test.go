@@ -713,7 +713,7 @@ func TestDescribeVectors(t *testing.T) {
 		r := responseLayout(true)
 		r.i32(0) // ThrottleTimeMs
 		if version == 0 {
-			r.i16(mismatchedEndpointType)
+			r.i16(42)  // INVALID_REQUEST: version 0 has no MISMATCHED_ENDPOINT_TYPE
 			r.raw(0)   // ErrorMessage
 			r.str("")  // ClusterId
 			r.i32(-1)  // ControllerId

@@ -109,6 +109,16 @@ func (m *machine) expireBoth(s *State, a, b int) bool {
 	return true
 }
 
+// assignForeignDirectory is the AssignReplicasToDirs of a second process with a broker's id. A controller that
+// accepts it treats the directory as failed, and removes the healthy replica (handleAssignReplicasToDirs).
+func (m *machine) assignForeignDirectory(s *State, b int) bool {
+	if !m.rules.AnyDirectory || s.B[b].Up == 0 || !s.C.P.ISR.Has(int8(b)) {
+		return false
+	}
+	m.change(s, s.C.without(b))
+	return true
+}
+
 // shutDown is a broker that wants to stop: others lead first (handleBrokerInControlledShutdown).
 func (m *machine) shutDown(s *State, b int, half bool) bool {
 	c, n := &s.C, &s.B[b]

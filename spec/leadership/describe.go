@@ -45,7 +45,7 @@ func (m *machine) formatStep(_ int, i contract.Instance) string {
 		return fmt.Sprintf("Fetch(from %s)", who)
 	case AskISR:
 		return fmt.Sprintf("AskISR(%s in or out)", who)
-	case Register, Unfence, Expire, ShutDown:
+	case Register, Unfence, Expire, ShutDown, AssignForeignDirectory:
 		return fmt.Sprintf("%s(%s%s)", a, who, half)
 	case ExpireTogether:
 		return fmt.Sprintf("ExpireTogether(%s and %s)", who, name(int8(i.Args>>2&3)))

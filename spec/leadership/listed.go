@@ -7,7 +7,7 @@ func Module() *module.Module { return module.Of(&listing) }
 
 var listing = module.Listing[Model, Rules]{
 	Name: "leadership", Doc: "who leads a partition: ISR, eligible leader replicas, and brokers that come and go (KIP-966)",
-	Actions: actionNames, Mutants: []string{ExpireTogether.String(), Depose.String()}, Properties: Properties,
+	Actions: actionNames, Mutants: []string{ExpireTogether.String(), Depose.String(), AssignForeignDirectory.String()}, Properties: Properties,
 	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/leadership/pins.go", Clean: CleanRules,
 	About: func(m *Model) module.Model {
 		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Deep: m.Deep, Unsafe: m.Unsafe}

@@ -81,4 +81,7 @@ var Mutations = []module.Mutated[Rules]{
 	bug("moved-back", "a reassignment that is taken back adds whom it removes", "Kafka 4.4, docs/findings.md",
 		"The partition is to move from A and B to A and C, and then back to A and B. C is both added and removed, and the reassignment waits for C to be in sync and gone.",
 		"leadership-move-back", "MoveEnds", 2, func(r *Rules) { r.Moves = releasedMoves }),
+	bug("foreign-directory", "a second process with a broker's id moves its replicas to an unknown directory", "Kafka 4.4, docs/findings.md",
+		"B has stopped, so A is the whole ISR. A second process with A's id is refused registration, but reads A's epoch and assigns the partition to its own directory. The controller takes that for a failed one, and the partition has no leader while A is healthy.",
+		"leadership-all-stop", "LedIfPossible", 2, func(r *Rules) { r.AnyDirectory = true }),
 }

@@ -25,6 +25,8 @@ type Rules struct {
 	Together bool
 	// ClearsELR: another min.insync.replicas takes the ELR away.
 	ClearsELR bool
+	// AnyDirectory: the controller assigns a replica to a directory that its broker never registered.
+	AnyDirectory bool
 
 	// Counts are those whom the leader waits for before it commits.
 	Counts func(n *Broker, stopping Set) Set

@@ -26,11 +26,12 @@ const (
 	SetMinISR
 	Depose
 	Crash
+	AssignForeignDirectory
 )
 
 var actionNames = []string{
 	"Produce", "Fetch", "Learn", "AskISR", "AlterPartition", "Register", "Unfence", "Expire", "ExpireTogether", "ShutDown", "Stop",
-	"Reassign", "PreferLeader", "SetMinISR", "Depose", "Crash",
+	"Reassign", "PreferLeader", "SetMinISR", "Depose", "Crash", "AssignForeignDirectory",
 }
 
 // String is the name of the action.
@@ -80,7 +81,7 @@ var hides = []string{
 	"the metadata log is abstract: what the controller writes is committed, or the controller is deposed before; package spec has elections and fetches of the quorum",
 	"one partition; a controller that changes many writes several batches, which is where it may be deposed",
 	"a fetch and its answer are one step, and so are a registration and its answer",
-	"log directories, and partitions that move between them",
+	"log directories, and partitions that move between them; of an assignment to a foreign directory, only its first effect",
 	"times: a session may end, and a replica be too slow, whenever that can matter",
 }
 
@@ -164,6 +165,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			budget(b, AskISR, l, &t.Alters, m.model.Alters, boundAlters, m.ask(&t, b, l))
 		}
 		give(b, Learn, 0, m.learn(&t, b))
+		give(controller, AssignForeignDirectory, b, m.assignForeignDirectory(&t, b))
 		halves(Register, b, nil, 0, 0, func(half bool) bool { return m.register(&t, b, half) })
 		halves(Unfence, b, nil, 0, 0, func(half bool) bool { return m.unfence(&t, b, half) })
 		halves(Expire, b, &t.Expired, m.model.Expired, boundExpired, func(half bool) bool { return m.expire(&t, b, half) })

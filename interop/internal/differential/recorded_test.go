@@ -1,0 +1,118 @@
+package differential
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/impl/format"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/kraftd"
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// configVar makes the test binary run kraftd with the file that it names.
+const configVar = "QUORATE_TEST_KRAFTD"
+
+func TestMain(m *testing.M) {
+	if file := os.Getenv(configVar); file != "" {
+		go func() { // ends with the test, which holds the other end
+			os.Stdin.Read(make([]byte, 1))
+			os.Exit(0)
+		}()
+		os.Exit(kraftd.Start("kraftd", []string{"-config", file}, os.Stdout, os.Stderr))
+	}
+	os.Exit(m.Run())
+}
+
+// start formats and starts a kraftd, and returns its directory.
+func start(t *testing.T, id int, addrs []string, release string, settings map[string]string) string {
+	dir := t.TempDir()
+	data, file := filepath.Join(dir, "data"), filepath.Join(dir, "node.properties")
+	var voters []string
+	for i, addr := range addrs {
+		voters = append(voters, fmt.Sprintf("%d@%s", i+1, addr))
+	}
+	text := fmt.Sprintf("node.id=%d\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://%s\ncontroller.quorum.voters=%s\nlog.dirs=%s\n",
+		id, addrs[id-1], strings.Join(voters, ","), data)
+	for key, value := range settings {
+		text += key + "=" + value + "\n"
+	}
+	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+	plan, err := format.New(format.Options{
+		Node: int32(id), Controller: true, StaticVoters: true, Dirs: []string{data}, ClusterID: ClusterID, Release: release, NewID: metaprops.NewDirectoryID,
+	})
+	require.NoError(t, err)
+	require.NoError(t, plan.Run(fs.OS{}, func(format.Formatted) {}))
+	cmd := exec.Command(os.Args[0])
+	cmd.Env = append(os.Environ(), configVar+"="+file)
+	stdin, err := cmd.StdinPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() {
+		stdin.Close()
+		cmd.Wait()
+	})
+	return data
+}
+
+// TestRecorded compares kraftd with what Kafka 4.4.0 did in the same episodes. After a change of the generator,
+// record them again as docs/interop.md describes.
+func TestRecorded(t *testing.T) {
+	table := Table{}
+	for _, p := range Profiles {
+		t.Run(p.Name, func(t *testing.T) {
+			if p.Upgrades {
+				t.Skip("not recorded: it has a known difference (docs/interop.md)")
+			}
+			episodes, err := Load(filepath.Join("testdata", p.Name+".json.gz"))
+			require.NoError(t, err)
+			require.NotEmpty(t, episodes)
+			addrs := []string{loopback.Addr(t)}
+			if p.Follower {
+				addrs = append(addrs, loopback.Addr(t))
+				start(t, 2, addrs, p.Release, LeaderSettings)
+			}
+			side, err := Open(p, addrs[0], start(t, 1, addrs, p.Release, p.Settings()), false)
+			require.NoError(t, err)
+			defer side.Close()
+			for seed, kafka := range episodes {
+				ours, err := side.Run(NewEpisode(p, uint64(seed)))
+				require.NoError(t, err)
+				if d := Compare(kafka, ours, table); d != nil {
+					t.Fatalf("seed %d, step %d: %s", seed, d.Kraftd.Step, d)
+				}
+			}
+		})
+	}
+	t.Logf("\n%s", table)
+}
+
+func TestShrink(t *testing.T) {
+	e := NewEpisode(Profiles[0], 1)
+	needed := Episode{e[3], e[40], e[41], e[79]}
+	require.Equal(t, needed, Shrink(e, func(shorter Episode) bool {
+		return !slices.ContainsFunc(needed, func(s Step) bool { return !slices.Contains(shorter, s) })
+	}))
+}
+
+// A difference is intended only if users can read about it.
+func TestReasonsAreDocumented(t *testing.T) {
+	doc, err := os.ReadFile("../../../docs/divergence.md")
+	require.NoError(t, err)
+	source, err := os.ReadFile("reasons.go")
+	require.NoError(t, err)
+	reasons := regexp.MustCompile(`= "(.*)"`).FindAllStringSubmatch(string(source), -1)
+	require.NotEmpty(t, reasons)
+	for _, reason := range reasons {
+		assert.True(t, strings.Contains(strings.Join(strings.Fields(string(doc)), " "), reason[1]), reason[1])
+	}
+}
