@@ -126,7 +126,11 @@ func (r Rules) checkValue(resource int8, name, value string) *Error {
 		if d.releases&r.releases() == 0 {
 			continue
 		}
-		if want := d.check(value); want != "" {
+		want := d.check(value)
+		if list := splitList(value); resource == Broker && strings.HasSuffix(d.validator, "List") && d.validator != "LaxList" && len(list) != len(distinct(slices.Clone(list))) {
+			want = "a list without duplicates" // a broker removes them only from the lists of other resources
+		}
+		if want != "" {
 			return invalid("Invalid value %s for configuration %s: want %s", strconv.QuoteToASCII(value), name, want)
 		}
 	}
