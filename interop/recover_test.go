@@ -28,6 +28,11 @@ func TestRecover(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			all := cluster(t, 5)
 			r := &recovery{T: t, kind: kind, controllers: all[:3], brokers: all[3:], messages: map[string]bool{}}
+			defer func() {
+				if keep := os.Getenv("QUORATE_INTEROP_KEEP"); keep != "" && t.Failed() {
+					t.Log(keep, os.CopyFS(filepath.Join(keep, kind), os.DirFS(all[0].logs)))
+				}
+			}()
 			r.begin()
 			r.changeAddresses()
 			r.loseTwoDisks()
@@ -133,13 +138,16 @@ func (r *recovery) recover(m *member, flags ...string) string {
 
 // resume starts the cluster as a plan says, reads every topic, and writes a new one.
 func (r *recovery) resume(plan, topic string) {
-	r.startControllers()
 	for _, m := range r.brokers {
 		_, step, found := strings.Cut(plan, fmt.Sprintf("Broker %d: ", m.id))
 		require.True(r, found)
 		if !strings.HasPrefix(step, "the result contains its copy") {
 			require.NoError(r, os.RemoveAll(filepath.Join(m.dir, metadataLogDir)))
+			require.NoError(r, os.CopyFS(filepath.Join(m.dir, metadataLogDir), os.DirFS(filepath.Join(r.controllers[0].dir, metadataLogDir))))
 		}
+	}
+	r.startControllers()
+	for _, m := range r.brokers {
 		m.startBusy(r.T)
 	}
 	r.produce(topic)

@@ -31,6 +31,9 @@ func (p *planner) advise(voters []int32) {
 	if others := voters[1:]; len(others) > 0 {
 		p.Steps = append(p.Steps, fmt.Sprintf("Recover the other voters (%s): on each, run kraftd recover -config FILE -from COPY, where COPY is a copy of %s.", list(others), p.dir.path))
 	}
+	if len(brokers) > 0 {
+		p.Steps = append(p.Steps, fmt.Sprintf("Copy %s for the brokers that need it below. Never just delete a broker's copy: it may then set aside partitions.", p.dir.join(metadata.LogDir)))
+	}
 	p.Steps = append(p.Steps, "Start the new voters.")
 	if len(brokers) == 0 {
 		p.Steps = append(p.Steps, fmt.Sprintf("If there are observers: on each, move %s away, set the new voters' addresses, and start it.", metadata.LogDir))
@@ -72,20 +75,22 @@ func (p *planner) brokers() []int32 {
 }
 
 func (p *planner) brokerStep(id int32) string {
-	wipe := fmt.Sprintf("Move its %s out of its log directory, and start it.", metadata.LogDir)
+	// An empty copy is not safe: Kafka may act on the leader's snapshot before it has the later
+	// records, and then sets aside the partitions of all topics that are newer than the snapshot.
+	replace := fmt.Sprintf("Replace its %s with a copy of the recovered one, and start it.", metadata.LogDir)
 	if slices.Contains(p.contents.voters, id) {
 		return "it is a new voter too, and needs nothing more."
 	}
-	step := "its copy was not compared. It may have records that the result lacks, so consider adding it to -from. " + wipe
+	step := "its copy was not compared. It may have records that the result lacks, so consider adding it to -from. " + replace
 	for _, r := range p.replicas {
 		switch {
 		case r.meta.NodeID != id:
 		case len(r.damage) > 0:
-			return "its copy is damaged. " + wipe
+			return "its copy is damaged. " + replace
 		case !p.chosen.history.contains(r.history.end()):
-			return "its copy is ahead of the result. " + wipe
+			return "its copy is ahead of the result. " + replace
 		default:
-			step = fmt.Sprintf("the result contains its copy %s. Start it; if it has run since that copy was made, first move its %s away.", r.dir, metadata.LogDir)
+			step = fmt.Sprintf("the result contains its copy %s. Start it; if it has run since that copy was made, first replace its %s with a copy of the recovered one.", r.dir, metadata.LogDir)
 		}
 	}
 	return step

@@ -14,7 +14,10 @@ import (
 )
 
 // backupFile marks a log directory as a backup.
-const backupFile = "backup"
+const (
+	backupFile = "backup"
+	backupNote = "Restore this backup with kraftd recover. Do not start a node on it.\n"
+)
 
 // Backup copies a node's log to out, which must be new or empty, and verifies the copy. The node
 // may be running. The copy is a log that the node had at one moment, and holds every record that it
@@ -74,7 +77,7 @@ func copyReplica(fsys fs.FS, cfg node.Config, out string, tolerate bool) ([]stri
 	if _, err := c.write(fsys, path.Join(out, staged)); err != nil {
 		return nil, err
 	}
-	err = fs.WriteFile(fsys, path.Join(out, staged, backupFile), []byte("Restore this backup with kraftd recover. Do not start a node on it.\n"))
+	err = fs.WriteFile(fsys, path.Join(out, staged, backupFile), []byte(backupNote))
 	if err == nil && r.meta.NodeID != metaprops.NoNode {
 		err = metaprops.Write(fsys, out, r.meta)
 	}

@@ -81,3 +81,17 @@ func TestEveryCrash(t *testing.T) {
 		}),
 	}))
 }
+
+// TestBackupIsDurable loses all that was not flushed when Backup has returned.
+func TestBackupIsDurable(t *testing.T) {
+	d := cluster(t, "e1 v21 +a S +b")
+	made, err := Backup(configOf(d, 1), "out")
+	require.NoError(t, err)
+	d = d.Crash(fs.KeepNone)
+	found, err := verify(d, "out")
+	require.NoError(t, err)
+	require.Equal(t, made, found)
+	r, err := readReplica(d, "out")
+	require.NoError(t, err)
+	require.True(t, r.backup)
+}

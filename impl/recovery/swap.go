@@ -131,7 +131,8 @@ func (d directory) swap(in, out string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := fs.WriteFile(d.fsys, d.join(metaprops.FileName), fmt.Appendf(meta, "%s%s %s\n%s", swapMark, in, out, blocked)); err != nil {
+	marked := fmt.Appendf(meta, "%s%s %s\n%s", swapMark, in, out, blocked)
+	if err := fs.WriteFile(d.fsys, d.join(metaprops.FileName), marked); err != nil {
 		return err
 	}
 	_, err = d.resume(true)
@@ -165,30 +166,32 @@ func (d directory) resume(apply bool) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	var renames [][2]string
+	rename := func(from, to string) func() error {
+		return func() error { return d.fsys.Rename(d.join(from), d.join(to)) }
+	}
+	// Each step is flushed before the next. The empty first one flushes that of a process that was killed.
+	steps := []func() error{func() error { return nil }}
 	if slices.Contains(names, in) {
 		if slices.Contains(names, metadata.LogDir) {
-			renames = append(renames, [2]string{metadata.LogDir, out})
+			steps = append(steps, rename(metadata.LogDir, out))
 		}
-		renames = append(renames, [2]string{in, metadata.LogDir})
+		steps = append(steps, rename(in, metadata.LogDir))
 	}
-	// The first flush is for the last step of a process that was killed.
-	err = d.fsys.SyncDir(d.path)
-	for i := 0; err == nil && i < len(renames); i++ {
-		if err = d.fsys.Rename(d.join(renames[i][0]), d.join(renames[i][1])); err == nil {
-			err = d.fsys.SyncDir(d.path)
+	steps = append(steps, func() error {
+		if meta == "" { // An embedded node may have no such file.
+			return d.fsys.Remove(name)
 		}
-	}
-	switch {
-	case err != nil:
-	case meta != "":
-		err = fs.WriteFile(d.fsys, name, []byte(meta))
-	default: // An embedded node may have no such file.
-		if err = d.fsys.Remove(name); err == nil {
-			err = d.fsys.SyncDir(d.path)
+		return fs.WriteFile(d.fsys, name, []byte(meta))
+	})
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return plan, err
+		}
+		if err := d.fsys.SyncDir(d.path); err != nil {
+			return plan, err
 		}
 	}
-	return plan, err
+	return plan, nil
 }
 
 // Undo brings back the log that the last [Apply] replaced, and keeps the recovered one. If the node

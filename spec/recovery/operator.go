@@ -20,7 +20,7 @@ type Rules struct {
 	EmptyVoters bool
 	// NoBlock lets a node start while its log is being replaced.
 	NoBlock bool
-	// KeepBrokerCopy never tells the operator to remove the broker's copy.
+	// KeepBrokerCopy never tells the operator to replace the broker's copy.
 	KeepBrokerCopy bool
 }
 
@@ -70,7 +70,7 @@ func (m *machine) plan(s *State, copies, voters Set, forget bool) (violated, rea
 	}
 	*s = State{
 		Nodes: s.Nodes, Result: chosen, Committed: chosen,
-		Wipe: m.model.Broker && !m.rules.KeepBrokerCopy && (!copies.has(broker) || !chosen.contains(s.Nodes[broker].Log)),
+		Replace: m.model.Broker && !m.rules.KeepBrokerCopy && (!copies.has(broker) || !chosen.contains(s.Nodes[broker].Log)),
 	}
 	s.Result.append(record(epoch, 0, kind))
 	for i := range numNodes {
@@ -99,8 +99,8 @@ func (m *machine) stop(s *State, i int, copies, voters Set) {
 	n := &s.Nodes[i]
 	switch {
 	case i == broker && !m.model.Broker:
-	case i == broker && s.Wipe:
-		*n = Node{Phase: Stopped}
+	case i == broker && s.Replace:
+		*n = Node{Log: s.Result, Epoch: s.Result.lastEpoch(), Phase: Stopped}
 	case i == broker:
 		n.Phase = Stopped
 	case !voters.has(i) && m.model.Returns > 0:

@@ -5,13 +5,13 @@ import "github.com/quorate/quorate/checker/module"
 // pins are the distinct states and the depth of each model. Any change of the
 // specification shows here: go test ./spec/audit -run TestConcerns -update-concerns
 var pins = map[string]module.Pin{
-	"recovery":                  {Distinct: 22581, Depth: 32},
+	"recovery":                  {Distinct: 19521, Depth: 32},
 	"recovery-choice":           {Distinct: 110526, Depth: 16},
-	"recovery-epochs":           {Distinct: 79282, Depth: 32},
+	"recovery-epochs":           {Distinct: 70642, Depth: 32},
 	"recovery-snapshot":         {Distinct: 11064, Depth: 27},
 	"recovery-one-returns":      {Distinct: 35318, Depth: 25},
 	"recovery-newer-returns":    {Distinct: 36680, Depth: 25},
 	"recovery-majority-returns": {Distinct: 5532, Depth: 23},
-	"recovery-deep":             {Distinct: 3315626, Depth: 40},
-	"recovery-returns-deep":     {Distinct: 2871395, Depth: 36},
+	"recovery-deep":             {Distinct: 3135086, Depth: 40},
+	"recovery-returns-deep":     {Distinct: 2414875, Depth: 36},
 }

@@ -154,8 +154,8 @@ type State struct {
 	Committed Log
 	// Leading are the nodes that lead their epoch.
 	Leading Set
-	// Wipe is set if the plan tells the operator to remove the broker's copy.
-	Wipe bool
+	// Replace is set if the plan tells the operator to give the broker the recovered log.
+	Replace bool
 	// Elections and Appends count steps, before the plan and again after it.
 	Elections, Appends uint8
 	Returns            uint8

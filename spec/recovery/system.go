@@ -186,11 +186,11 @@ func (m *machine) Describe(s *State) []contract.Field {
 	fields.Add("leading", s.Leading.String(), true)
 	fields.Add("committed", s.Committed.String(), true)
 	fields.Add("result", s.Result.String(), s.planned())
-	fields.Add("broker's copy", "removed", s.Wipe)
+	fields.Add("broker's copy", "replaced", s.Replace)
 	return fields
 }
 
 // Env implements module.Spec.
 func (m *machine) Env(s *State) map[string]any {
-	return map[string]any{"planned": s.planned(), "committed": int(s.Committed.End), "leaders": s.Leading.size(), "wipe": s.Wipe}
+	return map[string]any{"planned": s.planned(), "committed": int(s.Committed.End), "leaders": s.Leading.size(), "replace": s.Replace}
 }
