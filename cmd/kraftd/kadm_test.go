@@ -171,7 +171,7 @@ func TestFranz(t *testing.T) {
 		names = append(names, c.Key)
 	}
 	require.Equal(t, []string{"log.retention.ms", "min.insync.replicas", "ssl.enabled.protocols"}, names, "what is set, and what the bootstrap has for all brokers")
-	require.Equal(t, "TLSv1.3", *described[0].Configs[2].Value)
+	require.Equal(t, "TLSv1.2,TLSv1.3", *described[0].Configs[2].Value, "APPEND starts from the default, as in Kafka")
 	again(t, func(ctx context.Context) error {
 		err := set(adm, ctx, "foo", "retention.ms", "soon")
 		if strings.Contains(fmt.Sprint(err), "INVALID_CONFIG") {

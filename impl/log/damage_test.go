@@ -348,7 +348,7 @@ func TestKnownWithoutPoint(t *testing.T) {
 		}
 		damaged(t, d, m, "no segment")
 		_, _, err = Open(d, testDir, Config{})
-		require.ErrorContains(t, err, name+" is corrupt at byte 0 (offset 0): missing", also)
+		require.ErrorContains(t, err, name+" is corrupt at byte 0 (offset 0): the segment is missing", also)
 	}
 }
 

@@ -33,8 +33,8 @@ func (s *Site) Key() string { return s.File + ": " + s.Call }
 // flushing are the names of functions of impl that make something durable.
 var flushing = []string{"Sync", "Fdatasync", "SyncDir", "WriteFile", "Flush", "flush", "flushUnpadded", "Save", "save", "rewriteTail", "writeStart", "writeDerived"}
 
-// notCode are the packages of impl that only tests and simulations use.
-var notCode = []string{"impl/sim"}
+// notCode are the packages of impl that only tests, simulations and generators use.
+var notCode = []string{"impl/sim", "impl/configdef/generate"}
 
 // Sites finds the calls that make something durable in impl, by their names.
 func Sites(root string) ([]Site, error) {
@@ -211,6 +211,17 @@ var Flushes = []Flush{
 	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze flushes as well; this one, beside it, makes that quick"},
 	{Site: "impl/kraftd/tracehttp.go: os.WriteFile(r.on(), []byte(run+\"\\n\"), 0o644)", Reason: "which trace a next process goes on with; the trace is no state of the replica"},
 	{Site: "impl/node/deprecated.go: l.Flush(id, end)", Reason: "forwards a deprecated method that the node itself does not call"},
+	{Site: "impl/recovery/backup.go: fsys.SyncDir(out)", What: "the name of a finished backup", Tests: "TestBackupIsDurable", NoSeeds: true},
+	{Site: "impl/recovery/backup.go: fs.WriteFile(fsys, path.Join(out, staged, backupFile), []byte(backupNote))", What: "the mark of a backup", Tests: "TestBackupIsDurable", NoSeeds: true},
+	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(staged, resultFile), fmt.Appendln(nil, end, c.election.Epoch))", What: "where a recovered log ended", Tests: "TestUndo", NoSeeds: true},
+	{Site: `impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(incarnation), []byte("0\n"))`, What: "the incarnation of a recovered node", Tests: "TestBackupAndRestore", NoSeeds: true},
+	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(metaprops.FileName), marked)", What: "the mark that keeps a node from starting", Tests: "TestChoice", NoSeeds: true},
+	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, name, []byte(meta))", What: "meta.properties without that mark", Tests: "TestChoice", NoSeeds: true},
+	{Site: "impl/recovery/swap.go: d.fsys.SyncDir(d.path)", What: "each step of an exchange of log directories", Tests: "TestEveryCrash", NoSeeds: true},
+	{Site: "impl/recovery/write.go: quorumstate.New(fsys, path.Join(dir, quorumstate.FileName), format).Save(c.election)", What: "the epoch of a recovered node", Tests: "TestChoice", NoSeeds: true},
+	{Site: "impl/recovery/write.go: f.Sync()", What: "a copied snapshot", Tests: "TestBackupIsDurable", NoSeeds: true},
+	{Site: "impl/recovery/advice.go: table.Flush()", Reason: "prints a table"},
+	{Site: "impl/driver/committed.go: fs.WriteFile(fsys, path.Join(dir, committedFile), fmt.Appendln(nil, below))", Reason: "the file is optional: without it a copy only knows less"},
 	{Site: "impl/node/hooks.go: l.trace.Flush()", Reason: "hands events from a buffer to the system; the trace is no state of the replica"},
 	{Site: "impl/driver/unrecorded.go: d.log.Flush()", Reason: "of a simulated machine, on a scratch disk"},
 }
