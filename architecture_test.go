@@ -49,6 +49,7 @@ var table = []row{
 	{"checker/gate", []string{"checker", "checker/contract", "checker/liveness", "checker/report", "checker/module"}, "it judges any specification"},
 	{"checker/command", []string{"checker/..."}, "the commands work with any specification"},
 	{"checker/examples", []string{"checker", "checker/contract", "checker/module"}, "an example is what a user of the engine would write"},
+	{"checker/examples/jobs", []string{"checker/model"}, "an example in ordinary values"},
 	{"checker/examples/leases", []string{"checker/command", "checker/examples/lease"}, "a program around an example"},
 	{"checker/checkertest", []string{"checker", "checker/report", "checker/internal/explore"}, "help for tests of specifications of any kind"},
 	{"spec", []string{"spec/kraft/...", "checker/contract", "checker/module"}, "it lists KRaft"},

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/checker/ask"
+	"github.com/quorate/quorate/checker/internal/conform"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -16,9 +17,10 @@ func (p *Program) replay() *cobra.Command {
 	var variables []string
 	var limit int
 	var ignoreActions bool
+	var logs conform.Options
 	cmd := &cobra.Command{
-		Use:   "replay FILE.itf.json -model NAME",
-		Short: "Validate a trace from Apalache, Quint or TLC against a model",
+		Use:   "replay FILE... -model NAME",
+		Short: "Validate a JSON log, or a trace from Apalache, Quint or TLC, against a model",
 		Long: `Check that a trace is a behaviour of a model. If it is not, show the first impossible
 state and the nearest steps of the model. The trace is in the Informal Trace Format
 (ITF) of Apalache and Quint, or in the JSON of TLC (-dumpTrace json).
@@ -29,10 +31,14 @@ omits may have any value; network must list all messages. Each state must follow
 the one before it in one step, which must be the action that the trace names. A step
 without a name of the model may also stutter. A loop must return to the same state.
 
+The files may instead be JSON lines as log/slog writes them, one file for each process
+or one in all. A line whose "msg" names an action is a step, and its other keys are
+compared with the step's argument ("arg") and with the state after it.
+
 Exits with 0 if the trace is accepted, even if it violates a property (which is
-reported), and with 1 if it is rejected.`,
+reported), with 1 if it is rejected, and with 3 if there is no verdict.`,
 		Example: p.example("replay", "FILE.itf.json -model MODEL"),
-		Args:    cobra.ExactArgs(1),
+		Args:    cobra.MinimumNArgs(1),
 		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if limit < 1 {
@@ -42,7 +48,19 @@ reported), and with 1 if it is rejected.`,
 			if err != nil {
 				return err
 			}
-			text, err := readText(args[0], maxITF)
+			files, closeFiles, err := openLogs(args)
+			defer closeFiles()
+			if err != nil {
+				return err
+			}
+			if len(files) > 1 || !conform.IsTrace(&files[0]) {
+				logs.MaxCandidates = limit
+				return f.validateLogs(cmd, model, files, logs)
+			}
+			if err := refuseFlags(cmd, "an ITF trace", "hidden", "stutter", "skew"); err != nil {
+				return err
+			}
+			text, err := readAllText(files[0], args[0], maxITF)
 			if err != nil {
 				return err
 			}
@@ -71,6 +89,9 @@ reported), and with 1 if it is rejected.`,
 	models.register(cmd, "the model")
 	cmd.Flags().StringSliceVar(&variables, "vars", nil, "the variables to compare (default: all that the trace has)")
 	cmd.Flags().BoolVar(&ignoreActions, "ignore-actions", false, "compare only variables, not the actions that the trace names")
+	cmd.Flags().StringSliceVar(&logs.Hidden, "hidden", nil, "for logs: actions that may happen without a line")
+	cmd.Flags().StringSliceVar(&logs.Stutter, "stutter", nil, "for logs: messages that report the state without a step")
+	cmd.Flags().DurationVar(&logs.Skew, "skew", 0, "for several logs: how far their timestamps may be off")
 	cmd.Flags().IntVar(&limit, "max-states", 100_000, "give up, with exit code 3, if more states of the model fit one of the trace")
 	return cmd
 }

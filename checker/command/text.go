@@ -22,6 +22,11 @@ func readText(path string, most int) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
+	return readAllText(f, path, most)
+}
+
+// readAllText is readText for a file that is open.
+func readAllText(f io.Reader, path string, most int) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(f, int64(most)+1))
 	switch {
 	case err != nil:

@@ -27,7 +27,7 @@ func (a *Attempt) AsPinned() bool {
 	if a.Mutation.Harmless != "" {
 		return a.Result.Status == checker.Holds && a.Harm == ""
 	}
-	return a.Caught && a.Steps == a.Mutation.Steps
+	return a.Caught && (a.Steps == a.Mutation.Steps || a.Mutation.Steps == module.AnySteps)
 }
 
 // By says what became of the mutation.
@@ -40,7 +40,7 @@ func (a *Attempt) By() string {
 		return "nothing, as it should be"
 	case !a.Caught:
 		return "NOT CAUGHT by " + mu.Property
-	case a.Steps != mu.Steps:
+	case !a.AsPinned():
 		return fmt.Sprintf("%s (NOT AS PINNED: %d steps)", mu.Property, mu.Steps)
 	case a.Steps == 0:
 		return mu.Property + " (never reached)"

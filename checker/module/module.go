@@ -114,10 +114,13 @@ type Mutation struct {
 	// catches by never being reached. Empty: only live models can.
 	Model, Property string
 	// Steps is the length of the shortest counterexample, 0 if a Sometimes property
-	// catches.
+	// catches, or AnySteps.
 	Steps    int
 	Harmless string
 }
+
+// AnySteps is the Steps of a mutation whose counterexample may have any length.
+const AnySteps = -1
 
 // Doc is what a model is for, and its constants.
 func (m *Model) Doc() string {

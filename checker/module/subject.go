@@ -1,6 +1,8 @@
 package module
 
 import (
+	"errors"
+
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/liveness"
@@ -13,6 +15,14 @@ type Subject struct {
 	live func(*contract.Liveness, checker.Options) (*liveness.Result, error)
 	// ownLiveness is set if the specification declares liveness properties itself.
 	ownLiveness bool
+}
+
+// RunLiveness checks the liveness properties that the subject's specification declares.
+func (s Subject) RunLiveness(opt checker.Options) (*liveness.Result, error) {
+	if !s.ownLiveness {
+		return nil, errors.New("the specification has no liveness property")
+	}
+	return s.live(nil, opt)
 }
 
 // Plain is a subject with states of type S.

@@ -1,0 +1,129 @@
+package ask
+
+import (
+	"context"
+	"errors"
+	"math/bits"
+	"strings"
+	"unsafe"
+
+	"github.com/tidwall/gjson"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/conform"
+	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+type hasLogSubject interface{ LogSubject() conform.Subject }
+
+// ValidateLogs validates JSON lines against a model that [Erase] made. It serves the command replay;
+// programs use modeltest.Validate.
+func ValidateLogs(ctx context.Context, model Runnable, logs []conform.Log, o conform.Options) (_ *conform.Result, err error) {
+	defer explore.Recover(&err)
+	m, ok := model.(hasLogSubject)
+	if !ok {
+		return nil, errors.New("this model cannot validate logs")
+	}
+	return conform.Run(ctx, m.LogSubject(), logs, o)
+}
+
+func (e erased[S]) LogSubject() conform.Subject {
+	if own, ok := e.spec.(hasLogSubject); ok {
+		return own.LogSubject()
+	}
+	if err := explore.CheckSpec(e.spec); err != nil {
+		panic(err)
+	}
+	return &described[S]{spec: e.spec, info: e.spec.Info()}
+}
+
+// described compares a log with the fields that a specification's Describe prints. It is its own
+// current step.
+type described[S any] struct {
+	spec   explore.Spec[S]
+	info   *contract.Info
+	state  *S
+	label  string
+	fields []contract.Field
+}
+
+// bytesOf and stateOf convert a state, which holds no pointers, to a string and back.
+func bytesOf[S any](s *S) string {
+	return string(unsafe.Slice((*byte)(unsafe.Pointer(s)), unsafe.Sizeof(*s)))
+}
+
+func stateOf[S any](bytes string) *S {
+	s := new(S)
+	copy(unsafe.Slice((*byte)(unsafe.Pointer(s)), unsafe.Sizeof(*s)), bytes)
+	return s
+}
+
+func (d *described[S]) Actions() []string { return d.info.Actions }
+
+func (d *described[S]) Initial() (all []string) {
+	for _, s := range explore.Successors(d.spec, nil) {
+		all = append(all, bytesOf(s.State))
+	}
+	return all
+}
+
+func (d *described[S]) Describe(state string) []contract.Field {
+	return d.spec.Describe(stateOf[S](state))
+}
+
+func (d *described[S]) Violated(state string) string {
+	if violated, _ := d.spec.Check(stateOf[S](state)); violated != 0 {
+		return d.info.Properties[bits.TrailingZeros64(uint64(violated))].Name
+	}
+	return ""
+}
+
+func (d *described[S]) Steps(state string, action int, yield func(conform.Step)) {
+	from := stateOf[S](state)
+	if action == conform.Stutter {
+		d.state, d.label, d.fields = from, "The unchanged state", nil
+		yield(d)
+		return
+	}
+	for _, s := range explore.Successors(d.spec, from) {
+		if int(s.Instance.Action) == action {
+			d.state, d.label, d.fields = s.State, d.info.StepText(s.Process, s.Instance), nil
+			yield(d)
+		}
+	}
+}
+
+func (d *described[S]) Label() string { return d.label }
+func (d *described[S]) State() string { return bytesOf(d.state) }
+
+func (d *described[S]) lookUp(key string) (string, bool) {
+	if _, arg, ok := strings.Cut(d.label, "("); ok && key == "arg" {
+		return strings.TrimSuffix(arg, ")"), true
+	}
+	if d.fields == nil {
+		d.fields = d.spec.Describe(d.state)
+	}
+	for _, f := range d.fields {
+		if value.Fold(f.Path) == value.Fold(key) {
+			return f.Value, true
+		}
+	}
+	return "", false
+}
+
+func (d *described[S]) Value(key string) string {
+	text, _ := d.lookUp(key)
+	return text
+}
+
+// separators makes [1 2], [1, 2] and [1,2] one text.
+var separators = strings.NewReplacer(", ", " ", ",", " ", `"`, "", ": ", ":")
+
+func (d *described[S]) Compare(key string, logged gjson.Result) (known, equal bool) {
+	text, known := d.lookUp(key)
+	if logged.Type == gjson.JSON {
+		return known, separators.Replace(text) == separators.Replace(logged.Raw)
+	}
+	return known, text == logged.String()
+}

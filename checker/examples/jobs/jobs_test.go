@@ -1,0 +1,66 @@
+package jobs
+
+import (
+	"bytes"
+	"io"
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/checker/model/modeltest"
+)
+
+// service is the implementation under test.
+type service struct {
+	log     *slog.Logger
+	waiting []Job
+}
+
+func (s *service) Put(j Job) {
+	s.waiting = append(s.waiting, j)
+	s.log.Info("Put", "job", j, "size", len(s.waiting))
+}
+
+func (s *service) Take() {
+	s.waiting = s.waiting[1:]
+	s.log.Info("Take", "size", len(s.waiting))
+}
+
+func TestModel(t *testing.T) {
+	modeltest.Check(t, Model())
+}
+
+func TestService(t *testing.T) {
+	modeltest.Drive(t, Model(), func(r *modeltest.Run[State]) {
+		s := &service{log: slog.New(slog.DiscardHandler)}
+		r.On("Put", s.Put)
+		r.On("Take", s.Take)
+		modeltest.Compare(r, "queue", func(s *State) []Job { return s.Queue }, func() []Job { return s.waiting })
+	})
+}
+
+func TestLog(t *testing.T) {
+	var log bytes.Buffer
+	s := &service{log: slog.New(slog.NewJSONHandler(&log, nil))}
+	s.Put("b")
+	s.Put("a")
+	s.Take()
+	modeltest.Conform(t, Model(), modeltest.Logs{Readers: []io.Reader{&log}})
+}
+
+func TestGuideShowsThisPackage(t *testing.T) {
+	read := func(name string) string {
+		b, err := os.ReadFile(name)
+		require.NoError(t, err)
+		return string(b)
+	}
+	blocks := strings.Split(read("../../../docs/model.md"), "```go\n")[1:]
+	require.NotEmpty(t, blocks)
+	for _, block := range blocks {
+		code, _, _ := strings.Cut(block, "```")
+		require.Contains(t, read("jobs.go")+read("jobs_test.go"), code)
+	}
+}

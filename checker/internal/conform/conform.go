@@ -1,0 +1,228 @@
+// Package conform validates the JSON logs of a program against a specification.
+//
+// A line whose "msg" names an action is an event, and its other keys describe the step's argument or
+// the state after it. [Run] reads the events in order and keeps the candidates: the states that the
+// program may be in. An event that no candidate can explain rejects the log. Memory depends on the
+// number of candidates, not on the length of the log.
+package conform
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"github.com/quorate/quorate/checker/contract"
+)
+
+// Subject is a specification whose states are strings. It is used by one goroutine.
+type Subject interface {
+	Actions() []string
+	Initial() []string
+	// Steps calls yield with each step of an action, or with the unchanged state for [Stutter].
+	Steps(state string, action int, yield func(Step))
+	// Violated returns the name of an invariant that a state violates, or "".
+	Violated(state string) string
+	Describe(state string) []contract.Field
+}
+
+// Stutter is the action of an event that only reports the state.
+const Stutter = -1
+
+// Step is a step of a Subject. It is valid until yield returns.
+type Step interface {
+	Label() string
+	// State returns the state after the step.
+	State() string
+	// Compare reports whether the step has a value for a key, and whether that is the logged one.
+	Compare(key string, logged gjson.Result) (known, equal bool)
+	// Value returns the step's value for a key, as text.
+	Value(key string) string
+}
+
+// Log is one log file.
+type Log struct {
+	Name string
+	io.Reader
+}
+
+// Options configure a validation.
+type Options struct {
+	// Hidden are actions that may happen at any time without an event.
+	Hidden []string
+	// Stutter are messages that report the state without taking a step.
+	Stutter []string
+	// Skew is how far the timestamps of different logs may be off. Events that are closer than that
+	// may have happened in any order.
+	Skew time.Duration
+	// MaxCandidates bounds the states that the program may be in at one time. Beyond it there is no
+	// verdict. 0 means 100,000.
+	MaxCandidates int
+}
+
+// Limit returns MaxCandidates, or its default.
+func (o Options) Limit() int { return cmp.Or(o.MaxCandidates, 100_000) }
+
+// candidate is a state, and how many events of each log led to it.
+type candidate struct {
+	state    string
+	consumed []int
+}
+
+type run struct {
+	Subject
+	streams []*stream
+	hidden  []int
+	options Options
+	result  *Result
+	keys    map[string]bool // whether any step had a value for the key
+
+	next []candidate
+	seen map[string]bool
+	key  []byte
+}
+
+// Run validates logs, one for each process or one in all. An error means that a log is unreadable.
+func Run(ctx context.Context, s Subject, logs []Log, o Options) (*Result, error) {
+	o.MaxCandidates = o.Limit()
+	r := &run{Subject: s, options: o, result: &Result{Skipped: map[string]int{}}, keys: map[string]bool{}, seen: map[string]bool{}}
+	names, err := newMessages(s.Actions(), o.Stutter, r.result.Skipped)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range o.Hidden {
+		action := slices.Index(s.Actions(), name)
+		if action < 0 {
+			return nil, fmt.Errorf("hidden action %q is not one of %q", name, s.Actions())
+		}
+		r.hidden = append(r.hidden, action)
+	}
+	for _, log := range logs {
+		r.streams = append(r.streams, newStream(log, names, len(logs) > 1))
+	}
+	for _, state := range s.Initial() {
+		r.add(state, make([]int, len(logs)))
+	}
+	for candidates := []candidate(nil); ; r.result.Events++ {
+		r.addHidden()
+		candidates, r.next = r.next, candidates[:0]
+		clear(r.seen)
+		r.result.MostCandidates = max(r.result.MostCandidates, len(candidates))
+		if len(candidates) > o.MaxCandidates || ctx.Err() != nil {
+			return r.undecided(ctx), nil
+		}
+		ended, err := r.advance(candidates)
+		switch {
+		case err != nil:
+			return nil, err
+		case ended && r.result.Events == 0:
+			return nil, fmt.Errorf("no line of the log is an event: its \"msg\" must be one of %q", s.Actions())
+		case ended:
+			return r.finish(Accepted), nil
+		case len(r.next) == 0:
+			r.result.Explanation = r.explain(candidates)
+			return r.finish(Rejected), nil
+		}
+	}
+}
+
+// add adds a candidate unless it is there.
+func (r *run) add(state string, consumed []int) {
+	if len(r.next) == 1 && len(r.seen) == 0 { // A single candidate, the usual case, needs no table.
+		r.seen[string(r.keyOf(r.next[0].state, r.next[0].consumed))] = true
+	}
+	if len(r.next) > 0 {
+		if r.seen[string(r.keyOf(state, consumed))] || len(r.next) > r.options.MaxCandidates {
+			return
+		}
+		r.seen[string(r.key)] = true
+	}
+	r.next = append(r.next, candidate{state, consumed})
+}
+
+func (r *run) keyOf(state string, consumed []int) []byte {
+	r.key = r.key[:0]
+	for _, n := range consumed {
+		r.key = binary.AppendUvarint(r.key, uint64(n))
+	}
+	r.key = append(r.key, state...)
+	return r.key
+}
+
+// addHidden adds all that hidden actions lead to.
+func (r *run) addHidden() {
+	for i := 0; i < len(r.next) && len(r.next) <= r.options.MaxCandidates; i++ {
+		c := r.next[i]
+		for _, action := range r.hidden {
+			r.Steps(c.state, action, func(s Step) { r.add(s.State(), c.consumed) })
+		}
+	}
+}
+
+// advance lets each candidate take each event that may be its next. It reports whether none is left.
+func (r *run) advance(candidates []candidate) (ended bool, err error) {
+	for i, s := range r.streams {
+		least, most := candidates[0].consumed[i], 0
+		for _, c := range candidates {
+			least, most = min(least, c.consumed[i]), max(most, c.consumed[i])
+		}
+		if err := s.window(least, most); err != nil {
+			return false, err
+		}
+	}
+	ended = true
+	for _, c := range candidates {
+		for i, e := range r.due(c) {
+			ended = false
+			var consumed []int
+			r.Steps(c.state, e.action, func(s Step) {
+				if !r.matches(s, e) {
+					return
+				}
+				if consumed == nil {
+					consumed = slices.Clone(c.consumed)
+					consumed[i]++
+				}
+				if state := s.State(); r.Violated(state) == "" {
+					r.add(state, consumed)
+				}
+			})
+		}
+	}
+	return ended, nil
+}
+
+// due returns the events that may come next for a candidate, with the numbers of their logs.
+func (r *run) due(c candidate) func(yield func(int, *event) bool) {
+	return func(yield func(int, *event) bool) {
+		var earliest time.Time
+		for i, s := range r.streams {
+			if e := s.at(c.consumed[i]); e != nil && !e.time.IsZero() && (earliest.IsZero() || e.time.Before(earliest)) {
+				earliest = e.time
+			}
+		}
+		for i, s := range r.streams {
+			if e := s.at(c.consumed[i]); e != nil && (e.time.IsZero() || e.time.Sub(earliest) <= r.options.Skew) && !yield(i, e) {
+				return
+			}
+		}
+	}
+}
+
+func (r *run) matches(s Step, e *event) bool {
+	for _, a := range e.attributes {
+		known, equal := s.Compare(a.key, a.value)
+		if was, seen := r.keys[a.key]; known && !was || !seen && len(r.keys) < maxNames {
+			r.keys[a.key] = known
+		}
+		if known && !equal {
+			return false
+		}
+	}
+	return true
+}

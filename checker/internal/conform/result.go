@@ -1,0 +1,159 @@
+package conform
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Verdict is the outcome of a validation.
+type Verdict string
+
+// The verdicts.
+const (
+	Accepted  Verdict = "accepted"
+	Rejected  Verdict = "rejected"
+	NoVerdict Verdict = "no verdict"
+)
+
+// Result is the outcome of [Run].
+type Result struct {
+	Verdict Verdict `json:"verdict"`
+	// Events counts those that were explained.
+	Events int `json:"events"`
+	// MostCandidates is the most states that the program may have been in at one time.
+	MostCandidates int `json:"most_candidates"`
+	// Compared are the keys that were checked, and Ignored those that the specification has no value for.
+	Compared []string `json:"compared"`
+	Ignored  []string `json:"ignored,omitempty"`
+	// Skipped counts the lines whose message is no action, by message.
+	Skipped     map[string]int `json:"skipped,omitempty"`
+	Explanation string         `json:"explanation,omitempty"`
+}
+
+func (r *Result) String() string {
+	text := fmt.Sprintf("%s after %d events\n", r.Verdict, r.Events)
+	if r.Verdict == Accepted {
+		text = fmt.Sprintf("accepted: %d events\n", r.Events)
+	}
+	text += r.Explanation
+	if len(r.Compared) > 0 {
+		text += "  compared: " + strings.Join(r.Compared, ", ") + "\n"
+	} else if r.Verdict == Accepted {
+		text += "  no value was compared, only the order of the actions\n"
+	}
+	if len(r.Ignored) > 0 {
+		text += fmt.Sprintf("  ignored, because the model has no such field, view or argument: %.20q\n", r.Ignored)
+	}
+	if names := slices.Sorted(maps.Keys(r.Skipped)); len(names) > 0 {
+		lines := 0
+		for _, n := range r.Skipped {
+			lines += n
+		}
+		text += fmt.Sprintf("  skipped %d lines whose message is no action, such as %.40q\n", lines, names[:min(5, len(names))])
+	}
+	return text
+}
+
+func (r *run) finish(v Verdict) *Result {
+	r.result.Verdict = v
+	for _, key := range slices.Sorted(maps.Keys(r.keys)) {
+		if r.keys[key] {
+			r.result.Compared = append(r.result.Compared, key)
+		} else {
+			r.result.Ignored = append(r.result.Ignored, key)
+		}
+	}
+	return r.result
+}
+
+func (r *run) undecided(ctx context.Context) *Result {
+	r.result.Explanation = fmt.Sprintf("  the program may be in more than %d states: log more values, hide fewer actions, or raise the limit\n", r.options.MaxCandidates)
+	if ctx.Err() != nil {
+		r.result.Explanation = "  the validation was interrupted\n"
+	}
+	return r.finish(NoVerdict)
+}
+
+// miss is a step that nearly explains an event.
+type miss struct {
+	from        string
+	label       string
+	differences []string
+}
+
+// explain describes the events that no candidate can take, and the steps that come nearest.
+func (r *run) explain(candidates []candidate) string {
+	const nearest = 3
+	var b strings.Builder
+	misses, from := map[*event][]miss{}, map[*event]string{}
+	for _, c := range candidates {
+		for _, e := range r.due(c) {
+			if _, ok := from[e]; !ok {
+				from[e] = c.state
+			}
+			r.Steps(c.state, e.action, func(s Step) {
+				all := append(misses[e], miss{c.state, s.Label(), r.differences(s, e)})
+				slices.SortStableFunc(all, func(x, y miss) int { return len(x.differences) - len(y.differences) })
+				misses[e] = all[:min(nearest, len(all))]
+			})
+		}
+	}
+	for _, s := range r.streams {
+		for _, e := range s.events {
+			state, due := from[e]
+			if !due {
+				continue
+			}
+			fmt.Fprintln(&b)
+			for _, before := range s.recent {
+				fmt.Fprintf(&b, "  %s:%d  %.300s\n", s.name, before.line, before.text)
+			}
+			fmt.Fprintf(&b, "> %s:%d  %.1000s\n\n", s.name, e.line, e.text)
+			for _, m := range misses[e] {
+				fmt.Fprintf(&b, "  %s %s\n", m.label, strings.Join(m.differences, ", and "))
+			}
+			if len(misses[e]) > 0 {
+				state = misses[e][0].from
+			} else {
+				fmt.Fprintf(&b, "  %s is not enabled. These are: %s\n", r.Actions()[e.action], r.enabled(state))
+			}
+			fmt.Fprintf(&b, "  The state before it (possible states: %d):\n", len(candidates))
+			for _, f := range r.Describe(state) {
+				fmt.Fprintf(&b, "    %s: %s\n", f.Path, f.Value)
+			}
+		}
+	}
+	if len(r.streams) > 1 {
+		fmt.Fprintf(&b, "  The logs were merged by time, assuming that timestamps are off by at most %s.\n", r.options.Skew)
+	}
+	return b.String() + "\n"
+}
+
+func (r *run) differences(s Step, e *event) (all []string) {
+	for _, a := range e.attributes {
+		if known, equal := s.Compare(a.key, a.value); known && !equal {
+			all = append(all, fmt.Sprintf("gives %s = %s, but the log has %s", a.key, s.Value(a.key), a.value.Raw))
+		}
+	}
+	if all == nil {
+		all = []string{"fits the log, but violates " + r.Violated(s.State())}
+	}
+	return all
+}
+
+func (r *run) enabled(state string) string {
+	var names []string
+	for action, name := range r.Actions() {
+		enabled := false
+		if r.Steps(state, action, func(Step) { enabled = true }); enabled {
+			names = append(names, name)
+		}
+	}
+	if names == nil {
+		return "none"
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,169 @@
+package conform
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/tidwall/gjson"
+
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// maxLine bounds a line of a log, and maxNames the distinct messages and keys that are remembered.
+const (
+	maxLine  = 16 << 20
+	maxNames = 1000
+)
+
+type event struct {
+	line       int
+	text       string
+	action     int
+	time       time.Time
+	attributes []attribute
+}
+
+type attribute struct {
+	key   string
+	value gjson.Result
+}
+
+// messages maps the messages of a log to actions.
+type messages struct {
+	exact, folded map[string]int
+	skipped       map[string]int
+}
+
+func newMessages(actions, stutter []string, skipped map[string]int) (*messages, error) {
+	m := &messages{map[string]int{}, map[string]int{}, skipped}
+	for i, name := range actions {
+		m.exact[name], m.folded[value.Fold(name)] = i, i
+	}
+	for _, name := range stutter {
+		if _, taken := m.exact[name]; taken {
+			return nil, fmt.Errorf("%q is an action, so it cannot be a message that only reports the state", name)
+		}
+		m.exact[name], m.folded[value.Fold(name)] = Stutter, Stutter
+	}
+	return m, nil
+}
+
+func (m *messages) action(message string) (int, bool) {
+	action, ok := m.exact[message]
+	if !ok {
+		action, ok = m.folded[value.Fold(message)]
+	}
+	if !ok {
+		if m.skipped[message] == 0 && len(m.skipped) >= maxNames {
+			message = "(others)"
+		}
+		m.skipped[message]++
+	}
+	return action, ok
+}
+
+// stream holds the events of one log that some candidate may take next.
+type stream struct {
+	name     string
+	lines    *bufio.Scanner
+	line     int
+	messages *messages
+	timed    bool
+	events   []*event
+	first    int      // the number of events[0]
+	recent   []*event // the last few before it
+}
+
+func newStream(log Log, m *messages, timed bool) *stream {
+	s := &stream{name: log.Name, messages: m, timed: timed, lines: bufio.NewScanner(log)}
+	s.lines.Buffer(make([]byte, 64<<10), maxLine)
+	return s
+}
+
+// trim removes a byte order mark and spaces.
+func trim(line []byte) []byte { return bytes.TrimSpace(bytes.TrimPrefix(line, []byte("\ufeff"))) }
+
+// IsTrace reports whether a file is a trace in one JSON value, as opposed to JSON lines. It leaves
+// the file unread.
+func IsTrace(log *Log) bool {
+	buffered := bufio.NewReaderSize(log.Reader, 1<<20)
+	log.Reader = buffered
+	head, _ := buffered.Peek(buffered.Size())
+	line, _, more := bytes.Cut(trim(head), []byte("\n"))
+	if len(line) == 0 || more && gjson.ValidBytes(line) || gjson.GetBytes(line, "msg").Type == gjson.String {
+		return false
+	}
+	return line[0] == '{' || line[0] == '['
+}
+
+// window drops the events before one number, and reads those up to another.
+func (s *stream) window(from, to int) error {
+	const remembered = 3
+	for ; s.first < from; s.first++ {
+		if s.recent = append(s.recent, s.events[0]); len(s.recent) > remembered {
+			s.recent = append(s.recent[:0], s.recent[1:]...)
+		}
+		s.events = append(s.events[:0], s.events[1:]...)
+	}
+	for s.first+len(s.events) <= to && s.lines.Scan() {
+		s.line++
+		e, err := s.parse(trim(s.lines.Bytes()))
+		if err != nil {
+			return fmt.Errorf("%s:%d: %w", s.name, s.line, err)
+		} else if e != nil {
+			s.events = append(s.events, e)
+		}
+	}
+	if err := s.lines.Err(); err == bufio.ErrTooLong {
+		return fmt.Errorf("%s:%d: the line is longer than %d MiB", s.name, s.line+1, maxLine>>20)
+	} else if err != nil {
+		return fmt.Errorf("%s: %w", s.name, err)
+	}
+	return nil
+}
+
+// at returns an event within the window, or nil after the last.
+func (s *stream) at(n int) *event {
+	if n-s.first >= len(s.events) {
+		return nil
+	}
+	return s.events[n-s.first]
+}
+
+// parse returns nil for a line that is no event.
+func (s *stream) parse(line []byte) (_ *event, err error) {
+	if len(line) == 0 {
+		return nil, nil
+	}
+	e := &event{line: s.line, text: string(line), attributes: make([]attribute, 0, 4)}
+	if line[0] >= 0xfe {
+		return nil, errors.New("the log is in UTF-16: save it as UTF-8")
+	}
+	if line[0] != '{' || !gjson.Valid(e.text) {
+		return nil, fmt.Errorf("the line is not a JSON object; log with slog.NewJSONHandler: %.80q", line)
+	}
+	message, named := "", false
+	for key, v := range gjson.Parse(e.text).ForEach {
+		switch {
+		case key.Str == "msg" && !named:
+			message, named = v.Str, true
+		case key.Str == "time" && !named:
+			if s.timed {
+				e.time, err = time.Parse(time.RFC3339Nano, v.Str)
+			}
+		case (key.Str == "level" || key.Str == "source") && !named: // slog writes these before msg.
+		default:
+			e.attributes = append(e.attributes, attribute{key.Str, v})
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("its time is not in the form of RFC 3339: %w", err)
+	}
+	if e.action, named = s.messages.action(message); !named {
+		return nil, nil
+	}
+	return e, nil
+}

@@ -1,0 +1,268 @@
+package machine
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+	"unsafe"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/value"
+	"github.com/quorate/quorate/checker/module"
+)
+
+// Definition is a specification over states of type S. It must not change once it is used.
+type Definition[S any] struct {
+	name       string
+	initial    []S
+	rules      []*Rule[S]
+	properties []Property[S]
+	bounds     []predicate[S]
+	atoms      []predicate[S]
+	liveness   []contract.LivenessProperty
+	views      []view[S]
+	domains    []value.Domain
+	actors     []string
+	constants  []contract.Constant
+	errs       []error
+
+	once            sync.Once
+	built           bool
+	codec, permuted *value.Codec
+	permutations    [][][]int
+	starts          []string // the encoded initial states
+	isStart         map[string]bool
+	info            *contract.Info
+	workers         sync.Pool
+	subject         sync.Once
+	engine          module.Subject
+}
+
+type predicate[S any] struct {
+	name  string
+	holds func(*S) bool
+}
+
+type view[S any] struct {
+	name string
+	get  func(*S) any
+}
+
+// Property is an invariant or a goal with State set, or a property of steps with Step set.
+type Property[S any] struct {
+	contract.Property
+	State func(*S) bool
+	Step  func(before, after *S) bool
+	// Terminal restricts an invariant to states in which no action is enabled.
+	Terminal bool
+}
+
+// New returns a definition without actions.
+func New[S any](name string, initial []S) *Definition[S] {
+	return &Definition[S]{name: name, initial: initial}
+}
+
+// Name returns the name of the specification.
+func (d *Definition[S]) Name() string { return d.name }
+
+// Fail records a mistake in the definition, which Build returns.
+func (d *Definition[S]) Fail(format string, args ...any) {
+	d.errs = append(d.errs, fmt.Errorf(format, args...))
+}
+
+func (d *Definition[S]) change(what string) {
+	if d.built {
+		panic(fmt.Sprintf("model %s: %s was added after the model was first used", d.name, what))
+	}
+}
+
+// AddProperty adds a safety property or a goal.
+func (d *Definition[S]) AddProperty(p Property[S]) {
+	d.change(p.Name)
+	d.properties = append(d.properties, p)
+}
+
+// AddBound drops the steps that lead to a state outside the bound.
+func (d *Definition[S]) AddBound(name string, within func(*S) bool) {
+	d.change(name)
+	d.bounds = append(d.bounds, predicate[S]{name, within})
+}
+
+// AddLiveness adds a liveness property. Only LeadsTo has a premise p.
+func (d *Definition[S]) AddLiveness(name string, form contract.LivenessForm, p, q func(*S) bool) {
+	d.change(name)
+	atom := func(role string, holds func(*S) bool) contract.Atoms {
+		if holds == nil {
+			return 0
+		}
+		d.atoms = append(d.atoms, predicate[S]{"the " + role + " of " + name, holds})
+		return 1 << (len(d.atoms) - 1)
+	}
+	d.liveness = append(d.liveness, contract.LivenessProperty{Name: name, Form: form, P: atom("premise", p), Q: atom("goal", q)})
+}
+
+// AddView adds a derived variable.
+func (d *Definition[S]) AddView(name string, get func(*S) any) {
+	d.change(name)
+	d.views = append(d.views, view[S]{name, get})
+}
+
+// AddSymmetry declares interchangeable values.
+func (d *Definition[S]) AddSymmetry(domain value.Domain) {
+	d.change("a symmetry")
+	if slices.ContainsFunc(d.domains, func(other value.Domain) bool { return other.Type == domain.Type }) || domain.Type.PkgPath() == "" {
+		d.Fail("the symmetric values of type %s need a named type of their own, declared symmetric once", domain.Type)
+	}
+	d.domains = append(d.domains, domain)
+}
+
+// NameActors makes sure that the first n actors have lanes in a counterexample.
+func (d *Definition[S]) NameActors(n int) {
+	for len(d.actors) < n {
+		d.actors = append(d.actors, fmt.Sprint("n", len(d.actors)))
+	}
+}
+
+// SetConstants records the constants that the definition was built with, unless it is in use.
+func (d *Definition[S]) SetConstants(constants []contract.Constant) {
+	if !d.built {
+		d.constants = constants
+	}
+}
+
+// First returns the first initial state, which must not be changed.
+func (d *Definition[S]) First() *S {
+	if len(d.initial) == 0 {
+		return new(S)
+	}
+	return &d.initial[0]
+}
+
+// Symmetric reports whether any values are interchangeable.
+func (d *Definition[S]) Symmetric() bool { return len(d.domains) > 0 }
+
+// Live reports whether there are liveness properties.
+func (d *Definition[S]) Live() bool { return len(d.liveness) > 0 }
+
+// maxPermutations bounds the work of one canonical state.
+const maxPermutations = 40320
+
+// Build validates the definition and freezes it.
+func (d *Definition[S]) Build() error {
+	d.once.Do(d.build)
+	if err := errors.Join(d.errs...); err != nil {
+		return fmt.Errorf("model %s: %w", d.name, err)
+	}
+	return nil
+}
+
+func (d *Definition[S]) build() {
+	d.built = true
+	var err error
+	if d.codec, err = value.Compile(reflect.TypeFor[S]()); err == nil {
+		d.permuted, err = value.Compile(reflect.TypeFor[S](), d.domains...)
+	}
+	if err != nil {
+		d.Fail("%w", err)
+		return
+	}
+	d.isStart = map[string]bool{}
+	for i := range d.initial {
+		if s := string(d.Encode(&d.initial[i])); !d.isStart[s] {
+			d.starts, d.isStart[s] = append(d.starts, s), true
+		}
+	}
+	if s := reflect.ValueOf(d.First()).Elem(); s.Kind() == reflect.Struct {
+		for f, field := range value.Fields(s) {
+			if value.IndexedBy(f) == actorType {
+				d.NameActors(field.Len())
+			}
+		}
+	}
+	d.info = &contract.Info{Name: d.name, Constants: d.constants, Processes: d.actors, FormatStep: func(_ int, i contract.Instance) string {
+		return d.rules[i.Action].Label(i.Args)
+	}}
+	names := map[string]bool{}
+	unique := func(kind, name string) string {
+		if names[kind+name] || name == "" {
+			d.Fail("every %s needs a name of its own, and %q is empty or used twice", kind, name)
+		}
+		names[kind+name] = true
+		return name
+	}
+	for _, r := range d.rules {
+		d.info.Actions = append(d.info.Actions, unique("action", r.name))
+	}
+	for _, p := range d.properties {
+		unique("property", p.Name)
+		d.info.Properties = append(d.info.Properties, p.Property)
+	}
+	for _, p := range d.liveness {
+		unique("property", p.Name)
+	}
+	for _, b := range d.bounds {
+		d.info.Bounds = append(d.info.Bounds, unique("bound", b.name))
+	}
+	for _, limit := range []struct {
+		what           string
+		n, least, most int
+	}{
+		{"initial states", len(d.starts), 1, 1 << 30}, {"actions", len(d.rules), 1, 256}, {"safety properties and goals", len(d.properties), 0, 64},
+		{"bounds", len(d.bounds), 0, 32}, {"predicates in liveness properties", len(d.atoms), 0, 64},
+	} {
+		if limit.n < limit.least {
+			d.Fail("it has no %s", limit.what)
+		} else if limit.n > limit.most {
+			d.Fail("it has %d %s; the limit is %d", limit.n, limit.what, limit.most)
+		}
+	}
+	d.permute()
+}
+
+// permute lists every combination of a permutation of each domain.
+func (d *Definition[S]) permute() {
+	d.permutations = [][][]int{nil}
+	for _, domain := range d.domains {
+		orders := [][]int{nil}
+		for v := range domain.Values {
+			if len(orders)*(v+1)*len(d.permutations) > maxPermutations {
+				d.Fail("its symmetric values have more than %d permutations: declare fewer", maxPermutations)
+				return
+			}
+			var longer [][]int
+			for _, order := range orders {
+				for at := range v + 1 {
+					longer = append(longer, slices.Insert(slices.Clone(order), at, v))
+				}
+			}
+			orders = longer
+		}
+		var product [][][]int
+		for _, earlier := range d.permutations {
+			for _, order := range orders {
+				product = append(product, append(slices.Clone(earlier), order))
+			}
+		}
+		d.permutations = product
+	}
+}
+
+// Initial returns the encoded initial states.
+func (d *Definition[S]) Initial() []string { return d.starts }
+
+// Rules returns the actions.
+func (d *Definition[S]) Rules() []*Rule[S] { return d.rules }
+
+// Encode returns the encoding of a state.
+func (d *Definition[S]) Encode(s *S) []byte {
+	return new(value.Scratch).Append(nil, d.codec, unsafe.Pointer(s))
+}
+
+// Decode returns a state that shares no memory with any other.
+func (d *Definition[S]) Decode(state []byte) *S {
+	s := new(S)
+	new(value.Scratch).Decode(state, d.codec, unsafe.Pointer(s))
+	return s
+}

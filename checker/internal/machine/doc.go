@@ -1,0 +1,6 @@
+// Package machine runs the specifications of package model.
+//
+// A [Definition] collects actions and properties over a Go type. A [Worker] evaluates them on
+// encoded states, always on private copies. engine.go presents that to the search engine as a
+// specification with fixed-size states, and conform.go to the log validator.
+package machine

@@ -1,0 +1,211 @@
+package machine
+
+import (
+	"reflect"
+	"strings"
+	"sync"
+	"unsafe"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// Rule is an action, whatever the type of its argument.
+type Rule[S any] struct {
+	owner *Definition[S]
+	name  string
+	typ   reflect.Type // of the argument
+	// listed is the number of arguments if they do not depend on the state, and otherwise -1.
+	listed       int
+	actors       bool
+	fair, strong bool
+	guards       []string
+	addGuard     func(any) bool
+	// bind returns a function that emits the action's steps from a worker's state.
+	bind func(w *Worker[S], id contract.ActionID) func()
+	// argument returns the argument that a step's number stands for.
+	argument func(uint32) reflect.Value
+}
+
+// None is the argument of an action that has none.
+type None struct{}
+
+// Arguments are the values that an action may be taken with: List, or the result of Choose.
+type Arguments[S, P any] struct {
+	List   []P
+	Choose func(*S) []P
+	// Actor, if set, returns who takes the step.
+	Actor func(*P) int
+}
+
+// AddRule adds an action.
+func AddRule[S, P any](d *Definition[S], name string, args Arguments[S, P], step func(*S, P) bool) *Rule[S] {
+	d.change(name)
+	r := &Rule[S]{owner: d, name: name, typ: reflect.TypeFor[P](), listed: -1, actors: args.Actor != nil}
+	d.rules = append(d.rules, r)
+	codec, err := value.Compile(r.typ)
+	if err != nil {
+		d.Fail("the argument of %s: %w", name, err)
+	}
+	a := &action[S, P]{Arguments: args, step: step, codec: codec, numbers: map[string]uint32{}}
+	if args.Choose == nil {
+		r.listed, a.values = len(args.List), append([]P(nil), args.List...)
+		for i := 0; args.Actor != nil && i < len(a.values); i++ {
+			d.NameActors(args.Actor(&a.values[i]) + 1)
+		}
+	}
+	r.addGuard, r.bind, r.argument = a.addGuard, a.bind, a.argument
+	return r
+}
+
+// Name returns the name of the action.
+func (r *Rule[S]) Name() string { return r.name }
+
+// Type returns the type of the action's argument, or nil if it has none.
+func (r *Rule[S]) Type() reflect.Type {
+	if r.typ == reflect.TypeFor[None]() {
+		return nil
+	}
+	return r.typ
+}
+
+// Argument returns a copy of the argument of a step.
+func (r *Rule[S]) Argument(number uint32) reflect.Value { return r.argument(number) }
+
+// Label returns the name of a step, such as Put(a).
+func (r *Rule[S]) Label(number uint32) string { return r.label(r.argument(number)) }
+
+func (r *Rule[S]) label(arg reflect.Value) string {
+	if r.Type() == nil {
+		return r.name
+	}
+	text := value.Format(arg)
+	if value.IsRecord(arg) {
+		text = strings.TrimSuffix(strings.TrimPrefix(text, "{"), "}")
+	}
+	return r.name + "(" + text + ")"
+}
+
+// SetFair makes the action weakly or strongly fair.
+func (r *Rule[S]) SetFair(strong bool) {
+	r.owner.change("the fairness of " + r.name)
+	r.fair, r.strong = true, strong
+}
+
+// AddGuard adds a named precondition.
+func (r *Rule[S]) AddGuard(name string, guard any) {
+	r.owner.change(name)
+	if !r.addGuard(guard) {
+		r.owner.Fail("guard %s of %s has type %T: want func(*%s) bool or func(*%[4]s, %s) bool", name, r.name, guard, reflect.TypeFor[S](), r.typ)
+	}
+	r.guards = append(r.guards, name)
+}
+
+type action[S, P any] struct {
+	Arguments[S, P]
+	step   func(*S, P) bool
+	guards []func(*S, P) bool
+	codec  *value.Codec
+
+	// Arguments that depend on the state are numbered as they appear.
+	mu      sync.RWMutex
+	values  []P
+	numbers map[string]uint32
+}
+
+func (a *action[S, P]) addGuard(guard any) bool {
+	switch g := guard.(type) {
+	case func(*S, P) bool:
+		a.guards = append(a.guards, g)
+	case func(*S) bool:
+		a.guards = append(a.guards, func(s *S, _ P) bool { return g(s) })
+	default:
+		return false
+	}
+	return true
+}
+
+func (a *action[S, P]) argument(number uint32) reflect.Value {
+	a.mu.RLock()
+	defer a.mu.RUnlock()
+	own := new(a.values[number])
+	new(value.Scratch).Detach(a.codec, unsafe.Pointer(own))
+	return reflect.ValueOf(own).Elem()
+}
+
+func (a *action[S, P]) number(encoded []byte) uint32 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	n, ok := a.numbers[string(encoded)]
+	if !ok {
+		p := new(P)
+		new(value.Scratch).Decode(encoded, a.codec, unsafe.Pointer(p))
+		n, a.values = uint32(len(a.values)), append(a.values, *p)
+		a.numbers[string(encoded)] = n
+	}
+	return n
+}
+
+// guarded returns the step with its guards, and with a private copy of a mutable argument.
+func (a *action[S, P]) guarded(w *Worker[S], id contract.ActionID) func(*S, P) bool {
+	if len(a.guards) == 0 && !a.codec.Deep() {
+		return a.step
+	}
+	own := new(P)
+	return func(s *S, p P) bool {
+		*own = p
+		w.scratch.Detach(a.codec, unsafe.Pointer(own))
+		for i, guard := range a.guards {
+			if (w.dropped != dropped{id, i + 1}) && !guard(s, *own) {
+				return false
+			}
+		}
+		return a.step(s, *own)
+	}
+}
+
+func (a *action[S, P]) bind(w *Worker[S], id contract.ActionID) func() {
+	step := a.guarded(w, id)
+	actor := func(p *P) int {
+		if a.Actor == nil {
+			return -1
+		}
+		return a.Actor(p)
+	}
+	if a.Choose == nil {
+		list, actors := a.values, make([]int, len(a.values))
+		for i := range list {
+			actors[i] = actor(&list[i])
+		}
+		return func() {
+			for i := range list {
+				if w.work = w.parent; w.deep {
+					w.detach(&w.work)
+				}
+				if step(&w.work, list[i]) {
+					w.commit(id, uint32(i), actors[i], unsafe.Pointer(&list[i]))
+				}
+			}
+		}
+	}
+	known := map[string]uint32{}
+	var encoded []byte
+	return func() {
+		list := a.Choose(w.copyTo(&w.source))
+		for i := range list {
+			if !step(w.copyTo(&w.work), list[i]) {
+				continue
+			}
+			n, ok := uint32(0), w.unnumbered
+			if !ok {
+				encoded = w.scratch.Append(encoded[:0], a.codec, unsafe.Pointer(&list[i]))
+				n, ok = known[string(encoded)]
+			}
+			if !ok {
+				n = a.number(encoded)
+				known[string(encoded)] = n
+			}
+			w.commit(id, n, actor(&list[i]), unsafe.Pointer(&list[i]))
+		}
+	}
+}

@@ -1,0 +1,205 @@
+package machine
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"unsafe"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// Step is a step from a worker's state. It is valid until the function that receives it returns.
+type Step struct {
+	contract.Instance
+	Actor int
+	// State is the encoded successor, unless Bound is set.
+	State []byte
+	// Bound is, from 1, the bound that keeps the step out of the model.
+	Bound    int
+	Violated contract.Props
+	argument unsafe.Pointer
+}
+
+// dropped names a guard, from 1, that is taken as true.
+type dropped struct {
+	action contract.ActionID
+	guard  int
+}
+
+// Worker evaluates a definition, in one goroutine. Every function of the user gets a copy of the
+// state of its own.
+type Worker[S any] struct {
+	parent, work  S
+	source, other S
+	d             *Definition[S]
+	deep, plain   bool // plain: steps need no further checks
+	unnumbered    bool // steps need no Args
+	dropped       dropped
+	scratch       value.Scratch
+	rules         []func()
+	emit          func(*Step)
+	step          Step
+	best          []byte
+}
+
+// NewWorker returns a worker of a definition that was built without an error.
+func (d *Definition[S]) NewWorker() *Worker[S] {
+	w := &Worker[S]{d: d, deep: d.codec.Deep(), plain: len(d.bounds) == 0}
+	for _, p := range d.properties {
+		w.plain = w.plain && p.Step == nil
+	}
+	for id, r := range d.rules {
+		w.rules = append(w.rules, r.bind(w, contract.ActionID(id)))
+	}
+	return w
+}
+
+func (w *Worker[S]) load(state []byte) {
+	w.scratch.Reset()
+	w.scratch.Decode(state, w.d.codec, unsafe.Pointer(&w.parent))
+}
+
+func (w *Worker[S]) detach(s *S) { w.scratch.Detach(w.d.codec, unsafe.Pointer(s)) }
+
+func (w *Worker[S]) copyTo(s *S) *S {
+	if *s = w.parent; w.deep {
+		w.detach(s)
+	}
+	return s
+}
+
+// Next calls emit with each step from an encoded state.
+func (w *Worker[S]) Next(state []byte, emit func(*Step)) {
+	w.load(state)
+	w.emit = emit
+	for _, rule := range w.rules {
+		rule()
+	}
+}
+
+func (w *Worker[S]) commit(action contract.ActionID, args uint32, actor int, argument unsafe.Pointer) {
+	s := &w.step
+	s.Action, s.Args, s.Actor, s.argument = action, args, actor, argument
+	s.State = w.scratch.Append(s.State[:0], w.d.codec, unsafe.Pointer(&w.work))
+	if !w.plain {
+		w.checkStep(s)
+	}
+	w.emit(s)
+}
+
+func (w *Worker[S]) checkStep(s *Step) {
+	s.Bound, s.Violated = 0, 0
+	for i, b := range w.d.bounds {
+		if !b.holds(&w.work) {
+			s.Bound = i + 1
+			return
+		}
+	}
+	for i := range w.d.properties {
+		if p := &w.d.properties[i]; p.Step != nil && !p.Step(w.copyTo(&w.other), &w.work) {
+			s.Violated |= 1 << i
+		}
+	}
+}
+
+// Check returns the invariants that a state violates, and the goals that it reaches.
+func (w *Worker[S]) Check(state []byte) (violated, reached contract.Props) {
+	w.load(state)
+	for i := range w.d.properties {
+		switch p := &w.d.properties[i]; {
+		case p.State == nil:
+		case p.Kind == contract.Sometimes:
+			reached |= contract.Props(1 << i).If(p.State(w.copyTo(&w.work)))
+		case !p.State(w.copyTo(&w.work)) && !(p.Terminal && w.enabled()):
+			violated |= 1 << i
+		}
+	}
+	return violated, reached
+}
+
+// enabled reports whether any action changes the worker's state, even beyond a bound.
+func (w *Worker[S]) enabled() (any bool) {
+	w.best = w.scratch.Append(w.best[:0], w.d.codec, unsafe.Pointer(&w.parent))
+	w.emit = func(s *Step) { any = any || !bytes.Equal(s.State, w.best) }
+	for i := 0; i < len(w.rules) && !any; i++ {
+		w.rules[i]()
+	}
+	return any
+}
+
+func (w *Worker[S]) atoms(state []byte) (atoms contract.Atoms) {
+	w.load(state)
+	for i, a := range w.d.atoms {
+		atoms |= contract.Atoms(1 << i).If(a.holds(w.copyTo(&w.work)))
+	}
+	return atoms
+}
+
+// canonical returns the least encoding among the permutations of a state.
+func (w *Worker[S]) canonical(state []byte) []byte {
+	w.load(state)
+	for i, p := range w.d.permutations {
+		w.scratch.Permutation = p
+		w.step.State = w.scratch.Append(w.step.State[:0], w.d.permuted, unsafe.Pointer(&w.parent))
+		if i == 0 || bytes.Compare(w.step.State, w.best) < 0 {
+			w.best, w.step.State = w.step.State, w.best
+		}
+	}
+	w.scratch.Permutation = nil
+	return w.best
+}
+
+// actorType is the name of the type whose values index the fields of actors.
+const actorType = "Actor"
+
+// Describe lists the parts of an encoded state. Fields that are indexed by actors are listed by actor.
+func (d *Definition[S]) Describe(state []byte) []contract.Field {
+	var fields []contract.Field
+	var add func(path string, v reflect.Value)
+	add = func(path string, v reflect.Value) {
+		if !value.IsRecord(v) {
+			fields = append(fields, contract.Field{Path: path, Value: value.Format(v)})
+			return
+		}
+		for f, field := range value.Fields(v) {
+			add(path+"."+value.Name(f.Name), field)
+		}
+	}
+	s := reflect.ValueOf(d.Decode(state)).Elem()
+	if !value.IsRecord(s) {
+		add("state", s)
+		return fields
+	}
+	for actor, more := 0, true; more; actor++ {
+		more = false
+		for f, field := range value.Fields(s) {
+			if value.IndexedBy(f) == actorType && actor < field.Len() {
+				path := fmt.Sprint("n", actor)
+				if more = true; !value.IsRecord(field.Index(actor)) {
+					path += "." + value.Name(f.Name)
+				}
+				add(path, field.Index(actor))
+			}
+		}
+	}
+	for f, field := range value.Fields(s) {
+		if value.IndexedBy(f) != actorType {
+			add(value.Name(f.Name), field)
+		}
+	}
+	return fields
+}
+
+func (d *Definition[S]) env(state []byte) map[string]any {
+	s := reflect.ValueOf(d.Decode(state)).Elem()
+	env := map[string]any{"state": value.Plain(s)}
+	if value.IsRecord(s) {
+		env = env["state"].(map[string]any)
+	}
+	for _, v := range d.views {
+		env[v.name] = value.Plain(reflect.ValueOf(v.get(d.Decode(state))))
+	}
+	return env
+}

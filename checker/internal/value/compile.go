@@ -1,0 +1,205 @@
+package value
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Order is how the order and repetition of a Collection's items count.
+type Order uint8
+
+// The orders.
+const (
+	Set Order = iota // neither counts
+	Bag              // repetition counts
+	// Queues keeps the order among items whose first two fields, both ints, are equal.
+	Queues
+)
+
+// Collection is a list whose encoding sorts the items. Nobody may change Items in place, so copies
+// can share it.
+type Collection[T any] struct {
+	Items []T
+	Order Order
+}
+
+func (Collection[T]) collection() {}
+
+func isCollection(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct && t.NumField() == 2 && t.Implements(reflect.TypeFor[interface{ collection() }]())
+}
+
+// Domain is a list of interchangeable values of one integer or string type.
+type Domain struct {
+	Type   reflect.Type
+	Values []reflect.Value
+}
+
+// IndexedBy returns the name of the type that indexes an array or slice field, from its tag
+// `model:"by=Name"`.
+func IndexedBy(f reflect.StructField) string {
+	return strings.TrimPrefix(f.Tag.Get("model"), "by=")
+}
+
+type kind uint8
+
+const (
+	opRaw kind = iota
+	opInt16
+	opInt32
+	opInt64
+	opString
+	opArray
+	opSlice
+	opCollection
+	opMap
+	opSymmetric
+)
+
+// op handles the part of a value at an offset.
+type op struct {
+	kind   kind
+	offset uintptr
+	n      int    // bytes of opRaw, elements of opArray
+	domain int    // from 1: the domain of opSymmetric, or of the indexes of an array or slice
+	elem   *Codec // of containers; for opSymmetric, the plain encoding
+	key    *Codec
+	typ    reflect.Type
+}
+
+// Codec encodes, decodes and copies values of one type.
+type Codec struct {
+	typ  reflect.Type
+	size uintptr
+	ops  []op
+	// pointers is set if the type holds any, and deep if an assignment shares mutable memory.
+	pointers, deep bool
+	domains        []domain
+}
+
+// domain is a Domain with the encodings of its values, and their numbers if they are integers.
+type domain struct {
+	Domain
+	encoded []string
+	numbers []int
+}
+
+// Deep reports whether a copy by assignment shares mutable memory with the original.
+func (c *Codec) Deep() bool { return c.deep }
+
+// Compile returns the codec of a type, or an error that names the field which cannot be part of a
+// state. With domains, the codec can also permute their values; the encoding is the same.
+func Compile(t reflect.Type, domains ...Domain) (*Codec, error) {
+	c := compiler{done: map[reflect.Type]*Codec{}}
+	for _, d := range domains {
+		plain, err := Compile(d.Type)
+		if err != nil {
+			return nil, err
+		}
+		own := domain{Domain: d}
+		for _, v := range d.Values {
+			p := reflect.New(d.Type)
+			p.Elem().Set(v)
+			own.encoded = append(own.encoded, string(new(Scratch).Append(nil, plain, p.UnsafePointer())))
+			if v.CanInt() || v.CanUint() {
+				own.numbers = append(own.numbers, int(v.Convert(reflect.TypeFor[int]()).Int()))
+			}
+		}
+		c.domains = append(c.domains, own)
+	}
+	return c.codec(t, t.Name())
+}
+
+type compiler struct {
+	domains []domain
+	done    map[reflect.Type]*Codec
+}
+
+func (k *compiler) codec(t reflect.Type, path string) (*Codec, error) {
+	if c := k.done[t]; c != nil {
+		return c, nil
+	}
+	// Only a type with slices or maps can meet itself here, and then both flags are right.
+	c := &Codec{typ: t, size: t.Size(), domains: k.domains, pointers: true, deep: true}
+	k.done[t] = c
+	var ops []op
+	if err := k.add(&ops, t, 0, 0, path); err != nil {
+		return nil, err
+	}
+	c.ops = ops
+	c.deep = slices.ContainsFunc(ops, func(o op) bool { return o.kind == opSlice || o.kind == opMap || o.elem != nil && o.elem.deep })
+	c.pointers = slices.ContainsFunc(ops, func(o op) bool {
+		return o.kind >= opString && (o.kind != opArray && o.kind != opSymmetric || o.elem.pointers)
+	})
+	return c, nil
+}
+
+// add appends the operations for a value at an offset. by is the domain of its indexes.
+func (k *compiler) add(ops *[]op, t reflect.Type, offset uintptr, by int, path string) (err error) {
+	o := op{offset: offset, typ: t, domain: by}
+	if d := slices.IndexFunc(k.domains, func(d domain) bool { return d.Type == t }); d >= 0 {
+		o.kind, o.domain = opSymmetric, d+1
+		o.elem, err = Compile(t)
+		*ops = append(*ops, o)
+		return err
+	}
+	switch t.Kind() {
+	case reflect.Bool, reflect.Int8, reflect.Uint8, reflect.Float32, reflect.Float64:
+		o.n = int(t.Size())
+		if last := len(*ops) - 1; last >= 0 && (*ops)[last].kind == opRaw && (*ops)[last].offset+uintptr((*ops)[last].n) == offset {
+			(*ops)[last].n += o.n
+			return nil
+		}
+	case reflect.Int16, reflect.Int32, reflect.Int64, reflect.Int, reflect.Uint16, reflect.Uint32, reflect.Uint64, reflect.Uint:
+		o.kind = map[uintptr]kind{2: opInt16, 4: opInt32, 8: opInt64}[t.Size()]
+	case reflect.String:
+		o.kind = opString
+	case reflect.Array:
+		if by == 0 && t.Len() <= 64 {
+			for i := 0; i < t.Len() && err == nil; i++ {
+				err = k.add(ops, t.Elem(), offset+uintptr(i)*t.Elem().Size(), 0, path)
+			}
+			return err
+		}
+		o.kind, o.n = opArray, t.Len()
+		o.elem, err = k.codec(t.Elem(), path)
+	case reflect.Slice:
+		o.kind = opSlice
+		o.elem, err = k.codec(t.Elem(), path)
+	case reflect.Map:
+		o.kind = opMap
+		if o.key, err = k.codec(t.Key(), path); err == nil {
+			o.elem, err = k.codec(t.Elem(), path)
+		}
+	case reflect.Struct:
+		if !isCollection(t) {
+			return k.addFields(ops, t, offset, path)
+		}
+		o.kind, o.typ = opCollection, t.Field(0).Type
+		o.elem, err = k.codec(o.typ.Elem(), path)
+	case reflect.Pointer:
+		return fmt.Errorf("%s has the pointer type %s, and pointers may alias each other: store a value, or an index", path, t)
+	default:
+		return fmt.Errorf("%s has type %s: a state may hold numbers, bools, strings, and arrays, slices, maps, structs and Sets of them", path, t)
+	}
+	*ops = append(*ops, o)
+	return err
+}
+
+func (k *compiler) addFields(ops *[]op, t reflect.Type, offset uintptr, path string) error {
+	for f := range t.Fields() {
+		if f.Name == "_" {
+			continue
+		}
+		if tag := f.Tag.Get("model"); tag != "" && (!strings.HasPrefix(tag, "by=") || f.Type.Kind() != reflect.Array && f.Type.Kind() != reflect.Slice) {
+			return fmt.Errorf(`%s.%s has the tag model:%q: only an array or slice can have one, of the form model:"by=IndexType"`, path, f.Name, tag)
+		}
+		by := 1 + slices.IndexFunc(k.domains, func(d domain) bool { return d.numbers != nil && d.Type.Name() == IndexedBy(f) })
+		if err := k.add(ops, f.Type, offset+f.Offset, by, path+"."+f.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}

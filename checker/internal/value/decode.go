@@ -1,0 +1,167 @@
+package value
+
+import (
+	"encoding/binary"
+	"reflect"
+	"unsafe"
+)
+
+// Reset lets the memory of all slices that s has decoded or copied be used again.
+func (s *Scratch) Reset() { s.used = 0 }
+
+// allocate returns a slice of n elements with arbitrary contents, and no spare capacity: two
+// appends to it must not share memory.
+func (s *Scratch) allocate(o *op, n int) slice {
+	switch words := (n*int(o.elem.size) + 7) / 8; {
+	case n == 0:
+		return slice{}
+	case o.elem.pointers || words == 0:
+		return slice{reflect.MakeSlice(o.typ, n, n).UnsafePointer(), n, n}
+	default:
+		if s.used+words > len(s.arena) {
+			s.arena, s.used = make([]uint64, max(2*len(s.arena), words)), 0
+		}
+		s.used += words
+		return slice{unsafe.Pointer(&s.arena[s.used-words]), n, n}
+	}
+}
+
+func uvarint(b []byte) (uint64, []byte) {
+	if b[0] < 0x80 {
+		return uint64(b[0]), b[1:]
+	}
+	u, n := binary.Uvarint(b)
+	return u, b[n:]
+}
+
+// Decode overwrites the value at p with the one that b begins with, and returns the rest of b.
+// Maps are never nil. Slices are valid until Reset.
+func (s *Scratch) Decode(b []byte, c *Codec, p unsafe.Pointer) []byte {
+	for i := range c.ops {
+		o := &c.ops[i]
+		q := unsafe.Add(p, o.offset)
+		switch o.kind {
+		case opRaw:
+			if o.n == 1 {
+				*(*byte)(q), b = b[0], b[1:]
+			} else {
+				b = b[copy(unsafe.Slice((*byte)(q), o.n), b):]
+			}
+		case opInt16, opInt32, opInt64:
+			var u uint64
+			u, b = uvarint(b)
+			switch n := int64(u>>1) ^ -int64(u&1); o.kind {
+			case opInt64:
+				*(*int64)(q) = n
+			case opInt32:
+				*(*int32)(q) = int32(n)
+			default:
+				*(*int16)(q) = int16(n)
+			}
+		default:
+			b = s.decodeComposite(b, o, q)
+		}
+	}
+	return b
+}
+
+func (s *Scratch) decodeComposite(b []byte, o *op, p unsafe.Pointer) []byte {
+	n := uint64(o.n)
+	switch o.kind {
+	case opSymmetric:
+		return s.Decode(b, o.elem, p)
+	case opString:
+		if n, b = uvarint(b); *(*string)(p) != string(b[:n]) {
+			*(*string)(p) = s.intern(b[:n])
+		}
+		return b[n:]
+	case opMap:
+		return s.decodeMap(b, o, reflect.NewAt(o.typ, p).Elem())
+	case opCollection:
+		*(*collection)(p) = collection{}
+		if b[0] == 0 {
+			return b[1:]
+		}
+		(*collection)(p).order, b = Order(b[0]-1), b[1:]
+		fallthrough
+	case opSlice:
+		n, b = uvarint(b)
+		*(*slice)(p) = s.allocate(o, int(n))
+		p = (*slice)(p).data
+	}
+	for i := range uintptr(n) {
+		b = s.Decode(b, o.elem, unsafe.Add(p, i*o.elem.size))
+	}
+	return b
+}
+
+func (s *Scratch) intern(b []byte) string {
+	text, ok := s.strings[string(b)]
+	if !ok {
+		if s.strings == nil || len(s.strings) > 4096 {
+			s.strings = map[string]string{}
+		}
+		text = string(b)
+		s.strings[text] = text
+	}
+	return text
+}
+
+func (s *Scratch) decodeMap(b []byte, o *op, m reflect.Value) []byte {
+	m.Set(reflect.MakeMap(o.typ))
+	if b[0] == 0 {
+		return b[1:]
+	}
+	n, b := uvarint(b[1:])
+	key, elem := reflect.New(o.key.typ), reflect.New(o.elem.typ)
+	for range n {
+		b = s.Decode(s.Decode(b, o.key, key.UnsafePointer()), o.elem, elem.UnsafePointer())
+		m.SetMapIndex(key.Elem(), elem.Elem())
+	}
+	return b
+}
+
+// Detach makes the value at p, a copy by assignment, independent of its original. Its slices are
+// valid until Reset.
+func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) {
+	for i := range c.ops {
+		o := &c.ops[i]
+		q, n := unsafe.Add(p, o.offset), o.n
+		switch {
+		case o.kind == opMap:
+			s.detachMap(o, reflect.NewAt(o.typ, q).Elem())
+			continue
+		case o.kind == opSlice || o.kind == opCollection && o.elem.deep:
+			old := *(*slice)(q)
+			list := s.allocate(o, old.len)
+			if *(*slice)(q) = list; old.len == 0 {
+				continue
+			}
+			if size := old.len * int(o.elem.size); o.elem.pointers {
+				reflect.Copy(reflect.NewAt(o.typ, q).Elem(), reflect.SliceAt(o.elem.typ, old.data, old.len))
+			} else {
+				copy(unsafe.Slice((*byte)(list.data), size), unsafe.Slice((*byte)(old.data), size))
+			}
+			q, n = list.data, list.len
+		case o.kind != opArray:
+			continue
+		}
+		for j := 0; j < n && o.elem.deep; j++ {
+			s.Detach(o.elem, unsafe.Add(q, uintptr(j)*o.elem.size))
+		}
+	}
+}
+
+func (s *Scratch) detachMap(o *op, m reflect.Value) {
+	own := reflect.MakeMap(o.typ)
+	if m.Len() > 0 {
+		key, elem := reflect.New(o.key.typ).Elem(), reflect.New(o.elem.typ)
+		for it := m.MapRange(); it.Next(); {
+			key.SetIterKey(it)
+			elem.Elem().SetIterValue(it)
+			s.Detach(o.elem, elem.UnsafePointer())
+			own.SetMapIndex(key, elem.Elem())
+		}
+	}
+	m.Set(own)
+}

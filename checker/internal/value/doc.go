@@ -1,0 +1,7 @@
+// Package value derives from an ordinary Go type what the checker needs of a state: a canonical
+// encoding, deep copies, permutation of symmetric values, printing, and comparison with JSON.
+//
+// [Compile] turns a type into a list of operations on its memory, so that encoding and decoding
+// use no reflection, except for maps. Equal values have equal encodings: a nil slice or map equals
+// an empty one, and the order of a map or a [Collection] does not count.
+package value

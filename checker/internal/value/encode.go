@@ -1,0 +1,169 @@
+package value
+
+import (
+	"bytes"
+	"encoding/binary"
+	"reflect"
+	"slices"
+	"unsafe"
+)
+
+// Scratch is the working memory of one goroutine.
+type Scratch struct {
+	// Permutation, if set, gives for each domain the position to which each of its values moves.
+	Permutation [][]int
+
+	items   []item
+	sorted  []byte
+	arena   []uint64 // for elements without pointers
+	used    int
+	strings map[string]string
+}
+
+// item locates the encoding of an element, whose first key bytes decide its place.
+type item struct{ from, key, to int }
+
+// slice and collection are the memory layouts of []T and Collection[T].
+type slice struct {
+	data     unsafe.Pointer
+	len, cap int
+}
+
+type collection struct {
+	slice
+	order Order
+}
+
+// Append appends the encoding of the value at p. No encoding is a prefix of another.
+func (s *Scratch) Append(b []byte, c *Codec, p unsafe.Pointer) []byte {
+	for i := range c.ops {
+		o := &c.ops[i]
+		q := unsafe.Add(p, o.offset)
+		var n int64
+		switch o.kind {
+		case opRaw:
+			if o.n == 1 {
+				b = append(b, *(*byte)(q))
+			} else {
+				b = append(b, unsafe.Slice((*byte)(q), o.n)...)
+			}
+			continue
+		case opInt16:
+			n = int64(*(*int16)(q))
+		case opInt32:
+			n = int64(*(*int32)(q))
+		case opInt64:
+			n = *(*int64)(q)
+		default:
+			b = s.appendComposite(b, c, o, q)
+			continue
+		}
+		if u := uint64(n<<1 ^ n>>63); u < 0x80 {
+			b = append(b, byte(u))
+		} else {
+			b = binary.AppendUvarint(b, u)
+		}
+	}
+	return b
+}
+
+func (s *Scratch) appendComposite(b []byte, c *Codec, o *op, p unsafe.Pointer) []byte {
+	switch o.kind {
+	case opString:
+		return append(binary.AppendUvarint(b, uint64(len(*(*string)(p)))), *(*string)(p)...)
+	case opArray:
+		return s.appendElements(b, c, o, p, o.n)
+	case opSlice:
+		list := (*slice)(p)
+		return s.appendElements(binary.AppendUvarint(b, uint64(list.len)), c, o, list.data, list.len)
+	case opCollection:
+		return s.appendCollection(b, o, (*collection)(p))
+	case opMap:
+		return s.appendMap(b, o, reflect.NewAt(o.typ, p).Elem())
+	}
+	from := len(b)
+	if b = s.Append(b, o.elem, p); s.Permutation != nil {
+		values := c.domains[o.domain-1].encoded
+		for i, v := range values {
+			if v == string(b[from:]) {
+				return append(b[:from], values[s.Permutation[o.domain-1][i]]...)
+			}
+		}
+	}
+	return b
+}
+
+func (s *Scratch) appendElements(b []byte, c *Codec, o *op, p unsafe.Pointer, n int) []byte {
+	for i := range n {
+		if o.domain > 0 && s.Permutation != nil {
+			// Position i gets the element whose index moves there.
+			numbers := c.domains[o.domain-1].numbers
+			if to := slices.Index(numbers, i); to >= 0 {
+				if i = numbers[slices.Index(s.Permutation[o.domain-1], to)]; i < 0 || i >= n {
+					panic("a field with the tag by=" + c.domains[o.domain-1].Type.Name() + " lacks an element for some value of that symmetric type")
+				}
+			}
+		}
+		b = s.Append(b, o.elem, unsafe.Add(p, uintptr(i)*o.elem.size))
+	}
+	return b
+}
+
+// appendCollection writes a 0 for an empty collection, and otherwise its order and its sorted items.
+func (s *Scratch) appendCollection(b []byte, o *op, list *collection) []byte {
+	if list.len == 0 {
+		return append(b, 0)
+	}
+	b = append(b, 1+byte(list.order))
+	first := len(s.items)
+	for i := range list.len {
+		from := len(b)
+		b = s.Append(b, o.elem, unsafe.Add(list.data, uintptr(i)*o.elem.size))
+		key := len(b)
+		if list.order == Queues {
+			_, n := binary.Uvarint(b[from:])
+			_, m := binary.Uvarint(b[from+n:])
+			key = from + n + m
+		}
+		s.items = append(s.items, item{from, key, len(b)})
+	}
+	return s.sort(b, first, list.order == Set)
+}
+
+func (s *Scratch) appendMap(b []byte, o *op, m reflect.Value) []byte {
+	if m.Len() == 0 {
+		return append(b, 0)
+	}
+	b = append(b, 1)
+	first := len(s.items)
+	key, elem := reflect.New(o.key.typ), reflect.New(o.elem.typ)
+	for it := m.MapRange(); it.Next(); {
+		key.Elem().SetIterKey(it)
+		elem.Elem().SetIterValue(it)
+		from := len(b)
+		b = s.Append(s.Append(b, o.key, key.UnsafePointer()), o.elem, elem.UnsafePointer())
+		s.items = append(s.items, item{from, len(b), len(b)})
+	}
+	return s.sort(b, first, false)
+}
+
+// sort puts the items from first on, which are at the end of b, in order, after their count.
+func (s *Scratch) sort(b []byte, first int, distinct bool) []byte {
+	items := s.items[first:]
+	s.items = s.items[:first]
+	start := items[0].from
+	compare := func(x, y item) int { return bytes.Compare(b[x.from:x.key], b[y.from:y.key]) }
+	slices.SortStableFunc(items, compare)
+	if distinct {
+		items = slices.CompactFunc(items, func(x, y item) bool { return x.key-x.from == y.key-y.from && compare(x, y) == 0 })
+	}
+	s.sorted = binary.AppendUvarint(s.sorted[:0], uint64(len(items)))
+	for i := 0; i < len(items); {
+		from, to := items[i].from, items[i].to
+		for i++; i < len(items) && items[i].from == to; i++ {
+			to = items[i].to
+		}
+		s.sorted = append(s.sorted, b[from:to]...)
+	}
+	return append(b[:start], s.sorted...)
+}

@@ -1,0 +1,109 @@
+package value
+
+import (
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"github.com/tidwall/gjson"
+)
+
+// Fold returns a name without case and separators, so that log_len, logLen and LogLen are one name.
+func Fold(name string) string {
+	return strings.ToLower(separators.Replace(name))
+}
+
+var separators = strings.NewReplacer("_", "", "-", "", " ", "")
+
+// FieldIndex returns the index of the field of a struct type that a JSON key names, or -1.
+func FieldIndex(t reflect.Type, key string) int {
+	for i := 0; t.Kind() == reflect.Struct && i < t.NumField(); i++ {
+		if tag, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); tag == key || Fold(t.Field(i).Name) == Fold(key) {
+			return i
+		}
+	}
+	return -1
+}
+
+// Matches reports whether a logged value describes v. An object may leave out fields of a struct,
+// and a string may be the result of v's String method.
+func Matches(v reflect.Value, logged gjson.Result) bool {
+	list, order, wraps := items(v)
+	switch k := v.Kind(); {
+	case logged.Type == gjson.String && !wraps:
+		s, named := v.Interface().(fmt.Stringer)
+		return k == reflect.String && v.String() == logged.Str || named && s.String() == logged.Str
+	case logged.Type == gjson.Number:
+		return matchesNumber(v, logged)
+	case logged.IsBool():
+		return k == reflect.Bool && v.Bool() == logged.Bool()
+	case wraps || k == reflect.Array || k == reflect.Slice:
+		if !wraps {
+			list = v
+		}
+		return (logged.IsArray() || logged.Type == gjson.Null) && matchesList(list, logged.Array(), !wraps || order == Queues)
+	case logged.Type == gjson.Null:
+		return k == reflect.Map && v.Len() == 0
+	case !logged.IsObject():
+		return false
+	case k == reflect.Map:
+		entries := logged.Map()
+		for key, item := range v.Seq2() {
+			entry, ok := entries[fmt.Sprint(Plain(key))]
+			if !ok && key.CanInt() {
+				entry, ok = entries[strconv.FormatInt(key.Int(), 10)]
+			}
+			if !ok || !Matches(item, entry) {
+				return false
+			}
+		}
+		return len(entries) == v.Len()
+	}
+	for key, entry := range logged.ForEach {
+		if i := FieldIndex(v.Type(), key.Str); i < 0 || !Matches(Field(v, i), entry) {
+			return false
+		}
+	}
+	return v.Kind() == reflect.Struct
+}
+
+func matchesNumber(v reflect.Value, logged gjson.Result) bool {
+	whole := logged.Num == float64(logged.Int()) || logged.Num == float64(logged.Uint())
+	switch {
+	case v.CanInt():
+		return whole && v.Int() == logged.Int()
+	case v.CanUint():
+		return whole && logged.Num >= 0 && v.Uint() == logged.Uint()
+	case v.Kind() == reflect.Float32:
+		return float32(v.Float()) == float32(logged.Num)
+	}
+	return v.CanFloat() && v.Float() == logged.Num
+}
+
+// matchesList pairs items with entries. Without order, partial entries may fit several items, so
+// it looks for a perfect matching by augmenting paths.
+func matchesList(list reflect.Value, entries []gjson.Result, ordered bool) bool {
+	if list.Len() != len(entries) {
+		return false
+	}
+	owner := make([]int, len(entries)) // of each item, from 1
+	var place func(entry int, seen []bool) bool
+	place = func(entry int, seen []bool) bool {
+		for i := range owner {
+			if !seen[i] && Matches(list.Index(i), entries[entry]) {
+				if seen[i] = true; owner[i] == 0 || place(owner[i]-1, seen) {
+					owner[i] = entry + 1
+					return true
+				}
+			}
+		}
+		return false
+	}
+	for i, entry := range entries {
+		if ordered && !Matches(list.Index(i), entry) || !ordered && !place(i, make([]bool, len(entries))) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,118 @@
+package model
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/liveness"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
+)
+
+// Result is the outcome of [Model.Check]. Its String method returns the report, with any counterexample.
+type Result struct {
+	Safety *checker.Result
+	// Liveness is nil if the model has no liveness property, or if the search for safety failed.
+	Liveness *liveness.Result
+}
+
+// Check explores the model and checks all of its properties. It uses a declared symmetry for safety.
+// The error is nil only if every property holds and every goal is reached. The result is nil if
+// the model could not be explored.
+func (m *Model[S]) Check(opt checker.Options) (*Result, error) {
+	d := m.definition()
+	if err := d.Build(); err != nil {
+		return nil, err
+	}
+	return check(d.Subject(0, 0), d.Symmetric(), d.Live(), opt)
+}
+
+func check(s module.Subject, symmetric, live bool, opt checker.Options) (_ *Result, err error) {
+	r := new(Result)
+	opt.Symmetry = symmetric
+	if r.Safety, err = s.Run(opt); err != nil {
+		return nil, err
+	}
+	name, status, violations := s.Info().Name, r.Safety.Status, r.Safety.Violations
+	if opt.Symmetry = false; status == checker.Holds && live {
+		if r.Liveness, err = s.RunLiveness(opt); err != nil {
+			return nil, err
+		}
+		status, violations = r.Liveness.Status, r.Liveness.Violations
+	}
+	switch never := r.Safety.Never(); {
+	case status == checker.Violated:
+		return r, fmt.Errorf("model %s violates %s", name, violations[0].Property)
+	case status == report.Vacuous:
+		return r, fmt.Errorf("model %s holds only vacuously", name)
+	case status != checker.Holds:
+		return r, fmt.Errorf("model %s has no verdict: the search ended at a limit", name)
+	case len(never) > 0:
+		return r, fmt.Errorf("model %s never reaches %s", name, strings.Join(never, ", "))
+	}
+	return r, nil
+}
+
+func (r *Result) String() string {
+	var b strings.Builder
+	err := r.Safety.WriteText(&b)
+	if r.Liveness != nil {
+		b.WriteByte('\n')
+		err = errors.Join(err, r.Liveness.WriteText(&b))
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return b.String()
+}
+
+// Module returns the model for command.Main.
+func (m *Model[S]) Module() *module.Module { return Module(func(*Config) *Model[S] { return m }) }
+
+// Config gives a function that builds a model its constants and bugs. A nil Config has the defaults.
+type Config struct {
+	values    map[string]int
+	bug       string
+	constants []contract.Constant
+	bugs      []module.Mutation
+}
+
+// Configure returns a Config with some constants set, and with a bug switched on unless that is empty.
+func Configure(constants map[string]int, bug string) *Config {
+	return &Config{values: constants, bug: bug}
+}
+
+// Int returns a constant, which -set name=N changes to any number from 0.
+func (c *Config) Int(name string, standard int) int {
+	if c == nil {
+		return standard
+	}
+	n, set := c.values[name]
+	if !set {
+		n = standard
+	}
+	if !slices.ContainsFunc(c.constants, func(k contract.Constant) bool { return k.Name == name }) {
+		c.constants = append(c.constants, contract.Constant{Name: name, Value: strconv.Itoa(n)})
+	}
+	return n
+}
+
+// Bug reports whether -mutate has switched on a deliberate bug, which must violate the given
+// property. Call it while building the model, not within an action.
+func (c *Config) Bug(name, description, property string) bool {
+	if c == nil {
+		return false
+	}
+	c.bugs = append(c.bugs, module.Mutation{ID: name, Title: description, Property: property, Steps: module.AnySteps})
+	return c.bug == name
+}
+
+// Module returns a model with constants and bugs for command.Main. It calls build for each variant.
+func Module[S any](build func(*Config) *Model[S]) *module.Module {
+	return moduleOf(func(c *Config) definition { return build(c).definition() })
+}

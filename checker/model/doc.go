@@ -1,0 +1,25 @@
+// Package model writes specifications in ordinary Go values, and checks them.
+//
+//	type State struct {
+//		Queue []string
+//		Done  map[string]bool
+//	}
+//	m := model.New("jobs", State{})
+//	model.Action(m, "Put", []string{"a", "b"}, func(s *State, job string) bool {
+//		if s.Done[job] || slices.Contains(s.Queue, job) {
+//			return false
+//		}
+//		s.Queue = append(s.Queue, job)
+//		return true
+//	})
+//	m.Invariant("Short", func(s *State) bool { return len(s.Queue) <= 2 })
+//
+// A state may hold numbers, bools, strings, and arrays, slices, maps, structs, [Set]s and [Network]s
+// of them, but no pointers or interfaces. Every function gets a private copy of the state, with maps
+// that are never nil. An action changes its copy and returns true, or returns false if it is not
+// enabled. It must depend on nothing else, not even on the order of a map, and keep nothing.
+//
+// [Model.Check] explores a model, package modeltest connects it to tests, code and logs, and
+// command.Main("jobs", m.Module()) makes a program with every command of quorate. docs/model.md
+// is the guide.
+package model

@@ -1,0 +1,142 @@
+package model
+
+import (
+	"reflect"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/machine"
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// Model is a specification over states of type S.
+type Model[S any] machine.Definition[S]
+
+func (m *Model[S]) definition() *machine.Definition[S] { return (*machine.Definition[S])(m) }
+
+// New returns a model with one or more initial states.
+func New[S any](name string, initial ...S) *Model[S] { return (*Model[S])(machine.New(name, initial)) }
+
+// Rule is a declared action.
+type Rule[S any] machine.Rule[S]
+
+// Action adds an action without an argument.
+func (m *Model[S]) Action(name string, step func(s *S) bool) *Rule[S] {
+	return Action(m, name, []machine.None{{}}, func(s *S, _ machine.None) bool { return step(s) })
+}
+
+// Action adds an action that may be taken with any of the given arguments.
+func Action[S, P any](m *Model[S], name string, args []P, step func(s *S, arg P) bool) *Rule[S] {
+	return (*Rule[S])(machine.AddRule(m.definition(), name, machine.Arguments[S, P]{List: args, Actor: actorOf[P]()}, step))
+}
+
+// Choice adds an action that may be taken with any of the arguments that choose returns for a state.
+func Choice[S, P any](m *Model[S], name string, choose func(s *S) []P, step func(s *S, arg P) bool) *Rule[S] {
+	return (*Rule[S])(machine.AddRule(m.definition(), name, machine.Arguments[S, P]{Choose: choose, Actor: actorOf[P]()}, step))
+}
+
+// When adds a named precondition: a func(*S) bool, or one that also takes the argument. The commands
+// why and explore report it when it disables the action, and -drop-guard removes it.
+func (r *Rule[S]) When(name string, guard any) *Rule[S] {
+	(*machine.Rule[S])(r).AddGuard(name, guard)
+	return r
+}
+
+// Fair assumes that the action is eventually taken if it stays enabled. This holds for each
+// argument of an [Action], for each actor of a [Choice] or [Receive], and otherwise for the action.
+func (r *Rule[S]) Fair() *Rule[S] {
+	(*machine.Rule[S])(r).SetFair(false)
+	return r
+}
+
+// StronglyFair is like Fair, but it is enough that the action is enabled again and again.
+func (r *Rule[S]) StronglyFair() *Rule[S] {
+	(*machine.Rule[S])(r).SetFair(true)
+	return r
+}
+
+// Invariant claims that holds is true of every reachable state.
+func (m *Model[S]) Invariant(name string, holds func(s *S) bool) {
+	m.definition().AddProperty(machine.Property[S]{Property: contract.Property{Name: name, Doc: "it must hold in every state"}, State: holds})
+}
+
+// StepInvariant claims that holds is true of every step.
+func (m *Model[S]) StepInvariant(name string, holds func(before, after *S) bool) {
+	m.definition().AddProperty(machine.Property[S]{Property: contract.Property{Name: name, Kind: contract.Always, Doc: "it must hold of every step"}, Step: holds})
+}
+
+// AtEnd claims that holds is true of every state that no action can change. Use it to find deadlocks.
+func (m *Model[S]) AtEnd(name string, holds func(s *S) bool) {
+	m.definition().AddProperty(machine.Property[S]{Property: contract.Property{Name: name, Doc: "it must hold when no action can change the state"}, State: holds, Terminal: true})
+}
+
+// Reachable claims that goal is true of some reachable state.
+func (m *Model[S]) Reachable(name string, goal func(s *S) bool) {
+	m.definition().AddProperty(machine.Property[S]{Property: contract.Property{Name: name, Kind: contract.Sometimes, Doc: "it must hold in some state"}, State: goal})
+}
+
+// Eventually claims that every fair behaviour reaches goal.
+func (m *Model[S]) Eventually(name string, goal func(s *S) bool) {
+	m.definition().AddLiveness(name, contract.Eventually, nil, goal)
+}
+
+// LeadsTo claims that in every fair behaviour, whenever premise holds, goal holds then or later.
+func (m *Model[S]) LeadsTo(name string, premise, goal func(s *S) bool) {
+	m.definition().AddLiveness(name, contract.LeadsTo, premise, goal)
+}
+
+// Stabilizes claims that in every fair behaviour, goal holds for ever from some state on.
+func (m *Model[S]) Stabilizes(name string, goal func(s *S) bool) {
+	m.definition().AddLiveness(name, contract.EventuallyAlways, nil, goal)
+}
+
+// Refines claims that mapping turns each initial state of m into one of abstract, and each step into
+// a step of abstract or into no change. abstract must be complete.
+func Refines[S, A any](m *Model[S], abstract *Model[A], mapping func(s *S) A) {
+	machine.AddRefinement(m.definition(), abstract.definition(), mapping)
+}
+
+// Bound keeps the model finite: steps to a state outside the bound are not taken, and reports count them.
+func (m *Model[S]) Bound(name string, within func(s *S) bool) { m.definition().AddBound(name, within) }
+
+// View adds a derived variable, which queries and logs can name like a field of the state.
+func (m *Model[S]) View(name string, get func(s *S) any) { m.definition().AddView(name, get) }
+
+// Symmetric declares that the given values are interchangeable, so that only one of the states that
+// differ by a permutation of them is explored. Tag each array or slice field that they index with
+// `model:"by=T"`, where T is the name of their type.
+func Symmetric[S any, T ~int | ~uint8 | ~string](m *Model[S], values []T) {
+	d := value.Domain{Type: reflect.TypeFor[T]()}
+	for v := range SetOf(values...).All() {
+		d.Values = append(d.Values, reflect.ValueOf(v))
+	}
+	m.definition().AddSymmetry(d)
+}
+
+// Range returns the numbers from 0 to n-1.
+func Range[T ~int | ~uint8](n int) []T {
+	all := make([]T, n)
+	for i := range all {
+		all[i] = T(i)
+	}
+	return all
+}
+
+// Pair is an argument of two parts.
+type Pair[A, B any] struct {
+	A A
+	B B
+}
+
+func (p Pair[A, B]) String() string {
+	return value.Format(reflect.ValueOf(p.A)) + ", " + value.Format(reflect.ValueOf(p.B))
+}
+
+// Pairs returns every pair of an element of as and one of bs.
+func Pairs[A, B any](as []A, bs []B) (all []Pair[A, B]) {
+	for _, a := range as {
+		for _, b := range bs {
+			all = append(all, Pair[A, B]{a, b})
+		}
+	}
+	return all
+}

@@ -1,0 +1,123 @@
+package modeltest_test
+
+import (
+	"fmt"
+	"io"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/checker/examples/jobs"
+	"github.com/quorate/quorate/checker/model"
+	"github.com/quorate/quorate/checker/model/modeltest"
+)
+
+type recorder struct {
+	testing.TB
+	text string
+}
+
+func (r *recorder) Fatal(args ...any)                 { r.text = fmt.Sprint(args...); runtime.Goexit() }
+func (r *recorder) Fatalf(format string, args ...any) { r.Fatal(fmt.Sprintf(format, args...)) }
+
+// failure returns the message with which f fails its test.
+func failure(t *testing.T, f func(testing.TB)) string {
+	r, done := &recorder{TB: t}, make(chan struct{})
+	go func() {
+		defer close(done)
+		f(r)
+	}()
+	<-done
+	return r.text
+}
+
+// stack takes the newest job instead of the oldest.
+func stack(r *modeltest.Run[jobs.State]) {
+	var all []jobs.Job
+	r.On("Put", func(j jobs.Job) { all = append(all, j) })
+	r.On("Take", func() { all = all[:len(all)-1] })
+	modeltest.Compare(r, "queue", func(s *jobs.State) []jobs.Job { return s.Queue }, func() []jobs.Job { return all })
+}
+
+func TestFailures(t *testing.T) {
+	m := jobs.Model()
+	text := failure(t, func(t testing.TB) { modeltest.Drive(t, m, stack) })
+	require.Contains(t, text, "queue is [a], but the model has [b]")
+	require.Contains(t, text, "modeltest.Replay(t, m, stack,\n\t\t\"Put(a)\",\n\t\t\"Put(b)\",\n\t\t\"Take\",\n\t)")
+	for want, f := range map[string]func(testing.TB){
+		"after 3 steps":        func(t testing.TB) { modeltest.DriveRandom(t, m, stack, modeltest.Random{}) },
+		"queue is [b]":         func(t testing.TB) { modeltest.Replay(t, m, stack, "Put(b)", "Put(a)", "Take") },
+		"Take, is not enabled": func(t testing.TB) { modeltest.Replay(t, m, stack, "Take") },
+		"Put has no function":  func(t testing.TB) { modeltest.Drive(t, m, func(*modeltest.Run[jobs.State]) {}) },
+		"want func(jobs.Job)": func(t testing.TB) {
+			modeltest.Drive(t, m, func(r *modeltest.Run[jobs.State]) { r.On("Put", func(int) {}) })
+		},
+		"nothing is checked": func(t testing.TB) {
+			modeltest.Drive(t, m, func(r *modeltest.Run[jobs.State]) { r.On("Put", func() {}); r.On("Take", func() {}) })
+		},
+		"panic: boom": func(t testing.TB) {
+			modeltest.Drive(t, m, func(r *modeltest.Run[jobs.State]) { stack(r); r.On("Take", func() { panic("boom") }) })
+		},
+		"Put(a)": func(t testing.TB) {
+			m := jobs.Model()
+			m.Invariant("Empty", func(s *jobs.State) bool { return len(s.Queue) == 0 })
+			modeltest.Check(t, m)
+		},
+	} {
+		require.Contains(t, failure(t, f), want)
+	}
+}
+
+func logs(texts ...string) (all []io.Reader) {
+	for _, text := range texts {
+		all = append(all, strings.NewReader(strings.ReplaceAll(text, "}{", "}\r\n\n{")))
+	}
+	return all
+}
+
+func TestValidate(t *testing.T) {
+	const put, take = `{"time":"2026-01-05T10:00:01Z","msg":"Put"}`, `{"time":"2026-01-05T10:00:00Z","msg":"Take"}`
+	for _, c := range []struct {
+		logs modeltest.Logs
+		err  error
+		want string
+	}{
+		{modeltest.Logs{Readers: logs("\ufeff" + `{"msg":"put","id":7}{"msg":"hello"}{"msg":"Take","done":{"b":true}}`)}, nil, `no such field, view or argument: ["id"]`},
+		{modeltest.Logs{Readers: logs(`{"msg":"Put","job":"a"}{"msg":"Take","size":1}`)}, modeltest.ErrRejected, "Take gives size = 0, but the log has 1"},
+		{modeltest.Logs{Readers: logs(`{"msg":"Put","job":"a"}{"msg":"Put","queue":["b","a"]}`)}, modeltest.ErrRejected, "> log1:3"},
+		{modeltest.Logs{Readers: logs(take)}, modeltest.ErrRejected, "Take is not enabled. These are: Put"},
+		{modeltest.Logs{Readers: logs(take), Hidden: []string{"Put"}}, nil, "no value was compared"},
+		{modeltest.Logs{Readers: logs(take), Hidden: []string{"Put"}, MaxCandidates: 2}, modeltest.ErrNoVerdict, "more than 2 states"},
+		{modeltest.Logs{Readers: logs(put + `{"msg":"status","size":2}`), Stutter: []string{"status"}}, modeltest.ErrRejected, "gives size = 1"},
+		{modeltest.Logs{Readers: logs(put, take)}, modeltest.ErrRejected, "merged by time"},
+		{modeltest.Logs{Readers: logs(put, take), Skew: time.Second}, nil, "accepted: 2 events"},
+		{modeltest.Logs{Readers: logs(`{"vars":["queue"],"states":[{"queue":[]},{"queue":["a"]}]}`)}, nil, ""},
+		{modeltest.Logs{Readers: logs(`{"vars":["queue"],"states":[{"queue":[]},{"queue":["a","b"]}]}`)}, modeltest.ErrRejected, ""},
+	} {
+		text, err := modeltest.Validate(t.Context(), jobs.Model(), c.logs)
+		require.Equal(t, c.err, err, text)
+		require.Contains(t, text, c.want)
+	}
+	for log, want := range map[string]string{"": "no line of the log is an event", `{"msg":"hello"}`: "no line", put + "\npanic: x": "log1:2: the line is not a JSON object"} {
+		_, err := modeltest.Validate(t.Context(), jobs.Model(), modeltest.Logs{Readers: logs(log)})
+		require.ErrorContains(t, err, want)
+	}
+}
+
+func BenchmarkValidate(b *testing.B) {
+	const events = 100_000
+	type state struct{ Queue []int }
+	m := model.New("queue", state{})
+	model.Action(m, "Put", model.Range[int](4), func(s *state, n int) bool { s.Queue = append(s.Queue, n); return true })
+	m.Action("Take", func(s *state) bool { s.Queue = s.Queue[1:]; return true }).When("NotEmpty", func(s *state) bool { return len(s.Queue) > 0 })
+	const head = `{"time":"2026-01-05T10:00:00.123456789Z","level":"INFO","msg":`
+	log := strings.Repeat(head+`"Put","arg":2,"queue":[2]}`+"\n"+head+`"Take","queue":[]}`+"\n", events/2)
+	for b.Loop() {
+		_, err := modeltest.Validate(b.Context(), m, modeltest.Logs{Readers: []io.Reader{strings.NewReader(log)}})
+		require.NoError(b, err)
+	}
+	b.ReportMetric(float64(b.N*events)/b.Elapsed().Seconds(), "events/s")
+}

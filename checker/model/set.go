@@ -1,0 +1,60 @@
+package model
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/quorate/quorate/checker/internal/value"
+)
+
+// Set is a small set with the semantics of a value: changing a copy leaves the original alone. It
+// is several times faster in a state than a map. The zero value is empty.
+type Set[T comparable] struct{ c value.Collection[T] }
+
+// SetOf returns the set of the given items.
+func SetOf[T comparable](items ...T) (s Set[T]) {
+	for _, item := range items {
+		s.Add(item)
+	}
+	return s
+}
+
+// Add adds an item, and reports whether it is new.
+func (s *Set[T]) Add(item T) bool {
+	if s.Has(item) {
+		return false
+	}
+	s.c.Items = appended(s.c.Items, item)
+	return true
+}
+
+// Remove removes an item, and reports whether it was there.
+func (s *Set[T]) Remove(item T) bool {
+	i := slices.Index(s.c.Items, item)
+	if i >= 0 {
+		s.c.Items = slices.Concat(s.c.Items[:i], s.c.Items[i+1:])
+	}
+	return i >= 0
+}
+
+// Has reports whether the set holds an item.
+func (s Set[T]) Has(item T) bool { return slices.Contains(s.c.Items, item) }
+
+// Any reports whether is returns true for some item.
+func (s Set[T]) Any(is func(T) bool) bool { return slices.ContainsFunc(s.c.Items, is) }
+
+// Len returns the number of items.
+func (s Set[T]) Len() int { return len(s.c.Items) }
+
+// All returns the items, in no particular order.
+func (s Set[T]) All() iter.Seq[T] { return slices.Values(s.c.Items) }
+
+// Slice returns the items in a new slice, in no particular order.
+func (s Set[T]) Slice() []T { return slices.Clone(s.c.Items) }
+
+// appended returns a new slice with one more item.
+func appended[T any](items []T, item T) []T {
+	longer := make([]T, len(items)+1)
+	longer[copy(longer, items)] = item
+	return longer
+}
