@@ -3,7 +3,7 @@ module github.com/quorate/quorate/impl/registry/cloud
 go 1.26.0
 
 require (
-	github.com/quorate/quorate/impl/registry v0.0.0-20261225200323-b36356fd454a
+	github.com/quorate/quorate/impl/registry v0.0.0-20261226010541-b77455087fb1
 	github.com/stretchr/testify v1.12.1
 	gocloud.dev v0.49.0
 )
@@ -80,14 +80,13 @@ require (
 	github.com/prometheus/client_model v0.6.2 // indirect
 	github.com/prometheus/common v0.66.1 // indirect
 	github.com/prometheus/procfs v0.16.1 // indirect
-	github.com/quorate/quorate v0.0.0-20261225200321-8c506c357587 // indirect
+	github.com/quorate/quorate v0.0.0-20261226010537-9f191495fbdc // indirect
 	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // indirect
 	github.com/spf13/cobra v1.10.2 // indirect
 	github.com/spf13/pflag v1.0.9 // indirect
 	github.com/spiffe/go-spiffe/v2 v2.9.0 // indirect
 	github.com/tidwall/btree v1.8.2 // indirect
-	github.com/twmb/avro v1.9.1 // indirect
 	github.com/twmb/franz-go v1.22.3 // indirect
 	github.com/twmb/franz-go/pkg/kadm v1.20.0 // indirect
 	github.com/twmb/franz-go/pkg/kmsg v1.15.1 // indirect
