@@ -30,6 +30,9 @@ controller also gets the zero checkpoint, with what the first leader is to write
 log (KIP-1170): the levels of features, from metadata.version 4.5-IV1 on the cluster id
 (KIP-1262), and credentials. bootstrap.checkpoint is not written.
 
+Without -config, the settings come from KAFKA_ environment variables, and the id from
+CLUSTER_ID, as in Kafka's container image.
+
 A controller with controller.quorum.voters needs no more. One without, of a dynamic
 quorum, needs one of -standalone, -initial-controllers and -no-initial-controllers.
 
@@ -86,16 +89,19 @@ func format(args []string, stdout, stderr io.Writer) error {
 	if err := parse(flags, args, formatHelp, stderr); err != nil {
 		return err
 	}
+	if f.file == "" && f.cluster == "" {
+		f.cluster = os.Getenv("CLUSTER_ID")
+	}
 	switch {
 	case flags.NArg() > 0:
 		return usagef("unexpected argument %q", flags.Arg(0))
-	case f.file == "":
-		return usagef("-config is required")
 	case strings.TrimSpace(f.cluster) != f.cluster || strings.ContainsFunc(f.cluster, func(r rune) bool { return r < ' ' }):
 		return usagef("-cluster-id %q: white space at an end, or control characters", f.cluster)
 	}
-	c, err := config.Load(f.file)
-	if err != nil {
+	c, err := config.LoadWith(f.file, os.Environ(), nil)
+	if errors.Is(err, config.ErrNoEnvironment) {
+		return usagef("-config is required")
+	} else if err != nil {
 		return usageError{err}
 	}
 	for _, w := range c.Warnings {

@@ -205,7 +205,7 @@ func (e *Error) Error() string {
 		return fmt.Sprintf("%s: %s", e.File, e.Reason)
 	case e.Key == "":
 		return fmt.Sprintf("%s:%d: %s", e.File, e.Line, e.Reason)
-	case e.Line == 0:
+	case e.Line == 0 || e.Line == noLine:
 		return fmt.Sprintf("%s: %s: %s", e.File, e.Key, e.Reason)
 	}
 	return fmt.Sprintf("%s:%d: %s=%s: %s", e.File, e.Line, e.Key, short(e.Value), e.Reason)
@@ -250,6 +250,10 @@ func parse(name string, content []byte, keys []string) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	return parseEntries(name, entries, keys)
+}
+
+func parseEntries(name string, entries []properties.Entry, keys []string) (*Config, error) {
 	r := &reader{file: name, values: map[string]properties.Entry{}, used: map[string]bool{}, unfilled: map[string]string{}}
 	if len(entries) == 0 {
 		r.errs = append(r.errs, &Error{File: name, Reason: "is empty, or has only comments"})

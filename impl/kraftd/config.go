@@ -2,6 +2,7 @@ package kraftd
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,13 +18,14 @@ import (
 	"github.com/quorate/quorate/impl/ssl"
 )
 
-// load maps a configuration file onto the configuration of a node. Cluster and
+// load maps a configuration file, or without a name the environment, onto the configuration of a node. Cluster and
 // directory id follow when the directories are claimed.
-func (o *options) load(name string) error {
-	c, err := config.Load(name)
+func (o *options) load(name string, overrides ...string) error {
+	c, err := config.LoadWith(name, os.Environ(), overrides)
 	if err != nil {
 		return err
 	}
+	name = c.File
 	o.file, o.warnings = c, c.Warnings
 	if o.metrics == "" {
 		o.metrics = c.Quorate.MetricsListener

@@ -76,7 +76,9 @@ func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 	set, _ := metaprops.Load(fs.OS{}, dirs) // an error is in the set too
 	o.found = o.foundOf(local, set)
 	d, err := set.Decide(start, metaprops.NewDirectoryID)
-	if errors.Is(err, metaprops.ErrNotFormatted) {
+	if errors.Is(err, metaprops.ErrNotFormatted) && c.File == config.Environment {
+		return d, fmt.Errorf("%w: if this node is new, run kraftd format once, with the same variables and CLUSTER_ID", err)
+	} else if errors.Is(err, metaprops.ErrNotFormatted) {
 		return d, fmt.Errorf("%w: kraftd format -config %s -cluster-id ID does it", err, c.File)
 	}
 	if err == nil {

@@ -53,7 +53,8 @@ resigns first, a SIGINT after that stops it at once) or its storage fails.
 
 With -config it is run as a file in Kafka's format says, from directories that
 kraftd format has prepared. Otherwise flags say all, and a directory that is missing is
-made; that is for tests.
+made; that is for tests. With neither -config nor -id, the settings come from KAFKA_
+environment variables, as in Kafka's container image.
 
   %[1]s -config node1.properties
   %[1]s -id 1 -dir d1 -voters 1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093
@@ -64,7 +65,7 @@ or an error in the configuration.
 `
 
 // withFile are the flags that may stand beside -config.
-var withFile = []string{"config", "log-format", "log-level", "metrics"}
+var withFile = []string{"config", "log-format", "log-level", "metrics", "override"}
 
 func parse(name string, args []string, stderr io.Writer) (*options, error) {
 	var o options
@@ -72,6 +73,11 @@ func parse(name string, args []string, stderr io.Writer) (*options, error) {
 	flags := flag.NewFlagSet(name, flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	file := flags.String("config", "", "configuration file, in Kafka's format and with its keys")
+	var overrides []string
+	flags.Func("override", "a setting, as `key=value`, that replaces that of the file or the environment (repeatable)", func(s string) error {
+		overrides = append(overrides, s)
+		return nil
+	})
 	id := flags.Int("id", -1, "id of the replica (node.id)")
 	flags.StringVar(&cfg.Dir, "dir", "", "directory of all its files, made if it is missing")
 	flags.StringVar(&cfg.Listen, "listen", "", "host:port to listen on for the quorum; empty: where the voters have this id")
@@ -112,17 +118,21 @@ func parse(name string, args []string, stderr io.Writer) (*options, error) {
 			return nil, fmt.Errorf("-metrics: %w", err)
 		}
 	}
-	if *file != "" {
-		var other string
-		flags.Visit(func(f *flag.Flag) {
-			if !slices.Contains(withFile, f.Name) {
-				other = f.Name
-			}
-		})
-		if other != "" {
-			return nil, fmt.Errorf("-%s cannot be given beside -config: the file says it", other)
+	var other string
+	flags.Visit(func(f *flag.Flag) {
+		if !slices.Contains(withFile, f.Name) {
+			other = f.Name
 		}
-		return &o, o.load(*file)
+	})
+	switch {
+	case other == "":
+		if err := o.load(*file, overrides...); !errors.Is(err, config.ErrNoEnvironment) {
+			return &o, err
+		}
+	case *file != "":
+		return nil, fmt.Errorf("-%s cannot be given beside -config: the file says it", other)
+	case overrides != nil:
+		return nil, fmt.Errorf("-%s cannot be given beside -override, which changes a file or the environment", other)
 	}
 	var err error
 	switch {
