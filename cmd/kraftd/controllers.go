@@ -44,7 +44,7 @@ type changeFlags struct {
 
 func changes(flags *flag.FlagSet, file string) changeFlags {
 	controllers := flags.String("bootstrap-controller", "", "host:port of nodes of the quorum, separated by commas")
-	flags.StringVar(controllers, "bootstrap-server", "", "the same")
+	flags.StringVar(controllers, "bootstrap-server", "", "same as -bootstrap-controller")
 	return changeFlags{
 		controllers: controllers,
 		file:        flags.String("command-config", "", file),
@@ -127,9 +127,9 @@ func removeController(args []string, stdout, stderr io.Writer) error {
 	flags := flag.NewFlagSet("quorum remove-controller", flag.ContinueOnError)
 	f := changes(flags, "properties file that says how to connect")
 	id := flags.Int("controller-id", -1, "node.id of the voter")
-	flags.IntVar(id, "i", -1, "the same")
+	flags.IntVar(id, "i", -1, "short for -controller-id")
 	directory := flags.String("controller-directory-id", "", "directory.id of the voter")
-	flags.StringVar(directory, "d", "", "the same")
+	flags.StringVar(directory, "d", "", "short for -controller-directory-id")
 	unregister := flags.Bool("unregister", false, "remove its registration too, since it will not come back")
 	if err := parse(flags, args, removeHelp, stderr); err != nil {
 		return err

@@ -46,7 +46,7 @@ func quorum(args []string, stdout, stderr io.Writer) error {
 	}
 	flags := flag.NewFlagSet("quorum describe", flag.ContinueOnError)
 	controllers := flags.String("bootstrap-controller", "", "host:port of nodes of the quorum, separated by commas")
-	flags.StringVar(controllers, "bootstrap-server", "", "the same")
+	flags.StringVar(controllers, "bootstrap-server", "", "same as -bootstrap-controller")
 	status := flags.Bool("status", false, "a summary")
 	replication := flags.Bool("replication", false, "a line for each replica")
 	file := flags.String("command-config", "", "properties file that says how to connect")

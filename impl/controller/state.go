@@ -103,6 +103,9 @@ func (s *state) replay(b []byte, offset int64) error {
 	if err := s.image.Replay(r, offset); err != nil {
 		return err
 	}
+	if v := s.image.Version(); v > metadata.MaxVersion {
+		return fmt.Errorf("the log has %s %s, and this release supports up to %s: run a newer release", metadata.VersionFeature, v, metadata.MaxVersion)
+	}
 	if s.image.Version() < metadata.ClusterIDVersion {
 		s.cluster = "" // that is what such a downgrade loses
 	}

@@ -71,7 +71,7 @@ var table = []entry{
 		"chown -R USER DIR && chmod -R u+rwX DIR", []string{"AccessDeniedException", "ermission denied", "ead-only file system", "Could not read file ", "is not a readable log directory"}},
 	{OldRelease, "runs a release that is too old for the cluster's metadata", "Start the node with the release that the other nodes run. Its data is intact: do not delete it.",
 		"kafka-features.sh --bootstrap-controller HOST:PORT describe", []string{"No MetadataVersion with feature level", "but this controller only supports versions",
-			"returned error UNSUPPORTED_VERSION", "because the broker does not support", "Unknown metadata id"}},
+			"returned error UNSUPPORTED_VERSION", "because the broker does not support", "Unknown metadata id", "and this release supports up to"}},
 	{DamagedState, "cannot read its quorum-state file", "The file holds the node's vote, so do not just delete it. " + replace,
 		compare, []string{"Error while reading the Quorum status", "quorum-state: not JSON", "quorum-state: data_version"}},
 	{DamagedSnapshot, "cannot load a damaged metadata snapshot", replace, compare, []string{".checkpoint is corrupt", "there is no snapshot"}},
