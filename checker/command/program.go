@@ -158,7 +158,7 @@ Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O e
 	cmd.AddGroup(&cobra.Group{ID: GroupOther, Title: "Other commands:"})
 	cmd.SetHelpCommandGroupID(GroupOther)
 	cmd.SetCompletionCommandGroupID(GroupOther)
-	for _, sub := range []*cobra.Command{p.check(), p.live(), p.find(), p.diff(), p.why(), p.simulate(), p.graph(), p.replay(), p.models(), p.bugs()} {
+	for _, sub := range []*cobra.Command{p.check(), p.live(), p.find(), p.diff(), p.why(), p.simulate(), p.explore(), p.graph(), p.replay(), p.models(), p.bugs()} {
 		sub.GroupID, sub.PersistentPreRunE = GroupModels, refuseEmpty
 		cmd.AddCommand(sub)
 	}

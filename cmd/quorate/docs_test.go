@@ -47,7 +47,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 		pages = append(pages, found...)
 	}
 	command := regexp.MustCompile("(?m)(?:^ *|`|=1 )(?:go run \\./cmd/|bin/)?quorate ((?:'[^']*'|[^'`\n])+?)(?:`|  |$)")
-	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json |^defects `)
+	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json |^defects |^explore `)
 	const (
 		run      = "traces/recorded/seed-19"
 		kafkaLog = "traces/kafkalog/testdata/initial-election.log.zst"

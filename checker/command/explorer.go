@@ -1,0 +1,122 @@
+package command
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"html/template"
+	"net"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/ask"
+	"github.com/quorate/quorate/checker/report"
+)
+
+func (p *Program) explore() *cobra.Command {
+	f, models := p.flags()
+	var port uint16
+	cmd := &cobra.Command{
+		Use:   "explore -model NAME",
+		Short: "Step through a model in a browser",
+		Long: `Serve a page on which you choose each step of a model, see why other actions are
+disabled, and go back. The address of a page identifies its path, so anyone who runs the
+same command can open it. The server listens on 127.0.0.1 until it is interrupted.`,
+		Example: p.example("explore", "-model MODEL"),
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			_, model, err := f.one(models)
+			if err != nil {
+				return err
+			}
+			listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+			if err != nil {
+				return fmt.Errorf("%w: choose another -port", err)
+			}
+			server := &http.Server{Handler: &explorer{model: model}, ReadHeaderTimeout: time.Minute}
+			defer context.AfterFunc(Context(cmd), func() { server.Close() })()
+			fmt.Fprintf(cmd.OutOrStdout(), "http://%s/\n", listener.Addr())
+			if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+				return err
+			}
+			return nil
+		},
+	}
+	f.registerVariant(cmd)
+	models.register(cmd, "the model")
+	cmd.Flags().Uint16Var(&port, "port", 7595, "the port to listen on; 0 picks a free one")
+	return cmd
+}
+
+// maxPath bounds the steps of a path, each of which is taken again for every page.
+const maxPath = 1000
+
+//go:embed explore.html.tmpl
+var explorerText string
+
+var explorerPage = sync.OnceValue(func() *template.Template { return template.Must(template.New("").Parse(explorerText)) })
+
+// explorer serves the page of a path, such as /?path=0.3.1, and its diagram. It keeps no state.
+type explorer struct {
+	mu    sync.Mutex // A model's scratch memory is for one goroutine.
+	model checker.Runnable
+}
+
+func (e *explorer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if host, _, _ := net.SplitHostPort(r.Host); host != "127.0.0.1" && host != "localhost" {
+		http.Error(w, "open this page at 127.0.0.1 or localhost", http.StatusForbidden)
+		return
+	}
+	if r.URL.Path != "/" && r.URL.Path != "/diagram" {
+		http.NotFound(w, r)
+		return
+	}
+	var page bytes.Buffer
+	if err := e.render(&page, r.URL.Query().Get("path"), r.URL.Path == "/diagram"); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	page.WriteTo(w)
+}
+
+func (e *explorer) render(page *bytes.Buffer, text string, diagram bool) error {
+	var path []uint32
+	for part := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '.' }) {
+		n, err := strconv.ParseUint(part, 10, 31)
+		if err != nil || len(path) > maxPath {
+			return fmt.Errorf("a path is at most %d numbers, separated by dots", maxPath+1)
+		}
+		path = append(path, uint32(n))
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	at, err := ask.Visit(e.model, path)
+	if err == nil && len(path) == 0 && (len(at.Steps) == 1 || diagram) {
+		text = "0"
+		at, err = ask.Visit(e.model, []uint32{0})
+	}
+	if err != nil {
+		return err
+	}
+	info := e.model.Info()
+	if diagram {
+		b := report.Behaviour{Title: info.Name, Legend: info.Legend, Processes: info.Processes, Trace: at.Trace, Bad: at.Violated != nil}
+		for _, property := range at.Violated {
+			b.Verdict = append(b.Verdict, "violates "+property)
+		}
+		return report.WritePage(page, info.Name, []report.Behaviour{b})
+	}
+	return explorerPage().Execute(page, struct {
+		*ask.Position
+		Name, Path, Back string
+	}{at, info.Name, text, text[:max(0, strings.LastIndexByte(text, '.'))]})
+}
