@@ -2,11 +2,15 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/recovery"
 )
 
@@ -52,4 +56,37 @@ func TestBackupAndRecover(t *testing.T) {
 	expect(2, "with its equals sign", "recover", "-config", o.file, "-dry-run", "false")
 	expect(2, "ID@HOST:PORT:DIRECTORY_ID", "recover", "-config", o.file, "-voters", "1@host")
 	expect(2, "either -config and -out, or -verify", "backup", "-config", o.file)
+}
+
+// TestJoinAfterRecovery adds an empty node to a quorum that went from three voters to one. It must
+// fetch the batch that made this change.
+func TestJoinAfterRecovery(t *testing.T) {
+	var nodes []*owner
+	var addrs, voters []string
+	for id := 1; id <= 3; id++ {
+		addr := loopback.Addr(t)
+		nodes, addrs = append(nodes, newOwner(t, id, "", addr)), append(addrs, addr)
+		voters = append(voters, fmt.Sprintf("%d@%s:%s", id, addr, metaprops.NewDirectoryID()))
+	}
+	for _, o := range nodes[:2] {
+		o.set("controller.quorum.bootstrap.servers", addrs[0])
+		o.format("-initial-controllers", strings.Join(voters, ","))
+	}
+	survivor, joiner := nodes[0], nodes[1]
+	first, second := survivor.start(), joiner.start()
+	survivor.commits(3)
+	survivor.stop(first)
+	joiner.stop(second)
+	require.NoError(t, os.RemoveAll(joiner.dir+"/data"))
+	code, _, errs := command("recover", "-config", survivor.file, "-voters", "1", "-dry-run=false")
+	require.Zero(t, code, errs)
+
+	joiner.format("-no-initial-controllers")
+	first, second = survivor.start(), joiner.start()
+	survivor.commits(0)
+	joiner.commits(survivor.committed() - 1)
+	code, _, errs = command("quorum", "add-controller", "-bootstrap-controller", addrs[0], "-command-config", joiner.file)
+	require.Zero(t, code, errs)
+	survivor.stop(first)
+	joiner.stop(second)
 }

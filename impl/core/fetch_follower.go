@@ -147,7 +147,7 @@ func (r *Replica) appendFetched(m *Message) {
 }
 
 // takeControls adds the voter sets of a batch to the history, or none if one of them could
-// not follow the one before: no leader of ours writes that.
+// not follow the one before: no leader of ours writes that, but a recovery may.
 func (r *Replica) takeControls(b *BatchInfo) bool {
 	if b.Controls != nil && int64(len(b.Controls)) != b.Count {
 		return false
@@ -156,7 +156,7 @@ func (r *Replica) takeControls(b *BatchInfo) bool {
 		if c.Kind != KRaftVotersRecord {
 			continue
 		}
-		if !r.history.mayFollow(c.Voters) {
+		if !r.history.mayFollow(c.Voters) && (!c.Recovered || checkVoters(c.Voters) != "") {
 			r.history.cut(b.Base)
 			return false
 		}

@@ -100,17 +100,20 @@ func (d *Driver) openVoterSets() error {
 	return nil
 }
 
-// noteRecovered adds a voter set to DiskState.Recovered if its batch opens an epoch for which
-// nobody voted. Only a recovery writes such a batch.
+// recovers reports whether a batch opens an epoch for which nobody voted. Only a recovery writes that.
+func recovers(b log.Batch) bool {
+	change, err := b.LeaderChange()
+	return err == nil && len(change.Granting) == 0
+}
+
+// noteRecovered adds a voter set to DiskState.Recovered if a recovery wrote it.
 func (d *Driver) noteRecovered(offset int64) error {
 	var span log.Span
 	if err := d.log.Read(&span, offset, 1, d.log.EndOffset()); err != nil {
 		return err
 	}
-	if it := log.NewBatches(span.Bytes); it.Next() {
-		if change, err := it.Batch().LeaderChange(); err == nil && len(change.Granting) == 0 {
-			d.disk.Recovered = append(d.disk.Recovered, core.Offset(offset))
-		}
+	if it := log.NewBatches(span.Bytes); it.Next() && recovers(it.Batch()) {
+		d.disk.Recovered = append(d.disk.Recovered, core.Offset(offset))
 	}
 	return nil
 }
@@ -135,7 +138,7 @@ func controls(b log.Batch) (list []core.ControlRecord, err error) {
 		case log.ControlKRaftVersion:
 			c.Kind, more = core.KRaftVersionRecord, true
 		case log.ControlKRaftVoters:
-			c.Kind, c.Voters, more = core.KRaftVotersRecord, coreVoters(voters), true
+			c.Kind, c.Voters, c.Recovered, more = core.KRaftVotersRecord, coreVoters(voters), recovers(b), true
 		}
 		list = append(list, c)
 		return nil

@@ -35,6 +35,9 @@ func (p *planner) advise(voters []int32) {
 		p.Steps = append(p.Steps, fmt.Sprintf("Copy %s for the brokers that need it below. Never just delete a broker's copy: it may then set aside partitions.", p.dir.join(metadata.LogDir)))
 	}
 	p.Steps = append(p.Steps, "Start the new voters.")
+	if len(voters) < len(old) && p.contents.controls != nil {
+		p.Steps = append(p.Steps, "To add voters again, format each with -no-initial-controllers, start it, and run kraftd quorum add-controller.")
+	}
 	if len(brokers) == 0 {
 		p.Steps = append(p.Steps, fmt.Sprintf("If there are observers: on each, move %s away, set the new voters' addresses, and start it.", metadata.LogDir))
 		return
