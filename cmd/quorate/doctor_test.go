@@ -34,6 +34,7 @@ func TestDoctor(t *testing.T) {
 		{map[string]string{"server.log": leads, "other.log": "unknown\n"}, 3, "other.log: no log entry"},
 		{map[string]string{"server.log": leads, "old.zip": "PK\x03\x04"}, 3, "old.zip: a zip archive that cannot be unpacked"},
 		{map[string]string{"server.log": leads, state: ""}, exitViolated, "has a damaged quorum-state"},
+		{map[string]string{"server.log": leads, "d/__cluster_metadata-0.original1-stray/quorum-state": ""}, exitHolds, "Nothing is wrong"},
 		{map[string]string{state: `{"leaderEpoch":1}`}, 3, "the metadata files are intact, but"},
 		{map[string]string{"a": fmt.Sprintf(config, 1, "1@a:1"), "b": fmt.Sprintf(config, 2, "1@a:1,2@b:1")}, exitViolated, "b:4: controller.quorum.voters=1@a:1,2@b:1"},
 	} {

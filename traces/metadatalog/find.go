@@ -46,6 +46,8 @@ var (
 	unreadName   = regexp.MustCompile(`^\d{20}(\.log|-\d{10}\.checkpoint)\.(xz|lz4|7z|rar)$`)
 	// companionName matches the other files that a node keeps in or beside the log.
 	companionName = regexp.MustCompile(`^(\d{20}[-.].*|quorum-state|committed|recovery-point|incarnation|.*-checkpoint|partition\.metadata|meta\.properties|bootstrap\.checkpoint|\.lock|\.kafka_cleanshutdown)(\.tmp)?$`)
+	// replacedDir matches a log that kraftd recover keeps for an undo. No node runs on it.
+	replacedDir = regexp.MustCompile(`^` + LogDir + `\.\w+-stray$`)
 	// partitionDir matches the directory of a topic's partition, whose files have the same names.
 	partitionDir = regexp.MustCompile(`-\d+(\.\w+-(delete|stray|future))?$`)
 )
@@ -93,6 +95,9 @@ func find(files []bundle.File) (all []*replica) {
 		_, amongPartitions := byName[filepath.Join(filepath.Dir(r.Name), "meta.properties")]
 		amongPartitions = amongPartitions || dirs[filepath.Join(filepath.Dir(r.Name), LogDir)] != nil
 		given := first.Named || r.Name == filepath.Clean(first.Arg)
+		if !given && replacedDir.MatchString(filepath.Base(r.Name)) {
+			continue
+		}
 		if !named && !given && (amongPartitions || partitionDir.MatchString(r.Name) && !r.startsWithMetadata()) {
 			continue
 		}

@@ -116,6 +116,7 @@ func (r *run) explain(candidates []candidate) string {
 				fmt.Fprintf(&b, "  %s %s\n", m.label, strings.Join(m.differences, ", and "))
 			}
 			if len(misses[e]) > 0 {
+				fmt.Fprintln(&b, "  No other enabled step comes nearer.")
 				state = misses[e][0].from
 			} else {
 				fmt.Fprintf(&b, "  %s is not enabled. These are: %s\n", r.Actions()[e.action], r.enabled(state))

@@ -96,7 +96,7 @@ func IsTrace(log *Log) bool {
 	if len(line) == 0 || more && gjson.ValidBytes(line) || gjson.GetBytes(line, "msg").Type == gjson.String {
 		return false
 	}
-	return line[0] == '{' || line[0] == '['
+	return !bytes.HasPrefix(line, []byte("time=")) // That is slog's text format, for which parse has advice.
 }
 
 // window drops the events before one number, and reads those up to another.

@@ -282,7 +282,7 @@ func (v *driver[S]) asTest(f *failure) string {
 	if name = name[strings.LastIndexByte(name, '.')+1:]; strings.HasPrefix(name, "func") || strings.HasSuffix(name, "-fm") || name[0] <= '9' {
 		name = "setup"
 	}
-	text := "\nAs a test, with your model for m:\n\nfunc TestRegression(t *testing.T) {\n\tmodeltest.Replay(t, m, " + name + ",\n"
+	text := "\nAs a test, where m is your model and " + name + " the function that you gave to Drive:\n\nfunc TestRegression(t *testing.T) {\n\tmodeltest.Replay(t, m, " + name + ",\n"
 	for _, label := range labels {
 		text += fmt.Sprintf("\t\t%q,\n", label)
 	}
