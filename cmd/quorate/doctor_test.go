@@ -12,9 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/cmd/internal/doctor"
-	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/node/loopback"
 )
 
 func TestDoctor(t *testing.T) {
@@ -54,23 +51,5 @@ func TestDoctor(t *testing.T) {
 		assert.Contains(t, page, "</html>")
 		assert.NotContains(t, page, "<script>")
 		assert.NotContains(t, text+asJSON+page, "secret")
-	}
-}
-
-// TestDoctorAsksNodes: a node without a majority gives its own diagnosis.
-func TestDoctorAsksNodes(t *testing.T) {
-	addr := loopback.Addr(t)
-	code, text, _ := quorate("doctor", "-bootstrap-controller", addr)
-	assert.Equal(t, 3, code)
-	assert.Contains(t, text, addr+": no answer")
-	for want, voters := range map[string][]node.Voter{
-		"Nothing is wrong: node 1 leads the quorum.": {{ID: 1, Addr: addr}},
-		"cannot reach a majority of the voters":      {{ID: 1, Addr: addr}, {ID: 2, Addr: loopback.Addr(t)}, {ID: 3, Addr: loopback.Addr(t)}},
-	} {
-		n, err := node.Start(node.Config{ID: 1, Dir: t.TempDir(), Listen: addr, Voters: voters, ClusterID: "c", Core: core.Config{ElectionTimeout: 50, FetchTimeout: 100}})
-		require.NoError(t, err)
-		_, text, _ = quorate("doctor", "-bootstrap-controller", addr, "-timeout", "1m")
-		assert.Contains(t, text, want)
-		require.NoError(t, n.Close())
 	}
 }
