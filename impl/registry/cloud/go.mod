@@ -3,7 +3,7 @@ module github.com/quorate/quorate/impl/registry/cloud
 go 1.26.0
 
 require (
-	github.com/quorate/quorate/impl/registry v0.0.0-20261226010541-b77455087fb1
+	github.com/quorate/quorate/impl/registry v0.0.0-20261226012749-04f06b383509
 	github.com/stretchr/testify v1.12.1
 	gocloud.dev v0.49.0
 )
@@ -80,7 +80,7 @@ require (
 	github.com/prometheus/client_model v0.6.2 // indirect
 	github.com/prometheus/common v0.66.1 // indirect
 	github.com/prometheus/procfs v0.16.1 // indirect
-	github.com/quorate/quorate v0.0.0-20261226010537-9f191495fbdc // indirect
+	github.com/quorate/quorate v0.0.0-20261226012741-bf107bc36ca8 // indirect
 	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // indirect
 	github.com/spf13/cobra v1.10.2 // indirect
