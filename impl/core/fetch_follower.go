@@ -156,7 +156,9 @@ func (r *Replica) takeControls(b *BatchInfo) bool {
 		if c.Kind != KRaftVotersRecord {
 			continue
 		}
-		if !r.history.mayFollow(c.Voters) && (!c.Recovered || checkVoters(c.Voters) != "") {
+		// Only a recovery opens an epoch with kraft.version and voters in a log that has them already.
+		recovered := i == 2 && b.Controls[1].Kind == KRaftVersionRecord && checkVoters(c.Voters) == ""
+		if !recovered && !r.history.mayFollow(c.Voters) {
 			r.history.cut(b.Base)
 			return false
 		}

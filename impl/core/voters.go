@@ -70,8 +70,6 @@ type ControlRecord struct {
 	Kind ControlKind
 	// Voters of a KRaftVoters record.
 	Voters []Voter
-	// Recovered is set if a recovery wrote the voters: see [DiskState.Recovered].
-	Recovered bool
 }
 
 // ControlKind is a type of control records.

@@ -138,7 +138,7 @@ func controls(b log.Batch) (list []core.ControlRecord, err error) {
 		case log.ControlKRaftVersion:
 			c.Kind, more = core.KRaftVersionRecord, true
 		case log.ControlKRaftVoters:
-			c.Kind, c.Voters, c.Recovered, more = core.KRaftVotersRecord, coreVoters(voters), recovers(b), true
+			c.Kind, c.Voters, more = core.KRaftVotersRecord, coreVoters(voters), true
 		}
 		list = append(list, c)
 		return nil
