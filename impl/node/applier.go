@@ -12,6 +12,8 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
@@ -22,7 +24,6 @@ const applyBytes = 1 << 20
 type applier struct {
 	n       *Node
 	machine Machine
-	wake    chan struct{} // something has changed; room for one
 	// applied is the offset after the machine's last record, or -1 until it has loaded the initial
 	// state.
 	applied atomic.Int64
@@ -32,24 +33,16 @@ type applier struct {
 	snapshotBytes atomic.Int64 // size of the latest snapshot
 
 	mu      sync.Mutex
-	waiting []waitingOp // guarded by mu
-	figures Applied     // guarded by mu
+	figures Applied // guarded by mu
 
-	// Of its goroutine only.
-	span      log.Span
-	records   []Record
-	epoch     int32 // of the record before applied
-	timestamp int64 // of that record's batch
-	told      Leadership
-	bytes     int64     // applied since the last snapshot
-	since     time.Time // of the last snapshot
-}
-
-// waitingOp is an operation of a client that is done when so much is applied.
-type waitingOp struct {
-	op     *clientOp
-	result clientResult
-	need   int64
+	// Owned by its goroutine.
+	span       log.Span
+	records    []Record
+	epoch      int32 // of the record before applied
+	timestamp  int64 // of that record's batch
+	leadership Leadership
+	bytes      int64     // applied since the last snapshot
+	since      time.Time // of the last snapshot
 }
 
 // Applied describes the state machine's progress, for metrics.
@@ -72,17 +65,9 @@ func (a *applier) note(change func(*Applied)) {
 }
 
 func newApplier(n *Node, m Machine) *applier {
-	a := &applier{n: n, machine: m, wake: make(chan struct{}, 1), told: Leadership{Epoch: -1, Leader: core.NoReplica}}
+	a := &applier{n: n, machine: m, leadership: Leadership{Epoch: -1, Leader: core.NoReplica}}
 	a.applied.Store(-1)
 	return a
-}
-
-// awake wakes the applier.
-func (a *applier) awake() {
-	select {
-	case a.wake <- struct{}{}:
-	default:
-	}
 }
 
 // retryAfter is how long a snapshot waits that is due and may not be taken yet.
@@ -99,19 +84,19 @@ func (a *applier) run() {
 	defer timer.Stop()
 	for {
 		select {
-		case <-a.wake:
+		case <-a.n.loop.Progress:
 		case <-timer.C:
-		case <-a.n.ctx.Done():
+		case <-a.n.group.Ctx.Done():
 			return
 		}
 		before := a.applied.Load()
 		next, err := a.catchUp()
 		if err != nil {
-			a.n.fail(fmt.Errorf("state machine: %w", err))
+			a.n.group.Fail(fmt.Errorf("state machine: %w", err))
 			return
 		}
 		timer.Reset(next)
-		if !a.told.Self && a.applied.Load() > before {
+		if !a.leadership.Self && a.applied.Load() > before {
 			time.Sleep(followerApplyDelay)
 		}
 	}
@@ -119,15 +104,15 @@ func (a *applier) run() {
 
 // catchUp applies the committed records. next is how long the applier may sleep.
 func (a *applier) catchUp() (next time.Duration, err error) {
-	if err := a.catchUpTo(a.n.state.Load()); err != nil {
+	if err := a.catchUpTo(a.n.loop.State()); err != nil {
 		return 0, err
 	}
-	a.release()
+	a.n.loop.Release(a.applied.Load())
 	return a.takeSnapshot()
 }
 
-// catchUpTo brings the machine to where the replica was.
-func (a *applier) catchUpTo(s *State) error {
+// catchUpTo applies the records that are committed in s.
+func (a *applier) catchUpTo(s *loop.State) error {
 	if applied := a.applied.Load(); applied < 0 || applied < int64(s.LogStart) {
 		if s.Snapshot == core.NoSnapshot {
 			if err := a.loadBootstrap(); err != nil {
@@ -141,13 +126,13 @@ func (a *applier) catchUpTo(s *State) error {
 	for {
 		a.notifyLeader(s)
 		applied := a.applied.Load()
-		if applied >= int64(s.HighWatermark) || a.n.ctx.Err() != nil {
+		if applied >= int64(s.HighWatermark) || a.n.group.Ctx.Err() != nil {
 			return nil
 		}
 		l := a.n.storage.Log()
 		switch err := l.Read(&a.span, applied, applyBytes, int64(s.HighWatermark)); {
 		case err != nil && applied < l.StartOffset():
-			return nil // a snapshot was installed, of which the state will tell
+			return nil // a snapshot was installed, which the next state will show
 		case err != nil:
 			return fmt.Errorf("read committed records from offset %d: %w", applied, err)
 		case a.span.End <= applied:
@@ -156,7 +141,7 @@ func (a *applier) catchUpTo(s *State) error {
 		if err := a.apply(); err != nil {
 			return err
 		}
-		a.release()
+		a.n.loop.Release(a.applied.Load())
 	}
 }
 
@@ -182,7 +167,7 @@ func (a *applier) apply() error {
 	return it.Err()
 }
 
-// batchOf is a batch of the log as the machine gets it, with its records in a slice that is given.
+// batchOf converts a batch of the log for the machine, appending its records to the given slice.
 func batchOf(b log.Batch, records []Record) (Batch, error) {
 	err := b.Records(func(r log.Record) error {
 		records = append(records, Record{Offset: r.Offset, Value: r.Value})
@@ -191,12 +176,12 @@ func batchOf(b log.Batch, records []Record) (Batch, error) {
 	return Batch{Base: b.Base, End: b.End, Epoch: b.Epoch, Timestamp: b.Timestamp, Records: records}, err
 }
 
-// load has the machine begin at a snapshot.
+// load replaces the machine's state by a snapshot.
 func (a *applier) load(id core.SnapshotID) error {
 	r, err := snapshot.Open(a.n.fsys, a.n.logDir(), stored(id))
 	if err != nil {
-		if latest := a.n.state.Load().Snapshot; errors.Is(err, fs.ErrNotExist) && latest != id {
-			return nil // overtaken by another, of which the state tells already
+		if latest := a.n.loop.State().Snapshot; errors.Is(err, fs.ErrNotExist) && latest != id {
+			return nil // replaced by a newer one, which the state already shows
 		}
 		return err
 	}
@@ -243,18 +228,18 @@ func (a *applier) loadBootstrap() error {
 }
 
 // notifyLeader calls LeaderChange if the leader or the epoch has changed.
-func (a *applier) notifyLeader(s *State) {
-	l := Leadership{Epoch: int32(s.Epoch), Leader: s.Leader, Self: s.Leader == s.ID}
+func (a *applier) notifyLeader(s *loop.State) {
+	l := Leadership{Epoch: int32(s.Epoch), Leader: s.Leader, Self: s.Leader == a.n.cfg.ID}
 	if l.Self && s.Role != core.Leader {
 		l.Leader, l.Self = core.NoReplica, false
 	}
-	if l == a.told || l.Self && a.applied.Load() <= int64(s.EpochStart) {
+	if l == a.leadership || l.Self && a.applied.Load() <= int64(s.EpochStart) {
 		return
 	}
-	a.told = l
+	a.leadership = l
 	// It returns nothing, but it may panic.
 	if err := recovering(func() error { a.machine.LeaderChange(l); return nil }); err != nil {
-		a.n.fail(fmt.Errorf("state machine: leader change in epoch %d: %w", l.Epoch, err))
+		a.n.group.Fail(fmt.Errorf("state machine: leader change in epoch %d: %w", l.Epoch, err))
 	}
 }
 
@@ -268,43 +253,12 @@ func recovering(call func() error) (err error) {
 	return call()
 }
 
-// await ends an operation as soon as all below an offset is applied.
-func (a *applier) await(op *clientOp, r clientResult, need int64) {
-	a.mu.Lock()
-	a.waiting = append(a.waiting, waitingOp{op: op, result: r, need: need})
-	a.mu.Unlock()
-}
-
-// abandon ends the operations that wait when the node has ended.
-func (a *applier) abandon() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, w := range a.waiting {
-		w.op.stop(true)
-	}
-	a.waiting = nil
-}
-
-// release completes the operations whose records are now applied. The queue is nearly in commit order,
-// and all offsets in it are committed, so an operation behind another waits only briefly.
-func (a *applier) release() {
-	applied := a.applied.Load()
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	i := 0
-	for ; i < len(a.waiting) && a.waiting[i].need <= applied; i++ {
-		a.waiting[i].op.done <- a.waiting[i].result
-	}
-	if i > 0 {
-		n := copy(a.waiting, a.waiting[i:])
-		clear(a.waiting[n:])
-		a.waiting = a.waiting[:n]
-	}
-}
-
 // logDir is the directory of log and snapshots.
 func (n *Node) logDir() string { return path.Join(n.cfg.Dir, logDir) }
 
 func stored(id core.SnapshotID) snapshot.ID {
 	return snapshot.ID{End: int64(id.End), Epoch: int32(id.Epoch)}
 }
+
+// awake wakes the applier.
+func (a *applier) awake() { lifecycle.Signal(a.n.loop.Progress) }

@@ -3,24 +3,13 @@ package node
 import (
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/stretchr/testify/require"
 )
-
-func TestGathering(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		require.False(t, newBatcher(1).waiting())
-		g := newBatcher(2)
-		require.False(t, g.returns())
-		require.True(t, g.waiting())
-		require.True(t, g.returns())
-		require.False(t, g.waiting())
-	})
-}
 
 // Writers who shared a batch and never take their results hold up nobody.
 func TestWritersThatAreGone(t *testing.T) {
@@ -31,9 +20,9 @@ func TestWritersThatAreGone(t *testing.T) {
 	end := n.State().LogEnd
 	write := func(writers core.Offset) {
 		for range writers {
-			op, err := appending(0, [][]byte{[]byte("b")})
-			require.NoError(t, err)
-			require.NoError(t, n.submit(t.Context(), op))
+			op, err := loop.NewAppend(0, [][]byte{[]byte("b")}, nil)
+			require.Nil(t, err)
+			require.Nil(t, n.loop.Submit(t.Context(), op))
 		}
 		end += writers
 	}

@@ -338,9 +338,9 @@ func takeSnapshot(t testing.TB, n *Node, records ...[]byte) snapshot.ID {
 	require.NoError(t, err)
 	require.NoError(t, w.Append(records))
 	require.NoError(t, w.Freeze())
-	in := input{}
+	in := core.Input{}
 	in.Kind, in.SnapshotID, in.Size = core.InputSnapshotTaken, core.SnapshotID{End: core.Offset(id.End), Epoch: core.Epoch(id.Epoch)}, w.Size()
-	require.True(t, n.give(in))
+	require.True(t, n.loop.Give(in))
 	require.Eventually(t, func() bool { return n.State().Snapshot == in.SnapshotID }, time.Minute, time.Millisecond)
 	return id
 }

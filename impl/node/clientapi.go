@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -79,11 +80,11 @@ func (n *Node) serveClient(conn net.Conn) {
 	defer conn.Close()
 	r := bufio.NewReaderSize(conn, 64<<10)
 	for {
-		conn.SetReadDeadline(time.Now().Add(idleTimeout))
+		conn.SetReadDeadline(time.Now().Add(server.DefaultLimits.Idle))
 		line, err := readLine(r)
 		if errors.Is(err, errLine) {
-			n.server.refuse(RefusedFrame, conn, err.Error())
-			conn.SetWriteDeadline(time.Now().Add(writeTimeout))
+			n.server.Refuse(RefusedFrame, conn, err.Error())
+			conn.SetWriteDeadline(time.Now().Add(server.DefaultLimits.Write))
 			json.NewEncoder(conn).Encode(Response{Error: "MESSAGE_TOO_LARGE: " + err.Error(), Code: int16(core.MessageTooLarge)})
 		}
 		if err != nil {
@@ -95,8 +96,8 @@ func (n *Node) serveClient(conn net.Conn) {
 		d.DisallowUnknownFields()
 		if err := d.Decode(&q); err != nil {
 			p = Response{Error: "INVALID_REQUEST: " + err.Error(), Code: int16(core.InvalidRequest)}
-		} else if !n.server.allowsAnonymous() {
-			n.server.refuse(RefusedPrincipal, conn, "the client listener has no authentication, and "+Anonymous+" is not authorized")
+		} else if !n.server.AllowsAnonymous() {
+			n.server.Refuse(RefusedPrincipal, conn, "the client listener has no authentication, and "+Anonymous+" is not authorized")
 			p = Response{Error: "CLUSTER_AUTHORIZATION_FAILED: " + Anonymous + " is not authorized by super.users or ssl.client.auth", Code: kerr.ClusterAuthorizationFailed.Code}
 		} else {
 			p = n.answer(&q)
@@ -105,17 +106,11 @@ func (n *Node) serveClient(conn net.Conn) {
 		if err != nil {
 			return
 		}
-		conn.SetWriteDeadline(time.Now().Add(writeTimeout))
+		conn.SetWriteDeadline(time.Now().Add(server.DefaultLimits.Write))
 		if _, err := conn.Write(append(b, '\n')); err != nil {
 			return
 		}
 	}
-}
-
-// allowsAnonymous reports whether the access rules admit a client without a certificate.
-func (s *server) allowsAnonymous() bool {
-	tls := s.n.cfg.TLS
-	return (s.allowed == nil || s.allowed[Anonymous]) && (tls == nil || !tls.RequiresClientCertificate())
 }
 
 var errLine = fmt.Errorf("the line exceeds the client protocol's limit of %d bytes", maxLine)
@@ -137,10 +132,10 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 func (n *Node) answer(q *Request) Response {
 	switch q.Op {
 	case "append":
-		offset, _, err := n.Propose(n.ctx, [][]byte{q.Value})
+		offset, _, err := n.Propose(n.group.Ctx, [][]byte{q.Value})
 		return answerOf(Response{Offset: offset}, err)
 	case "read":
-		end, err := n.Read(n.ctx)
+		end, err := n.Read(n.group.Ctx)
 		last := n.values.below(end)
 		return answerOf(Response{End: end, Offset: last.Offset, Value: last.Value}, err)
 	case "values":

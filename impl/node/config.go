@@ -1,8 +1,10 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"strconv"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/impl/wire"
@@ -96,7 +99,11 @@ type Config struct {
 	// SuperUsers are the principals that may send any request: the nodes of the quorum and its
 	// administrators. Nil: everyone.
 	SuperUsers []string
-	limits     limits // zero: the default
+	limits     server.Limits // zero: the default
+	// Logger receives the node's log messages. Nil: [slog.Default].
+	Logger *slog.Logger
+	// Dial opens the connections to peers, before any TLS handshake. Nil: TCP.
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// Observer, if not nil, is called after each step.
 	Observer Observer
 	// Machine is the replicated state machine. Nil: a new [Values].

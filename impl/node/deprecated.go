@@ -12,19 +12,6 @@ import (
 // They wait for it, so an [Observer] must not call them.
 var _ driver.Hooks = (*Node)(nil)
 
-// hook runs a hook between two steps, and carries out what it leaves to the end of a step.
-func (n *Node) hook(call func(*loop) error) (err error) {
-	if !n.ask(func(l *loop) {
-		err = call(l)
-		l.dispatch()
-		l.finish()
-		n.applier.awake()
-	}) {
-		return ErrStopped
-	}
-	return err
-}
-
 // Time returns the current time in milliseconds since 1970.
 //
 // Deprecated: use [time.Now].
@@ -34,7 +21,7 @@ func (n *Node) Time() int64 { return time.Now().UnixMilli() }
 //
 // Deprecated: only the node's own driver needs it.
 func (n *Node) RequestLink(peer core.ReplicaID) (link driver.Link) {
-	n.ask(func(l *loop) { link = l.RequestLink(peer) })
+	n.loop.WithHooks(func(l driver.Hooks) error { link = l.RequestLink(peer); return nil })
 	return link
 }
 
@@ -42,7 +29,7 @@ func (n *Node) RequestLink(peer core.ReplicaID) (link driver.Link) {
 //
 // Deprecated: only the node's own driver needs it.
 func (n *Node) ResponseLink(conn core.ConnID) (link driver.Link) {
-	n.ask(func(l *loop) { link = l.ResponseLink(conn) })
+	n.loop.WithHooks(func(l driver.Hooks) error { link = l.ResponseLink(conn); return nil })
 	return link
 }
 
@@ -50,47 +37,47 @@ func (n *Node) ResponseLink(conn core.ConnID) (link driver.Link) {
 //
 // Deprecated: only the node's own driver needs it. Set [Config].Trace to record events.
 func (n *Node) Record(e *event.Event) error {
-	return n.hook(func(l *loop) error { return l.Record(e) })
+	return n.loop.WithHooks(func(l driver.Hooks) error { return l.Record(e) })
 }
 
 // Flush implements [driver.Hooks].
 //
 // Deprecated: only the node's own driver needs it. [Node.Propose] returns once records are durable.
 func (n *Node) Flush(id core.FlushID, end core.Offset) error {
-	return n.hook(func(l *loop) error { return l.Flush(id, end) })
+	return n.loop.WithHooks(func(l driver.Hooks) error { return l.Flush(id, end) })
 }
 
 // VerifySnapshot implements [driver.Hooks].
 //
 // Deprecated: only the node's own driver needs it.
 func (n *Node) VerifySnapshot(id core.SnapshotID, transfer int64) error {
-	return n.hook(func(l *loop) error { return l.VerifySnapshot(id, transfer) })
+	return n.loop.WithHooks(func(l driver.Hooks) error { return l.VerifySnapshot(id, transfer) })
 }
 
 // CheckVoter implements [driver.Hooks].
 //
 // Deprecated: only the node's own driver needs it. [Node.AddVoter] checks the new voter.
 func (n *Node) CheckVoter(client core.ClientID, v core.Voter) error {
-	return n.hook(func(l *loop) error { return l.CheckVoter(client, v) })
+	return n.loop.WithHooks(func(l driver.Hooks) error { return l.CheckVoter(client, v) })
 }
 
 // SendRequest implements [driver.Hooks].
 //
 // Deprecated: only the node's own driver needs it.
 func (n *Node) SendRequest(peer core.ReplicaID, correlation int32, m *core.Message) error {
-	return n.hook(func(l *loop) error { return l.SendRequest(peer, correlation, m) })
+	return n.loop.WithHooks(func(l driver.Hooks) error { return l.SendRequest(peer, correlation, m) })
 }
 
 // SendResponse implements [driver.Hooks].
 //
 // Deprecated: only the node's own driver needs it.
 func (n *Node) SendResponse(conn core.ConnID, correlation int32, m *core.Message) error {
-	return n.hook(func(l *loop) error { return l.SendResponse(conn, correlation, m) })
+	return n.loop.WithHooks(func(l driver.Hooks) error { return l.SendResponse(conn, correlation, m) })
 }
 
 // Complete implements [driver.Hooks].
 //
 // Deprecated: only the node's own driver needs it.
 func (n *Node) Complete(client core.ClientID, result core.Result) error {
-	return n.hook(func(l *loop) error { return l.Complete(client, result) })
+	return n.loop.WithHooks(func(l driver.Hooks) error { return l.Complete(client, result) })
 }

@@ -3,7 +3,6 @@ package node
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"path"
 
 	"github.com/quorate/quorate/impl/core"
@@ -14,8 +13,7 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// This file compares a directory with the configuration before anything is written, and a leader's log
-// with the records known to be committed. See docs/never.md.
+// This file compares a directory with the configuration before anything is written. See docs/never.md.
 
 // VotersError reports that the configured voters of a static quorum may lack committed records.
 type VotersError = driver.VotersError
@@ -79,7 +77,7 @@ func (n *Node) validateDisk() error {
 	err := n.cfg.checkDisk()
 	var voters *VotersError
 	if errors.As(err, &voters) && !voters.Unsafe() {
-		slog.Warn("the static voter set has changed by one voter: before it changes again, all voters must run with this one, and have caught up",
+		n.group.Log().Warn("the static voter set has changed by one voter: before it changes again, all voters must run with this one, and have caught up",
 			"node", int(n.cfg.ID), "file", voters.File, "before", driver.IDs(voters.Disk), "voters", driver.IDs(voters.Configured))
 		return nil
 	}
@@ -87,27 +85,27 @@ func (n *Node) validateDisk() error {
 }
 
 // warnAboutLog warns if the log overrides the configured voters, or if a voter's log is empty.
-func (l *loop) warnAboutLog() {
-	set, own := l.replica.VoterSet(), int(l.n.cfg.ID)
-	if len(l.n.cfg.Voters) > 0 && set.Dynamic() {
+func (n *Node) warnAboutLog() {
+	set, own := n.loop.State().VoterSet, int(n.cfg.ID)
+	if len(n.cfg.Voters) > 0 && set.Dynamic() {
 		var ids []core.ReplicaID
 		for _, v := range set.Voters {
 			ids = append(ids, v.Key.ID)
 		}
-		slog.Warn("the voters are in the log, and those of the configuration (controller.quorum.voters) have no effect",
-			"node", own, "voters", driver.IDs(ids), "configured", driver.IDs(l.n.cfg.voterIDs()))
+		n.group.Log().Warn("the voters are in the log, and those of the configuration (controller.quorum.voters) have no effect",
+			"node", own, "voters", driver.IDs(ids), "configured", driver.IDs(n.cfg.voterIDs()))
 	}
-	disk := l.driver.Disk()
-	gone := l.n.incarnation > 1 && !disk.HasElection
-	if _, is := set.Find(l.n.cfg.ID); !is || disk.LogEnd > 0 || len(set.Voters) < 2 && !gone {
+	disk := n.storage.Disk()
+	gone := n.incarnation > 1 && !disk.HasElection
+	if _, is := set.Find(n.cfg.ID); !is || disk.LogEnd > 0 || len(set.Voters) < 2 && !gone {
 		return
 	}
 	what := "this voter begins with an empty log, as all do in a new quorum"
 	if gone {
 		what = "this voter has run before, and its log is gone"
 	}
-	slog.Warn(what+": if another voter has records, stop unless a majority has them, since empty voters elect a leader without them",
-		"node", own, "dir", l.n.logDir(), "voters", len(set.Voters))
+	n.group.Log().Warn(what+": if another voter has records, stop unless a majority has them, since empty voters elect a leader without them",
+		"node", own, "dir", n.logDir(), "voters", len(set.Voters))
 }
 
 // withRemedy adds what to do to an error about a damaged segment or snapshot.
@@ -119,56 +117,4 @@ func withRemedy(err error) error {
 	}
 	return fmt.Errorf("%w. Nothing was discarded. Back up the directory, then restore the file, run `kraftd recover` if this is a kraftd node, "+
 		"or replace the disk while a majority is healthy (docs/never.md)", err)
-}
-
-// LossError stops a node whose leader lacks committed records. The node's log was not truncated.
-type LossError struct {
-	core.Loss
-	// Dir is where the log is.
-	Dir string
-}
-
-func (e *LossError) Error() string {
-	return fmt.Sprintf("%s: offsets %d to %d are committed, but replica %d, the leader of epoch %d, lacks them: most voters have lost their disks, or were not voters before. "+
-		"Nothing was cut. To keep them, stop all voters and run kraftd recover (docs/recovery.md); to give them up, move the directory away and start again",
-		e.Dir, e.From, e.To, e.Leader, e.Epoch)
-}
-
-// loss returns a [*LossError] if the leader has asked this node to drop committed records.
-func (l *loop) loss() error {
-	if loss := l.replica.Loss(); loss != nil {
-		return &LossError{*loss, l.n.logDir()}
-	}
-	return nil
-}
-
-// logTruncation logs a truncation. It warns only if the committed offset is unknown, because committed
-// records are never truncated.
-func (l *loop) logTruncation(was, is *State) {
-	if is.LogEnd >= was.LogEnd {
-		return
-	}
-	level, what := slog.LevelInfo, "cut off records that were not committed"
-	if was.HighWatermark < 0 && was.Snapshot == core.NoSnapshot && l.driver.Disk().Committed == 0 {
-		level, what = slog.LevelWarn, "cut off records that the leader does not have, and that may have been committed"
-	}
-	slog.Log(l.n.ctx, level, what, "node", int(l.n.cfg.ID), "from", int64(is.LogEnd), "to", int64(was.LogEnd), "leader", int(is.Leader), "epoch", int(is.Epoch))
-}
-
-// position is where the log of a replica ends that fetches.
-type position struct {
-	of            core.ReplicaID
-	end           core.Offset
-	epoch         core.Epoch
-	highWatermark core.Offset
-}
-
-// logDivergence logs that a replica has records which the log of this leader has not. That is ordinary
-// after a leader was lost, but where the replica knows them to be committed.
-func (l *loop) logDivergence(has *position, m *core.Message) {
-	level, what := slog.LevelInfo, "a replica must truncate records that this leader lacks"
-	if has.highWatermark != core.NoHighWatermark && has.highWatermark > m.Diverging.End {
-		level, what = slog.LevelError, "a replica has committed records that this leader lacks: most voters have lost their disks, or were not voters before (docs/never.md)"
-	}
-	slog.Log(l.n.ctx, level, what, "node", int(l.n.cfg.ID), "replica", int(has.of), "from", int64(m.Diverging.End), "to", int64(has.end), "epoch", int(has.epoch))
 }

@@ -121,18 +121,6 @@ func TestOtherAddresses(t *testing.T) {
 	c.append("b")
 }
 
-// A leader says what it lacks: at ERROR if the replica knows it to be committed.
-func TestLeaderWithoutCommittedRecords(t *testing.T) {
-	captured := captureLogs(t)
-	c := newCluster(t, 1, false, nil)
-	c.append("a")
-	n := c.nodes[0]
-	for highWatermark, says := range map[core.Offset]string{-1: "level=INFO msg=\"a replica must truncate", 50: "level=ERROR msg=\"a replica has committed records"} {
-		newLoop(n).logDivergence(&position{2, 60, 1, highWatermark}, &core.Message{Diverging: core.EpochEnd{Epoch: 1, End: 40}})
-		require.Regexp(t, says+".* replica=2 from=40 to=60 epoch=1", captured.String())
-	}
-}
-
 func TestOtherOwner(t *testing.T) {
 	for what, p := range map[string]metaprops.Properties{
 		"node.id 2":    {Version: 1, ClusterID: "test", NodeID: 2},

@@ -1,27 +1,15 @@
-// Package node is a replica as a process, or a part of one: the core with its
-// driver, sockets, timers and clients around it.
+// Package node is a replica inside a Go program: the core and its driver, with sockets, timers and
+// clients. Read [Start], [Config] and [Node] first.
 //
-// Read [Start], [Config] and [Node] first. Callers use a Node; only the loop (loop.go) touches the core.
-// The loop has no goroutine of its own: the goroutine that brings an input runs the step, unless another
-// one is running steps (turns.go):
+// Its internal packages import each other in one direction:
 //
-//	accepted connections ─┐                   ┌─► driver: log, quorum-state
-//	connections to peers ─┤   one at a time   │
-//	flusher ──────────────┼──────► loop ──────┼─► trace, event by event
-//	clients ──────────────┤                   │
-//	timer ────────────────┘                   └─► then requests, responses, results
+//	node ─► loop ─┬─► server ─┬─► dial, lifecycle
+//	              └─► peers ──┘
 //
-// A step's messages are held back until its events have been handed to the operating system, so that no
-// peer receives a message that the trace lacks.
-//
-// An accepted connection has a goroutine that reads and one that writes, whatever
-// waits on it: a fetch that is parked is a value in the core. A connection to a
-// peer has one goroutine and one request in flight; a request that is given up
-// takes its connection with it, so that no late answer can be mistaken for
-// another.
+// loop runs the core, server accepts connections, and peers opens them.
 //
 // With TLS, a client is identified by its certificate ([TLS], [Caller]) and authorized by super.users.
-// Its use of the node is bounded (limits), and some connections are reserved for voters (connLimiter).
+// Its use of the node is bounded, and some connections are reserved for voters.
 //
 // An error of the storage or of the trace stops the node (see [Node.Done]); nothing is retried. So does
 // a broken invariant of the core, with an error that lists its last inputs.

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -36,7 +38,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 	var inner wire.Request
 	var client kmsg.DefaultPrincipalData
 	if len(q.RequestPrincipal) > wire.MaxMessage {
-		n.server.refuseFrom(RefusedRequest, CallerOf(ctx).Addr, "the principal of a forwarded request is too large", "bytes", len(q.RequestPrincipal), "limit", wire.MaxMessage)
+		n.server.RefuseFrom(RefusedRequest, CallerOf(ctx).Addr, "the principal of a forwarded request is too large", "bytes", len(q.RequestPrincipal), "limit", wire.MaxMessage)
 	}
 	if len(q.RequestPrincipal) > wire.MaxMessage || client.ReadFrom(q.RequestPrincipal) != nil {
 		resp.ErrorCode = kerr.PrincipalDeserializationFailure.Code
@@ -45,7 +47,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 	var limit *wire.LimitError
 	switch err := n.codec.ReadRequest(q.RequestData, &inner); {
 	case errors.As(err, &limit):
-		n.server.refuseFrom(RefusedRequest, CallerOf(ctx).Addr, "a forwarded request is too large", "error", err)
+		n.server.RefuseFrom(RefusedRequest, CallerOf(ctx).Addr, "a forwarded request is too large", "error", err)
 		if frame := n.codec.AppendLimitRefusal(nil, inner.Header, limit); len(frame) > 0 {
 			resp.ResponseData = frame[length:]
 		} else {
@@ -61,7 +63,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 	}
 	var frame []byte
 	caller := Caller{Principal: client.Type + ":" + client.Name, Forwarded: true, TokenAuthenticated: client.TokenAuthenticated, Addr: &net.TCPAddr{IP: q.ClientHostAddress}}
-	if code, why := n.server.authorizeForwarded(&caller, inner.Body); code != 0 {
+	if code, why := n.authorizeForwarded(&caller, inner.Body); code != 0 {
 		refusal := wire.Failed(inner.Body, code, why)
 		if refusal == nil { // its response has no place for an error
 			resp.ErrorCode = code
@@ -69,7 +71,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 		}
 		frame = n.codec.AppendBody(nil, inner.Header, refusal)
 	} else {
-		frame = n.answerOutsideCore(context.WithValue(ctx, callerKey{}, caller), nil, &inner)
+		frame = n.answerOutsideCore(server.WithCaller(ctx, caller), nil, &inner)
 	}
 	if len(frame) < length {
 		resp.ErrorCode = kerr.UnknownServerError.Code // the node stops
@@ -86,14 +88,14 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 
 // authorizeForwarded returns the error code and reason for refusing a forwarded request, or 0. Brokers
 // do not authorize these requests. It sets who.Authorised if the client may send any request.
-func (s *server) authorizeForwarded(who *Caller, q kmsg.Request) (code int16, why string) {
-	const refused = int16(clusterAuthorizationFailed)
-	service, _ := s.n.cfg.Service.(Guarded)
+func (n *Node) authorizeForwarded(who *Caller, q kmsg.Request) (code int16, why string) {
+	const refused = int16(dial.ClusterAuthorizationFailed)
+	service, _ := n.cfg.Service.(Guarded)
 	switch {
-	case s.allowed[who.Principal]:
-	case s.allowed != nil && service != nil:
+	case slices.Contains(n.cfg.SuperUsers, who.Principal):
+	case n.cfg.SuperUsers != nil && service != nil:
 		return service.Authorize(*who, q)
-	case s.allowed != nil:
+	case n.cfg.SuperUsers != nil:
 		return refused, who.Principal + " is not one of super.users of the controllers, which know no other rules."
 	case service != nil && service.Guarded():
 		return refused, "The cluster has ACLs, which its controllers apply only with super.users and authorizer.class.name."

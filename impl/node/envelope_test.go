@@ -126,7 +126,7 @@ func TestEnvelope(t *testing.T) {
 
 // With super users, the service judges all others, and is told that they are none.
 func TestForwardedWithSuperUsers(t *testing.T) {
-	s := &server{n: &Node{cfg: Config{Service: new(topicMaker)}}, allowed: map[string]bool{"User:admin": true}}
+	s := &Node{cfg: Config{Service: new(topicMaker), SuperUsers: []string{"User:admin"}}}
 	for user, want := range map[string]struct{ served, authorised bool }{"User:admin": {true, true}, "User:alice": {true, false}, Anonymous: {}} {
 		who := Caller{Principal: user}
 		code, _ := s.authorizeForwarded(&who, new(kmsg.CreateTopicsRequest))

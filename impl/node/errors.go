@@ -5,32 +5,34 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/quorate/quorate/impl/node/internal/loop"
 )
 
 // ErrStopped is the error of every operation after the node was stopped.
-var ErrStopped = errors.New("node is stopped")
+var ErrStopped = lifecycle.ErrStopped
 
 // ErrNoSnapshot is returned by a [Machine] whose current state must not become a snapshot.
 var ErrNoSnapshot = errors.New("no snapshot of this state")
 
 // ErrOtherLeader ends a node that does not know its cluster id and was to follow another
 // leader. Its log has to be discarded before it is started again (KIP-1262).
-var ErrOtherLeader = errors.New("the leader changed before the cluster id was known")
+var ErrOtherLeader = loop.ErrOtherLeader
 
 // Kinds of [*OpError], for errors.Is.
 var (
-	// ErrNotLeader: only a leader can do that.
+	// ErrNotLeader: the operation needs the leader.
 	ErrNotLeader = errors.New("node is not the leader")
-	// ErrBusy: as much is under way as may be.
-	ErrBusy = errors.New("too much is under way")
+	// ErrBusy: the limit of pending operations is reached.
+	ErrBusy = errors.New("too many operations are pending")
 	// ErrTooLarge: the records do not fit into a batch.
 	ErrTooLarge = errors.New("records are too large for a batch")
 	// ErrUnknown: the operation may yet take effect, or already has.
 	ErrUnknown = errors.New("outcome is unknown")
 )
 
-// OpError is how an operation of a client failed.
+// OpError describes a failed operation.
 type OpError struct {
 	// Code is a Kafka error code, None if the node stopped or the caller went away.
 	Code core.ErrorCode
@@ -47,7 +49,7 @@ type OpError struct {
 
 // Error implements error.
 func (e *OpError) Error() string {
-	what := codeName(e.Code)
+	what := dial.CodeName(e.Code)
 	if e.Code == core.None {
 		what = fmt.Sprint(e.Cause)
 	}
@@ -76,28 +78,4 @@ func (e *OpError) Is(target error) bool {
 		return e.Code == core.MessageTooLarge
 	}
 	return false
-}
-
-var codeNames = map[core.ErrorCode]string{
-	core.None:                    "NONE",
-	core.NotLeaderOrFollower:     "NOT_LEADER_OR_FOLLOWER",
-	core.BrokerNotAvailable:      "BROKER_NOT_AVAILABLE",
-	core.MessageTooLarge:         "MESSAGE_TOO_LARGE",
-	core.UnsupportedVersion:      "UNSUPPORTED_VERSION",
-	core.InvalidRequest:          "INVALID_REQUEST",
-	clusterAuthorizationFailed:   "CLUSTER_AUTHORIZATION_FAILED",
-	wire.InconsistentClusterID:   "INCONSISTENT_CLUSTER_ID",
-	core.ThrottlingQuotaExceeded: "THROTTLING_QUOTA_EXCEEDED",
-	core.RequestTimedOut:         "REQUEST_TIMED_OUT",
-	core.DuplicateVoter:          "DUPLICATE_VOTER",
-	core.VoterNotFound:           "VOTER_NOT_FOUND",
-	core.FencedLeaderEpoch:       "FENCED_LEADER_EPOCH",
-	core.UnknownLeaderEpoch:      "UNKNOWN_LEADER_EPOCH",
-}
-
-func codeName(c core.ErrorCode) string {
-	if name, ok := codeNames[c]; ok {
-		return name
-	}
-	return fmt.Sprintf("error %d", c)
 }

@@ -57,22 +57,22 @@ func TestStorageFailureStopsTheNode(t *testing.T) {
 func TestBrokenInvariantStopsTheNode(t *testing.T) {
 	c := newCluster(t, 1, true, nil)
 	for name, broken := range map[string]struct {
-		in   input
+		in   core.Input
 		says []string
 	}{
 		"assertion": {
-			input{Input: core.Input{Kind: core.InputFlushed, Flush: 1 << 40}},
+			core.Input{Kind: core.InputFlushed, Flush: 1 << 40},
 			[]string{"replica 1: core: a flush that was never asked for\nreplica 1 Leader epoch ", "\nlast inputs, from number ", " Flushed flush 1099511627776"},
 		},
 		"runtime error": {
-			input{Input: core.Input{Kind: core.InputRequest}, accepted: &inConn{}}, // without a message
+			core.Input{Kind: core.InputRequest}, // without a message
 			[]string{"replica 1: core: runtime error: ", "impl/core.(*Replica).handleRequest"},
 		},
 	} {
 		c.append(name)
 		n := c.nodes[0]
 		c.nodes[0] = nil
-		n.give(broken.in)
+		n.loop.Give(broken.in)
 		select {
 		case <-n.Done():
 		case <-time.After(10 * time.Second):

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -11,6 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -21,13 +21,12 @@ import (
 // bootstrap asks a server for its id until it answers, and then lets the core ask it for the leader.
 // Kafka's servers report no id, and get a negative one.
 func (n *Node) bootstrap(addr string, index int) {
-	wait := n.minBackoff
+	wait, longest := peers.Backoff(n.coreCfg)
 	for {
-		conn, err := n.dial(n.ctx, addr, n.requestTimeout())
+		conn, err := n.dial(n.group.Ctx, addr, n.requestTimeout())
 		if err == nil {
 			conn.Close()
-			in := input{}
-			in.Kind, in.Peer = core.InputBootstrap, conn.Peer.Node
+			in := core.Input{Kind: core.InputBootstrap, Peer: conn.Peer.Node}
 			switch {
 			case in.Peer == n.cfg.ID:
 				return
@@ -35,18 +34,18 @@ func (n *Node) bootstrap(addr string, index int) {
 				in.Peer = core.ReplicaID(-2 - index) // as Kafka numbers them
 				fallthrough
 			default:
-				n.addresses.learn(in.Peer, addr)
+				n.addresses.Learn(in.Peer, addr)
 			}
-			n.give(in)
+			n.loop.Give(in)
 			n.identifyBootstrap(addr)
 			return
 		}
 		select {
-		case <-n.ctx.Done():
+		case <-n.group.Ctx.Done():
 			return
 		case <-time.After(wait):
 		}
-		wait = min(2*wait, n.maxBackoff)
+		wait = min(2*wait, longest)
 	}
 }
 
@@ -58,29 +57,29 @@ func (n *Node) identifyBootstrap(addr string) {
 		return
 	}
 	if v, ok := n.State().VoterSet.Find(p.Says.Key.ID); ok && v.Key == p.Says.Key {
-		n.addresses.setAlternate(v.Key.ID, addr)
+		n.addresses.SetAlternate(v.Key.ID, addr)
 	}
 }
 
-// joiner keeps this node's entry in the voter set right.
+// joiner keeps this node's entry in the voter set up to date.
 func (n *Node) joiner() { n.askFor(n.dueChange) }
 
 // askFor sends the leader the requests that due returns. It checks every fetch timeout, as Kafka does
 // (FollowerState.updateVoterPeriodMs).
 func (n *Node) askFor(due func() (kmsg.Request, core.ReplicaID, error)) {
-	said := ""
-	for range n.every(time.Duration(n.coreCfg.FetchTimeout)*time.Millisecond, nil) {
+	logged := ""
+	for range n.group.Every(time.Duration(n.coreCfg.FetchTimeout) * time.Millisecond) {
 		q, leader, err := due()
 		if err == nil && q == nil {
-			said = ""
+			logged = ""
 			continue
 		}
 		if err == nil {
 			err = n.requestChange(leader, q)
 		}
-		if err != nil && said != err.Error() && n.ctx.Err() == nil {
-			said = err.Error()
-			slog.Warn("cannot update this node's entry in the voter set", "node", int(n.cfg.ID), "error", err)
+		if err != nil && logged != err.Error() && n.group.Ctx.Err() == nil {
+			logged = err.Error()
+			n.group.Log().Warn("cannot update this node's entry in the voter set", "node", int(n.cfg.ID), "error", err)
 		}
 	}
 }
@@ -133,11 +132,11 @@ func (n *Node) updateRequest(own log.Voter, epoch core.Epoch) kmsg.Request {
 
 // requestChange asks the leader for a change of the voter set.
 func (n *Node) requestChange(leader core.ReplicaID, q kmsg.Request) error {
-	addr := n.addresses.addr(leader)
+	addr := n.addresses.Addr(leader)
 	if addr == "" {
 		return fmt.Errorf("the address of the leader, replica %d, is unknown", leader)
 	}
-	r, err := n.Ask(n.ctx, addr, q)
+	r, err := n.Ask(n.group.Ctx, addr, q)
 	if err != nil {
 		return err
 	}
@@ -153,13 +152,13 @@ func (n *Node) requestChange(leader core.ReplicaID, q kmsg.Request) error {
 		code, message, what = r.ErrorCode, r.ErrorMessage, "AddRaftVoter"
 	}
 	if code != 0 {
-		why := codeName(core.ErrorCode(code))
+		why := dial.CodeName(core.ErrorCode(code))
 		if message != nil {
 			why = *message
 		}
 		return fmt.Errorf("%s: replica %d answers %s", what, leader, why)
 	}
-	slog.Info("the leader accepted a change of the voter set", "node", int(n.cfg.ID), "request", what, "leader", int(leader))
+	n.group.Log().Info("the leader accepted a change of the voter set", "node", int(n.cfg.ID), "request", what, "leader", int(leader))
 	return nil
 }
 
@@ -169,7 +168,7 @@ var ErrNotServed = dial.ErrNotServed
 // AskLeader is Ask for the leader that the node knows.
 func (n *Node) AskLeader(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
 	leader := n.Leader()
-	addr := n.addresses.addr(leader)
+	addr := n.addresses.Addr(leader)
 	if leader == core.NoReplica || addr == "" {
 		return nil, &OpError{Code: core.NotLeaderOrFollower, Leader: leader}
 	}
@@ -187,4 +186,13 @@ func (n *Node) Ask(ctx context.Context, addr string, q kmsg.Request) (kmsg.Respo
 	}
 	defer conn.Close()
 	return conn.Ask(q, timeout)
+}
+
+// dial connects to a node for a caller other than the loop. A refusal by the peer is an [*OpError].
+func (n *Node) dial(ctx context.Context, addr string, timeout time.Duration) (*dial.Conn, error) {
+	c, code, err := n.dialer.Dial(ctx, addr, timeout, fmt.Sprintf("%snode-%d", dial.ClientPrefix, n.cfg.ID))
+	if err == nil && code != core.None {
+		err = &OpError{Code: code, Leader: core.NoReplica}
+	}
+	return c, err
 }

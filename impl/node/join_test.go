@@ -1,12 +1,12 @@
 package node
 
 import (
-	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -14,9 +14,9 @@ import (
 // A node looks once in each fetch timeout whether it has to join, as one of Kafka 4.4 does.
 func TestJoinPeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
-		defer cancel()
-		n, began := &Node{ctx: ctx, coreCfg: core.Config{FetchTimeout: 2000}}, time.Now()
+		group := lifecycle.New(nil)
+		time.AfterFunc(7*time.Second, func() { group.Fail(nil) })
+		n, began := &Node{group: group, coreCfg: core.Config{FetchTimeout: 2000}}, time.Now()
 		var seconds []float64
 		n.askFor(func() (kmsg.Request, core.ReplicaID, error) {
 			seconds = append(seconds, time.Since(began).Seconds())

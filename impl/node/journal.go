@@ -21,7 +21,7 @@ var ErrOffset = log.ErrOffset
 // state elsewhere and reads at its own pace ([Machine] is called when there is more). An offset before
 // the log start yields ErrOffset.
 func (n *Node) Committed(from int64, maxBytes int) (batches []Batch, next int64, err error) {
-	hw := int64(n.state.Load().HighWatermark)
+	hw := int64(n.loop.State().HighWatermark)
 	if from >= hw {
 		return nil, from, nil
 	}
@@ -47,7 +47,7 @@ func (n *Node) Committed(from int64, maxBytes int) (batches []Batch, next int64,
 // EpochOf is the epoch of the record at an offset, or of the last one before the log;
 // false if the log has neither.
 func (n *Node) EpochOf(offset int64) (epoch int32, ok bool) {
-	if n.ctx.Err() != nil {
+	if n.group.Ctx.Err() != nil {
 		return 0, false
 	}
 	return n.storage.Log().EpochOf(offset)
@@ -78,7 +78,7 @@ func (n *Node) TrimTo(ctx context.Context, offset int64, write func(SnapshotWrit
 	if err := n.snapshotAt(ctx, id, write); err != nil {
 		return int64(n.State().LogStart), fmt.Errorf("trim to %d: %w", offset, err)
 	}
-	if !n.give(input{Input: core.Input{Kind: core.InputAdvanceLogStart, SnapshotID: id}}) {
+	if !n.loop.Give(core.Input{Kind: core.InputAdvanceLogStart, SnapshotID: id}) {
 		return int64(n.State().LogStart), ErrStopped
 	}
 	for int64(n.State().LogStart) < offset && err == nil {
@@ -92,7 +92,7 @@ func (n *Node) snapshotAt(ctx context.Context, id core.SnapshotID, write func(Sn
 	var voters *core.VoterSet
 	for {
 		var refused error
-		if !n.ask(func(l *loop) { refused, voters = l.replica.MayTakeSnapshot(id), l.replica.VoterSetAt(id.End) }) {
+		if !n.loop.Ask(func(r *core.Replica) { refused, voters = r.MayTakeSnapshot(id), r.VoterSetAt(id.End) }) {
 			return ErrStopped
 		}
 		switch {
@@ -123,7 +123,7 @@ func (n *Node) snapshotAt(ctx context.Context, id core.SnapshotID, write func(Sn
 	if err != nil {
 		return err
 	}
-	if !n.give(input{Input: core.Input{Kind: core.InputSnapshotTaken, SnapshotID: id, Size: size}}) {
+	if !n.loop.Give(core.Input{Kind: core.InputSnapshotTaken, SnapshotID: id, Size: size}) {
 		return ErrStopped
 	}
 	for n.State().Snapshot.End < id.End && err == nil {
@@ -156,7 +156,7 @@ func (n *Node) pause(ctx context.Context) error {
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-n.ctx.Done():
+	case <-n.group.Ctx.Done():
 		return ErrStopped
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"fmt"
 	"io"
 	"net"
 	"runtime"
@@ -15,6 +14,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -44,8 +45,7 @@ func open(t testing.TB, conn net.Conn) {
 // others, but stays, and the oldest of the others goes.
 func TestPlacesForVoters(t *testing.T) {
 	n, _ := follower(t, 1) // on a connection that says it is of voter 2
-	kept := n.server.limiter.kept
-	require.Equal(t, trialSlots+2*3, kept)
+	const kept = server.TrialSlots + 2*3
 
 	var clients []*asker
 	for range 1 + kept {
@@ -75,19 +75,19 @@ func TestPlacesForVoters(t *testing.T) {
 	// Nor does one voter take more than its share, or who only says that it is us or no
 	// voter at all.
 	voters := []*asker{voter}
-	for range perVoter {
+	for range server.PerVoter {
 		a := dialAsker(t, n)
 		ask[*kmsg.FetchResponse](a, fetch)
 		voters = append(voters, a)
 	}
 	ended(t, voters[0].conn)
-	require.Equal(t, 1+perVoter, n.Network().VoterConnections)
+	require.Equal(t, 1+server.PerVoter, n.Network().VoterConnections)
 	for _, id := range []int32{1, 9, -1} {
 		a := dialAsker(t, n)
 		other := fetchRequest(5)
 		other.ReplicaState.ID = id
 		ask[*kmsg.FetchResponse](a, other)
-		require.Equal(t, 1+perVoter, n.Network().VoterConnections)
+		require.Equal(t, 1+server.PerVoter, n.Network().VoterConnections)
 	}
 	for _, a := range voters {
 		a.conn.Close()
@@ -101,8 +101,8 @@ func TestTimeLimits(t *testing.T) {
 	captured := captureLogs(t)
 	c := newCluster(t, 1, false, func(cfg *Config) {
 		cfg.MaxConnections = 2
-		cfg.limits = defaultLimits
-		cfg.limits.trial, cfg.limits.frame, cfg.limits.write = 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond
+		cfg.limits = server.DefaultLimits
+		cfg.limits.Trial, cfg.limits.Frame, cfg.limits.Write = 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond
 	})
 	n := c.nodes[0]
 	c.append(strings.Repeat("x", 1<<20))
@@ -136,8 +136,8 @@ func TestTimeLimits(t *testing.T) {
 // What waits to be read by all together is bounded.
 func TestUnsentLimit(t *testing.T) {
 	c := newCluster(t, 1, false, func(cfg *Config) {
-		cfg.limits = defaultLimits
-		cfg.limits.unsent = 3 << 20
+		cfg.limits = server.DefaultLimits
+		cfg.limits.Unsent = 3 << 20
 	})
 	n := c.nodes[0]
 	for range 4 {
@@ -164,15 +164,15 @@ func (large) APIs() map[wire.API]wire.Versions {
 
 func (large) Handle(context.Context, kmsg.Request) kmsg.Response {
 	r := kmsg.NewPtrDescribeConfigsResponse()
-	r.Resources = []kmsg.DescribeConfigsResponseResource{{ErrorMessage: kmsg.StringPtr(strings.Repeat("x", directBytes))}}
+	r.Resources = []kmsg.DescribeConfigsResponseResource{{ErrorMessage: kmsg.StringPtr(strings.Repeat("x", dial.DirectBytes))}}
 	return r
 }
 
 // So is what a service has answered, which the core knows nothing of.
 func TestUnsentLimitOfServices(t *testing.T) {
 	c := newCluster(t, 1, false, func(cfg *Config) {
-		cfg.Service, cfg.limits = large{}, defaultLimits
-		cfg.limits.unsent = 10 << 10
+		cfg.Service, cfg.limits = large{}, server.DefaultLimits
+		cfg.limits.Unsent = 10 << 10
 	})
 	n := c.nodes[0]
 	q := kmsg.NewPtrDescribeConfigsRequest()
@@ -272,44 +272,6 @@ func TestParkedFetches(t *testing.T) {
 		require.NoError(t, <-answers)
 	}
 	require.Zero(t, n.Network().Requests)
-}
-
-// Who cannot be reached is tried less and less often.
-func TestReconnectBackoff(t *testing.T) {
-	for timeout, want := range map[core.Ticks][2]time.Duration{
-		0: {50 * time.Millisecond, 500 * time.Millisecond}, 1000: {50 * time.Millisecond, 500 * time.Millisecond},
-		150: {50 * time.Millisecond, 75 * time.Millisecond}, 20: {10 * time.Millisecond, 10 * time.Millisecond}, 60_000: {50 * time.Millisecond, 500 * time.Millisecond},
-	} {
-		least, most := (&Config{Core: core.Config{ElectionTimeout: timeout}}).reconnectBackoff()
-		require.Equal(t, want, [2]time.Duration{least, most})
-	}
-	captured := captureLogs(t)
-	n, _ := follower(t, 0)
-	d := new(dialState)
-	for i, want := range []time.Duration{50, 100, 200, 400, 500, 500} {
-		began := time.Now()
-		n.dialed(d, 2, "h:1", fmt.Errorf("attempt %d", i/3))
-		wait := d.next.Sub(began)
-		require.GreaterOrEqual(t, wait, want*time.Millisecond*8/10)
-		require.LessOrEqual(t, wait, want*time.Millisecond*12/10+time.Second)
-	}
-	require.Equal(t, 2, strings.Count(captured.String(), `addr=h:1 error="attempt`), "the same failure is logged once")
-	began := time.Now()
-	require.NoError(t, d.wait(n.ctx))
-	require.GreaterOrEqual(t, time.Since(began), 300*time.Millisecond)
-	n.dialed(d, 2, "h:1", nil)
-	require.NoError(t, d.wait(n.ctx))
-	require.Contains(t, captured.String(), "connected again")
-	n.Kill()
-	d.next = time.Now().Add(time.Hour)
-	require.Error(t, d.wait(n.ctx))
-}
-
-// An only voter has no timer, and is seen to be well all the same.
-func TestStepsWithoutTimers(t *testing.T) {
-	l := newLoop(&Node{start: time.Now()})
-	l.effects.Wake = core.Never
-	require.LessOrEqual(t, l.untilWake(), StepsWithin)
 }
 
 // brokerAPIs accepts the requests that may be large, and answers none.

@@ -217,7 +217,7 @@ func TestStopWhileSnapshotIsWritten(t *testing.T) {
 	closed := make(chan error)
 	n := c.nodes[0]
 	go func() { closed <- n.Close() }()
-	<-n.ctx.Done()
+	<-n.group.Ctx.Done()
 	close(of[0].gate)
 	require.NoError(t, <-closed)
 	c.nodes[0] = nil

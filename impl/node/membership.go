@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
-	"log/slog"
 	"net"
 	"strings"
 	"time"
@@ -14,6 +13,8 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node/internal/loop"
+	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -43,7 +44,7 @@ func (n *Node) Voters() (voters []log.Voter, dynamic bool) {
 	return driver.Voters(set.Voters), set.Dynamic()
 }
 
-// coreVoter is a voter as the core takes it: without text if it does not listen for the quorum.
+// coreVoter converts a voter for the core. Its Info is empty if it lacks the quorum's listener.
 func (n *Node) coreVoter(v log.Voter) core.Voter {
 	c := driver.CoreVoter(v)
 	if _, ok := n.endpointOf(v); !ok {
@@ -53,7 +54,7 @@ func (n *Node) coreVoter(v log.Voter) core.Voter {
 }
 
 func (n *Node) change(ctx context.Context, in *core.Input) error {
-	err := n.do(ctx, &clientOp{change: in, done: make(chan clientResult, 1)}).err
+	err := opError(n.loop.Do(ctx, loop.NewChange(in)).Err)
 	if op, ok := err.(*OpError); ok && op.Code != core.None {
 		n.logRefusedChange(in, op)
 	}
@@ -67,10 +68,10 @@ var changeNames = map[core.InputKind]string{
 // logRefusedChange logs why a change was refused, if none was just before.
 func (n *Node) logRefusedChange(in *core.Input, err *OpError) {
 	now, last := time.Now().UnixNano(), n.changeLoggedAt.Load()
-	if now-last < int64(logEvery) || !n.changeLoggedAt.CompareAndSwap(last, now) {
+	if now-last < int64(time.Second) || !n.changeLoggedAt.CompareAndSwap(last, now) {
 		return
 	}
-	slog.Info("refused a change of the voter set", "node", int(n.cfg.ID), "request", changeNames[in.Kind],
+	n.group.Log().Info("refused a change of the voter set", "node", int(n.cfg.ID), "request", changeNames[in.Kind],
 		"voter", voterText(in.Voter.Key), "error", err)
 }
 
@@ -143,7 +144,7 @@ func endpoint(name, host string, port uint16) log.VoterEndpoint {
 	return log.VoterEndpoint{Name: strings.ToUpper(name), Host: host, Port: port}
 }
 
-// errorOf is how a change ended, for a response.
+// errorOf converts the outcome of a change for a response.
 func errorOf(err error) (code int16, message *string) {
 	switch op, ok := err.(*OpError); {
 	case err == nil:
@@ -151,14 +152,14 @@ func errorOf(err error) (code int16, message *string) {
 	case ok && op.Code != core.None:
 		return int16(op.Code), kmsg.StringPtr(op.Error())
 	}
-	return int16(core.BrokerNotAvailable), kmsg.StringPtr(err.Error()) // it stops
+	return int16(core.BrokerNotAvailable), kmsg.StringPtr(err.Error()) // the node is stopping
 }
 
 func (n *Node) askVoter(c core.Voter) (v core.Voter, refused core.ErrorCode, why string) {
-	said := driver.Voter(c)
-	e, _ := n.endpointOf(said)
-	addr := hostPort(e.Host, e.Port)
-	conn, err := n.dial(n.ctx, addr, n.requestTimeout())
+	described := driver.Voter(c)
+	e, _ := n.endpointOf(described)
+	addr := peers.HostPort(e.Host, e.Port)
+	conn, err := n.dial(n.group.Ctx, addr, n.requestTimeout())
 	if err != nil {
 		return c, core.RequestTimedOut, fmt.Sprintf("the leader cannot reach it at %s: %v", addr, err)
 	}
@@ -170,16 +171,16 @@ func (n *Node) askVoter(c core.Voter) (v core.Voter, refused core.ErrorCode, why
 	case !can.OK || level < can.Min || level > can.Max:
 		return c, core.InvalidRequest, fmt.Sprintf("it does not support kraft.version %d", level)
 	default:
-		said.MinVersion, said.MaxVersion = can.Min, can.Max
+		described.MinVersion, described.MaxVersion = can.Min, can.Max
 	}
-	return driver.CoreVoter(said), core.None, ""
+	return driver.CoreVoter(described), core.None, ""
 }
 
 func (n *Node) requestTimeout() time.Duration {
 	return time.Duration(n.coreCfg.RequestTimeout) * time.Millisecond
 }
 
-// ownVoter is this node as a voter set should have it.
+// ownVoter returns this node's entry for a voter set.
 func (n *Node) ownVoter() (log.Voter, error) {
 	addr := n.listener.Addr().String()
 	if host, port, err := net.SplitHostPort(n.cfg.Advertised); err == nil && port == "0" {

@@ -4,49 +4,33 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"os"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// leaderProbe finds out why the node has no leader, or whether it is not the only one: it asks the
-// others, on connections of its own, and leaves the rest to [leaderless.View].
-type leaderProbe struct {
-	lastContact atomic.Int64 // when the leader answered last, in nanoseconds after the start
-	cause       atomic.Pointer[leaderless.Cause]
-
-	mu           sync.Mutex
-	foreignNodes map[string]foreignNode // by client; guarded by mu
-	loggedAt     time.Time              // of one of them; guarded by mu
-}
-
 // Trouble explains why the node has no leader, why it does not catch up with its leader or, at a
 // leader, that there may be another. It is empty if all is well or the cause is not known yet.
-func (n *Node) Trouble() string { return cmp.Or(n.leaderTrouble(), n.stalls.get().Text) }
+func (n *Node) Trouble() string { return cmp.Or(n.leaderTrouble(), n.loop.Stalls().Text) }
 
 func (n *Node) leaderTrouble() string {
-	if c := n.probe.cause.Load(); c != nil {
+	if c := n.cause.Load(); c != nil {
 		return c.Text
 	}
 	return ""
 }
-
-// recordContact records that the leader has answered.
-func (l *leaderProbe) recordContact(start time.Time) { l.lastContact.Store(int64(time.Since(start))) }
 
 // probeDelay is how long the node may be without a leader before it probes its peers.
 func (n *Node) probeDelay() time.Duration {
@@ -63,23 +47,23 @@ func (n *Node) probeLoop() {
 	probeDelay := max(n.probeDelay(), 100*time.Millisecond)
 	var due time.Time
 	var every time.Duration // of a leader
-	var lastContact int64
-	led, said := false, ""
-	for range n.every(probeDelay/8, nil) {
+	var lastContact time.Duration
+	led, logged := false, ""
+	for range n.group.Every(probeDelay / 8) {
 		s := n.State()
 		leads := s.Role == core.Leader
 		if leads {
-			n.probe.recordContact(n.start)
+			n.loop.RecordContact()
 		}
-		last := n.probe.lastContact.Load()
-		stalled := !leads && n.stalls.losesResponses(probeDelay+n.requestTimeout())
+		last := n.loop.LastContact()
+		stalled := !leads && n.loop.LosesResponses(probeDelay+n.requestTimeout())
 		if leads != led || !leads && last != lastContact || stalled { // the old cause no longer applies
-			n.probe.cause.Store(nil)
-			due, every, said = time.Time{}, probeDelay/4, ""
+			n.cause.Store(nil)
+			due, every, logged = time.Time{}, probeDelay/4, ""
 		}
 		led, lastContact = leads, last
-		silence := time.Since(n.start) - time.Duration(last)
-		if !leads && (silence < probeDelay || n.verifying.Load() > 0 || stalled) || time.Now().Before(due) {
+		silence := time.Since(n.start) - last
+		if !leads && (silence < probeDelay || n.loop.Verifying() || stalled) || time.Now().Before(due) {
 			continue
 		}
 		var cause leaderless.Cause
@@ -91,14 +75,14 @@ func (n *Node) probeLoop() {
 			cause = n.view(s, silence).Cause()
 			due = time.Now().Add(probeDelay / 4)
 		}
-		if (n.State().Role == core.Leader) != leads || !leads && n.probe.lastContact.Load() != last {
-			continue // the others were asked for too long
+		if (n.State().Role == core.Leader) != leads || !leads && n.loop.LastContact() != last {
+			continue // the state changed during the probes
 		}
-		n.probe.cause.Store(&cause)
-		if cause.Key != said && cause.Text != "" {
-			slog.Warn(what, "node", int(n.cfg.ID), "why", cause.Text)
+		n.cause.Store(&cause)
+		if cause.Key != logged && cause.Text != "" {
+			n.group.Log().Warn(what, "node", int(n.cfg.ID), "why", cause.Text)
 		}
-		said = cause.Key
+		logged = cause.Key
 	}
 }
 
@@ -114,11 +98,11 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 		Election: n.electionTimeout(), Without: silence,
 	}
 	if own, err := n.ownVoter(); err == nil {
-		v.Addr = hostPort(own.Endpoints[0].Host, own.Endpoints[0].Port)
+		v.Addr = peers.HostPort(own.Endpoints[0].Host, own.Endpoints[0].Port)
 	}
 	known := []string{v.Addr}
 	for _, w := range s.VoterSet.Voters {
-		voter := leaderless.Voter{Key: w.Key, Addr: n.addresses.addr(w.Key.ID)}
+		voter := leaderless.Voter{Key: w.Key, Addr: n.addresses.Addr(w.Key.ID)}
 		v.Self.Voters = append(v.Self.Voters, voter)
 		if w.Key.ID != n.cfg.ID && (s.Role != core.Leader || !v.Dynamic) {
 			v.Peers = append(v.Peers, leaderless.Peer{Voter: voter})
@@ -130,7 +114,7 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 			v.Peers = append(v.Peers, leaderless.Peer{Voter: leaderless.Voter{Key: core.NoKey, Addr: addr}})
 		}
 	}
-	since := n.failing()
+	since := n.loop.Failing()
 	var asking sync.WaitGroup
 	for i := range v.Peers {
 		p := &v.Peers[i]
@@ -157,7 +141,7 @@ func (n *Node) probePeer(p *leaderless.Peer) error {
 	s := &p.Says
 	s.Key, s.Leader, s.LogEnd = core.NoKey, core.NoReplica, core.UnknownOffset
 	timeout := max(2*n.requestTimeout(), 2*time.Second)
-	conn, err := n.dial(n.ctx, p.Addr, timeout)
+	conn, err := n.dial(n.group.Ctx, p.Addr, timeout)
 	if err != nil {
 		return err
 	}
@@ -188,7 +172,7 @@ func (n *Node) probePeer(p *leaderless.Peer) error {
 	at := map[core.ReplicaID]string{}
 	for _, node := range q.Nodes {
 		for _, l := range node.Listeners {
-			at[core.ReplicaID(node.NodeID)] = hostPort(l.Host, l.Port)
+			at[core.ReplicaID(node.NodeID)] = peers.HostPort(l.Host, l.Port)
 		}
 	}
 	t := &q.Topics[0].Partitions[0]
@@ -211,7 +195,7 @@ func (n *Node) probePeer(p *leaderless.Peer) error {
 // leader, but their requests do.
 func (n *Node) askCluster(conn *dial.Conn, peer core.ReplicaID, timeout time.Duration) (string, error) {
 	if !conn.Peer.DescribesCluster {
-		return n.clusterOf(peer), nil
+		return n.server.ClusterOf(peer, n.probeDelay()), nil
 	}
 	q := kmsg.NewPtrDescribeClusterRequest()
 	q.EndpointType = 2 // controllers
@@ -234,7 +218,7 @@ func trouble(err error) (leaderless.Trouble, string) {
 	var late net.Error
 	switch {
 	case errors.As(err, &refusal):
-		return leaderless.Refuses, codeName(refusal.Code)
+		return leaderless.Refuses, dial.CodeName(refusal.Code)
 	case errors.As(err, &name):
 		return leaderless.Nameless, name.Err
 	case errors.Is(err, dial.ErrTLS):
@@ -247,60 +231,4 @@ func trouble(err error) (leaderless.Trouble, string) {
 		return leaderless.Silent, code.Error()
 	}
 	return leaderless.Foreign, err.Error()
-}
-
-// foreignNode is a node of another cluster that has asked for something.
-type foreignNode struct {
-	cluster string
-	last    time.Time // when it did
-	said    bool      // it is in the log
-}
-
-// maxForeignNodes bounds those that are remembered.
-const maxForeignNodes = 100
-
-// logForeignNode logs that a node of another cluster was refused, once as long as it goes on.
-func (n *Node) logForeignNode(conn net.Conn, req *wire.Request) {
-	client, now := clientOf(req.ClientID), time.Now()
-	s := foreignNode{cluster: req.ClusterID[:min(len(req.ClusterID), 100)], last: now}
-	l := &n.probe
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	was, known := l.foreignNodes[client]
-	if !known && len(l.foreignNodes) >= maxForeignNodes {
-		return
-	}
-	s.said = was.said && was.cluster == s.cluster && now.Sub(was.last) < time.Minute
-	if !s.said && now.Sub(l.loggedAt) >= logEvery {
-		s.said, l.loggedAt = true, now
-		slog.Warn("refused a node of another cluster", "node", int(n.cfg.ID), "from", conn.RemoteAddr().String(), "client", client,
-			"itsCluster", s.cluster, "cluster", n.ClusterID(), "file", n.cfg.Properties)
-	}
-	if l.foreignNodes == nil {
-		l.foreignNodes = map[string]foreignNode{}
-	}
-	l.foreignNodes[client] = s
-}
-
-// clusterOf is the cluster id of a node that was refused for it just now, empty if it was not.
-func (n *Node) clusterOf(id core.ReplicaID) string {
-	l := &n.probe
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if s := l.foreignNodes[fmt.Sprintf("node %d", id)]; time.Since(s.last) < n.probeDelay() {
-		return s.cluster
-	}
-	return ""
-}
-
-// clientOf strips the connection number from a client id. Kafka's replicas also have their id in it
-// (KafkaRaftManager).
-func clientOf(id string) string {
-	if c, ok := parseClientID(id, core.NoReplica); ok {
-		return fmt.Sprintf("node %d", c.From)
-	}
-	if of, ok := strings.CutPrefix(id, "raft-client-"); ok {
-		return "node " + of
-	}
-	return id
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/traces/event"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -43,7 +43,7 @@ func TestOtherCluster(t *testing.T) {
 	c.append("a")
 	leader := c.leader()
 	require.Empty(t, c.nodes[leader].Trouble())
-	require.Positive(t, c.nodes[1-leader].probe.lastContact.Load(), "the follower hears from its leader")
+	require.Positive(t, c.nodes[1-leader].loop.LastContact(), "the follower hears from its leader")
 
 	// Who asks it hears the same, and whom it takes for voters.
 	r, err := c.nodes[leader].Ask(context.Background(), c.voters[2].Addr, wire.DescribeQuorumRequest())
@@ -92,7 +92,7 @@ func TestMoved(t *testing.T) {
 	require.Eventually(t, func() bool { // and then the log has the new ones
 		voters, _ := c.leader().Voters()
 		for i, v := range voters {
-			if e := v.Endpoints[0]; hostPort(e.Host, e.Port) != c.addrs[i] {
+			if e := v.Endpoints[0]; peers.HostPort(e.Host, e.Port) != c.addrs[i] {
 				return false
 			}
 		}
@@ -110,7 +110,7 @@ func TestOtherDisk(t *testing.T) {
 	n := c.start(0)
 	c.start(1)
 	says(t, n, "its directory id is "+c.key(1).Directory.String()+", and that of the voter "+was.Directory.String()+": the disk is another")
-	require.Empty(t, n.addresses.met)
+	require.Zero(t, n.addresses.Alternates())
 }
 
 // Two nodes were each formatted as the only voter of the same cluster.
@@ -139,14 +139,12 @@ func TestStranger(t *testing.T) {
 	defer conn.Close()
 	defer other.Close()
 	for range 3 {
-		n.logForeignNode(conn, &wire.Request{Header: wire.Header{ClientID: "raft-client-2"}, ClusterID: "tset"})
+		n.server.LogForeignNode(conn, &wire.Request{Header: wire.Header{ClientID: "raft-client-2"}, ClusterID: "tset"})
 	}
 	require.Equal(t, 1, strings.Count(said.String(), "refused a node of another cluster"))
 	require.Contains(t, said.String(), `client="node 2" itsCluster=tset cluster=test`)
-	require.Equal(t, "tset", n.clusterOf(2))
-	require.Empty(t, n.clusterOf(3))
-	require.Equal(t, "node 7", clientOf(clientID(event.Conn{From: 7, Inc: 1, N: 5})))
-	require.Equal(t, "admin", clientOf("admin"))
+	require.Equal(t, "tset", n.server.ClusterOf(2, time.Minute))
+	require.Empty(t, n.server.ClusterOf(3, time.Minute))
 }
 
 // What is the same trouble is told by the same words.
@@ -163,7 +161,7 @@ func TestTrouble(t *testing.T) {
 		{context.DeadlineExceeded, leaderless.Silent, "no answer in time"},
 		{fmt.Errorf("%w: %w", dial.ErrTLS, io.EOF), leaderless.Insecure, "EOF"},
 		{fmt.Errorf("ApiVersions: %w", io.EOF), leaderless.Foreign, "it ends the connection: it speaks TLS, or another protocol"},
-		{&OpError{Code: clusterAuthorizationFailed}, leaderless.Refuses, "CLUSTER_AUTHORIZATION_FAILED"},
+		{&OpError{Code: dial.ClusterAuthorizationFailed}, leaderless.Refuses, "CLUSTER_AUTHORIZATION_FAILED"},
 		{errForeign, leaderless.Foreign, errForeign.Error()},
 		{errors.New("other"), leaderless.Foreign, "other"},
 	} {

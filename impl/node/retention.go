@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -58,18 +57,18 @@ func (n *Node) cleaner() {
 	for {
 		select {
 		case <-timer.C:
-		case <-n.clean:
-		case <-n.ctx.Done():
+		case <-n.loop.Snapshotted:
+		case <-n.group.Ctx.Done():
 			return
 		}
 		d, err := n.retain()
 		if err != nil {
-			n.fail(fmt.Errorf("retention: %w", err))
+			n.group.Fail(fmt.Errorf("retention: %w", err))
 			return
 		}
 		if d.Start.End > 0 {
 			id := core.SnapshotID{End: core.Offset(d.Start.End), Epoch: core.Epoch(d.Start.Epoch)}
-			n.give(input{Input: core.Input{Kind: core.InputAdvanceLogStart, SnapshotID: id}})
+			n.loop.Give(core.Input{Kind: core.InputAdvanceLogStart, SnapshotID: id})
 		}
 		if n.applier.postponed.Swap(d.HeldFor != core.NoReplica) {
 			n.applier.awake()
@@ -80,7 +79,7 @@ func (n *Node) cleaner() {
 			continue
 		}
 		if held++; held == 8 {
-			slog.Info("retaining more log and postponing snapshots until a replica has caught up", "node", int(n.cfg.ID), "replica", int(d.HeldFor))
+			n.group.Log().Info("retaining more log and postponing snapshots until a replica has caught up", "node", int(n.cfg.ID), "replica", int(d.HeldFor))
 		}
 		timer.Reset(heldCheck)
 	}
@@ -108,16 +107,14 @@ func (n *Node) retain() (catchup.Decision, error) {
 		return stays, nil
 	}
 	var needs []catchup.Need
-	n.ask(func(l *loop) {
-		if n.cfg.CatchUpBytes >= 0 && l.replica.State().Role == core.Leader {
-			needs = l.catchUp.Needs(n.now())
-		}
-	})
+	if n.cfg.CatchUpBytes >= 0 {
+		needs = n.loop.Needs()
+	}
 	size := all[len(all)-1].Size
 	budget := cmp.Or(n.cfg.CatchUpBytes, catchup.DefaultBudget(size, n.cfg.snapshotPolicy(size).MaxBytes))
 	d := catchup.Retain(l, ids, due, needs, budget)
 	for _, id := range d.OverBudget {
-		slog.Warn("deleting log that a replica needs, because its backlog exceeds the catch-up budget: it must start over with a newer snapshot. "+
+		n.group.Log().Warn("deleting log that a replica needs, because its backlog exceeds the catch-up budget: it must start over with a newer snapshot. "+
 			"If this repeats, its link or disk is slower than the writes", "node", int(n.cfg.ID), "replica", int(id), "budgetBytes", budget)
 	}
 	return d, nil

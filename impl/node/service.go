@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -55,7 +56,7 @@ func (n *Node) answerOutsideCore(ctx context.Context, dst []byte, req *wire.Requ
 	if req.Body != nil {
 		who := CallerOf(ctx)
 		who.ClientID = req.ClientID
-		if r := n.cfg.Service.Handle(context.WithValue(ctx, callerKey{}, who), req.Body); r != nil {
+		if r := n.cfg.Service.Handle(server.WithCaller(ctx, who), req.Body); r != nil {
 			return n.codec.AppendBody(dst, req.Header, r)
 		}
 		return dst
@@ -66,31 +67,31 @@ func (n *Node) answerOutsideCore(ctx context.Context, dst []byte, req *wire.Requ
 // stateNow returns the replica's state. Unlike State, it is never older than a response that was sent.
 // ok is false if the node is stopping.
 func (n *Node) stateNow() (s core.State, ok bool) {
-	ok = n.ask(func(l *loop) { s = l.replica.State() })
+	ok = n.loop.Ask(func(r *core.Replica) { s = r.State() })
 	return s, ok
 }
 
 // describe returns the leader's view of the quorum.
 func (n *Node) describe() (q *wire.Quorum) {
-	if !n.ask(func(l *loop) { q = l.describe() }) {
+	if !n.loop.Ask(func(r *core.Replica) { q = n.describeReplica(r) }) {
 		s := n.State()
 		q = &wire.Quorum{Error: core.NotLeaderOrFollower, Leader: core.NoReplica, Epoch: s.Epoch, HighWatermark: core.UnknownOffset}
 	}
 	return q
 }
 
-func (l *loop) describe() *wire.Quorum {
-	s := l.replica.State()
+func (n *Node) describeReplica(r *core.Replica) *wire.Quorum {
+	s := r.State()
 	q := &wire.Quorum{Leader: s.Leader, Epoch: s.Epoch, HighWatermark: s.HighWatermark}
-	voters, observers, ok := l.replica.Describe(l.n.now())
-	q.Message = l.n.Trouble()
+	voters, observers, ok := r.Describe(n.loop.Now())
+	q.Message = n.Trouble()
 	if !ok {
 		// Kafka's tools read only the error. Other tools, and nodes without a leader, need this node's
 		// identity and voters.
 		q.Error, q.HighWatermark = core.NotLeaderOrFollower, core.UnknownOffset
-		self := wire.QuorumReplica{Key: core.ReplicaKey{ID: l.n.cfg.ID, Directory: l.n.cfg.Directory}, LogEnd: s.LogEnd, LastFetch: -1, LastCaughtUp: -1}
+		self := wire.QuorumReplica{Key: core.ReplicaKey{ID: n.cfg.ID, Directory: n.cfg.Directory}, LogEnd: s.LogEnd, LastFetch: -1, LastCaughtUp: -1}
 		votes := false
-		for _, v := range l.voterSet.Voters {
+		for _, v := range r.VoterSet().Voters {
 			w := wire.QuorumReplica{Key: v.Key, LogEnd: core.UnknownOffset, LastFetch: -1, LastCaughtUp: -1}
 			if v.Key.ID == self.Key.ID && (v.Key.Directory == self.Key.Directory || v.Key.Directory == core.DirectoryID{}) {
 				w, votes = self, true
@@ -102,7 +103,7 @@ func (l *loop) describe() *wire.Quorum {
 		}
 		return q
 	}
-	q.Voters, q.Observers = l.n.replicas(voters), l.n.replicas(observers)
+	q.Voters, q.Observers = n.replicas(voters), n.replicas(observers)
 	return q
 }
 

@@ -3,7 +3,6 @@ package node
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -28,7 +27,7 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 	id := core.SnapshotID{End: core.Offset(a.applied.Load()), Epoch: core.Epoch(a.epoch)}
 	var refused error
 	var voters *core.VoterSet
-	if !a.n.ask(func(l *loop) { refused, voters = l.replica.MayTakeSnapshot(id), l.replica.VoterSetAt(id.End) }) {
+	if !a.n.loop.Ask(func(r *core.Replica) { refused, voters = r.MayTakeSnapshot(id), r.VoterSetAt(id.End) }) {
 		return time.Hour, nil
 	}
 	switch {
@@ -51,7 +50,7 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 	a.bytes, a.since = 0, time.Now()
 	a.writing.Store(true)
 	timestamp := a.timestamp
-	a.n.wg.Go(func() { a.writeSnapshot(id, timestamp, voters, write) })
+	a.n.group.Go(func() { a.writeSnapshot(id, timestamp, voters, write) })
 	return time.Hour, nil
 }
 
@@ -60,16 +59,16 @@ func (a *applier) writeSnapshot(id core.SnapshotID, timestamp int64, voters *cor
 	began := time.Now()
 	size, err := a.freezeSnapshot(stored(id), timestamp, voters, write)
 	switch {
-	case a.n.ctx.Err() != nil:
+	case a.n.group.Ctx.Err() != nil:
 		return
 	case err != nil:
-		a.n.fail(fmt.Errorf("state machine: write snapshot %s: %w", stored(id), err))
+		a.n.group.Fail(fmt.Errorf("state machine: write snapshot %s: %w", stored(id), err))
 		return
 	}
 	a.snapshotBytes.Store(size)
 	a.note(func(f *Applied) { f.SnapshotBytes, f.Taken = size, time.Now() })
-	slog.Info("wrote a snapshot", "node", a.n.cfg.ID, "snapshot", stored(id).String(), "bytes", size, "took", time.Since(began).Round(time.Millisecond))
-	a.n.give(input{Input: core.Input{Kind: core.InputSnapshotTaken, SnapshotID: id, Size: size}})
+	a.n.group.Log().Info("wrote a snapshot", "node", a.n.cfg.ID, "snapshot", stored(id).String(), "bytes", size, "took", time.Since(began).Round(time.Millisecond))
+	a.n.loop.Give(core.Input{Kind: core.InputSnapshotTaken, SnapshotID: id, Size: size})
 	a.writing.Store(false)
 	a.awake()
 }
@@ -80,7 +79,7 @@ func (a *applier) freezeSnapshot(id snapshot.ID, timestamp int64, voters *core.V
 		return 0, err
 	}
 	err = recovering(func() error { return write(stoppable{w, a.n}) })
-	if err == nil && a.n.ctx.Err() != nil {
+	if err == nil && a.n.group.Ctx.Err() != nil {
 		err = ErrStopped
 	}
 	if err != nil {
@@ -99,24 +98,8 @@ type stoppable struct {
 }
 
 func (s stoppable) Append(records [][]byte) error {
-	if s.n.ctx.Err() != nil {
+	if s.n.group.Ctx.Err() != nil {
 		return ErrStopped
 	}
 	return s.w.Append(records)
-}
-
-// ask has the loop run a function; false if the node stops instead.
-func (n *Node) ask(f func(*loop)) bool {
-	done := make(chan struct{})
-	select {
-	case n.asks <- func(l *loop) { f(l); close(done) }:
-		select {
-		case <-done:
-			return true
-		case <-n.ended:
-			return false
-		}
-	case <-n.ctx.Done():
-		return false
-	}
 }

@@ -2,10 +2,8 @@ package node
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"time"
 
@@ -14,7 +12,10 @@ import (
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/pending"
+	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/traces/event"
 )
 
@@ -27,55 +28,58 @@ func Start(cfg Config) (*Node, error) {
 	cfg.defaults()
 	n := &Node{
 		cfg: cfg, codec: cfg.codec(), start: time.Now(), listener: cfg.Listener,
-		loop: make(chan *loop, 1), wake: make(chan struct{}, 1), timer: time.NewTimer(time.Hour),
-		inputs: make(chan input, queued), ops: make(chan *clientOp, queued), appends: make(chan *clientOp, min(max(1, cmp.Or(cfg.Core.MaxPendingAppends, core.PendingAppends)), 1<<16)), asks: make(chan func(*loop)), resign: make(chan struct{}, 1),
-		ended: make(chan struct{}), done: make(chan struct{}), clean: make(chan struct{}, 1),
+		group: lifecycle.New(cfg.Logger), done: make(chan struct{}), unlock: func() {},
 	}
-	n.ctx, n.cancel = context.WithCancel(context.Background())
-	n.dialer = dial.Dialer{TLS: cfg.TLS, Codec: n.codec}
-	n.server.init(n)
-	n.minBackoff, n.maxBackoff = n.cfg.reconnectBackoff()
-	n.codec.Told = n.addresses.answered
+	n.dialer = dial.Dialer{TLS: cfg.TLS, Codec: n.codec, Connect: cfg.Dial}
+	n.codec.Told = n.addresses.LearnLeader
 	n.codec.Known = n.whereIs
 	if cfg.Machine == nil {
 		n.values = new(Values)
 		n.cfg.Machine = n.values
 	}
 	n.applier = newApplier(n, n.cfg.Machine)
-	l := newLoop(n)
-	if err := l.open(); err != nil {
-		l.release()
+	if err := n.open(); err != nil {
+		n.group.Fail(err)
+		n.release()
 		return nil, withRemedy(err)
 	}
-	l.warnAboutLog()
-	l.useVoters()
-	if _, votes := l.voterSet.Find(cfg.ID); votes {
-		if even := leaderless.Even(len(l.voterSet.Voters)); even != "" {
-			slog.Warn(even, "node", int(cfg.ID))
+	n.server = server.New(server.Config{
+		ID: cfg.ID, Incarnation: n.incarnation, Codec: n.codec, TLS: cfg.TLS, SuperUsers: cfg.SuperUsers,
+		MaxConnections: cfg.MaxConnections, Limits: cfg.limits, Properties: cfg.Properties, Answer: n.answerOutsideCore,
+	}, n.group, n.loop)
+	n.warnAboutLog()
+	n.loop.Init()
+	set := n.loop.State().VoterSet
+	if _, votes := set.Find(cfg.ID); votes {
+		if even := leaderless.Even(len(set.Voters)); even != "" {
+			n.group.Log().Warn(even, "node", int(cfg.ID))
 		}
 	}
-	l.publish()
-	n.wg.Go(n.worker)
-	n.wg.Go(n.applier.run)
-	n.wg.Go(n.cleaner)
-	n.wg.Go(func() { n.checkpointer.run(n) })
-	n.wg.Go(n.joiner)
-	n.wg.Go(n.announce)
-	n.wg.Go(n.probeLoop)
+	n.group.Go(n.applier.run)
+	n.group.Go(n.cleaner)
+	n.group.Go(n.joiner)
+	n.group.Go(n.announce)
+	n.group.Go(n.probeLoop)
 	for i, addr := range n.cfg.Bootstrap {
-		n.wg.Go(func() { n.bootstrap(addr, i) })
+		n.group.Go(func() { n.bootstrap(addr, i) })
 	}
-	n.wg.Go(func() { n.server.accept(n.listener, 0, n.server.serveReplica) })
+	n.group.Go(func() { n.server.Serve(n.listener) })
 	if n.clients != nil {
-		n.wg.Go(func() { n.server.accept(n.clients, 1024, n.serveClient) })
+		n.group.Go(func() { n.server.Accept(n.clients, 1024, n.serveClient) })
 	}
-	go l.run()
+	go n.run()
 	return n, nil
 }
 
-// open opens files and listeners and makes the core, with the effects of its start.
-func (l *loop) open() (err error) {
-	n := l.n
+// open opens the files and the listeners, and creates the loop.
+func (n *Node) open() (err error) {
+	var recording loop.Recording
+	defer func() {
+		if err != nil && n.storage != nil {
+			n.storage.Abandon()
+			recording.Close(true)
+		}
+	}()
 	if err := n.validateDisk(); err != nil {
 		return err
 	}
@@ -83,12 +87,12 @@ func (l *loop) open() (err error) {
 	if err != nil {
 		return err
 	}
-	l.unlock, n.fsys = unlock, fsys
+	n.unlock, n.fsys = unlock, fsys
 	var last event.Event
 	var found bool
 	if n.cfg.Trace != "" {
 		last, found, err = event.Last(n.cfg.Trace)
-		if err = l.without(err); err != nil {
+		if err = n.withoutTrace(&recording, err); err != nil {
 			return err
 		}
 	}
@@ -96,7 +100,7 @@ func (l *loop) open() (err error) {
 		return err
 	}
 	n.coreCfg = n.cfg.core(n.incarnation)
-	l.driver, err = driver.Open(fsys, n.logDir(), driver.Config{
+	n.storage, err = driver.Open(fsys, n.logDir(), driver.Config{
 		Core: n.coreCfg, Log: n.cfg.Log, QuorumState: n.cfg.quorumState(), Incarnation: n.incarnation,
 		Unwanted: func(id core.SnapshotID) bool {
 			return found && last.Inc == n.incarnation-1 && pending.Unrecorded(id, &last)
@@ -105,18 +109,17 @@ func (l *loop) open() (err error) {
 	if err != nil {
 		return err
 	}
-	n.storage, n.checkpointer.committed = l.driver, l.driver.Disk().Committed
-	if cut := l.driver.Recovered(); cut.CutBytes > 0 {
-		slog.Warn("cut a torn tail off the log", "node", n.cfg.ID, "file", cut.File, "byte", cut.Pos, "bytes", cut.CutBytes, "end", cut.End, "reason", cut.Reason)
+	if cut := n.storage.Recovered(); cut.CutBytes > 0 {
+		n.group.Log().Warn("cut a torn tail off the log", "node", n.cfg.ID, "file", cut.File, "byte", cut.Pos, "bytes", cut.CutBytes, "end", cut.End, "reason", cut.Reason)
 	}
 	if n.cfg.Trace != "" {
 		if found {
-			err = pending.Complete(n.cfg.Trace, n.cfg.Dir, &last, l.driver)
+			err = pending.Complete(n.cfg.Trace, n.cfg.Dir, &last, n.storage)
 		}
 		if err == nil {
-			err = l.openTrace()
+			err = n.openTrace(&recording)
 		}
-		if err = l.without(err); err != nil {
+		if err = n.withoutTrace(&recording, err); err != nil {
 			return err
 		}
 	}
@@ -139,76 +142,68 @@ func (l *loop) open() (err error) {
 		case !errors.As(err, &unreachable):
 			return err
 		case len(n.cfg.Voters) == 0: // the set keeps the address that it has
-			slog.Warn("this node cannot announce its address: set advertised.listeners", "node", int(n.cfg.ID), "error", err)
+			n.group.Log().Warn("this node cannot announce its address: set advertised.listeners", "node", int(n.cfg.ID), "error", err)
 		}
 	}
-	return l.guarded(func() error {
-		if l.replica, err = core.New(n.coreCfg, l.driver.Disk(), n.now(), &l.effects); err != nil {
-			return fmt.Errorf("%s: %w", n.cfg.Dir, err)
-		}
-		return nil
-	})
+	cfg := loop.Config{
+		Core: n.coreCfg, Incarnation: n.incarnation, Start: n.start, Driver: n.storage, Dir: n.cfg.Dir, LogDir: n.logDir(),
+		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recording: recording, Discover: n.cfg.Discover,
+		UseVoters: n.useVoters, CheckVoter: n.askVoter,
+	}
+	if observer := n.cfg.Observer; observer != nil {
+		cfg.Stepped = func(began, ended time.Time) { observer.Stepped(began, ended, n.State()) }
+	}
+	n.loop, err = loop.New(cfg, n.group)
+	return err
 }
 
-func (l *loop) openTrace() (err error) {
-	n := l.n
-	if l.trace, err = event.OpenAppend(n.cfg.Trace, n.self()); err != nil {
+func (n *Node) openTrace(r *loop.Recording) (err error) {
+	if r.Writer, err = event.OpenAppend(n.cfg.Trace, n.self()); err != nil {
 		return err
 	}
-	n.tracing.begin(n.cfg.Trace)
-	if have := l.trace.LastIncarnation(); have >= n.incarnation {
+	if have := r.Writer.LastIncarnation(); have >= n.incarnation {
 		return fmt.Errorf("%s: the trace is at incarnation %d, but this process is incarnation %d: move the trace away", n.cfg.Trace, have, n.incarnation)
 	}
 	if n.cfg.FS == nil { // else a crash is not of this process
-		if l.pending, err = pending.Open(n.cfg.Dir, n.self(), n.incarnation); err != nil {
+		if r.Pending, err = pending.Open(n.cfg.Dir, n.self(), n.incarnation); err != nil {
 			return err
 		}
 	}
-	disk := l.driver.Disk()
-	n.coreCfg.Attach = !l.trace.Begun() && (n.incarnation > 1 || disk.HasElection || disk.LogEnd > 0)
-	l.optional = n.cfg.TraceOptional
+	disk := n.storage.Disk()
+	n.coreCfg.Attach = !r.Writer.Begun() && (n.incarnation > 1 || disk.HasElection || disk.LogEnd > 0)
+	r.Optional = n.cfg.TraceOptional
 	return nil
 }
 
-// without goes on without a trace that cannot be written, if the node may.
-func (l *loop) without(err error) error {
-	n := l.n
+// withoutTrace turns recording off after an error of the trace, if it is optional.
+func (n *Node) withoutTrace(r *loop.Recording, err error) error {
 	if err == nil || !n.cfg.TraceOptional {
 		return err
 	}
-	slog.Error("running without a trace: the file cannot be continued", "node", n.cfg.ID, "file", n.cfg.Trace, "error", err)
-	if l.trace != nil {
-		l.endTrace()
-	}
+	n.group.Log().Error("running without a trace: the file cannot be continued", "node", n.cfg.ID, "file", n.cfg.Trace, "error", err)
+	r.Close(true)
+	*r = loop.Recording{}
 	n.cfg.Trace, n.coreCfg.Trace = "", false
 	return nil
 }
 
-// release frees the resources that open acquired. The loop and all other goroutines have ended.
-func (l *loop) release() {
-	n := l.n
-	n.cancel()
-	if l.driver != nil {
-		if !l.resigned || n.Err() != nil {
-			l.driver.Abandon()
-		} else {
-			if err := errors.Join(n.checkpointer.saveCommitted(n), l.driver.Close()); err != nil {
-				n.mu.Lock()
-				n.err = fmt.Errorf("close the log: %w", err)
-				n.mu.Unlock()
-			}
-		}
+// run runs the loop, and frees everything after the node has stopped.
+func (n *Node) run() {
+	n.loop.Run()
+	n.group.Wait()
+	if err := n.loop.Close(); err != nil {
+		n.closeErr.Store(&err)
 	}
-	if l.trace != nil {
-		l.trace.Close()
-	}
-	if l.pending != nil {
-		l.pending.Close(n.Err() == nil)
-	}
+	n.release()
+	close(n.done)
+}
+
+// release closes the listeners and unlocks the directory.
+func (n *Node) release() {
 	for _, listener := range []net.Listener{n.listener, n.clients} {
 		if listener != nil {
 			listener.Close()
 		}
 	}
-	l.unlock()
+	n.unlock()
 }

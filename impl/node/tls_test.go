@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -202,8 +203,8 @@ func TestSilentHandshake(t *testing.T) {
 	a := newAuthority(t, "ca")
 	c := newCluster(t, 1, false, func(cfg *Config) {
 		cfg.TLS = a.tls("node", "127.0.0.1", ClientAuthNone)
-		cfg.limits = defaultLimits
-		cfg.limits.handshake = 20 * time.Millisecond
+		cfg.limits = server.DefaultLimits
+		cfg.limits.Handshake = 20 * time.Millisecond
 	})
 	conn, err := net.Dial("tcp", c.nodes[0].Addr().String())
 	require.NoError(t, err)

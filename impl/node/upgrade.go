@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -40,7 +40,7 @@ func (n *Node) upgrade(ctx context.Context, validateOnly bool) error {
 			return err
 		}
 	}
-	return n.do(ctx, &clientOp{change: in, done: make(chan clientResult, 1)}).err
+	return opError(n.loop.Do(ctx, loop.NewChange(in)).Err)
 }
 
 // describeStaticVoters returns the configured voters with their endpoints, and with the levels of
@@ -74,11 +74,11 @@ func (n *Node) useStaticVoters() {
 	for _, v := range n.cfg.Voters {
 		addrs[v.ID] = v.Addr
 	}
-	n.addresses.use(addrs)
+	n.addresses.SetVoters(addrs)
+	n.server.SetVoters(n.cfg.voterIDs())
 	if n.codec.KRaftVersion() > 0 {
 		n.codec.UseStaticVoters()
-		n.server.limiter.setVoters(n.cfg.ID, n.cfg.voterIDs())
-		slog.Warn("the upgrade to kraft.version 1 was not committed: the configured voters apply again", "node", int(n.cfg.ID))
+		n.group.Log().Warn("the upgrade to kraft.version 1 was not committed: the configured voters apply again", "node", int(n.cfg.ID))
 	}
 }
 
@@ -89,7 +89,7 @@ func (n *Node) announce() {
 		return
 	}
 	var announced core.Epoch
-	for range n.every(time.Duration(n.coreCfg.FetchTimeout)*time.Millisecond/2, nil) {
+	for range n.group.Every(time.Duration(n.coreCfg.FetchTimeout) * time.Millisecond / 2) {
 		s := n.State()
 		if _, voter := s.VoterSet.Find(n.cfg.ID); !voter || s.VoterSet.Dynamic() || s.Role != core.Follower || s.Epoch == announced || n.ClusterID() == "" {
 			continue
@@ -98,7 +98,7 @@ func (n *Node) announce() {
 		if err != nil {
 			continue
 		}
-		r, err := n.AskLeader(n.ctx, n.updateRequest(own, s.Epoch))
+		r, err := n.AskLeader(n.group.Ctx, n.updateRequest(own, s.Epoch))
 		// Any other answer is final. Kafka before 4.1, which has no upgrade, answers UNSUPPORTED_VERSION.
 		if errors.Is(err, ErrNotServed) || err == nil && r.(*kmsg.UpdateRaftVoterResponse).ErrorCode != int16(core.RequestTimedOut) {
 			announced = s.Epoch

@@ -197,7 +197,7 @@ var Flushes = []Flush{
 	{Site: "impl/node/dir.go: fsys.SyncDir(path.Dir(dir))", What: "the name of the directory of a node", NoSeeds: true, Machine: "TestNodePowerLoss"},
 	{Site: "impl/node/dir.go: (fs.OS{}).SyncDir(path.Dir(dir))", What: "the name of the directory of a node, in the kernel", NoSeeds: true, Machine: "TestNodeDirectory"},
 	{Site: "impl/node/dir.go: fs.WriteFile(fsys, name, []byte(strconv.FormatInt(next, 10)+\"\\n\"))", What: "the number of the incarnation", NoSeeds: true, Machine: "TestNodePowerLoss"},
-	{Site: "impl/node/storage.go: n.storage.Flush()", What: "the log, by the goroutine that flushes", NoSeeds: true, Machine: "TestNodePowerLoss"},
+	{Site: "impl/node/internal/loop/storage.go: n.cfg.Driver.Flush()", What: "the log, by the goroutine that flushes", NoSeeds: true, Machine: "TestNodePowerLoss"},
 
 	{Site: "impl/metaprops/metaprops.go: fs.WriteFile(fsys, path.Join(dir, FileName), content)", What: "meta.properties", Tests: "TestSweep|TestEveryCrash", NoSeeds: true},
 
@@ -222,7 +222,7 @@ var Flushes = []Flush{
 	{Site: "impl/recovery/write.go: f.Sync()", What: "a copied snapshot", Tests: "TestBackupIsDurable", NoSeeds: true},
 	{Site: "impl/recovery/advice.go: table.Flush()", Reason: "prints a table"},
 	{Site: "impl/driver/committed.go: fs.WriteFile(fsys, path.Join(dir, committedFile), fmt.Appendln(nil, below))", Reason: "the file is optional: without it a copy only knows less"},
-	{Site: "impl/node/hooks.go: l.trace.Flush()", Reason: "hands events from a buffer to the system; the trace is no state of the replica"},
+	{Site: "impl/node/internal/loop/hooks.go: l.trace.Flush()", Reason: "hands events from a buffer to the system; the trace is no state of the replica"},
 	{Site: "impl/driver/unrecorded.go: d.log.Flush()", Reason: "of a simulated machine, on a scratch disk"},
 }
 

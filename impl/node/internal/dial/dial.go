@@ -29,6 +29,8 @@ var ErrNotServed = errors.New("is not served")
 type Dialer struct {
 	TLS   *ssl.TLS // nil: none
 	Codec *wire.Codec
+	// Connect opens a connection. Nil: TCP.
+	Connect func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
 // Conn is a connection to a node that has answered ApiVersions.
@@ -39,15 +41,19 @@ type Conn struct {
 	r      *bufio.Reader
 	name   string
 	addr   string
-	forget func() bool // makes the context of Dial let go of it
+	forget func() bool // unregisters the connection from the context of Dial
 }
 
-// Dial connects to an address, as a client of a name, and asks for versions. The connection is
-// closed when the context ends. A code is an answer that refuses.
+// Dial connects to addr with the client id name, and sends ApiVersions. The connection is closed when
+// the context ends. The code is the error in the peer's response, if any.
 func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, name string) (*Conn, core.ErrorCode, error) {
 	within, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	raw, err := new(net.Dialer).DialContext(within, "tcp", addr)
+	connect := d.Connect
+	if connect == nil {
+		connect = new(net.Dialer).DialContext
+	}
+	raw, err := connect(within, "tcp", addr)
 	if err != nil {
 		return nil, core.None, err
 	}
@@ -71,7 +77,7 @@ func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, n
 	return c, code, err
 }
 
-// Close closes the connection, and leaves nothing of it with a context that lives on.
+// Close closes the connection.
 func (c *Conn) Close() error {
 	defer c.forget()
 	return c.Conn.Close()

@@ -1,4 +1,4 @@
-package node
+package loop
 
 import (
 	"fmt"
@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/driver"
-	"github.com/quorate/quorate/impl/log"
 )
 
 // flusher flushes a leader's log outside the loop. Requests that arrive during a flush are served by the
@@ -46,37 +44,27 @@ func (f *flusher) next(begun bool) (flushed core.Input, ok bool) {
 }
 
 // run flushes as long as that is asked for.
-func (f *flusher) run(n *Node) {
+func (f *flusher) run(n *Loop) {
 	for begun := false; ; begun = true {
 		flushed, ok := f.next(begun)
 		if !ok {
 			return
 		}
 		if err := n.flushLog(); err != nil {
-			n.fail(err)
+			n.group.Fail(err)
 			return
 		}
-		if !n.give(input{Input: flushed}) {
+		if !n.Give(flushed) {
 			return
 		}
 	}
 }
 
-func (n *Node) flushLog() error {
-	if err := n.storage.Flush(); err != nil {
+func (n *Loop) flushLog() error {
+	if err := n.cfg.Driver.Flush(); err != nil {
 		return fmt.Errorf("flush the log: %w", err)
 	}
 	return nil
-}
-
-// storage is the part of the driver that may be used outside the loop.
-type storage interface {
-	Log() *log.Log
-	Records(upTo int64) (driver.Records, error)
-	Flush() error
-	NoteCommitted(below core.Offset) error
-	VerifySnapshot(id core.SnapshotID) error
-	VerifiedVoters() []core.Voter
 }
 
 // checkpointEvery is how often the flushed and committed offsets are saved. It leaves half a second
@@ -89,27 +77,27 @@ type checkpointer struct {
 }
 
 // run saves until the node stops.
-func (c *checkpointer) run(n *Node) {
-	for range n.every(checkpointEvery, nil) {
+func (c *checkpointer) run(n *Loop) {
+	for range n.group.Every(checkpointEvery) {
 		// A follower acknowledges what it has flushed, and may never learn that it is committed.
-		err := n.storage.Log().SaveRecoveryPoint()
+		err := n.cfg.Driver.Log().SaveRecoveryPoint()
 		if err == nil {
 			err = c.saveCommitted(n)
 		}
 		if err != nil {
-			n.fail(err)
+			n.group.Fail(err)
 			return
 		}
 	}
 }
 
-func (c *checkpointer) saveCommitted(n *Node) error {
+func (c *checkpointer) saveCommitted(n *Loop) error {
 	s := n.state.Load()
 	below := min(s.HighWatermark, s.Flushed)
 	if below <= c.committed {
 		return nil
 	}
-	if err := n.storage.NoteCommitted(below); err != nil {
+	if err := n.cfg.Driver.NoteCommitted(below); err != nil {
 		return fmt.Errorf("save the committed offset: %w", err)
 	}
 	c.committed = below

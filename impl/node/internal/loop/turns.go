@@ -1,41 +1,42 @@
-package node
+package loop
 
 import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 )
 
 // Between steps the loop rests in a channel. A goroutine with an input takes it out, runs the step and
 // puts it back, which saves waking another goroutine. Clients leave their steps to a worker, because a
 // step can block on a disk and they must not wait beyond their contexts.
 
-// give hands an input to the loop. False: the node stops.
-func (n *Node) give(in input) bool {
+// give hands an input to the loop. It returns false if the node is stopping.
+func (n *Loop) give(in input) bool {
 	if n.turn(&in) {
 		return true
 	}
 	select {
 	case n.inputs <- in:
-		n.turn(nil) // who had the loop may have looked before
+		n.turn(nil) // the previous holder may have missed this input
 		return true
-	case <-n.ctx.Done():
+	case <-n.group.Ctx.Done():
 		return false
 	}
 }
 
 // turn runs the queued steps if the loop is resting, starting with in unless other inputs are queued
 // before it.
-func (n *Node) turn(in *input) (done bool) {
+func (n *Loop) turn(in *input) (done bool) {
 	select {
-	case l := <-n.loop:
+	case l := <-n.idle:
 		if done = in != nil && len(n.inputs) == 0; done {
 			l.do(func() error { return l.step(in) })
 		}
 		l.work()
 		n.rest(l)
 		if n.flusher.waits() {
-			n.wakeLoop()
+			n.wakeWorker()
 		}
 	default:
 	}
@@ -43,44 +44,39 @@ func (n *Node) turn(in *input) (done bool) {
 }
 
 // rest puts the loop back, and wakes a worker if inputs have arrived meanwhile.
-func (n *Node) rest(l *loop) {
-	n.loop <- l
+func (n *Loop) rest(l *stepper) {
+	n.idle <- l
 	if len(n.inputs) > 0 || len(n.appends) > 0 && !n.busy.Load() {
-		n.wakeLoop()
+		n.wakeWorker()
 	}
 }
 
-func (n *Node) wakeLoop() {
-	select {
-	case n.wake <- struct{}{}:
-	default:
-	}
-}
+func (n *Loop) wakeWorker() { lifecycle.Signal(n.wake) }
 
 // worker runs timers, client operations and flushes until the node stops. There are two workers, because
 // one may be flushing.
-func (n *Node) worker() {
-	for n.ctx.Err() == nil {
-		step := func(*loop) error { return nil }
+func (n *Loop) worker() {
+	for !n.group.Stopped() {
+		step := func(*stepper) error { return nil }
 		select {
 		case <-n.wake:
 		case op := <-n.ops:
-			step = func(l *loop) error { return l.clientOp(op) }
+			step = func(l *stepper) error { return l.submitted(op) }
 		case ask := <-n.asks:
-			step = func(l *loop) error { ask(l); return nil }
+			step = func(l *stepper) error { ask(l); return nil }
 		case <-n.timer.C:
-			step = (*loop).tick
-		case <-n.resign:
-			step = (*loop).resign
-		case <-n.ctx.Done():
+			step = (*stepper).tick
+		case <-n.resigns:
+			step = (*stepper).resign
+		case <-n.group.Ctx.Done():
 			return
 		}
 		select {
-		case l := <-n.loop:
+		case l := <-n.idle:
 			l.do(func() error { return step(l) })
 			l.work()
 			n.rest(l)
-		case <-n.ended:
+		case <-n.Ended:
 			return
 		}
 		n.flusher.run(n)
@@ -91,20 +87,20 @@ func (n *Node) worker() {
 const maxStepsPerTurn = 16
 
 // work runs the queued steps.
-func (l *loop) work() {
+func (l *stepper) work() {
 	for range maxStepsPerTurn {
-		appends := l.n.appends
-		if l.n.busy.Load() {
+		appends := l.appends
+		if l.busy.Load() {
 			appends = nil
 		}
-		if len(l.n.inputs)+len(appends) == 0 || l.n.ctx.Err() != nil {
+		if len(l.inputs)+len(appends) == 0 || l.group.Stopped() {
 			return
 		}
 		select {
-		case in := <-l.n.inputs:
+		case in := <-l.inputs:
 			l.do(func() error { return l.step(&in) })
 		case op := <-appends:
-			l.settle(l.append(op)) // whoever takes it has to end it
+			l.settle(l.append(op)) // even after a stop: a dequeued operation must be completed
 		default:
 			return
 		}
@@ -112,16 +108,16 @@ func (l *loop) work() {
 }
 
 // tick gives the core the time, if it is due.
-func (l *loop) tick() error {
+func (l *stepper) tick() error {
 	l.fires = 0
-	if time.Since(l.n.start) < l.due {
+	if time.Since(l.cfg.Start) < l.due {
 		return nil
 	}
 	return l.step(&input{})
 }
 
-// resign begins to close.
-func (l *loop) resign() error {
+// resign begins a clean stop.
+func (l *stepper) resign() error {
 	l.resigned, l.deadline = true, time.Now().Add(closeTimeout)
 	return l.step(&input{Input: core.Input{Kind: core.InputResign}})
 }

@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"slices"
@@ -12,13 +12,13 @@ import (
 // of clients can therefore keep voters from connecting.
 //
 //	ordinary ── limit ──┐
-//	on trial ── kept  ──┼─► voter: at most perVoter for each
+//	on trial ── kept  ──┼─► voter: at most PerVoter for each
 type connLimiter struct {
 	limit, kept int
-	voters      map[core.ReplicaID][]*inConn // of the others of the voter set; guarded by mu
+	voters      map[core.ReplicaID][]*Conn // of the others of the voter set; guarded by mu
 	mu          sync.Mutex
-	ordinary    int       // guarded by mu
-	trial       []*inConn // oldest first; guarded by mu
+	ordinary    int     // guarded by mu
+	trial       []*Conn // oldest first; guarded by mu
 }
 
 // slot is where a connection is counted.
@@ -32,29 +32,18 @@ const (
 )
 
 const (
-	// perVoter is more than one, since it takes a while until a connection that has been
-	// lost is found to be.
-	perVoter = 4
-	// trialSlots is the number of slots for connections on trial, besides two for each voter.
-	trialSlots = 16
+	// PerVoter is more than one, because a lost connection is detected late.
+	PerVoter = 4
+	// TrialSlots is the number of slots for connections on trial, besides two for each voter.
+	TrialSlots = 16
 )
-
-func newConnLimiter(self core.ReplicaID, voters []Voter, limit int) *connLimiter {
-	p := &connLimiter{limit: limit, kept: trialSlots + 2*len(voters), voters: map[core.ReplicaID][]*inConn{}}
-	for _, v := range voters {
-		if v.ID != self {
-			p.voters[v.ID] = nil
-		}
-	}
-	return p
-}
 
 // setVoters updates the voters. Connections of former voters become ordinary ones.
 func (p *connLimiter) setVoters(self core.ReplicaID, ids []core.ReplicaID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	before := p.voters
-	p.kept, p.voters = trialSlots+2*len(ids), map[core.ReplicaID][]*inConn{}
+	p.kept, p.voters = TrialSlots+2*len(ids), map[core.ReplicaID][]*Conn{}
 	for _, id := range ids {
 		if id != self {
 			p.voters[id] = before[id]
@@ -69,8 +58,8 @@ func (p *connLimiter) setVoters(self core.ReplicaID, ids []core.ReplicaID) {
 	}
 }
 
-// take gives a new connection a place, for which another may have to go.
-func (p *connLimiter) take(c *inConn) (evicted *inConn) {
+// take assigns a slot to a new connection, and returns the connection that it evicts, if any.
+func (p *connLimiter) take(c *Conn) (evicted *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.ordinary < p.limit {
@@ -89,15 +78,14 @@ func (p *connLimiter) take(c *inConn) (evicted *inConn) {
 }
 
 // onTrial reports whether a connection must still prove to be a voter's.
-func (p *connLimiter) onTrial(c *inConn) bool {
+func (p *connLimiter) onTrial(c *Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return c.slot == trialSlot
 }
 
-// proven records that a connection is of a replica. If it is a voter it no longer counts
-// as one of the others; the oldest of too many of it has to go.
-func (p *connLimiter) proven(c *inConn, id core.ReplicaID) (evicted *inConn) {
+// proven moves a voter's connection to that voter's slots. If they are full, it evicts the oldest.
+func (p *connLimiter) proven(c *Conn, id core.ReplicaID) (evicted *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	all, ok := p.voters[id]
@@ -105,7 +93,7 @@ func (p *connLimiter) proven(c *inConn, id core.ReplicaID) (evicted *inConn) {
 		return nil
 	}
 	p.remove(c)
-	if len(all) == perVoter {
+	if len(all) == PerVoter {
 		evicted = all[0]
 		evicted.slot = noSlot
 		all = slices.Delete(all, 0, 1)
@@ -115,16 +103,16 @@ func (p *connLimiter) proven(c *inConn, id core.ReplicaID) (evicted *inConn) {
 	return evicted
 }
 
-// leave gives the place back.
-func (p *connLimiter) leave(c *inConn) {
+// leave frees a connection's slot.
+func (p *connLimiter) leave(c *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.remove(c)
 	c.slot = noSlot
 }
 
-func (p *connLimiter) remove(c *inConn) {
-	same := func(other *inConn) bool { return other == c }
+func (p *connLimiter) remove(c *Conn) {
+	same := func(other *Conn) bool { return other == c }
 	switch c.slot {
 	case ordinarySlot:
 		p.ordinary--
@@ -136,13 +124,13 @@ func (p *connLimiter) remove(c *inConn) {
 }
 
 // isVoter reports whether a connection is known to be a voter's.
-func (p *connLimiter) isVoter(c *inConn) bool {
+func (p *connLimiter) isVoter(c *Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return c.slot == voterSlot
 }
 
-// count is how many connections there are, and how many of them are of voters.
+// count returns the number of all connections and of voters' connections.
 func (p *connLimiter) count() (all, voters int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,4 +1,4 @@
-package node
+package dial
 
 import (
 	"testing"
@@ -9,8 +9,8 @@ func FuzzClientID(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		if c, ok := parseClientID(s, 1); ok {
-			again, ok := parseClientID(clientID(c), 1)
+		if c, ok := ParseClientID(s, 1); ok {
+			again, ok := ParseClientID(ClientID(c), 1)
 			if !ok || again != c {
 				t.Fatalf("%q is %+v, and then %+v", s, c, again)
 			}

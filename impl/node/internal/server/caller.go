@@ -1,17 +1,14 @@
-package node
+package server
 
 import (
 	"context"
 	"crypto/x509"
 	"net"
 
-	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/impl/wire"
 )
-
-// clusterAuthorizationFailed: Kafka's CLUSTER_AUTHORIZATION_FAILED.
-const clusterAuthorizationFailed core.ErrorCode = 31
 
 // Anonymous is the principal of a client without a certificate.
 const Anonymous = "User:ANONYMOUS"
@@ -21,7 +18,7 @@ type Caller struct {
 	// Principal is User: and the distinguished name of the certificate, or Anonymous.
 	Principal string
 	// Authorised: the caller may send any request. Others may send only ApiVersions and, through a
-	// broker, the requests that a [Guarded] service allows.
+	// broker, the requests that a node.Guarded service allows.
 	Authorised bool
 	// Forwarded: a broker has parsed the request and forwarded it for the caller.
 	Forwarded bool
@@ -42,7 +39,7 @@ func CallerOf(ctx context.Context) Caller {
 
 // caller identifies the other end of a connection. chain holds the certificates that TLS has verified,
 // if any.
-func (s *server) caller(conn net.Conn, chain []*x509.Certificate) Caller {
+func (s *Server) caller(conn net.Conn, chain []*x509.Certificate) Caller {
 	c := Caller{Principal: Anonymous, Addr: conn.RemoteAddr()}
 	if len(chain) > 0 {
 		c.Principal = "User:" + ssl.DistinguishedName(chain[0].RawSubject)
@@ -51,13 +48,24 @@ func (s *server) caller(conn net.Conn, chain []*x509.Certificate) Caller {
 	return c
 }
 
-// authorise refuses a request that the client may not send. Kafka's controller checks this first
+// authorize refuses a request that the client may not send. Kafka's controller checks this first
 // (ControllerApis), and serves only ApiVersions to everyone.
-func (c *inConn) authorise(req *wire.Request) bool {
+func (c *Conn) authorize(req *wire.Request) bool {
 	if c.caller.Authorised || req.API == wire.ApiVersions {
 		return true
 	}
-	req.Refused = clusterAuthorizationFailed
-	c.s.refuse(RefusedPrincipal, c.raw, "the principal is not one of super.users", "principal", c.caller.Principal, "api", int(req.API))
+	req.Refused = dial.ClusterAuthorizationFailed
+	c.s.Refuse(RefusedPrincipal, c.raw, "the principal is not one of super.users", "principal", c.caller.Principal, "api", int(req.API))
 	return false
+}
+
+// WithCaller returns a context for which [CallerOf] returns c.
+func WithCaller(ctx context.Context, c Caller) context.Context {
+	return context.WithValue(ctx, callerKey{}, c)
+}
+
+// AllowsAnonymous reports whether the access rules admit a client without a certificate.
+func (s *Server) AllowsAnonymous() bool {
+	tls := s.cfg.TLS
+	return (s.allowed == nil || s.allowed[Anonymous]) && (tls == nil || !tls.RequiresClientCertificate())
 }

@@ -1,13 +1,13 @@
-package node
+package loop
 
 import (
 	"fmt"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/peers"
 )
 
 // Stall is a reason why a follower that has a leader does not catch up.
@@ -23,10 +23,11 @@ const (
 	StallSnapshotCorrupt
 	// StallResponseLost: responses do not arrive whole, or have a corrupt batch.
 	StallResponseLost
-	stalls
+	// StallKinds is the number of reasons.
+	StallKinds
 )
 
-var stallNames = [stalls]string{"snapshot-deleted", "log-deleted", "snapshot-corrupt", "response-lost"}
+var stallNames = [StallKinds]string{"snapshot-deleted", "log-deleted", "snapshot-corrupt", "response-lost"}
 
 // String returns the label of the reason in metrics and logs.
 func (s Stall) String() string { return stallNames[s] }
@@ -37,7 +38,7 @@ type Stalls struct {
 	Text   string
 	Reason Stall
 	// Total counts the setbacks since the start, by Stall.
-	Total [stalls]uint64
+	Total [StallKinds]uint64
 }
 
 const (
@@ -62,21 +63,24 @@ type stallMonitor struct {
 	installed bool // a snapshot was installed, and the follower has not reached the leader's high watermark since
 }
 
-func (m *stallMonitor) get() Stalls {
+// Stalls returns the setbacks of this follower.
+func (n *Loop) Stalls() Stalls {
+	m := &n.stalls
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.state
 }
 
-// losesResponses reports whether a reachable leader's response was lost within the last d.
-func (m *stallMonitor) losesResponses(d time.Duration) bool {
+// LosesResponses reports whether a reachable leader's response was lost within the last d.
+func (n *Loop) LosesResponses(d time.Duration) bool {
+	m := &n.stalls
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.state.Text != "" && m.state.Reason == StallResponseLost && time.Since(m.last) < d
 }
 
 // stall records a setback.
-func (n *Node) stall(reason Stall, format string, args ...any) {
+func (n *Loop) stall(reason Stall, format string, args ...any) {
 	m := &n.stalls
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -87,12 +91,12 @@ func (n *Node) stall(reason Stall, format string, args ...any) {
 	m.stalled.Store(true)
 	if !known {
 		m.logged = time.Now()
-		slog.Warn("this follower does not catch up", "node", int(n.cfg.ID), "reason", reason.String(), "why", m.state.Text)
+		n.group.Log().Warn("this follower does not catch up", "node", int(n.id), "reason", reason.String(), "why", m.state.Text)
 	}
 }
 
 // endStall clears the current stall. With onlyLost it clears only StallResponseLost.
-func (n *Node) endStall(onlyLost bool) {
+func (n *Loop) endStall(onlyLost bool) {
 	m := &n.stalls
 	if !m.stalled.Load() {
 		return
@@ -106,8 +110,8 @@ func (n *Node) endStall(onlyLost bool) {
 }
 
 // watchResponse looks for progress and setbacks in a response, before the core handles it.
-func (l *loop) watchResponse(m *core.Message) {
-	n, monitor := l.n, &l.n.stalls
+func (l *stepper) watchResponse(m *core.Message) {
+	n, monitor := l.Loop, &l.stalls
 	switch {
 	case m.Kind == core.FetchSnapshot && m.Error == core.SnapshotNotFound:
 		if s := l.replica.State(); s.Fetching != core.NoSnapshot {
@@ -140,16 +144,16 @@ func recordsOf(m *core.Message) (count core.Offset) {
 	return count
 }
 
-// watchFailure records that a connection to a peer ended before the response to its fetch had
-// arrived. It counts only if the leader accepted that connection: [leaderProbe] explains a leader
+// Lost records that a connection to a peer ended before the response to its fetch had
+// arrived. It counts only if the leader accepted that connection: the leader probe explains a leader
 // that is down or unreachable.
-func (l *loop) watchFailure(c *outConn, cause error) {
+func (l *stepper) Lost(c *peers.Conn, cause error) {
 	s := l.replica.State()
-	if !c.fetching || !c.established.Load() || c.peer != s.Leader {
+	if !c.Fetching() || c.Peer != s.Leader {
 		return
 	}
-	if l.n.stalls.lost++; l.n.stalls.lost >= lostResponses {
-		l.n.stall(StallResponseLost, "leader %d at %s accepts connections, but the last %d fetches failed (%v): check the leader's log, and the network for packet loss and MTU problems",
-			c.peer, c.addr, l.n.stalls.lost, cause)
+	if l.stalls.lost++; l.stalls.lost >= lostResponses {
+		l.stall(StallResponseLost, "leader %d at %s accepts connections, but the last %d fetches failed (%v): check the leader's log, and the network for packet loss and MTU problems",
+			c.Peer, c.Addr, l.stalls.lost, cause)
 	}
 }

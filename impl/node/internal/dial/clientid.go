@@ -1,4 +1,4 @@
-package node
+package dial
 
 import (
 	"fmt"
@@ -13,16 +13,18 @@ import (
 // the client id of the request header, which Kafka's format has room for:
 // quorate-<id>-<incarnation>-<counter>.
 
-const clientPrefix = "quorate-"
+// ClientPrefix starts the client ids of this project's nodes.
+const ClientPrefix = "quorate-"
 
-func clientID(c event.Conn) string {
-	return fmt.Sprintf("%s%d-%d-%d", clientPrefix, c.From, c.Inc, c.N)
+// ClientID returns the client id that names a connection.
+func ClientID(c event.Conn) string {
+	return fmt.Sprintf("%s%d-%d-%d", ClientPrefix, c.From, c.Inc, c.N)
 }
 
-// parseClientID returns the name of the connection that self accepted; false if the
+// ParseClientID returns the name of the connection that self accepted; false if the
 // other end is not a replica of ours.
-func parseClientID(s string, self core.ReplicaID) (event.Conn, bool) {
-	rest, ok := strings.CutPrefix(s, clientPrefix)
+func ParseClientID(s string, self core.ReplicaID) (event.Conn, bool) {
+	rest, ok := strings.CutPrefix(s, ClientPrefix)
 	parts := strings.Split(rest, "-")
 	if !ok || len(parts) != 3 {
 		return event.Conn{}, false

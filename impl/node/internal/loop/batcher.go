@@ -1,18 +1,18 @@
-package node
+package loop
 
 import (
 	"sync/atomic"
 	"time"
 )
 
-// Writers who shared a batch often come back together. If the first of them began the next batch at
-// once, that would cost a flush at every node, and all others would wait for it. So the next batch waits
-// until each has taken its result, and no longer than batchWait: a machine may be slow, or a writer
-// gone. A writer who was alone holds nothing up.
+// Writers that shared a batch often return together. If the first of them began the next batch at once,
+// it would cost a flush at every node, and the others would wait for it. So the next batch waits until
+// each has taken its result, but at most batchWait, because a machine may be slow or a writer gone. A
+// lone writer causes no wait.
 
 const batchWait = time.Millisecond
 
-// batcher is the writers of a batch that is committed.
+// batcher counts the writers of a committed batch.
 type batcher struct {
 	left  atomic.Int32 // that have yet to take their results
 	until time.Time

@@ -1,0 +1,47 @@
+package loop
+
+import (
+	"slices"
+	"sync"
+)
+
+// committedOps are the operations that are committed and wait for the state machine.
+type committedOps struct {
+	mu      sync.Mutex
+	waiting []committedOp // guarded by mu
+}
+
+type committedOp struct {
+	op     *Op
+	result Result
+	need   int64 // the offset below which all records must be applied
+}
+
+func (c *committedOps) add(op *Op, r Result, need int64) {
+	c.mu.Lock()
+	c.waiting = append(c.waiting, committedOp{op: op, result: r, need: need})
+	c.mu.Unlock()
+}
+
+// abandon fails the operations when the node has stopped.
+func (c *committedOps) abandon() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, w := range c.waiting {
+		w.op.stop(true)
+	}
+	c.waiting = nil
+}
+
+// Release completes the operations whose records are applied. The queue is nearly in commit order, and
+// all offsets in it are committed, so an operation behind another waits only briefly.
+func (n *Loop) Release(applied int64) {
+	c := &n.committed
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i := 0
+	for ; i < len(c.waiting) && c.waiting[i].need <= applied; i++ {
+		c.waiting[i].op.done <- c.waiting[i].result
+	}
+	c.waiting = slices.Delete(c.waiting, 0, i)
+}

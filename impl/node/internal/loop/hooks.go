@@ -1,0 +1,146 @@
+package loop
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/traces/event"
+)
+
+// The loop implements the driver's hooks.
+var _ driver.Hooks = (*stepper)(nil)
+
+func (l *stepper) Record(e *event.Event) error {
+	if l.trace == nil {
+		return nil // it ended within this step
+	}
+	err := l.trace.Write(e)
+	if err == nil {
+		err = l.trace.Flush()
+	}
+	if err == nil {
+		l.tracing.events.Add(1)
+		return nil
+	}
+	if !l.optional {
+		return err
+	}
+	l.group.Log().Error("stopped recording: the trace cannot be written", "node", l.id, "error", err)
+	l.replica.Trace(false)
+	l.endTrace() // its error is the one just logged
+	return nil
+}
+
+// CheckVoter asks a prospective voter, in the background, which levels of kraft.version it supports.
+func (l *stepper) CheckVoter(client core.ClientID, v core.Voter) error {
+	n := l.Loop
+	n.group.Go(func() {
+		in := input{}
+		in.Kind, in.Client = core.InputVoterChecked, client
+		in.Voter, in.Error, in.Reason = n.cfg.CheckVoter(v)
+		n.give(in)
+	})
+	return nil
+}
+
+// VerifySnapshot verifies a received snapshot in the background.
+func (l *stepper) VerifySnapshot(id core.SnapshotID, transfer int64) error {
+	n := l.Loop
+	n.group.Go(func() {
+		n.verifying.Add(1)
+		defer n.verifying.Add(-1)
+		defer n.RecordContact() // no request was sent meanwhile, so the leader was not silent
+		in := input{}
+		in.Kind, in.SnapshotID, in.Transfer = core.InputSnapshotVerified, id, transfer
+		switch err := n.cfg.Driver.VerifySnapshot(id); {
+		case errors.Is(err, driver.ErrBadSnapshot):
+			in.Error = core.InvalidRequest
+			if corrupt := (*snapshot.CorruptError)(nil); errors.As(err, &corrupt) {
+				n.stall(StallSnapshotCorrupt, "the snapshot from leader %d is corrupt (%v): check the leader's file %s", n.State().Leader, corrupt, stored(id).FileName())
+			}
+		case err != nil:
+			n.group.Fail(fmt.Errorf("verify a snapshot: %w", err))
+			return
+		default:
+			in.VoterSet = n.cfg.Driver.VerifiedVoters()
+		}
+		n.give(in)
+	})
+	return nil
+}
+
+func (l *stepper) Time() int64 { return time.Now().UnixMilli() }
+
+func (l *stepper) RequestLink(peer core.ReplicaID) driver.Link {
+	return driver.Link{Conn: l.pool.Conn(peer).Name}
+}
+
+func (l *stepper) ResponseLink(conn core.ConnID) driver.Link {
+	if a := l.inbound[conn]; a != nil {
+		return a.link
+	}
+	return driver.Link{External: true}
+}
+
+// Flush flushes a leader's log outside the loop, so that followers can fetch meanwhile. Other roles can
+// do nothing before they have flushed, so the loop flushes after the step.
+func (l *stepper) Flush(id core.FlushID, end core.Offset) error {
+	if l.replica.State().Role == core.Leader {
+		l.flusher.ask(id, end)
+	} else {
+		l.flush = &core.Input{Kind: core.InputFlushed, Flush: id, End: end}
+	}
+	return nil
+}
+
+// flushed performs the flush that the step has asked for.
+func (l *stepper) flushed() error {
+	for l.flush != nil {
+		in := input{Input: *l.flush}
+		l.flush = nil
+		if err := l.flushLog(); err != nil {
+			return err
+		}
+		if err := l.step(&in); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *stepper) SendRequest(peer core.ReplicaID, correlation int32, m *core.Message) error {
+	to, q := l.pool.Prepare(peer, correlation, m)
+	l.sends = append(l.sends, send{to: to, request: q})
+	return nil
+}
+
+func (l *stepper) SendResponse(conn core.ConnID, correlation int32, m *core.Message) error {
+	a := l.inbound[conn]
+	if a == nil {
+		return nil // closed
+	}
+	if m.Kind == core.Fetch && m.Diverging.Epoch >= 0 {
+		l.logDivergence(&a.has, m)
+	}
+	l.catchUp.Response(l.Now(), a.has.of, m)
+	h := a.header
+	h.Correlation = correlation
+	f := server.NewFrame()
+	f.B = l.cfg.Codec.AppendResponse(f.B[:0], h, m)
+	l.sends = append(l.sends, send{back: a.on, frame: f})
+	return nil
+}
+
+func (l *stepper) Complete(client core.ClientID, result core.Result) error {
+	l.results = append(l.results, finished{client, result})
+	return nil
+}
+
+func stored(id core.SnapshotID) snapshot.ID {
+	return snapshot.ID{End: int64(id.End), Epoch: int32(id.Epoch)}
+}

@@ -1,0 +1,263 @@
+// Package loop runs a replica core: it feeds it inputs, one at a time, and carries out its effects.
+//
+// The loop has no goroutine of its own. The goroutine that brings an input runs the step, unless another
+// one is running steps (turns.go):
+//
+//	accepted connections ─┐                   ┌─► driver: log, quorum-state
+//	connections to peers ─┤   one at a time   │
+//	flusher ──────────────┼──────► loop ──────┼─► trace, event by event
+//	clients ──────────────┤                   │
+//	timer ────────────────┘                   └─► then requests, responses, results
+//
+// A step's messages are held back until its events have been handed to the operating system, so that no
+// peer receives a message that the trace lacks.
+package loop
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/internal/catchup"
+	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/quorate/quorate/impl/node/internal/peers"
+	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/impl/wire"
+)
+
+const (
+	// queued bounds the inputs that wait for the loop, and the operations other than appends.
+	queued = 1024
+	// closeTimeout bounds how long a leader that closes waits for the other voters' responses.
+	closeTimeout = time.Second
+)
+
+// Config of a Loop.
+type Config struct {
+	Core        core.Config // with all timeouts set
+	Incarnation int32
+	Start       time.Time // when the clock of the core began
+	Driver      *driver.Driver
+	// Dir is the node's directory, LogDir that of its log.
+	Dir, LogDir string
+	Codec       *wire.Codec
+	Dialer      *dial.Dialer
+	Addresses   *peers.AddressBook
+	Recording   Recording
+	// Discover stops a node without a cluster id that would follow a second leader.
+	Discover bool
+
+	// UseVoters is called with the first voter set, and after each change.
+	UseVoters func(*core.VoterSet)
+	// CheckVoter asks a prospective voter for its versions. It runs outside the loop.
+	CheckVoter func(core.Voter) (v core.Voter, refused core.ErrorCode, why string)
+	// Stepped, if not nil, is called after each step.
+	Stepped func(began, ended time.Time)
+}
+
+// State is the state that the loop publishes after each step.
+type State struct {
+	core.State
+	VoterSet *core.VoterSet
+}
+
+// Loop is a running replica. Its methods are safe for concurrent use.
+type Loop struct {
+	// Progress is signaled when there may be records to apply or operations to release.
+	Progress chan struct{}
+	// Snapshotted is signaled when the replica has a new snapshot.
+	Snapshotted chan struct{}
+	// Ended is closed after the last step.
+	Ended chan struct{}
+
+	cfg   Config
+	id    core.ReplicaID
+	group *lifecycle.Group
+	pool  *peers.Pool
+	state atomic.Pointer[State]
+
+	idle  chan *stepper // holds the stepper between turns
+	wake  chan struct{} // wakes a worker
+	timer *time.Timer
+	busy  atomic.Bool // appends stay in their queue
+
+	inputs  chan input
+	ops     chan *Op // other than appends
+	appends chan *Op
+	asks    chan func(*stepper)
+	resigns chan struct{}
+
+	committed    committedOps
+	checkpointer checkpointer
+	flusher      flusher
+	stalls       stallMonitor
+	tracing      tracing
+	verifying    atomic.Int32 // received snapshots that are being verified
+	lastContact  atomic.Int64 // when the leader answered last, in nanoseconds after the start
+
+	stepper *stepper // for Run and Close, which no turn overlaps
+}
+
+// New creates the replica. Nothing is written or sent before [Loop.Run].
+func New(cfg Config, group *lifecycle.Group) (*Loop, error) {
+	l := newStepper(cfg, group)
+	l.checkpointer.committed = cfg.Driver.Disk().Committed
+	err := l.guarded(func() (err error) {
+		if l.replica, err = core.New(cfg.Core, cfg.Driver.Disk(), l.Now(), &l.effects); err != nil {
+			return fmt.Errorf("%s: %w", cfg.Dir, err)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if l.trace != nil {
+		l.tracing.begin(l.trace.Name())
+	}
+	l.state.Store(&State{State: l.replica.State(), VoterSet: l.replica.VoterSet()})
+	return l.Loop, nil
+}
+
+func newStepper(cfg Config, group *lifecycle.Group) *stepper {
+	signal := func() chan struct{} { return make(chan struct{}, 1) }
+	appends := min(max(1, cmp.Or(cfg.Core.MaxPendingAppends, core.PendingAppends)), 1<<16)
+	l := &stepper{
+		Loop: &Loop{
+			Progress: signal(), Snapshotted: signal(), Ended: make(chan struct{}),
+			cfg: cfg, id: cfg.Core.ID, group: group,
+			idle: make(chan *stepper, 1), wake: signal(), timer: time.NewTimer(time.Hour),
+			inputs: make(chan input, queued), ops: make(chan *Op, queued), appends: make(chan *Op, appends),
+			asks: make(chan func(*stepper)), resigns: signal(),
+		},
+		inbound: map[core.ConnID]*inboundRequest{}, waiting: map[core.ClientID][]*Op{}, catchUp: catchup.NewTracker(cfg.Core),
+		trace: cfg.Recording.Writer, pending: cfg.Recording.Pending, optional: cfg.Recording.Optional,
+	}
+	l.stepper = l
+	l.pool = peers.NewPool(peers.Config{Core: cfg.Core, Incarnation: cfg.Incarnation, Dialer: cfg.Dialer, Addresses: cfg.Addresses}, group, l)
+	l.effects.Reuse = true // an event is encoded within its step
+	return l
+}
+
+// Init passes the first voter set to [Config].UseVoters. Call it before Run.
+func (n *Loop) Init() { n.stepper.publish() }
+
+// Run runs the replica until the node stops, and then fails the pending operations.
+func (n *Loop) Run() {
+	l := n.stepper
+	n.group.Go(n.worker)
+	n.group.Go(func() { n.checkpointer.run(n) })
+	l.begin()
+	l.settle(l.carryOut(nil))
+	n.rest(l)
+	n.flusher.run(n)
+	n.worker()
+	<-n.idle // no further turn
+	close(n.Ended)
+	l.abandon()
+}
+
+// Resign begins a clean stop. A leader first notifies the other voters.
+func (n *Loop) Resign() { lifecycle.Signal(n.resigns) }
+
+// Close closes the log and the trace, after Run and all other goroutines have returned. It flushes
+// only after a clean stop.
+func (n *Loop) Close() (err error) {
+	l := n.stepper
+	if !l.resigned || n.group.Err() != nil {
+		n.cfg.Driver.Abandon()
+	} else if err = errors.Join(n.checkpointer.saveCommitted(n), n.cfg.Driver.Close()); err != nil {
+		err = fmt.Errorf("close the log: %w", err)
+	}
+	Recording{Writer: l.trace, Pending: l.pending}.Close(err == nil && n.group.Err() == nil)
+	return err
+}
+
+// State returns the state after the last step. It must not be changed.
+func (n *Loop) State() *State { return n.state.Load() }
+
+// Now returns the time on the clock of the core.
+func (n *Loop) Now() core.Ticks { return core.Ticks(time.Since(n.cfg.Start) / time.Millisecond) }
+
+// Give passes an input that belongs to no connection. It returns false if the node is stopping.
+func (n *Loop) Give(in core.Input) bool { return n.give(input{Input: in}) }
+
+// Request implements [server.Replica].
+func (n *Loop) Request(c *server.Conn, req *wire.Request, link driver.Link) bool {
+	in := input{accepted: c, header: req.Header, link: link}
+	in.Kind, in.Conn, in.Correlation, in.Message = core.InputRequest, c.ID(), req.Correlation, &req.Message
+	return n.give(in)
+}
+
+// Disconnected implements [server.Replica].
+func (n *Loop) Disconnected(id core.ConnID) {
+	n.Give(core.Input{Kind: core.InputDisconnected, Conn: id})
+}
+
+// Response implements [peers.Replica].
+func (n *Loop) Response(from *peers.Conn, in core.Input, broken error) bool {
+	return n.give(input{Input: in, from: from, link: driver.Link{Conn: from.Name}, broken: broken})
+}
+
+// Ask calls f between two steps. It returns false if the node stops instead.
+func (n *Loop) Ask(f func(*core.Replica)) bool { return n.ask(func(l *stepper) { f(l.replica) }) }
+
+func (n *Loop) ask(f func(*stepper)) bool {
+	done := make(chan struct{})
+	select {
+	case n.asks <- func(l *stepper) { f(l); close(done) }:
+		select {
+		case <-done:
+			return true
+		case <-n.Ended:
+			return false
+		}
+	case <-n.group.Ctx.Done():
+		return false
+	}
+}
+
+// WithHooks calls f between two steps, and then sends what its hooks have queued.
+func (n *Loop) WithHooks(f func(driver.Hooks) error) (err error) {
+	if !n.ask(func(l *stepper) {
+		err = f(l)
+		l.dispatch()
+		l.finish()
+		lifecycle.Signal(n.Progress)
+	}) {
+		return lifecycle.ErrStopped
+	}
+	return err
+}
+
+// Needs returns what a leader must retain for the replicas that are catching up.
+func (n *Loop) Needs() (needs []catchup.Need) {
+	n.ask(func(l *stepper) {
+		if l.replica.State().Role == core.Leader {
+			needs = l.catchUp.Needs(n.Now())
+		}
+	})
+	return needs
+}
+
+// Failing returns since when each peer has been unreachable, or the zero time.
+func (n *Loop) Failing() (since map[core.ReplicaID]time.Time) {
+	n.ask(func(*stepper) { since = n.pool.Failing() })
+	return since
+}
+
+// Inconsistent reports whether a peer has refused a request because of its cluster id.
+func (n *Loop) Inconsistent() bool { return n.pool.Inconsistent() }
+
+// Verifying reports whether a received snapshot is being verified.
+func (n *Loop) Verifying() bool { return n.verifying.Load() > 0 }
+
+// RecordContact records that the leader has answered.
+func (n *Loop) RecordContact() { n.lastContact.Store(int64(time.Since(n.cfg.Start))) }
+
+// LastContact returns when the leader answered last, as the time since the start.
+func (n *Loop) LastContact() time.Duration { return time.Duration(n.lastContact.Load()) }

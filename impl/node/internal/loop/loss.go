@@ -1,0 +1,60 @@
+package loop
+
+import (
+	"fmt"
+	"log/slog"
+
+	"github.com/quorate/quorate/impl/core"
+)
+
+// LossError stops a node whose leader lacks committed records. The node's log was not truncated.
+type LossError struct {
+	core.Loss
+	// Dir is where the log is.
+	Dir string
+}
+
+func (e *LossError) Error() string {
+	return fmt.Sprintf("%s: offsets %d to %d are committed, but replica %d, the leader of epoch %d, lacks them: most voters have lost their disks, or were not voters before. "+
+		"Nothing was cut. To keep them, stop all voters and run kraftd recover (docs/recovery.md); to give them up, move the directory away and start again",
+		e.Dir, e.From, e.To, e.Leader, e.Epoch)
+}
+
+// loss returns a [*LossError] if the leader has asked this node to drop committed records.
+func (l *stepper) loss() error {
+	if loss := l.replica.Loss(); loss != nil {
+		return &LossError{*loss, l.cfg.LogDir}
+	}
+	return nil
+}
+
+// logTruncation logs a truncation. It warns only if the committed offset is unknown, because committed
+// records are never truncated.
+func (l *stepper) logTruncation(was, is *State) {
+	if is.LogEnd >= was.LogEnd {
+		return
+	}
+	level, what := slog.LevelInfo, "cut off records that were not committed"
+	if was.HighWatermark < 0 && was.Snapshot == core.NoSnapshot && l.cfg.Driver.Disk().Committed == 0 {
+		level, what = slog.LevelWarn, "cut off records that the leader does not have, and that may have been committed"
+	}
+	l.group.Log().Log(l.group.Ctx, level, what, "node", int(l.id), "from", int64(is.LogEnd), "to", int64(was.LogEnd), "leader", int(is.Leader), "epoch", int(is.Epoch))
+}
+
+// position is the log end of a fetching replica.
+type position struct {
+	of            core.ReplicaID
+	end           core.Offset
+	epoch         core.Epoch
+	highWatermark core.Offset
+}
+
+// logDivergence logs that a replica has records that this leader lacks. That is normal after a leader
+// change, unless the replica knows them to be committed.
+func (l *stepper) logDivergence(has *position, m *core.Message) {
+	level, what := slog.LevelInfo, "a replica must truncate records that this leader lacks"
+	if has.highWatermark != core.NoHighWatermark && has.highWatermark > m.Diverging.End {
+		level, what = slog.LevelError, "a replica has committed records that this leader lacks: most voters have lost their disks, or were not voters before (docs/never.md)"
+	}
+	l.group.Log().Log(l.group.Ctx, level, what, "node", int(l.id), "replica", int(has.of), "from", int64(m.Diverging.End), "to", int64(has.end), "epoch", int(has.epoch))
+}

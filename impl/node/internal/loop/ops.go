@@ -1,0 +1,320 @@
+package loop
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+)
+
+// Limits of a group of appends that the core gets as one.
+const (
+	groupRecords = 1000
+	groupBytes   = 1 << 20
+)
+
+// Op is an append, a change of the voter set, or a read.
+type Op struct {
+	records  [][]byte
+	size     int
+	epoch    int32       // the only epoch in which to append; 0: any
+	change   *core.Input // of the voter set, or nil
+	done     chan Result // room for one
+	taken    atomic.Bool // by the loop, or withdrawn by its caller
+	sequence *Sequence   // nil if the append stands alone
+}
+
+// Sequence links appends of one writer: after one has failed, the later ones fail too.
+type Sequence struct{ broken *Failure }
+
+// ops holds finished appends for reuse.
+var ops = sync.Pool{New: func() any { return &Op{done: make(chan Result, 1)} }}
+
+// Failure describes a failed operation. It has the fields of node.OpError.
+type Failure struct {
+	Code    core.ErrorCode
+	Unknown bool
+	Leader  core.ReplicaID
+	Reason  string
+	Cause   error
+}
+
+// Result is the outcome of an operation.
+type Result struct {
+	Offset int64
+	Epoch  int32
+	Err    *Failure
+	with   *batcher // the other writers of its batch
+}
+
+// finished is a result that the core gave in the step in progress.
+type finished struct {
+	client core.ClientID
+	result core.Result
+}
+
+// NewRead returns a read barrier.
+func NewRead() *Op { return &Op{done: make(chan Result, 1)} }
+
+// NewChange returns an operation that changes the voter set.
+func NewChange(in *core.Input) *Op { return &Op{change: in, done: make(chan Result, 1)} }
+
+// NewAppend returns an operation that appends records in an epoch, or in any if that is 0. The sequence
+// may be nil.
+func NewAppend(epoch int32, records [][]byte, sequence *Sequence) (*Op, *Failure) {
+	size := 0
+	for _, r := range records {
+		if len(r) == 0 {
+			// Kafka's reader takes a record without a value for a broken one.
+			return nil, &Failure{Code: core.InvalidRequest, Leader: core.NoReplica, Reason: "a record is empty: each needs at least one byte"}
+		}
+		size += len(r)
+	}
+	if len(records) == 0 {
+		return nil, &Failure{Code: core.InvalidRequest, Leader: core.NoReplica, Reason: "the write has no records"}
+	}
+	op := ops.Get().(*Op)
+	op.records, op.size, op.epoch, op.sequence = records, size, epoch, sequence
+	return op, nil
+}
+
+// Do submits an operation and waits for its result.
+func (n *Loop) Do(ctx context.Context, op *Op) Result {
+	if err := n.Submit(ctx, op); err != nil {
+		return Result{Err: err}
+	}
+	return n.Await(ctx, op)
+}
+
+// Submit queues an operation. It blocks while the queue is full.
+func (n *Loop) Submit(ctx context.Context, op *Op) *Failure {
+	queue := n.ops
+	if op.records != nil {
+		queue = n.appends
+	}
+	select {
+	case queue <- op: // there is room, most of the time
+	default:
+		select {
+		case queue <- op:
+		case <-ctx.Done():
+			return &Failure{Leader: core.NoReplica, Cause: ctx.Err()}
+		case <-n.group.Ctx.Done():
+			return &Failure{Leader: core.NoReplica, Cause: lifecycle.ErrStopped}
+		}
+	}
+	if op.records != nil && !n.busy.Load() {
+		n.wakeWorker()
+	}
+	select {
+	case <-n.Ended: // the loop may have emptied the queue before
+		n.refuseAll()
+	default:
+	}
+	return nil
+}
+
+// Await waits for the result of an operation. An append always gets one, also when the node stops, and
+// waiting without a select saves a twentieth of a commit's cost.
+func (n *Loop) Await(ctx context.Context, op *Op) Result {
+	if op.records != nil && ctx.Done() == nil {
+		return n.recycle(op, <-op.done)
+	}
+	failed := func(unknown bool, cause error) Result {
+		return Result{Err: &Failure{Unknown: unknown && op.writes(), Leader: core.NoReplica, Cause: cause}}
+	}
+	select {
+	case r := <-op.done:
+		return n.recycle(op, r)
+	case <-ctx.Done():
+		return failed(!op.taken.CompareAndSwap(false, true), ctx.Err())
+	case <-n.Ended:
+		select {
+		case r := <-op.done:
+			return r
+		default:
+			return failed(!op.taken.CompareAndSwap(false, true), lifecycle.ErrStopped)
+		}
+	}
+}
+
+// recycle returns a finished append to the pool.
+func (n *Loop) recycle(op *Op, r Result) Result {
+	if r.with.returns() {
+		n.wakeWorker()
+	}
+	if op.records != nil {
+		op.records, op.sequence = nil, nil
+		op.taken.Store(false)
+		ops.Put(op)
+	}
+	return r
+}
+
+// append gives the core all records that wait, in one batch up to a limit: they share a flush and
+// the way to the followers. This is where the records of several clients come together. While a
+// batch is under way, the loop leaves those that come in the queue ([core.Replica.Busy], [batcher]).
+func (l *stepper) append(op *Op) error {
+	waiting := 1 + len(l.appends)
+	group, records, size := make([]*Op, 0, waiting), make([][]byte, 0, waiting), 0
+	cfg := &l.cfg.Core
+	maxBytes, maxRecords := min(groupBytes, cmp.Or(cfg.MaxBatchBytes, groupBytes)), min(groupRecords, cmp.Or(cfg.MaxBatchRecords, groupRecords))
+	for ; op != nil; op = l.next() {
+		if !l.take(op) {
+			continue
+		}
+		if len(group) > 0 && (size+op.size > maxBytes || len(records)+len(op.records) > maxRecords) {
+			if err := l.request(core.Input{Kind: core.InputAppend, Records: records}, group...); err != nil {
+				op.stop(false)
+				return err
+			}
+			group, records, size = nil, nil, 0
+		}
+		if op.sequence != nil && op.sequence.broken != nil {
+			op.fail(op.sequence.broken)
+			continue
+		}
+		group, records, size = append(group, op), append(records, op.records...), size+op.size
+		if len(op.records) > groupRecords {
+			break // flush it while further large appends arrive
+		}
+	}
+	if len(group) == 0 {
+		return nil
+	}
+	return l.request(core.Input{Kind: core.InputAppend, Records: records}, group...)
+}
+
+// refuse fails the oldest appends while the queue is full and the leader commits nothing.
+func (l *stepper) refuse() {
+	for l.replica.Stuck() && len(l.appends) == cap(l.appends) {
+		if op := <-l.appends; op.taken.CompareAndSwap(false, true) {
+			op.fail(&Failure{Code: core.ThrottlingQuotaExceeded, Leader: l.id,
+				Reason: fmt.Sprintf("the leader is not committing, and the limit of %d queued writes is reached: retry later", cap(l.appends))})
+		}
+	}
+}
+
+// next returns another queued append, or nil.
+func (l *stepper) next() *Op {
+	select {
+	case op := <-l.appends:
+		return op
+	default:
+		return nil
+	}
+}
+
+// take claims a dequeued operation. It returns false if the caller has withdrawn it, or if it is for
+// another epoch.
+func (l *stepper) take(op *Op) bool {
+	if !op.taken.CompareAndSwap(false, true) {
+		return false
+	}
+	if op.epoch == 0 {
+		return true
+	}
+	s := l.replica.State()
+	if op.epoch != int32(s.Epoch) {
+		op.fail(&Failure{Code: core.NotLeaderOrFollower, Leader: s.Leader})
+		return false // op may already have been reused
+	}
+	return true
+}
+
+// fail ends an operation, and the later ones of its sequence.
+func (op *Op) fail(err *Failure) {
+	if op.sequence != nil {
+		op.sequence.broken = err
+	}
+	op.done <- Result{Err: err}
+}
+
+// submitted gives the core a read, or a change of the voter set.
+func (l *stepper) submitted(op *Op) error {
+	if !l.take(op) {
+		return nil
+	}
+	in := core.Input{Kind: core.InputRead}
+	if op.change != nil {
+		in = *op.change
+	}
+	return l.request(in, op)
+}
+
+func (l *stepper) request(in core.Input, group ...*Op) error {
+	l.client++
+	l.waiting[l.client] = group
+	in.Client = l.client
+	return l.step(&input{Input: in})
+}
+
+// writes reports whether an operation may have an effect.
+func (op *Op) writes() bool { return op.records != nil || op.change != nil }
+
+// finish ends the operations that the core completed in this step: failed ones at once, committed ones
+// when the machine has applied them.
+func (l *stepper) finish() {
+	for _, f := range l.results {
+		group := l.waiting[f.client]
+		delete(l.waiting, f.client)
+		offset := int64(f.result.Offset)
+		var epoch int32
+		for i, op := range group {
+			switch {
+			case f.result.Error != core.None:
+				op.fail(&Failure{
+					Code: f.result.Error, Unknown: f.result.Unknown && op.writes(), Leader: l.replica.State().Leader, Reason: f.result.Reason,
+				})
+			case op.change != nil:
+				op.done <- Result{Offset: offset}
+			case op.records == nil:
+				l.committed.add(op, Result{Offset: offset}, offset)
+			default:
+				if i == 0 {
+					epoch, _ = l.cfg.Driver.Log().EpochOf(offset)
+					l.batcher = newBatcher(len(group))
+				}
+				next := offset + int64(len(op.records)) // op may be reused as soon as it is added
+				l.committed.add(op, Result{Offset: offset, Epoch: epoch, with: l.batcher}, next)
+				offset = next
+			}
+		}
+	}
+	l.results = l.results[:0]
+}
+
+// abandon ends the operations that wait when the node has ended.
+func (l *stepper) abandon() {
+	for _, group := range l.waiting {
+		for _, op := range group {
+			op.stop(true)
+		}
+	}
+	clear(l.waiting)
+	l.committed.abandon()
+	l.refuseAll()
+}
+
+// stop fails an operation because the node has stopped. Its outcome is unknown if the core has seen it.
+func (op *Op) stop(seen bool) {
+	op.done <- Result{Err: &Failure{Unknown: seen && op.writes(), Leader: core.NoReplica, Cause: lifecycle.ErrStopped}}
+}
+
+// refuseAll ends the operations that no loop will take.
+func (n *Loop) refuseAll() {
+	for {
+		var op *Op
+		select {
+		case op = <-n.ops:
+		case op = <-n.appends:
+		default:
+			return
+		}
+		op.stop(false)
+	}
+}

@@ -1,0 +1,319 @@
+package loop
+
+import (
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/internal/catchup"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/quorate/quorate/impl/node/internal/peers"
+	"github.com/quorate/quorate/impl/node/internal/pending"
+	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/traces/event"
+)
+
+// stepper is the part of a Loop that one goroutine holds at a time (turns.go): the core, the log and
+// the trace.
+type stepper struct {
+	*Loop
+	replica  *core.Replica
+	effects  core.Effects
+	steps    int64     // as the driver counts them
+	began    time.Time // of the step in progress, if there is an Observer
+	inbound  map[core.ConnID]*inboundRequest
+	sends    []send
+	catchUp  *catchup.Tracker // of the replicas that fetch from this one
+	voterSet *core.VoterSet   // as last passed to UseVoters
+	followed *core.ReplicaID  // the leader so far, of a node without a cluster id
+
+	// Operations of clients.
+	client  core.ClientID
+	waiting map[core.ClientID][]*Op
+	results []finished
+	batcher *batcher // of the batch that was committed last
+
+	// When the next step is due, since the start. The timer may fire earlier, because resetting it
+	// costs more than a needless wake-up.
+	due     time.Duration
+	fires   time.Duration // when the timer fires; 0: it has fired
+	settled int64         // the step after which due was set
+
+	flush *core.Input // the input that follows the flush that is due; nil: none is
+
+	// The recording.
+	trace    *event.Writer // nil: none
+	pending  *pending.File // nil: no trace
+	optional bool          // the node goes on if the trace cannot be written
+
+	// A close in progress.
+	resigned bool
+	deadline time.Time
+}
+
+// input is an input of the core, with its connection.
+type input struct {
+	core.Input
+	link     driver.Link
+	from     *peers.Conn  // InputResponse, InputRequestFailed
+	broken   error        // the error that ended from, if any
+	accepted *server.Conn // InputRequest
+	header   wire.Header
+}
+
+// send is a message that is held back until the events of its step are written.
+type send struct {
+	to      *peers.Conn
+	request peers.Request
+	back    *server.Conn
+	frame   *server.Frame
+}
+
+// inboundRequest is the last request on an accepted connection.
+type inboundRequest struct {
+	on     *server.Conn
+	header wire.Header
+	link   driver.Link // as the trace names the connection
+	has    position    // of the sender's log
+}
+
+// do runs a step, unless the node has stopped.
+func (l *stepper) do(step func() error) {
+	if !l.group.Stopped() {
+		l.settle(step())
+	}
+}
+
+// settle performs the flush that a step has requested, and stops the node if either fails. Then it
+// sets the timer for the next step.
+func (l *stepper) settle(err error) {
+	if err == nil {
+		err = l.flushed()
+	}
+	if err != nil {
+		l.group.Fail(err)
+		return
+	}
+	if l.resigned && (l.replica.State().Role != core.Resigned || !l.pool.Busy() || !time.Now().Before(l.deadline)) {
+		l.group.Fail(lifecycle.ErrStopped)
+		return
+	}
+	batching := l.batcher.waiting()
+	if busy := batching || l.replica.Busy(); l.settled != l.steps || busy != l.busy.Load() {
+		l.settled = l.steps
+		wake := l.untilWake()
+		if batching {
+			wake = min(wake, time.Until(l.batcher.until))
+		}
+		if busy {
+			wake = min(wake, time.Duration(core.Patience)*time.Millisecond)
+			l.refuse()
+		}
+		l.busy.Store(busy)
+		l.due = time.Since(l.cfg.Start) + wake
+	}
+	if l.fires == 0 || l.due < l.fires {
+		l.fires = l.due
+		l.timer.Reset(l.due - time.Since(l.cfg.Start))
+	}
+}
+
+// StepsWithin is the longest time between two steps. An idle sole voter has no timer, but its observer
+// must see that it is alive.
+const StepsWithin = time.Second
+
+// untilWake is how long the loop may sleep.
+func (l *stepper) untilWake() time.Duration {
+	d := StepsWithin
+	if l.effects.Wake != core.Never {
+		// Ticks are rounded down: wake in the tick after, never before.
+		d = min(d, time.Duration(l.effects.Wake)*time.Millisecond-time.Since(l.cfg.Start))
+	}
+	if l.resigned {
+		d = min(d, time.Until(l.deadline))
+	}
+	return max(d, 0)
+}
+
+// step gives the core an input and carries out the effects.
+func (l *stepper) step(in *input) error {
+	l.begin()
+	now := l.Now()
+	switch in.Kind {
+	case core.InputRequest:
+		a := l.inbound[in.Conn]
+		if a == nil {
+			a = &inboundRequest{on: in.accepted}
+			l.inbound[in.Conn] = a
+		}
+		a.header, a.link = in.header, in.link
+		if m := in.Message; m != nil {
+			l.cfg.Driver.Locate(m)
+			l.catchUp.Request(now, in.Conn, m)
+			a.has = position{m.From.ID, m.Offset, m.LastEpoch, m.HighWatermark}
+		}
+	case core.InputDisconnected:
+		if a := l.inbound[in.Conn]; a != nil {
+			l.catchUp.Disconnected(a.has.of, in.Conn)
+		}
+		delete(l.inbound, in.Conn)
+	case core.InputResponseArriving:
+		if in.Peer == l.replica.State().Leader {
+			l.RecordContact()
+		}
+	case core.InputResponse, core.InputRequestFailed:
+		if in.Kind == core.InputResponse {
+			l.cfg.Driver.Locate(in.Message)
+			if in.Message.Error == core.None && in.from.Peer == l.replica.State().Leader {
+				l.RecordContact()
+			}
+			if in.Message.Kind == core.BeginQuorumEpoch {
+				in.Size = l.catchUp.InTransit(in.Peer)
+			}
+		}
+		if l.pool.Finish(in.from, &in.Input, in.broken) && in.Kind == core.InputResponse {
+			l.watchResponse(in.Message)
+		}
+	}
+	if err := l.guarded(func() error {
+		l.replica.Step(now, &in.Input, &l.effects)
+		return nil
+	}); err != nil {
+		return err
+	}
+	if err := l.carryOut(in); err != nil {
+		return err
+	}
+	return l.loss()
+}
+
+// guarded calls the core. If an assertion fails, no effect of the step is carried out: the replica stops
+// as after a storage failure, and the error lists the core's last inputs.
+func (l *stepper) guarded(call func() error) (err error) {
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case string: // an assertion, which says "core: ..."
+			err = fmt.Errorf("replica %d: %s", l.id, p)
+		default:
+			err = fmt.Errorf("replica %d: core: %v\n%s", l.id, p, debug.Stack())
+		}
+	}()
+	return call()
+}
+
+// carryOut carries out the effects of a step: storage and trace first, then messages and results.
+func (l *stepper) carryOut(in *input) error {
+	l.steps++
+	if in == nil {
+		in = &input{}
+		if err := l.cfg.Driver.Apply(nil, in.link, l.effects.Ops, l); err != nil {
+			return err
+		}
+	} else {
+		if l.pending != nil {
+			if err := l.pending.Write(l.effects.Ops, l.steps, l.cfg.Driver.Events(), in.link); err != nil {
+				return err
+			}
+		}
+		if err := l.cfg.Driver.Apply(&in.Input, in.link, l.effects.Ops, l); err != nil {
+			return err
+		}
+	}
+	l.dispatch()
+	news := l.publish()
+	l.observe()
+	if len(l.results) > 0 {
+		news = true
+		l.finish()
+	}
+	if news {
+		lifecycle.Signal(l.Progress)
+	}
+	return nil
+}
+
+// dispatch sends the step's messages. It does not block: a connection has one request or response at a
+// time, and room for it.
+func (l *stepper) dispatch() {
+	for i := range l.sends {
+		s := &l.sends[i]
+		if s.to != nil {
+			s.to.Send(s.request)
+		} else {
+			s.back.Respond(s.frame)
+		}
+	}
+	clear(l.sends)
+	l.sends = l.sends[:0]
+}
+
+// publish stores the replica's state for other goroutines, and reports whether the applier must wake up.
+func (l *stepper) publish() bool {
+	if set := l.replica.VoterSet(); set != l.voterSet {
+		l.voterSet = set
+		l.cfg.UseVoters(set)
+	}
+	now := State{State: l.replica.State(), VoterSet: l.voterSet}
+	was := l.state.Load()
+	if !l.oneLeader(now.Leader) || *was == now {
+		return false
+	}
+	s := new(State)
+	*s = now
+	l.state.Store(s)
+	l.logTruncation(was, s)
+	l.noteChange(was, s)
+	return s.HighWatermark > was.HighWatermark || s.LogStart > was.LogStart ||
+		s.Role != was.Role || s.Epoch != was.Epoch || s.Leader != was.Leader
+}
+
+// noteChange informs the cleaner and the stall monitor of a new state.
+func (l *stepper) noteChange(was, is *State) {
+	if is.Snapshot != was.Snapshot {
+		l.stalls.installed = l.stalls.installed || is.Snapshot == was.Fetching
+		lifecycle.Signal(l.Snapshotted)
+	}
+	if is.Epoch != was.Epoch {
+		l.stalls.lost = 0
+		l.endStall(false)
+	}
+}
+
+// oneLeader stops a node without a cluster id that turns to a second leader, before any record of
+// that leader is visible.
+func (l *stepper) oneLeader(leader core.ReplicaID) bool {
+	if !l.cfg.Discover || leader == core.NoReplica || l.cfg.Codec.Cluster() != "" {
+		return true
+	}
+	if l.followed == nil {
+		first := leader // so that the argument does not escape
+		l.followed = &first
+	}
+	if *l.followed == leader {
+		return true
+	}
+	l.group.Fail(fmt.Errorf("%w: replica %d, after replica %d", ErrOtherLeader, leader, *l.followed))
+	return false
+}
+
+// begin records the start time of a step, if there is an Observer.
+func (l *stepper) begin() {
+	if l.cfg.Stepped != nil {
+		l.began = time.Now()
+	}
+}
+
+// observe reports the step to the Observer.
+func (l *stepper) observe() {
+	if l.cfg.Stepped != nil {
+		l.cfg.Stepped(l.began, time.Now())
+	}
+}
+
+// ErrOtherLeader stops a node without a cluster id that would follow a second leader.
+var ErrOtherLeader = errors.New("the leader changed before the cluster id was known")

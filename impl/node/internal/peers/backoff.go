@@ -1,0 +1,77 @@
+package peers
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+)
+
+// dialState tracks the attempts to connect to a peer. Each failure doubles the wait before the next.
+type dialState struct {
+	mu       sync.Mutex
+	failures int          // in a row; guarded by mu
+	since    time.Time    // the first of them; guarded by mu
+	next     time.Time    // no attempt before; guarded by mu
+	logged   string       // the failure that was logged; guarded by mu
+	refusal  atomic.Int32 // how the peer refuses all requests; 0: it does not
+}
+
+// Backoff returns the shortest and the longest wait between attempts: as in Kafka
+// (KafkaRaftManager: 50 and 500 ms), and never longer than half an election or fetch timeout,
+// so that a peer that is back can take part in the next election, and a leader that is back is
+// not given up.
+func Backoff(k core.Config) (least, most time.Duration) {
+	k = k.WithTimes()
+	most = min(500*time.Millisecond, time.Duration(min(k.ElectionTimeout, k.FetchTimeout))*time.Millisecond/2)
+	return min(50*time.Millisecond, most), most
+}
+
+// wait waits until the next attempt may be made.
+func (d *dialState) wait(ctx context.Context) error {
+	d.mu.Lock()
+	left := time.Until(d.next)
+	d.mu.Unlock()
+	if left <= 0 {
+		return ctx.Err()
+	}
+	timer := time.NewTimer(left)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// dialed records the outcome of an attempt, and logs it if it differs from the previous one.
+func (p *Pool) dialed(d *dialState, peer core.ReplicaID, addr string, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err == nil {
+		if d.logged != "" {
+			p.group.Log().Info("connected again", "node", int(p.cfg.Core.ID), "peer", int(peer), "addr", addr, "attempts", d.failures)
+		}
+		d.failures, d.since, d.next, d.logged = 0, time.Time{}, time.Time{}, ""
+		return
+	}
+	p.cfg.Addresses.missed(peer, addr)
+	least, wait := Backoff(p.cfg.Core)
+	if d.failures < 16 {
+		wait = min(wait, least<<d.failures)
+	}
+	if d.failures++; d.failures == 1 {
+		d.since = time.Now()
+	}
+	// Add 20 % of jitter, so that nodes that lost a peer together do not reconnect together
+	// (ClusterConnectionStates).
+	d.next = time.Now().Add(time.Duration(float64(wait) * (0.8 + 0.4*rand.Float64())))
+	if !p.group.Stopped() && d.logged != err.Error() {
+		d.logged = err.Error()
+		p.group.Log().Warn("cannot connect", "node", int(p.cfg.Core.ID), "peer", int(peer), "addr", addr, "error", err)
+	}
+}

@@ -1,0 +1,46 @@
+package peers
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/stretchr/testify/require"
+)
+
+// An unreachable peer is tried less and less often.
+func TestReconnectBackoff(t *testing.T) {
+	for timeout, want := range map[core.Ticks][2]time.Duration{
+		0: {50 * time.Millisecond, 500 * time.Millisecond}, 1000: {50 * time.Millisecond, 500 * time.Millisecond},
+		150: {50 * time.Millisecond, 75 * time.Millisecond}, 20: {10 * time.Millisecond, 10 * time.Millisecond}, 60_000: {50 * time.Millisecond, 500 * time.Millisecond},
+	} {
+		least, most := Backoff(core.Config{ElectionTimeout: timeout})
+		require.Equal(t, want, [2]time.Duration{least, most})
+	}
+	var captured bytes.Buffer
+	group := lifecycle.New(slog.New(slog.NewTextHandler(&captured, nil)))
+	n := NewPool(Config{Addresses: new(AddressBook)}, group, nil)
+	d := new(dialState)
+	for i, want := range []time.Duration{50, 100, 200, 400, 500, 500} {
+		began := time.Now()
+		n.dialed(d, 2, "h:1", fmt.Errorf("attempt %d", i/3))
+		wait := d.next.Sub(began)
+		require.GreaterOrEqual(t, wait, want*time.Millisecond*8/10)
+		require.LessOrEqual(t, wait, want*time.Millisecond*12/10+time.Second)
+	}
+	require.Equal(t, 2, strings.Count(captured.String(), `addr=h:1 error="attempt`), "the same failure is logged once")
+	began := time.Now()
+	require.NoError(t, d.wait(group.Ctx))
+	require.GreaterOrEqual(t, time.Since(began), 300*time.Millisecond)
+	n.dialed(d, 2, "h:1", nil)
+	require.NoError(t, d.wait(group.Ctx))
+	require.Contains(t, captured.String(), "connected again")
+	group.Fail(nil)
+	d.next = time.Now().Add(time.Hour)
+	require.Error(t, d.wait(group.Ctx))
+}

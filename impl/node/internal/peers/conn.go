@@ -1,0 +1,246 @@
+package peers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/traces/event"
+)
+
+// Conn is a connection to a peer, with its own goroutine. Its first request opens it, and its first
+// error ends it.
+type Conn struct {
+	Peer core.ReplicaID
+	Addr string
+	Name event.Conn // in traces
+
+	pool      *Pool
+	client    string // the client id
+	dialState *dialState
+	ctx       context.Context
+	drop      context.CancelFunc
+	requests  chan Request // one at most
+
+	conn    *dial.Conn // nil: not open
+	in, out []byte
+	answer  core.Message
+
+	fetching    bool        // the last request is a Fetch or FetchSnapshot; owned by the loop
+	established atomic.Bool // the peer has answered ApiVersions
+	awaited     int32       // correlation of the response that is being read
+	arriving    time.Time   // when a partial response was last reported to the core
+
+	// From its first response on the loop writes requests itself, if it can, and the goroutine
+	// only reads.
+	now    dial.Direct
+	direct bool             // owned by the loop
+	sent   chan wire.Expect // the request that is written and not answered
+}
+
+// Request is a copy of a request of the core.
+type Request struct {
+	correlation int32
+	message     core.Message
+}
+
+func (c *Conn) run() {
+	defer c.drop()
+	for {
+		if c.now.OK() {
+			if !c.read() {
+				return
+			}
+			continue
+		}
+		var q Request
+		select {
+		case q = <-c.requests:
+		case <-c.ctx.Done():
+			return
+		}
+		m, code, err := c.exchange(&q)
+		if m != nil {
+			if c.now.Init(c.conn.Conn); c.now.OK() {
+				c.conn.SetDeadline(time.Time{}) // the core times requests out
+			}
+		}
+		if !c.deliver(q.correlation, m, code, err) {
+			return
+		}
+	}
+}
+
+// deliver passes the outcome of a request to the loop. It returns false if the connection is no longer
+// usable.
+func (c *Conn) deliver(correlation int32, m *core.Message, code core.ErrorCode, err error) bool {
+	in := core.Input{Peer: c.Peer, Correlation: correlation}
+	switch {
+	case err != nil:
+		in.Kind, in.Error = core.InputRequestFailed, core.BrokerNotAvailable
+		in.Refused = errors.Is(err, syscall.ECONNREFUSED)
+	case code != core.None:
+		in.Kind, in.Error = core.InputRequestFailed, code
+	default:
+		in.Kind, in.Message = core.InputResponse, m
+	}
+	return c.pool.replica.Response(c, in, err) && err == nil
+}
+
+// exchange sends a request and waits for its response. After an error the connection is closed.
+func (c *Conn) exchange(q *Request) (m *core.Message, code core.ErrorCode, err error) {
+	timeout := time.Duration(c.pool.cfg.Core.RequestTimeout) * time.Millisecond
+	if c.conn == nil {
+		if err := c.dialState.wait(c.ctx); err != nil {
+			return nil, 0, err
+		}
+		err := c.open(timeout)
+		if c.ctx.Err() == nil || err == nil {
+			c.pool.dialed(c.dialState, c.Peer, c.Addr, err)
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+	}
+	expect, code := c.encode(q)
+	if code != core.None {
+		return nil, code, nil
+	}
+	// The core gives up before; this is for a request that it has forgotten.
+	c.conn.SetDeadline(time.Now().Add(2 * timeout))
+	if _, err := c.conn.Write(c.out); err != nil {
+		return nil, 0, err
+	}
+	return c.response(expect)
+}
+
+// encode puts the frame of a request into c.out.
+func (c *Conn) encode(q *Request) (expect wire.Expect, code core.ErrorCode) {
+	h := wire.Header{Correlation: q.correlation, ClientID: c.client}
+	expect = wire.ExpectFor(h, &q.message)
+	version, ok := c.conn.Peer.Versions[expect.API]
+	if !ok {
+		return expect, core.UnsupportedVersion
+	}
+	h.Version, expect.Version = version, version
+	c.out, code = c.pool.cfg.Dialer.Codec.AppendRequest(c.out[:0], h, &q.message)
+	return expect, code
+}
+
+// response reads the response to a request. The message uses the buffers of c, which are not
+// reused before the core sends its next request.
+func (c *Conn) response(expect wire.Expect) (m *core.Message, code core.ErrorCode, err error) {
+	c.awaited = expect.Correlation
+	if c.in, err = wire.ReadFrame((*progressReader)(c), expect.Limit(), c.in); err != nil {
+		return nil, 0, err
+	}
+	m = &c.answer
+	batches := m.Batches
+	if code, err = c.pool.cfg.Dialer.Codec.ReadResponse(c.in, expect, m); err != nil || code != core.None {
+		c.refused(code)
+		return nil, code, err
+	}
+	c.dialState.refusal.Store(0)
+	m.Batches = batches
+	if err := driver.TakeBatches(m); err != nil && len(m.Batches) == 0 {
+		return nil, 0, err
+	}
+	return m, core.None, nil
+}
+
+// progressReader reads a response, and keeps its timeouts from expiring while bytes arrive.
+type progressReader Conn
+
+func (c *progressReader) Read(p []byte) (int, error) {
+	n, err := c.conn.Reader().Read(p)
+	if n == len(p) || err != nil {
+		return n, err
+	}
+	cfg := &c.pool.cfg.Core
+	if now := time.Now(); now.Sub(c.arriving) >= time.Duration(min(cfg.RequestTimeout, cfg.FetchTimeout))*time.Millisecond/16 {
+		c.arriving = now
+		if !c.now.OK() {
+			c.conn.SetDeadline(now.Add(2 * time.Duration(cfg.RequestTimeout) * time.Millisecond))
+		}
+		c.pool.replica.Response((*Conn)(c), core.Input{Kind: core.InputResponseArriving, Peer: c.Peer, Correlation: c.awaited}, nil)
+	}
+	return n, nil
+}
+
+// read reads the response to a request that the loop has written. If the connection ends, the
+// loop knows whether a request was on it.
+func (c *Conn) read() bool {
+	if err := c.conn.Await(); err != nil {
+		return c.deliver(0, nil, 0, err)
+	}
+	select {
+	case expect := <-c.sent:
+		m, code, err := c.response(expect)
+		return c.deliver(expect.Correlation, m, code, err)
+	default:
+		return c.deliver(0, nil, 0, errUnsolicited)
+	}
+}
+
+var (
+	errUnsolicited = errors.New("a response without a request")
+	errGivenUp     = errors.New("timed out")
+)
+
+// Fetching reports whether the peer accepted the connection, and the last request was a Fetch or
+// FetchSnapshot.
+func (c *Conn) Fetching() bool { return c.fetching && c.established.Load() }
+
+// Send writes a request without blocking. The loop calls it.
+func (c *Conn) Send(q Request) {
+	if !c.direct {
+		c.requests <- q
+		return
+	}
+	expect, code := c.encode(&q)
+	if code != core.None {
+		c.pool.group.Go(func() { c.deliver(q.correlation, nil, code, nil) })
+		return
+	}
+	c.sent <- expect
+	if c.now.Write(c.out) < len(c.out) {
+		c.conn.Close() // the peer has stopped reading
+	}
+}
+
+// refused logs that a peer does not serve this node at all.
+func (c *Conn) refused(code core.ErrorCode) {
+	if code == wire.InconsistentClusterID {
+		c.pool.inconsistent.Store(true)
+	}
+	if (code == dial.ClusterAuthorizationFailed || code == wire.InconsistentClusterID) && c.dialState.refusal.Swap(int32(code)) != int32(code) {
+		c.pool.group.Log().Error("a peer refuses all requests", "node", int(c.pool.cfg.Core.ID), "peer", int(c.Peer), "addr", c.Addr, "error", dial.CodeName(code), "cluster", c.pool.cfg.Dialer.Codec.Cluster())
+	}
+}
+
+// open connects, and verifies the peer's id.
+func (c *Conn) open(timeout time.Duration) error {
+	if c.Addr == "" {
+		return fmt.Errorf("the address of replica %d is unknown", c.Peer)
+	}
+	conn, code, err := c.pool.cfg.Dialer.Dial(c.ctx, c.Addr, timeout, c.client)
+	switch {
+	case err != nil:
+		return err
+	case code != core.None:
+		return errors.New(dial.CodeName(code))
+	case conn.Peer.Node != core.NoReplica && c.Peer >= 0 && conn.Peer.Node != c.Peer:
+		conn.Close()
+		return fmt.Errorf("replica %d answers at %s", conn.Peer.Node, c.Addr)
+	}
+	c.conn = conn
+	c.established.Store(true)
+	return nil
+}

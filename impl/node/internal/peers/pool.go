@@ -1,0 +1,140 @@
+// Package peers holds a node's connections to other replicas, and their addresses.
+//
+// A request that is given up takes its connection with it, so that no late response can be mistaken
+// for another.
+package peers
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/traces/event"
+)
+
+// Config of a Pool.
+type Config struct {
+	Core        core.Config // with all timeouts set
+	Incarnation int32
+	Dialer      *dial.Dialer
+	Addresses   *AddressBook
+}
+
+// Replica receives the outcomes of requests.
+type Replica interface {
+	// Response passes an InputResponse, InputResponseArriving or InputRequestFailed. broken is the error
+	// that ended the connection, if any. It returns false if the node is stopping.
+	Response(from *Conn, in core.Input, broken error) bool
+	// Lost reports that a connection ended while a request awaited its response. It is called from the
+	// Pool's methods.
+	Lost(c *Conn, cause error)
+}
+
+// Pool has one connection to each peer. Only the loop may call its methods, except Inconsistent.
+type Pool struct {
+	cfg          Config
+	group        *lifecycle.Group
+	replica      Replica
+	peers        map[core.ReplicaID]*peer
+	opened       int64 // number of connections so far
+	inconsistent atomic.Bool
+}
+
+type peer struct {
+	conn      *Conn // nil: none
+	busy      bool  // a request is unanswered
+	last      int32 // the correlation of the latest request
+	dialState *dialState
+}
+
+// NewPool returns a pool without connections.
+func NewPool(cfg Config, group *lifecycle.Group, replica Replica) *Pool {
+	return &Pool{cfg: cfg, group: group, replica: replica, peers: map[core.ReplicaID]*peer{}}
+}
+
+// Conn returns the connection on which the next request to a replica will leave.
+func (p *Pool) Conn(id core.ReplicaID) *Conn {
+	to, addr := p.peers[id], p.cfg.Addresses.Addr(id)
+	if to == nil {
+		to = &peer{dialState: new(dialState)}
+		p.peers[id] = to
+	}
+	if to.conn != nil && !to.busy && to.conn.Addr == addr {
+		return to.conn
+	}
+	if to.conn != nil {
+		if to.busy {
+			p.replica.Lost(to.conn, errGivenUp)
+		}
+		to.conn.drop() // its request was given up, or the peer has moved
+	}
+	p.opened++
+	c := &Conn{
+		pool: p, Peer: id, Addr: addr, requests: make(chan Request, 1), sent: make(chan wire.Expect, 1), dialState: to.dialState,
+		// A bootstrap server of Kafka has a negative id that this node assigned.
+		Name: event.Conn{From: int32(p.cfg.Core.ID), To: max(-1, int32(id)), Inc: p.cfg.Incarnation, N: p.opened},
+	}
+	c.client = dial.ClientID(c.Name)
+	c.ctx, c.drop = context.WithCancel(p.group.Ctx)
+	to.conn, to.busy = c, false
+	p.group.Go(c.run)
+	return c
+}
+
+// Prepare copies a request and reserves a connection for it. The caller passes it to [Conn.Send].
+func (p *Pool) Prepare(id core.ReplicaID, correlation int32, m *core.Message) (*Conn, Request) {
+	c := p.Conn(id)
+	to := p.peers[id]
+	to.busy, to.last = true, correlation
+	c.fetching = m.Kind == core.Fetch || m.Kind == core.FetchSnapshot
+	q := Request{correlation: correlation, message: *m}
+	q.message.Preferred = slices.Clone(m.Preferred)
+	return c, q
+}
+
+// Finish records the response or failure that a connection has delivered, and reports whether that
+// connection was still in use. If it broke, Finish sets the correlation of its last request.
+func (p *Pool) Finish(c *Conn, in *core.Input, broken error) bool {
+	to := p.peers[c.Peer]
+	if to.conn != c {
+		return false
+	}
+	if broken != nil {
+		if to.busy {
+			p.replica.Lost(c, broken)
+		}
+		to.conn, in.Correlation = nil, to.last
+	}
+	to.busy = false
+	c.direct = c.direct || in.Kind == core.InputResponse && c.now.OK()
+	return true
+}
+
+// Busy reports whether any request is unanswered.
+func (p *Pool) Busy() bool {
+	for _, to := range p.peers {
+		if to.busy {
+			return true
+		}
+	}
+	return false
+}
+
+// Failing returns since when each peer has been unreachable, or the zero time.
+func (p *Pool) Failing() map[core.ReplicaID]time.Time {
+	since := map[core.ReplicaID]time.Time{}
+	for id, to := range p.peers {
+		to.dialState.mu.Lock()
+		since[id] = to.dialState.since
+		to.dialState.mu.Unlock()
+	}
+	return since
+}
+
+// Inconsistent reports whether a peer has refused a request because of its cluster id.
+func (p *Pool) Inconsistent() bool { return p.inconsistent.Load() }

@@ -1,0 +1,56 @@
+package server
+
+import (
+	"net"
+	"time"
+)
+
+// Refusal is a reason for which a request or a connection is not served.
+type Refusal uint8
+
+// Reasons of refusals.
+const (
+	// RefusedConnection: the connection limit was reached.
+	RefusedConnection Refusal = iota
+	// RefusedHandshake: no TLS, or no certificate that is trusted.
+	RefusedHandshake
+	// RefusedFrame: its announced size is not allowed.
+	RefusedFrame
+	// RefusedRequest: the request is malformed or unsupported.
+	RefusedRequest
+	// RefusedPrincipal: the principal may not do it.
+	RefusedPrincipal
+	// RefusedSlowSender: a request did not arrive as a whole in time.
+	RefusedSlowSender
+	// RefusedSlowReader: the response was not read in time.
+	RefusedSlowReader
+	// RefusedMemory: too many bytes of responses were unread.
+	RefusedMemory
+	// Refusals is the number of reasons.
+	Refusals
+)
+
+var refusalNames = [Refusals]string{
+	"connections", "handshake", "frame", "request", "principal", "slow-sender", "slow-reader", "memory",
+}
+
+func (r Refusal) String() string { return refusalNames[r] }
+
+// logEvery bounds how often a reason is logged: clients must not fill the disk.
+const logEvery = time.Second
+
+// Refuse counts a refusal and logs it, if the reason was not logged just before.
+func (s *Server) Refuse(r Refusal, conn net.Conn, why string, args ...any) {
+	s.RefuseFrom(r, conn.RemoteAddr(), why, args...)
+}
+
+// RefuseFrom is Refuse for a remote address.
+func (s *Server) RefuseFrom(r Refusal, from net.Addr, why string, args ...any) {
+	s.refused[r].Add(1)
+	now, last := time.Now().UnixNano(), s.loggedAt[r].Load()
+	if now-last < int64(logEvery) || !s.loggedAt[r].CompareAndSwap(last, now) {
+		return
+	}
+	args = append([]any{"node", int(s.cfg.ID), "from", from.String(), "reason", r.String(), "total", s.refused[r].Load()}, args...)
+	s.group.Log().Warn("refused: "+why, args...)
+}

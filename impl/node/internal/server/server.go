@@ -1,0 +1,160 @@
+// Package server accepts a node's connections. It authenticates and limits them, decodes requests, and
+// passes each to the [Replica] or to [Config].Answer.
+//
+// A connection has one goroutine that reads and one that writes. A parked fetch needs no goroutine.
+package server
+
+import (
+	"context"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/quorate/quorate/impl/ssl"
+	"github.com/quorate/quorate/impl/wire"
+)
+
+// Limits bound the resources that clients may use.
+type Limits struct {
+	// Handshake bounds a TLS handshake.
+	Handshake time.Duration
+	// Trial is how long a connection beyond the limit has to prove that it is a voter's.
+	Trial time.Duration
+	// Idle is how long a connection may be unused (connections.max.idle.ms).
+	Idle time.Duration
+	// Frame is how long a request may take to arrive.
+	Frame time.Duration
+	// Write is how long a client may take to read the next writeBytes of a response.
+	Write time.Duration
+	// Unsent bounds the unread bytes of responses to clients that are not voters.
+	Unsent int64
+}
+
+// DefaultLimits are used unless a test sets tighter ones.
+var DefaultLimits = Limits{
+	Handshake: 10 * time.Second, Trial: 5 * time.Second, Idle: 10 * time.Minute, Frame: 30 * time.Second, Write: 30 * time.Second,
+	Unsent: 256 << 20,
+}
+
+// Config of a Server.
+type Config struct {
+	ID          core.ReplicaID
+	Incarnation int32
+	Codec       *wire.Codec
+	TLS         *ssl.TLS // nil: plain text
+	// SuperUsers are the principals that may send any request. Nil: everyone.
+	SuperUsers []string
+	// MaxConnections bounds the connections of clients that are not voters.
+	MaxConnections int
+	Limits         Limits // zero: DefaultLimits
+	// Properties is the file that holds the cluster id, for log messages.
+	Properties string
+	// Answer appends the response to a request that is not for the replica. If it appends nothing, the
+	// connection is closed.
+	Answer func(ctx context.Context, dst []byte, req *wire.Request) []byte
+}
+
+// Replica receives the requests of the KRaft protocol.
+type Replica interface {
+	// Request passes a request, which is answered by [Conn.Respond]. It returns false if the node is
+	// stopping. link names the connection in traces.
+	Request(c *Conn, req *wire.Request, link driver.Link) bool
+	// Disconnected reports the end of a connection that had a request.
+	Disconnected(id core.ConnID)
+}
+
+// Server serves the connections that others open.
+type Server struct {
+	cfg      Config
+	group    *lifecycle.Group
+	replica  Replica
+	limiter  *connLimiter
+	allowed  map[string]bool // the super users; nil: everyone
+	large    chan struct{}   // holds a token while a request above wire.MaxRequest is served
+	foreign  foreignNodes
+	accepted atomic.Uint64
+	requests atomic.Int64 // that the replica has not answered
+	unsent   atomic.Int64 // unread bytes of responses
+	refused  [Refusals]atomic.Uint64
+	loggedAt [Refusals]atomic.Int64 // in nanoseconds since 1970
+}
+
+// New returns a server without listeners.
+func New(cfg Config, group *lifecycle.Group, replica Replica) *Server {
+	if cfg.Limits == (Limits{}) {
+		cfg.Limits = DefaultLimits
+	}
+	s := &Server{cfg: cfg, group: group, replica: replica, large: make(chan struct{}, 1), limiter: &connLimiter{limit: cfg.MaxConnections, kept: TrialSlots}}
+	if cfg.SuperUsers != nil {
+		s.allowed = map[string]bool{}
+		for _, user := range cfg.SuperUsers {
+			s.allowed[user] = true
+		}
+	}
+	return s
+}
+
+// SetVoters reserves connections for the voters.
+func (s *Server) SetVoters(ids []core.ReplicaID) { s.limiter.setVoters(s.cfg.ID, ids) }
+
+// Stats are a server's counters. See node.Network.
+type Stats struct {
+	Connections, VoterConnections, Requests int
+	Unsent                                  int64
+	Refused                                 [Refusals]uint64
+}
+
+// Stats returns the current counters.
+func (s *Server) Stats() Stats {
+	stats := Stats{Requests: int(s.requests.Load()), Unsent: s.unsent.Load()}
+	stats.Connections, stats.VoterConnections = s.limiter.count()
+	for r := range s.refused {
+		stats.Refused[r] = s.refused[r].Load()
+	}
+	return stats
+}
+
+// Serve serves Kafka's protocol on a listener until the node stops.
+func (s *Server) Serve(l net.Listener) { s.Accept(l, 0, s.serve) }
+
+// Accept calls serve for each connection, for at most limit at a time unless limit is 0. It returns
+// when the node has stopped and the listener is closed, so that its port is free.
+func (s *Server) Accept(l net.Listener, limit int, serve func(net.Conn)) {
+	end := sync.OnceFunc(func() { l.Close() }) // a second call waits for the first
+	defer end()
+	defer context.AfterFunc(s.group.Ctx, end)()
+	tokens := make(chan struct{}, limit)
+	for {
+		conn, err := l.Accept()
+		if err != nil {
+			if s.group.Ctx.Err() != nil {
+				return
+			}
+			select { // for example, out of file descriptors
+			case <-time.After(10 * time.Millisecond):
+				continue
+			case <-s.group.Ctx.Done():
+				return
+			}
+		}
+		if limit > 0 {
+			select {
+			case tokens <- struct{}{}:
+			default:
+				conn.Close()
+				continue
+			}
+		}
+		s.group.Go(func() {
+			defer context.AfterFunc(s.group.Ctx, func() { conn.Close() })()
+			serve(conn)
+			if limit > 0 {
+				<-tokens
+			}
+		})
+	}
+}
