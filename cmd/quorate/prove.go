@@ -2,9 +2,11 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/proof"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/logic"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
@@ -32,23 +35,35 @@ type proveFlags struct {
 	without string
 	mutate  string
 	guard   string
+
+	smt, refine    bool
+	solver, models []string
+	timeout        time.Duration
+	emit           string
+	progress       command.Progress
 }
 
 func newProve() *cobra.Command {
 	var f proveFlags
 	cmd := &cobra.Command{
 		Use:   "prove [PROOF]...",
-		Short: "Test each step of the proofs in docs/proofs",
-		Long: `Try the steps of the proofs of docs/proofs, all or those that are named.
+		Short: "Prove KRaft safe for any size, and tie the proof to the specification",
+		Long: `Check the safety proofs of docs/proofs, in one of three ways.
 
-Each is by an inductive invariant. States are drawn that satisfy it, reachable or not,
-and every step of every action from them must keep it; initial states must satisfy it,
-and the theorem must follow from it. Lemmas are tried in every case of a small domain.
-Then each conjunct is left out, and it is looked for what fails without it.
+-smt proves the theorems for any number of replicas, epochs and records. It needs z3 or
+cvc5. It also checks that every action can happen and that every known bug fails the
+proof. A timeout or a missing solver gives exit code 3.
 
-What is drawn is decided by -seed, and does not depend on -workers. That no step fails
-is evidence, not proof: the argument for all states is the text.`,
-		Example: `  quorate prove
+-refine checks that every step of the specification's models is a step of the model that
+-smt proves safe. It needs no solver.
+
+Without either flag, it tests an invariant for static voters directly on the
+specification: every step from random states that satisfy the invariant must preserve it.
+That is evidence, not proof. The states depend on -seed, and not on -workers.`,
+		Example: `  quorate prove -smt
+  quorate prove -smt -mutate KAFKA-12619
+  quorate prove -refine
+  quorate prove -refine -mutate KAFKA-10533
   quorate prove commit-safety -mutate KAFKA-12619
   quorate prove leader-completeness -without VotedForIsDurable
   quorate prove -list`,
@@ -56,18 +71,26 @@ is evidence, not proof: the argument for all states is the text.`,
 		RunE:      f.prove,
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&f.samples, "samples", proof.DefaultSamples, "states drawn for each proof")
-	flags.BoolVar(&f.deep, "deep", false, fmt.Sprintf("draw %d states for each proof", deepSamples))
-	flags.Uint64Var(&f.seed, "seed", 1, "decides what is drawn")
-	flags.IntVar(&f.workers, "workers", 0, "goroutines that try states (default: one for each core)")
-	flags.BoolVar(&f.json, "json", false, "write JSON, one line for each proof")
-	flags.BoolVar(&f.list, "list", false, "list the steps of the proofs, and what breaks each, and try nothing")
-	flags.StringVar(&f.step, "step", "", "stop as soon as this step fails, and judge nothing else")
-	flags.StringVar(&f.without, "without", "", "show what fails without this conjunct of an invariant")
-	flags.StringVar(&f.mutate, "mutate", "", "try the steps with this mutation of the protocol")
-	flags.StringVar(&f.guard, "drop-guard", "", "try the steps without this guard, named as Action.Guard")
+	flags.BoolVar(&f.smt, "smt", false, "prove the theorems with an SMT solver")
+	flags.StringSliceVar(&f.solver, "solver", nil, "with -smt: z3, cvc5 or z3,cvc5 (default: the first that is installed)")
+	flags.DurationVar(&f.timeout, "timeout", logic.DefaultTimeout, "with -smt: time limit for each call of the solver")
+	flags.StringVar(&f.emit, "emit", "", "with -smt: write the obligations to this directory as SMT-LIB, and solve none")
+	flags.BoolVar(&f.refine, "refine", false, "check that the specification refines the proof's model")
+	flags.StringSliceVar(&f.models, "model", nil, "with -refine: check only these models, as deeply as -deep does")
+	flags.IntVar(&f.samples, "samples", proof.DefaultSamples, "number of random states for each proof")
+	flags.BoolVar(&f.deep, "deep", false, fmt.Sprintf("use %d random states, %d solver seeds, or up to %d states of every model", deepSamples, deepSeeds, deepStates))
+	flags.Uint64Var(&f.seed, "seed", 1, "seed of the random states or of the solver")
+	flags.IntVar(&f.workers, "workers", 0, "number of parallel workers (default: one for each core)")
+	flags.BoolVar(&f.json, "json", false, "write JSON, one line for each proof, solver run or model")
+	flags.BoolVar(&f.list, "list", false, "list the steps and their mutations, or the models in scope, and check nothing")
+	flags.StringVar(&f.step, "step", "", "check only this step of a proof")
+	flags.StringVar(&f.without, "without", "", "show what fails in random states without this conjunct of an invariant")
+	flags.StringVar(&f.mutate, "mutate", "", "apply this mutation to the protocol")
+	flags.StringVar(&f.guard, "drop-guard", "", "remove this guard, named as Action.Guard")
+	f.progress.Register(cmd)
 	cmd.MarkFlagsMutuallyExclusive("samples", "deep")
 	cmd.MarkFlagsMutuallyExclusive("step", "without")
+	command.Complete(cmd, "solver", command.Fixed(logic.Solvers...))
 	var mutations []string
 	for _, mu := range proofMutations() {
 		mutations = append(mutations, mu.ID+"\t"+mu.Title)
@@ -78,7 +101,7 @@ is evidence, not proof: the argument for all states is the text.`,
 	return cmd
 }
 
-// proofMutations are those that prove takes: some are for proofs alone.
+// proofMutations returns the mutations of the models and those that exist only for the proofs.
 func proofMutations() []kraft.Mutation { return slices.Concat(models.Mutations, proofs.ProofMutations) }
 
 func proofNames() []string {
@@ -111,8 +134,7 @@ func (f *proveFlags) variant() (kraft.Variant, error) {
 	return v, nil
 }
 
-// chosen are the proofs that are named, all if none is, and that have the step that
-// is asked for.
+// chosen returns the named proofs, or all, that contain the step of -step or -without.
 func (f *proveFlags) chosen(v kraft.Variant, names []string) ([]contract.Proof[proofs.ProofState], error) {
 	for _, n := range names {
 		if !slices.Contains(proofNames(), n) {
@@ -138,14 +160,45 @@ func (f *proveFlags) chosen(v kraft.Variant, names []string) ([]contract.Proof[p
 	return list, nil
 }
 
+// checkMode refuses flags that the chosen kind of check would ignore.
+func (f *proveFlags) checkMode(cmd *cobra.Command, names []string) error {
+	mode, ignored := "without -smt or -refine", []string{"solver", "timeout", "emit", "model"}
+	switch {
+	case f.smt && f.refine:
+		return errors.New("-smt and -refine are separate checks: run one after the other")
+	case f.smt:
+		mode, ignored = "with -smt", []string{"samples", "without", "model"}
+	case f.refine && len(names) > 0:
+		return fmt.Errorf("-refine takes no arguments: use -model %s to choose a model", names[0])
+	case f.refine:
+		mode, ignored = "with -refine", []string{"samples", "without", "step", "seed", "solver", "timeout", "emit"}
+	}
+	for _, name := range ignored {
+		if cmd.Flags().Changed(name) {
+			return fmt.Errorf("-%s has no effect %s: leave it out", name, mode)
+		}
+	}
+	return nil
+}
+
 func (f *proveFlags) prove(cmd *cobra.Command, names []string) error {
 	switch {
 	case f.samples < 1:
 		return fmt.Errorf("-samples %d: want a number from 1", f.samples)
 	case f.workers < 0:
 		return fmt.Errorf("-workers %d: want a number from 1, or 0 for one for each core", f.workers)
+	case f.timeout <= 0:
+		return fmt.Errorf("-timeout %v: want a positive duration, such as 2m", f.timeout)
 	case f.deep:
 		f.samples = deepSamples
+	}
+	switch err := f.checkMode(cmd, names); {
+	case err != nil:
+		return err
+	case f.smt:
+		return f.proveSMT(cmd, names)
+	case f.refine:
+		return f.proveRefinement(cmd)
 	}
 	v, err := f.variant()
 	if err != nil {
@@ -185,7 +238,7 @@ func (f *proveFlags) prove(cmd *cobra.Command, names []string) error {
 	return worst.Err()
 }
 
-// proofReport is a result as JSON, with what was asked.
+// proofReport is the JSON form of a result and the options of its run.
 type proofReport struct {
 	Mutation  string `json:"mutation,omitempty"`
 	DropGuard string `json:"drop_guard,omitempty"`

@@ -1,0 +1,155 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/command"
+	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/kraftproof"
+	"github.com/quorate/quorate/internal/logic"
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/models"
+)
+
+const (
+	// quickStates and deepStates limit the exploration of each model without and with -deep.
+	quickStates, deepStates = 20_000, 20_000_000
+	// axiomReplicas is the size of the sets for which the axioms are evaluated.
+	axiomReplicas = 4
+)
+
+// refinedModels returns the models of -model, that of the mutation, or all standing ones.
+func (f *proveFlags) refinedModels(v kraft.Variant) ([]*kraft.Model, error) {
+	names := f.models
+	if names == nil && v.Mutation != nil && v.Mutation.Model != "" {
+		names = []string{v.Mutation.Model}
+	}
+	var list []*kraft.Model
+	var known []string
+	for i := range models.Models {
+		m := &models.Models[i]
+		if known = append(known, m.Name); slices.Contains(names, m.Name) || names == nil && (f.deep || !m.Deep) {
+			list = append(list, m)
+		}
+	}
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return nil, report.Unknown("model", name, known)
+		}
+	}
+	return list, nil
+}
+
+func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
+	t, err := kraftproof.Theory()
+	if err != nil {
+		return err
+	}
+	v, err := f.variant()
+	if err != nil {
+		return err
+	}
+	list, err := f.refinedModels(v)
+	if err != nil {
+		return err
+	}
+	out := cmd.OutOrStdout()
+	if f.list {
+		return listScope(out, list)
+	}
+	text, lines := report.TextOrJSON(out, f.json)
+	if err := kraftproof.CheckAxioms(t, axiomReplicas+logic.Truth(f.deep)); err != nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %v\n", err)
+		return command.Violated
+	}
+	opt := checker.Options{Context: command.Context(cmd), Workers: f.workers, MaxDistinct: quickStates}
+	if f.deep || f.models != nil || v.Mutation != nil {
+		opt.MaxDistinct = deepStates
+	}
+	var results []*kraftproof.Refinement
+	progress := f.proofProgress(cmd)
+	for i, m := range list {
+		progress.update("model %d of %d: %s", i+1, len(list), m.Name)
+		r, err := kraftproof.Refine(t, m, v, opt)
+		if err == nil && lines != nil {
+			err = lines.Encode(r)
+		}
+		if err != nil {
+			return err
+		}
+		if results = append(results, r); r.Failure != "" || opt.Context.Err() != nil {
+			break
+		}
+	}
+	progress.clear()
+	// Only the unchanged specification must take every action.
+	mustTake := t.Actions
+	if f.models != nil || f.mutate != "" || f.guard != "" {
+		mustTake = nil
+	}
+	return writeRefinements(text, results, mustTake, opt.Context.Err() != nil)
+}
+
+// writeRefinements writes a row for each model and the verdict, which it returns as an error.
+func writeRefinements(w io.Writer, results []*kraftproof.Refinement, mustTake []*logic.Action, interrupted bool) error {
+	tw := report.NewColumns(w)
+	fmt.Fprintln(tw, "model\tstates\treplica steps\tstutters\tresult")
+	var checked, complete, steps int
+	for _, r := range results {
+		result := "refines"
+		switch {
+		case r.OutOfScope != nil:
+			fmt.Fprintf(tw, "%s\t\t\t\tout of scope: %s\n", r.Model, strings.Join(r.OutOfScope, ", "))
+			continue
+		case r.Failure != "":
+			result = "DOES NOT REFINE"
+		case !r.Complete:
+			result = "refines, as far as explored"
+		}
+		checked, complete, steps = checked+1, complete+logic.Truth(r.Complete), steps+r.Steps
+		fmt.Fprintf(tw, "%s\t%s\t%d\t%d\t%s\n", r.Model, report.Thousands(r.States), r.Steps, r.Stutters, result)
+	}
+	var untaken []string
+	for _, a := range mustTake {
+		if !slices.ContainsFunc(results, func(r *kraftproof.Refinement) bool { return r.Taken[a.Name] > 0 }) {
+			untaken = append(untaken, a.Name)
+		}
+	}
+	verdict, text := command.Limit, ""
+	switch last := results[len(results)-1]; {
+	case last.Failure != "":
+		verdict, text = command.Violated, "In model "+last.Model+", "+last.Failure
+	case interrupted:
+		text = "The check was interrupted."
+	case checked == 0:
+		text = "Nothing was checked: no model is in the scope of the proof."
+	case untaken != nil:
+		text = "The check is incomplete: no step matches " + strings.Join(untaken, ", ") + "."
+	default:
+		verdict, text = command.Holds, fmt.Sprintf("The proof's model can take all %s steps of %d models. %d were explored to the end, and %d more are out of scope.",
+			report.Thousands(uint64(steps)), checked, complete, len(results)-checked)
+	}
+	fmt.Fprintf(tw, "\n%s\n", text)
+	if err := tw.Flush(); err != nil {
+		return err
+	}
+	return verdict.Err()
+}
+
+func listScope(w io.Writer, list []*kraft.Model) error {
+	tw := report.NewColumns(w)
+	for _, m := range list {
+		scope := "in scope"
+		if settings := kraftproof.OutOfScope(m); settings != nil {
+			scope = "out of scope: " + strings.Join(settings, ", ")
+		}
+		fmt.Fprintf(tw, "%s\t%s\n", m.Name, scope)
+	}
+	return tw.Flush()
+}

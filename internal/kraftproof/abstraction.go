@@ -1,0 +1,286 @@
+package kraftproof
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/logic"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// abstraction maps one step of a replica of spec/kraft to two states of the model. Sorts hold only
+// the values that the step involves. No history is needed, since actions do not read ghosts.
+type abstraction struct {
+	before, after    *logic.Structure
+	epochs, offsets  *logic.Sort
+	logSort, batches *logic.Sort
+	msgSort          *logic.Sort
+	roles            [kraft.Down + 1]int
+	kinds            map[string]int
+	logs             []prefix
+	replicas         [2]replica // before and after
+	messages         []message  // the one received, which may be of kind Other, and those sent
+}
+
+// prefix is a value of sort Log: an earlier value followed by one record. Value 0 is the empty log.
+type prefix struct {
+	parent, end int
+	record      kraft.Run
+	voters      kraft.Set
+}
+
+type replica struct {
+	*kraft.Replica
+	log, disk, trimmed, received int
+	snapshots                    []int
+}
+
+type message struct {
+	*kraft.Msg
+	kind, contents int
+}
+
+func newAbstraction(t *logic.Theory, replicas int, voters kraft.Set) *abstraction {
+	a := &abstraction{
+		before: t.NewStructure(), after: t.NewStructure(), logs: []prefix{{voters: voters}}, kinds: map[string]int{},
+		epochs: t.Sort("Epoch"), offsets: t.Sort("Offset"), logSort: t.Sort("Log"), batches: t.Sort("Batch"), msgSort: t.Sort("Msg"),
+	}
+	a.after.Sizes = a.before.Sizes
+	a.before.Sizes[t.Sort("Node")], a.before.Sizes[t.Sort("Set")] = replicas, 1<<replicas
+	for role := range kraft.Down + 1 {
+		a.roles[role] = t.Value("Idle")
+		if role == kraft.Prospective || role == kraft.Candidate || role == kraft.Leader || role == kraft.Follower {
+			a.roles[role] = t.Value(role.String())
+		}
+	}
+	for i := range a.before.Size(t.Sort("Kind")) {
+		a.kinds[t.Sort("Kind").Format(i)] = i
+	}
+	for i, s := range []*logic.Structure{a.before, a.after} {
+		defineNumbers(s)
+		a.defineLogs(s)
+		a.defineMessages(s)
+		a.defineReplica(s, &a.replicas[i])
+		s.Define("sent", func(m logic.Args) int {
+			return logic.Truth(a.messages[m[0]].kind != a.kinds["Other"] && (m[0] == 0 || s == a.after))
+		})
+	}
+	return a
+}
+
+// offset maps an unknown offset to 0.
+func offset(o kraft.Offset) int { return int(max(o, 0)) }
+
+func (a *abstraction) defineLogs(s *logic.Structure) {
+	s.Define("Log.end", func(x logic.Args) int { return a.logs[x[0]].end })
+	s.Define("Log.lastEpoch", func(x logic.Args) int { return int(a.logs[x[0]].record.Epoch) })
+	s.Define("Log.voters", func(x logic.Args) int { return int(a.logs[x[0]].voters) })
+	s.Define("Log.<=", func(x logic.Args) int { return logic.Truth(x[0] == a.cut(x[1], a.logs[x[0]].end)) })
+	// Batch i holds the records of message i.
+	s.Define("joins", func(x logic.Args) int {
+		records, start := &a.messages[x[1]].Records, a.logs[x[0]].end
+		if a.logs[x[2]].end != start+int(records.End()) {
+			return 0
+		}
+		for y := x[2]; y != x[0]; y = a.logs[y].parent {
+			if p := &a.logs[y]; p.end == start || p.record != records.At(kraft.Offset(p.end-start-1)) {
+				return 0
+			}
+		}
+		return 1
+	})
+}
+
+func (a *abstraction) defineMessages(s *logic.Structure) {
+	for name, field := range map[string]func(m *message) int{
+		"kind":           func(m *message) int { return m.kind },
+		"src":            func(m *message) int { return m.Src.Index() },
+		"dst":            func(m *message) int { return m.Dst.Index() },
+		"epoch":          func(m *message) int { return int(m.Epoch) },
+		"offset":         func(m *message) int { return offset(m.Offset) },
+		"lastEpoch":      func(m *message) int { return int(m.LastEpoch) },
+		"hw":             func(m *message) int { return offset(m.HighWatermark) },
+		"divergingEpoch": func(m *message) int { return int(m.DivergingEpoch) },
+		"divergingEnd":   func(m *message) int { return offset(m.DivergingEnd) },
+		"snapshotEnd":    func(m *message) int { return offset(m.Snapshot.End) },
+		"contents":       func(m *message) int { return m.contents },
+	} {
+		s.Define("Msg."+name, func(m logic.Args) int { return field(&a.messages[m[0]]) })
+	}
+	s.Define("Msg.records", func(m logic.Args) int { return m[0] })
+}
+
+// defineReplica ignores the first argument of each symbol, which is always the replica that acts.
+func (a *abstraction) defineReplica(s *logic.Structure, r *replica) {
+	for name, field := range map[string]logic.Function{
+		"epoch":       func(logic.Args) int { return int(r.Election.Epoch) },
+		"voted":       func(v logic.Args) int { return logic.Truth(r.Election.Voted == id(v[1])) },
+		"knowsLeader": func(logic.Args) int { return logic.Truth(r.Election.Leader != kraft.Nobody) },
+		"role":        func(logic.Args) int { return a.roles[r.Role] },
+		"granted":     func(v logic.Args) int { return logic.Truth(r.Granted.Has(id(v[1]))) },
+		"log":         func(logic.Args) int { return r.log },
+		"disk":        func(logic.Args) int { return r.disk },
+		"hw":          func(logic.Args) int { return offset(r.HighWatermark) },
+		"epochStart":  func(logic.Args) int { return offset(r.EpochStart) },
+		"end":         func(v logic.Args) int { return offset(r.End[v[1]]) },
+		"snapshot":    func(x logic.Args) int { return logic.Truth(slices.Contains(r.snapshots, x[1])) },
+		"trimmed":     func(logic.Args) int { return r.trimmed },
+		"fetching":    func(logic.Args) int { return offset(r.Fetching.Snapshot.End) },
+		"received":    func(logic.Args) int { return r.received },
+	} {
+		s.Define("Node."+name, field)
+	}
+}
+
+func id(node int) kraft.ID { return kraft.ID(node + 1) }
+
+// kindOf returns the name of the model's kind for a message.
+func kindOf(m *kraft.Msg) string {
+	switch {
+	case m.Error != kraft.NoErrorCode:
+	case m.Kind == kraft.Vote && !m.Response && m.PreVote:
+		return "PreVoteRequest"
+	case m.Kind == kraft.Vote && !m.Response:
+		return "VoteRequest"
+	case m.Kind == kraft.Vote && m.Granted && m.PreVote:
+		return "PreVoteGrant"
+	case m.Kind == kraft.Vote && m.Granted:
+		return "VoteGrant"
+	case m.Kind == kraft.Fetch && !m.Response:
+		return "FetchRequest"
+	case m.Kind == kraft.Fetch && m.Diverging:
+		return "Diverging"
+	case m.Kind == kraft.Fetch && m.Snapshot.End > 0:
+		return "SnapshotId"
+	case m.Kind == kraft.Fetch:
+		return "Records"
+	case m.Kind == kraft.FetchSnapshot && m.Records.End() > 0:
+		return "SnapshotData"
+	}
+	return "Other"
+}
+
+// noMessage stands for the message of a step that receives none.
+var noMessage = kraft.Msg{Src: 1, Dst: 1}
+
+// load maps a step. It returns an error if a replica corresponds to no state of the model.
+func (a *abstraction) load(before, after *kraft.Replica, received *kraft.Msg, sent []kraft.Msg) error {
+	a.logs, a.messages = a.logs[:1], a.messages[:0]
+	for i, r := range []*kraft.Replica{before, after} {
+		if err := a.loadReplica(&a.replicas[i], r); err != nil {
+			return err
+		}
+	}
+	if received == nil {
+		received = &noMessage
+	}
+	a.addMessage(received)
+	for i := range sent {
+		a.addMessage(&sent[i])
+	}
+	a.resize()
+	return nil
+}
+
+// resize makes the sorts large enough for every value in the step.
+func (a *abstraction) resize() {
+	var epoch kraft.Epoch
+	var end kraft.Offset
+	for _, r := range a.replicas {
+		epoch = max(epoch, r.Election.Epoch)
+		end = max(end, r.HighWatermark, r.EpochStart, slices.Max(r.End[:]), r.Fetching.Snapshot.End)
+	}
+	for _, m := range a.messages {
+		epoch = max(epoch, m.Epoch, m.LastEpoch, m.DivergingEpoch)
+		end = max(end, m.Offset, m.HighWatermark, m.DivergingEnd, m.Snapshot.End)
+	}
+	for _, p := range a.logs {
+		epoch, end = max(epoch, p.record.Epoch), max(end, kraft.Offset(p.end))
+	}
+	sizes := a.before.Sizes
+	sizes[a.epochs], sizes[a.offsets], sizes[a.logSort] = int(epoch)+1, int(end)+1, len(a.logs)
+	sizes[a.msgSort], sizes[a.batches] = len(a.messages), len(a.messages)
+}
+
+func (a *abstraction) loadReplica(to *replica, r *kraft.Replica) error {
+	if r.LogStart > r.Log.End() {
+		return fmt.Errorf("the log of %s starts at %d, after its end", r.ID, r.LogStart)
+	}
+	*to = replica{Replica: r, log: a.addLog(&r.Log), disk: a.addLog(&r.Disk), received: a.addLog(&r.Fetching.Contents), snapshots: to.snapshots[:0]}
+	to.trimmed = a.cut(to.log, int(r.LogStart))
+	for _, s := range r.Snapshots.All() {
+		x := a.cut(to.log, int(s.End))
+		if s.Lacks != 0 || s.Unflushed || a.logs[x].end != int(s.End) || a.logs[x].record.Epoch != s.Epoch {
+			return fmt.Errorf("snapshot %s of %s is not a complete, durable prefix of its log", s, r.ID)
+		}
+		to.snapshots = append(to.snapshots, x)
+	}
+	return nil
+}
+
+func (a *abstraction) addMessage(m *kraft.Msg) {
+	mapped := message{Msg: m, kind: a.kinds[kindOf(m)]}
+	if m.Kind == kraft.FetchSnapshot {
+		mapped.contents = a.addLog(&m.Records)
+	}
+	a.messages = append(a.messages, mapped)
+}
+
+// addLog adds all prefixes of a log, and returns the value of the whole.
+func (a *abstraction) addLog(l *kraft.Log) int {
+	x := 0
+	for _, run := range l.Runs() {
+		record := run
+		record.Count = 1
+		for range run.Count {
+			x = a.extend(x, record)
+		}
+	}
+	return x
+}
+
+func (a *abstraction) extend(x int, record kraft.Run) int {
+	p := prefix{parent: x, end: a.logs[x].end + 1, record: record, voters: a.logs[x].voters}
+	if record.Kind == kraft.KRaftVoters {
+		p.voters = record.Voters
+	}
+	if i := slices.Index(a.logs, p); i >= 0 {
+		return i
+	}
+	a.logs = append(a.logs, p)
+	return len(a.logs) - 1
+}
+
+// cut returns the longest prefix of x that has at most the given length.
+func (a *abstraction) cut(x, end int) int {
+	for x != 0 && a.logs[x].end > end {
+		x = a.logs[x].parent
+	}
+	return x
+}
+
+// CheckAxioms evaluates the axioms with the meanings that the refinement check uses, for all sets
+// of up to the given number of replicas and all logs of up to three records of three kinds.
+func CheckAxioms(t *logic.Theory, replicas int) error {
+	a := newAbstraction(t, replicas, 1)
+	records := []kraft.Run{{Count: 1, Epoch: 1}, {Count: 1, Epoch: 1, Kind: kraft.KRaftVoters, Voters: 3}, {Count: 1, Epoch: 2}}
+	const longest = 3
+	for x := 0; x < len(a.logs) && a.logs[x].end < longest; x++ {
+		for _, record := range records {
+			a.extend(x, record)
+		}
+	}
+	batch := noMessage
+	for _, record := range records {
+		a.addMessage(new(batch))
+		batch.Records.Append(record)
+	}
+	a.replicas = [2]replica{{Replica: &kraft.Replica{}}, {Replica: &kraft.Replica{}}}
+	a.resize()
+	for _, f := range t.Facts {
+		if f.Kind == "axiom" && !a.before.Holds(f) {
+			return fmt.Errorf("axiom %s of model.fol is false for real logs and majorities", f.Name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,169 @@
+package logic
+
+import (
+	"math/bits"
+	"slices"
+)
+
+// maxActions is the length of the longest sequence of actions that a Matcher tries.
+const maxActions = 4
+
+// Matcher finds actions that take one process from one state to another. It ignores ghosts and
+// other processes, which no action's guards or state updates can depend on.
+type Matcher struct {
+	from, to *Structure
+	actions  []plan
+	compared []*Symbol // the state and the network; bit i of a mask stands for compared[i]
+	process  int
+	path     []*Action
+}
+
+type plan struct {
+	*Action
+	// guards[i] are those that can be evaluated once parameter i has a value.
+	guards [][]guard
+	// writes is the mask of the symbols that the action writes, later that of it and all after it.
+	writes, later uint64
+	effects       []compiledUpdate // without ghosts
+}
+
+// NewMatcher returns a matcher between two structures of one theory. They must have the same sorts
+// and fixed symbols, and contain every process and all values below each value of an ordered sort.
+// Their contents may change between calls.
+func NewMatcher(from, to *Structure) *Matcher {
+	t := from.theory
+	m := &Matcher{from: from, to: to, actions: make([]plan, len(t.Actions))}
+	for _, s := range t.Symbols {
+		if s.Class == State || s.Class == Network {
+			m.compared = append(m.compared, s)
+		}
+	}
+	var later uint64
+	for i, a := range slices.Backward(t.Actions) {
+		p := plan{Action: a, guards: make([][]guard, len(a.Params))}
+		for _, g := range a.guards {
+			last := len(a.Params) - 1
+			for last > 0 && !g.cond.mentions(a.Params[last]) {
+				last--
+			}
+			p.guards[last] = append(p.guards[last], g)
+		}
+		for _, u := range a.compiled {
+			if bit := slices.Index(m.compared, u.symbol); bit >= 0 {
+				p.writes |= 1 << bit
+				p.effects = append(p.effects, u)
+			}
+		}
+		later |= p.writes
+		p.later = later
+		m.actions[i] = p
+	}
+	return m
+}
+
+func (m *Matcher) all() uint64 { return 1<<len(m.compared) - 1 }
+
+// differences returns those symbols of a mask that differ between s and the target.
+func (m *Matcher) differences(s *Structure, mask uint64) (differ uint64) {
+	for ; mask != 0; mask &= mask - 1 {
+		bit := bits.TrailingZeros64(mask)
+		symbol := m.compared[bit]
+		have, want := s.functions[symbol.index], m.to.functions[symbol.index]
+		if !s.tuples(symbol.Args, Args{m.process}, Truth(symbol.Class == State), func(a Args) bool { return have(a) == want(a) }) {
+			differ |= 1 << bit
+		}
+	}
+	return differ
+}
+
+// IsInitial reports whether the process and the network are in the initial state in the target.
+func (m *Matcher) IsInitial(process int) bool {
+	m.process = process
+	return m.differences(m.from.after(m.from.theory.Init.compiled), m.all()) == 0
+}
+
+// Match returns a short sequence of actions of a process that leads to the target: an empty one for
+// a stutter. It tries each action once, in the order of the theory, so it may miss a sequence but
+// never returns a wrong one. The result is valid until the next call.
+func (m *Matcher) Match(process int) ([]*Action, bool) {
+	m.process, m.path = process, m.path[:0]
+	differ := m.differences(m.from, m.all())
+	for depth := range maxActions + 1 {
+		if m.search(m.from, differ, m.actions, depth) {
+			slices.Reverse(m.path)
+			return m.path, true
+		}
+	}
+	return nil, false
+}
+
+func (m *Matcher) search(s *Structure, differ uint64, actions []plan, depth int) bool {
+	if differ == 0 || depth == 0 {
+		return differ == 0
+	}
+	for i := range actions {
+		p := &actions[i]
+		if differ&^p.later != 0 {
+			break
+		}
+		if differ&p.writes == 0 || depth == 1 && differ&^p.writes != 0 {
+			continue
+		}
+		var next *Structure
+		found := m.instances(s, p, 0, func() bool {
+			if next == nil {
+				next = s.after(p.effects)
+			}
+			return m.search(next, differ&^p.writes|m.differences(next, p.writes), actions[i+1:], depth-1)
+		})
+		if found {
+			m.path = append(m.path, p.Action)
+			return true
+		}
+	}
+	return false
+}
+
+// instances calls f for the values of the action's parameters from the i-th on, until f returns
+// true. It skips those that fail a guard.
+func (m *Matcher) instances(s *Structure, p *plan, i int, f func() bool) bool {
+	if i == len(p.Params) {
+		return f()
+	}
+	value, end := 0, s.Size(p.Params[i].Sort)
+	if i == 0 {
+		value, end = m.process, m.process+1
+	}
+	for ; value < end; value++ {
+		s.env[p.Params[i].index] = value
+		if slices.ContainsFunc(p.guards[i], func(g guard) bool { return !s.holds(g.cond) }) {
+			continue
+		}
+		if m.instances(s, p, i+1, f) {
+			return true
+		}
+	}
+	return false
+}
+
+// Explain describes why Match failed. It returns the symbols that change, and each Action.Guard
+// without which Match would have succeeded.
+func (m *Matcher) Explain(process int) (changed, guards []string) {
+	m.process = process
+	differ := m.differences(m.from, m.all())
+	for bit, s := range m.compared {
+		if differ>>bit&1 == 1 {
+			changed = append(changed, s.Name)
+		}
+	}
+	for _, p := range m.actions {
+		for _, name := range p.Guards() {
+			relaxed := *m.from
+			relaxed.theory = m.from.theory.With(p.Without(name))
+			if _, ok := NewMatcher(&relaxed, m.to).Match(process); ok {
+				guards = append(guards, p.Name+"."+name)
+			}
+		}
+	}
+	return changed, guards
+}

@@ -1,0 +1,92 @@
+package logic
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"strings"
+	"time"
+)
+
+// Solver is an SMT solver that runs as a process, once for each query.
+type Solver struct {
+	// Name is one of Solvers, and Path the program.
+	Name, Path, Version string
+	Seed                uint64
+	// Timeout limits each query.
+	Timeout time.Duration
+}
+
+// DefaultTimeout is far above what a query needs, so that a slow machine gives the same answers.
+const DefaultTimeout = 5 * time.Minute
+
+// Solvers are the supported programs, the preferred one first.
+var Solvers = []string{"z3", "cvc5"}
+
+// ErrNoSolver is returned by FindSolver if the program is not installed.
+var ErrNoSolver = errors.New("no SMT solver found")
+
+// FindSolver returns the first of the named solvers that is in PATH.
+func FindSolver(ctx context.Context, names ...string) (Solver, error) {
+	for _, name := range names {
+		path, err := exec.LookPath(name)
+		if err != nil {
+			continue
+		}
+		out, err := exec.CommandContext(ctx, path, "--version").Output()
+		if err != nil {
+			return Solver{}, fmt.Errorf("%s --version: %w", path, err)
+		}
+		_, version, _ := strings.Cut(string(out), "version ")
+		version, _, _ = strings.Cut(strings.Join(strings.Fields(version), " "), " ")
+		return Solver{Name: name, Path: path, Version: version, Seed: 1, Timeout: DefaultTimeout}, nil
+	}
+	return Solver{}, fmt.Errorf("%w: %s must be in PATH", ErrNoSolver, strings.Join(names, " or "))
+}
+
+func (s Solver) arguments(quantified bool) []string {
+	seed := s.Seed % (1 << 31)
+	switch {
+	case s.Name == "z3":
+		return []string{"-in", "-smt2", fmt.Sprint("smt.random_seed=", seed), fmt.Sprint("sat.random_seed=", seed)}
+	case quantified:
+		return []string{"--lang=smt2", fmt.Sprint("--seed=", seed), fmt.Sprint("--sat-random-seed=", seed), "--finite-model-find"}
+	}
+	return []string{"--lang=smt2", fmt.Sprint("--seed=", seed), fmt.Sprint("--sat-random-seed=", seed)}
+}
+
+// run reports whether a script is satisfiable, and returns what the solver wrote after its answer.
+// Anything but a first line "sat" or "unsat" is an error.
+func (s Solver) run(ctx context.Context, script string, quantified bool) (sat bool, rest string, err error) {
+	limited, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+	cmd := exec.CommandContext(limited, s.Path, s.arguments(quantified)...)
+	cmd.Stdin, cmd.WaitDelay = strings.NewReader(script), time.Minute
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	answer, rest, _ := strings.Cut(string(out), "\n")
+	switch answer = strings.TrimSpace(answer); {
+	case ctx.Err() != nil:
+		return false, "", ctx.Err()
+	case limited.Err() != nil:
+		return false, "", fmt.Errorf("%s gave no answer within %v", s.Name, s.Timeout)
+	case answer == "unsat" && (err == nil || !quantified): // a request for values fails after "unsat"
+		return false, "", nil
+	case answer == "sat" && err == nil:
+		return true, rest, nil
+	case err != nil:
+		return false, "", fmt.Errorf("%s failed: %w: %.200s", s.Name, err, strings.TrimSpace(string(out)+stderr.String()))
+	}
+	return false, "", fmt.Errorf("%s answered %.200q", s.Name, answer)
+}
+
+// Prove reports whether an obligation holds. If the solver cannot decide, it returns an error.
+func (s Solver) Prove(ctx context.Context, o Obligation) (bool, error) {
+	if err := o.Decidable(); err != nil {
+		return false, err
+	}
+	sat, _, err := s.run(ctx, o.Script(), true)
+	return err == nil && !sat, err
+}
