@@ -1,3 +1,3 @@
-// Package proof tries the steps of an inductive proof in states that are drawn at random, and
-// says which step fails, and which part of the invariant it does not need.
+// Package proof tests the steps of an inductive proof in random states. It reports which steps
+// fail, and which conjuncts of the invariant are not needed.
 package proof

@@ -15,26 +15,26 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// ProveOptions says how much of a domain is tried.
+// Options limit how much of a domain is tested.
 type Options struct {
 	Context context.Context
 	// Samples is how many states are drawn; most satisfy the invariant. Default
 	// [DefaultSamples].
 	Samples int
-	// Seed decides which: the result does not depend on Workers, which is one for each
-	// core if 0.
+	// Seed selects the states. The result does not depend on Workers, which defaults to one for
+	// each core.
 	Seed    uint64
 	Workers int
-	// Only, if not "", ends the run as soon as the step of that name fails, and looks
-	// for nothing else. How much was drawn by then depends on Workers.
+	// Only, if set, tests only the named step and ends the run when it fails. The number of states
+	// drawn by then depends on Workers.
 	Only string
 }
 
-// DefaultSamples is enough for each proof of the specification to break every
-// conjunct that it can break, with a margin of ten.
+// DefaultSamples is ten times the number of states that the specification's proofs need to find a
+// violation of each conjunct that can be violated.
 const DefaultSamples = 150_000
 
-// StepKind says what a step of a proof claims.
+// StepKind is the kind of claim that a proof step makes.
 type StepKind string
 
 const (
@@ -46,33 +46,34 @@ const (
 	StepTheorem StepKind = "theorem"
 )
 
-// Use says what becomes of a proof without one conjunct.
+// Use describes the effect of removing one conjunct from a proof.
 type Use string
 
 const (
-	// UseNeeded: without it another step fails.
+	// UseNeeded means that another step fails without the conjunct.
 	UseNeeded Use = "needed"
-	// UseConclusion: nothing in this proof leans on it, as on what is itself to be shown.
+	// UseConclusion means that no step of this proof depends on the conjunct, as is usual for its
+	// goal.
 	UseConclusion Use = "conclusion"
-	// UseImplied: no state was found in which it alone fails.
+	// UseImplied means that no state was found in which only this conjunct fails.
 	UseImplied Use = "implied"
 )
 
-// ProofStep is the verdict on one step of a proof.
+// Step is the result of one step of a proof.
 type Step struct {
 	Name string   `json:"name"`
 	Kind StepKind `json:"kind"`
 	Doc  string   `json:"doc"`
-	// Checks is how often it was judged: cases of a lemma, steps out of states for an
-	// invariant, states for a theorem.
+	// Checks counts evaluations: cases for a lemma, transitions for an invariant, states for a
+	// theorem.
 	Checks uint64 `json:"checks"`
-	// Failure is the smallest counterexample found, Fails how often it failed, Under
-	// the actions that made it fail.
+	// Failure is the smallest counterexample found. Fails counts the failures, and Under lists the
+	// actions that caused them.
 	Failure *Induction `json:"failure,omitempty"`
 	Fails   uint64     `json:"fails"`
 	Under   []string   `json:"under,omitempty"`
-	// Use says whether the proof stands without it (an invariant only), Alone in how
-	// many states it alone failed, and Breaks which step fails then.
+	// For an invariant, Use reports whether the proof needs it, Alone counts the states in which
+	// only it failed, and Breaks is the step that fails without it.
 	Use    Use        `json:"use,omitempty"`
 	Alone  uint64     `json:"alone,omitempty"`
 	Breaks *Induction `json:"breaks,omitempty"`
@@ -80,8 +81,8 @@ type Step struct {
 	Without []string `json:"without,omitempty"`
 }
 
-// Induction is a counterexample to induction: a state in which all holds that was
-// assumed, a step, and the state after it, in which Step does not hold.
+// Induction is a counterexample to induction: a state that satisfies the hypothesis, a transition,
+// and the next state, in which Step does not hold.
 type Induction struct {
 	Step string `json:"step"`
 	// Action is "" where Step fails within the state.
@@ -89,7 +90,7 @@ type Induction struct {
 	Told   string           `json:"told,omitempty"`
 	Before []contract.Field `json:"before,omitempty"`
 	After  []contract.Field `json:"after,omitempty"`
-	// Initial: Before is an initial state.
+	// Initial reports whether Before is an initial state.
 	Initial bool `json:"initial,omitempty"`
 
 	size  int
@@ -102,23 +103,24 @@ type Firings struct {
 	Count uint64 `json:"count"`
 }
 
-// ProofResult is what came of the steps of a proof.
+// Result is the outcome of testing a proof.
 type Result struct {
 	Proof string `json:"proof"`
 	Doc   string `json:"doc"`
 	Steps []Step `json:"steps"`
-	// Drawn states, those of them that Satisfy what is assumed, and the steps taken from these,
-	// by action.
+	// Drawn counts the states drawn, and Satisfy those that satisfy the hypothesis. The transitions
+	// from these are counted by action.
 	Drawn   uint64    `json:"drawn"`
 	Satisfy uint64    `json:"satisfy"`
 	Initial uint64    `json:"initial"`
 	Firings []Firings `json:"firings"`
-	// Branches counts the steps that took each branch that was to be reached.
+	// Branches counts the transitions that took each required branch.
 	Branches []Firings `json:"branches,omitempty"`
-	// Vacuous names what was never tried: an action that never fired, or no state at all.
+	// Vacuous lists the gaps in the test, such as an action that never fired or a hypothesis that
+	// no state satisfied.
 	Vacuous []string `json:"vacuous,omitempty"`
 	Seconds float64  `json:"seconds"`
-	// Stopped: the context ended first.
+	// Stopped reports whether the context ended the run.
 	Stopped bool `json:"stopped,omitempty"`
 }
 
@@ -133,7 +135,7 @@ func (r *Result) Failed() []string {
 	return names
 }
 
-// Step is the step of that name, or nil.
+// Step returns the step with the given name, or nil.
 func (r *Result) Step(name string) *Step {
 	for i := range r.Steps {
 		if r.Steps[i].Name == name {
@@ -143,8 +145,8 @@ func (r *Result) Step(name string) *Step {
 	return nil
 }
 
-// ExitCode is 0 if every step holds and none is vacuous, 1 if one fails, and 3 if the
-// run was stopped, or drew too little to say anything.
+// ExitCode returns 0 if every step holds and none is vacuous, 1 if one fails, and 3 if the run was
+// stopped or drew too few states for a verdict.
 func (r *Result) ExitCode() int {
 	switch {
 	case len(r.Failed()) > 0:
@@ -155,14 +157,14 @@ func (r *Result) ExitCode() int {
 	return 0
 }
 
-// blockSize is how many states one stream of dice draws.
+// blockSize is the number of states drawn from one random stream.
 const blockSize = 250
 
-// dropTries is how many states in which one conjunct alone fails are followed in a
-// block. The first ones tell.
+// dropTries limits, for each block and conjunct, the expanded states in which only that conjunct
+// fails. A few are enough.
 const dropTries = 6
 
-// Prove tries every step of a proof in its domain.
+// Prove tests every step of a proof in its domain.
 func Prove[S any](p *contract.Proof[S], o Options) (*Result, error) {
 	if err := proofError(p, &o); err != nil {
 		return nil, err
@@ -211,8 +213,8 @@ func proofError[S any](p *contract.Proof[S], o *Options) error {
 type prover[S any] struct {
 	proof *contract.Proof[S]
 	opt   *Options
-	// all are the conjuncts: assumed, invariant, theorem, in this order; own is where
-	// the invariant begins and claims where the theorem does.
+	// all holds the assumed conjuncts, the invariant and the theorem, in this order. The invariant
+	// starts at index own, and the theorem at index claims.
 	all         []contract.Conjunct[S]
 	own, claims int
 	result      *Result
@@ -251,7 +253,7 @@ func newProver[S any](p *contract.Proof[S], o *Options) *prover[S] {
 	return v
 }
 
-// step is the verdict on conjunct i, nil for an assumed one.
+// step returns the result for conjunct i, or nil if it is assumed.
 func (v *prover[S]) step(i int) *Step {
 	if i < v.own {
 		return nil
@@ -259,7 +261,7 @@ func (v *prover[S]) step(i int) *Step {
 	return &v.result.Steps[v.steps+i-v.own]
 }
 
-// enough: the step that was asked for has failed.
+// enough reports whether the step named by Options.Only has failed.
 func (v *prover[S]) enough() bool {
 	if v.opt.Only == "" {
 		return false
@@ -314,7 +316,7 @@ func (v *prover[S]) lemmas() {
 	}
 }
 
-// Initial judges the initial states.
+// Initial checks the initial states.
 func (v *prover[S]) Initial(d contract.Domain[S]) {
 	d.Init(func(s *S) {
 		v.result.Initial++
@@ -351,7 +353,7 @@ func (v *prover[S]) induction() {
 	all.Wait()
 }
 
-// conclude says what is vacuous, and what each conjunct is good for.
+// conclude records the vacuous steps and the use of each conjunct.
 func (v *prover[S]) conclude() {
 	r := v.result
 	for a, n := range v.firings {
@@ -409,7 +411,7 @@ func (v *prover[S]) conclude() {
 	}
 }
 
-// dice are numbers from a seed.
+// dice is a seeded source of random numbers.
 type dice struct{ rand.PCG }
 
 // Intn implements Dice.

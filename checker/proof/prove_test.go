@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/checker/proof"
 )
 
-// jug is a counter that goes up by two and is reset, and one that remembers the
-// highest value. That n stays even is inductive; that n is not 5 holds of every
-// reachable state and is not: from 3 a step leads there.
+// jug is a counter that increases by two or is reset, and remembers its highest value. That n is
+// even is inductive. That n is not 5 holds in every reachable state but is not inductive: 3 leads
+// to 5.
 type jug struct{ n, most int }
 
 const (
@@ -74,14 +74,14 @@ func TestProveHolds(t *testing.T) {
 	assert.Equal(t, proof.UseNeeded, r.Step("Even").Use)
 	assert.Equal(t, "NotFive", r.Step("Even").Breaks.Step)
 	assert.Equal(t, []string{"Even"}, r.Step("NotFive").Without)
-	assert.Equal(t, proof.UseConclusion, r.Step("Below").Use, "nothing leans on it")
+	assert.Equal(t, proof.UseConclusion, r.Step("Below").Use, "no step depends on it")
 	for _, f := range r.Firings {
 		assert.Equal(t, r.Satisfy, f.Count, f.Name)
 	}
 }
 
-// What holds of every reachable state need not be inductive: the state from which a
-// step breaks it is shown, the smallest.
+// A property of all reachable states need not be inductive. The smallest counterexample to
+// induction is reported.
 func TestProveFindsWhatIsNotInductive(t *testing.T) {
 	any := contract.Conjunct[jug]{Name: "Any", Holds: func(*jug) bool { return true }}
 	r := prove(t, jugProof(2, any, not5, below), proof.Options{Samples: 5000})
@@ -97,15 +97,14 @@ func TestProveFindsWhatIsNotInductive(t *testing.T) {
 	assert.Contains(t, out.String(), "n: 3 -> 5")
 }
 
-// A step that breaks the invariant is found, with the action that does.
+// A transition that violates the invariant is reported with its action.
 func TestProveFindsBrokenStep(t *testing.T) {
 	r := prove(t, jugProof(3, not5, even), proof.Options{})
 	assert.Equal(t, []string{"Even"}, r.Failed())
 	assert.Equal(t, []string{"Add"}, r.Step("Even").Under)
 }
 
-// The invariant must hold initially, and a conjunct that follows from the others says
-// so.
+// The invariant must hold initially, and a redundant conjunct is reported as implied.
 func TestProveBaseAndImplied(t *testing.T) {
 	positive := contract.Conjunct[jug]{Name: "Positive", Holds: func(s *jug) bool { return s.n > 0 }}
 	r := prove(t, jugProof(2, not5, positive), proof.Options{})
@@ -116,7 +115,7 @@ func TestProveBaseAndImplied(t *testing.T) {
 	assert.Equal(t, proof.UseImplied, r.Step("NotFiveEither").Use)
 }
 
-// What was never tried is no proof.
+// A run that never fires an action, or never satisfies the hypothesis, does not pass.
 func TestProveIsNotVacuous(t *testing.T) {
 	p := jugProof(2, not5, even)
 	p.Actions = append(p.Actions, "Never")
@@ -133,7 +132,7 @@ func TestProveIsNotVacuous(t *testing.T) {
 	assert.Contains(t, r.Vacuous, "no state satisfies the invariant")
 }
 
-// The result does not depend on the number of workers, and does on the seed.
+// The result depends on the seed, but not on the number of workers.
 func TestProveIsDeterministic(t *testing.T) {
 	result := func(seed uint64, workers int) *proof.Result {
 		r := prove(t, jugProof(3, below, not5, even), proof.Options{Seed: seed, Workers: workers, Samples: 5000})
@@ -210,7 +209,7 @@ func TestWriteWithout(t *testing.T) {
 	r := prove(t, jugProof(2, not5, even, below), proof.Options{})
 	for step, want := range map[string]string{
 		"Even":    "without Even of jugs, NotFive does not hold",
-		"Below":   "nothing in the proof of jugs leans on Below",
+		"Below":   "no step of jugs depends on Below",
 		"NotFive": "cannot be left out",
 	} {
 		var out bytes.Buffer

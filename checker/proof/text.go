@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// WriteText writes the steps of a proof as a table, how well they were tried, and the
-// counterexample to each that fails.
+// WriteText writes a table of the proof's steps, the coverage of the test, and a counterexample for
+// each step that fails.
 func (r *Result) WriteText(w io.Writer) error {
 	p := &report.Printer{W: w}
 	verdict := "every step holds"
@@ -21,14 +21,14 @@ func (r *Result) WriteText(w io.Writer) error {
 	case r.Stopped:
 		verdict = "stopped before the end"
 	case len(r.Vacuous) > 0:
-		verdict = "says nothing: " + strings.Join(r.Vacuous, "; ") + " (more samples may: -samples)"
+		verdict = "inconclusive: " + strings.Join(r.Vacuous, "; ") + " (try more -samples)"
 	}
 	p.Line("%s: %s", r.Proof, verdict)
 	p.Line("  (%s)", r.Doc)
 	p.Line("")
 	writeSteps(p, r.Steps)
 	p.Line("")
-	p.Line("  %d initial states; %d of %d states drawn satisfy what is assumed; steps from these", r.Initial, r.Satisfy, r.Drawn)
+	p.Line("  %d initial states; %d of %d random states satisfy the hypothesis; the steps from these", r.Initial, r.Satisfy, r.Drawn)
 	writeExtremes(p, "actions", r.Firings)
 	writeExtremes(p, "branches", r.Branches)
 	p.Line("  %.1f s", r.Seconds)
@@ -42,7 +42,7 @@ func (r *Result) WriteText(w io.Writer) error {
 	return p.Err
 }
 
-// WriteWithout writes why the proof needs a conjunct: what fails without it.
+// WriteWithout writes the step that fails without a conjunct.
 func (r *Result) WriteWithout(w io.Writer, s *Step) error {
 	p := &report.Printer{W: w}
 	switch s.Use {
@@ -50,11 +50,11 @@ func (r *Result) WriteWithout(w io.Writer, s *Step) error {
 		p.Line("without %s of %s, %s does not hold (%s)", s.Name, r.Proof, s.Breaks.Step, s.Doc)
 		writeInduction(p, s.Breaks)
 	case UseImplied:
-		p.Line("%s of %s follows from the others: in no state that was drawn it failed alone", s.Name, r.Proof)
+		p.Line("%s of %s follows from the others: it failed alone in no random state", s.Name, r.Proof)
 	case UseConclusion:
-		p.Line("nothing in the proof of %s leans on %s, which failed alone in %d states", r.Proof, s.Name, s.Alone)
+		p.Line("no step of %s depends on %s, which failed alone in %d states", r.Proof, s.Name, s.Alone)
 	default:
-		p.Line("%s of %s is no part of the invariant, and cannot be left out", s.Name, r.Proof)
+		p.Line("%s of %s is not part of the invariant, so it cannot be left out", s.Name, r.Proof)
 	}
 	return p.Err
 }
@@ -76,7 +76,7 @@ func writeSteps(p *report.Printer, steps []Step) {
 	p.Err = tw.Flush()
 }
 
-// loss says what is lost without a step.
+// loss describes the effect of removing a step.
 func (s *Step) loss() string {
 	switch {
 	case s.Use == UseNeeded && s.Breaks.Action != "":
@@ -93,7 +93,7 @@ func (s *Step) loss() string {
 	return ""
 }
 
-// extremes writes what was taken least and most often.
+// writeExtremes writes the entries with the lowest and the highest count.
 func writeExtremes(p *report.Printer, what string, counts []Firings) {
 	if len(counts) == 0 {
 		return

@@ -7,17 +7,17 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// proveWorker draws states, and tries what may be done from them.
+// proveWorker draws states and checks the transitions from them.
 type proveWorker[S any] struct {
 	v      *prover[S]
 	domain contract.Domain[S]
 	dice   dice
-	// state is what is tried, walk where a walk from it has come to.
+	// state is the state under test, and walk the current state of a random walk.
 	state, walk S
 	walking     bool
 	number      int
 
-	// What a block has found, merged when it ends.
+	// The findings of a block, which are merged when it ends.
 	drawn, satisfy uint64
 	fired          []uint64
 	reached        [64]uint64
@@ -30,7 +30,7 @@ type proveWorker[S any] struct {
 	under          map[failing]bool
 }
 
-// failing is a conjunct, and an action that does not keep it.
+// failing is a conjunct and an action that does not preserve it.
 type failing struct {
 	conjunct int
 	action   contract.ActionID
@@ -54,9 +54,9 @@ func (w *proveWorker[S]) reset() {
 	w.walking = false
 }
 
-// block draws n states from the dice of block b. Half of them are made anew, half are
-// reached from the one before by a step, so that what is drawn has a past; half of
-// each are perturbed.
+// block draws n states from the random stream of block b. Half are constructed and half are
+// successors of the previous state, so that states have a plausible history. Half of each kind are
+// then perturbed.
 func (w *proveWorker[S]) block(b, n int) {
 	w.reset()
 	w.number = b
@@ -80,7 +80,7 @@ func (w *proveWorker[S]) block(b, n int) {
 	w.merge()
 }
 
-// failing is the first conjunct from on that fails in s, or -1.
+// failing returns the first conjunct in [from, to) that fails in s, or -1.
 func (w *proveWorker[S]) failing(s *S, from, to int) int {
 	for i := from; i < to; i++ {
 		if !w.v.all[i].Holds(s) {
@@ -90,8 +90,8 @@ func (w *proveWorker[S]) failing(s *S, from, to int) int {
 	return -1
 }
 
-// try judges the drawn state: if all holds that is assumed, every step from it must
-// keep the invariant. If one conjunct alone fails, it is looked for what that breaks.
+// try checks the drawn state. If it satisfies the hypothesis, every transition must preserve the
+// invariant. If exactly one conjunct fails, try looks for a step that depends on it.
 func (w *proveWorker[S]) try() {
 	v := w.v
 	first := w.failing(&w.state, 0, v.claims)
@@ -114,8 +114,8 @@ func (w *proveWorker[S]) try() {
 	}
 }
 
-// drop looks at a state in which conjunct c is the first that fails: if it alone does,
-// what breaks without it?
+// drop handles a state in which c is the first failing conjunct. If it is the only one, drop looks
+// for a step that fails without it.
 func (w *proveWorker[S]) drop(c int) {
 	if w.v.opt.Only != "" || w.failing(&w.state, c+1, w.v.claims) >= 0 {
 		return
@@ -126,7 +126,7 @@ func (w *proveWorker[S]) drop(c int) {
 	}
 }
 
-// induct takes every step from a state in which all holds that is assumed.
+// induct checks every transition from a state that satisfies the hypothesis.
 func (w *proveWorker[S]) induct() {
 	v := w.v
 	w.satisfy++
@@ -158,8 +158,8 @@ func (w *proveWorker[S]) induct() {
 	})
 }
 
-// without looks for what fails from a state in which conjunct c alone does not hold:
-// a theorem in the state itself, or another conjunct after a step.
+// without looks for a failure in a state in which only conjunct c is false: of a theorem in that
+// state, or of another conjunct after a transition.
 func (w *proveWorker[S]) without(c int) {
 	v := w.v
 	at := &w.breaks[c]
@@ -208,8 +208,8 @@ func (w *proveWorker[S]) note(f *found, i int, m contract.Move, next *S) {
 	f.least = e
 }
 
-// merge adds what a block has found to the result. The smallest counterexample of the
-// first block that has it is shown, whoever comes first.
+// merge adds the findings of a block to the result. Among equally small counterexamples the one
+// from the lowest block wins, whichever worker finishes first.
 func (w *proveWorker[S]) merge() {
 	v := w.v
 	v.mu.Lock()

@@ -78,7 +78,7 @@ That is evidence, not proof. The states depend on -seed, and not on -workers.`,
 	flags.BoolVar(&f.refine, "refine", false, "check that the specification refines the proof's model")
 	flags.StringSliceVar(&f.models, "model", nil, "with -refine: check only these models, as deeply as -deep does")
 	flags.IntVar(&f.samples, "samples", proof.DefaultSamples, "number of random states for each proof")
-	flags.BoolVar(&f.deep, "deep", false, fmt.Sprintf("use %d random states, %d solver seeds, or up to %d states of every model", deepSamples, deepSeeds, deepStates))
+	flags.BoolVar(&f.deep, "deep", false, fmt.Sprintf("use %d random states, %d solver seeds, or up to %d states of every model", deepSamples, deepSeeds, deepRefinement.States))
 	flags.Uint64Var(&f.seed, "seed", 1, "seed of the random states or of the solver")
 	flags.IntVar(&f.workers, "workers", 0, "number of parallel workers (default: one for each core)")
 	flags.BoolVar(&f.json, "json", false, "write JSON, one line for each proof, solver run or model")

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/internal/kraftproof"
@@ -17,23 +16,27 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-const (
-	// quickStates and deepStates limit the exploration of each model without and with -deep.
-	quickStates, deepStates = 20_000, 20_000_000
-	// axiomReplicas is the size of the sets for which the axioms are evaluated.
-	axiomReplicas = 4
+// The limits for each model without and with -deep.
+var (
+	quickRefinement = kraftproof.Limits{States: 20_000, Behaviours: 40}
+	deepRefinement  = kraftproof.Limits{States: 20_000_000, Behaviours: 2000}
 )
 
-// refinedModels returns the models of -model, that of the mutation, or all standing ones.
+// axiomReplicas is the size of the sets for which the axioms are evaluated. -deep adds one.
+const axiomReplicas = 4
+
+// refinedModels returns the models of -model, that of the mutation, or all.
 func (f *proveFlags) refinedModels(v kraft.Variant) ([]*kraft.Model, error) {
 	names := f.models
 	if names == nil && v.Mutation != nil && v.Mutation.Model != "" {
 		names = []string{v.Mutation.Model}
 	}
-	var list []*kraft.Model
-	var known []string
+	var all, list []*kraft.Model
 	for i := range models.Models {
-		m := &models.Models[i]
+		all = append(all, &models.Models[i])
+	}
+	var known []string
+	for _, m := range append(all, kraftproof.LargeModels...) {
 		if known = append(known, m.Name); slices.Contains(names, m.Name) || names == nil && (f.deep || !m.Deep) {
 			list = append(list, m)
 		}
@@ -68,22 +71,23 @@ func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %v\n", err)
 		return command.Violated
 	}
-	opt := checker.Options{Context: command.Context(cmd), Workers: f.workers, MaxDistinct: quickStates}
+	ctx, limits := command.Context(cmd), quickRefinement
 	if f.deep || f.models != nil || v.Mutation != nil {
-		opt.MaxDistinct = deepStates
+		limits = deepRefinement
 	}
+	limits.Workers = f.workers
 	var results []*kraftproof.Refinement
 	progress := f.proofProgress(cmd)
 	for i, m := range list {
 		progress.update("model %d of %d: %s", i+1, len(list), m.Name)
-		r, err := kraftproof.Refine(t, m, v, opt)
+		r, err := kraftproof.Refine(ctx, t, m, v, limits)
 		if err == nil && lines != nil {
 			err = lines.Encode(r)
 		}
 		if err != nil {
 			return err
 		}
-		if results = append(results, r); r.Failure != "" || opt.Context.Err() != nil {
+		if results = append(results, r); r.Failure != "" || ctx.Err() != nil {
 			break
 		}
 	}
@@ -93,7 +97,7 @@ func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
 	if f.models != nil || f.mutate != "" || f.guard != "" {
 		mustTake = nil
 	}
-	return writeRefinements(text, results, mustTake, opt.Context.Err() != nil)
+	return writeRefinements(text, results, mustTake, ctx.Err() != nil)
 }
 
 // writeRefinements writes a row for each model and the verdict, which it returns as an error.
@@ -132,7 +136,7 @@ func writeRefinements(w io.Writer, results []*kraftproof.Refinement, mustTake []
 	case untaken != nil:
 		text = "The check is incomplete: no step matches " + strings.Join(untaken, ", ") + "."
 	default:
-		verdict, text = command.Holds, fmt.Sprintf("The proof's model can take all %s steps of %d models. %d were explored to the end, and %d more are out of scope.",
+		verdict, text = command.Holds, fmt.Sprintf("The proof's model can take all %s steps. Models checked: %d, of which %d to the end. Out of scope: %d.",
 			report.Thousands(uint64(steps)), checked, complete, len(results)-checked)
 	}
 	fmt.Fprintf(tw, "\n%s\n", text)

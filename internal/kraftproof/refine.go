@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/checker/simulate"
 	"github.com/quorate/quorate/internal/logic"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
@@ -50,19 +51,39 @@ type Refinement struct {
 	Failure string `json:"failure,omitempty"`
 }
 
+// LargeModels combine all features in scope. They are too large to explore, so Refine samples
+// their behaviours.
+var LargeModels = []*kraft.Model{
+	large(kraft.Model{Name: "large-static", Voters: 3, Observers: 1, PreVote: kraft.All(4), Epochs: 5, Records: 4}),
+	large(kraft.Model{Name: "large-dynamic", Voters: 3, Observers: 2, Epochs: 4, Records: 1, Adds: 1, Removes: 2}),
+}
+
+func large(m kraft.Model) *kraft.Model {
+	m.Crashes, m.Resigns, m.Reads, m.Late, m.Snapshots, m.Parts, m.InFlight = 3, 1, 1, 3, 3, 2, 4
+	m.Formed, m.SlowFlush, m.Queue, m.StaysDown, m.Bootstrap, m.Park = true, true, true, true, true, true
+	m.Immediate = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch)
+	return &m
+}
+
+// Limits bound the work of Refine.
+type Limits struct {
+	// States limits an exploration, and Behaviours the sample of one of LargeModels.
+	States, Behaviours uint64
+	// Workers is the number of goroutines, or 0 for one for each core.
+	Workers int
+}
+
+const behaviourLength = 300
+
 // Refine explores a model and checks each step that a replica can take in a state that it reaches.
-// The options may limit the exploration.
-func Refine(t *logic.Theory, m *kraft.Model, v kraft.Variant, opt checker.Options) (*Refinement, error) {
+func Refine(ctx context.Context, t *logic.Theory, m *kraft.Model, v kraft.Variant, limits Limits) (*Refinement, error) {
 	r := &Refinement{Model: m.Name, OutOfScope: OutOfScope(m), Taken: map[string]int{}}
 	if r.OutOfScope != nil {
 		return r, nil
 	}
-	if opt.Context == nil {
-		opt.Context = context.Background()
-	}
 	w := &watcher{System: kraft.NewSystem(m, v), result: r, abstraction: newAbstraction(t, m.Size(), m.VoterSet())}
 	w.matcher = logic.NewMatcher(w.abstraction.before, w.abstraction.after)
-	opt.Context, w.stop = context.WithCancel(opt.Context)
+	ctx, w.stop = context.WithCancel(ctx)
 	defer w.stop()
 
 	// A formed model starts after some steps from this state.
@@ -70,16 +91,28 @@ func Refine(t *logic.Theory, m *kraft.Model, v kraft.Variant, opt checker.Option
 	unformed.Formed = false
 	kraft.NewSystem(&unformed, v).Init(w.checkInitial)
 
-	opt.KeepGoing, opt.SkipValidation = true, true
-	explored, err := spec.Subject(w).Run(opt)
-	if err != nil {
-		if r.Failure != "" {
-			return r, nil // a faulty variant may go on to exceed the limits of the model
-		}
+	// A faulty variant may go on to exceed the limits of the model, which is no error then.
+	if err := w.explore(ctx, limits); err != nil && r.Failure == "" {
 		return nil, fmt.Errorf("model %s: %w", m.Name, err)
 	}
-	r.States, r.Complete = explored.Distinct, explored.LimitedBy == "" && explored.Status != checker.Limit
 	return r, nil
+}
+
+func (w *watcher) explore(ctx context.Context, limits Limits) error {
+	if slices.Contains(LargeModels, w.Model()) {
+		sampled, err := spec.Subject(w).Simulate(simulate.Options{
+			Context: ctx, Workers: limits.Workers, Seed: 1, Behaviours: limits.Behaviours, Depth: behaviourLength, KeepGoing: true, SkipValidation: true, Raw: true,
+		})
+		if err == nil {
+			w.result.States = sampled.Steps
+		}
+		return err
+	}
+	explored, err := spec.Subject(w).Run(checker.Options{Context: ctx, Workers: limits.Workers, MaxDistinct: limits.States, KeepGoing: true, SkipValidation: true})
+	if err == nil {
+		w.result.States, w.result.Complete = explored.Distinct, explored.LimitedBy == "" && explored.Status != checker.Limit
+	}
+	return err
 }
 
 // watcher checks the steps that the engine requests. The engine requests those of each distinct
@@ -103,7 +136,7 @@ func (w *watcher) checkInitial(replicas []kraft.Replica, network []kraft.Msg, _ 
 	for i := range replicas {
 		r := &replicas[i]
 		if err := w.abstraction.load(r, r, nil, network); err != nil || !w.matcher.IsInitial(r.ID.Index()) {
-			w.fail("%s does not start in the initial state of the proof's model: %s", r.ID, report.StateText(kraft.Describe(r)))
+			w.fail("%s does not start in the initial state of the proof's model: %s", r.ID, describeReplica(r))
 		}
 	}
 }
@@ -158,13 +191,23 @@ func (w *watcher) check(r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kr
 }
 
 func (w *watcher) describe(r *kraft.Replica, m *kraft.Msg, step *contract.Step[kraft.Replica, kraft.Msg]) string {
-	text := fmt.Sprintf("%s takes %s\n  before    %s", r.ID, kraft.FormatStep(w.Model(), r.ID.Index(), step.Instance), report.StateText(kraft.Describe(r)))
+	text := fmt.Sprintf("%s takes %s\n  before    %s", r.ID, kraft.FormatStep(w.Model(), r.ID.Index(), step.Instance), describeReplica(r))
 	if m != nil {
 		text += "\n  receives  " + m.String()
 	}
-	text += "\n  after     " + report.StateText(kraft.Describe(&step.Next))
+	text += "\n  after     " + describeReplica(&step.Next)
 	for i := range step.SendN {
 		text += "\n  sends     " + step.Sends[i].String()
 	}
 	return text
+}
+
+func describeReplica(r *kraft.Replica) string {
+	var fields []string
+	for _, f := range kraft.Describe(r) {
+		if f.Value != "" {
+			fields = append(fields, f.Path+" "+f.Value)
+		}
+	}
+	return strings.Join(fields, ", ")
 }

@@ -14,6 +14,7 @@
 //	ghost led(Epoch): Bool             history, which guards and state cannot depend on
 //	define idle(n) = n.role = Idle     an abbreviation
 //	axiom Name(e, d): formula
+//	example Name(n): formula           restricts the search for examples, and nothing else
 //
 // Formulas use not, and, or, ->, <->, =, !=, forall and exists. "forall x <= t: f" ranges over the
 // values up to t. A quantifier extends as far to the right as possible.

@@ -31,8 +31,8 @@ func (s Solver) Enabled(ctx context.Context, a *Action, bounds *Structure) (*Exa
 
 func (s Solver) example(ctx context.Context, q query, a *Action, bounds *Structure) (*Example, error) {
 	t, given := bounds.theory, bounds.functions
-	for _, f := range t.Facts {
-		if f.Kind == "axiom" || f.Kind == "invariant" && a != t.Init {
+	for _, f := range slices.Concat(t.Facts, t.examples) {
+		if f.Kind == "axiom" || f.Kind == "example" || f.Kind == "invariant" && a != t.Init {
 			q.formulas = append(q.formulas, f.closed())
 		}
 	}

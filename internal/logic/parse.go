@@ -208,7 +208,7 @@ func (p *parser) declaration() {
 		p.Actions = append(p.Actions, p.statements(&Action{Name: p.declare(p.name()), Params: p.parameters()}, true))
 	case "section":
 		p.section = p.name()
-	case "axiom", "invariant", "lemma", "theorem":
+	case "axiom", "example", "invariant", "lemma", "theorem":
 		p.fact(keyword, doc)
 	case "mutation":
 		p.mutation(doc)
@@ -310,10 +310,13 @@ func (p *parser) update() update {
 
 func (p *parser) fact(kind, doc string) {
 	f := &Fact{Kind: kind, Name: p.declare(p.name()), Doc: doc, Section: p.section, Vars: p.parameters()}
-	p.Facts = append(p.Facts, f)
 	p.expect(":")
 	f.body = p.formula()
-	if kind == "axiom" {
+	if kind == "example" {
+		p.examples = append(p.examples, f)
+		return
+	}
+	if p.Facts = append(p.Facts, f); kind == "axiom" {
 		return
 	}
 	if kind != "invariant" && p.accept("induction") {

@@ -10,7 +10,8 @@ type Theory struct {
 	Actions   []*Action
 	Facts     []*Fact
 	Mutations []*Mutation
-	vars      int // the number of variables, which is the length of an environment
+	examples  []*Fact // constraints on examples, which no proof can use
+	vars      int     // the number of variables, which is the length of an environment
 }
 
 // Sort is a set of values. In a Structure they are numbered from 0.

@@ -5,11 +5,11 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// breaking has, for conjuncts that a random change seldom breaks alone and where it
-// tells, a change that often does.
+// breaking holds targeted changes for the conjuncts that a random change seldom violates alone and
+// with consequences.
 var breaking = map[string]func(d contract.Dice, s *ProofState){
 	"StoredIsElection": func(d contract.Dice, s *ProofState) {
-		// Its vote is not in the file; whom it voted for asks again.
+		// The vote is missing from the file, and the candidate asks again.
 		r := s.replica(s.anybody(d))
 		if c := r.Election.Voted; c != kraft.Nobody {
 			r.Stored.Voted = kraft.Nobody
@@ -18,7 +18,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		}
 	},
 	"VoteKept": func(d contract.Dice, s *ProofState) {
-		// The file has lost the vote; somebody else asks for it.
+		// The file has lost the vote, and another candidate asks for it.
 		r := s.replica(s.anybody(d))
 		r.Election.Voted, r.Election.Leader = kraft.Nobody, kraft.Nobody
 		r.Stored = r.Election
@@ -27,7 +27,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		s.ask(s.anybody(d), r)
 	},
 	"VoteOnceEver": func(d contract.Dice, s *ProofState) {
-		// Whoever has left the epoch of a leader has voted for another one too.
+		// Replicas that have left a leader's epoch have also voted for another candidate in it.
 		e, c := kraft.Epoch(1+d.Intn(proofEpochs-1)), s.anyVoter(d)
 		for i := range s.replicas() {
 			if s.Replicas[i].Election.Epoch > e {
@@ -91,7 +91,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		s.Messages = max(1, s.Messages)
 	},
 	"VotedForWasThere": func(d contract.Dice, s *ProofState) {
-		// A vote for somebody who has yet to come to its epoch.
+		// A vote for a candidate that has not reached the vote's epoch.
 		c, i := s.replica(s.anyVoter(d)), s.replica(s.anyVoter(d))
 		e := c.Election.Epoch + 1
 		if e >= proofEpochs || e > i.Election.Epoch || s.Gave[i.ID.Index()][e] != 0 {
@@ -115,7 +115,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		s.Messages = max(1, s.Messages)
 	},
 	"DivergenceIsLeaders": func(d contract.Dice, s *ProofState) {
-		// A leader names too early a point to a follower.
+		// A leader tells a follower to truncate too far.
 		r := s.replica(s.anybody(d))
 		e := r.Election.Epoch
 		r.Role, r.Granted, r.EpochStart, r.End, r.LeaderChangeWritten = kraft.Follower, 0, 0, [kraft.MaxReplicas]kraft.Offset{}, false
@@ -136,7 +136,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		s.Messages = max(1, s.Messages)
 	},
 	"LeadershipStays": func(d contract.Dice, s *ProofState) {
-		// Who led its epoch stands in it again.
+		// The leader of an epoch stands in it again.
 		r := s.replica(s.anyVoter(d))
 		if e := r.Election.Epoch; s.Led[e].Has(r.ID) {
 			v := r.Version
@@ -153,7 +153,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		}
 	},
 	"HighWatermarkWasExposed": func(_ contract.Dice, s *ProofState) {
-		// Everybody takes all that it has for committed.
+		// Every replica treats its whole log as committed.
 		for i := range s.replicas() {
 			if r := &s.Replicas[i]; r.Role != kraft.Leader && r.Role != kraft.Down {
 				r.HighWatermark = r.Log.End()
@@ -167,13 +167,13 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 	},
 }
 
-// ask puts a vote request of c to r in flight, for all that there is.
+// ask adds a vote request from c to r that claims r's own log.
 func (s *ProofState) ask(c kraft.ID, r *kraft.Replica) {
 	s.Network[0] = kraft.Msg{Kind: kraft.Vote, Src: c, Dst: r.ID, Epoch: r.Election.Epoch, Offset: r.Log.End(), LastEpoch: r.Log.LastEpoch()}
 	s.Messages = max(1, s.Messages)
 }
 
-// leader is some replica that leads, or nil.
+// leader returns a random leader, or nil.
 func (s *ProofState) leader(d contract.Dice) *kraft.Replica {
 	for n := d.Intn(s.N); n < 2*s.N; n++ {
 		if r := &s.Replicas[n%s.N]; r.Role == kraft.Leader {

@@ -1,3 +1,4 @@
-// Package proofs has the steps of the proofs of docs/proofs, and the states in which they are
-// tried.
+// Package proofs states an inductive invariant for static voters directly on the types of the
+// specification, and generates the random states in which "quorate prove" tests it. The proof for
+// any size is separate: see docs/proofs.
 package proofs

@@ -5,13 +5,12 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// proofDomain makes the states from which the proofs are tried: it draws a history of
-// epochs first, then replicas that could have come of it, then messages that they
-// could have sent, so that most of what it makes satisfies the invariants. Uniform
-// states almost never do.
+// proofDomain generates the states in which the proofs are tested. It draws a history of epochs,
+// then replicas consistent with it, then messages that they could have sent. Most such states
+// satisfy the invariants; uniformly random states almost never do.
 type proofDomain struct{ *proofSteps }
 
-// ProofDomain is the domain of the proofs under a variant of the protocol.
+// ProofDomain returns the domain of the proofs under a variant of the protocol.
 func ProofDomain(v kraft.Variant) contract.Domain[ProofState] { return &proofDomain{newProofSteps(v)} }
 
 // Init implements contract.Domain: two or three voters, with an observer or without,
@@ -32,7 +31,7 @@ func (p *proofDomain) Init(f func(s *ProofState)) {
 	}
 }
 
-// clear makes s the state before the first step.
+// clear resets s to the initial state.
 func (s *ProofState) clear(voters, observers int) {
 	*s = ProofState{Voters: kraft.All(voters), N: voters + observers}
 	for i := range s.replicas() {
@@ -42,7 +41,7 @@ func (s *ProofState) clear(voters, observers int) {
 
 func oneIn(d contract.Dice, n int) bool { return d.Intn(n) == 0 }
 
-// upTo is a number from 0 to n, often one of the two.
+// upTo returns a number from 0 to n, with a bias toward both ends.
 func upTo(d contract.Dice, n kraft.Offset) kraft.Offset {
 	if n <= 0 {
 		return 0
@@ -73,9 +72,9 @@ func (p *proofDomain) Construct(d contract.Dice, s *ProofState) {
 	}
 	s.clear(voters, observers)
 	last := pick[kraft.Epoch](d, 1, 2, 2, 3, 3, 3)
-	// In a third of the states every epoch was led and left records, most often on
-	// branches of their own, and whoever has a record has had it since: histories as
-	// that of figure 8 are rare otherwise.
+	// In a third of the states every epoch was led and left records, usually on a branch of its
+	// own, and replicas have held their records since they were written. Otherwise histories like
+	// that of figure 8 would be rare.
 	forked := oneIn(d, 3)
 	switch {
 	case forked:
@@ -136,8 +135,7 @@ func (s *ProofState) drawEpochs(d contract.Dice, last kraft.Epoch, forked bool) 
 	}
 }
 
-// drawVotes draws who voted for whom, and returns the epochs that everybody must have
-// come to.
+// drawVotes draws the votes, and returns the lowest epoch that each replica must have reached.
 func (s *ProofState) drawVotes(d contract.Dice, last kraft.Epoch) (least [proofReplicas]kraft.Epoch) {
 	vote := func(i, c kraft.ID, e kraft.Epoch) {
 		if s.Gave[i.Index()][e] != 0 {
@@ -213,7 +211,7 @@ func (s *ProofState) drawElection(d contract.Dice, r *kraft.Replica, least, last
 	}
 }
 
-// latestLed is the log of the latest led epoch up to e.
+// latestLed returns the log of the latest epoch up to e that had a leader.
 func (s *ProofState) latestLed(e kraft.Epoch) *kraft.Log {
 	for e > 0 && !s.led(e) {
 		e--
@@ -221,7 +219,7 @@ func (s *ProofState) latestLed(e kraft.Epoch) *kraft.Log {
 	return &s.Logs[e]
 }
 
-// anyPast is the beginning of the log of some epoch up to e.
+// anyPast returns a random prefix of the log of some epoch up to e.
 func (s *ProofState) anyPast(d contract.Dice, e kraft.Epoch) kraft.Log {
 	l := s.latestLed(e)
 	if oneIn(d, 3) {
@@ -259,7 +257,7 @@ func (s *ProofState) drawLogs(d contract.Dice, r *kraft.Replica, forked bool) {
 		case !forked && oneIn(d, 4):
 			s.Left[i][b] = s.anyPast(d, b)
 		default:
-			// What it has now, as far as it was there then.
+			// Use the part of its current log that existed in that epoch.
 			had := flushed(r)
 			for had.LastEpoch() > b {
 				_, end := had.EndOffsetForEpoch(had.LastEpoch() - 1)
@@ -270,7 +268,8 @@ func (s *ProofState) drawLogs(d contract.Dice, r *kraft.Replica, forked bool) {
 	}
 }
 
-// drawMarks draws high watermarks and end offsets, which the other parts bound.
+// drawMarks draws high watermarks and end offsets within the limits that the rest of the state
+// sets.
 func (s *ProofState) drawMarks(d contract.Dice, r *kraft.Replica) {
 	e := r.Election.Epoch
 	r.HighWatermark = kraft.Unknown
@@ -301,8 +300,8 @@ func (s *ProofState) drawMarks(d contract.Dice, r *kraft.Replica) {
 	}
 }
 
-// drawMessage puts a message in flight that its sender could have sent, most often one
-// that its receiver waits for.
+// drawMessage adds a message that its sender could have sent, usually one that its receiver
+// expects.
 func (s *ProofState) drawMessage(d contract.Dice, forked bool) {
 	var m kraft.Msg
 	kind := d.Intn(8)
@@ -328,8 +327,8 @@ func (s *ProofState) drawMessage(d contract.Dice, forked bool) {
 	s.Messages++
 }
 
-// drawPair draws who sends a message to whom, and an epoch that the sender has come
-// to: three times in four a receiver that is wanted, in its epoch.
+// drawPair draws a sender, a receiver, and an epoch that the sender has reached. Three times in
+// four, the receiver satisfies wanted and the epoch is its own.
 func (s *ProofState) drawPair(d contract.Dice, kind kraft.Kind, wanted func(dst, src *kraft.Replica) bool) kraft.Msg {
 	m := kraft.Msg{Kind: kind, Late: oneIn(d, 8)}
 	if wanted != nil && !oneIn(d, 4) {
@@ -359,7 +358,7 @@ func (s *ProofState) drawPair(d contract.Dice, kind kraft.Kind, wanted func(dst,
 	return m
 }
 
-// drawAnswer makes a response of m.
+// drawAnswer turns m into a response.
 func (s *ProofState) drawAnswer(d contract.Dice, m *kraft.Msg) {
 	m.Response = true
 	m.Error = pick(d, kraft.NoErrorCode, kraft.NoErrorCode, kraft.NoErrorCode, kraft.NoErrorCode, kraft.NoErrorCode, kraft.NoErrorCode, kraft.NotLeaderOrFollower, kraft.FencedLeaderEpoch, kraft.UnknownLeaderEpoch)
@@ -453,8 +452,7 @@ func (s *ProofState) drawFetched(d contract.Dice) kraft.Msg {
 	return m
 }
 
-// Perturb implements contract.Domain: one part of a replica, a message or the history
-// becomes something else.
+// Perturb implements contract.Domain. It changes one part of a replica, a message or the history.
 func (p *proofDomain) Perturb(d contract.Dice, s *ProofState) {
 	switch n := d.Intn(10); {
 	case n < 5:

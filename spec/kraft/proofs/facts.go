@@ -7,11 +7,10 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Here is Part A of docs/proofs/election-safety.md: what is said of single steps of
-// single replicas, over every step of many local states, reachable or not.
+// This file holds facts about single steps of one replica. They are tested on every step from many
+// local states, reachable or not.
 
-// localStep is a step of one replica, with the message that it took and what it
-// sent.
+// localStep is a step of one replica, with the messages that it received and sent.
 type localStep struct {
 	action   kraft.ActionID
 	voters   kraft.Set
@@ -38,7 +37,7 @@ type stepFact struct {
 
 // stepFacts hold of every step of a replica in which StoredIsElection held before.
 var stepFacts = []stepFact{
-	{"StepStoresElection", "what a step decides of the election is in the file when it ends", func(s *localStep) bool { return s.now.Stored == s.now.Election }},
+	{"StepStoresElection", "a step stores its election state before it ends", func(s *localStep) bool { return s.now.Stored == s.now.Election }},
 	{"VoteStays", "a step raises the epoch, or keeps it and a vote that was given in it", func(s *localStep) bool {
 		old, now := s.old.Election, s.now.Election
 		return now.Epoch > old.Epoch || now.Epoch == old.Epoch && (old.Voted == kraft.Nobody || now.Voted == old.Voted)
@@ -52,7 +51,7 @@ var stepFacts = []stepFact{
 		}
 		return true
 	}},
-	{"CountedIsGrant", "a candidate counts its own vote, what it had counted in this epoch, and the grant that the step took", func(s *localStep) bool {
+	{"CountedIsGrant", "a candidate counts its own vote, those it had counted in this epoch, and the grant that it received", func(s *localStep) bool {
 		if s.now.Role != kraft.Candidate {
 			return true
 		}
@@ -90,8 +89,8 @@ func everyLog() []kraft.Log {
 	return logs
 }
 
-// everyReplica calls f with local states in which StoredIsElection holds, whatever
-// else they are: of the voter 1 and the observer 4, of voters 1 to 3.
+// everyReplica calls f with arbitrary local states that satisfy StoredIsElection, for voter 1 and
+// observer 4 of a quorum with voters 1 to 3.
 func everyReplica(f func(r *kraft.Replica)) {
 	for _, self := range []kraft.ID{1, 4} {
 		for role := kraft.Unattached; role <= kraft.Down; role++ {
@@ -119,7 +118,7 @@ func everyReplica(f func(r *kraft.Replica)) {
 	}
 }
 
-// everyMessage lists messages that a handler may be given, honest or not.
+// everyMessage lists messages for a handler, including ones that no replica would send.
 func everyMessage(a kraft.ActionID) []kraft.Msg {
 	var all []kraft.Msg
 	t := &kraft.ActionTable[a]
@@ -164,7 +163,7 @@ func everyMessage(a kraft.ActionID) []kraft.Msg {
 	return all
 }
 
-// everyArgs lists parameters of an action, those out of range too.
+// everyArgs lists the parameters of an action, including some out of range.
 func everyArgs(a kraft.ActionID) []kraft.Args {
 	switch a {
 	case kraft.ActionSendVoteRequest, kraft.ActionSendBeginQuorumEpoch, kraft.ActionSendEndQuorumEpoch, kraft.ActionSendFetch:
@@ -179,11 +178,11 @@ func everyArgs(a kraft.ActionID) []kraft.Args {
 	return []kraft.Args{{}}
 }
 
-// takeEveryStep takes the given actions under a variant of the protocol, with all
-// parameters, from every local state, until f says that it is enough.
+// takeEveryStep takes the given actions under a variant of the protocol, with all parameters and
+// from every local state, until f returns true.
 func takeEveryStep(actions []kraft.ActionID, v kraft.Variant, f func(s *localStep) bool) {
 	sys := kraft.NewSystem(&kraft.Model{Voters: 3, Observers: 1, Epochs: kraft.MaxStarts}, v)
-	var now kraft.Replica // used again for every step
+	var now kraft.Replica // reused for every step
 	var step localStep
 	for _, a := range actions {
 		messages := []kraft.Msg{{}}
@@ -212,7 +211,7 @@ func takeEveryStep(actions []kraft.ActionID, v kraft.Variant, f func(s *localSte
 	}
 }
 
-// stepLemma is the step facts, over every step.
+// stepLemma checks stepFacts on every step.
 func stepLemma(v kraft.Variant) contract.Lemma {
 	l := contract.Lemma{Actions: proofActionNames()[:kraft.NumReplicaActions]}
 	for _, f := range stepFacts {
@@ -232,8 +231,7 @@ func stepLemma(v kraft.Variant) contract.Lemma {
 	return l
 }
 
-// messageLemma: what the environment does to a message in flight changes none of what
-// it says.
+// messageLemma checks that the network does not alter the contents of a message.
 func messageLemma(v kraft.Variant) contract.Lemma {
 	return valueLemma("MessagesKeepWhatTheySay", "the network loses, copies and delays messages, and changes nothing in them",
 		func(try func(bool, string, ...any) bool) {

@@ -41,7 +41,7 @@ func everyEpochOf(holds func(s *ProofState, e kraft.Epoch) bool) func(*ProofStat
 	}
 }
 
-// gaveTo are those who ever voted for c in an epoch.
+// gaveTo returns the replicas that ever voted for c in an epoch.
 func (s *ProofState) gaveTo(c kraft.ID, e kraft.Epoch) kraft.Set {
 	var by kraft.Set
 	for i := range s.replicas() {
@@ -52,9 +52,9 @@ func (s *ProofState) gaveTo(c kraft.ID, e kraft.Epoch) kraft.Set {
 	return by
 }
 
-// electionInvariant is Part B of docs/proofs/election-safety.md.
+// electionInvariant implies election safety.
 var electionInvariant = []Conjunct{
-	{Name: "StoredIsElection", Doc: "the quorum-state file says what the process knows", Holds: everyReplicaOf(func(_ *ProofState, r *kraft.Replica) bool {
+	{Name: "StoredIsElection", Doc: "the quorum-state file matches the election state in memory", Holds: everyReplicaOf(func(_ *ProofState, r *kraft.Replica) bool {
 		return r.Stored == r.Election
 	})},
 	{Name: "VotesArePast", Doc: "no replica has voted in a higher epoch than it is in", Holds: func(s *ProofState) bool {
@@ -84,10 +84,10 @@ var electionInvariant = []Conjunct{
 		}
 		return true
 	}},
-	{Name: "GrantsAreVotes", Doc: "who grants a vote has it in the file, or had it", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
+	{Name: "GrantsAreVotes", Doc: "a granted vote is or was in the quorum-state file", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
 		return !isGrant(m) || s.Gave[m.Src.Index()][m.Epoch].Has(m.Dst)
 	})},
-	{Name: "GrantedWereGiven", Doc: "a candidate counts only who has voted for it in its epoch", Holds: everyReplicaOf(func(s *ProofState, r *kraft.Replica) bool {
+	{Name: "GrantedWereGiven", Doc: "a candidate counts only replicas that voted for it in its epoch", Holds: everyReplicaOf(func(s *ProofState, r *kraft.Replica) bool {
 		for i := range s.replicas() {
 			if r.Role == kraft.Candidate && r.Granted.Has(kraft.ID(i+1)) && !s.Gave[i][r.Election.Epoch].Has(r.ID) {
 				return false
@@ -118,13 +118,12 @@ var electionTheorem = []Conjunct{
 	})},
 }
 
-// grounded: if the last record of l is of epoch e, l is the beginning of the log of
-// the leader of e.
+// grounded reports whether l is a prefix of the log of its last epoch's leader.
 func (s *ProofState) grounded(l *kraft.Log) bool {
 	return l.End() == 0 || kraft.CommonPrefix(l, &s.Logs[l.LastEpoch()]) == l.End()
 }
 
-// logInvariant is that of docs/proofs/log-matching.md.
+// logInvariant implies log matching.
 var logInvariant = []Conjunct{
 	{Name: "NobodyVotesInEpochZero", Doc: "in epoch 0 nobody votes, and nobody asks for a vote", Holds: func(s *ProofState) bool {
 		for i := range s.replicas() {
@@ -142,7 +141,7 @@ var logInvariant = []Conjunct{
 	{Name: "CandidateStands", Doc: "a candidate has voted for itself and knows no leader", Holds: everyReplicaOf(func(_ *ProofState, r *kraft.Replica) bool {
 		return r.Role != kraft.Candidate || stands(r)
 	})},
-	{Name: "LeadershipStays", Doc: "who led an epoch is not in an earlier one; as long as it is in that one it names itself as leader, and leads, has resigned, or is down, so that it never stands there again; and nobody else names itself", Holds: everyReplicaOf(func(s *ProofState, r *kraft.Replica) bool {
+	{Name: "LeadershipStays", Doc: "an epoch's leader is never in an earlier epoch; within its epoch it alone names itself as leader, and it leads, has resigned or is down", Holds: everyReplicaOf(func(s *ProofState, r *kraft.Replica) bool {
 		for e := r.Election.Epoch + 1; e < proofEpochs; e++ {
 			if s.Led[e].Has(r.ID) {
 				return false
@@ -151,7 +150,7 @@ var logInvariant = []Conjunct{
 		led := s.Led[r.Election.Epoch].Has(r.ID)
 		return led == (r.Election.Leader == r.ID) && (!led || r.Role == kraft.Leader || r.Role == kraft.Resigned || r.Role == kraft.Down)
 	})},
-	{Name: "EpochLogsGrounded", Doc: "the log of an epoch is the beginning of that of an earlier one, and then records of its own; an epoch without a leader has none", Holds: everyEpochOf(func(s *ProofState, e kraft.Epoch) bool {
+	{Name: "EpochLogsGrounded", Doc: "an epoch's log is a prefix of an earlier epoch's log followed by its own records; an epoch without a leader has none", Holds: everyEpochOf(func(s *ProofState, e kraft.Epoch) bool {
 		l, begin := &s.Logs[e], s.Begin[e]
 		if !s.led(e) {
 			return l.End() == 0
@@ -175,7 +174,7 @@ var logInvariant = []Conjunct{
 		e := r.Election.Epoch
 		return r.Role != kraft.Leader || r.EpochStart == s.Begin[e] && r.Log.SameAs(&s.Logs[e])
 	})},
-	{Name: "LogsGrounded", Doc: "a log, in memory, on disk, or flushed when an epoch was left, whose last record is of epoch e is the beginning of the log of epoch e", Holds: everyReplicaOf(func(s *ProofState, r *kraft.Replica) bool {
+	{Name: "LogsGrounded", Doc: "a log, in memory, on disk, or flushed when an epoch was left, whose last record is of epoch e is a prefix of the log of epoch e", Holds: everyReplicaOf(func(s *ProofState, r *kraft.Replica) bool {
 		left := &s.Left[r.ID.Index()]
 		for e := range left {
 			if !s.grounded(&left[e]) {
@@ -193,13 +192,13 @@ var logInvariant = []Conjunct{
 		}
 		return r.Log.LastEpoch() <= r.Election.Epoch && r.Disk.LastEpoch() <= r.Election.Epoch
 	})},
-	{Name: "OneBranch", Doc: "of log and disk one is the beginning of the other", Holds: everyReplicaOf(func(_ *ProofState, r *kraft.Replica) bool {
+	{Name: "OneBranch", Doc: "of log and disk one is a prefix of the other", Holds: everyReplicaOf(func(_ *ProofState, r *kraft.Replica) bool {
 		return r.FlushedEnd() == min(r.Log.End(), r.Disk.End())
 	})},
-	{Name: "LeaderHasNoTail", Doc: "a leader that has written its first record has nothing on disk behind its log", Holds: everyReplicaOf(func(_ *ProofState, r *kraft.Replica) bool {
+	{Name: "LeaderHasNoTail", Doc: "a leader that has written its first record has nothing on disk beyond its log", Holds: everyReplicaOf(func(_ *ProofState, r *kraft.Replica) bool {
 		return r.Role != kraft.Leader || !r.LeaderChangeWritten || !r.TruncationPending()
 	})},
-	{Name: "FetchesGrounded", Doc: "a fetch asks from behind a record that the log of its last epoch has there", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
+	{Name: "FetchesGrounded", Doc: "a fetch's offset and last epoch identify a record in that epoch's log", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
 		if m.Kind != kraft.Fetch || m.Response {
 			return true
 		}
@@ -209,7 +208,7 @@ var logInvariant = []Conjunct{
 		}
 		return f > 0 && f <= m.Epoch && s.led(f) && s.Begin[f] < m.Offset && m.Offset <= s.Logs[f].End()
 	})},
-	{Name: "RecordsGrounded", Doc: "what a leader answers is the part of its log behind the record that was asked from", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
+	{Name: "RecordsGrounded", Doc: "a response holds the leader's records from the fetch offset on", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
 		if !brings(m) {
 			return true
 		}
@@ -251,12 +250,13 @@ var logTheorem = []Conjunct{
 	})},
 }
 
-// completenessInvariant is that of docs/proofs/leader-completeness.md.
+// completenessInvariant implies leader completeness. It is stated for choosable prefixes rather than
+// chosen ones, because a voter may complete a majority after a later leader was elected.
 var completenessInvariant = []Conjunct{
-	{Name: "MessagesArePast", Doc: "a message is to somebody else, and states an epoch that its sender has come to", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
+	{Name: "MessagesArePast", Doc: "a message goes to another replica and carries an epoch that its sender has reached", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
 		return m.Src != m.Dst && m.Epoch <= s.replica(m.Src).Election.Epoch
 	})},
-	{Name: "VotedForWasThere", Doc: "whoever got a vote has come to the epoch of the vote", Holds: func(s *ProofState) bool {
+	{Name: "VotedForWasThere", Doc: "a candidate has reached the epoch of each vote for it", Holds: func(s *ProofState) bool {
 		for i := range s.replicas() {
 			for e, given := range s.Gave[i] {
 				for c := kraft.ID(1); int(c) <= s.N; c++ {
@@ -268,12 +268,12 @@ var completenessInvariant = []Conjunct{
 		}
 		return true
 	}},
-	{Name: "ClaimsAreDurable", Doc: "while who asked for a vote stands, its log is what it claimed, and flushed", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
+	{Name: "ClaimsAreDurable", Doc: "while a replica stands, its log is flushed and matches its vote requests", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
 		c := s.replica(m.Src)
 		return !asksVote(m) || m.Epoch != c.Election.Epoch || !stands(c) ||
 			m.Offset == c.Log.End() && m.LastEpoch == c.Log.LastEpoch() && c.Flushed()
 	})},
-	{Name: "VotedForIsDurable", Doc: "while who got another's vote stands, its log is flushed", Holds: everyReplicaOf(func(s *ProofState, c *kraft.Replica) bool {
+	{Name: "VotedForIsDurable", Doc: "while a replica stands with another's vote, its log is flushed", Holds: everyReplicaOf(func(s *ProofState, c *kraft.Replica) bool {
 		if !stands(c) {
 			return true
 		}
@@ -284,7 +284,7 @@ var completenessInvariant = []Conjunct{
 		}
 		return true
 	})},
-	{Name: "DivergenceIsLeaders", Doc: "a leader that says where logs part says where its own has the last epoch asked from, or the one before", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
+	{Name: "DivergenceIsLeaders", Doc: "a diverging response gives the end of the leader's largest epoch that is not above the fetcher's last", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
 		if m.Kind != kraft.Fetch || !m.Response || m.Error != kraft.NoErrorCode || !m.Diverging {
 			return true
 		}
@@ -295,7 +295,7 @@ var completenessInvariant = []Conjunct{
 		epoch, end := past.EndOffsetForEpoch(m.LastEpoch)
 		return m.DivergingEpoch == epoch && m.DivergingEnd == end
 	})},
-	{Name: "ChoosableIsKept", Doc: "a voter that has flushed what is choosable has it still, flushed", Holds: func(s *ProofState) bool {
+	{Name: "ChoosableIsKept", Doc: "a voter that has flushed a choosable prefix still has it on disk", Holds: func(s *ProofState) bool {
 		for i := range s.replicas() {
 			r := &s.Replicas[i]
 			for e := kraft.Epoch(0); e <= r.Election.Epoch && s.Voters.Has(r.ID); e++ {
@@ -307,7 +307,7 @@ var completenessInvariant = []Conjunct{
 		}
 		return true
 	}},
-	{Name: "VotedForHasChoosable", Doc: "while it stands, who got a vote has all that is choosable and that the voter has flushed in earlier epochs", Holds: everyReplicaOf(func(s *ProofState, c *kraft.Replica) bool {
+	{Name: "VotedForHasChoosable", Doc: "while a replica stands, it has each choosable prefix that its voters flushed in earlier epochs", Holds: everyReplicaOf(func(s *ProofState, c *kraft.Replica) bool {
 		d := c.Election.Epoch
 		if !stands(c) {
 			return true
@@ -324,7 +324,7 @@ var completenessInvariant = []Conjunct{
 		}
 		return true
 	})},
-	{Name: "LaterLeadersHaveChoosable", Doc: "the log of a later epoch has all that is choosable in an earlier one", Holds: everyEpochOf(func(s *ProofState, d kraft.Epoch) bool {
+	{Name: "LaterLeadersHaveChoosable", Doc: "the log of a later epoch has each choosable prefix of an earlier one", Holds: everyEpochOf(func(s *ProofState, d kraft.Epoch) bool {
 		if !s.led(d) {
 			return true
 		}
@@ -348,9 +348,9 @@ var completenessTheorem = []Conjunct{
 	})},
 }
 
-// commitInvariant is that of docs/proofs/commit-safety.md.
+// commitInvariant implies commit safety.
 var commitInvariant = []Conjunct{
-	{Name: "FetchedIsKept", Doc: "a voter whose fetch the leader of its epoch takes, or will take, has flushed the leader's log up to there in that epoch", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
+	{Name: "FetchedIsKept", Doc: "if a leader accepts or will accept a voter's fetch, the voter flushed the leader's log up to that offset in that epoch", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
 		if m.Kind != kraft.Fetch || m.Response || !s.Voters.Has(m.Src) || m.Offset == 0 {
 			return true
 		}
@@ -369,7 +369,7 @@ var commitInvariant = []Conjunct{
 		}
 		return had.End() >= m.Offset && had.At(m.Offset-1).Epoch == m.LastEpoch
 	})},
-	{Name: "EndIsKept", Doc: "the end offset that a leader has of another voter is one that the voter has flushed of the leader's log in that epoch", Holds: everyReplicaOf(func(s *ProofState, r *kraft.Replica) bool {
+	{Name: "EndIsKept", Doc: "a voter has flushed the leader's log, in that epoch, up to the end offset that the leader holds for it", Holds: everyReplicaOf(func(s *ProofState, r *kraft.Replica) bool {
 		for i := range s.replicas() {
 			if r.Role == kraft.Leader && kraft.ID(i+1) != r.ID && s.Voters.Has(kraft.ID(i+1)) && r.End[i] > max(0, s.kept[i][r.Election.Epoch]) {
 				return false

@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Here are the lemmas of the proofs that speak of logs, votes and offsets alone, over
-// every case of a small size.
+// This file holds the lemmas about logs, votes and offsets alone. They are tested on every case of
+// a small size.
 
 func valueLemma(name, doc string, c func(try func(holds bool, format string, a ...any) bool)) contract.Lemma {
 	return contract.Lemma{
@@ -25,15 +25,14 @@ func valueLemma(name, doc string, c func(try func(holds bool, format string, a .
 	}
 }
 
-// rulesOf are the rules of a variant, and its guards.
+// rulesOf returns a context with the rules and guards of a variant.
 func rulesOf(v kraft.Variant) *kraft.Ctx {
 	sys := kraft.NewSystem(&roomy, v)
 	sys.Software(&sys.Ctx, kraft.ReplicaA)
 	return &sys.Ctx
 }
 
-// majorityLemma: two majorities of one set of voters share a voter, for each size that
-// a set may have.
+// majorityLemma checks that two majorities of one voter set share a voter, for every size of set.
 func majorityLemma(v kraft.Variant) contract.Lemma {
 	return valueLemma("MajoritiesMeet", "two majorities of the same voters, of up to eight, have a voter in common",
 		func(try func(bool, string, ...any) bool) {
@@ -57,8 +56,8 @@ func majorityLemma(v kraft.Variant) contract.Lemma {
 // historyEpochs is how many epochs the histories of the lemmas have.
 const historyEpochs = 4
 
-// everyHistory calls f with every history of historyEpochs epochs: led or not, each beginning
-// at any point of an earlier one, with up to two records.
+// everyHistory calls f with every history of historyEpochs epochs. Each epoch may lack a leader, or
+// start at any offset of an earlier epoch's log and add up to two records.
 func everyHistory(f func(h *ProofState) bool) {
 	var s ProofState
 	var from func(e kraft.Epoch) bool
@@ -75,7 +74,7 @@ func everyHistory(f func(h *ProofState) bool) {
 			for at := s.Logs[parent].End(); at >= 0; at-- {
 				past := s.Logs[parent].Slice(0, at)
 				if parent > 0 && past.LastEpoch() != parent {
-					continue // it is the beginning of an earlier one too
+					continue // it is also a prefix of an earlier epoch's log
 				}
 				for n := range int64(3) {
 					s.Led[e], s.Begin[e], s.Logs[e] = kraft.SetOf(c), at, past
@@ -92,7 +91,7 @@ func everyHistory(f func(h *ProofState) bool) {
 	from(1)
 }
 
-// everyGrounded lists the beginnings of all logs of epochs, each once.
+// everyGrounded lists the distinct prefixes of all epochs' logs.
 func (s *ProofState) everyGrounded() []kraft.Log {
 	logs := []kraft.Log{{}}
 	for e := range kraft.Epoch(proofEpochs) {
@@ -104,7 +103,7 @@ func (s *ProofState) everyGrounded() []kraft.Log {
 }
 
 func matchingLemma(kraft.Variant) contract.Lemma {
-	return valueLemma("GroundedLogsMatch", "two logs that are beginnings of logs of epochs match",
+	return valueLemma("GroundedLogsMatch", "any two prefixes of epochs' logs match",
 		func(try func(bool, string, ...any) bool) {
 			everyHistory(func(h *ProofState) bool {
 				logs := h.everyGrounded()
@@ -163,7 +162,7 @@ func fetchOf(c *kraft.Ctx, follower, leader *kraft.Log, e kraft.Epoch) (kraft.Ms
 }
 
 func fetchLemma(v kraft.Variant) contract.Lemma {
-	return valueLemma("TakenFetchAgrees", "a leader takes a fetch if and only if the log that it comes from is the beginning of its own, and answers with all that follows",
+	return valueLemma("TakenFetchAgrees", "a leader accepts a fetch if and only if the fetcher's log is a prefix of its own, and responds with the rest",
 		func(try func(bool, string, ...any) bool) {
 			c := rulesOf(v)
 			fetches(func(follower, leader *kraft.Log, e kraft.Epoch) bool {
@@ -180,7 +179,7 @@ func fetchLemma(v kraft.Variant) contract.Lemma {
 }
 
 func truncationLemma(v kraft.Variant) contract.Lemma {
-	return valueLemma("TruncationKeepsAgreement", "a follower that has diverged cuts something, and nothing that its leader has",
+	return valueLemma("TruncationKeepsAgreement", "a diverged follower truncates at least one record, and none that its leader has",
 		func(try func(bool, string, ...any) bool) {
 			c := rulesOf(v)
 			fetches(func(follower, leader *kraft.Log, e kraft.Epoch) bool {
@@ -198,7 +197,7 @@ func truncationLemma(v kraft.Variant) contract.Lemma {
 }
 
 func grantLemma(v kraft.Variant) contract.Lemma {
-	return valueLemma("GrantedHasMore", "who is granted a vote has a later last epoch than the voter, or the voter's log is the beginning of its own",
+	return valueLemma("GrantedHasMore", "a replica that is granted a vote has a later last epoch than the voter, or the voter's log is a prefix of its own",
 		func(try func(bool, string, ...any) bool) {
 			c := rulesOf(v)
 			everyHistory(func(h *ProofState) bool {
@@ -226,7 +225,7 @@ func grantLemma(v kraft.Variant) contract.Lemma {
 }
 
 func watermarkLemma(v kraft.Variant) contract.Lemma {
-	return valueLemma("HighWatermarkIsMajoritys", "a leader moves its high watermark to the largest offset that a majority has and that is behind a record of its epoch, and never back",
+	return valueLemma("HighWatermarkIsMajoritys", "a leader moves its high watermark to the largest offset that a majority has and that follows a record of its epoch, and never back",
 		func(try func(bool, string, ...any) bool) {
 			c := rulesOf(v)
 			for n := 1; n <= 4; n++ {

@@ -6,9 +6,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// ProofMutations are changes of one rule, made to break one step of a proof. They are
-// not among [Mutations]: nobody had them as bugs, or another property would catch them
-// in a model first.
+// ProofMutations each change one rule to break one step of a proof. They are not among
+// [models.Mutations], because they are not known bugs or a model catches them by another property.
 var ProofMutations = []kraft.Mutation{
 	{
 		ID: "vote-taken-back", Title: "a voter that is asked again forgets whom it voted for",
@@ -47,7 +46,7 @@ var ProofMutations = []kraft.Mutation{
 	},
 }
 
-// ProofMutationNamed finds a mutation of [Mutations] or [ProofMutations] by its id.
+// ProofMutationNamed finds a mutation of [models.Mutations] or [ProofMutations] by its id.
 func ProofMutationNamed(id string) (*kraft.Mutation, bool) {
 	if mu, ok := module.Named(ProofMutations, func(mu *kraft.Mutation) bool { return mu.ID == id }); ok {
 		return mu, true
@@ -66,7 +65,7 @@ type ProofBreak struct {
 	Without     string
 }
 
-// String names the change as the command takes it.
+// String returns the change as it is named on the command line.
 func (b *ProofBreak) String() string {
 	switch {
 	case b.Mutation != "":
@@ -77,7 +76,7 @@ func (b *ProofBreak) String() string {
 	return "without " + b.Without
 }
 
-// Variant is the protocol under the change.
+// Variant returns the protocol under the change.
 func (b *ProofBreak) Variant() kraft.Variant {
 	v := kraft.Variant{DropAction: b.Action, DropGuard: b.Guard}
 	if b.Mutation != "" {
@@ -88,11 +87,11 @@ func (b *ProofBreak) Variant() kraft.Variant {
 
 // ProofUnbroken are the lemmas that no change of the protocol touches, with the reason.
 var ProofUnbroken = map[string]string{
-	"MessagesKeepWhatTheySay": "it is of the environment, which has no rules and no guards",
-	"GroundedLogsMatch":       "it is of logs alone, and no action is in it",
+	"MessagesKeepWhatTheySay": "it concerns the environment, which has no rules or guards",
+	"GroundedLogsMatch":       "it concerns only logs, and no action",
 }
 
-// ProofBreaks has, for each other step of each proof, something that breaks it.
+// ProofBreaks lists a change that breaks each of the other steps.
 var ProofBreaks = []ProofBreak{
 	{Proof: "election-safety", Step: "StepStoresElection", Mutation: "vote-forgotten"},
 	{Proof: "election-safety", Step: "VoteStays", Action: kraft.ActionHandleVoteRequest, Guard: kraft.NewerEpoch},

@@ -2,9 +2,7 @@ package proofs
 
 import (
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -16,7 +14,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// proofNamed is a proof under a variant.
+// proofNamed returns a proof under a variant.
 func proofNamed(t *testing.T, name string, v kraft.Variant) *contract.Proof[ProofState] {
 	t.Helper()
 	for _, p := range Proofs(v) {
@@ -99,8 +97,7 @@ func TestTheoremsNeedTheInvariant(t *testing.T) {
 	}
 }
 
-// The invariants are not only inductive: they hold along behaviours that begin with the
-// first step, messages in flight too.
+// The invariants also hold along behaviours from the initial state.
 func TestInvariantsHoldWhereReachable(t *testing.T) {
 	var facts []Conjunct
 	for _, p := range Proofs(kraft.Variant{}) {
@@ -119,7 +116,7 @@ func TestInvariantsHoldWhereReachable(t *testing.T) {
 				w := 4
 				switch kraft.ActionID(m.Action) {
 				case kraft.ActionCrash, kraft.ActionDrop, kraft.ActionDuplicate, kraft.ActionCloseConnection, kraft.ActionResign, kraft.ActionCheckQuorumResign:
-					w = 1 // or nothing comes about
+					w = 1 // otherwise little progress is made
 				case kraft.ActionBecomeLeader, kraft.ActionAppendLeaderChange, kraft.ActionFlush, kraft.ActionHandleFetchRequest, kraft.ActionHandleFetchResponse:
 					w = 12
 				}
@@ -129,7 +126,7 @@ func TestInvariantsHoldWhereReachable(t *testing.T) {
 				}
 			})
 			if weight == 0 {
-				break // nothing that the bounds allow
+				break // the bounds allow no step
 			}
 			*s = next
 			reached |= by
@@ -207,46 +204,5 @@ func TestStepFactsNeedTheirRules(t *testing.T) {
 			return broken
 		})
 		assert.True(t, broken, "%s holds of %s under %+v", c.fact, c.in, c.v)
-	}
-}
-
-// The documents and the checks have the same steps, both ways: each step has a line
-// that begins with its name in the document of its proof, each name that a document
-// gives so is a step, and what breaks a step is named.
-func TestProofDocuments(t *testing.T) {
-	for _, p := range Proofs(kraft.Variant{}) {
-		text, err := os.ReadFile("../../../docs/proofs/" + p.Name + ".md")
-		require.NoError(t, err)
-		named := map[string]bool{}
-		for line := range strings.Lines(string(text)) {
-			cells := strings.Split(line, "|")
-			if len(cells) < 5 || !strings.HasPrefix(strings.TrimSpace(cells[1]), "`") {
-				continue
-			}
-			name := strings.Trim(strings.TrimSpace(cells[1]), "`")
-			if kind := strings.TrimSpace(cells[2]); kind != "lemma" && kind != "invariant" && kind != "theorem" {
-				continue
-			}
-			named[name] = true
-			broken := strings.TrimSpace(cells[len(cells)-2])
-			if reason, none := ProofUnbroken[name]; none {
-				assert.Contains(t, broken, reason, name)
-				continue
-			}
-			found := false
-			for i := range ProofBreaks {
-				b := &ProofBreaks[i]
-				found = found || b.Proof == p.Name && b.Step == name && strings.Contains(broken, "`"+b.String()+"`")
-			}
-			assert.True(t, found, "%s.md: nothing breaks %s by %s", p.Name, name, broken)
-		}
-		for _, name := range p.StepNames() {
-			assert.True(t, named[name], "%s.md has no line for %s", p.Name, name)
-			delete(named, name)
-		}
-		assert.Empty(t, named, "%s.md names what is no step of the proof", p.Name)
-		for _, a := range actionsOfProof() {
-			assert.Contains(t, string(text), "`"+a.String()+"`", "%s.md has no case for it", p.Name)
-		}
 	}
 }

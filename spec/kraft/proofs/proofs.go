@@ -7,8 +7,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Proofs are the proofs of docs/proofs, in the order in which they build on each
-// other, with their steps taken under a variant of the protocol.
+// Proofs returns the proofs under a variant of the protocol. Each assumes the ones before it.
 func Proofs(v kraft.Variant) []contract.Proof[ProofState] {
 	domain := func() contract.Domain[ProofState] { return ProofDomain(v) }
 	var assumed []Conjunct
@@ -36,8 +35,7 @@ func Proofs(v kraft.Variant) []contract.Proof[ProofState] {
 	return all
 }
 
-// proofActionNames has the names of the actions that proofs try, by number, and
-// nothing for the others.
+// proofActionNames returns the names of the actions by number, with "" for those not covered.
 func proofActionNames() []string {
 	names := kraft.ActionNames()
 	for a := range kraft.NumReplicaActions {
@@ -48,7 +46,7 @@ func proofActionNames() []string {
 	return names
 }
 
-// proofBranches are the sometimes properties that the proofs' actions may reach, by bit.
+// proofBranches returns the sometimes properties that the proofs' actions may reach, by bit.
 func proofBranches() []string {
 	var names []string
 	for i, p := range kraft.Properties {

@@ -7,8 +7,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Sizes of the states that proofs are tried from. An epoch or offset beyond them is
-// not tried: see proofSteps.
+// Limits of the tested states. Steps to a higher epoch or offset are skipped: see proofSteps.
 const (
 	proofReplicas = 4
 	proofMessages = 3 // two, and room for what a step sends
@@ -16,8 +15,7 @@ const (
 	proofEnd      = 6 // the longest log
 )
 
-// ProofState is a state of the whole system, with the history that the proofs of
-// docs/proofs add to it and no action sees.
+// ProofState is a state of the whole system together with its history.
 type ProofState struct {
 	// Voters are the first of N replicas.
 	Voters   kraft.Set
@@ -29,29 +27,28 @@ type ProofState struct {
 	derived
 }
 
-// History is what the proofs add to a state, and no action sees.
+// History holds the ghost variables of the proofs, which no action reads.
 type History struct {
-	// Logs has, by epoch, the log of the leader, as long as it was when it led last;
-	// Begin where in it the epoch begins; Exposed the highest high watermark it had as
-	// leader, 0 for none.
+	// By epoch: Logs is the leader's log when it last led, Begin is the epoch start offset, and
+	// Exposed is the leader's highest high watermark, or 0.
 	Logs    [proofEpochs]kraft.Log
 	Begin   [proofEpochs]kraft.Offset
 	Exposed [proofEpochs]kraft.Offset
 	// Left is what a replica had flushed when it left an epoch; empty for epochs
 	// that it skipped or has not left.
 	Left [proofReplicas][proofEpochs]kraft.Log
-	// Gave has for whom the file of a replica had a vote in an epoch, ever; Led who
-	// ever led it.
+	// Gave holds every candidate that a replica's quorum-state file recorded a vote for in an
+	// epoch. Led holds every replica that led the epoch.
 	Gave [proofReplicas][proofEpochs]kraft.Set
 	Led  [proofEpochs]kraft.Set
 	//lint:ignore U1000 what a checker fingerprints has no padding
 	spare [7]uint8
 }
 
-// derived is what the facts are stated in: it follows from the rest of the state.
+// derived holds values that the facts use and that follow from the rest of the state.
 type derived struct {
-	// kept is how much of Logs[e] a voter had flushed when it was in epoch e last, or
-	// has flushed, if it is there now; -1 if it has not come there.
+	// kept is the length of the prefix of Logs[e] that a voter had flushed when it was last in
+	// epoch e. It is -1 if the voter has not reached e.
 	kept [proofReplicas][proofEpochs]kraft.Offset
 	// choosable has bit o set if a majority of voters have kept, or may yet keep, all
 	// of Logs[e] below o, and o is behind the beginning of the epoch.
@@ -67,13 +64,13 @@ func (s *ProofState) network() []kraft.Msg { return s.Network[:s.Messages] }
 
 func (s *ProofState) replica(id kraft.ID) *kraft.Replica { return &s.Replicas[id.Index()] }
 
-// led: somebody leads epoch e, or did.
+// led reports whether epoch e has ever had a leader.
 func (h *History) led(e kraft.Epoch) bool { return h.Led[e] != 0 }
 
-// flushed is the part of the log that no crash takes away.
+// flushed returns the part of the log that survives every crash.
 func flushed(r *kraft.Replica) kraft.Log { return r.Log.Slice(0, r.FlushedEnd()) }
 
-// derive brings the derived part up to date.
+// derive recomputes the derived values.
 func (s *ProofState) derive() {
 	s.derived = derived{}
 	for i := range s.replicas() {
@@ -112,8 +109,8 @@ func (s *ProofState) derive() {
 	}
 }
 
-// mostChoosable is the largest offset of epoch e that is choosable and not beyond
-// most; 0 if there is none.
+// mostChoosable returns the largest choosable offset of epoch e that is at most the given one, or
+// 0.
 func (s *ProofState) mostChoosable(e kraft.Epoch, most kraft.Offset) kraft.Offset {
 	for o := most; o > s.Begin[e]; o-- {
 		if s.choosable[e]>>o&1 == 1 {
@@ -123,29 +120,30 @@ func (s *ProofState) mostChoosable(e kraft.Epoch, most kraft.Offset) kraft.Offse
 	return 0
 }
 
-// isMajority is what the theorems mean by it, whatever the rule says.
+// isMajority reports whether s is a true majority, independently of the rule, which a mutation may
+// change.
 func isMajority(s, voters kraft.Set) bool { return 2*(s&voters).Len() > voters.Len() }
 
-// isGrant: m grants a vote, not a pre-vote.
+// isGrant reports whether m grants a vote, not a pre-vote.
 func isGrant(m *kraft.Msg) bool {
 	return m != nil && m.Kind == kraft.Vote && m.Response && m.Granted && !m.PreVote
 }
 
-// asksVote: m asks for a vote, not for a pre-vote.
+// asksVote reports whether m requests a vote, not a pre-vote.
 func asksVote(m *kraft.Msg) bool { return m.Kind == kraft.Vote && !m.Response && !m.PreVote }
 
-// brings: m is the answer of a leader to a fetch, with records or without.
+// brings reports whether m is a leader's response to a valid fetch, with or without records.
 func brings(m *kraft.Msg) bool {
 	return m.Kind == kraft.Fetch && m.Response && m.Error == kraft.NoErrorCode && !m.Diverging
 }
 
-// stands: r has voted for itself in its epoch and knows no leader: as long as that
-// is so it may become leader, after restarts too.
+// stands reports whether r has voted for itself in its epoch and knows no leader. It may then
+// become leader, even after a restart.
 func stands(r *kraft.Replica) bool {
 	return r.Election.Voted == r.ID && r.Election.Leader == kraft.Nobody
 }
 
-// note brings the history up to date after a step of a replica from old to now.
+// note updates the history after a step of a replica from old to now.
 func (h *History) note(old, now *kraft.Replica) {
 	i, e := now.ID.Index(), now.Election.Epoch
 	if before := old.Election.Epoch; before < e {
@@ -167,7 +165,7 @@ func (h *History) note(old, now *kraft.Replica) {
 	h.Exposed[e] = max(h.Exposed[e], min(now.HighWatermark, now.Log.End()))
 }
 
-// fits says whether the state after a step has room in S.
+// fits reports whether the state after a step is within the limits of a ProofState.
 func (s *ProofState) fits(r *kraft.Replica, sent int) bool {
 	return r.Election.Epoch < proofEpochs && r.Stored.Epoch < proofEpochs &&
 		r.Log.End() <= proofEnd && r.Disk.End() <= proofEnd && s.Messages+sent <= proofMessages
@@ -177,13 +175,13 @@ func (s *ProofState) fits(r *kraft.Replica, sent int) bool {
 type proofSteps struct {
 	sys  *kraft.System
 	next ProofState
-	// Scratch, used again for every step.
+	// Scratch space, reused for every step.
 	now  kraft.Replica
 	took kraft.Msg
 	list []kraft.Args
 }
 
-// roomy is a model with no bounds: the proofs have those of ProofState.
+// roomy is a model whose only bounds are those of ProofState.
 var roomy = kraft.Model{Name: "proof", Voters: 3, Observers: 1, Epochs: proofEpochs, InFlight: proofMessages, StaysDown: true, Bootstrap: true}
 
 func newProofSteps(v kraft.Variant) *proofSteps { return &proofSteps{sys: kraft.NewSystem(&roomy, v)} }
@@ -221,11 +219,11 @@ func (p *proofSteps) Steps(s *ProofState, f func(m contract.Move, next *ProofSta
 		} else {
 			p.take(s, r, x, a, kraft.Args{}, f)
 		}
-		p.suffer(s, x, f)
+		p.networkSteps(s, x, f)
 	}
 }
 
-// args lists the parameters of a local action, those that no guard allows too.
+// args lists the parameters of a local action, including those that its guards refuse.
 func (p *proofSteps) args(a kraft.ActionID, s *ProofState, r *kraft.Replica) []kraft.Args {
 	all := p.list[:0]
 	switch a {
@@ -287,8 +285,8 @@ func (s *ProofState) remove(x int) {
 	s.Network[s.Messages] = kraft.Msg{}
 }
 
-// suffer is what the environment may do to a message.
-func (p *proofSteps) suffer(s *ProofState, x int, f func(contract.Move, *ProofState)) {
+// networkSteps takes the steps of the network on message x.
+func (p *proofSteps) networkSteps(s *ProofState, x int, f func(contract.Move, *ProofState)) {
 	var fates contract.Fates[kraft.Msg]
 	p.sys.Network(&s.Network[x], &fates)
 	for _, fate := range fates.List {
@@ -303,7 +301,7 @@ func (p *proofSteps) suffer(s *ProofState, x int, f func(contract.Move, *ProofSt
 	}
 }
 
-// Size implements contract.Domain: counterexamples with less in them come first.
+// Size implements contract.Domain. Smaller counterexamples are preferred.
 func (p *proofSteps) Size(s *ProofState) int {
 	n := 10*s.N + 8*s.Messages
 	for i := range s.replicas() {
@@ -374,13 +372,13 @@ func (p *proofSteps) Tell(s *ProofState, m contract.Move) string {
 	return text
 }
 
-// proofsTry says whether the proofs speak of an action: they exclude LoseDisk, and
-// whatever has to do with snapshots or changes of the voter set.
+// proofsTry reports whether the proofs cover an action. They exclude LoseDisk, snapshots and voter
+// changes.
 func proofsTry(a kraft.ActionID) bool {
 	return a != kraft.ActionLoseDisk && !a.AboutSnapshots() && !a.AboutMembership()
 }
 
-// actionsOfProof are all of these.
+// actionsOfProof returns the actions that the proofs cover.
 func actionsOfProof() []kraft.ActionID {
 	var all []kraft.ActionID
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
