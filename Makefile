@@ -22,7 +22,7 @@ lint gofmt vet staticcheck govulncheck systems test race check: export GOGC ?= 8
 lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
 
 .DEFAULT_GOAL := help
-.PHONY: help api build check check-deep chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop clients tla peers quorums figures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
+.PHONY: help api build check check-deep prove chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop clients tla peers quorums figures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -36,18 +36,19 @@ brief = $(if $(DETAILS),$(2),@printf '%-48s' '$(1)'; out=$$($(2) 2>&1) && echo o
 check: build ## Check models, bugs and recorded runs, and smoke-test the benchmarks: 2 to 5 minutes
 	bin/quorate check $(if $(DETAILS),-details)
 	$(call brief,known bugs,bin/quorate bugs)
-	$(call brief,proofs,bin/quorate prove)
+	$(call brief,refinement of the proof,bin/quorate prove -refine)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
 	$(call brief,benchmark smoke test,go test -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench)
-	@echo 'check: models, bugs, proofs, recorded runs and their histories are all as they should be.'
-	@echo 'check: not covered: larger models (make check-deep), fresh runs (make simulate trace), and docs/architecture.md, "What is not here".'
+	@echo 'check: models, bugs, refinement, recorded runs and their histories are all as they should be.'
+	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), fresh runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
 check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME), a soak test and fuzzing
 	bin/quorate check -deep -details
 	bin/quorate live -model live-kafkasql-a-lock -set unread=6
 	bin/quorate bugs
 	bin/quorate prove -deep
+	bin/quorate prove -refine -deep
 	go test -count=1 -v -timeout 2h -run TestTriples ./spec/kraft/models -triples
 	go test -count=1 -run TestCounts ./checker/examples/twophase ./checker/examples/elect -large
 	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
@@ -58,6 +59,9 @@ check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME
 	$(MAKE) soak
 	$(MAKE) chaos CHAOS=300
 	$(MAKE) fuzz
+
+prove: build ## Prove safety for any size with z3 or cvc5 (SOLVERS=z3,cvc5 for both)
+	bin/quorate prove -smt $(if $(SOLVERS),-solver $(SOLVERS))
 
 # Every operation of every case, with any part of what was not flushed left behind.
 crash: ## Crash-test storage at every operation, including the removal of two segments at once

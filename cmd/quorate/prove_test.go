@@ -2,6 +2,8 @@ package main
 
 import (
 	"encoding/json"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -27,6 +29,21 @@ func TestProve(t *testing.T) {
 		{"prove commitsafety", exitUsage, `did you mean "commit-safety"`},
 		{"prove -mutate KAFKA-1", exitUsage, "unknown mutation"},
 		{"prove -drop-guard Flush.IsLeader", exitUsage, "unknown guard of Flush"},
+		{"prove -smt -list", exitHolds, "ExposedIsKept/AdvanceHighWatermark"},
+		{"prove -smt -mutate KAFKA-1", exitUsage, "unknown mutation of the proof's model"},
+		{"prove -smt -drop-guard Fetch.LogFlushd", exitUsage, `did you mean "Fetch.LogFlushed"`},
+		{"prove -smt snapshot", exitUsage, `did you mean "snapshots"`},
+		{"prove -smt snapshots -step OneVote", exitUsage, "unknown step"},
+		{"prove -smt -solver yices", exitUsage, "unknown solver"},
+		{"prove -smt -timeout 0s", exitUsage, "want a positive duration"},
+		{"prove -smt -refine", exitUsage, "separate checks"},
+		{"prove -solver z3", exitUsage, "-solver has no effect without -smt"},
+		{"prove -refine -model one-of-two", exitHolds, "Models checked: 1, of which 1 to the end"},
+		{"prove -refine -mutate KAFKA-12619", exitViolated, "AdvanceHighWatermark.PastEpochStart"},
+		{"prove -refine -model commit -drop-guard SendFetch.LogFlushed", exitViolated, "Fetch.LogFlushed"},
+		{"prove -refine -model lost-disk", exitLimit, "out of scope: lost-disks=1"},
+		{"prove -refine -model comit", exitUsage, `did you mean "commit"`},
+		{"prove -refine commit", exitUsage, "use -model commit"},
 		{"prove -samples 0", exitUsage, "-samples 0"},
 		{"prove -workers -1", exitUsage, "-workers -1"},
 		{"prove -samples 5 -deep", exitUsage, "[deep samples]"},
@@ -37,6 +54,36 @@ func TestProve(t *testing.T) {
 			assert.Contains(t, stdout+stderr, row.says)
 		})
 	}
+}
+
+func TestProveWithoutSolver(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	code, stdout, stderr := quorate("prove", "-smt")
+	assert.Equal(t, exitLimit, code)
+	assert.Empty(t, stdout)
+	assert.Contains(t, stderr, "apt-get install z3")
+
+	dir := t.TempDir()
+	code, _, stderr = quorate("prove", "-smt", "-step", "OneVote", "-emit", dir)
+	assert.Equal(t, exitHolds, code, stderr)
+	assert.FileExists(t, filepath.Join(dir, "OneVote-CastVote.smt2"))
+}
+
+func TestProveWithSolver(t *testing.T) {
+	if _, err := exec.LookPath("z3"); err != nil {
+		t.Skip("z3 is not installed")
+	}
+	code, stdout, _ := quorate("prove", "-smt", "-step", "OneVote")
+	assert.Equal(t, exitHolds, code)
+	assert.Contains(t, stdout, "which this run did not check")
+
+	code, stdout, _ = quorate("prove", "-smt", "-step", "OneVote", "-drop-guard", "CastVote.FirstVote")
+	assert.Equal(t, exitViolated, code)
+	assert.Regexp(t, `(?s)OneVote/CastVote failed.*in epoch \d, log \[.*After CastVote.*NOT PROVED`, stdout)
+
+	code, stdout, _ = quorate("prove", "-smt", "-step", "OneVote", "-timeout", "1ns")
+	assert.Equal(t, exitLimit, code)
+	assert.Contains(t, stdout, "NOT PROVED")
 }
 
 func TestProveJSON(t *testing.T) {

@@ -8,12 +8,20 @@ import (
 // maxActions is the length of the longest sequence of actions that a Matcher tries.
 const maxActions = 4
 
+// maxObservable is the number of bits in a mask of symbols.
+const maxObservable = 64
+
+// observable returns the symbols of the state and the network.
+func (t *Theory) observable() []*Symbol {
+	return slices.DeleteFunc(slices.Clone(t.Symbols), func(s *Symbol) bool { return s.Class != State && s.Class != Network })
+}
+
 // Matcher finds actions that take one process from one state to another. It ignores ghosts and
 // other processes, which no action's guards or state updates can depend on.
 type Matcher struct {
 	from, to *Structure
 	actions  []plan
-	compared []*Symbol // the state and the network; bit i of a mask stands for compared[i]
+	compared []*Symbol // bit i of a mask stands for compared[i]
 	process  int
 	path     []*Action
 }
@@ -32,12 +40,7 @@ type plan struct {
 // Their contents may change between calls.
 func NewMatcher(from, to *Structure) *Matcher {
 	t := from.theory
-	m := &Matcher{from: from, to: to, actions: make([]plan, len(t.Actions))}
-	for _, s := range t.Symbols {
-		if s.Class == State || s.Class == Network {
-			m.compared = append(m.compared, s)
-		}
-	}
+	m := &Matcher{from: from, to: to, actions: make([]plan, len(t.Actions)), compared: t.observable()}
 	var later uint64
 	for i, a := range slices.Backward(t.Actions) {
 		p := plan{Action: a, guards: make([][]guard, len(a.Params))}

@@ -12,8 +12,12 @@ func (t *Theory) validate() error {
 	if t.Init == nil {
 		return errors.New(`the theory has no initial state: add "initially"`)
 	}
-	for _, s := range t.Symbols {
-		if (s.Class == State || s.Class == Network) && !t.Init.writes(s) {
+	observable := t.observable()
+	if len(observable) > maxObservable {
+		return fmt.Errorf("the theory has %d state symbols, want at most %d", len(observable), maxObservable)
+	}
+	for _, s := range observable {
+		if !t.Init.writes(s) {
 			return fmt.Errorf(`%s has no initial value: set it in "initially"`, s.Name)
 		}
 	}

@@ -1,0 +1,111 @@
+package kraftproof
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/logic"
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/models"
+)
+
+func theory(t *testing.T) *logic.Theory {
+	t.Helper()
+	th, err := Theory()
+	require.NoError(t, err)
+	return th
+}
+
+// editedModel returns the model with one piece of its text replaced.
+func editedModel(t *testing.T, old, replacement string) *logic.Theory {
+	t.Helper()
+	require.Contains(t, modelText, old)
+	th, err := logic.Parse(logic.Source{Name: "model.fol", Text: strings.Replace(modelText, old, replacement, 1)})
+	require.NoError(t, err)
+	return th
+}
+
+func refine(t *testing.T, th *logic.Theory, model string, v kraft.Variant) *Refinement {
+	t.Helper()
+	m, ok := models.ModelNamed(model)
+	require.True(t, ok, model)
+	r, err := Refine(t.Context(), th, m, v, Limits{Workers: 1})
+	require.NoError(t, err)
+	return r
+}
+
+func TestObligationsAreDecidable(t *testing.T) {
+	th := theory(t)
+	for _, f := range th.Facts {
+		for _, o := range th.Obligations(f) {
+			assert.NoError(t, o.Decidable())
+		}
+		used := slices.ContainsFunc(th.Facts, func(g *logic.Fact) bool { return g != f && g.Uses(f) })
+		assert.True(t, used || f.Kind == "theorem" || f.Kind == "axiom", "no proof uses %s", f.Name)
+	}
+}
+
+func TestAxioms(t *testing.T) {
+	assert.NoError(t, CheckAxioms(theory(t), 3))
+	for _, edit := range []struct{ axiom, old, replacement string }{
+		{"MajoritiesMeet", " and adjacent(s, s2) -> exists", " -> exists"},
+		{"PrefixOrder", "x <= z and y <= z -> x <= y or y <= x", "z <= x and z <= y -> x <= y or y <= x"},
+		{"Ends", "x < y -> x.end < y.end", "x < y -> x.lastEpoch <= y.lastEpoch"},
+		{"Joins", "joins(x, b, y) -> x <= y", "joins(x, b, y) -> x = y"},
+	} {
+		assert.ErrorContains(t, CheckAxioms(editedModel(t, edit.old, edit.replacement), 3), edit.axiom)
+	}
+}
+
+// Every known bug in scope fails the refinement check if it violates a property that is proved.
+func TestUnsafeMutationsDoNotRefine(t *testing.T) {
+	th, caught := theory(t), 0
+	for i := range models.Mutations {
+		mu := &models.Mutations[i]
+		if !slices.Contains([]string{
+			"ElectionSafety", "LogMatching", "UniqueEpochOffset", "LeaderCompleteness", "CommittedStable", "StateMachineSafety",
+			"SnapshotCovers", "SnapshotWhole", "SnapshotCommitted", "LogContiguity", "OneChange", "QuorumOverlap",
+		}, mu.Property) {
+			continue
+		}
+		if r := refine(t, th, mu.Model, kraft.Variant{Mutation: mu}); r.OutOfScope == nil {
+			assert.NotEmpty(t, r.Failure, mu.ID)
+			caught++
+		}
+	}
+	assert.GreaterOrEqual(t, caught, 35)
+}
+
+// A model that leaves out behaviour of the specification would be easier to prove safe.
+func TestStricterModelsAreNotRefined(t *testing.T) {
+	r := refine(t, theory(t), "single", kraft.Variant{})
+	assert.Empty(t, r.Failure)
+	assert.True(t, r.Complete)
+	assert.Positive(t, r.Taken["Crash"])
+	for _, edit := range []struct{ old, replacement, failure string }{
+		{"action Crash(n, k)\n", "action Crash(n, k) require LosesNothing: k = n.log\n", "Crash.LosesNothing"},
+		{"set n.epochStart := n.log.end", "", "BecomeLeader"},
+		{"set v.knowsLeader := false", "set v.knowsLeader := true", "initial state"},
+	} {
+		assert.Contains(t, refine(t, editedModel(t, edit.old, edit.replacement), "single", kraft.Variant{}).Failure, edit.failure)
+	}
+}
+
+func TestScope(t *testing.T) {
+	for _, name := range covered {
+		assert.True(t, slices.ContainsFunc(kraft.Constants, func(c kraft.Constant) bool { return c.Name == name }), "no constant %s", name)
+	}
+	for i := range models.Models {
+		if m := &models.Models[i]; m.Unsafe != "" {
+			assert.NotEmpty(t, OutOfScope(m), "%s is unsafe", m.Name)
+		}
+	}
+	for _, m := range LargeModels {
+		assert.NoError(t, m.Check())
+		assert.Empty(t, OutOfScope(m))
+	}
+}
