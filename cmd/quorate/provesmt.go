@@ -179,7 +179,7 @@ func (f *proveFlags) solvers(cmd *cobra.Command) ([]logic.Solver, error) {
 // writeRun writes one row for each group of checks, and then each check that did not pass.
 func writeRun(w io.Writer, t *logic.Theory, run *kraftproof.Run) error {
 	tw := report.NewColumns(w)
-	fmt.Fprintf(tw, "%s %s, seed %d\tpassed\tseconds\ttheorems\n", run.Solver, run.Version, run.Seed)
+	fmt.Fprintf(tw, "%s %s, seed %d\tpassed\tCPU seconds\ttheorems\n", run.Solver, run.Version, run.Seed)
 	for rest := run.Checks; len(rest) > 0; {
 		group, all, passed, seconds := rest[0].Group, 0, 0, 0.0
 		for ; len(rest) > 0 && rest[0].Group == group; rest = rest[1:] {

@@ -31,7 +31,7 @@ type Check struct {
 	Name    string  `json:"name"`
 	Status  Status  `json:"status"`
 	Detail  string  `json:"detail,omitempty"`
-	Seconds float64 `json:"seconds"`
+	Seconds float64 `json:"cpu_seconds"`
 
 	obligation logic.Obligation
 	run        func(context.Context, logic.Solver) (ok bool, detail string, err error)
@@ -120,9 +120,9 @@ func Solve(ctx context.Context, s logic.Solver, checks []Check, workers int, pro
 }
 
 func (c *Check) solve(ctx context.Context, s logic.Solver) {
-	start := time.Now()
+	s.Spent = new(time.Duration)
 	ok, detail, err := c.run(ctx, s)
-	c.Status, c.Detail, c.Seconds = Failed, detail, time.Since(start).Seconds()
+	c.Status, c.Detail, c.Seconds = Failed, detail, s.Spent.Seconds()
 	switch {
 	case errors.Is(err, context.Canceled):
 		c.Status, c.Detail = Undecided, "interrupted"

@@ -180,7 +180,7 @@ func (w *watcher) check(r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kr
 		if !ok || step.Next.ID != r.ID {
 			changed, guards := w.matcher.Explain(r.ID.Index())
 			w.fail("%s\nNo actions of the proof's model make this change to %s.%s", w.describe(r, m, step), strings.Join(changed, ", "),
-				report.Prefixed("\nGuards that forbid it: ", strings.Join(guards, ", ")))
+				report.Prefixed("\nIt would match without any one of these guards: ", strings.Join(guards, ", ")))
 			return
 		}
 		w.result.Stutters += logic.Truth(len(actions) == 0)

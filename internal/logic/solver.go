@@ -16,6 +16,8 @@ type Solver struct {
 	Seed                uint64
 	// Timeout limits each query.
 	Timeout time.Duration
+	// Spent, if not nil, accumulates the CPU time of the queries.
+	Spent *time.Duration
 }
 
 // DefaultTimeout is far above what a query needs, so that a slow machine gives the same answers.
@@ -66,6 +68,9 @@ func (s Solver) run(ctx context.Context, script string, quantified bool) (sat bo
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
+	if s.Spent != nil && cmd.ProcessState != nil {
+		*s.Spent += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	}
 	answer, rest, _ := strings.Cut(string(out), "\n")
 	switch answer = strings.TrimSpace(answer); {
 	case ctx.Err() != nil:
