@@ -1,36 +1,40 @@
 package main
 
 import (
-	"flag"
 	"fmt"
 	"io"
+
+	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/impl/recovery"
 )
 
-const backupHelp = `Usage: kraftd backup -config FILE -out DIR
-       kraftd backup -verify DIR
-
-Copies the metadata log of a node, which may be running, to a new directory, and verifies the
+func newBackup() *cobra.Command {
+	var file, out, verify string
+	cmd := &cobra.Command{
+		Use: "backup", Short: "Copy a running node's metadata log, or verify such a copy",
+		Long: `Copies the metadata log of a node, which may be running, to a new directory, and verifies the
 copy. The node may be a controller or a broker, of Kafka or of kraftd. The copy holds the
-cluster's secrets. Restore it with kraftd recover -from DIR. See docs/recovery.md.
+cluster's secrets. Restore it with kraftd recover --from DIR. See docs/recovery.md.
 
-Exit codes: 0 the backup is intact, 1 it is damaged or was not made, 2 usage.
-
-`
-
-func backup(args []string, stdout, stderr io.Writer) error {
-	flags := flag.NewFlagSet("backup", flag.ContinueOnError)
-	file := flags.String("config", "", "the node's configuration `file`")
-	out := flags.String("out", "", "the `directory` for the backup, which must be new or empty")
-	verify := flags.String("verify", "", "check every record of the backup in this `directory`")
-	if err := parse(flags, args, backupHelp, stderr); err != nil {
-		return err
+Exit codes: 0 the backup is intact, 1 it is damaged or was not made, 2 invalid usage.`,
+		Example: `  kraftd backup --config node1.properties --out backups/monday
+  kraftd backup --verify backups/monday`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 || (out == "") == (verify == "") {
+				return usagef("give either -config and -out, or -verify")
+			}
+			return backup(file, out, verify, cmd.OutOrStdout())
+		},
 	}
-	if flags.NArg() > 0 || (*out == "") == (*verify == "") {
-		return usagef("give either -config and -out, or -verify")
-	}
-	c, err := backUpOrVerify(*file, *out, *verify)
+	cmd.Flags().StringVar(&file, "config", "", "the node's configuration `FILE`")
+	cmd.Flags().StringVar(&out, "out", "", "the `DIR` for the backup, which must be new or empty")
+	cmd.Flags().StringVar(&verify, "verify", "", "check every record of the backup in this `DIR`")
+	return cmd
+}
+
+func backup(file, out, verify string, stdout io.Writer) error {
+	c, err := backUpOrVerify(file, out, verify)
 	if err != nil {
 		return err
 	}

@@ -30,9 +30,13 @@ type process struct {
 	stdout, stderr bytes.Buffer
 }
 
-func startProcess(t *testing.T, args ...string) *process {
+func startProcess(t *testing.T, args ...string) *process { return startWith(t, nil, args...) }
+
+// startWith starts kraftd with more environment variables.
+func startWith(t *testing.T, environ []string, args ...string) *process {
 	p := &process{Cmd: exec.Command(os.Args[0], args...)}
 	p.Env = append(os.Environ(), "KRAFTD_TEST=1", "GOGC=") // it decides how often it collects
+	p.Env = append(p.Env, environ...)
 	p.Stdout, p.Stderr = &p.stdout, &p.stderr
 	require.NoError(t, p.Start())
 	t.Cleanup(func() {

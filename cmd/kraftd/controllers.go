@@ -2,225 +2,240 @@ package main
 
 import (
 	"encoding/base64"
-	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/impl/config"
-	kraftformat "github.com/quorate/quorate/impl/format"
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/format"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/impl/ssl"
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/quorate/quorate/internal/cmdline"
 )
 
-const addHelp = `Usage: kraftd quorum add-controller -bootstrap-controller HOST:PORT,... -command-config FILE [-dry-run]
-
-Makes a controller a voter of a dynamic quorum, as kafka-metadata-quorum does. The file is the
-configuration of the new controller: it and its directories say who it is and where it listens.
-The controller must run, and have caught up.
-
-`
-
-const removeHelp = `Usage: kraftd quorum remove-controller -bootstrap-controller HOST:PORT,... -controller-id ID -controller-directory-id UUID [-unregister] [-command-config FILE] [-dry-run]
-
-Makes a voter of a dynamic quorum an observer. Stop it then: with
-controller.quorum.auto.join.enable it would become a voter again.
-
-`
-
-// changeFlags are those that both commands have.
-type changeFlags struct {
-	controllers, file *string
-	dry               *bool
-	timeout           *time.Duration
+// changer carries out changes of the voters, and prints them.
+type changer struct {
+	quorumFlags
+	dryRun bool
+	quorum *quorumClient
+	out    io.Writer
 }
 
-func changes(flags *flag.FlagSet, file string) changeFlags {
-	controllers := flags.String("bootstrap-controller", "", "host:port of nodes of the quorum, separated by commas")
-	flags.StringVar(controllers, "bootstrap-server", "", "same as -bootstrap-controller")
-	return changeFlags{
-		controllers: controllers,
-		file:        flags.String("command-config", "", file),
-		dry:         flags.Bool("dry-run", false, "say what would be done"),
-		timeout:     flags.Duration("timeout", 10*time.Second, "for all of it, also to wait for a leader"),
-	}
+func (c *changer) define(cmd *cobra.Command, fileUsage string) {
+	cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "only print what would be done")
+	c.quorumFlags.define(cmd, fileUsage)
 }
 
-func addController(args []string, stdout, stderr io.Writer) error {
-	flags := flag.NewFlagSet("quorum add-controller", flag.ContinueOnError)
-	f := changes(flags, "configuration of the new controller")
-	if err := parse(flags, args, addHelp, stderr); err != nil {
-		return err
-	}
-	switch {
-	case flags.NArg() > 0:
-		return usagef("unexpected argument %q", flags.Arg(0))
-	case *f.controllers == "":
-		return usagef("-bootstrap-controller is required")
-	case *f.file == "":
-		return usagef("-command-config is required")
-	}
-	if err := checkAddresses(*f.controllers); err != nil {
-		return err
-	}
-	v, secure, err := newController(*f.file)
-	if err != nil {
-		return err
-	}
-	q := kmsg.NewPtrAddRaftVoterRequest()
-	q.VoterID, q.VoterDirectoryID, q.TimeoutMillis = v.ID, v.Directory, int32(f.timeout.Milliseconds())
-	var endpoints []string
-	for _, e := range v.Endpoints {
-		q.Listeners = append(q.Listeners, kmsg.AddRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
-		endpoints = append(endpoints, fmt.Sprintf("%s://%s:%d", e.Name, e.Host, e.Port))
-	}
-	who := fmt.Sprintf("controller %d with directory id %s and endpoints: %s", v.ID, uuid(v.Directory), strings.Join(endpoints, ", "))
-	if *f.dry {
-		_, err := fmt.Fprintf(stdout, "DRY RUN of adding %s\n", who)
-		return err
-	}
-	if err := askLeader(*f.controllers, secure, q, time.Now().Add(*f.timeout)); err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(stdout, "Added %s\n", who)
+func (c *changer) open(cmd *cobra.Command) (err error) {
+	c.out = cmd.OutOrStdout()
+	c.quorum, err = c.connect()
 	return err
 }
 
-// newController is the voter that a configuration and its directories describe.
-func newController(file string) (v log.Voter, secure *ssl.TLS, err error) {
-	c, err := config.Load(file)
+func (c *changer) do(doing, done, what string, q kmsg.Request) error {
+	if c.dryRun {
+		done = "DRY RUN of " + doing
+	} else if err := c.quorum.change(q); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(c.out, "%s %s\n", done, what)
+	return err
+}
+
+func (c *changer) remove(id int32, directory [16]byte) error {
+	q := kmsg.NewPtrRemoveRaftVoterRequest()
+	q.VoterID, q.VoterDirectoryID = id, directory
+	return c.do("removing", "Removed", fmt.Sprintf("KRaft controller %d with directory id %s", id, uuid(directory)), q)
+}
+
+func (c *changer) unregister(id int32) error {
+	q := kmsg.NewPtrUnregisterControllerRequest()
+	q.ControllerID = id
+	return c.do("unregistering", "Unregistered", fmt.Sprintf("KRaft controller %d", id), q)
+}
+
+func newAddController() *cobra.Command {
+	var c changer
+	cmd := &cobra.Command{
+		Use: "add-controller", Short: "Add a voter to a dynamic quorum",
+		Long: `Makes a controller a voter of a dynamic quorum, as kafka-metadata-quorum does. The controller must
+be running and have caught up. Its id and addresses are read from its configuration and directory.`,
+		Example: "  kraftd quorum add-controller --bootstrap-controller c1:9093 --command-config node4.properties",
+		Args:    cmdline.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case c.controllers == "":
+				return usagef("-bootstrap-controller is required")
+			case c.file == "":
+				return usagef("-command-config is required")
+			}
+			v, err := newController(c.file)
+			if err != nil {
+				return err
+			}
+			if err := c.open(cmd); err != nil {
+				return err
+			}
+			q := kmsg.NewPtrAddRaftVoterRequest()
+			q.VoterID, q.VoterDirectoryID, q.TimeoutMillis = v.ID, v.Directory, int32(c.timeout.Milliseconds())
+			var endpoints []string
+			for _, e := range v.Endpoints {
+				q.Listeners = append(q.Listeners, kmsg.AddRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
+				endpoints = append(endpoints, fmt.Sprintf("%s://%s:%d", e.Name, e.Host, e.Port))
+			}
+			return c.do("adding", "Added", fmt.Sprintf("controller %d with directory id %s and endpoints: %s", v.ID, uuid(v.Directory), strings.Join(endpoints, ", ")), q)
+		},
+	}
+	c.define(cmd, "the new controller's configuration `FILE`")
+	return cmd
+}
+
+// newController returns the voter that a configuration and its directory describe.
+func newController(file string) (v log.Voter, err error) {
+	c, err := loadConfig(file)
 	if err != nil {
-		return v, nil, usageError{err}
+		return v, err
 	}
 	if !c.Controller {
-		return v, nil, fmt.Errorf("%s: process.roles has no controller", file)
+		return v, fmt.Errorf("%s: process.roles has no controller", file)
 	}
 	m, err := metaprops.Read(fs.OS{}, c.MetadataLogDir)
 	if err != nil {
-		return v, nil, err
+		return v, err
 	}
 	if m.Directory == (metaprops.DirectoryID{}) {
-		return v, nil, fmt.Errorf("%s: the directory has no id: start the controller first", c.MetadataLogDir)
+		return v, fmt.Errorf("%s: the directory has no id: start the controller first", c.MetadataLogDir)
 	}
 	v = log.Voter{ID: c.NodeID, Directory: m.Directory}
 	for _, l := range c.Advertised {
-		e, err := kraftformat.ParseEndpoint(l.Name, kraftd.Reached(l.Addr))
+		e, err := format.ParseEndpoint(l.Name, kraftd.Reached(l.Addr))
 		if err != nil {
-			return v, nil, fmt.Errorf("%s: the voter set says where others reach the node, and %w: advertised.listeners can say it", file, err)
+			return v, fmt.Errorf("%s: the voter set needs this node's address, and %w: set advertised.listeners", file, err)
 		}
 		v.Endpoints = append(v.Endpoints, e)
 	}
-	if c.ControllerListener().Protocol == config.TLS {
-		secure, err = kraftd.TLS(c.SSL)
-	}
-	return v, secure, err
+	return v, nil
 }
 
-func removeController(args []string, stdout, stderr io.Writer) error {
-	flags := flag.NewFlagSet("quorum remove-controller", flag.ContinueOnError)
-	f := changes(flags, "properties file that says how to connect")
-	id := flags.Int("controller-id", -1, "node.id of the voter")
-	flags.IntVar(id, "i", -1, "short for -controller-id")
-	directory := flags.String("controller-directory-id", "", "directory.id of the voter")
-	flags.StringVar(directory, "d", "", "short for -controller-directory-id")
-	unregister := flags.Bool("unregister", false, "remove its registration too, since it will not come back")
-	if err := parse(flags, args, removeHelp, stderr); err != nil {
-		return err
+func newRemoveController() *cobra.Command {
+	var c changer
+	var id int
+	var directory string
+	var unregister bool
+	cmd := &cobra.Command{
+		Use: "remove-controller", Short: "Remove a voter from a dynamic quorum",
+		Long: `Makes a voter of a dynamic quorum an observer. With controller.quorum.auto.join.enable, stop it
+first, or it will rejoin.`,
+		Example: "  kraftd quorum remove-controller --bootstrap-controller c1:9093 -i 4 -d Xb2FpQ0tRkOZ3w1cT9yHdA",
+		Args:    cmdline.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			key, err := base64.RawURLEncoding.DecodeString(directory)
+			switch {
+			case c.controllers == "":
+				return usagef("-bootstrap-controller is required")
+			case !cmd.Flags().Changed("controller-id"):
+				return usagef("-controller-id is required")
+			case id < 0 || id > math.MaxInt32:
+				return usagef("-controller-id %d: want a number from 0 to %d", id, math.MaxInt32)
+			case err != nil || len(key) != 16:
+				return usagef("-controller-directory-id %q is not a directory id: quorum describe -replication lists them", directory)
+			}
+			if err := c.open(cmd); err != nil {
+				return err
+			}
+			if err := c.remove(int32(id), [16]byte(key)); err != nil || !unregister {
+				return err
+			}
+			return c.unregister(int32(id))
+		},
 	}
-	given := false
-	flags.Visit(func(g *flag.Flag) { given = given || g.Name == "controller-id" || g.Name == "i" })
-	key, err := base64.RawURLEncoding.DecodeString(*directory)
-	switch {
-	case flags.NArg() > 0:
-		return usagef("unexpected argument %q", flags.Arg(0))
-	case *f.controllers == "":
-		return usagef("-bootstrap-controller is required")
-	case !given:
-		return usagef("-controller-id is required")
-	case *id < 0 || *id > math.MaxInt32:
-		return usagef("-controller-id %d: want a number from 0 to %d", *id, math.MaxInt32)
-	case err != nil || len(key) != 16:
-		return usagef("-controller-directory-id %q is no id of a directory", *directory)
-	}
-	if err := checkAddresses(*f.controllers); err != nil {
-		return err
-	}
-	secure, err := connectBy(*f.file)
-	if err != nil {
-		return err
-	}
-	q := kmsg.NewPtrRemoveRaftVoterRequest()
-	q.VoterID, q.VoterDirectoryID = int32(*id), [16]byte(key)
-	who := fmt.Sprintf("KRaft controller %d with directory id %s", *id, *directory)
-	do := func(doing, done, what string, q kmsg.Request) error {
-		if *f.dry {
-			done = "DRY RUN of " + doing
-		} else if err := askLeader(*f.controllers, secure, q, time.Now().Add(*f.timeout)); err != nil {
-			return err
-		}
-		_, err := fmt.Fprintf(stdout, "%s %s\n", done, what)
-		return err
-	}
-	if err := do("removing", "Removed", who, q); err != nil || !*unregister {
-		return err
-	}
-	gone := kmsg.NewPtrUnregisterControllerRequest()
-	gone.ControllerID = int32(*id)
-	return do("unregistering", "Unregistered", fmt.Sprintf("KRaft controller %d", *id), gone)
+	cmd.Flags().IntVarP(&id, "controller-id", "i", 0, "the voter's node `ID`")
+	cmd.Flags().StringVarP(&directory, "controller-directory-id", "d", "", "the voter's directory `ID`")
+	cmd.Flags().BoolVar(&unregister, "unregister", false, "also delete its registration, if it will not return")
+	c.define(cmd, clientFileUsage)
+	return cmd
 }
 
-// askLeader finds the leader and has it change the voter set. While another node becomes
-// leader it looks for that.
-func askLeader(controllers string, secure *ssl.TLS, q kmsg.Request, deadline time.Time) error {
+func newKeepControllers() *cobra.Command {
+	var c changer
+	var ids []int32
+	cmd := &cobra.Command{
+		Use: "keep-controllers", Short: "Shrink a dynamic quorum to the given voters",
+		Long: `Removes and unregisters all voters but the given ones, one at a time and the leader last. Before
+each step it waits until all given controllers are voters and have caught up. Repeating it is safe.`,
+		Example: "  kraftd quorum keep-controllers --bootstrap-controller c1:9093 --controller-ids 1,2,3",
+		Args:    cmdline.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if len(ids) == 0 {
+				return usagef("-controller-ids is required")
+			}
+			if err := c.open(cmd); err != nil {
+				return err
+			}
+			return c.keep(ids, cmd.ErrOrStderr())
+		},
+	}
+	cmd.Flags().Func("controller-ids", "the node `IDS` of the voters to keep, separated by commas", appendIDs(&ids))
+	c.define(cmd, clientFileUsage)
+	return cmd
+}
+
+// keep removes the voters that are not among ids.
+func (c *changer) keep(ids []int32, stderr io.Writer) error {
+	var removed []int32
 	for {
-		err := askOnce(controllers, secure, q, deadline)
-		if !errors.Is(err, errNotLeader) || time.Until(deadline) < retryAfter {
+		q, err := c.quorum.describe()
+		if err != nil {
 			return err
 		}
-		time.Sleep(retryAfter)
+		surplus := slices.DeleteFunc(slices.Clone(q.CurrentVoters), func(v replica) bool {
+			return slices.Contains(ids, v.ReplicaID) || slices.Contains(removed, v.ReplicaID)
+		})
+		if len(surplus) == 0 {
+			break
+		}
+		if i := slices.IndexFunc(ids, func(id int32) bool { return !q.caughtUp(id) }); i >= 0 {
+			if time.Until(c.quorum.deadline) < time.Second {
+				return fmt.Errorf("controller %d is not a voter, or has not caught up: start it before others are removed", ids[i])
+			}
+			time.Sleep(retryAfter)
+			continue
+		}
+		// Voters that are down go first, so that the others keep a majority. The leader goes last.
+		next := slices.MinFunc(surplus, func(a, b replica) int { return q.rank(a.ReplicaID) - q.rank(b.ReplicaID) })
+		if err := c.remove(next.ReplicaID, next.ReplicaDirectoryID); err != nil {
+			return err
+		}
+		removed = append(removed, next.ReplicaID)
 	}
+	for _, id := range removed {
+		if err := c.unregister(id); err != nil { // an older metadata.version does not support it
+			fmt.Fprintf(stderr, "kraftd quorum: warning: controller %d stays registered: %v\n", id, err)
+		}
+	}
+	return nil
 }
 
-func askOnce(controllers string, secure *ssl.TLS, q kmsg.Request, deadline time.Time) error {
-	d, err := describeQuorum(strings.Split(controllers, ","), secure, deadline)
-	if err != nil {
-		return err
-	}
-	addr := d.by
-	c, err := dial(addr, secure, deadline)
-	if err != nil {
-		return fmt.Errorf("%s %w", addr, err)
-	}
-	defer c.Close()
-	if c.serves(kmsg.Key(q.Key())) < 0 {
-		return fmt.Errorf("%s does not serve %s", addr, kmsg.NameForKey(q.Key()))
-	}
-	resp, err := c.do(q, q.MaxVersion())
-	if err != nil {
-		return fmt.Errorf("%s %w", addr, err)
-	}
-	var code int16
-	var message *string
-	switch r := resp.(type) {
-	case *kmsg.AddRaftVoterResponse:
-		code, message = r.ErrorCode, r.ErrorMessage
-	case *kmsg.RemoveRaftVoterResponse:
-		code, message = r.ErrorCode, r.ErrorMessage
-	case *kmsg.UnregisterControllerResponse:
-		code, message = r.ErrorCode, r.ErrorMessage
-	}
+// caughtUp reports whether a voter has had the leader's whole log within the last two seconds.
+func (q *description) caughtUp(id int32) bool {
+	return slices.ContainsFunc(q.CurrentVoters, func(v replica) bool {
+		return v.ReplicaID == id && (id == q.LeaderID || v.LastCaughtUpTimestamp > 0 && v.LastCaughtUpTimestamp > q.leader().LastCaughtUpTimestamp-2000)
+	})
+}
+
+func (q *description) rank(id int32) int {
 	switch {
-	case code == 0:
-		return nil
-	case code == 6: // NOT_LEADER_OR_FOLLOWER
-		return fmt.Errorf("%s %w", addr, errNotLeader)
+	case id == q.LeaderID:
+		return 2
+	case q.caughtUp(id):
+		return 1
 	}
-	return fmt.Errorf("%s %w", addr, refusal(code, message))
+	return 0
 }

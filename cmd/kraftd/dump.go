@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"io/fs"
@@ -14,20 +13,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/quorumstate"
+	"github.com/quorate/quorate/internal/cmdline"
 )
-
-const dumpHelp = `Usage: kraftd dump [-print-data-log] [-skip-record-metadata] [-files FILE,...] FILE...
-
-Prints a replica's files, recognized by name: segments (.log), checkpoints (.checkpoint),
-indexes (.index, .timeindex), quorum-state, meta.properties, leader-epoch-checkpoint and
-partition.metadata. Segments and checkpoints are printed as by kafka-dump-log, with secrets
-hidden. The files are only read. If the node is running, its last batch may be incomplete.
-
-Exit codes: 0 no damage, 1 a file is damaged or cannot be read, 2 usage.
-
-`
 
 // dumper prints files, and remembers whether something is wrong with one.
 type dumper struct {
@@ -38,32 +29,49 @@ type dumper struct {
 	bad          bool
 }
 
-// wrong reports what is wrong with a file.
+// wrong reports a fault in a file.
 func (d *dumper) wrong(format string, args ...any) {
 	d.bad = true
 	fmt.Fprintf(d.err, format+"\n", args...)
 }
 
-// errDamaged is the result of a dump that found damage, and has said so.
-var errDamaged = errors.New("something is wrong with a file, as said above")
+// errDamaged is returned after faults have been reported.
+var errDamaged = errors.New("a file is damaged or cannot be read: see above")
 
-func dump(args []string, stdout, stderr io.Writer) error {
-	flags := flag.NewFlagSet("dump", flag.ContinueOnError)
-	d := &dumper{out: stdout, err: stderr}
+func newDump() *cobra.Command {
+	var d dumper
+	var files string
+	cmd := &cobra.Command{
+		Use: "dump [flags] FILE...", Short: "Print log segments, checkpoints, indexes and other data files",
+		Long: `Prints a replica's files, recognized by name: segments (.log), checkpoints (.checkpoint),
+indexes (.index, .timeindex), quorum-state, meta.properties, leader-epoch-checkpoint and
+partition.metadata. Segments and checkpoints are printed as by kafka-dump-log, with secrets
+hidden. The files are only read. If the node is running, its last batch may be incomplete.
+
+Exit codes: 0 no damage, 1 a file is damaged or cannot be read, 2 invalid usage.`,
+		Example: "  kraftd dump --print-data-log data/__cluster_metadata-0/*.log",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			d.out, d.err = cmd.OutOrStdout(), cmd.ErrOrStderr()
+			return d.files(append(slices.DeleteFunc(strings.Split(files, ","), func(s string) bool { return s == "" }), args...))
+		},
+	}
+	flags := cmd.Flags()
 	flags.BoolVar(&d.data, "print-data-log", false, "print the values of records")
 	flags.BoolVar(&d.noMeta, "skip-record-metadata", false, "do not print offsets and sizes of records")
-	files := flags.String("files", "", "files, separated by commas, as kafka-dump-log has them")
-	flags.BoolVar(&d.data, "cluster-metadata-decoder", false, "same as -print-data-log")
-	flags.Int64Var(&d.most, "max-bytes", 0, "read at most this many bytes of a segment or checkpoint; 0 reads all")
+	flags.StringVar(&files, "files", "", "more `FILES`, separated by commas, as for kafka-dump-log")
+	flags.Int64Var(&d.most, "max-bytes", 0, "read at most `N` bytes of a segment or checkpoint (default: all)")
 	flags.BoolVar(&d.quiet, "verify-index-only", false, "print only the faults of an index")
-	flags.BoolVar(&d.quiet, "index-sanity-check", false, "same as -verify-index-only")
-	flags.Bool("deep-iteration", true, "ignored: records are always listed")
-	flags.Int("max-message-size", 0, "ignored, as by kafka-dump-log")
-	if err := parse(flags, args, dumpHelp, stderr); err != nil {
-		return err
-	}
-	names := slices.DeleteFunc(strings.Split(*files, ","), func(s string) bool { return s == "" })
-	if names = append(names, flags.Args()...); len(names) == 0 {
+	// The remaining flags of kafka-dump-log.
+	cmdline.Alias(flags, "cluster-metadata-decoder", "print-data-log")
+	cmdline.Alias(flags, "index-sanity-check", "verify-index-only")
+	flags.Bool("deep-iteration", true, "")
+	flags.Int("max-message-size", 0, "")
+	flags.Lookup("deep-iteration").Hidden, flags.Lookup("max-message-size").Hidden = true, true
+	return cmd
+}
+
+func (d *dumper) files(names []string) error {
+	if len(names) == 0 {
 		return usagef("no file is given")
 	}
 	for _, name := range names {
@@ -78,7 +86,7 @@ func dump(args []string, stdout, stderr io.Writer) error {
 	return nil
 }
 
-// file prints a file by what it is called.
+// file prints a file in the format that its name implies.
 func (d *dumper) file(name string) error {
 	base := filepath.Base(name)
 	info, err := os.Stat(name)
@@ -117,7 +125,7 @@ func (d *dumper) file(name string) error {
 	return nil
 }
 
-// texts are the files that are text.
+// texts returns the printers of text files, by name.
 func (d *dumper) texts() map[string]func([]byte) error {
 	return map[string]func([]byte) error{
 		quorumstate.FileName:      d.quorumState,

@@ -156,7 +156,7 @@ func TestDumpDamage(t *testing.T) {
 		require.Equal(t, 1, code, "%s %q", c.name, c.content)
 		require.Contains(t, out, c.out)
 		require.Contains(t, errs, c.errs)
-		require.Contains(t, errs, "kraftd dump: something is wrong")
+		require.Contains(t, errs, "kraftd dump: a file is damaged")
 	}
 }
 
@@ -238,9 +238,9 @@ func TestDumpFlagsOfKafka(t *testing.T) {
 	dir := t.TempDir()
 	segment := filepath.Join(dir, "00000000000000000000.log")
 	require.NoError(t, os.WriteFile(segment, nil, 0o644))
-	var out, errs strings.Builder
-	err := dump([]string{"--cluster-metadata-decoder", "--deep-iteration", "--files", segment + "," + strings.TrimSuffix(segment, "log") + "index"}, &out, &errs)
-	require.NoError(t, err, errs.String())
-	assert.Contains(t, out.String(), "no entries")
-	require.Error(t, dump([]string{"--files", filepath.Join(dir, "1.index")}, &out, &errs), "there is no such segment")
+	code, out, errs := command("dump", "--cluster-metadata-decoder", "--deep-iteration", "--files", segment+","+strings.TrimSuffix(segment, "log")+"index")
+	require.Zero(t, code, errs)
+	assert.Contains(t, out, "no entries")
+	code, _, _ = command("dump", "--files", filepath.Join(dir, "1.index"))
+	require.Equal(t, 1, code, "there is no such segment")
 }

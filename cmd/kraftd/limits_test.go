@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/client"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -40,11 +41,11 @@ func TestLargeRequests(t *testing.T) {
 	require.Zero(t, code, errs)
 	p := startProcess(t, "start", "-config", file)
 	deadline := time.Now().Add(time.Minute)
-	connect := func() *client {
-		var c *client
+	connect := func() *client.Conn {
+		var c *client.Conn
 		require.Eventually(t, func() bool {
 			var err error
-			c, err = dial(addr, nil, deadline)
+			c, err = client.Dialer{}.Dial(addr, deadline)
 			return err == nil
 		}, time.Minute, 10*time.Millisecond)
 		t.Cleanup(func() { c.Close() })
@@ -60,7 +61,7 @@ func TestLargeRequests(t *testing.T) {
 	}
 	set("", "metric.reporters", strings.Repeat("x", 30_000)) // no secret, so its value is answered
 	require.Eventually(t, func() bool {
-		r, err := c.do(alter, 1)
+		r, err := c.Ask(alter)
 		require.NoError(t, err)
 		return r.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode == 0
 	}, time.Minute, 10*time.Millisecond)
@@ -75,10 +76,10 @@ func TestLargeRequests(t *testing.T) {
 	describe.IncludeSynonyms = true
 	for range 6 { // who do not read
 		other := connect()
-		_, err := other.Write(other.format.AppendRequest(nil, describe, 1))
+		_, err := other.Write(kmsg.NewRequestFormatter().AppendRequest(nil, describe, 1))
 		require.NoError(t, err)
 	}
-	r, err := c.do(describe, 4)
+	r, err := c.Ask(describe)
 	require.NoError(t, err)
 	all := r.(*kmsg.DescribeConfigsResponse).Resources
 	require.Zero(t, all[0].ErrorCode)
@@ -92,14 +93,14 @@ func TestLargeRequests(t *testing.T) {
 	for i := range 50_000 {
 		set(fmt.Sprint(i), "a", "x")
 	}
-	r, err = c.do(alter, 1)
+	r, err = c.Ask(alter)
 	require.NoError(t, err)
 	require.Zero(t, r.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode)
 
 	// Requests that say that they have a million resources, and have none.
 	lie := append([]byte{0, 44, 0, 1, 0, 0, 0, 9, 0, 0, 0}, binary.AppendUvarint(nil, 1_000_000)...)
 	lie = append(lie, bytes.Repeat([]byte{0xff}, 1<<20-len(lie))...)
-	var liars []*client
+	var liars []*client.Conn
 	for range 20 {
 		other := connect()
 		_, err := other.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(lie))), lie...))

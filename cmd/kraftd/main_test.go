@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 )
 
@@ -15,7 +16,51 @@ func TestImports(t *testing.T) {
 	const module = "github.com/quorate/quorate/"
 	for p := range strings.FieldsSeq(string(out)) {
 		if rest, ours := strings.CutPrefix(p, module); ours {
-			require.True(t, strings.HasPrefix(rest, "impl/") || strings.HasPrefix(rest, "kafka/") || strings.HasPrefix(rest, "traces/event") || rest == "cmd/kraftd" || rest == "cmd/internal/version", p)
+			require.True(t, strings.HasPrefix(rest, "impl/") || strings.HasPrefix(rest, "kafka/") || strings.HasPrefix(rest, "traces/event") || strings.HasPrefix(rest, "cmd/kraftd") || rest == "cmd/internal/version" || rest == "internal/cmdline" || rest == "internal/client", p)
 		}
+	}
+}
+
+func TestHelp(t *testing.T) {
+	var check func(*cobra.Command)
+	check = func(cmd *cobra.Command) {
+		for _, flag := range []string{"-h", "-help", "--help"} {
+			code, out, errs := command(append(strings.Fields(cmd.CommandPath())[1:], flag)...)
+			require.Zero(t, code, cmd.CommandPath())
+			require.Empty(t, errs)
+			require.Contains(t, out, "Usage:\n  "+cmd.CommandPath())
+			for line := range strings.Lines(out) {
+				require.LessOrEqual(t, len(line), 100+len("\n"), line)
+			}
+		}
+		for _, sub := range cmd.Commands() {
+			check(sub)
+		}
+	}
+	check(newRoot())
+}
+
+func TestSpellings(t *testing.T) {
+	const id = "-AAAAAAAAAAAAAAAAAAAAQ" // ids may start with a dash
+	for args, want := range map[string]string{
+		"quorum remove-controller -bootstrap-server=a:1 --i 3 -d " + id + " -dry-run":                                 id,
+		"quorum --bootstrap-controller a:1 remove-controller -i=3 -controller-directory-id " + id + " --dry-run=true": id,
+		"-version":                          "kraftd ",
+		"help quorum describe":              "--human-readable",
+		"completion bash":                   "__start_kraftd",
+		"__complete quorum describe --stat": "--status",
+	} {
+		code, out, errs := command(strings.Fields(args)...)
+		require.Zero(t, code, "%s: %s", args, errs)
+		require.Contains(t, out, want, args)
+	}
+	for args, want := range map[string]string{
+		"strat -config x": `unknown command "strat": did you mean start?`, "quorum descrbe -status": "did you mean describe?",
+		"format -config": "needs an argument", "dump -max-bytes x": `invalid argument "x"`,
+	} {
+		code, out, errs := command(strings.Fields(args)...)
+		require.Equal(t, 2, code, args)
+		require.Empty(t, out)
+		require.Contains(t, errs, want)
 	}
 }

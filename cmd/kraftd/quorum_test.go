@@ -197,7 +197,7 @@ func TestQuorumWaitsForListener(t *testing.T) {
 	// It listens only once it has been asked in vain.
 	started := make(chan error, 1)
 	deadline := time.Now().Add(time.Minute)
-	_, again, err := describeOnce([]string{addr}, nil, deadline)
+	_, again, err := (&quorumClient{addrs: []string{addr}, deadline: deadline}).describeOnce()
 	require.ErrorIs(t, err, syscall.ECONNREFUSED)
 	require.True(t, again)
 	go func() {
@@ -209,14 +209,14 @@ func TestQuorumWaitsForListener(t *testing.T) {
 		}
 		started <- err
 	}()
-	q, err := describeQuorum([]string{addr}, nil, deadline)
+	q, err := (&quorumClient{addrs: []string{addr}, deadline: deadline}).describe()
 	require.NoError(t, <-started)
 	require.NoError(t, err)
 	require.EqualValues(t, 2, q.LeaderID)
 
 	// Who is there and says no is believed, whoever else is not there.
 	no := fake(t, describes(31, nil))
-	_, again, err = describeOnce([]string{"127.0.0.1:1", no}, nil, deadline)
+	_, again, err = (&quorumClient{addrs: []string{"127.0.0.1:1", no}, deadline: deadline}).describeOnce()
 	require.ErrorContains(t, err, "answers with error 31")
 	require.False(t, again)
 }

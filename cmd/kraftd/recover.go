@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -12,6 +11,9 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
@@ -19,80 +21,91 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/internal/cmdline"
 )
 
-const recoverHelp = `Usage: kraftd recover -config FILE [-from DIR]... [-voters LIST] [-dry-run=false]
+// recoverFlags are the flags of kraftd recover.
+type recoverFlags struct {
+	recovery.Options
+	file                 string
+	dryRun, undo, asJSON bool
+}
 
-Repairs a stopped controller's metadata log, or rebuilds a quorum from surviving copies of it.
+func newRecover() *cobra.Command {
+	var f recoverFlags
+	cmd := &cobra.Command{
+		Use: "recover", Short: "Repair a stopped node, or rebuild a quorum from surviving copies",
+		Long: `Repairs a stopped controller's metadata log, or rebuilds a quorum from surviving copies of it.
 The directories may be Kafka's or kraftd's. By default it prints a plan and changes nothing.
-It keeps the old log for -undo, and never touches partition data. See docs/recovery.md.
+It keeps the old log for --undo, and never touches partition data. See docs/recovery.md.
 
-Examples:
-  kraftd recover -config 1.properties                     repair damaged files
-  kraftd recover -config 1.properties -voters 1           make node 1 the only voter
-  kraftd recover -config 1.properties -voters 1 -from backup -from broker4
-                                                          restore from the best of these copies
-  kraftd recover -config 2.properties -from node1         take over node 1's recovered log
-
-Exit codes: 0 planned or done, 1 refused or failed, 2 usage.
-
-`
-
-func recoverNode(args []string, stdout, stderr io.Writer) error {
-	flags := flag.NewFlagSet("recover", flag.ContinueOnError)
-	var o recovery.Options
-	file := flags.String("config", "", "the controller's configuration `file`")
-	flags.Var((*texts)(&o.From), "from", "another copy of the log: the `directory` of a controller, a broker or a backup (repeatable)")
-	flags.StringVar(&o.Use, "use", "", "continue from this `directory`, instead of the copy that loses least")
-	flags.Func("voters", "the new voters: a `list` of ID[@HOST:PORT[:DIRECTORY_ID]], separated by commas", func(s string) (err error) {
-		o.Voters, err = parseNewVoters(s)
-		return err
-	})
-	flags.Func("drop-controller", "remove the registration of a departed controller, by `id` (repeatable)", appendIDs(&o.DropControllers))
-	flags.Func("drop-broker", "remove the registration of a departed, fenced broker, by `id` (repeatable)", appendIDs(&o.DropBrokers))
-	flags.Func("seen-epoch", "an `epoch` that a lost node is known to have reached", func(s string) (err error) {
-		o.SeenEpoch, err = parseNumber(s)
-		return err
-	})
-	flags.BoolVar(&o.AcceptLoss, "accept-loss", false, "go ahead although the plan lists records that are lost")
-	dryRun := flags.Bool("dry-run", true, "only print the plan; -dry-run=false carries it out")
-	undo := flags.Bool("undo", false, "bring back the log that the last recovery replaced")
-	asJSON := flags.Bool("json", false, "print the plan as JSON")
-	if err := parse(flags, args, recoverHelp, stderr); err != nil {
-		return err
+Exit codes: 0 planned or done, 1 refused or failed, 2 invalid usage.`,
+		Example: `  kraftd recover --config 1.properties                  # repair damaged files
+  kraftd recover --config 1.properties --voters 1       # make node 1 the only voter
+  kraftd recover --config 1.properties --voters 1 --from backup --from broker4
+  kraftd recover --config 2.properties --from node1     # take over node 1's recovered log`,
+		RunE: func(cmd *cobra.Command, args []string) error { return f.run(args, cmd.OutOrStdout()) },
 	}
+	cmdline.Group(cmd, "Flags", func(s *pflag.FlagSet) {
+		s.StringVar(&f.file, "config", "", "the controller's configuration `FILE`")
+		s.BoolVar(&f.dryRun, "dry-run", true, "only print the plan; --dry-run=false carries it out")
+		s.BoolVar(&f.AcceptLoss, "accept-loss", false, "go ahead although the plan lists records that are lost")
+		s.BoolVar(&f.undo, "undo", false, "bring back the log that the last recovery replaced")
+		s.BoolVar(&f.asJSON, "json", false, "print the plan as JSON")
+	})
+	cmdline.Group(cmd, "Copies of the log", func(s *pflag.FlagSet) {
+		s.StringArrayVar(&f.From, "from", nil, "also read the `DIR` of a controller, a broker or a backup (repeatable)")
+		s.StringVar(&f.Use, "use", "", "continue from this `DIR`, instead of the copy that loses least")
+		s.Func("seen-epoch", "an `EPOCH` that a lost node is known to have reached", func(s string) (err error) {
+			f.SeenEpoch, err = parseNumber(s)
+			return err
+		})
+	})
+	cmdline.Group(cmd, "The new quorum", func(s *pflag.FlagSet) {
+		s.Func("voters", "the new `VOTERS`, as ID[@HOST:PORT[:DIRECTORY_ID]],...", func(s string) (err error) {
+			f.Voters, err = parseNewVoters(s)
+			return err
+		})
+		s.Func("drop-controller", "unregister the departed controller with this `ID` (repeatable)", appendIDs(&f.DropControllers))
+		s.Func("drop-broker", "unregister the departed, fenced broker with this `ID` (repeatable)", appendIDs(&f.DropBrokers))
+	})
+	return cmd
+}
+
+func (f *recoverFlags) run(args []string, stdout io.Writer) error {
+	o := f.Options
 	switch {
-	case flags.NArg() > 0:
-		return usagef("unexpected argument %q: write -from before each directory, and -dry-run=false with its equals sign", flags.Arg(0))
-	case *undo && len(o.From)+len(o.Use)+len(o.Voters)+len(o.DropControllers)+len(o.DropBrokers) > 0:
+	case len(args) > 0:
+		return usagef("unexpected argument %q: write -from before each directory, and -dry-run=false with its equals sign", args[0])
+	case f.undo && len(o.From)+len(o.Use)+len(o.Voters)+len(o.DropControllers)+len(o.DropBrokers) > 0:
 		return usagef("-undo cannot be combined with -from, -use, -voters, -drop-controller or -drop-broker")
 	}
-	c, cfg, err := loadNode(*file)
+	c, cfg, err := loadNode(f.file)
 	if err != nil {
 		return err
 	}
 	if !c.Controller {
-		return usagef("%s is a broker's configuration: recover a controller, and give it the broker's directory with -from", *file)
+		return usagef("%s is a broker's configuration: recover a controller, and give it the broker's directory with -from", f.file)
 	}
-	if err := checkTarget(c, o.From, *dryRun); err != nil {
+	if err := checkTarget(c, o.From, f.dryRun); err != nil {
 		return err
 	}
 	var plan *recovery.Plan
 	switch {
-	case *undo:
-		plan, err = recovery.Undo(cfg, o.AcceptLoss, *dryRun)
-	case *dryRun:
+	case f.undo:
+		plan, err = recovery.Undo(cfg, o.AcceptLoss, f.dryRun)
+	case f.dryRun:
 		plan, err = recovery.NewPlan(cfg, o)
 	default:
 		plan, err = recovery.Apply(cfg, o)
 	}
 	switch {
 	case plan == nil:
-	case *asJSON:
+	case f.asJSON:
 		err = errors.Join(err, json.NewEncoder(stdout).Encode(plan))
 	case err != nil || plan.Action == recovery.None:
 		fmt.Fprint(stdout, plan)
-	case !*dryRun:
+	case !f.dryRun:
 		fmt.Fprintf(stdout, "%s\nDone.\n", plan)
 	case len(plan.Losses) > 0:
 		fmt.Fprintf(stdout, "%s\nNothing was changed. To carry out this plan, add -dry-run=false -accept-loss.\n", plan)
@@ -109,7 +122,7 @@ func loadNode(file string) (*config.Config, node.Config, error) {
 	}
 	c, err := config.LoadStorage(file)
 	if err != nil {
-		return nil, node.Config{}, usageError{err}
+		return nil, node.Config{}, usagef("%w", err)
 	}
 	cfg := node.Config{ID: core.ReplicaID(c.NodeID), Dir: c.MetadataLogDir, Trace: c.Quorate.TraceFile}
 	cfg.Log.SegmentBytes = c.Log.SegmentBytes

@@ -70,7 +70,7 @@ func TestQuorumTLS(t *testing.T) {
 	require.Equal(t, 0, code, errs)
 	code, _, errs = describe("-command-config", write("bad.properties", "security.protocol=SASL_SSL\n"))
 	require.NotEqual(t, 0, code)
-	require.Contains(t, errs, "SASL is not supported")
+	require.Contains(t, errs, "GSSAPI (Kerberos")
 	require.NoError(t, p.Process.Signal(syscall.SIGTERM))
 	require.NoError(t, p.Wait())
 	require.Contains(t, p.stderr.String(), `msg="TLS: new certificate" subject="CN=node,O=Quorate"`)

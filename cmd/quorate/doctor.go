@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/cmd/internal/doctor"
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/internal/bundle"
 )
 
@@ -68,7 +67,7 @@ Exit codes: 0 nothing is wrong, 1 a cause was found, 2 usage, 3 not enough evide
 	}
 	f := cmd.Flags()
 	f.StringVar(&controllers, "bootstrap-controller", "", "also ask the controllers at these `HOST:PORT`s, separated by commas")
-	f.StringVar(&clientFile, "command-config", "", "properties `FILE` with security.protocol=SSL and ssl.* keys")
+	f.StringVar(&clientFile, "command-config", "", "properties `FILE` with security.protocol, ssl.* and sasl.* keys, or a node's")
 	f.DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for the controllers")
 	out.register(cmd)
 	return cmd
@@ -94,10 +93,9 @@ func newProbe(controllers, clientFile string, timeout time.Duration) (*doctor.Pr
 		return p, nil
 	}
 	c, err := config.LoadClient(clientFile)
-	if err == nil && c.Protocol != config.Plaintext {
-		p.TLS, err = ssl.New(ssl.Config{
-			Keystore: c.SSL.Keystore, Key: c.SSL.Key, Chain: c.SSL.Chain, Truststore: c.SSL.Truststore, Authorities: c.SSL.Authorities, AnyHost: c.SSL.AnyHost,
-		})
+	if err == nil {
+		p.Login = c.Login
+		p.TLS, err = c.TLS()
 	}
 	return p, err
 }

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// AddressError is about an address at which a voter cannot be, or several of them.
+// AddressError reports an address that is unreachable, or shared by several voters.
 type AddressError struct {
 	Addr string // host:port
-	// Voters that are said to be there.
+	// Voters are the ids that have this address.
 	Voters []int32
 }
 
@@ -51,14 +51,13 @@ func CheckAddresses(voters []Voter) error {
 	return nil
 }
 
-// Reachable says whether a host may be one to connect to: one may listen at 0.0.0.0, and be
-// reached at any address but that.
+// Reachable reports whether clients could connect to a host. 0.0.0.0 is valid only for listening.
 func Reachable(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return host != "" && (err != nil || !ip.Unmap().WithZone("").IsUnspecified())
 }
 
-// canonical is one text for all ways to write a host.
+// canonical normalizes the spelling of a host.
 func canonical(host string) string {
 	host = strings.TrimSuffix(strings.ToLower(host), ".")
 	if host == "localhost" {

@@ -1,18 +1,17 @@
-// Package config reads the configuration file of a node, in Kafka's format and with
-// Kafka's property names.
+// Package config reads a node's configuration, in Kafka's format and with Kafka's keys.
 //
-// Read [Load] and [Config] first. Values that are missing are Kafka's defaults, except
-// where docs/configuration.md says why not. An error names file, line, key, value and what
-// would be right; all errors of a file are reported at once. Keys that mean nothing
-// here, among them those of Kafka that only concern a broker, are [Config.Warnings].
+// Start with [Load] and [Config]. Missing values have Kafka's defaults, with the exceptions in
+// docs/configuration.md. All errors of a file are reported at once, each with its line, key, value and
+// remedy. Keys without an effect, such as those for brokers only, cause [Config.Warnings].
 //
-// The package knows no node: who starts one maps a Config onto it.
+// The package does not depend on the node: the caller maps a Config onto one.
 package config
 
 import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,15 +20,16 @@ import (
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/properties"
+	"github.com/quorate/quorate/impl/sasl"
 )
 
-// Config is a configuration that is valid.
+// Config is a validated configuration.
 type Config struct {
 	// File it was read from.
 	File string
 	// NodeID is node.id.
 	NodeID int32
-	// Controller and Broker are what process.roles has, one or both.
+	// Controller and Broker are the roles in process.roles.
 	Controller, Broker bool
 	// Voters is controller.quorum.voters. Empty: the voter set is a dynamic one (KIP-853).
 	Voters []Voter
@@ -50,21 +50,25 @@ type Config struct {
 	Quorum  Quorum
 	Log     Log
 	Brokers Brokers
-	SSL     SSL
 	Quorate Quorate
+	// SSL and Login are the settings for connections to the controllers.
+	SSL   SSL
+	Login sasl.Login
+	// Security holds the settings of each controller listener that is not PLAINTEXT, by name.
+	Security map[string]Security
 	// SuperUsers is super.users: principals such as "User:CN=controller-2". Nil: it is not
 	// given.
 	SuperUsers []string
-	// Authorizer says that authorizer.class.name is set. AllowWithoutACL is
+	// Authorizer reports whether authorizer.class.name is set. AllowWithoutACL is
 	// allow.everyone.if.no.acl.found.
 	Authorizer, AllowWithoutACL bool
-	// UnstableFeatures is unstable.feature.versions.enable: levels of features may be used
-	// that are not for production yet.
+	// UnstableFeatures is unstable.feature.versions.enable: it allows feature levels
+	// that are not ready for production.
 	UnstableFeatures bool
-	// MinInsyncReplicas is min.insync.replicas: what the whole cluster gets with eligible leader
-	// replicas.
+	// MinInsyncReplicas is min.insync.replicas: the cluster-wide value when eligible leader
+	// replicas are enabled.
 	MinInsyncReplicas int
-	// MaxConnections is max.connections: how many are accepted, but for those of voters.
+	// MaxConnections is max.connections: the limit of accepted connections, excluding those of voters.
 	MaxConnections int
 	// Inherited holds the broker keys that give topics and groups their defaults and limits.
 	Inherited map[string]string
@@ -72,9 +76,11 @@ type Config struct {
 	// QuotaWindow is controller.quota.window.num times controller.quota.window.size.seconds.
 	QuotaWindow time.Duration
 
-	// Warnings are about what is allowed and probably not meant, a line each.
+	// Warnings describe settings that are valid but probably unintended, one on a line.
 	Warnings []string
-	set      map[string]int // line of each key in the file
+	// Ignored are the keys that have no effect. Each also has a warning.
+	Ignored []string
+	set     map[string]int // line of each key in the file
 
 	quorumListener Listener // of a broker
 }
@@ -87,7 +93,7 @@ type Voter struct {
 
 // Listener is a named address to listen on.
 type Listener struct {
-	// Name in upper case. Protocol is what listener.security.protocol.map says.
+	// Name in upper case. Protocol comes from listener.security.protocol.map.
 	Name     string
 	Protocol Protocol
 	// Addr is host:port. The host is empty for all interfaces.
@@ -97,21 +103,38 @@ type Listener struct {
 // Protocol is a security protocol.
 type Protocol string
 
-// The protocols that a listener may have here. Kafka also has SASL_PLAINTEXT and
-// SASL_SSL.
+// The security protocols.
 const (
-	Plaintext Protocol = "PLAINTEXT"
-	TLS       Protocol = "SSL"
+	Plaintext     Protocol = "PLAINTEXT"
+	TLS           Protocol = "SSL"
+	SASLPlaintext Protocol = "SASL_PLAINTEXT"
+	SASLTLS       Protocol = "SASL_SSL"
 )
 
-// Quorum are the times of controller.quorum.*.ms.
+// protocolIDs lists the protocols by their numbers in Kafka's requests.
+var protocolIDs = []Protocol{Plaintext, TLS, SASLPlaintext, SASLTLS}
+
+const wantProtocol = "want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"
+
+// ID returns the protocol's number in Kafka's requests and records, or -1.
+func (p Protocol) ID() int16 { return int16(slices.Index(protocolIDs, p)) }
+
+// UsesTLS reports whether connections are encrypted.
+func (p Protocol) UsesTLS() bool { return p == TLS || p == SASLTLS }
+
+// UsesSASL reports whether clients log in with SASL.
+func (p Protocol) UsesSASL() bool { return p == SASLPlaintext || p == SASLTLS }
+
+func (p Protocol) valid() bool { return p.ID() >= 0 }
+
+// Quorum holds the controller.quorum.* settings.
 type Quorum struct {
 	ElectionTimeout, FetchTimeout, ElectionBackoffMax time.Duration
 	AppendLinger, RequestTimeout, RetryBackoff        time.Duration
-	// Registration bounds how long an observer that starts may take to be let in
+	// Registration bounds how long an observer that starts may take to register
 	// (initial.broker.registration.timeout.ms).
 	Registration time.Duration
-	// FetchBytes and SnapshotBytes bound what is asked for at once
+	// FetchBytes and SnapshotBytes limit the size of one fetch
 	// (controller.quorum.fetch.max.bytes, controller.quorum.fetch.snapshot.max.bytes).
 	FetchBytes, SnapshotBytes int32
 }
@@ -127,7 +150,7 @@ type Log struct {
 	MaxIdle          time.Duration // metadata.max.idle.interval.ms; 0: off
 }
 
-// Brokers is what an active controller does with them, and with topics that say nothing else.
+// Brokers holds the active controller's settings for brokers, and the defaults of topics.
 type Brokers struct {
 	SessionTimeout    time.Duration // broker.session.timeout.ms
 	Balance           time.Duration // leader.imbalance.check.interval.seconds
@@ -155,8 +178,8 @@ type Quorate struct {
 	CatchUpBytes int64
 	// TraceFile is where events are recorded (quorate.trace.file). Empty: nowhere.
 	TraceFile string
-	// TraceDir is where recordings are made that begin while the node runs
-	// (quorate.trace.dir). Empty: none may.
+	// TraceDir holds the recordings that are started on a running node
+	// (quorate.trace.dir). Empty: none can be started.
 	TraceDir string
 	// UnformattedVoters: voters of a static quorum may start without format, and the first
 	// leader draws the cluster id. It is the second revision of KIP-1262
@@ -165,35 +188,52 @@ type Quorate struct {
 	// BeforeKIP1170: the zero checkpoint is loaded as Kafka did before that proposal, as
 	// committed state (quorate.internal.before.kip1170). For tests of upgrades.
 	BeforeKIP1170 bool
-	// DeleteLegacy: bootstrap.checkpoint is deleted once a committed snapshot has what it
-	// was for (quorate.bootstrap.checkpoint.delete).
+	// DeleteLegacy: bootstrap.checkpoint is deleted once a committed snapshot has
+	// replaced it (quorate.bootstrap.checkpoint.delete).
 	DeleteLegacy bool
 	// ClientListener is host:port of the provisional client protocol
 	// (quorate.client.listener). Empty: none.
 	ClientListener string
+	// Format selects when start formats an empty directory (quorate.format). Empty: [FormatAuto] for a
+	// configuration from the environment, and otherwise [FormatNever].
+	Format string
+	// FormatRelease is the default of format's --release-version (quorate.format.release.version).
+	FormatRelease string
+	// JoinOnce keeps a removed voter from joining again until it restarts (quorate.auto.join.once).
+	JoinOnce bool
 }
 
-// IsSet says whether the file has a key.
+// The values of quorate.format.
+const (
+	// FormatNever leaves formatting to kraftd format.
+	FormatNever = "never"
+	// FormatAuto formats a node that joins a running dynamic quorum, or a static voter if all voters are empty.
+	FormatAuto = "auto"
+	// FormatBootstrap also creates a dynamic quorum if all bootstrap servers are empty.
+	FormatBootstrap = "bootstrap"
+)
+
+// IsSet reports whether the file has a key.
 func (c *Config) IsSet(key string) bool { return c.set[key] > 0 }
 
 // ControllerListener is the listener of the quorum. A broker has none of its own: the
 // address is empty, and name and protocol are those of the quorum.
 func (c *Config) ControllerListener() Listener {
-	if !c.Controller {
+	if !c.Controller || len(c.ControllerListeners) == 0 {
 		return c.quorumListener
 	}
 	return named(c.Listeners, c.ControllerListeners[0])
 }
 
-// IsVoter says whether this node is in the static voter set.
+// IsVoter reports whether this node is in the static voter set.
 func (c *Config) IsVoter() bool {
 	return slices.ContainsFunc(c.Voters, func(v Voter) bool { return v.ID == c.NodeID })
 }
 
-// Error is one thing that is wrong with a file.
+// Error describes one invalid setting.
 type Error struct {
 	File string
-	Line int // from 1; 0: about what is not there
+	Line int // from 1; 0: the key is missing
 	// Key and Value as they stand in the file; Value is empty if Line is 0.
 	Key, Value string
 	Reason     string
@@ -205,13 +245,15 @@ func (e *Error) Error() string {
 		return fmt.Sprintf("%s: %s", e.File, e.Reason)
 	case e.Key == "":
 		return fmt.Sprintf("%s:%d: %s", e.File, e.Line, e.Reason)
+	case e.File == Environment && (e.Line == 0 || e.Line == noLine):
+		return fmt.Sprintf("%s: %s: %s (variable KAFKA_%s)", e.File, e.Key, e.Reason, strings.ToUpper(keyToVariable.Replace(e.Key)))
 	case e.Line == 0 || e.Line == noLine:
 		return fmt.Sprintf("%s: %s: %s", e.File, e.Key, e.Reason)
 	}
 	return fmt.Sprintf("%s:%d: %s=%s: %s", e.File, e.Line, e.Key, short(e.Value), e.Reason)
 }
 
-// short is a value as a message has it.
+// short truncates a value for a message.
 func short(value string) string {
 	const most = 1000
 	if len(value) <= most {
@@ -250,23 +292,27 @@ func parse(name string, content []byte, keys []string) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parseEntries(name, entries, keys)
+	c, errs := parseEntries(name, entries, os.Environ())
+	if keys != nil {
+		errs = slices.DeleteFunc(errs, func(err error) bool { return !slices.Contains(keys, err.(*Error).Key) })
+	}
+	if len(errs) > 0 {
+		return nil, errors.Join(errs...)
+	}
+	return c, nil
 }
 
-func parseEntries(name string, entries []properties.Entry, keys []string) (*Config, error) {
-	r := &reader{file: name, values: map[string]properties.Entry{}, used: map[string]bool{}, unfilled: map[string]string{}}
+func parseEntries(name string, entries []properties.Entry, environ []string) (*Config, []error) {
+	r := newReader(name, entries, environ)
+	c := &Config{File: name, set: map[string]int{}}
+	for key, e := range r.values {
+		c.set[key] = e.Line
+	}
 	if len(entries) == 0 {
 		r.errs = append(r.errs, &Error{File: name, Reason: "is empty, or has only comments"})
+	} else if !c.IsSet("node.id") && (c.IsSet("KAFKA_NODE_ID") || c.IsSet("KAFKA_CFG_NODE_ID") || strings.HasPrefix(r.values["export"].Value, "KAFKA_")) {
+		return nil, []error{&Error{File: name, Reason: "has variables such as KAFKA_NODE_ID, not properties: put them into the environment, and leave out -config"}}
 	}
-	c := &Config{File: name, set: map[string]int{}}
-	for _, e := range entries {
-		e.Value = strings.TrimSpace(e.Value)
-		if before, ok := r.values[e.Key]; ok {
-			r.warn("%s:%d: %s is also on line %d, which does not count", name, e.Line, shown(e.Key), before.Line)
-		}
-		r.values[e.Key], c.set[e.Key] = e, e.Line
-	}
-	r.fill()
 	r.node(c)
 	r.network(c)
 	r.quorum(c)
@@ -279,27 +325,30 @@ func parseEntries(name string, entries []properties.Entry, keys []string) (*Conf
 	for _, e := range entries {
 		if !r.used[e.Key] {
 			r.used[e.Key] = true
-			r.warn("%s:%d: %s is not a key that kraftd knows, and has no effect", name, r.values[e.Key].Line, shown(e.Key))
+			c.Ignored = append(c.Ignored, shown(e.Key))
+			r.warn("%s is not a key that kraftd knows, and has no effect", r.where(e.Key))
 		}
 	}
 	c.Warnings = r.warnings
-	if keys != nil {
-		r.errs = slices.DeleteFunc(r.errs, func(err error) bool { return !slices.Contains(keys, err.(*Error).Key) })
-	}
-	if err := errors.Join(r.errs...); err != nil {
-		return nil, err
-	}
-	return c, nil
+	return c, r.errs
 }
 
-// entriesOf are the entries of a file.
+func readEntries(name string) ([]properties.Entry, error) {
+	b, err := fs.ReadText(name)
+	if err != nil {
+		return nil, fmt.Errorf("configuration: %w", err)
+	}
+	return entriesOf(name, b)
+}
+
+// entriesOf parses the content of a file.
 func entriesOf(name string, content []byte) ([]properties.Entry, error) {
 	entries, err := properties.Parse(content)
 	var bad *properties.Error
 	if !errors.As(err, &bad) {
 		return entries, nil
 	}
-	// A key without a dot is none of Kafka's or of a plugin.
+	// Keys of Kafka and of plug-ins have a dot.
 	if strings.Contains(bad.Key, ".") && configdef.Sensitive(configdef.Broker, bad.Key) {
 		bad.Reason = `has a \u that is not followed by four hexadecimal digits`
 	}
@@ -329,7 +378,7 @@ func (r *reader) node(c *Config) {
 	switch {
 	case len(c.LogDirs) == 0:
 		// Kafka's default is /tmp/kafka-logs.
-		r.missing("log.dirs", "is required: a default below /tmp would not outlive the machine's next start")
+		r.missing("log.dirs", "is required: Kafka's default, below /tmp, may not survive a reboot")
 	case c.MetadataLogDir == "":
 		c.MetadataLogDir = c.LogDirs[0]
 	}
@@ -342,7 +391,7 @@ func (r *reader) node(c *Config) {
 	}
 }
 
-// roles: there is no node without one.
+// roles reads process.roles.
 func (r *reader) roles(c *Config) {
 	roles := r.list("process.roles")
 	if len(roles) == 0 {
@@ -381,7 +430,7 @@ func (r *reader) quorum(c *Config) {
 		time time.Duration
 	}{{"controller.quorum.fetch.timeout.ms", c.Quorum.FetchTimeout}, {"controller.quorum.request.timeout.ms", c.Quorum.RequestTimeout}} {
 		if t.time == time.Millisecond && !r.failed(t.key) {
-			r.refuse(t.key, "followers would give up a leader that is well, as a fetch waits there for up to 1 ms: want at least 2")
+			r.refuse(t.key, "followers would abandon a healthy leader, which holds a fetch for up to 1 ms: want at least 2")
 		}
 	}
 }
@@ -430,7 +479,7 @@ func (r *reader) inherited(c *Config, entries []properties.Entry) {
 			continue
 		}
 		if valid := configdef.Parses(configdef.Broker, e.Key, e.Value); !valid && !r.used[e.Key] {
-			r.warn("%s:%d: %s is ignored: its value does not have the key's type", r.file, e.Line, e.Key)
+			r.warn("%s is ignored: its value does not have the key's type", r.where(e.Key))
 		} else if valid {
 			if c.Inherited == nil {
 				c.Inherited = map[string]string{}
@@ -446,6 +495,12 @@ func (r *reader) quorate(c *Config) {
 	c.Quorate.TraceFile = r.text("quorate.trace.file", "")
 	c.Quorate.TraceDir = r.text("quorate.trace.dir", "")
 	c.Quorate.UnformattedVoters = r.boolean("quorate.unformatted.voters")
+	c.Quorate.FormatRelease = r.text("quorate.format.release.version", "")
+	c.Quorate.JoinOnce = r.boolean("quorate.auto.join.once")
+	c.Quorate.Format = strings.ToLower(r.text("quorate.format", ""))
+	if !slices.Contains([]string{"", FormatNever, FormatAuto, FormatBootstrap}, c.Quorate.Format) {
+		r.refuse("quorate.format", "want never, auto or bootstrap")
+	}
 	c.Quorate.BeforeKIP1170 = r.boolean("quorate.internal.before.kip1170")
 	c.Quorate.DeleteLegacy = r.boolean("quorate.bootstrap.checkpoint.delete")
 	for _, l := range []struct {
@@ -461,7 +516,7 @@ func (r *reader) quorate(c *Config) {
 		case err != nil:
 			r.refuse(l.key, "%v", err)
 		case !loopback(host):
-			r.warn("%s:%d: %s=%s is reached from other machines, and has no authentication", r.file, r.values[l.key].Line, l.key, *l.to)
+			r.warn("%s=%s is reached from other machines, and has no authentication", r.where(l.key), *l.to)
 		}
 	}
 }

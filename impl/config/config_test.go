@@ -118,6 +118,7 @@ unstable.feature.versions.enable=true
 		Log:        Log{8 << 20, 155 * ms, -1, -1, 156, 0, 0},
 		Brokers:    Brokers{158 * ms, 159 * time.Second, 3, 4, true, true, true},
 		SSL:        SSL{Keystore: "/tls/node.pem", Truststore: "/tls/ca.pem", ClientAuth: "required", AnyHost: true},
+		Security:   map[string]Security{"SECURE": {SSL: SSL{Keystore: "/tls/node.pem", Truststore: "/tls/ca.pem", ClientAuth: "required", AnyHost: true}}},
 		SuperUsers: []string{"User:CN=n1,O=x", "User:CN=n2"}, Authorizer: true, AllowWithoutACL: true, MaxConnections: 77,
 		Inherited: map[string]string{"min.insync.replicas": "2", "unclean.leader.election.enable": "true"},
 		Tokens:    Tokens{"", 604_800_000, 86_400_000, time.Hour}, QuotaWindow: 11 * time.Second,
@@ -132,11 +133,11 @@ func TestRefused(t *testing.T) {
 		"node.id=-1":                      "f:1: node.id=-1: want a number from 0 to 2147483647",
 		"node.id=1x":                      "f:1: node.id=1x: want a number from 0 to 2147483647",
 		"node.id=2147483648":              "f:1: node.id=2147483648: want a number from 0 to 2147483647",
-		"node.id=4":                       "f:5: controller.quorum.voters=1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093: node.id 4 is not one of the voters, as a controller must be",
+		"node.id=4":                       "f:5: controller.quorum.voters=1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093: node.id 4 is not listed, and a controller must be a voter",
 		"process.roles=":                  `f: process.roles: is required: want "controller" (there is no ZooKeeper mode)`,
 		"process.roles=broker,broker":     "f:2: process.roles=broker,broker: broker is given twice",
 		"process.roles=broker\nnode.id=4": "f:4: listeners=CONTROLLER://127.0.0.1:9091: CONTROLLER is in controller.listener.names, and a broker has none of those",
-		"process.roles=broker\nlisteners=B://a:1":                                           "f:5: controller.quorum.voters=1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093: node.id 1 is one of the voters, as no broker may be",
+		"process.roles=broker\nlisteners=B://a:1":                                           "f:5: controller.quorum.voters=1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093: node.id 1 is listed, and a broker must not be a voter",
 		"process.roles=broker\nnode.id=4\nlisteners=\nlistener.security.protocol.map=B:SSL": "f:3: controller.listener.names=CONTROLLER: CONTROLLER is not in listener.security.protocol.map",
 		"unstable.feature.versions.enable=yes":                                              "f:7: unstable.feature.versions.enable=yes: want true or false",
 		"process.roles=leader":                                                              `f:2: process.roles=leader: "leader" is not a role: want controller or broker`,
@@ -152,8 +153,7 @@ func TestRefused(t *testing.T) {
 		"listeners=CONTROLLER://a:1,B://:1\ncontroller.listener.names=CONTROLLER,B":          "f:4: listeners=CONTROLLER://a:1,B://:1: CONTROLLER and B have the same port 1",
 		"listener.security.protocol.map=OTHER:SSL":                                           "f:4: listeners=CONTROLLER://127.0.0.1:9091: CONTROLLER is not in listener.security.protocol.map",
 		"listener.security.protocol.map=CONTROLLER":                                          `f:7: listener.security.protocol.map=CONTROLLER: "CONTROLLER" is not NAME:PROTOCOL`,
-		"listener.security.protocol.map=CONTROLLER:TCP":                                      `f:7: listener.security.protocol.map=CONTROLLER:TCP: "TCP" is not a security protocol: want PLAINTEXT or SSL`,
-		"listener.security.protocol.map=CONTROLLER:SASL_SSL":                                 "f:7: listener.security.protocol.map=CONTROLLER:SASL_SSL: SASL_SSL is not supported: want PLAINTEXT or SSL",
+		"listener.security.protocol.map=CONTROLLER:TCP":                                      `f:7: listener.security.protocol.map=CONTROLLER:TCP: "TCP" is not a security protocol: want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`,
 		"listener.security.protocol.map=CONTROLLER:SSL":                                      "f: ssl.keystore.location: is required, since listener CONTROLLER is SSL",
 		"advertised.listeners=CONTROLLER://0.0.0.0:1":                                        `f:7: advertised.listeners=CONTROLLER://0.0.0.0:1: CONTROLLER: nobody can connect to "0.0.0.0:1"`,
 		"advertised.listeners=CONTROLLER://:0":                                               `f:7: advertised.listeners=CONTROLLER://:0: "CONTROLLER://:0" is not NAME://host:port`,
@@ -169,29 +169,26 @@ func TestRefused(t *testing.T) {
 		"controller.quorum.voters=2@b:1,1@0.0.0.0:1":                                         `f:5: controller.quorum.voters=2@b:1,1@0.0.0.0:1: voter 1: nobody can connect to "0.0.0.0:1"`,
 		"controller.quorum.voters=1@[::]:1":                                                  `f:5: controller.quorum.voters=1@[::]:1: voter 1: nobody can connect to "[::]:1"`,
 		"controller.quorum.bootstrap.servers=a":                                              `f:7: controller.quorum.bootstrap.servers=a: "a" is not host:port`,
-		"log.dirs=":                                                                          "f: log.dirs: is required: a default below /tmp would not outlive the machine's next start",
+		"log.dirs=":                                                                          "f: log.dirs: is required: Kafka's default, below /tmp, may not survive a reboot",
 		"log.dirs=/a,/b,/a/":                                                                 "f:6: log.dirs=/a,/b,/a/: /a/ is given twice",
 		"controller.quorum.election.timeout.ms=0":                                            "f:7: controller.quorum.election.timeout.ms=0: want a number from 1 to 2147483647",
 		"controller.quorum.fetch.timeout.ms=1.5":                                             "f:7: controller.quorum.fetch.timeout.ms=1.5: want a number from 1 to 2147483647",
 		"controller.quorum.append.linger.ms=-1":                                              "f:7: controller.quorum.append.linger.ms=-1: want a number from 0 to 2147483647",
-		"controller.quorum.fetch.timeout.ms=1":                                               "f:7: controller.quorum.fetch.timeout.ms=1: followers would give up a leader that is well, as a fetch waits there for up to 1 ms: want at least 2",
-		"controller.quorum.request.timeout.ms=1":                                             "f:7: controller.quorum.request.timeout.ms=1: followers would give up a leader that is well, as a fetch waits there for up to 1 ms: want at least 2",
+		"controller.quorum.fetch.timeout.ms=1":                                               "f:7: controller.quorum.fetch.timeout.ms=1: followers would abandon a healthy leader, which holds a fetch for up to 1 ms: want at least 2",
+		"controller.quorum.request.timeout.ms=1":                                             "f:7: controller.quorum.request.timeout.ms=1: followers would abandon a healthy leader, which holds a fetch for up to 1 ms: want at least 2",
 		"controller.quorum.request.timeout.ms=99999999999999999999":                          "f:7: controller.quorum.request.timeout.ms=99999999999999999999: want a number from 1 to 2147483647",
 		"metadata.log.segment.bytes=8388607":                                                 "f:7: metadata.log.segment.bytes=8388607: want a number from 8388608 to 2147483647",
 		"metadata.max.retention.ms=-2":                                                       "f:7: metadata.max.retention.ms=-2: want a number from -1 to 9223372036854",
 		"metadata.log.max.record.bytes.between.snapshots=0":                                  "f:7: metadata.log.max.record.bytes.between.snapshots=0: want a number from 1 to 9223372036854775807",
 		"ssl.client.auth=maybe":                                                              "f:7: ssl.client.auth=maybe: want none, requested or required",
-		"ssl.keystore.location=/k":                                                           "f: ssl.keystore.type: only PEM is supported (Kafka's default is JKS)",
-		"ssl.truststore.type=PKCS12":                                                         "f:7: ssl.truststore.type=PKCS12: only PEM is supported (Kafka's default is JKS)",
-		"ssl.key.password=hunter2":                                                           "f:7: ssl.key.password=(hidden): encrypted keys are not supported: a PEM file has no password",
+		"ssl.truststore.type=PKCS11":                                                         "f:7: ssl.truststore.type=PKCS11: want JKS, PKCS12 or PEM: keytool -importkeystore converts other stores",
 		"max.connections=0":                                                                  "f:7: max.connections=0: want a number from 1 to 2147483647",
-		"ssl.endpoint.identification.algorithm=none":                                         "f:7: ssl.endpoint.identification.algorithm=none: want https, or nothing, with which certificates of others need not be of their host",
-		"ssl.principal.mapping.rules=RULE:^CN=(.*)$/x":                                       "f:7: ssl.principal.mapping.rules=RULE:^CN=(.*)$/x: only DEFAULT is supported: a principal is the distinguished name of the certificate",
+		"ssl.endpoint.identification.algorithm=none":                                         "f:7: ssl.endpoint.identification.algorithm=none: want https, or an empty value to disable the host name check",
 		"ssl.keystore.type=PEM\nssl.keystore.key=k":                                          "f: ssl.keystore.key: and ssl.keystore.certificate.chain are given together, or neither",
 		"ssl.truststore.type=PEM\nssl.truststore.location=/t\nssl.truststore.certificates=c": "f:8: ssl.truststore.location=/t: a file is given, and its content too: want one of them",
 		"authorizer.class.name=x":                                                            "f:7: authorizer.class.name=x: only org.apache.kafka.metadata.authorizer.StandardAuthorizer is supported",
-		"authorizer.class.name=" + standardAuthorizer:                                        "f: super.users: is required with an authorizer: nobody else may use the listener, so not even the nodes could talk to each other",
-		"super.users=User:CN=x":                                                              "f:7: super.users=User:CN=x: all are User:ANONYMOUS as long as the listener is not SSL with ssl.client.auth required, so the nodes could not talk to each other",
+		"authorizer.class.name=" + standardAuthorizer:                                        "f: super.users: is required with an authorizer: list the principals of all controllers and brokers, since no others may use the listener",
+		"super.users=User:CN=x":                                                              "f:7: super.users=User:CN=x: the nodes would refuse each other: without SASL or ssl.client.auth=required, every client of the listener is User:ANONYMOUS",
 		"super.users=CN=x":                                                                   `f:7: super.users=CN=x: "CN=x" is not User:name (separated by semicolons)`,
 		"quorate.metrics.listener=9990":                                                      `f:7: quorate.metrics.listener=9990: "9990" is not host:port`,
 		"x=\\u12":                                                                            `f:7: "\\u12" is not a \u with four hexadecimal digits`,
@@ -254,7 +251,7 @@ func TestSeveralErrors(t *testing.T) {
 	}
 	_, err := Parse("f", []byte(with("node.id=x\nlog.dirs=\nmetadata.log.segment.ms=y")))
 	require.EqualError(t, err, "f:1: node.id=x: want a number from 0 to 2147483647\n"+
-		"f: log.dirs: is required: a default below /tmp would not outlive the machine's next start\n"+
+		"f: log.dirs: is required: Kafka's default, below /tmp, may not survive a reboot\n"+
 		"f:7: metadata.log.segment.ms=y: want a number from 1 to 9223372036854")
 }
 
@@ -321,8 +318,8 @@ func TestLoadClient(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, &Client{Protocol: TLS, SSL: SSL{Key: "k", Chain: "c", Authorities: "a", ClientAuth: "none"}}, c)
 	for content, want := range map[string]string{
-		"security.protocol=SASL_SSL": file + ":1: security.protocol=SASL_SSL: want PLAINTEXT or SSL (SASL is not supported)",
-		"ssl.truststore.location=/t": file + ": ssl.truststore.type: only PEM is supported (Kafka's default is JKS)",
+		"security.protocol=SASL_SSL": file + ": sasl.mechanism: GSSAPI (Kerberos, Kafka's default) is not supported",
+		"ssl.truststore.type=BCFKS":  file + ":1: ssl.truststore.type=BCFKS: want JKS",
 		"a=\\u00":                    file + ":1: ",
 	} {
 		_, err := load(content)

@@ -1,9 +1,12 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -20,53 +23,129 @@ const noLine = math.MaxInt32
 // ErrNoEnvironment is returned by [LoadWith] if neither a file nor the environment configures a node.
 var ErrNoEnvironment = errors.New("KAFKA_NODE_ID is not set")
 
-// jvmVariables configure the JVM and logging in Kafka's image, and are no settings.
-var jvmVariables = []string{
-	"VERSION", "HEAP_OPTS", "LOG4J_OPTS", "OPTS", "JMX_OPTS", "JVM_PERFORMANCE_OPTS", "GC_LOG_OPTS",
-	"LOG4J_ROOT_LOGLEVEL", "LOG4J_LOGGERS", "TOOLS_LOG4J_LOGLEVEL", "JMX_HOSTNAME",
+// Where the image apache/kafka expects mounted files.
+var (
+	mountedFile = "/mnt/shared/config/server.properties"
+	secretsDir  = "/etc/kafka/secrets"
+)
+
+// notSettings are the KAFKA_ variables that configure the JVM, logging or formatting.
+var notSettings = []string{
+	"VERSION", "HEAP_OPTS", "LOG4J_OPTS", "OPTS", "JMX_OPTS", "JVM_PERFORMANCE_OPTS", "GC_LOG_OPTS", "LOG4J_ROOT_LOGLEVEL",
+	"LOG4J_LOGGERS", "TOOLS_LOG4J_LOGLEVEL", "JMX_HOSTNAME", "JMX_PORT", "CLUSTER_ID", "KRAFT_CLUSTER_ID",
 }
 
-var variableToKey = strings.NewReplacer("___", "-", "__", "_", "_", ".")
+// secretVariables name a file in secretsDir. The setting is the file's path, or for a password its content.
+var secretVariables = map[string]string{
+	"SSL_KEYSTORE_FILENAME": "ssl.keystore.location", "SSL_TRUSTSTORE_FILENAME": "ssl.truststore.location",
+	"SSL_KEYSTORE_CREDENTIALS": "ssl.keystore.password", "SSL_TRUSTSTORE_CREDENTIALS": "ssl.truststore.password", "SSL_KEY_CREDENTIALS": "ssl.key.password",
+}
+
+var (
+	variableToKey = strings.NewReplacer("___", "-", "__", "_", "_", ".")
+	keyToVariable = strings.NewReplacer("-", "___", "_", "__", ".", "_")
+)
+
+func getenv(environ []string, name string) (value string) {
+	for _, variable := range environ {
+		if v, ok := strings.CutPrefix(variable, name+"="); ok {
+			value = v
+		}
+	}
+	return value
+}
+
+// ClusterID returns the cluster id that environ has, or "".
+func ClusterID(environ []string) string {
+	return strings.TrimSpace(cmp.Or(getenv(environ, "CLUSTER_ID"), getenv(environ, "KAFKA_CLUSTER_ID"), getenv(environ, "KAFKA_KRAFT_CLUSTER_ID")))
+}
 
 // LoadWith reads a file, or without a name the KAFKA_ variables of environ, by the rules of the image
 // apache/kafka. Each override, key=value, then replaces a setting.
 func LoadWith(name string, environ, overrides []string) (*Config, error) {
+	c, errs := Inspect(name, environ, overrides)
+	if len(errs) > 0 {
+		return nil, errors.Join(errs...)
+	}
+	return c, nil
+}
+
+// Inspect is like [LoadWith], but returns the settings that it could read along with the errors. The
+// Config is nil only if nothing could be read.
+func Inspect(name string, environ, overrides []string) (*Config, []error) {
 	var entries []properties.Entry
+	var err error
 	if name != "" {
-		b, err := fs.ReadText(name)
-		if err != nil {
-			return nil, fmt.Errorf("configuration: %w", err)
-		}
-		if entries, err = entriesOf(name, b); err != nil {
-			return nil, err
-		}
+		entries, err = readEntries(name)
 	} else {
-		name, entries = Environment, environmentEntries(environ)
+		name = Environment
+		entries, err = environmentEntries(environ)
+	}
+	if err != nil {
+		return nil, []error{err}
 	}
 	for _, override := range overrides {
 		key, value, ok := strings.Cut(override, "=")
 		if key = strings.TrimSpace(key); !ok || key == "" {
-			return nil, errors.New("an -override is not key=value")
+			return nil, []error{errors.New("an -override is not key=value")}
 		}
-		entries = slices.DeleteFunc(entries, func(e properties.Entry) bool { return e.Key == key })
-		entries = append(entries, properties.Entry{Key: key, Value: value, Line: noLine})
+		entries = replace(entries, key, value)
 	}
-	if name == Environment && !slices.ContainsFunc(entries, func(e properties.Entry) bool { return e.Key == "node.id" || e.Key == "broker.id" }) {
-		return nil, ErrNoEnvironment
+	if name == Environment && !slices.ContainsFunc(entries, func(e properties.Entry) bool {
+		return e.Key == "node.id" || e.Key == "broker.id" || e.Key == "process.roles"
+	}) {
+		return nil, []error{ErrNoEnvironment}
 	}
-	c, err := parseEntries(name, entries, nil)
-	for i := 0; err == nil && i < len(c.Warnings); i++ {
-		c.Warnings[i] = strings.Replace(c.Warnings[i], fmt.Sprint(":", noLine), "", 1)
-	}
-	return c, err
+	return parseEntries(name, entries, environ)
 }
 
-func environmentEntries(environ []string) (entries []properties.Entry) {
-	for _, variable := range slices.Sorted(slices.Values(environ)) {
-		name, value, _ := strings.Cut(variable, "=")
-		if name, ok := strings.CutPrefix(name, "KAFKA_"); ok && !slices.Contains(jvmVariables, name) {
-			entries = append(entries, properties.Entry{Key: variableToKey.Replace(strings.ToLower(name)), Value: value, Line: noLine})
-		}
+func replace(entries []properties.Entry, key, value string) []properties.Entry {
+	entries = slices.DeleteFunc(entries, func(e properties.Entry) bool { return e.Key == key })
+	return append(entries, properties.Entry{Key: key, Value: value, Line: noLine})
+}
+
+// environmentEntries returns the settings of the mounted file, if there is one, and of the variables.
+func environmentEntries(environ []string) ([]properties.Entry, error) {
+	entries, err := readEntries(mountedFile)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
 	}
-	return entries
+	var secrets []properties.Entry
+	for _, variable := range slices.Sorted(slices.Values(environ)) {
+		full, value, _ := strings.Cut(variable, "=")
+		name, ok := strings.CutPrefix(full, "KAFKA_")
+		if !ok || slices.Contains(notSettings, name) {
+			continue
+		}
+		if key := secretVariables[name]; key != "" {
+			if value, err = secretOf(key, value); err != nil {
+				return nil, fmt.Errorf("%s: %w", full, err)
+			}
+			secrets = append(secrets, properties.Entry{Key: key, Value: value})
+			continue
+		}
+		// The image writes each value into a properties file, where backslashes escape.
+		if !strings.ContainsAny(strings.TrimSpace(value), "\r\n") {
+			parsed, err := properties.Parse([]byte("key=" + value))
+			if err != nil {
+				return nil, fmt.Errorf(`%s has a \u that is not followed by four hexadecimal digits: write \\ for a backslash`, full)
+			}
+			value = parsed[0].Value
+		}
+		name = strings.TrimPrefix(name, "CFG_") // Bitnami's image has this prefix
+		entries = replace(entries, variableToKey.Replace(strings.ToLower(name)), value)
+	}
+	for _, e := range secrets {
+		entries = replace(entries, e.Key, e.Value)
+	}
+	return entries, nil
+}
+
+func secretOf(key, file string) (string, error) {
+	file = filepath.Join(secretsDir, file)
+	if !secret(key) {
+		return file, nil
+	}
+	b, err := fs.ReadText(file)
+	return string(b), err
 }

@@ -20,7 +20,7 @@ func (r *reader) network(c *Config) {
 		r.missing("controller.listener.names", "is required, and must name one of listeners")
 	}
 	defer r.voters(c)
-	if len(c.ControllerListeners) == 0 || r.failed("process.roles") { // on which depends which listeners there are
+	if len(c.ControllerListeners) == 0 || r.failed("process.roles") { // the roles decide which listeners are valid
 		for _, key := range []string{"listeners", "advertised.listeners"} {
 			for _, item := range r.list(key) {
 				if _, _, _, err := splitListener(item, key == "listeners"); err != nil {
@@ -34,11 +34,7 @@ func (r *reader) network(c *Config) {
 	first := c.ControllerListeners[0]
 	switch {
 	case !c.Controller:
-		protocol, known := r.protocol(protocols, first)
-		if !known {
-			r.refuse("controller.listener.names", "%s is not in listener.security.protocol.map", first)
-		}
-		c.quorumListener = Listener{Name: first, Protocol: protocol}
+		r.quorumProtocol(c, protocols)
 	case len(c.Listeners) == 0:
 		if !r.failed("listeners") {
 			r.missing("listeners", fmt.Sprintf("is required: want %s://host:port", first))
@@ -53,18 +49,28 @@ func (r *reader) network(c *Config) {
 	r.advertised(c, protocols)
 	for _, l := range c.Listeners {
 		if host, _, _ := splitAddr(l.Addr, true); l.Protocol == Plaintext && !loopback(host) {
-			r.warn("%s:%d: listener %s is reached from other machines, and PLAINTEXT asks nobody who he is",
-				r.file, r.values["listeners"].Line, l.Name)
+			r.warn("%s: %s is reached from other machines, and PLAINTEXT has no authentication", r.where("listeners"), l.Name)
 		}
 	}
 }
 
-// protocols is listener.security.protocol.map. A listener that it does not have is
-// PLAINTEXT, or, if it is called after a protocol, has that. Kafka does so as long as
-// the map is not given.
+// quorumProtocol reads the protocol of the quorum's listener, for a node that does not have that listener.
+func (r *reader) quorumProtocol(c *Config, protocols map[string]Protocol) {
+	first := c.ControllerListeners[0]
+	protocol, known := r.protocol(protocols, first)
+	if !known {
+		r.refuse("controller.listener.names", "%s is not in listener.security.protocol.map", first)
+	}
+	c.quorumListener = Listener{Name: first, Protocol: protocol}
+}
+
+// protocols reads listener.security.protocol.map. A listener that is named after a protocol needs no entry.
 func (r *reader) protocols() map[string]Protocol {
 	const key = "listener.security.protocol.map"
-	all := map[string]Protocol{"PLAINTEXT": Plaintext, "SSL": TLS}
+	all := map[string]Protocol{}
+	for _, p := range protocolIDs {
+		all[string(p)] = p
+	}
 	items := r.list(key)
 	for _, item := range items {
 		name, protocol, ok := strings.Cut(item, ":")
@@ -72,32 +78,16 @@ func (r *reader) protocols() map[string]Protocol {
 		switch {
 		case !ok || name == "":
 			r.refuse(key, "%q is not NAME:PROTOCOL", item)
-		case p == "SASL_PLAINTEXT" || p == "SASL_SSL":
-			if !r.listens(strings.ToUpper(strings.TrimSpace(name))) {
-				continue // Kafka's own files map every protocol, used or not
-			}
-			r.refuse(key, "%s is not supported: want PLAINTEXT or SSL", p)
-		case p != Plaintext && p != TLS:
-			r.refuse(key, "%q is not a security protocol: want PLAINTEXT or SSL", strings.TrimSpace(protocol))
+		case !p.valid():
+			r.refuse(key, "%q is not a security protocol: %s", strings.TrimSpace(protocol), wantProtocol)
 		}
 		all[strings.ToUpper(strings.TrimSpace(name))] = p
 	}
 	return all
 }
 
-// listens says whether a listener of this name is one of the node or of the quorum.
-func (r *reader) listens(name string) bool {
-	for _, key := range []string{"listeners", "advertised.listeners", "controller.listener.names"} {
-		for _, item := range r.list(key) {
-			if used, _, _ := strings.Cut(item, "://"); strings.EqualFold(used, name) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// protocol is that of a listener. known is false if the map is given, and does not have it.
+// protocol returns the protocol of a listener, which is PLAINTEXT if there is no map. known is false if the
+// map lacks the listener.
 func (r *reader) protocol(protocols map[string]Protocol, name string) (_ Protocol, known bool) {
 	protocol, known := protocols[name]
 	if mapped := r.values["listener.security.protocol.map"].Value != ""; !known && !mapped {
@@ -173,7 +163,7 @@ func (r *reader) voters(c *Config) {
 		if err != nil {
 			r.refuse(bootstrap, "%v", err)
 		} else if !Reachable(host) {
-			r.warn("%s:%d: %s: nobody on another machine can connect to %q", r.file, r.values[bootstrap].Line, bootstrap, item)
+			r.warn("%s: nobody on another machine can connect to %q", r.where(bootstrap), item)
 		}
 		c.Bootstrap = append(c.Bootstrap, item)
 	}
@@ -205,9 +195,9 @@ func (r *reader) voters(c *Config) {
 		r.missing(key, "is required: want id@host:port, separated by commas; or "+bootstrap+", for a dynamic voter set")
 	case len(c.Voters) == 0 || r.failed("node.id") || r.failed("process.roles"):
 	case c.Controller && !self:
-		r.refuse(key, "node.id %d is not one of the voters, as a controller must be", c.NodeID)
+		r.refuse(key, "node.id %d is not listed, and a controller must be a voter", c.NodeID)
 	case !c.Controller && self:
-		r.refuse(key, "node.id %d is one of the voters, as no broker may be", c.NodeID)
+		r.refuse(key, "node.id %d is listed, and a broker must not be a voter", c.NodeID)
 	}
 }
 
@@ -234,7 +224,7 @@ func splitAddr(addr string, listen bool) (host string, port uint16, err error) {
 	return host, uint16(n), nil
 }
 
-// loopback says whether a host is for sure only reached from this machine.
+// loopback reports whether a host is known to be reachable only from this machine.
 func loopback(host string) bool {
 	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }

@@ -14,7 +14,7 @@ import (
 // placeholder is ${provider:key}, or ${provider:path:key}.
 var placeholder = regexp.MustCompile(`\$\{([^}:]*):(?:([^}]*?):)?([^}]*)\}`)
 
-// How many placeholders a configuration may have, and how many bytes may come in their places.
+// The limits of the number of placeholders, and of their total size after expansion.
 const (
 	maxFilled      = 1000
 	maxFilledBytes = fs.MaxText
@@ -23,8 +23,8 @@ const (
 // provider gives the value of a key, below a path if it has one.
 type provider func(path, key string) (string, error)
 
-// providers are those of config.providers, with Kafka's own classes. A value that is not to be
-// had is an error here: Kafka leaves the placeholder, and takes it for the value.
+// providers reads config.providers. A value that is not available is an error, whereas Kafka would
+// use the placeholder as the value.
 func (r *reader) providers() map[string]provider {
 	all := map[string]provider{}
 	for _, name := range r.list("config.providers") {
@@ -35,7 +35,7 @@ func (r *reader) providers() map[string]provider {
 		case "EnvVarConfigProvider":
 			pattern, err := regexp.Compile(`^(?:` + r.text(prefix+"param.allowlist.pattern", ".*") + `)$`)
 			if err != nil {
-				r.refuse(prefix+"param.allowlist.pattern", "is no regular expression: %v", err)
+				r.refuse(prefix+"param.allowlist.pattern", "is not a regular expression: %v", err)
 				continue
 			}
 			all[name] = func(_, key string) (string, error) {
@@ -54,14 +54,16 @@ func (r *reader) providers() map[string]provider {
 		case "":
 			r.refuse("config.providers", "%sclass is missing", prefix)
 		default:
-			r.refuse(prefix+"class", "want EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider of Kafka")
+			all[name] = func(_, _ string) (string, error) { // an error only if a key that kraftd reads uses it
+				return "", fmt.Errorf("%s is a Java plug-in: want EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider of Kafka", class)
+			}
 		}
 	}
 	return all
 }
 
-// fill puts values in the place of placeholders. What cannot be filled in is refused when the
-// key is read: many of a broker's keys mean nothing here.
+// fill expands placeholders. A failure becomes an error only when the key is read, since many keys
+// have no effect here.
 func (r *reader) fill() {
 	all := r.providers()
 	times, size := 0, 0

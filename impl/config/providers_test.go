@@ -29,13 +29,13 @@ func TestProviders(t *testing.T) {
 	assert.Len(t, c.Warnings, 1, "num.io.threads means nothing here, and so needs no value: %v", c.Warnings)
 
 	for line, want := range map[string]string{
-		"log.dirs=${env:LOGS}":                                 `f:6: log.dirs=${env:LOGS}: ${env:LOGS} is a placeholder, and config.providers does not name "env"`,
-		providers + "log.dirs=${env:LOST}":                     "there is no variable LOST in the environment, or it is not allowed",
-		providers + "log.dirs=${env:SECRET}":                   "there is no variable SECRET in the environment, or it is not allowed",
-		providers + "log.dirs=${file:/etc/passwd:x}":           "/etc/passwd is not below allowed.paths",
-		providers + "log.dirs=${dir:" + dir + ":none}":         "no such file",
-		"config.providers=x":                                   "config.providers.x.class is missing",
-		"config.providers=x\nconfig.providers.x.class=a.Vault": "want EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider",
+		"log.dirs=${env:LOGS}":                                                     `f:6: log.dirs=${env:LOGS}: ${env:LOGS} is a placeholder, and config.providers does not name "env"`,
+		providers + "log.dirs=${env:LOST}":                                         "there is no variable LOST in the environment, or it is not allowed",
+		providers + "log.dirs=${env:SECRET}":                                       "there is no variable SECRET in the environment, or it is not allowed",
+		providers + "log.dirs=${file:/etc/passwd:x}":                               "/etc/passwd is not below allowed.paths",
+		providers + "log.dirs=${dir:" + dir + ":none}":                             "no such file",
+		"config.providers=x":                                                       "config.providers.x.class is missing",
+		"config.providers=x\nconfig.providers.x.class=a.Vault\nlog.dirs=${x:dirs}": "want EnvVarConfigProvider, FileConfigProvider or DirectoryConfigProvider",
 	} {
 		_, err := Parse("f", []byte(with(line)))
 		assert.ErrorContains(t, err, want, line)

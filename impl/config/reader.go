@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,14 +13,43 @@ import (
 	"github.com/quorate/quorate/impl/properties"
 )
 
-// reader takes values out of a file, and remembers what is wrong with them.
+// reader reads the values of a configuration, and collects errors and warnings.
 type reader struct {
 	file     string
+	environ  []string
 	values   map[string]properties.Entry
 	used     map[string]bool
-	unfilled map[string]string // why a value has a placeholder still
+	unfilled map[string]string // why the key's placeholder could not be expanded
 	errs     []error
 	warnings []string
+}
+
+func newReader(file string, entries []properties.Entry, environ []string) *reader {
+	r := &reader{file: file, environ: environ, values: map[string]properties.Entry{}, used: map[string]bool{}, unfilled: map[string]string{}}
+	for _, e := range entries {
+		e.Value = strings.TrimSpace(e.Value)
+		before, repeated := r.values[e.Key]
+		if r.values[e.Key] = e; repeated {
+			r.warn("%s is also on line %d, which does not count", r.where(e.Key), before.Line)
+		}
+	}
+	r.fill()
+	return r
+}
+
+// where returns the file, line and name of a key, for a warning.
+func (r *reader) where(key string) string {
+	if line := r.values[key].Line; line != 0 && line != noLine {
+		return fmt.Sprintf("%s:%d: %s", r.file, line, shown(key))
+	}
+	return r.file + ": " + shown(key)
+}
+
+// add records an error, unless another listener has had the same one.
+func (r *reader) add(e Error) {
+	if !slices.ContainsFunc(r.errs, func(other error) bool { return *other.(*Error) == e }) {
+		r.errs = append(r.errs, &e)
+	}
 }
 
 // required as a default: the key must be there.
@@ -28,40 +58,42 @@ const required = math.MinInt64
 // maxMillis is the longest time that a time.Duration holds, in milliseconds: 292 years.
 const maxMillis = math.MaxInt64 / int64(time.Millisecond)
 
-// refuse says what is wrong with the value of a key.
+// refuse records an error about the value of a key.
 func (r *reader) refuse(key, format string, args ...any) {
 	e := r.values[key]
 	if secret(key) {
 		e.Value = configdef.Hidden
 	}
-	r.errs = append(r.errs, &Error{r.file, e.Line, key, e.Value, fmt.Sprintf(format, args...)})
+	r.add(Error{r.file, e.Line, key, e.Value, fmt.Sprintf(format, args...)})
 }
 
-// secret says whether no message may have the value of a key.
-func secret(key string) bool { return configdef.TypeOf(configdef.Broker, key) == configdef.Password }
+// secret reports whether messages must hide a key's value.
+func secret(key string) bool {
+	return configdef.TypeOf(configdef.Broker, key) == configdef.Password || strings.HasSuffix(key, "sasl.jaas.config")
+}
 
-// aKey is what a key looks like: it has a dot, or is one word. A line of a private key or of a
-// password that was meant to go on from the line before is neither.
+// aKey matches plausible keys: with a dot, or one word. It does not match a line of a private key or a
+// password whose previous line lacks its backslash.
 var aKey = regexp.MustCompile(`^([a-z]+|[\w-]+(\.[\w-]+)+)$`)
 
-// shown is a key that nobody knows, in a message.
+// shown returns a key for a message, or hides it if it may be part of a secret.
 func shown(key string) string {
 	if aKey.MatchString(key) {
 		return key
 	}
-	return "what stands here " + configdef.Hidden
+	return "this line " + configdef.Hidden
 }
 
-// missing says that a key should be there.
+// missing records an error about a key that is not set.
 func (r *reader) missing(key, reason string) {
-	r.errs = append(r.errs, &Error{File: r.file, Key: key, Reason: reason})
+	r.add(Error{File: r.file, Key: key, Reason: reason})
 }
 
 func (r *reader) warn(format string, args ...any) {
 	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
 }
 
-// failed says whether something is wrong with a key.
+// failed reports whether a key has an error.
 func (r *reader) failed(key string) bool {
 	for _, err := range r.errs {
 		if err.(*Error).Key == key {
@@ -74,7 +106,7 @@ func (r *reader) failed(key string) bool {
 func (r *reader) text(key, otherwise string) string {
 	r.used[key] = true
 	if why := r.unfilled[key]; why != "" {
-		delete(r.unfilled, key) // said once
+		delete(r.unfilled, key) // reported once
 		r.refuse(key, "%s", why)
 	}
 	if v := r.values[key].Value; v != "" {
@@ -86,7 +118,7 @@ func (r *reader) text(key, otherwise string) string {
 // maxListed is how many entries a list may have.
 const maxListed = 1000
 
-// list is a value with commas in it.
+// list reads a comma-separated value.
 func (r *reader) list(key string) []string {
 	items := splitList(r.text(key, ""))
 	if len(items) > maxListed {
@@ -121,7 +153,7 @@ func (r *reader) integer(key string, otherwise, least, most int64) int64 {
 	return n
 }
 
-// millis is a time. -1, where it is allowed, stays -1: no limit.
+// millis reads a duration. -1, where it is allowed, stays -1: no limit.
 func (r *reader) millis(key string, otherwise, least, most int64) time.Duration {
 	n := r.integer(key, otherwise, least, most)
 	if n < 0 {
@@ -130,10 +162,10 @@ func (r *reader) millis(key string, otherwise, least, most int64) time.Duration 
 	return time.Duration(n) * time.Millisecond
 }
 
-// boolean is true or false, as Kafka reads it: in any case; false if it is not given.
+// boolean reads true or false in any letter case, as Kafka does. The default is false.
 func (r *reader) boolean(key string) bool { return r.booleanOr(key, "false") }
 
-// booleanOr is one that is not false by default.
+// booleanOr is boolean with another default.
 func (r *reader) booleanOr(key, missing string) bool {
 	switch v := r.text(key, missing); strings.ToLower(v) {
 	case "true":

@@ -15,10 +15,13 @@ type restriction struct {
 	reason string
 	// harmless matches the values that restrict nothing. The empty value never does.
 	harmless *regexp.Regexp
-	tls      bool // the key applies only to a TLS listener
+	// tls and sasl limit the key to listeners with such a protocol.
+	tls, sasl bool
 }
 
 const noPlugins = "kraftd cannot run Java plug-ins"
+
+var builtinHandler = regexp.MustCompile(`^org\.apache\.kafka\.common\.security\.(plain|scram|authenticator)\.`)
 
 var restrictions = map[string]restriction{
 	"create.topic.policy.class.name": {reason: noPlugins},
@@ -29,13 +32,14 @@ var restrictions = map[string]restriction{
 	"ssl.engine.factory.class": {
 		reason: noPlugins, tls: true, harmless: regexp.MustCompile(`^org\.apache\.kafka\.common\.security\.ssl\.DefaultSslEngineFactory$`),
 	},
-	"security.providers":         {reason: noPlugins, tls: true},
-	"ssl.provider":               {reason: noPlugins, tls: true, harmless: regexp.MustCompile(`^SunJSSE$`)},
-	"ssl.trustmanager.algorithm": {reason: noPlugins, tls: true, harmless: regexp.MustCompile(`^(?i:PKIX|SunPKIX|SunX509|X\.?509)$`)},
-	"ssl.cipher.suites":          {reason: "kraftd always offers Go's default cipher suites", tls: true},
-	"ssl.enabled.protocols": {
-		reason: "kraftd always accepts TLS 1.2 and 1.3", tls: true, harmless: regexp.MustCompile(`TLSv1\.2`),
-	},
+	"security.providers":                  {reason: noPlugins, tls: true},
+	"ssl.provider":                        {reason: noPlugins, tls: true, harmless: regexp.MustCompile(`^SunJSSE$`)},
+	"ssl.trustmanager.algorithm":          {reason: noPlugins, tls: true, harmless: regexp.MustCompile(`^(?i:PKIX|SunPKIX|SunX509|X\.?509)$`)},
+	"sasl.server.callback.handler.class":  {reason: noPlugins, sasl: true, harmless: builtinHandler},
+	"sasl.client.callback.handler.class":  {reason: noPlugins, sasl: true, harmless: builtinHandler},
+	"sasl.login.callback.handler.class":   {reason: noPlugins, sasl: true},
+	"sasl.login.class":                    {reason: noPlugins, sasl: true},
+	"zookeeper.metadata.migration.enable": {reason: "kraftd does not write to ZooKeeper, so finish that migration first", harmless: regexp.MustCompile(`^(?i:false)$`)},
 	// A limit of 0 connections bans an address.
 	"max.connections.per.ip":           {reason: "kraftd does not filter addresses", harmless: regexp.MustCompile(`[1-9]`)},
 	"max.connections.per.ip.overrides": {reason: "kraftd does not filter addresses", harmless: regexp.MustCompile(`^([^,]*:\s*0*[1-9]\d*\s*(,|$))*$`)},
@@ -47,22 +51,40 @@ func (r *reader) restrictions(c *Config) {
 	if !c.Controller {
 		return
 	}
-	tls := slices.ContainsFunc(c.Listeners, func(l Listener) bool { return l.Protocol == TLS })
 	for _, name := range slices.Sorted(maps.Keys(restrictions)) {
-		key, limit := name, restrictions[name]
-		if len(c.ControllerListeners) > 0 {
-			if own := "listener.name." + strings.ToLower(c.ControllerListeners[0]) + "." + name; c.IsSet(own) {
-				key = own
+		limit := restrictions[name]
+		for _, key := range limit.keys(c, name) {
+			switch e := r.values[key]; {
+			case e.Value == "", limit.harmless != nil && limit.harmless.MatchString(e.Value):
+				continue
+			case slices.Contains(waived, key) || slices.Contains(waived, name):
+				r.warn("%s is not enforced, as %s allows", r.where(key), waiverKey)
+			default:
+				r.refuse(key, "this restriction would not be enforced: %s. Remove the key, or add it to %s to run without it", limit.reason, waiverKey)
+			}
+			r.used[key] = true
+		}
+	}
+}
+
+// keys returns the keys that set a restriction for the controller listeners, with their prefixes.
+func (limit restriction) keys(c *Config, name string) (keys []string) {
+	for _, listener := range c.ControllerListeners {
+		protocol := named(c.Listeners, listener).Protocol
+		if limit.tls && !protocol.UsesTLS() || limit.sasl && !protocol.UsesSASL() {
+			continue
+		}
+		key := name
+		if own := prefixOf(listener) + name; c.IsSet(own) {
+			key = own
+		}
+		keys = append(keys, key)
+		if limit.sasl {
+			for _, mechanism := range c.Security[listener].SASL.Mechanisms {
+				keys = append(keys, prefixOf(listener)+strings.ToLower(mechanism)+"."+name)
 			}
 		}
-		switch e := r.values[key]; {
-		case e.Value == "", limit.tls && !tls, limit.harmless != nil && limit.harmless.MatchString(e.Value):
-			continue
-		case slices.Contains(waived, key) || slices.Contains(waived, name):
-			r.warn("%s:%d: %s is not enforced, as %s allows", r.file, e.Line, key, waiverKey)
-		default:
-			r.refuse(key, "this restriction would not be enforced: %s. Remove the key, or add it to %s to run without it", limit.reason, waiverKey)
-		}
-		r.used[key] = true
 	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }

@@ -16,14 +16,12 @@ func TestRestrictions(t *testing.T) {
 		"listener.name.controller.principal.builder.class=com.example.Builder":                                true,
 		"listener.name.other.principal.builder.class=com.example.Builder":                                     false,
 		"principal.builder.class=org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder": false,
-		"ssl.cipher.suites=TLS_AES_256_GCM_SHA384":                                                            false,
-		tls + "ssl.cipher.suites=TLS_AES_256_GCM_SHA384":                                                      true,
-		tls + "ssl.enabled.protocols=TLSv1.3":                                                                 true,
-		tls + "ssl.enabled.protocols=TLSv1.2,TLSv1.3":                                                         false,
-		"max.connections.per.ip=0":                                                                            true,
-		"max.connections.per.ip=100":                                                                          false,
-		"max.connections.per.ip.overrides=a:10,10.0.0.1:0":                                                    true,
-		"max.connections.per.ip.overrides=a:10, 10.0.0.1:20":                                                  false,
+		"ssl.provider=BCJSSE":                                false,
+		tls + "ssl.provider=BCJSSE":                          true,
+		"max.connections.per.ip=0":                           true,
+		"max.connections.per.ip=100":                         false,
+		"max.connections.per.ip.overrides=a:10,10.0.0.1:0":   true,
+		"max.connections.per.ip.overrides=a:10, 10.0.0.1:20": false,
 	} {
 		key, _, _ := strings.Cut(strings.TrimPrefix(lines, tls), "=")
 		_, err := Parse("f", []byte(minimal+lines))

@@ -24,14 +24,15 @@ func TestSecretsStay(t *testing.T) {
 		"sasl.jaas.config=" + secret + "\nsasl.jaas.config=" + secret,
 		"ssl.keystore.key=-----BEGIN PRIVATE KEY-----\n" + secret + "\n" + secret + "==\n-----END PRIVATE KEY-----", // no backslashes
 		"ssl.keystore.password=\n" + secret,
+		saslListener + "\n" + jaasKey + "=" + secret,
+		saslListener + "\n" + jaasKey + "=" + plainModule + " required password=" + secret + " " + secret + ";",
 	} {
 		c, err := Parse("f", []byte(with(lines)))
 		said := fmt.Sprint(err)
 		if err == nil {
-			require.NotEmpty(t, c.Warnings, lines)
 			said = strings.Join(c.Warnings, "\n")
 		}
-		require.Contains(t, said, "f:", lines)
+		require.True(t, said == "" && c.SSL != SSL{ClientAuth: "none"} || strings.Contains(said, "f:"), "neither used nor reported: %s", lines)
 		require.NotContains(t, said, secret[:3], lines)
 
 		file := filepath.Join(t.TempDir(), "client.properties")

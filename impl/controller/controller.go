@@ -95,6 +95,8 @@ type Controller struct {
 	served atomic.Int32
 	// decisions that were begun.
 	decisions atomic.Int64
+	// refusalLogged is the second in which a refused registration was last logged.
+	refusalLogged atomic.Int64
 
 	chunk     int // records of a batch of an activation; 0: maxBatchRecords
 	describes int // bytes of configurations in an answer; 0: maxDescribed
@@ -295,7 +297,7 @@ func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	case *kmsg.UnregisterControllerRequest:
 		return decided(c, q, c.unregisterController)
 	case *kmsg.BrokerRegistrationRequest:
-		return decided(c, q, brokers.Register)
+		return c.registerBroker(q)
 	case *kmsg.BrokerHeartbeatRequest:
 		return c.heartbeat(q)
 	case *kmsg.UnregisterBrokerRequest:
@@ -329,7 +331,7 @@ func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	case *kmsg.AlterUserSCRAMCredentialsRequest:
 		return decided(c, q, brokers.AlterCredentials)
 	case *kmsg.MetadataRequest:
-		return c.metadata(q)
+		return c.metadata(q, node.CallerOf(ctx).Listener)
 	}
 	return wire.Failed(q, unsupportedVersion, "A controller does not serve "+kmsg.NameForKey(q.Key())+".")
 }

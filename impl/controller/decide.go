@@ -116,7 +116,7 @@ func (c *Controller) heartbeat(q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
 	t.sessions.all.Heard(q, now)
 	if q.WantFence || q.WantShutdown {
 		t.sessions.mu.Unlock()
-		return decided(c, q, brokers.Heartbeat)
+		return c.decideHeartbeat(q)
 	}
 	c.mu.RLock()
 	all, resp := brokers.Heartbeat(c.image, q, c.env(t, c.last+1))
@@ -125,7 +125,7 @@ func (c *Controller) heartbeat(q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
 	if len(all) == 0 {
 		return resp
 	}
-	return decided(c, q, brokers.Heartbeat)
+	return c.decideHeartbeat(q)
 }
 
 // assignDirectories answers AssignReplicasToDirs, and warns of directories that the broker does not have.

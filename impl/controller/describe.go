@@ -153,7 +153,7 @@ func (c *Controller) settings(in []resource, name string) (all []configdef.Setti
 }
 
 // metadata answers with the nodes of the quorum and who leads it. There are no topics.
-func (c *Controller) metadata(q *kmsg.MetadataRequest) kmsg.Response {
+func (c *Controller) metadata(q *kmsg.MetadataRequest, listener string) kmsg.Response {
 	resp := kmsg.NewPtrMetadataResponse()
 	resp.ClusterID, resp.ControllerID = c.id.Load(), -1
 	if quorum := c.quorum.Load(); quorum != nil {
@@ -163,6 +163,13 @@ func (c *Controller) metadata(q *kmsg.MetadataRequest) kmsg.Response {
 		b := kmsg.NewMetadataResponseBroker()
 		b.NodeID = int32(n.ID)
 		b.Host, b.Port = n.HostPort()
+		if listener != "" {
+			e, ok := c.Endpoint(b.NodeID, listener)
+			if !ok {
+				continue
+			}
+			b.Host, b.Port = e.Host, int32(e.Port)
+		}
 		resp.Brokers = append(resp.Brokers, b)
 	}
 	for _, t := range q.Topics {

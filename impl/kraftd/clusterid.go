@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// discovery is how a node that has no cluster id comes to know it (KIP-1262):
+// discovery joins a node to its cluster. A node without a cluster id learns it from the log (KIP-1262):
 //
 //	unknown ─ committed ClusterIdRecord ─► every meta.properties durable ─► in memory
 type discovery struct {
@@ -28,11 +28,11 @@ type discovery struct {
 	o     *options
 	begun chan struct{} // closed when node is set
 	node  *node.Node
-	// controllers is the machine, nil if it is another.
+	// controllers is the node's state machine, or nil if it replicates plain values.
 	controllers *controller.Controller
 }
 
-// controller is the machine of the node.
+// controller creates the node's state machine.
 func (d *discovery) controller(decided func(waited, took time.Duration)) *controller.Controller {
 	o := d.o
 	cfg := controller.Config{
@@ -59,7 +59,7 @@ func (d *discovery) controller(decided func(waited, took time.Duration)) *contro
 	return controller.New(cfg)
 }
 
-// voters are where the voters of a dynamic voter set can be reached; false: it is static.
+// voters returns the addresses of a dynamic voter set, or false if the quorum is static.
 func (d *discovery) voters() (nodes []node.Voter, dynamic bool) {
 	select {
 	case <-d.begun:
@@ -82,8 +82,8 @@ func (d *discovery) voters() (nodes []node.Voter, dynamic bool) {
 	return nodes, true
 }
 
-// learn makes an id that is committed durable in every directory, that of the metadata
-// log last, and only then the node's. The machine waits for it.
+// learn writes a committed cluster id to every directory, the metadata log's last, and only then gives it
+// to the node. The state machine waits for it.
 func (d *discovery) learn(id string) error {
 	if d.o.file != nil {
 		if err := d.o.persist(metaprops.Adopting(d.o.dirs, id), d.log); err != nil {
@@ -91,7 +91,7 @@ func (d *discovery) learn(id string) error {
 		}
 	}
 	<-d.begun
-	d.o.remembers(id)
+	d.o.recordID(id)
 	d.node.LearnClusterID(id)
 	d.log.Info("learned the cluster id", "cluster", id)
 	return nil
@@ -113,10 +113,9 @@ func (o *options) deleteLegacy(log *slog.Logger) error {
 	return fs.OS{}.SyncDir(dir)
 }
 
-// letIn waits until an observer has been let in by the leader of its cluster: its id is
-// known, and a leader has told it what is committed. At the deadline it says why not. A
-// voter of a dynamic voter set waits for nothing.
-func (d *discovery) letIn(deadline time.Time) (voter bool, err error) {
+// awaitLeader waits until an observer knows its cluster id and the high watermark. At the deadline it
+// returns the reason why not. A voter of a dynamic quorum does not wait.
+func (d *discovery) awaitLeader(deadline time.Time) (voter bool, err error) {
 	n := d.node
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
@@ -142,7 +141,7 @@ func (d *discovery) letIn(deadline time.Time) (voter bool, err error) {
 	return false, nil
 }
 
-// late is why a node gives up.
+// late returns the error for an observer that has not joined in time.
 func (d *discovery) late() error {
 	var voters []string
 	for _, v := range d.o.node.Voters {
@@ -163,11 +162,11 @@ func (d *discovery) late() error {
 	return fmt.Errorf("%w: within %v none of %s has answered as leader of cluster %q", errLate, timeout, from, id)
 }
 
-// errLate is wrapped by why an observer was not let in.
+// errLate is wrapped by the errors of an observer that could not join.
 var errLate = errors.New("not let in (initial.broker.registration.timeout.ms)")
 
-// legacy is the bootstrap.checkpoint of a directory that Kafka up to 4.3 has formatted. One
-// that cannot be read is no error before somebody needs it.
+// legacy reads the bootstrap.checkpoint that Kafka up to 4.3 writes. An unreadable one is an error only
+// if it is needed.
 func (o *options) legacy() controller.Legacy {
 	b, ok, err := metadata.ReadLegacy(fs.OS{}, o.node.Dir)
 	if !ok && err == nil {

@@ -1,6 +1,7 @@
 package kraftd
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,25 +19,23 @@ import (
 	"github.com/quorate/quorate/impl/ssl"
 )
 
-// load maps a configuration file, or without a name the environment, onto the configuration of a node. Cluster and
-// directory id follow when the directories are claimed.
+// load reads a configuration file, or without a name the environment.
 func (o *options) load(name string, overrides ...string) error {
 	c, err := config.LoadWith(name, os.Environ(), overrides)
 	if err != nil {
 		return err
 	}
-	name = c.File
-	o.file, o.warnings = c, c.Warnings
-	if o.metrics == "" {
-		o.metrics = c.Quorate.MetricsListener
-	}
+	return o.use(c)
+}
+
+// use maps a configuration onto that of a node. The cluster and directory ids follow when the directories
+// are claimed.
+func (o *options) use(c *config.Config) error {
+	o.file, o.warnings, o.metrics = c, c.Warnings, cmp.Or(o.metrics, c.Quorate.MetricsListener)
 	if c.Broker && c.Controller {
-		return fmt.Errorf("%s: process.roles: kraftd serves no clients of a broker: want controller, or broker for an observer of the metadata log", name)
+		return fmt.Errorf("%s: process.roles: kraftd cannot be a broker for clients: run the controller as a node of its own, with process.roles=controller", c.File)
 	}
 	listener := c.ControllerListener()
-	if c.Controller && len(c.Listeners) > 1 {
-		return fmt.Errorf("%s: listeners: more than one is not supported yet", name)
-	}
 	o.node = node.Config{
 		ID: core.ReplicaID(c.NodeID), Dir: c.MetadataLogDir, Listen: listener.Addr, ListenerName: listener.Name,
 		ClientListen: c.Quorate.ClientListener, Trace: c.Quorate.TraceFile,
@@ -47,23 +46,25 @@ func (o *options) load(name string, overrides ...string) error {
 			MaxFetchBytes: c.Quorum.FetchBytes, MaxSnapshotBytes: c.Quorum.SnapshotBytes,
 		},
 	}
+	if o.formatMode = cmp.Or(c.Quorate.Format, config.FormatNever); c.Quorate.Format == "" && c.File == config.Environment {
+		o.formatMode = config.FormatAuto
+	}
+	if o.formatMode != config.FormatNever || c.File == config.Environment {
+		o.node.ClusterID = config.ClusterID(os.Environ()) // a formatted directory must have it
+	}
 	static := isStatic(c)
 	if !static {
-		o.node.Bootstrap, o.node.AutoJoin = c.Bootstrap, c.AutoJoin
+		o.node.Bootstrap, o.node.AutoJoin, o.node.JoinOnce = c.Bootstrap, c.AutoJoin, c.Quorate.JoinOnce
 	}
-	if at := slices.IndexFunc(c.Advertised, func(l config.Listener) bool { return l.Name == listener.Name }); c.Controller && at >= 0 {
-		// Without a host, the node's address in controller.quorum.voters is better than a guess of its name.
-		if addr := c.Advertised[at].Addr; !c.IsVoter() || !strings.HasPrefix(addr, ":") {
-			o.node.Advertised = Reached(addr)
-		}
+	// Without a host, the node's address in controller.quorum.voters is better than a guess of its name.
+	if addr := advertised(c, listener.Name); c.Controller && (!c.IsVoter() || !strings.HasPrefix(addr, ":")) {
+		o.node.Advertised = Reached(addr)
 	}
 	o.node.Snapshots = snapshot.Policy{MaxBytes: c.Log.SnapshotBytes, MaxIntervalMs: c.Log.SnapshotInterval.Milliseconds()}
 	o.node.Retention, o.node.CatchUpBytes = retention(c), c.Quorate.CatchUpBytes
 	o.node.SuperUsers, o.node.MaxConnections = c.SuperUsers, c.MaxConnections
-	if listener.Protocol == config.TLS {
-		if o.node.TLS, err = TLS(c.SSL); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
+	if err := o.useListeners(c); err != nil {
+		return fmt.Errorf("%s: %w", c.File, err)
 	}
 	o.node.Log.PadBytes = -1 // operators run Kafka's tools on the files of a node that is up
 	o.node.Log.SegmentBytes, o.node.Log.SegmentMs = c.Log.SegmentBytes, c.Log.SegmentAge.Milliseconds()
@@ -73,9 +74,9 @@ func (o *options) load(name string, overrides ...string) error {
 	}
 	for _, v := range c.Voters {
 		o.node.Voters = append(o.node.Voters, node.Voter{ID: core.ReplicaID(v.ID), Addr: v.Addr})
-		if static && v.ID == c.NodeID && c.Controller && c.IsSet("advertised.listeners") && Reached(c.Advertised[0].Addr) != v.Addr {
-			o.warnings = append(o.warnings, fmt.Sprintf("advertised.listeners has %s, but the voters of a static quorum are told %s, as controller.quorum.voters says",
-				c.Advertised[0].Addr, v.Addr))
+		if static && v.ID == c.NodeID && c.Controller && c.IsSet("advertised.listeners") && Reached(advertised(c, listener.Name)) != v.Addr {
+			o.warnings = append(o.warnings, fmt.Sprintf("advertised.listeners has %s, but a static quorum uses %s from controller.quorum.voters",
+				advertised(c, listener.Name), v.Addr))
 		}
 	}
 	for _, key := range []string{"controller.quorum.bootstrap.servers", "controller.quorum.auto.join.enable"} {
@@ -86,35 +87,82 @@ func (o *options) load(name string, overrides ...string) error {
 	return nil
 }
 
-// retention is how much is kept: less than 0 is no limit, as in Kafka.
+// useListeners loads the keys, and sets up the listeners and the connections to the controllers.
+func (o *options) useListeners(c *config.Config) (err error) {
+	o.node.Login = c.Login
+	if !c.Controller {
+		o.node.TLS, err = c.Client().TLS()
+		return err
+	}
+	for _, l := range c.Listeners {
+		security := c.Security[l.Name]
+		var keys *ssl.TLS
+		if l.Protocol.UsesTLS() {
+			if keys, err = security.SSL.Load(); err != nil {
+				return fmt.Errorf("listener %s: %w", l.Name, err)
+			}
+		}
+		if l.Name == o.node.ListenerName {
+			o.node.TLS, o.node.SASL = keys, security.SASL
+			continue
+		}
+		o.node.Listeners = append(o.node.Listeners, node.Listener{Name: l.Name, Listen: l.Addr, Advertised: Reached(advertised(c, l.Name)), TLS: keys, SASL: security.SASL})
+	}
+	return nil
+}
+
+// keys returns the keys of all listeners that use TLS.
+func (o *options) keys() []*ssl.TLS {
+	keys := []*ssl.TLS{o.node.TLS}
+	for _, l := range o.node.Listeners {
+		keys = append(keys, l.TLS)
+	}
+	return slices.DeleteFunc(keys, func(t *ssl.TLS) bool { return t == nil })
+}
+
+// advertised returns the advertised address of a listener, or "".
+func advertised(c *config.Config, name string) string {
+	if i := slices.IndexFunc(c.Advertised, func(l config.Listener) bool { return l.Name == name }); i >= 0 {
+		return c.Advertised[i].Addr
+	}
+	return ""
+}
+
+// Check returns the reasons why kraftd start would refuse a valid configuration or its directories, and
+// the warnings that it would log. It changes nothing.
+func Check(c *config.Config) (refusals []error, warnings []string) {
+	var o options
+	if err := o.use(c); err != nil {
+		refusals = append(refusals, err)
+	} else if err := o.node.CheckDisk(); err != nil {
+		return []error{o.advise(err)}, o.warnings
+	}
+	if _, err := o.decide(Directories(c)); err != nil {
+		refusals = append(refusals, err)
+	}
+	return refusals, o.warnings
+}
+
+// retention returns the limits of the log. A negative value means no limit, as in Kafka.
 func retention(c *config.Config) snapshot.Retention {
 	r := snapshot.Retention{MaxBytes: c.Log.RetentionBytes, MaxMs: c.Log.RetentionAge.Milliseconds()}
 	if r == (snapshot.Retention{}) {
-		r.MaxBytes = 1 // nothing but what must be kept, which is what 0 says; a zero value means the default
+		r.MaxBytes = 1 // keep the minimum, as 0 asks; the zero value would select the default
 	}
 	return r
 }
 
 func ticks(d time.Duration) core.Ticks { return core.Ticks(d.Milliseconds()) }
 
-// isStatic says whether the quorum of a configuration is static. It is not where the voters are
-// in the log: controller.quorum.voters has no effect then, as in Kafka.
+// isStatic reports whether the quorum is static. If the log has voters, controller.quorum.voters has no
+// effect, as in Kafka.
 func isStatic(c *config.Config) bool {
 	if len(c.Voters) == 0 {
 		return false
 	}
 	dynamic, err := driver.IsDynamic(fs.OS{}, filepath.Join(c.MetadataLogDir, metadata.LogDir))
-	return !dynamic || err != nil // the start says what is wrong
-}
-
-var clientAuth = map[string]ssl.ClientAuth{
-	"none": ssl.ClientAuthNone, "requested": ssl.ClientAuthRequested, "required": ssl.ClientAuthRequired,
+	return !dynamic || err != nil // starting reports the error
 }
 
 // TLS reads the keys and certificates that a configuration names.
-func TLS(s config.SSL) (*ssl.TLS, error) {
-	return ssl.New(ssl.Config{
-		Keystore: s.Keystore, Key: s.Key, Chain: s.Chain, Truststore: s.Truststore, Authorities: s.Authorities,
-		ClientAuth: clientAuth[s.ClientAuth], AnyHost: s.AnyHost,
-	})
-}
+func TLS(s config.SSL) (*ssl.TLS, error) { return s.Load() }

@@ -16,14 +16,14 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 )
 
-// claim locks the log directories and decides by what they say of themselves, and by the
-// configuration, how the node starts: [metaprops.Set.Decide]. Who is refused has touched
-// nothing. The metadata directory is left to the node, which locks it itself.
+// claim locks the log directories, and decides from their meta.properties and the configuration how
+// the node starts ([metaprops.Set.Decide]). After a refusal nothing has changed.
+// The metadata directory is left to the node, which locks it itself.
 func (o *options) claim(log *slog.Logger) (release func(), err error) {
 	dirs := Directories(o.file)
 	d, err := o.decide(dirs)
 	if err != nil {
-		o.starts(d, err)
+		o.recordStart(d, err)
 		return nil, err
 	}
 	for _, dir := range d.Online.Dirs {
@@ -42,8 +42,8 @@ func (o *options) claim(log *slog.Logger) (release func(), err error) {
 			unlockAll()
 		}
 	}()
-	// That of the metadata log last: the node locks it anew, and whoever comes in between has
-	// failed with the others before.
+	// The metadata directory is locked last, because it is unlocked again for the node. A second process
+	// fails on the other directories first.
 	for _, dir := range slices.Backward(d.Online.Dirs) {
 		unlock, err := lock.Dir(dir.Path)
 		if err != nil {
@@ -51,8 +51,8 @@ func (o *options) claim(log *slog.Logger) (release func(), err error) {
 		}
 		locks = append(locks, unlock)
 	}
-	d, err = o.decide(dirs) // again, since somebody may just have used them
-	o.starts(d, err)
+	d, err = o.decide(dirs) // again, since another process may have changed them before the lock
+	o.recordStart(d, err)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 	if errors.Is(err, metaprops.ErrNotFormatted) && c.File == config.Environment {
 		return d, fmt.Errorf("%w: if this node is new, run kraftd format once, with the same variables and CLUSTER_ID", err)
 	} else if errors.Is(err, metaprops.ErrNotFormatted) {
-		return d, fmt.Errorf("%w: kraftd format -config %s -cluster-id ID does it", err, c.File)
+		return d, fmt.Errorf("%w: kraftd format -config %s -cluster-id ID formats it", err, c.File)
 	}
 	if err == nil {
 		err = zeroErr
@@ -93,8 +93,7 @@ func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 	return d, err
 }
 
-// prepare drops a log of which nobody can say whose it is, writes what is missing, and
-// tells the node who it is.
+// prepare drops a log whose cluster is unknown, writes missing meta.properties, and sets the node's ids.
 func (o *options) prepare(d metaprops.Decision, log *slog.Logger) error {
 	o.dirs = d.Online.Dirs
 	for _, dir := range d.Offline {
@@ -112,7 +111,7 @@ func (o *options) prepare(d metaprops.Decision, log *slog.Logger) error {
 	if err := o.persist(d.Write, log); err != nil {
 		return err
 	}
-	o.remembers(d.ClusterID)
+	o.recordID(d.ClusterID)
 	o.node.ClusterID, o.node.Directory = d.ClusterID, core.DirectoryID(d.Directory)
 	return nil
 }
@@ -133,11 +132,11 @@ func (o *options) persist(write []metaprops.Dir, log *slog.Logger) error {
 	return nil
 }
 
-// offline is what to call when something fails with a directory of data: it is not used any more.
+// offline returns a function that takes a failed data directory out of use.
 func (o *options) offline(log *slog.Logger) func(metaprops.Dir, error) {
 	return func(dir metaprops.Dir, err error) {
 		log.Warn("a log directory is offline", "dir", dir.Path, "error", err)
-		o.fails(dir.Path)
+		o.recordOffline(dir.Path)
 		o.dirs = slices.DeleteFunc(slices.Clone(o.dirs), func(d metaprops.Dir) bool { return d.Path == dir.Path })
 	}
 }
@@ -151,8 +150,7 @@ func dropLog(dir string) error {
 	return fs.OS{}.SyncDir(dir)
 }
 
-// Directories are the log directories of a configuration, each once, that of the
-// metadata log first.
+// Directories returns the distinct log directories of a configuration, the metadata log's first.
 func Directories(c *config.Config) []string {
 	dirs := []string{c.MetadataLogDir}
 	for _, dir := range c.LogDirs {

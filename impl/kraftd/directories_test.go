@@ -66,11 +66,11 @@ func (l *logs) String() string {
 
 func TestFromFile(t *testing.T) {
 	file, dir := setup(t, "advertised.listeners=C://n1:7\nsuper.users=User:ANONYMOUS\nfoo=1\nmax.connections=9\ncontroller.quorum.append.linger.ms=3\nmetadata.log.segment.bytes=9000000\n")
-	o, err := parse("x", []string{"-config", file, "-metrics", "127.0.0.1:0"}, nil)
+	o, err := parse("-config", file, "-metrics", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.Equal(t, []string{
 		file + ":11: foo is not a key that kraftd knows, and has no effect",
-		"advertised.listeners has n1:7, but the voters of a static quorum are told 127.0.0.1:9, as controller.quorum.voters says",
+		"advertised.listeners has n1:7, but a static quorum uses 127.0.0.1:9 from controller.quorum.voters",
 	}, o.warnings)
 	require.Equal(t, node.Config{
 		ID: 1, Dir: dir + "/m", Listen: "127.0.0.1:0", ListenerName: "C", Advertised: "n1:7", Voters: []node.Voter{{ID: 1, Addr: "127.0.0.1:9"}},
@@ -147,9 +147,8 @@ func TestFileRefused(t *testing.T) {
 		code int
 		says string
 	}{
-		"ssl":           {"listener.security.protocol.map=C:SSL\nssl.keystore.type=PEM\nssl.keystore.location=k\n", nil, 2, "node.properties: TLS: "},
-		"two listeners": {"controller.listener.names=C,D\nlisteners=C://127.0.0.1:0,D://127.0.0.1:0\n", nil, 2, "listeners: more than one is not supported yet"},
-		"bad value":     {"metadata.log.segment.bytes=x\n", nil, 2, "node.properties:9: metadata.log.segment.bytes=x: want a number"},
+		"ssl":       {"listener.security.protocol.map=C:SSL\nssl.keystore.type=PEM\nssl.keystore.location=k\n", nil, 2, "node.properties: listener C: TLS: "},
+		"bad value": {"metadata.log.segment.bytes=x\n", nil, 2, "node.properties:9: metadata.log.segment.bytes=x: want a number"},
 		"no directory": {"", func(t *testing.T, dir string) { require.NoError(t, os.RemoveAll(dir+"/b")) }, 1,
 			"/b is not formatted, as a controller that takes part in the first election must be"},
 		"not formatted": {"", func(t *testing.T, dir string) { require.NoError(t, os.Remove(dir+"/m/meta.properties")) }, 1, "/m is not formatted"},
@@ -204,7 +203,7 @@ func TestFileRefused(t *testing.T) {
 	}
 	var stdout, stderr bytes.Buffer
 	require.Equal(t, 2, Start("kraftd start", []string{"-config", "x", "-id", "1"}, &stdout, &stderr))
-	require.Contains(t, stderr.String(), "-id cannot be given beside -config")
+	require.Contains(t, stderr.String(), "-id cannot be combined with -config")
 }
 
 // SIGTERM comes twice as a rule, and the second says no more than the first. A SIGINT ends
@@ -239,7 +238,7 @@ func (b blocked) Stepped(time.Time, time.Time, node.State) { <-b }
 
 func TestSizesOfFetches(t *testing.T) {
 	file, _ := setup(t, "controller.quorum.fetch.max.bytes=1001\ncontroller.quorum.fetch.snapshot.max.bytes=1002\n")
-	o, err := parse("x", []string{"-config", file}, nil)
+	o, err := parse("-config", file)
 	require.NoError(t, err)
 	require.EqualValues(t, 1001, o.node.Core.MaxFetchBytes)
 	require.EqualValues(t, 1002, o.node.Core.MaxSnapshotBytes)

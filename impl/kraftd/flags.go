@@ -3,7 +3,6 @@ package kraftd
 import (
 	"encoding/base64"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -14,29 +13,34 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	record "github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/cmdline"
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// options is what the command line says, with what its configuration file says.
+// options holds the settings from the command line and the configuration.
 type options struct {
-	node     node.Config
-	file     *config.Config  // nil: there is none
-	dirs     []metaprops.Dir // log directories of file that are in use, that of the metadata log first
-	metrics  string          // host:port; empty: none
-	json     bool
-	level    slog.Level
-	warnings []string
-	setup    *record.Recorder // nil: nobody records
-	found    *event.Found     // when the directories were read; nil: nobody records
+	node       node.Config
+	file       *config.Config  // nil: there is none
+	dirs       []metaprops.Dir // log directories of file that are in use, that of the metadata log first
+	metrics    string          // host:port; empty: none
+	formatMode string          // quorate.format
+	json       bool
+	level      slog.Level
+	warnings   []string
+	setup      *record.Recorder // nil: not recorded
+	found      *event.Found     // the state of the directories at the start; nil: not recorded
 }
 
-// logs is where logs go.
+// logs returns the log handler.
 func (o *options) logs(w io.Writer) slog.Handler {
 	opts := &slog.HandlerOptions{Level: o.level}
 	if o.json {
@@ -45,116 +49,147 @@ func (o *options) logs(w io.Writer) slog.Handler {
 	return slog.NewTextHandler(w, opts)
 }
 
-const help = `Usage: %s -config FILE [flags]
-       %[1]s -id ID -dir DIR -voters ID@HOST:PORT,... [flags]
+// startFlags are the flags of kraftd start that are not stored in options directly.
+type startFlags struct {
+	options
+	config, format, logFormat, logLevel     string
+	overrides                               []string
+	id, fetch                               int
+	voters, directory                       string
+	election, fetchTimeout, request, linger time.Duration
+	snapshots, retention                    int64
+}
 
-Runs one replica of a quorum until it is told to stop (SIGINT or SIGTERM; a leader
-resigns first, a SIGINT after that stops it at once) or its storage fails.
+// StartCommand returns the command kraftd start. [Start] runs it on its own.
+func StartCommand() *cobra.Command {
+	return startCommand(func(cmd *cobra.Command, o *options) error { return o.start(cmd.OutOrStdout(), cmd.ErrOrStderr()) })
+}
 
-With -config it is run as a file in Kafka's format says, from directories that
-kraftd format has prepared. Otherwise flags say all, and a directory that is missing is
-made; that is for tests. With neither -config nor -id, the settings come from KAFKA_
-environment variables, as in Kafka's container image.
+func startCommand(run func(*cobra.Command, *options) error) *cobra.Command {
+	var f startFlags
+	cmd := &cobra.Command{
+		Use: "start", Short: "Run a node in the foreground",
+		Long: `Runs a node until it receives SIGINT or SIGTERM, or its storage fails. A leader resigns before it
+stops; a further SIGINT stops it at once. SIGHUP reloads certificates. Logs go to standard error.
 
-  %[1]s -config node1.properties
-  %[1]s -id 1 -dir d1 -voters 1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093
+The settings come from a file in Kafka's format (--config), from flags alone (--id, for tests), or
+otherwise from KAFKA_ variables and CLUSTER_ID, as in Kafka's container image.
 
-Logs go to standard error. Exit codes: 0 told to stop, 1 the replica failed, 2 usage,
-or an error in the configuration.
-
-`
-
-// withFile are the flags that may stand beside -config.
-var withFile = []string{"config", "log-format", "log-level", "metrics", "override"}
-
-func parse(name string, args []string, stderr io.Writer) (*options, error) {
-	var o options
-	cfg := &o.node
-	flags := flag.NewFlagSet(name, flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	file := flags.String("config", "", "configuration file, in Kafka's format and with its keys")
-	var overrides []string
-	flags.Func("override", "a setting, as `key=value`, that replaces that of the file or the environment (repeatable)", func(s string) error {
-		overrides = append(overrides, s)
-		return nil
+Exit codes: 0 stopped by a signal, 1 the node failed, 2 invalid usage or configuration.`,
+		Example: `  kraftd start --config node1.properties
+  kraftd start --config node1.properties --override controller.quorum.fetch.timeout.ms=5000
+  kraftd start --id 1 --dir d1 --voters 1@127.0.0.1:9091,2@127.0.0.1:9092,3@127.0.0.1:9093`,
+		Args: cmdline.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := f.resolve(cmd.Flags()); err != nil {
+				return cmdline.Usagef("%w", err)
+			}
+			return run(cmd, &f.options)
+		},
+	}
+	cmdline.Group(cmd, "Flags", func(s *pflag.FlagSet) {
+		s.StringVar(&f.config, "config", "", "the configuration `FILE`")
+		s.StringArrayVar(&f.overrides, "override", nil, "replace a setting, as `KEY=VALUE` (repeatable)")
+		s.StringVar(&f.format, "format", "", "`WHEN` to format an empty directory (quorate.format): never; auto, to join a quorum or if all static voters are empty; "+
+			"bootstrap, also if all bootstrap servers are empty (default: auto with KAFKA_ variables, else never)")
+		s.StringVar(&f.metrics, "metrics", "", "serve metrics and health over HTTP at `HOST:PORT` (quorate.metrics.listener)")
+		s.StringVar(&f.logFormat, "log-format", "text", "the log `FORMAT`: text or json")
+		s.StringVar(&f.logLevel, "log-level", "info", "the lowest `LEVEL` to log: debug, info, warn or error")
 	})
-	id := flags.Int("id", -1, "id of the replica (node.id)")
-	flags.StringVar(&cfg.Dir, "dir", "", "directory of all its files, made if it is missing")
-	flags.StringVar(&cfg.Listen, "listen", "", "host:port to listen on for the quorum; empty: where the voters have this id")
-	voters := flags.String("voters", "", "static voter set (controller.quorum.voters)")
-	flags.StringVar(&cfg.ClusterID, "cluster-id", "", "cluster id; empty: none is stated or checked")
-	directory := flags.String("directory-id", "", "directory id, 22 characters of base64url; empty: not known")
-	flags.StringVar(&cfg.Trace, "trace", "", "file to append trace events to; empty: none are recorded")
-	flags.StringVar(&cfg.ClientListen, "client", "", "host:port of the provisional client protocol (quorate.client.listener); empty: none")
-	flags.BoolVar(&cfg.DisablePreVote, "no-pre-vote", false, "behave as before Kafka 4.0 (KIP-996 off)")
-	fetch := flags.Int("fetch-version", 18, "highest version of Fetch: 17 or 18")
-	election := flags.Duration("election-timeout", time.Second, "controller.quorum.election.timeout.ms")
-	fetchTimeout := flags.Duration("fetch-timeout", 2*time.Second, "controller.quorum.fetch.timeout.ms")
-	request := flags.Duration("request-timeout", 2*time.Second, "controller.quorum.request.timeout.ms")
-	linger := flags.Duration("append-linger", 0, "controller.quorum.append.linger.ms")
-	snapshots := flags.Int64("snapshot-bytes", 0, "metadata.log.max.record.bytes.between.snapshots; 0: no snapshots are taken")
-	retention := flags.Int64("retention-bytes", 100<<20, "metadata.max.retention.bytes")
-	flags.StringVar(&o.metrics, "metrics", "", "host:port of HTTP for metrics and health (quorate.metrics.listener); empty: none")
-	format := flags.String("log-format", "text", "text or json")
-	level := flags.String("log-level", "info", "debug, info, warn or error")
-	if err := flags.Parse(args); err != nil {
-		if errors.Is(err, flag.ErrHelp) {
-			fmt.Fprintf(stderr, help, name)
-			flags.SetOutput(stderr)
-			flags.PrintDefaults()
-		}
-		return nil, err
+	cmdline.Group(cmd, "Without a configuration", f.defineNode)
+	for flag, values := range map[string][]string{
+		"format":     {config.FormatNever, config.FormatAuto, config.FormatBootstrap},
+		"log-format": {"text", "json"}, "log-level": logLevels,
+	} {
+		cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 	}
-	if flags.NArg() > 0 {
-		return nil, fmt.Errorf("unexpected argument %q", flags.Arg(0))
-	}
-	switch o.json = *format == "json"; {
-	case !o.json && *format != "text":
-		return nil, fmt.Errorf("-log-format %q: want text or json", *format)
-	case !slices.Contains([]string{"debug", "info", "warn", "error"}, *level) || o.level.UnmarshalText([]byte(*level)) != nil:
-		return nil, fmt.Errorf("-log-level %q: want debug, info, warn or error", *level)
-	case o.metrics != "":
-		if err := checkAddr(o.metrics, true); err != nil {
-			return nil, fmt.Errorf("-metrics: %w", err)
+	return cmd
+}
+
+func (f *startFlags) defineNode(s *pflag.FlagSet) {
+	cfg := &f.node
+	s.IntVar(&f.id, "id", -1, "the node's `ID` (node.id)")
+	s.Lookup("id").DefValue = "0" // hides the default
+	s.StringVar(&cfg.Dir, "dir", "", "the `DIR` for all files; it is created if missing")
+	s.StringVar(&f.voters, "voters", "", "the static `VOTERS`, as id@host:port,...")
+	s.StringVar(&cfg.Listen, "listen", "", "listen at `HOST:PORT` (default: this node's address in --voters)")
+	s.StringVar(&cfg.ClusterID, "cluster-id", "", "the cluster `ID` to send and check (default: none)")
+	s.StringVar(&f.directory, "directory-id", "", "the directory `ID`: 22 characters of base64url")
+	s.StringVar(&cfg.Trace, "trace", "", "append trace events to this `FILE`")
+	s.StringVar(&cfg.ClientListen, "client", "", "serve the provisional client protocol at `HOST:PORT`")
+	s.BoolVar(&cfg.DisablePreVote, "no-pre-vote", false, "disable pre-vote (KIP-996), as before Kafka 4.0")
+	s.IntVar(&f.fetch, "fetch-version", 18, "the highest `VERSION` of Fetch: 17 or 18")
+	s.DurationVar(&f.election, "election-timeout", time.Second, "controller.quorum.election.timeout.ms")
+	s.DurationVar(&f.fetchTimeout, "fetch-timeout", 2*time.Second, "controller.quorum.fetch.timeout.ms")
+	s.DurationVar(&f.request, "request-timeout", 2*time.Second, "controller.quorum.request.timeout.ms")
+	s.DurationVar(&f.linger, "append-linger", 0, "controller.quorum.append.linger.ms")
+	s.Int64Var(&f.snapshots, "snapshot-bytes", 0, "take a snapshot after `N` bytes of records (default: never)")
+	s.Int64Var(&f.retention, "retention-bytes", 100<<20, "keep `N` bytes of log and snapshots")
+}
+
+var (
+	// withConfig are the flags that may be combined with a file or the environment.
+	withConfig = []string{"config", "format", "log-format", "log-level", "metrics", "override"}
+	logLevels  = []string{"debug", "info", "warn", "error"}
+)
+
+// resolve validates the flags and fills in the options.
+func (f *startFlags) resolve(flags *pflag.FlagSet) error {
+	switch f.json = f.logFormat == "json"; {
+	case !f.json && f.logFormat != "text":
+		return fmt.Errorf("-log-format %q: want text or json", f.logFormat)
+	case !slices.Contains(logLevels, f.logLevel) || f.level.UnmarshalText([]byte(f.logLevel)) != nil:
+		return fmt.Errorf("-log-level %q: want debug, info, warn or error", f.logLevel)
+	case f.metrics != "":
+		if err := checkAddr(f.metrics, true); err != nil {
+			return fmt.Errorf("-metrics: %w", err)
 		}
+	}
+	if f.format != "" {
+		f.overrides = append(f.overrides, "quorate.format="+f.format)
 	}
 	var other string
-	flags.Visit(func(f *flag.Flag) {
-		if !slices.Contains(withFile, f.Name) {
-			other = f.Name
+	flags.Visit(func(given *pflag.Flag) {
+		if !slices.Contains(withConfig, given.Name) {
+			other = given.Name
 		}
 	})
 	switch {
 	case other == "":
-		if err := o.load(*file, overrides...); !errors.Is(err, config.ErrNoEnvironment) {
-			return &o, err
+		if err := f.load(f.config, f.overrides...); !errors.Is(err, config.ErrNoEnvironment) {
+			return err
 		}
-	case *file != "":
-		return nil, fmt.Errorf("-%s cannot be given beside -config: the file says it", other)
-	case overrides != nil:
-		return nil, fmt.Errorf("-%s cannot be given beside -override, which changes a file or the environment", other)
+	case f.config != "":
+		return fmt.Errorf("-%s cannot be combined with -config: set it in the file", other)
+	case f.overrides != nil:
+		return fmt.Errorf("-%s cannot be combined with -override or -format, which apply to a file or the environment", other)
 	}
-	var err error
+	return f.resolveNode()
+}
+
+// resolveNode configures a node from flags alone.
+func (f *startFlags) resolveNode() (err error) {
+	cfg := &f.node
 	switch {
-	case *id < 0 || *id > math.MaxInt32:
-		return nil, errors.New("-id (or -config) is required, and cannot be negative")
+	case f.id < 0 || f.id > math.MaxInt32:
+		return errors.New("-id (or -config, or KAFKA_NODE_ID) is required, and cannot be negative")
 	case cfg.Dir == "":
-		return nil, errors.New("-dir is required")
-	case *fetch != 17 && *fetch != 18:
-		return nil, fmt.Errorf("-fetch-version %d: want 17 or 18", *fetch)
+		return errors.New("-dir is required")
+	case f.fetch != 17 && f.fetch != 18:
+		return fmt.Errorf("-fetch-version %d: want 17 or 18", f.fetch)
 	}
-	if *snapshots < 0 || *retention < 1 {
-		return nil, errors.New("-snapshot-bytes, -retention-bytes: out of range")
+	if f.snapshots < 0 || f.retention < 1 {
+		return errors.New("-snapshot-bytes, -retention-bytes: out of range")
 	}
-	cfg.Snapshots.MaxBytes, cfg.Retention = *snapshots, snapshot.Retention{MaxBytes: *retention, MaxMs: -1}
-	cfg.ID, cfg.MaxFetch = core.ReplicaID(*id), int16(*fetch)
-	if cfg.Voters, err = parseVoters(*voters); err != nil {
-		return nil, fmt.Errorf("-voters: %w", err)
+	cfg.Snapshots.MaxBytes, cfg.Retention = f.snapshots, snapshot.Retention{MaxBytes: f.retention, MaxMs: -1}
+	cfg.ID, cfg.MaxFetch = core.ReplicaID(f.id), int16(f.fetch)
+	if cfg.Voters, err = parseVoters(f.voters); err != nil {
+		return fmt.Errorf("-voters: %w", err)
 	}
-	if *directory != "" {
-		b, err := base64.RawURLEncoding.Strict().DecodeString(*directory)
+	if f.directory != "" {
+		b, err := base64.RawURLEncoding.Strict().DecodeString(f.directory)
 		if err != nil || len(b) != len(cfg.Directory) {
-			return nil, fmt.Errorf("-directory-id %q: want 16 bytes in base64url", *directory)
+			return fmt.Errorf("-directory-id %q: want 16 bytes in base64url", f.directory)
 		}
 		cfg.Directory = core.DirectoryID(b)
 	}
@@ -164,13 +199,13 @@ func parse(name string, args []string, stderr io.Writer) (*options, error) {
 		to   *core.Ticks
 		zero bool
 	}{
-		{"election-timeout", *election, &cfg.Core.ElectionTimeout, false},
-		{"fetch-timeout", *fetchTimeout, &cfg.Core.FetchTimeout, false},
-		{"request-timeout", *request, &cfg.Core.RequestTimeout, false},
-		{"append-linger", *linger, &cfg.Core.AppendLinger, true},
+		{"election-timeout", f.election, &cfg.Core.ElectionTimeout, false},
+		{"fetch-timeout", f.fetchTimeout, &cfg.Core.FetchTimeout, false},
+		{"request-timeout", f.request, &cfg.Core.RequestTimeout, false},
+		{"append-linger", f.linger, &cfg.Core.AppendLinger, true},
 	} {
 		if t.d < 0 || t.d > time.Hour || !t.zero && t.d < time.Millisecond {
-			return nil, fmt.Errorf("-%s %v: out of range", t.flag, t.d)
+			return fmt.Errorf("-%s %v: out of range", t.flag, t.d)
 		}
 		*t.to = core.Ticks(t.d.Milliseconds())
 	}
@@ -179,7 +214,7 @@ func parse(name string, args []string, stderr io.Writer) (*options, error) {
 			continue
 		}
 		if err := checkAddr(addr.value, true); err != nil {
-			return nil, fmt.Errorf("-%s: %w", addr.flag, err)
+			return fmt.Errorf("-%s: %w", addr.flag, err)
 		}
 	}
 	if cfg.Listen == "" {
@@ -189,7 +224,7 @@ func parse(name string, args []string, stderr io.Writer) (*options, error) {
 			}
 		}
 	}
-	return &o, nil
+	return nil
 }
 
 func parseVoters(text string) (voters []node.Voter, err error) {

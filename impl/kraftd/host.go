@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Reached is where others reach a listener, host:port. One that names no host is reached by the
-// name of this machine (ListenerInfo.withWildcardHostnamesResolved).
+// Reached returns the host:port at which others reach a listener. An empty host becomes the name of
+// this machine (ListenerInfo.withWildcardHostnamesResolved).
 func Reached(addr string) string {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil || host != "" {
@@ -19,7 +19,7 @@ func Reached(addr string) string {
 	return net.JoinHostPort(hostName(), port)
 }
 
-// hostName is the name of this machine, as the first of its addresses has it (Java's
+// hostName returns the name that this machine's first address resolves to (Java's
 // InetAddress.getCanonicalHostName).
 func hostName() string {
 	name, err := os.Hostname()
@@ -28,7 +28,7 @@ func hostName() string {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	addrs, _ := net.DefaultResolver.LookupHost(ctx, name) // none: the name must do
+	addrs, _ := net.DefaultResolver.LookupHost(ctx, name) // on failure the plain name is used
 	if len(addrs) == 0 {
 		return name
 	}

@@ -24,7 +24,7 @@ func TestReached(t *testing.T) {
 
 	for _, key := range []string{"listeners", "advertised.listeners"} {
 		file, _ := setup(t, "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=n1:1\n"+key+"=C://:9093\n")
-		o, err := parse("x", []string{"-config", file}, nil)
+		o, err := parse("-config", file)
 		require.NoError(t, err)
 		require.Equal(t, net.JoinHostPort(host, "9093"), o.node.Advertised)
 	}
@@ -39,7 +39,7 @@ func TestAdvertisedBesideVoters(t *testing.T) {
 	w, err := snapshot.Create(fs.OS{}, dir, snapshot.ID{}, 0, log.KRaftVersionControl(1), log.KRaftVotersControl(voters))
 	require.NoError(t, err)
 	require.NoError(t, w.Freeze())
-	o, err := parse("x", []string{"-config", file}, nil)
+	o, err := parse("-config", file)
 	require.NoError(t, err)
 	require.NotEmpty(t, o.node.Voters)
 	require.Equal(t, "n1:9094", o.node.Advertised)

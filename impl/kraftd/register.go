@@ -20,7 +20,7 @@ import (
 // id that it knows now, a controller by ControllerRegistration, once for each start
 // (BrokerLifecycleManager, ControllerRegistrationManager).
 
-// register registers until it is done. A broker gives up at the deadline.
+// register retries until the registration is accepted. A broker gives up at the deadline.
 func (d *discovery) register(deadline time.Time, voter bool) error {
 	var incarnation [16]byte
 	if _, err := rand.Read(incarnation[:]); err != nil {
@@ -65,7 +65,7 @@ func (d *discovery) register(deadline time.Time, voter bool) error {
 	}
 }
 
-// How long to wait after a registration that was not taken, and how long a voter waits at most.
+// The delay after a failed registration, and the limit of a voter's backoff.
 const (
 	registerAgain  = 100 * time.Millisecond
 	registerSeldom = 5 * time.Second
@@ -89,7 +89,7 @@ func (d *discovery) registers(q kmsg.Request) (int16, error) {
 	return 0, err
 }
 
-// registration is what the node says of itself.
+// registration returns the node's registration request.
 func (d *discovery) registration(incarnation [16]byte) kmsg.Request {
 	c := d.o.file
 	features := map[string][2]int16{}
@@ -102,7 +102,7 @@ func (d *discovery) registration(incarnation [16]byte) kmsg.Request {
 		q.ControllerID, q.IncarnationID = c.NodeID, incarnation
 		for _, l := range c.Advertised {
 			host, port := d.endpoint(l)
-			q.Listeners = append(q.Listeners, kmsg.ControllerRegistrationRequestListener{Name: l.Name, Host: host, Port: port, SecurityProtocol: protocol(l)})
+			q.Listeners = append(q.Listeners, kmsg.ControllerRegistrationRequestListener{Name: l.Name, Host: host, Port: port, SecurityProtocol: l.Protocol.ID()})
 		}
 		for name, r := range features {
 			q.Features = append(q.Features, kmsg.ControllerRegistrationRequestFeature{Name: name, MinSupportedVersion: r[0], MaxSupportedVersion: r[1]})
@@ -113,7 +113,7 @@ func (d *discovery) registration(incarnation [16]byte) kmsg.Request {
 	q.BrokerID, q.ClusterID, q.IncarnationID, q.PreviousBrokerEpoch = c.NodeID, d.node.ClusterID(), incarnation, -1
 	for _, l := range c.Advertised {
 		host, port := d.endpoint(l)
-		q.Listeners = append(q.Listeners, kmsg.BrokerRegistrationRequestListener{Name: l.Name, Host: host, Port: port, SecurityProtocol: protocol(l)})
+		q.Listeners = append(q.Listeners, kmsg.BrokerRegistrationRequestListener{Name: l.Name, Host: host, Port: port, SecurityProtocol: l.Protocol.ID()})
 	}
 	for name, r := range features {
 		q.Features = append(q.Features, kmsg.BrokerRegistrationRequestFeature{Name: name, MinSupportedVersion: r[0], MaxSupportedVersion: r[1]})
@@ -124,20 +124,14 @@ func (d *discovery) registration(incarnation [16]byte) kmsg.Request {
 	return q
 }
 
-// endpoint is where a listener is reached.
+// endpoint returns the advertised address of a listener.
 func (d *discovery) endpoint(l config.Listener) (host string, port uint16) {
 	host, p, _ := net.SplitHostPort(Reached(l.Addr)) // checked
-	if p == "0" {
+	if e, ok := d.node.Endpoint(d.o.node.ID, l.Name); ok && l.Name != d.o.node.ListenerName {
+		return e.Host, e.Port
+	} else if p == "0" {
 		_, p, _ = net.SplitHostPort(d.node.Addr().String())
 	}
 	n, _ := strconv.ParseUint(p, 10, 16)
 	return host, uint16(n)
-}
-
-// protocol is Kafka's number of a security protocol.
-func protocol(l config.Listener) int16 {
-	if l.Protocol == config.TLS {
-		return 1
-	}
-	return 0
 }

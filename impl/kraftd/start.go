@@ -1,14 +1,12 @@
-// Package kraftd is the program around a node: what kraftd start does, and what
-// cmd/tracegen starts many of.
+// Package kraftd implements kraftd start: the process around a node.
 //
-// Read [Start] first. The command line is in flags.go, a configuration file in config.go, what
-// is done with the log directories before a node starts in directories.go. How a node learns its
-// cluster id and is let in is in clusterid.go and register.go.
+// Begin with [Start]. flags.go parses the command line, and config.go maps a configuration onto a node.
+// autoformat.go and directories.go prepare the log directories. clusterid.go and register.go join the
+// cluster.
 package kraftd
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -20,38 +18,33 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/ssl"
+	"github.com/quorate/quorate/impl/sasl"
+	"github.com/quorate/quorate/internal/cmdline"
 )
 
-// Exit codes.
-const (
-	exitOK     = 0
-	exitFailed = 1
-	exitUsage  = 2
-)
-
-// stopTimeout bounds how long a node that was told to stop may take: a leader waits a
-// second for the others to take notice, and the rest is for disks.
+// stopTimeout bounds a clean stop. A leader waits a second for the others to notice its resignation,
+// and the rest is for the disk.
 const stopTimeout = 10 * time.Second
 
-// Start runs a node as its flags or its configuration file say until it fails or the
-// process is told to stop: by SIGINT or SIGTERM, on which a leader resigns first. A SIGINT
-// after that stops it at once. name is what it is called in messages. It returns an exit
-// code.
+// Start runs a node from the flags of kraftd start, until it fails or the process receives SIGINT or
+// SIGTERM. A leader resigns first, unless another SIGINT follows. name is the program's name in
+// messages. Start returns an exit code.
 func Start(name string, args []string, stdout, stderr io.Writer) int {
-	o, err := parse(name, args, stderr)
-	switch {
-	case errors.Is(err, flag.ErrHelp):
-		return exitOK
-	case err != nil:
-		fmt.Fprintf(stderr, "%s: %v (see -help)\n", name, err)
-		return exitUsage
-	}
+	cmd := StartCommand()
+	cmd.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: name}
+	cmd.CompletionOptions.DisableDefaultCmd = true
+	return cmdline.Run(cmd, args, stdout, stderr)
+}
+
+// start sets up logging and signals, and runs the node.
+func (o *options) start(stdout, stderr io.Writer) error {
 	all := slog.New(o.logs(stderr))
 	slog.SetDefault(all)
 	log := all.With("node", int(o.node.ID))
@@ -65,19 +58,25 @@ func Start(name string, args []string, stdout, stderr io.Writer) int {
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer close(hangups)
 	defer signal.Stop(hangups)
-	go reload(o.node.TLS, hangups, log)
-	if err := o.run(log, signals, stdout); err != nil {
-		fmt.Fprintf(stderr, "%s: node %d: %v\n", name, o.node.ID, o.advise(err))
-		if refused(err) {
-			return exitUsage
-		}
-		return exitFailed
+	go reload(o.keys(), hangups, log)
+	err := o.run(log, signals, stdout)
+	if err == nil || errors.Is(err, errInterrupted) {
+		return nil
 	}
-	return exitOK
+	described := fmt.Errorf("node %d: %w", o.node.ID, o.advise(err))
+	if refused(err) {
+		return cmdline.Exit{Code: cmdline.Usage, Err: described}
+	}
+	return described
 }
 
-// run runs the node. The error is nil if it was told to stop, and did.
+// run runs the node. It returns nil after a clean stop by a signal.
 func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer) error {
+	if o.file != nil {
+		if err := o.autoFormat(log, signals, stdout); err != nil {
+			return err
+		}
+	}
 	if err := o.node.CheckDisk(); err != nil {
 		return err
 	}
@@ -107,6 +106,7 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 		if endpoint, err = net.Listen("tcp", o.metrics); err != nil {
 			return fmt.Errorf("metrics: %w", err)
 		}
+		o.node.Answered = tracker.Answered
 		server := &http.Server{Handler: record.handler(metrics.Handler(tracker, o.stuck())), ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second}
 		go server.Serve(endpoint)
 		defer server.Close()
@@ -120,16 +120,15 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 		if !errors.Is(err, node.ErrOtherLeader) {
 			return err
 		}
-		log.Warn("begins anew", "why", err)
+		log.Warn("restarting with an empty log", "why", err)
 		if err := dropLog(o.node.Dir); err != nil {
 			return err
 		}
-		o.leaves()
+		o.recordNewLeader()
 	}
 }
 
-// observes says whether this node is an observer of a quorum, as far as its configuration
-// says: it may be a voter of a dynamic voter set.
+// observes reports whether the node is not a static voter. It may still be a voter of a dynamic quorum.
 func (o *options) observes() bool { return o.file != nil && !o.file.IsVoter() }
 
 // serve runs the node once.
@@ -141,6 +140,11 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 		configs = d.controller(tracker.Decided)
 		d.controllers = configs
 		o.node.Machine, o.node.Service = configs, configs
+		o.node.SASL = withCredentials(o.node.SASL, configs)
+		for i := range o.node.Listeners {
+			l := &o.node.Listeners[i]
+			l.SASL = withCredentials(l.SASL, configs)
+		}
 	}
 	if o.file != nil {
 		o.node.Properties = filepath.Join(o.node.Dir, metaprops.FileName)
@@ -172,13 +176,13 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 		go func() {
 			voter, err := !o.observes(), error(nil)
 			if !voter {
-				voter, err = d.letIn(deadline)
+				voter, err = d.awaitLeader(deadline)
 			}
 			if err == nil && configs != nil && (voter || n.ClusterID() != "") { // else it has ended
 				err = d.register(deadline, voter)
 			}
 			if errors.Is(err, errLate) {
-				o.gaveUp(err)
+				o.recordTimeout(err)
 			}
 			if err != nil {
 				n.Fail(err)
@@ -200,9 +204,18 @@ func (o *options) serve(log *slog.Logger, tracker *metrics.Tracker, record *reco
 	return nil
 }
 
-// stop stops a node, a leader by resigning, within a bounded time. SIGTERM says no more when it
-// comes again, since timeout(1) and process managers send it to the process and to its group;
-// SIGINT is somebody who does not want to wait.
+// withCredentials returns a copy of s, which may be nil, that finds SCRAM users in the controller's metadata.
+func withCredentials(s *sasl.Server, c *controller.Controller) *sasl.Server {
+	if s == nil {
+		return nil
+	}
+	with := *s
+	with.Credentials = c.Credential
+	return &with
+}
+
+// stop stops a node within stopTimeout; a leader resigns. A further SIGINT ends the wait. A further
+// SIGTERM does not, since timeout(1) and process managers send it to both the process and its group.
 func stop(n *node.Node, signals <-chan os.Signal) error {
 	closed := make(chan error, 1)
 	go func() { closed <- n.Close() }()
@@ -216,38 +229,41 @@ func stop(n *node.Node, signals <-chan os.Signal) error {
 				return fmt.Errorf("at once, by a second signal (%s)", s)
 			}
 		case <-late:
-			return fmt.Errorf("not within %v of being told to", stopTimeout)
+			return fmt.Errorf("not within %v of the signal", stopTimeout)
 		}
 	}
 }
 
-// stuck is how long a step may last before the node does not count as alive: longer than
-// [node.StepsWithin], and than others would wait for it.
+// stuck returns how long a step may take before the node counts as hung. That is longer than
+// [node.StepsWithin], and longer than its peers would wait.
 func (o *options) stuck() time.Duration {
 	ticks := 2*max(o.node.Core.ElectionTimeout, 1000) + max(o.node.Core.FetchTimeout, 2000)
 	return 3 * time.Duration(ticks) * time.Millisecond
 }
 
-// reload reads keys and certificates again on each signal, until the channel is closed.
-// Files that have changed are read without it too.
-func reload(t *ssl.TLS, signals <-chan os.Signal, log *slog.Logger) {
+// reload reads keys and certificates again on each signal, until the channel is closed. Changed files
+// are also reloaded without a signal.
+func reload(keys []*node.TLS, signals <-chan os.Signal, log *slog.Logger) {
 	for range signals {
-		if t == nil {
-			log.Info("nothing to read again: the listener is not SSL")
-		} else if err := t.Reload(); err != nil {
-			log.Error("the new keys and certificates cannot be used, the old ones stay in use", "error", err)
+		if len(keys) == 0 {
+			log.Info("nothing to reload: no listener uses TLS")
+		}
+		for _, t := range keys {
+			if err := t.Reload(); err != nil {
+				log.Error("the new keys and certificates cannot be used, the old ones stay in use", "error", err)
+			}
 		}
 	}
 }
 
-// refused says whether an error is about a configuration that the disk contradicts.
+// refused reports whether an error is about a configuration that contradicts the disk.
 func refused(err error) bool {
 	var voters *node.VotersError
 	var owner *node.OwnerError
 	return errors.As(err, &voters) || errors.As(err, &owner)
 }
 
-// advise adds to an error which keys of the configuration it is about, and what to do.
+// advise adds the setting and the remedy to an error about the voters.
 func (o *options) advise(err error) error {
 	var voters *node.VotersError
 	if !errors.As(err, &voters) {
@@ -261,13 +277,13 @@ func (o *options) advise(err error) error {
 		"need a dynamic quorum, to which kraftd quorum add-controller adds one at a time (docs/never.md)", err, where)
 }
 
-// observer hands states on to metrics, and logs what a replica becomes.
+// observer passes states to the metrics, and logs changes of the replica's role.
 type observer struct {
 	tracker *metrics.Tracker
 	log     *slog.Logger
 	last    node.State
-	// zero looks whether the zero checkpoint is gone, voter whether the node is a voter now.
-	// Nil: nobody asks.
+	// zero and voter, if not nil, record that the zero checkpoint is gone and that the node has become
+	// a voter.
 	zero  func()
 	voter func(node.State)
 }

@@ -2,18 +2,30 @@ package kraftd
 
 import (
 	"bytes"
+	"errors"
 	"log/slog"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/cmdline"
+	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 )
 
+// parse returns the options that kraftd start would run with.
+func parse(args ...string) (o *options, err error) {
+	var out bytes.Buffer
+	if cmdline.Run(startCommand(func(_ *cobra.Command, parsed *options) error { o = parsed; return nil }), args, &out, &out) != 0 {
+		err = errors.New(out.String())
+	}
+	return o, err
+}
+
 func TestUsage(t *testing.T) {
 	good := []string{"-id", "1", "-dir", "d", "-voters", "1@127.0.0.1:9091,2@127.0.0.1:9092"}
-	o, err := parse("kraftd start", append(good, "-election-timeout", "150ms", "-log-format", "json", "-log-level", "error"), nil)
+	o, err := parse(append(good, "-election-timeout", "150ms", "-log-format", "json", "-log-level", "error")...)
 	require.NoError(t, err)
 	cfg := o.node
 	require.True(t, o.json)
@@ -32,19 +44,19 @@ func TestUsage(t *testing.T) {
 		{"-log-level", "INFO+2"},
 	} {
 		var stdout, stderr bytes.Buffer
-		require.Equal(t, exitUsage, Start("kraftd start", append(append([]string{}, good...), bad...), &stdout, &stderr), "%v", bad)
+		require.Equal(t, cmdline.Usage, Start("kraftd start", append(append([]string{}, good...), bad...), &stdout, &stderr), "%v", bad)
 		require.Regexp(t, `^kraftd start: .+ \(see -help\)\n$`, stderr.String(), "%v", bad)
 		require.Empty(t, stdout.String())
 	}
 	var stdout, stderr bytes.Buffer
-	require.Equal(t, exitOK, Start("kraftd start", []string{"-help"}, &stdout, &stderr))
-	require.Contains(t, stderr.String(), "-election-timeout")
+	require.Equal(t, cmdline.OK, Start("kraftd start", []string{"-help"}, &stdout, &stderr))
+	require.Contains(t, stdout.String(), "-election-timeout")
 }
 
 // A directory that cannot be used is not a usage error.
 func TestFailure(t *testing.T) {
 	var stdout, stderr bytes.Buffer
 	code := Start("kraftd start", []string{"-id", "1", "-dir", "/dev/null/x", "-voters", "1@127.0.0.1:9091"}, &stdout, &stderr)
-	require.Equal(t, exitFailed, code)
+	require.Equal(t, cmdline.Failed, code)
 	require.Contains(t, stderr.String(), "/dev/null")
 }

@@ -16,10 +16,10 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// What is recorded of a node's start and of its cluster id, beside the trace of its replica:
-// see package impl/setup.
+// This file records the events of a node's start and of its cluster id, beside the replica's trace. See
+// package impl/setup.
 
-// recordConcerns begins that, if the replica is recorded from its start on.
+// recordConcerns opens the recorder if the replica is traced from its start.
 func (o *options) recordConcerns() (err error) {
 	if o.node.Trace != "" {
 		if o.setup, err = record.Open(o.node.Trace, int32(o.node.ID)); err != nil {
@@ -33,7 +33,7 @@ func (o *options) recordConcerns() (err error) {
 	return nil
 }
 
-// watch ties what is recorded to the events of the replica.
+// watch links the recorded events to the replica's.
 func (o *options) watch(n *node.Node) {
 	o.setup.Watch(func() (int32, int64) {
 		_, events := n.Tracing()
@@ -41,7 +41,7 @@ func (o *options) watch(n *node.Node) {
 	})
 }
 
-// fsys is the file system for what is recorded of it.
+// fsys returns a file system that records its operations.
 func (o *options) fsys() fs.FS { return o.setup.FS(fs.OS{}, Directories(o.file), false) }
 
 func (o *options) record(action string, e event.Event) {
@@ -49,7 +49,7 @@ func (o *options) record(action string, e event.Event) {
 	o.setup.Record(e)
 }
 
-// foundOf is what there is of the node on its disks.
+// foundOf describes the node's directories for the trace.
 func (o *options) foundOf(local metadata.Local, set metaprops.Set) *event.Found {
 	if o.setup == nil {
 		return nil
@@ -79,8 +79,8 @@ func (o *options) foundOf(local metadata.Local, set metaprops.Set) *event.Found 
 	return f
 }
 
-// starts records what was found and decided.
-func (o *options) starts(d metaprops.Decision, err error) {
+// recordStart records the state of the directories and the decision.
+func (o *options) recordStart(d metaprops.Decision, err error) {
 	e := event.Event{Found: o.found}
 	if err != nil {
 		e.Fatal = err.Error()
@@ -90,32 +90,32 @@ func (o *options) starts(d metaprops.Decision, err error) {
 	o.record("Start", e)
 }
 
-// fails records that a data directory goes offline.
-func (o *options) fails(dir string) {
+// recordOffline records that a data directory goes offline.
+func (o *options) recordOffline(dir string) {
 	o.record("FailMeta", event.Event{Dir: slices.Index(Directories(o.file), dir)})
 }
 
-// remembers records that the node uses its cluster id from now on, or, if it is empty, looks
+// recordID records that the node uses its cluster id from now on, or, if it is empty, looks
 // for it.
-func (o *options) remembers(id string) { o.record("SetMemory", event.Event{ID: &id}) }
+func (o *options) recordID(id string) { o.record("SetMemory", event.Event{ID: &id}) }
 
-// leaves records that a node without a cluster id turns to another leader, and has dropped
+// recordNewLeader records that a node without a cluster id turns to another leader, and has dropped
 // the log of the one before.
-func (o *options) leaves() { o.record("Fetch", event.Event{Drops: true}) }
+func (o *options) recordNewLeader() { o.record("Fetch", event.Event{Drops: true}) }
 
-// registered records that the active controller has let the node in.
+// registered records that the active controller has accepted the registration.
 func (o *options) registered(id string) { o.record("Register", event.Event{ID: &id}) }
 
-// gaveUp records that the node was not let in in time.
-func (o *options) gaveUp(err error) { o.record("Timeout", event.Event{Fatal: err.Error()}) }
+// recordTimeout records that the node has not joined in time.
+func (o *options) recordTimeout(err error) { o.record("Timeout", event.Event{Fatal: err.Error()}) }
 
 // legacyDeleted records that bootstrap.checkpoint is gone.
 func (o *options) legacyDeleted() {
 	o.setup.Record(event.Event{Concern: event.Bootstrap, Action: "DeleteLegacy"})
 }
 
-// becomesVoter is what sees that an observer is a voter now, and records that once; nil if the
-// node is none that can become one.
+// becomesVoter returns a function that records once that the observer has become a voter, or nil if it
+// cannot become one.
 func (o *options) becomesVoter() func(node.State) {
 	if o.setup == nil || !o.observes() || !o.file.Controller || o.found == nil || o.found.Role != event.Observer {
 		return nil
@@ -135,8 +135,7 @@ func (o *options) becomesVoter() func(node.State) {
 	}
 }
 
-// zeroDeleted is what looks whether the zero checkpoint is gone, and records it once; nil if
-// there is none.
+// zeroDeleted returns a function that records once that the zero checkpoint is gone, or nil if there is none.
 func (o *options) zeroDeleted() func() {
 	if o.setup == nil || o.found == nil || !o.found.Zero {
 		return nil

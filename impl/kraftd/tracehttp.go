@@ -26,7 +26,7 @@ import (
 //	DELETE /trace           ends
 //
 // Only programs of this machine are served, and no page of another origin in a browser. A
-// recording goes on over restarts: a file says so.
+// marker file makes a recording continue after a restart.
 type recorder struct {
 	dir  string // quorate.trace.dir; empty: no recording may begin
 	node atomic.Pointer[node.Node]
@@ -42,10 +42,10 @@ func (r *recorder) file(run string) string {
 	return filepath.Join(r.dir, run, fmt.Sprintf("node-%d.events", r.cfg.ID))
 }
 
-// on is the file that has the name of the run that is recorded.
+// on returns the marker file, which holds the name of the current run.
 func (r *recorder) on() string { return filepath.Join(r.dir, fmt.Sprintf("node-%d.on", r.cfg.ID)) }
 
-// resume has a node that starts go on with the recording of the process before.
+// resume continues the recording of the previous process.
 func (r *recorder) resume() error {
 	if r.dir == "" || r.cfg.Trace != "" {
 		return nil
@@ -133,7 +133,7 @@ func (r *recorder) begin(ctx context.Context, n *node.Node, run string) error {
 	return errors.Join(r.describe(n, filepath.Dir(file)), os.WriteFile(r.on(), []byte(run+"\n"), 0o644))
 }
 
-// describe writes who takes part in the run, unless another node has.
+// describe writes the run's members to run.json, unless another node has done so.
 func (r *recorder) describe(n *node.Node, dir string) error {
 	run := struct {
 		Kind      string  `json:"kind"`

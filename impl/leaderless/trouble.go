@@ -24,6 +24,8 @@ const (
 	Foreign
 	// Refuses: it does not serve this node.
 	Refuses
+	// Unauthenticated: the SASL login fails.
+	Unauthenticated
 
 	otherCluster
 	otherNode
@@ -55,6 +57,8 @@ func (v *View) check(p *Peer) finding {
 		return found(Nameless, "no such name is known here%s", reason)
 	case Insecure:
 		return found(Insecure, "no TLS%s", reason)
+	case Unauthenticated:
+		return found(Unauthenticated, "SASL authentication failed%s", reason)
 	case Foreign:
 		return found(Foreign, "no controller answers%s", reason)
 	default:
@@ -91,6 +95,8 @@ func (v *View) advice(kind Trouble) string {
 		return "Correct the name, or the name service. In Kubernetes the headless service needs publishNotReadyAddresses, since nodes must find each other before they are ready"
 	case Insecure:
 		return "Both ends need SSL in listener.security.protocol.map, and certificates that the other trusts (ssl.truststore.location)"
+	case Unauthenticated:
+		return "The username and password in this node's JAAS configuration must be a user_NAME option on all controllers, with the same security protocol and mechanism"
 	case Foreign:
 		return "The address must be that of the listener in controller.listener.names, and both ends must use the same security protocol"
 	case Refuses:

@@ -101,6 +101,8 @@ var (
 
 // Describe implements [prometheus.Collector].
 func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
+	t.requests.durations.Describe(c)
+	t.requests.errors.Describe(c)
 	for _, d := range again {
 		c <- d
 	}
@@ -120,6 +122,8 @@ func (t *Tracker) Describe(c chan<- *prometheus.Desc) {
 // Collect implements [prometheus.Collector].
 func (t *Tracker) Collect(c chan<- prometheus.Metric) {
 	t.collectController(c)
+	t.requests.durations.Collect(c)
+	t.requests.errors.Collect(c)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.stepped {

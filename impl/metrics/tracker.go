@@ -30,6 +30,7 @@ type Tracker struct {
 	now  func() time.Time
 
 	waited, took prometheus.Summary // of decisions
+	requests     requestMetrics
 
 	mu          sync.Mutex
 	began       time.Time           // when the process did, or nearly so
@@ -59,7 +60,7 @@ type appended struct {
 
 // NewTracker makes a Tracker of a replica.
 func NewTracker(self core.ReplicaKey, voters []node.Voter) *Tracker {
-	t := &Tracker{self: self, began: time.Now(), static: len(voters) > 0, voters: len(voters), now: time.Now}
+	t := &Tracker{self: self, began: time.Now(), static: len(voters) > 0, voters: len(voters), now: time.Now, requests: newRequestMetrics()}
 	t.waited = eventTimes("EventQueueTimeMs", "Milliseconds that a decision waited for those before it.")
 	t.took = eventTimes("EventQueueProcessingTimeMs", "Milliseconds from the beginning of a decision until it was committed and applied.")
 	for _, v := range voters {

@@ -96,7 +96,7 @@ func (n *Node) serveClient(conn net.Conn) {
 		d.DisallowUnknownFields()
 		if err := d.Decode(&q); err != nil {
 			p = Response{Error: "INVALID_REQUEST: " + err.Error(), Code: int16(core.InvalidRequest)}
-		} else if !n.server.AllowsAnonymous() {
+		} else if !n.allowsAnonymous() {
 			n.server.Refuse(RefusedPrincipal, conn, "the client listener has no authentication, and "+Anonymous+" is not authorized")
 			p = Response{Error: "CLUSTER_AUTHORIZATION_FAILED: " + Anonymous + " is not authorized by super.users or ssl.client.auth", Code: kerr.ClusterAuthorizationFailed.Code}
 		} else {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"strconv"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/quorumstate"
+	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/impl/wire"
 )
@@ -68,6 +70,8 @@ type Config struct {
 	// AutoJoin: an observer becomes a voter of a dynamic voter set by itself, in place of
 	// one with its id and another directory (controller.quorum.auto.join.enable, KIP-1186).
 	AutoJoin bool
+	// JoinOnce ends AutoJoin when the node is removed from the voters, until it restarts.
+	JoinOnce bool
 	// ClusterID, if not empty, must be that of every peer that states one. Empty: it is
 	// not known; see [Node.LearnClusterID].
 	ClusterID string
@@ -96,6 +100,14 @@ type Config struct {
 	MaxConnections int
 	// TLS, if not nil, secures the quorum's listener and the connections to peers.
 	TLS *TLS
+	// SASL, if not nil, authenticates the clients of the quorum's listener. Login, if not zero, is used on
+	// the connections to peers.
+	SASL  *sasl.Server
+	Login sasl.Login
+	// Listeners are served in addition to the quorum's.
+	Listeners []Listener
+	// Answered, if not nil, is called for each response with its first error code. It must not block.
+	Answered func(api wire.API, code int16, took time.Duration)
 	// SuperUsers are the principals that may send any request: the nodes of the quorum and its
 	// administrators. Nil: everyone.
 	SuperUsers []string
@@ -219,6 +231,11 @@ func (c *Config) codec() *wire.Codec {
 	w.Node = &id
 	if c.Service != nil {
 		w.Extra = c.Service.APIs()
+	}
+	if c.usesSASL() {
+		extra := sasl.APIs()
+		maps.Copy(extra, w.Extra)
+		w.Extra = extra
 	}
 	if f, ok := c.Service.(Featured); ok {
 		w.Features, w.FinalizedFeatures = f.Supported(), f.Finalized

@@ -26,7 +26,7 @@ type Guarded interface {
 // notForwarded are the requests of a controller that Kafka refuses in an Envelope, beside those of replicas.
 var notForwarded = []kmsg.Key{
 	kmsg.Envelope, kmsg.BrokerRegistration, kmsg.BrokerHeartbeat, kmsg.ControllerRegistration, kmsg.AlterPartition, kmsg.AssignReplicasToDirs,
-	kmsg.DescribeCluster, kmsg.DescribeConfigs, kmsg.DescribeACLs, kmsg.UpdateRaftVoter,
+	kmsg.DescribeCluster, kmsg.DescribeConfigs, kmsg.DescribeACLs, kmsg.UpdateRaftVoter, kmsg.SASLHandshake, kmsg.SASLAuthenticate,
 }
 
 // envelope answers Envelope: a request that a broker forwards with its client's principal (KIP-590). The
@@ -64,6 +64,9 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 	var frame []byte
 	caller := Caller{Principal: client.Type + ":" + client.Name, Forwarded: true, TokenAuthenticated: client.TokenAuthenticated, Addr: &net.TCPAddr{IP: q.ClientHostAddress}}
 	if code, why := n.authorizeForwarded(&caller, inner.Body); code != 0 {
+		if n.cfg.Answered != nil {
+			n.cfg.Answered(inner.API, code, 0)
+		}
 		refusal := wire.Failed(inner.Body, code, why)
 		if refusal == nil { // its response has no place for an error
 			resp.ErrorCode = code

@@ -102,7 +102,7 @@ func (n *Node) dueChange() (kmsg.Request, core.ReplicaID, error) {
 		return nil, 0, nil
 	case is && there.Key == self.Key:
 		return n.updateRequest(own, s.Epoch), s.Leader, nil
-	case !n.cfg.AutoJoin || n.cfg.Directory == core.DirectoryID{}:
+	case !n.cfg.AutoJoin || n.cfg.JoinOnce && n.removed.Load() || n.cfg.Directory == core.DirectoryID{}:
 		return nil, 0, nil
 	case is: // the disk that this node had before
 		q := kmsg.NewPtrRemoveRaftVoterRequest()
@@ -195,4 +195,19 @@ func (n *Node) dial(ctx context.Context, addr string, timeout time.Duration) (*d
 		err = &OpError{Code: code, Leader: core.NoReplica}
 	}
 	return c, err
+}
+
+// noteRemoval records whether a new voter set removes this node. A truncation that undoes its addition is
+// no removal.
+func (n *Node) noteRemoval(set *core.VoterSet) {
+	if v, ok := set.Find(n.cfg.ID); ok && v.Key.Directory == n.cfg.Directory {
+		n.votesAt = &set.Offset
+		n.removed.Store(false)
+	} else if n.votesAt != nil {
+		n.removed.Store(set.Offset > *n.votesAt)
+		n.votesAt = nil
+		if n.cfg.JoinOnce && n.removed.Load() {
+			n.group.Log().Info("removed from the voters: this node stays an observer until it restarts", "node", int(n.cfg.ID))
+		}
+	}
 }

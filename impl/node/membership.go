@@ -1,11 +1,9 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
-	"net"
 	"strings"
 	"time"
 
@@ -182,13 +180,7 @@ func (n *Node) requestTimeout() time.Duration {
 
 // ownVoter returns this node's entry for a voter set.
 func (n *Node) ownVoter() (log.Voter, error) {
-	addr := n.listener.Addr().String()
-	if host, port, err := net.SplitHostPort(n.cfg.Advertised); err == nil && port == "0" {
-		_, port, _ = net.SplitHostPort(addr)
-		addr = net.JoinHostPort(host, port)
-	} else {
-		addr = cmp.Or(n.cfg.Advertised, addr)
-	}
+	addr := advertisedAddr(n.cfg.Advertised, n.listener)
 	e, err := Voter{Addr: addr}.endpoint()
 	if err != nil {
 		return log.Voter{}, fmt.Errorf("node: advertised: %w", err)
@@ -201,6 +193,6 @@ func (n *Node) ownVoter() (log.Voter, error) {
 	}
 	return log.Voter{
 		ID: int32(n.cfg.ID), Directory: n.cfg.Directory, MaxVersion: wire.MaxKRaftVersion,
-		Endpoints: []log.VoterEndpoint{{Name: n.codec.ListenerName(), Host: e.Host, Port: e.Port}},
+		Endpoints: append([]log.VoterEndpoint{{Name: n.codec.ListenerName(), Host: e.Host, Port: e.Port}}, n.furtherEndpoints()...),
 	}, nil
 }

@@ -46,14 +46,15 @@ type Refusal = server.Refusal
 
 // Reasons of refusals.
 const (
-	RefusedConnection = server.RefusedConnection // the connection limit was reached
-	RefusedHandshake  = server.RefusedHandshake  // no TLS, or no trusted certificate
-	RefusedFrame      = server.RefusedFrame      // the announced size is not allowed
-	RefusedRequest    = server.RefusedRequest    // the request is malformed or unsupported
-	RefusedPrincipal  = server.RefusedPrincipal  // the principal is not authorized
-	RefusedSlowSender = server.RefusedSlowSender // a request did not arrive in time
-	RefusedSlowReader = server.RefusedSlowReader // a response was not read in time
-	RefusedMemory     = server.RefusedMemory     // too many bytes of responses were unread
+	RefusedConnection     = server.RefusedConnection     // the connection limit was reached
+	RefusedHandshake      = server.RefusedHandshake      // no TLS, or no trusted certificate
+	RefusedFrame          = server.RefusedFrame          // the announced size is not allowed
+	RefusedRequest        = server.RefusedRequest        // the request is malformed or unsupported
+	RefusedPrincipal      = server.RefusedPrincipal      // the principal is not authorized
+	RefusedSlowSender     = server.RefusedSlowSender     // a request did not arrive in time
+	RefusedSlowReader     = server.RefusedSlowReader     // a response was not read in time
+	RefusedAuthentication = server.RefusedAuthentication // the SASL login failed, or no mapping rule matches
+	RefusedMemory         = server.RefusedMemory         // too many bytes of responses were unread
 )
 
 type (

@@ -31,8 +31,9 @@ type Node struct {
 	unlock      func()         // unlocks the directory
 	storage     *driver.Driver // only the loop writes
 	listener    net.Listener
-	clients     net.Listener // nil: none
-	values      *Values      // the machine, if the configuration has none
+	listeners   []openListener // of Config.Listeners
+	clients     net.Listener   // nil: none
+	values      *Values        // the machine, if the configuration has none
 
 	group     *lifecycle.Group
 	loop      *loop.Loop
@@ -44,6 +45,8 @@ type Node struct {
 	closeErr atomic.Pointer[error] // from closing the log
 
 	cause          atomic.Pointer[leaderless.Cause] // the result of the last leader probe
+	removed        atomic.Bool                      // this process has seen its removal from the voter set
+	votesAt        *core.Offset                     // of the latest voter set, if this node is in it; owned by the loop
 	changeLoggedAt atomic.Int64                     // when a refused change of the voter set was logged last, in nanoseconds since 1970
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/peers"
+	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -221,12 +222,14 @@ func trouble(err error) (leaderless.Trouble, string) {
 		return leaderless.Refuses, dial.CodeName(refusal.Code)
 	case errors.As(err, &name):
 		return leaderless.Nameless, name.Err
+	case errors.Is(err, sasl.ErrFailed):
+		return leaderless.Unauthenticated, strings.TrimPrefix(err.Error(), sasl.ErrFailed.Error()+": ")
 	case errors.Is(err, dial.ErrTLS):
 		return leaderless.Insecure, strings.TrimPrefix(err.Error(), dial.ErrTLS.Error()+": ")
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), errors.As(err, &late) && late.Timeout():
 		return leaderless.Silent, "no answer in time"
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		return leaderless.Foreign, "it ends the connection: it speaks TLS, or another protocol"
+		return leaderless.Foreign, "it ends the connection: it speaks TLS, or another protocol, or requires SASL"
 	case errors.As(err, &code):
 		return leaderless.Silent, code.Error()
 	}

@@ -160,7 +160,7 @@ func TestTrouble(t *testing.T) {
 		{dialed(os.ErrDeadlineExceeded), leaderless.Silent, "no answer in time"},
 		{context.DeadlineExceeded, leaderless.Silent, "no answer in time"},
 		{fmt.Errorf("%w: %w", dial.ErrTLS, io.EOF), leaderless.Insecure, "EOF"},
-		{fmt.Errorf("ApiVersions: %w", io.EOF), leaderless.Foreign, "it ends the connection: it speaks TLS, or another protocol"},
+		{fmt.Errorf("ApiVersions: %w", io.EOF), leaderless.Foreign, "it ends the connection: it speaks TLS, or another protocol, or requires SASL"},
 		{&OpError{Code: dial.ClusterAuthorizationFailed}, leaderless.Refuses, "CLUSTER_AUTHORIZATION_FAILED"},
 		{errForeign, leaderless.Foreign, errForeign.Error()},
 		{errors.New("other"), leaderless.Foreign, "other"},

@@ -6,7 +6,9 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -32,36 +34,57 @@ type Featured interface {
 // answerOutsideCore answers a request that is not for the core. If it appends nothing, the connection
 // must be closed.
 func (n *Node) answerOutsideCore(ctx context.Context, dst []byte, req *wire.Request) []byte {
+	began, start := time.Now(), len(dst)
+	dst, r := n.respond(ctx, dst, req)
+	if r != nil {
+		dst = n.codec.AppendBody(dst, req.Header, r)
+	}
+	if n.cfg.Answered == nil || len(dst) == start {
+		return dst
+	}
+	code := int16(req.Refused)
+	if r == nil && code == 0 && req.Body != nil { // these responses are small
+		r, _ = n.codec.ReadBody(dst[start+4:], req.Header, req.Body)
+	}
+	if r != nil {
+		code = wire.FirstError(r)
+	} else if code == 0 && req.Invalid {
+		code = int16(core.InvalidRequest)
+	}
+	n.cfg.Answered(req.API, code, time.Since(began))
+	return dst
+}
+
+// respond either appends the response to dst, or returns it.
+func (n *Node) respond(ctx context.Context, dst []byte, req *wire.Request) ([]byte, kmsg.Response) {
+	who := CallerOf(ctx)
 	switch {
 	case req.Refused != core.None:
-		return n.codec.AppendRefusal(dst, req, req.Refused)
+		return n.codec.AppendRefusal(dst, req, req.Refused), nil
 	case req.Invalid:
 		s, ok := n.stateNow()
 		if !ok {
-			return dst
+			return dst, nil
 		}
 		m := req.Answer(s.Epoch, s.Leader)
-		return n.codec.AppendResponse(dst, req.Header, &m)
+		return n.codecOf(who).AppendResponse(dst, req.Header, &m), nil
 	}
 	switch req.API {
+	case wire.ApiVersions:
+		return n.codec.AppendApiVersions(dst, req.Header, core.None), nil
 	case wire.DescribeQuorum:
-		return n.codec.AppendDescribeQuorum(dst, req, n.describe())
+		return n.codecOf(who).AppendDescribeQuorum(dst, req, n.describe()), nil
 	case wire.DescribeCluster:
-		return n.codec.AppendDescribeCluster(dst, req, n.State().Leader)
+		return n.codecOf(who).AppendDescribeCluster(dst, req, n.State().Leader), nil
 	case wire.AddRaftVoter, wire.RemoveRaftVoter, wire.UpdateRaftVoter:
-		return n.changeVoters(ctx, dst, req)
+		return n.changeVoters(ctx, dst, req), nil
 	case wire.Envelope:
-		return n.codec.AppendBody(dst, req.Header, n.envelope(ctx, req.Body.(*kmsg.EnvelopeRequest)))
+		return dst, n.envelope(ctx, req.Body.(*kmsg.EnvelopeRequest))
+	case sasl.Handshake, sasl.Authenticate: // the listener has no SASL, or the client has logged in
+		return dst, wire.Failed(req.Body, kerr.IllegalSaslState.Code, "The connection expects no SASL exchange.")
 	}
-	if req.Body != nil {
-		who := CallerOf(ctx)
-		who.ClientID = req.ClientID
-		if r := n.cfg.Service.Handle(server.WithCaller(ctx, who), req.Body); r != nil {
-			return n.codec.AppendBody(dst, req.Header, r)
-		}
-		return dst
-	}
-	return n.codec.AppendApiVersions(dst, req.Header, core.None)
+	who.ClientID = req.ClientID
+	return dst, n.cfg.Service.Handle(server.WithCaller(ctx, who), req.Body)
 }
 
 // stateNow returns the replica's state. Unlike State, it is never older than a response that was sent.

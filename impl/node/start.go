@@ -30,7 +30,7 @@ func Start(cfg Config) (*Node, error) {
 		cfg: cfg, codec: cfg.codec(), start: time.Now(), listener: cfg.Listener,
 		group: lifecycle.New(cfg.Logger), done: make(chan struct{}), unlock: func() {},
 	}
-	n.dialer = dial.Dialer{TLS: cfg.TLS, Codec: n.codec, Connect: cfg.Dial}
+	n.dialer = dial.Dialer{TLS: cfg.TLS, Login: cfg.Login, Codec: n.codec, Connect: cfg.Dial}
 	n.codec.Told = n.addresses.LearnLeader
 	n.codec.Known = n.whereIs
 	if cfg.Machine == nil {
@@ -44,7 +44,7 @@ func Start(cfg Config) (*Node, error) {
 		return nil, withRemedy(err)
 	}
 	n.server = server.New(server.Config{
-		ID: cfg.ID, Incarnation: n.incarnation, Codec: n.codec, TLS: cfg.TLS, SuperUsers: cfg.SuperUsers,
+		ID: cfg.ID, Incarnation: n.incarnation, Codec: n.codec, Answered: cfg.Answered, SuperUsers: cfg.SuperUsers,
 		MaxConnections: cfg.MaxConnections, Limits: cfg.limits, Properties: cfg.Properties, Answer: n.answerOutsideCore,
 	}, n.group, n.loop)
 	n.warnAboutLog()
@@ -63,7 +63,7 @@ func Start(cfg Config) (*Node, error) {
 	for i, addr := range n.cfg.Bootstrap {
 		n.group.Go(func() { n.bootstrap(addr, i) })
 	}
-	n.group.Go(func() { n.server.Serve(n.listener) })
+	n.serveListeners()
 	if n.clients != nil {
 		n.group.Go(func() { n.server.Accept(n.clients, 1024, n.serveClient) })
 	}
@@ -127,6 +127,9 @@ func (n *Node) open() (err error) {
 		if n.listener, err = net.Listen("tcp", cmp.Or(n.cfg.Listen, "127.0.0.1:0")); err != nil {
 			return err
 		}
+	}
+	if err := n.openListeners(); err != nil {
+		return err
 	}
 	if n.cfg.ClientListen != "" {
 		if n.clients, err = net.Listen("tcp", n.cfg.ClientListen); err != nil {
@@ -204,6 +207,9 @@ func (n *Node) release() {
 		if listener != nil {
 			listener.Close()
 		}
+	}
+	for _, l := range n.listeners {
+		l.socket.Close()
 	}
 	n.unlock()
 }

@@ -31,6 +31,7 @@ func (n *Node) useVoters(set *core.VoterSet) {
 		n.useStaticVoters()
 		return
 	}
+	n.noteRemoval(set)
 	addrs, endpoints := map[core.ReplicaID]string{}, map[core.ReplicaID]wire.Endpoint{}
 	var ids []core.ReplicaID
 	var voters []string

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -91,6 +92,29 @@ func damageError(r *replica) error {
 // Verify reads every batch and snapshot of a backup, or of any other copy of a log. It returns an
 // error unless the whole log can be restored from it.
 func Verify(dir string) (Copy, error) { return verify(fs.OS{}, dir) }
+
+// Metadata returns the metadata at the end of a node's log, or nil if the log is empty. It changes nothing.
+// On a running node, a concurrent truncation or deletion may cause an error that a retry resolves.
+func Metadata(dir string) (*image.Image, error) {
+	r, err := readReplica(fs.OS{}, dir)
+	if err != nil {
+		return nil, err
+	}
+	defer r.close()
+	link([]*replica{r})
+	switch end := r.history.end().end; {
+	case len(r.damage) > 0:
+		return nil, damageError(r)
+	case end == 0:
+		return nil, nil
+	default:
+		state, err := r.history.replay(end)
+		if err != nil {
+			return nil, err
+		}
+		return state.Image(), nil
+	}
+}
 
 func verify(fsys fs.FS, dir string) (Copy, error) {
 	c, err := compare(fsys, []string{dir})

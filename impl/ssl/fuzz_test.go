@@ -18,7 +18,8 @@ func FuzzPEM(f *testing.F) {
 	f.Add([]byte("-----BEGIN RSA PRIVATE KEY-----AA==-----END RSA PRIVATE KEY-----"))
 	f.Add([]byte("-----BEGIN CERTIFICATE----- \n-----END CERTIFICATE-----"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		pool(b)
+		readTruststore(b, "secret")
+		readKeystore(b, "secret", "")
 		blocks, err := pemBlocks(b)
 		if err != nil {
 			return

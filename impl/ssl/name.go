@@ -13,9 +13,8 @@ var attributes = map[string]string{
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 }
 
-// DistinguishedName is a name as RFC 2253 writes it, the last attribute first. Go's
-// pkix.Name knows other attributes than Java does. It is empty if der is no name, which
-// a certificate that was parsed has not.
+// DistinguishedName formats a name by RFC 2253, with the last attribute first, as Java does (pkix.Name
+// abbreviates other attributes). It returns "" if der is not a name.
 func DistinguishedName(der []byte) string {
 	var name []asn1.RawValue
 	if _, err := asn1.Unmarshal(der, &name); err != nil {

@@ -11,9 +11,8 @@ import (
 	"strings"
 )
 
-// pemBlock is a block of PEM. In a value of a properties file it may stand on one line,
-// with spaces where lines end, which encoding/pem does not read and Kafka does
-// (DefaultSslEngineFactory.PemParser).
+// pemBlock matches a PEM block. In a properties file it may be on one line, with spaces for line breaks.
+// Kafka reads that (DefaultSslEngineFactory.PemParser), and encoding/pem does not.
 var pemBlock = regexp.MustCompile(`-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\s]*)-----END ([A-Z0-9 ]+)-----`)
 
 type block struct {
@@ -36,39 +35,31 @@ func pemBlocks(b []byte) (all []block, err error) {
 	return all, nil
 }
 
-// keyPair takes the private key out of one and the certificates out of the other.
-func keyPair(key, chain []byte) (*tls.Certificate, error) {
-	c := new(tls.Certificate)
-	keys, err := pemBlocks(key)
+// keyPair reads the private key from one PEM text and the certificates from the other.
+func keyPair(keyText, chainText []byte) (*tls.Certificate, error) {
+	blocks, err := pemBlocks(keyText)
 	if err != nil {
 		return nil, err
 	}
-	for _, b := range keys {
+	var key any
+	for _, b := range blocks {
 		if strings.HasSuffix(b.kind, "PRIVATE KEY") {
-			if c.PrivateKey != nil {
+			if key != nil {
 				return nil, errors.New("more than one private key")
 			}
-			if c.PrivateKey, err = privateKey(b); err != nil {
+			if key, err = privateKey(b); err != nil {
 				return nil, err
 			}
 		}
 	}
-	if c.PrivateKey == nil {
+	if key == nil {
 		return nil, errors.New("no private key in PEM form (one with a password is not supported)")
 	}
-	certificates, err := pemCertificates(chain)
+	chain, err := pemCertificates(chainText)
 	if err != nil {
 		return nil, err
 	}
-	for _, cert := range certificates {
-		c.Certificate = append(c.Certificate, cert.Raw)
-	}
-	c.Leaf = certificates[0]
-	public, ok := c.Leaf.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
-	if !ok || !public.Equal(c.PrivateKey.(crypto.Signer).Public()) {
-		return nil, errors.New("the first certificate is not of the private key")
-	}
-	return c, nil
+	return certificate(key, chain)
 }
 
 func privateKey(b block) (any, error) {
@@ -82,18 +73,18 @@ func privateKey(b block) (any, error) {
 	case "EC PRIVATE KEY":
 		key, err = x509.ParseECPrivateKey(b.der)
 	default:
-		return nil, fmt.Errorf("%s is not supported: want PRIVATE KEY (PKCS #8) without a password", b.kind)
+		return nil, fmt.Errorf("%s is not supported: want PRIVATE KEY (PKCS #8) without a password, or a PKCS12 store", b.kind)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("private key: %w", err)
 	}
 	if _, ok := key.(crypto.Signer); !ok {
-		return nil, fmt.Errorf("private key: one of %T cannot sign", key)
+		return nil, fmt.Errorf("private key: a %T cannot sign", key)
 	}
 	return key, nil
 }
 
-// pemCertificates are the certificates, of which there is at least one.
+// pemCertificates returns the certificates, or an error if there is none.
 func pemCertificates(b []byte) (all []*x509.Certificate, err error) {
 	blocks, err := pemBlocks(b)
 	if err != nil {
@@ -113,16 +104,4 @@ func pemCertificates(b []byte) (all []*x509.Certificate, err error) {
 		return nil, errors.New("no certificate in PEM form")
 	}
 	return all, nil
-}
-
-func pool(b []byte) (*x509.CertPool, error) {
-	all, err := pemCertificates(b)
-	if err != nil {
-		return nil, err
-	}
-	p := x509.NewCertPool()
-	for _, c := range all {
-		p.AddCert(c)
-	}
-	return p, nil
 }

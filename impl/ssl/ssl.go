@@ -1,7 +1,7 @@
-// Package ssl is what Kafka's keys ssl.* say: keys and certificates of TLS, from files that may
-// change while a node runs, and what who has a certificate is called.
+// Package ssl implements Kafka's ssl.* settings: it loads keys and certificates from files that may change
+// while a node runs, and maps certificates to principals.
 //
-// Read [Config] and [TLS] first.
+// Start with [Config] and [TLS].
 package ssl
 
 import (
@@ -18,75 +18,88 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// Config says where the keys and certificates of TLS are: in files, or here, all in
-// PEM form. Kafka's names are in brackets.
+// Config holds the TLS settings. Kafka's keys are in parentheses.
 type Config struct {
-	// Keystore is a file with the private key and the certificates of this node
-	// (ssl.keystore.location). Key (ssl.keystore.key) and Chain
-	// (ssl.keystore.certificate.chain) are used if there is no such file. A client may do
-	// without any.
+	// Keystore is a PEM, PKCS12 or JKS file with this node's private key and certificates
+	// (ssl.keystore.location). Without it, Key (ssl.keystore.key) and Chain
+	// (ssl.keystore.certificate.chain) hold them as PEM text. A client may have none.
 	Keystore   string
 	Key, Chain string
-	// Truststore is a file with the authorities that are trusted (ssl.truststore.location).
-	// Authorities (ssl.truststore.certificates) are used if there is no such file; with
-	// neither, those of the operating system are.
+	// Truststore is a PEM, PKCS12 or JKS file with the trusted authorities (ssl.truststore.location).
+	// Without it, Authorities (ssl.truststore.certificates) holds them as PEM text. With neither, the
+	// operating system's authorities are trusted.
 	Truststore  string
 	Authorities string
-	// ClientAuth is what clients are asked for (ssl.client.auth).
+	// ClientAuth selects whether clients need a certificate (ssl.client.auth).
 	ClientAuth ClientAuth
-	// AnyHost: the certificate of whom we connect to need not be one of its host
-	// (ssl.endpoint.identification.algorithm is empty).
+	// AnyHost disables the host name check of servers' certificates (an empty
+	// ssl.endpoint.identification.algorithm).
 	AnyHost bool
+	// KeystorePassword and TruststorePassword open PKCS12 and JKS files. KeyPassword (ssl.key.password)
+	// decrypts the key of a JKS file, and defaults to KeystorePassword.
+	KeystorePassword, KeyPassword, TruststorePassword string
+	// Protocols (ssl.enabled.protocols) and CipherSuites (ssl.cipher.suites) are lists with commas.
+	// They default to TLS 1.2 and 1.3 with Go's suites.
+	Protocols, CipherSuites string
+	// PrincipalRules is ssl.principal.mapping.rules. Empty means DEFAULT.
+	PrincipalRules string
 }
 
-// ClientAuth says whether clients must have a certificate.
+// ClientAuth selects whether clients need a certificate.
 type ClientAuth uint8
 
-// What clients are asked for.
+// The values of ssl.client.auth.
 const (
 	ClientAuthNone ClientAuth = iota
 	ClientAuthRequested
 	ClientAuthRequired
 )
 
-// TLS makes connections of TLS, with the files as they are when a handshake begins. It is
-// safe for concurrent use.
+// TLS configures handshakes from the current content of the files. It is safe for concurrent use.
 type TLS struct {
-	cfg Config
+	cfg    Config
+	policy policy
+	rules  []rule
 
 	mu    sync.Mutex
-	files []os.FileInfo // as they were when they were read; guarded by mu
+	files []os.FileInfo // as of the last load; guarded by mu
 	keys  keys          // guarded by mu
-	err   string        // of the last attempt to read them again; guarded by mu
+	err   string        // of the last reload; guarded by mu
 }
 
-// keys is what has been read.
+// keys is the loaded content of the stores.
 type keys struct {
 	certificate *tls.Certificate // nil: none
-	roots       *x509.CertPool   // nil: those of the operating system
+	roots       *x509.CertPool   // nil: the operating system's
 	server      *tls.Config
 }
 
-// New reads keys and certificates.
-func New(cfg Config) (*TLS, error) {
-	t := &TLS{cfg: cfg}
+// New validates the settings, and loads keys and certificates.
+func New(cfg Config) (t *TLS, err error) {
+	t = &TLS{cfg: cfg}
+	if t.policy, err = newPolicy(cfg.Protocols, cfg.CipherSuites); err != nil {
+		return nil, err
+	}
+	if t.rules, err = parseRules(cfg.PrincipalRules); err != nil {
+		return nil, fmt.Errorf("ssl.principal.mapping.rules: %w", err)
+	}
 	if err := t.load(); err != nil {
 		return nil, err
 	}
 	return t, nil
 }
 
-// Reload reads the files again, whether or not they have changed. After an error what
-// was read before stays in use.
+// Reload reads the files again, whether or not they have changed. After an error the old keys stay in
+// use.
 func (t *TLS) Reload() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.load()
 }
 
-// now are the keys for a handshake that begins. Files that have changed are read again;
-// while they cannot be used, what was read before is.
-func (t *TLS) now() keys {
+// current returns the keys for a new handshake. It reloads changed files, and keeps the old keys if the
+// new ones are invalid.
+func (t *TLS) current() keys {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.changed() {
@@ -122,35 +135,18 @@ func (t *TLS) stat() (files []os.FileInfo, err error) {
 	return files, nil
 }
 
-// load reads everything. The caller holds mu, or is the only one.
+// load reads both stores. The caller holds mu, or has not shared t yet.
 func (t *TLS) load() error {
-	files, err := t.stat() // before they are read: a change after it is one
+	files, err := t.stat() // before reading, so that a concurrent change causes another reload
 	if err != nil {
 		return fmt.Errorf("TLS: %w", err)
 	}
 	var k keys
-	key, chain := []byte(t.cfg.Key), []byte(t.cfg.Chain)
-	if t.cfg.Keystore != "" {
-		if chain, err = fs.ReadText(t.cfg.Keystore); err != nil {
-			return fmt.Errorf("TLS: %w", err)
-		}
-		key = chain
+	if k.certificate, err = t.cfg.certificate(); err != nil {
+		return fmt.Errorf("TLS: key and certificates%s: %w", in(t.cfg.Keystore), err)
 	}
-	if len(key)+len(chain) > 0 || t.cfg.Keystore != "" {
-		if k.certificate, err = keyPair(key, chain); err != nil {
-			return fmt.Errorf("TLS: key and certificates%s: %w", in(t.cfg.Keystore), err)
-		}
-	}
-	authorities := []byte(t.cfg.Authorities)
-	if t.cfg.Truststore != "" {
-		if authorities, err = fs.ReadText(t.cfg.Truststore); err != nil {
-			return fmt.Errorf("TLS: %w", err)
-		}
-	}
-	if len(authorities) > 0 || t.cfg.Truststore != "" {
-		if k.roots, err = pool(authorities); err != nil {
-			return fmt.Errorf("TLS: trusted authorities%s: %w", in(t.cfg.Truststore), err)
-		}
+	if k.roots, err = t.cfg.roots(); err != nil {
+		return fmt.Errorf("TLS: trusted authorities%s: %w", in(t.cfg.Truststore), err)
 	}
 	k.server = t.server(k)
 	if c := k.certificate; c != nil && t.keys.server != nil {
@@ -158,6 +154,34 @@ func (t *TLS) load() error {
 	}
 	t.files, t.keys = files, k
 	return nil
+}
+
+func (c *Config) certificate() (*tls.Certificate, error) {
+	switch {
+	case c.Keystore != "":
+		b, err := fs.ReadText(c.Keystore)
+		if err != nil {
+			return nil, err
+		}
+		return readKeystore(b, c.KeystorePassword, c.KeyPassword)
+	case c.Key+c.Chain != "":
+		return keyPair([]byte(c.Key), []byte(c.Chain))
+	}
+	return nil, nil
+}
+
+func (c *Config) roots() (*x509.CertPool, error) {
+	switch {
+	case c.Truststore != "":
+		b, err := fs.ReadText(c.Truststore)
+		if err != nil {
+			return nil, err
+		}
+		return readTruststore(b, c.TruststorePassword)
+	case c.Authorities != "":
+		return readTruststore([]byte(c.Authorities), "")
+	}
+	return nil, nil
 }
 
 func in(file string) string {
@@ -174,45 +198,78 @@ var clientAuth = [...]tls.ClientAuthType{
 // RequiresClientCertificate reports whether a listener refuses clients without a certificate.
 func (t *TLS) RequiresClientCertificate() bool { return t.cfg.ClientAuth == ClientAuthRequired }
 
-// server is the configuration of a handshake that was accepted. Sessions are not resumed:
-// who is no longer trusted must not come back by one.
-func (t *TLS) server(k keys) *tls.Config {
-	c := &tls.Config{
-		MinVersion: tls.VersionTLS12, ClientAuth: clientAuth[t.cfg.ClientAuth], ClientCAs: k.roots, SessionTicketsDisabled: true,
+// Certificate returns this node's certificate, or nil.
+func (t *TLS) Certificate() *x509.Certificate {
+	if c := t.current().certificate; c != nil {
+		return c.Leaf
 	}
+	return nil
+}
+
+// Principal returns the principal of a verified certificate, such as User:CN=broker-1. It fails if no
+// mapping rule matches.
+func (t *TLS) Principal(c *x509.Certificate) (string, error) {
+	name, err := mapName(t.rules, DistinguishedName(c.RawSubject))
+	if err != nil {
+		return "", err
+	}
+	return "User:" + name, nil
+}
+
+// server returns the configuration for accepted connections. Session resumption is off, since it would
+// admit clients that are no longer trusted.
+func (t *TLS) server(k keys) *tls.Config {
+	c := t.policy.config()
+	c.ClientAuth, c.ClientCAs, c.SessionTicketsDisabled = clientAuth[t.cfg.ClientAuth], k.roots, true
 	if k.certificate != nil {
 		c.Certificates = []tls.Certificate{*k.certificate}
 	}
 	return c
 }
 
-// Server is the configuration of connections that are accepted.
+// Server returns the configuration for an accepted connection.
 func (t *TLS) Server() (*tls.Config, error) {
-	k := t.now()
+	k := t.current()
 	if k.certificate == nil {
 		return nil, errors.New("TLS: a listener needs a key and a certificate")
 	}
 	return k.server, nil
 }
 
-// Client is the configuration of a connection to a host.
+// Client returns the configuration for a connection to host.
 func (t *TLS) Client(host string) *tls.Config {
-	k := t.now()
-	c := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: k.roots, ServerName: host}
+	k := t.current()
+	c := t.policy.config()
+	c.RootCAs, c.ServerName = k.roots, host
 	if k.certificate != nil {
-		// Also if the other end names authorities that did not issue it: then it says so.
+		// Send it even if the server asks for other authorities, so that the server reports the mismatch.
 		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return k.certificate, nil }
 	}
-	if t.cfg.AnyHost {
-		c.InsecureSkipVerify = true // of all, so the chain is verified here
-		c.VerifyConnection = func(s tls.ConnectionState) error {
-			others := x509.NewCertPool()
-			for _, cert := range s.PeerCertificates[1:] {
-				others.AddCert(cert)
-			}
-			_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: k.roots, Intermediates: others})
-			return err
+	c.InsecureSkipVerify = true // VerifyConnection checks the chain and the host instead
+	c.VerifyConnection = func(s tls.ConnectionState) error {
+		if err := t.verifyServer(s.PeerCertificates, k.roots, c.ServerName); err != nil {
+			return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
 		}
+		return t.policy.verify(s)
 	}
 	return c
+}
+
+// verifyServer verifies a server's chain and host. Like Java, and unlike crypto/tls, it falls back to the
+// common name if the certificate has no DNS names.
+func (t *TLS) verifyServer(chain []*x509.Certificate, roots *x509.CertPool, host string) error {
+	leaf, others := *chain[0], x509.NewCertPool()
+	for _, c := range chain[1:] {
+		others.AddCert(c)
+	}
+	verified, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: others})
+	if err != nil || t.cfg.AnyHost {
+		return err
+	}
+	// Name constraints of an authority do not cover common names.
+	constrained := slices.ContainsFunc(verified[0], func(c *x509.Certificate) bool { return len(c.PermittedDNSDomains)+len(c.ExcludedDNSDomains) > 0 })
+	if len(leaf.DNSNames) == 0 && leaf.Subject.CommonName != "" && !constrained {
+		leaf.DNSNames = []string{leaf.Subject.CommonName}
+	}
+	return leaf.VerifyHostname(host)
 }

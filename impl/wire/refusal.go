@@ -36,16 +36,24 @@ func refusal(req *Request, code core.ErrorCode) kmsg.Response {
 }
 
 // HasError reports whether a response has an error code, at the top or in any of its entries.
-func HasError(r kmsg.Response, code int16) bool { return hasError(reflect.ValueOf(r).Elem(), code) }
+func HasError(r kmsg.Response, code int16) bool {
+	return anyError(reflect.ValueOf(r).Elem(), func(c int16) bool { return c == code })
+}
 
-func hasError(of reflect.Value, code int16) bool {
-	if field := of.FieldByName("ErrorCode"); field.IsValid() && field.Int() == int64(code) {
+// FirstError returns the first error code of a response or its entries that is not 0, or 0.
+func FirstError(r kmsg.Response) (code int16) {
+	anyError(reflect.ValueOf(r).Elem(), func(c int16) bool { code = c; return c != 0 })
+	return code
+}
+
+func anyError(of reflect.Value, match func(int16) bool) bool {
+	if field := of.FieldByName("ErrorCode"); field.IsValid() && match(int16(field.Int())) {
 		return true
 	}
-	for _, list := range []string{"Topics", "Partitions", "Resources", "Results", "Entries"} {
+	for _, list := range []string{"Topics", "Partitions", "Resources", "Results", "Entries", "Directories"} {
 		all := of.FieldByName(list)
 		for i := 0; all.Kind() == reflect.Slice && all.Type().Elem().Kind() == reflect.Struct && i < all.Len(); i++ {
-			if hasError(all.Index(i), code) {
+			if anyError(all.Index(i), match) {
 				return true
 			}
 		}

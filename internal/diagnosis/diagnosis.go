@@ -90,7 +90,7 @@ var table = []entry{
 		"grep cluster.id DIR/meta.properties", []string{"INCONSISTENT_CLUSTER_ID", "InconsistentClusterIdException", "Invalid cluster.id in", "is of cluster "}},
 	{Authentication, "fails to authenticate with another node", "Give both ends the same security protocol on the controller listener, and certificates or SASL credentials that the other accepts.",
 		"openssl s_client -connect HOST:PORT -CAfile CA.pem", []string{"failed authentication", "authentication error", "authentication exception", "AuthenticationException",
-			"terminated during authentication", "TLS: tls:", "TLS: remote error", "remote error: tls:", ": no TLS"}},
+			"terminated during authentication", "SASL authentication failed", "TLS: tls:", "TLS: remote error", "remote error: tls:", ": no TLS"}},
 	{Authorization, "is not authorized by another node", "Add the principals of all controllers and brokers to super.users on every controller, and restart them. ACLs cannot help before there is a leader.",
 		"grep super.users CONFIG", []string{"CLUSTER_AUTHORIZATION_FAILED", "ClusterAuthorizationException", "cluster authorization error", "AuthorizerNotReadyException"}},
 	{DirectoryID, "has another directory id than the voter set has for it: its disk was replaced or formatted again",

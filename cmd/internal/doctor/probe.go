@@ -15,16 +15,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/internal/diagnosis"
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Probe says which live nodes to ask. It sends only ApiVersions and DescribeQuorum.
+// Probe says which live nodes to ask. It sends only ApiVersions, the SASL exchange and DescribeQuorum.
 type Probe struct {
 	Addresses []string
 	// TLS is nil for plaintext.
 	TLS *ssl.TLS
+	// Login is zero without SASL.
+	Login sasl.Login
 	// Timeout bounds the wait for a leader, or for a node to say why there is none.
 	Timeout time.Duration
 }
@@ -74,7 +77,11 @@ func (p *Probe) describe(ctx context.Context, address string) Response {
 func (p *Probe) request(ctx context.Context, address string) (*kmsg.DescribeQuorumResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, min(p.Timeout, 5*time.Second))
 	defer cancel()
-	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.ClientID("quorate-doctor"), kgo.DisableClientMetrics(), kgo.Dialer(p.dial))
+	options := []kgo.Opt{kgo.SeedBrokers(address), kgo.ClientID("quorate-doctor"), kgo.DisableClientMetrics(), kgo.Dialer(p.dial)}
+	if mechanism := p.Login.Client(); mechanism != nil {
+		options = append(options, kgo.SASL(mechanism))
+	}
+	client, err := kgo.NewClient(options...)
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +154,7 @@ func (r *Report) ask(ctx context.Context, p *Probe) {
 	}
 	if leader == nil {
 		r.Findings = append(r.Findings, live.Findings...)
-		r.Bring = append(r.Bring, "the controller listeners' addresses of all voters, and -command-config if they use TLS")
+		r.Bring = append(r.Bring, "the controller listeners' addresses of all voters, and -command-config if they use TLS or SASL")
 		return
 	}
 	r.leader = leader.quorum.LeaderID

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -27,7 +28,8 @@ var ErrNotServed = errors.New("is not served")
 
 // Dialer holds the settings that all connections of a node share.
 type Dialer struct {
-	TLS   *ssl.TLS // nil: none
+	TLS   *ssl.TLS   // nil: none
+	Login sasl.Login // zero: no SASL
 	Codec *wire.Codec
 	// Connect opens a connection. Nil: TCP.
 	Connect func(ctx context.Context, network, addr string) (net.Conn, error)
@@ -44,8 +46,8 @@ type Conn struct {
 	forget func() bool // unregisters the connection from the context of Dial
 }
 
-// Dial connects to addr with the client id name, and sends ApiVersions. The connection is closed when
-// the context ends. The code is the error in the peer's response, if any.
+// Dial connects to addr with the client id name, sends ApiVersions, and logs in. The connection is closed
+// when the context ends. The code is the error in the peer's response, if any.
 func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, name string) (*Conn, core.ErrorCode, error) {
 	within, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -71,6 +73,9 @@ func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, n
 	}
 	c.r = bufio.NewReaderSize(c.Conn, 4<<10)
 	code, err := c.versions()
+	if err == nil && code == core.None {
+		err = d.Login.Authenticate(c.Peer.Offered[sasl.Handshake].OK, func(q kmsg.Request) (kmsg.Response, error) { return c.Ask(q, timeout) })
+	}
 	if err != nil || code != core.None {
 		c.Close()
 	}

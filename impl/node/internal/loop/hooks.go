@@ -131,7 +131,7 @@ func (l *stepper) SendResponse(conn core.ConnID, correlation int32, m *core.Mess
 	h := a.header
 	h.Correlation = correlation
 	f := server.NewFrame()
-	f.B = l.cfg.Codec.AppendResponse(f.B[:0], h, m)
+	f.B, f.Error = a.on.Codec().AppendResponse(f.B[:0], h, m), m.Error
 	l.sends = append(l.sends, send{back: a.on, frame: f})
 	return nil
 }

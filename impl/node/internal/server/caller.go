@@ -2,11 +2,9 @@ package server
 
 import (
 	"context"
-	"crypto/x509"
 	"net"
 
 	"github.com/quorate/quorate/impl/node/internal/dial"
-	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/impl/wire"
 )
 
@@ -15,7 +13,7 @@ const Anonymous = "User:ANONYMOUS"
 
 // Caller identifies the sender of a request.
 type Caller struct {
-	// Principal is User: and the distinguished name of the certificate, or Anonymous.
+	// Principal is User: and the SASL user or the certificate's mapped name, or Anonymous.
 	Principal string
 	// Authorised: the caller may send any request. Others may send only ApiVersions and, through a
 	// broker, the requests that a node.Guarded service allows.
@@ -27,6 +25,8 @@ type Caller struct {
 	ClientID string
 	// TokenAuthenticated is set if a broker authenticated the client by a delegation token.
 	TokenAuthenticated bool
+	// Listener names the listener that accepted the connection. It is empty for the quorum's.
+	Listener string
 }
 
 type callerKey struct{}
@@ -34,17 +34,6 @@ type callerKey struct{}
 // CallerOf returns the sender of the request that a Service is handling.
 func CallerOf(ctx context.Context) Caller {
 	c, _ := ctx.Value(callerKey{}).(Caller)
-	return c
-}
-
-// caller identifies the other end of a connection. chain holds the certificates that TLS has verified,
-// if any.
-func (s *Server) caller(conn net.Conn, chain []*x509.Certificate) Caller {
-	c := Caller{Principal: Anonymous, Addr: conn.RemoteAddr()}
-	if len(chain) > 0 {
-		c.Principal = "User:" + ssl.DistinguishedName(chain[0].RawSubject)
-	}
-	c.Authorised = s.allowed == nil || s.allowed[c.Principal]
 	return c
 }
 
@@ -64,8 +53,5 @@ func WithCaller(ctx context.Context, c Caller) context.Context {
 	return context.WithValue(ctx, callerKey{}, c)
 }
 
-// AllowsAnonymous reports whether the access rules admit a client without a certificate.
-func (s *Server) AllowsAnonymous() bool {
-	tls := s.cfg.TLS
-	return (s.allowed == nil || s.allowed[Anonymous]) && (tls == nil || !tls.RequiresClientCertificate())
-}
+// AllowsAnonymous reports whether super.users admits a client without a certificate.
+func (s *Server) AllowsAnonymous() bool { return s.allowed == nil || s.allowed[Anonymous] }

@@ -3,7 +3,6 @@ package server
 import (
 	"bufio"
 	"context"
-	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"net"
@@ -18,6 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/traces/event"
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 const (
@@ -43,6 +43,9 @@ type Conn struct {
 	now  dial.Direct   // of the loop, for a response that is small
 	done chan struct{} // closed when write has ended
 
+	listener *Listener
+	expires  time.Time // of the SASL session; zero: never
+
 	caller Caller
 	ctx    context.Context // of the requests that are answered beside the core
 	slot   slot            // guarded by the limiter, as is voter
@@ -55,10 +58,17 @@ type Conn struct {
 	closed  bool  // guarded by mu
 	pending bool  // the core has a request; guarded by mu
 	unsent  int64 // bytes of the response; guarded by mu
+	// api and began describe the pending request, for Config.Answered; guarded by mu.
+	api   wire.API
+	began time.Time
 }
 
 // Frame is a pooled buffer for a response.
-type Frame struct{ B []byte }
+type Frame struct {
+	B []byte
+	// Error is the error code in a response of the replica.
+	Error core.ErrorCode
+}
 
 var frames = sync.Pool{New: func() any { return new(Frame) }}
 
@@ -75,11 +85,14 @@ func (f *Frame) free() {
 // ID returns the core's name of the connection.
 func (c *Conn) ID() core.ConnID { return c.id }
 
+// Codec returns the codec for responses of the replica.
+func (c *Conn) Codec() *wire.Codec { return c.listener.Codec }
+
 // serve serves a connection of Kafka's protocol until it ends, or until the limiter evicts it.
-func (s *Server) serve(conn net.Conn) {
+func (s *Server) serve(conn net.Conn, l *Listener) {
 	defer conn.Close()
 	c := &Conn{
-		s: s, id: core.ConnID(s.accepted.Add(1)), raw: conn, conn: conn,
+		s: s, id: core.ConnID(s.accepted.Add(1)), raw: conn, conn: conn, listener: l,
 		out: make(chan *Frame, 1), free: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	c.evict(s.limiter.take(c))
@@ -110,34 +123,6 @@ func (c *Conn) evict(other *Conn) {
 		c.s.Refuse(RefusedConnection, other.raw, "too many connections, and this one is not a voter's, or is a voter's oldest", "max.connections", c.s.cfg.MaxConnections)
 		other.raw.Close()
 	}
-}
-
-// handshake performs the TLS handshake, if any, and identifies the caller.
-func (c *Conn) handshake() bool {
-	t := c.s.cfg.TLS
-	if t == nil {
-		c.caller = c.s.caller(c.conn, nil)
-		return true
-	}
-	cfg, err := t.Server()
-	if err != nil {
-		c.s.Refuse(RefusedHandshake, c.raw, err.Error())
-		return false
-	}
-	ctx, cancel := context.WithTimeout(c.s.group.Ctx, c.s.cfg.Limits.Handshake)
-	defer cancel()
-	conn := tls.Server(c.raw, cfg)
-	if err := conn.HandshakeContext(ctx); err != nil {
-		why := "the TLS handshake failed"
-		if plain := new(tls.RecordHeaderError); errors.As(err, plain) {
-			why = "the listener requires TLS, and the client does not use it"
-		}
-		c.s.Refuse(RefusedHandshake, c.raw, why, "error", err)
-		return false
-	}
-	c.conn = conn
-	c.caller = c.s.caller(conn, conn.ConnectionState().PeerCertificates)
-	return true
 }
 
 // await waits for the next request to begin, and sets the time by which it must end.
@@ -175,7 +160,11 @@ func (c *Conn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept []b
 		return nil, nil, err
 	}
 	req = new(wire.Request)
-	if err := c.s.cfg.Codec.ReadRequest(buf, req); err != nil {
+	codec := c.s.cfg.Codec
+	if !c.caller.Authorised {
+		codec = c.s.inert
+	}
+	if err := codec.ReadRequest(buf, req); err != nil {
 		c.s.Refuse(RefusedRequest, c.raw, "the request is malformed, unsupported or too large", "error", err)
 		return req, nil, err
 	}
@@ -250,6 +239,9 @@ func (c *Conn) read() (known bool) {
 		case <-c.done:
 			return known
 		}
+		if c.expired() {
+			return known
+		}
 		allowed := limit == nil && c.authorize(req)
 		if allowed && req.ClusterID != "" {
 			c.s.LogForeignNode(c.raw, req)
@@ -258,6 +250,9 @@ func (c *Conn) read() (known bool) {
 			f := NewFrame()
 			if limit != nil {
 				f.B = c.s.cfg.Codec.AppendLimitRefusal(f.B[:0], req.Header, limit)
+				if answered := c.s.cfg.Answered; answered != nil {
+					answered(req.API, kerr.MessageTooLarge.Code, 0)
+				}
 			} else {
 				f.B = c.s.cfg.Answer(c.ctx, f.B[:0], req)
 			}
@@ -274,7 +269,7 @@ func (c *Conn) read() (known bool) {
 			c.evict(c.s.limiter.proven(c, req.Message.From.ID))
 		}
 		known = true
-		c.begin()
+		c.begin(req.API)
 		if !c.s.replica.Request(c, req, c.name(req)) {
 			return known
 		}
@@ -305,10 +300,13 @@ func (c *Conn) link(req *wire.Request) driver.Link {
 }
 
 // begin records that the core has a request.
-func (c *Conn) begin() {
+func (c *Conn) begin(api wire.API) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.pending = true
+	if c.s.cfg.Answered != nil {
+		c.api, c.began = api, time.Now()
+	}
 	c.s.requests.Add(1)
 }
 
@@ -326,7 +324,11 @@ func (c *Conn) Respond(f *Frame) {
 		f.free()
 		return
 	}
+	code := int16(f.Error)
 	c.enqueue(f)
+	if answered := c.s.cfg.Answered; answered != nil {
+		answered(c.api, code, time.Since(c.began))
+	}
 }
 
 // enqueue queues a response for writing, unless too many bytes of responses are unread. The caller holds

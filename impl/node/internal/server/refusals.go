@@ -26,12 +26,14 @@ const (
 	RefusedSlowReader
 	// RefusedMemory: too many bytes of responses were unread.
 	RefusedMemory
+	// RefusedAuthentication: the SASL login failed, or no mapping rule matches the certificate.
+	RefusedAuthentication
 	// Refusals is the number of reasons.
 	Refusals
 )
 
 var refusalNames = [Refusals]string{
-	"connections", "handshake", "frame", "request", "principal", "slow-sender", "slow-reader", "memory",
+	"connections", "handshake", "frame", "request", "principal", "slow-sender", "slow-reader", "memory", "authentication",
 }
 
 func (r Refusal) String() string { return refusalNames[r] }

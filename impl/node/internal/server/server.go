@@ -14,13 +14,12 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
-	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/impl/wire"
 )
 
 // Limits bound the resources that clients may use.
 type Limits struct {
-	// Handshake bounds a TLS handshake.
+	// Handshake bounds the TLS handshake and the SASL exchange together.
 	Handshake time.Duration
 	// Trial is how long a connection beyond the limit has to prove that it is a voter's.
 	Trial time.Duration
@@ -45,7 +44,6 @@ type Config struct {
 	ID          core.ReplicaID
 	Incarnation int32
 	Codec       *wire.Codec
-	TLS         *ssl.TLS // nil: plain text
 	// SuperUsers are the principals that may send any request. Nil: everyone.
 	SuperUsers []string
 	// MaxConnections bounds the connections of clients that are not voters.
@@ -56,6 +54,8 @@ type Config struct {
 	// Answer appends the response to a request that is not for the replica. If it appends nothing, the
 	// connection is closed.
 	Answer func(ctx context.Context, dst []byte, req *wire.Request) []byte
+	// Answered, if not nil, is called for each response of the replica, and for oversized requests.
+	Answered func(api wire.API, code int16, took time.Duration)
 }
 
 // Replica receives the requests of the KRaft protocol.
@@ -69,10 +69,12 @@ type Replica interface {
 
 // Server serves the connections that others open.
 type Server struct {
-	cfg      Config
-	group    *lifecycle.Group
-	replica  Replica
-	limiter  *connLimiter
+	cfg     Config
+	group   *lifecycle.Group
+	replica Replica
+	limiter *connLimiter
+	// inert decodes the requests of unauthorized callers, without learning addresses from them.
+	inert    *wire.Codec
 	allowed  map[string]bool // the super users; nil: everyone
 	large    chan struct{}   // holds a token while a request above wire.MaxRequest is served
 	foreign  foreignNodes
@@ -90,6 +92,7 @@ func New(cfg Config, group *lifecycle.Group, replica Replica) *Server {
 	}
 	s := &Server{cfg: cfg, group: group, replica: replica, large: make(chan struct{}, 1), limiter: &connLimiter{limit: cfg.MaxConnections, kept: TrialSlots}}
 	if cfg.SuperUsers != nil {
+		s.inert = &wire.Codec{PreVote: cfg.Codec.PreVote, MaxFetch: cfg.Codec.MaxFetch, Extra: cfg.Codec.Extra}
 		s.allowed = map[string]bool{}
 		for _, user := range cfg.SuperUsers {
 			s.allowed[user] = true
@@ -119,7 +122,9 @@ func (s *Server) Stats() Stats {
 }
 
 // Serve serves Kafka's protocol on a listener until the node stops.
-func (s *Server) Serve(l net.Listener) { s.Accept(l, 0, s.serve) }
+func (s *Server) Serve(socket net.Listener, l Listener) {
+	s.Accept(socket, 0, func(conn net.Conn) { s.serve(conn, &l) })
+}
 
 // Accept calls serve for each connection, for at most limit at a time unless limit is 0. It returns
 // when the node has stopped and the listener is closed, so that its port is free.

@@ -1,0 +1,77 @@
+package preflight
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/kafka/records"
+)
+
+// connectionsPerNode is how many connections a broker opens to the active controller: for fetches, heartbeats,
+// forwarded requests, ISR changes and directory assignments.
+const connectionsPerNode = 5
+
+// metadata reads the log, and checks what it holds.
+func (c *checker) metadata() {
+	dir := c.config.MetadataLogDir
+	m, err := recovery.Metadata(dir)
+	for retries := 3; err != nil && retries > 0; retries-- { // a running controller may have changed a file
+		m, err = recovery.Metadata(dir)
+	}
+	switch {
+	case err != nil:
+		c.block("the metadata log in %s cannot be read: %v", dir, err)
+		return
+	case m == nil:
+		c.block("the metadata log in %s is empty, so the cluster's features and ACLs are unknown: check log.dirs, and run this on a controller that has joined the quorum", dir)
+		return
+	}
+	c.image = m
+	c.Checked = append(c.Checked, fmt.Sprintf("the metadata log in %s: metadata.version %s, %d brokers, %d topics, %d ACLs",
+		dir, m.Version(), len(m.Brokers), len(slices.Collect(m.Topics())), len(slices.Collect(m.ACLs()))))
+	if !m.Version().Known() {
+		c.block("metadata.version %s is not supported: upgrade it to at least %s with kafka-features", m.Version(), metadata.MinVersion)
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.Features)) {
+		level := m.Features[name]
+		if f, known := metadata.FeatureOf(name); name != metadata.VersionFeature && name != metadata.KRaftVersionFeature && level > 0 && (!known || level > f.Max()) {
+			c.block("feature %s has level %d, which this kraftd does not support: use a newer kraftd", name, level)
+		}
+	}
+	if n := len(m.Unknown()); n > 0 {
+		c.block("the log has %d records of unknown types, from a newer Kafka or another vendor: kraftd would keep them without acting on them", n)
+	}
+	const none, postMigration = 0, 3
+	if r, ok := m.Replaced(new(records.ZkMigrationStateRecord)).(*records.ZkMigrationStateRecord); ok && r.ZkMigrationState != none && r.ZkMigrationState != postMigration {
+		c.block("the migration from ZooKeeper is not finished: finish it with Kafka's controllers first")
+	}
+	if need := connectionsPerNode * len(m.Brokers); need > c.config.MaxConnections {
+		c.block("max.connections is %d, and %d brokers need up to %d: raise it (Kafka's default is unlimited)", c.config.MaxConnections, len(m.Brokers), need)
+	}
+	if m.Has(new(records.DelegationTokenRecord)) && c.config.Tokens.Secret == "" {
+		c.differ("the cluster has delegation tokens, which cannot be renewed or revoked without delegation.token.secret.key")
+	}
+	c.dynamicSettings()
+}
+
+// dynamicSettings reports settings in the log that a Kafka controller applies to its own listeners.
+func (c *checker) dynamicSettings() {
+	for r := range c.image.AllConfigs() {
+		if r.ResourceType != int8(kmsg.ConfigResourceTypeBroker) || r.ResourceName != "" && r.ResourceName != fmt.Sprint(c.config.NodeID) {
+			continue
+		}
+		if slices.ContainsFunc(c.config.ControllerListeners, func(name string) bool {
+			return strings.HasPrefix(r.Name, "listener.name."+strings.ToLower(name)+".")
+		}) {
+			c.block("%s is set dynamically, and kraftd reads its listeners' settings only from the file: move it there, and delete it with kafka-configs", r.Name)
+		} else if strings.HasPrefix(r.Name, "max.connection") {
+			c.differ("%s is set dynamically, and applies only to the brokers now", r.Name)
+		}
+	}
+}

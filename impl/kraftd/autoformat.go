@@ -1,0 +1,202 @@
+package kraftd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/internal/cmdline"
+)
+
+// An empty directory is either new or the replacement of a lost disk. Formatting the latter would let a
+// static voter vote twice, or create a second dynamic quorum. So start formats a controller only in two
+// cases: it will join a running dynamic quorum as an observer, or all controllers report that they are empty
+// too. Until then the node answers as an emptyNode.
+
+const (
+	// imageClusterID is the default of CLUSTER_ID in the image apache/kafka.
+	imageClusterID = "5L6g3nShT-eMCtK--X86sw"
+	// listenTime is how long a node listens for brokers of an earlier cluster before it creates a quorum.
+	// Brokers reconnect at least twice a second.
+	listenTime = time.Second
+	pollEvery  = 100 * time.Millisecond
+)
+
+var errInterrupted = errors.New("stopped by a signal")
+
+// autoFormat formats the node's directories if they are empty and quorate.format allows it.
+func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout io.Writer) error {
+	c := o.file
+	if o.formatMode == config.FormatNever || c.Quorate.UnformattedVoters || !allEmpty(Directories(c)) {
+		return nil
+	}
+	cluster := o.node.ClusterID
+	if cluster == "" && c.File != config.Environment {
+		return cmdline.Usagef("quorate.format=%s needs the cluster id: set CLUSTER_ID", o.formatMode)
+	} else if cluster == "" {
+		cluster = imageClusterID
+		log.Warn("CLUSTER_ID is not set: using the default of Kafka's image", "cluster", cluster)
+	}
+	format := func(standalone bool) error {
+		options, err := FormatOptions(c, cluster, standalone)
+		if err != nil {
+			return cmdline.Usagef("%w", err)
+		}
+		options.NoInitial = c.Controller && len(c.Voters) == 0 && !standalone
+		return Format(c, options, stdout, func(string) {}) // the node repeats the warning
+	}
+	if !c.Controller {
+		return format(false)
+	}
+	self, err := o.listenEmpty()
+	if err != nil {
+		return err
+	}
+	defer func() { o.node.Listener = self.handOver() }()
+	f := &formation{o: o, self: self, log: log, signals: signals, began: time.Now()}
+	if c.IsVoter() {
+		return f.static(format)
+	}
+	return f.dynamic(format)
+}
+
+// allEmpty reports whether the directories are missing, or hold only what a new volume does.
+func allEmpty(dirs []string) bool {
+	for _, dir := range dirs {
+		entries, err := os.ReadDir(dir)
+		if err != nil && !errors.Is(err, os.ErrNotExist) || slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+			return e.Name() != "lost+found" && !strings.HasPrefix(e.Name(), ".")
+		}) {
+			return false
+		}
+	}
+	return true
+}
+
+// formation decides with the other controllers whether an empty node may be formatted.
+type formation struct {
+	o       *options
+	self    *emptyNode
+	log     *slog.Logger
+	signals <-chan os.Signal
+	began   time.Time
+}
+
+var errTimeout = errors.New("initial.broker.registration.timeout.ms has passed")
+
+// poll asks the addresses until decide returns an error, or nothing more to wait for.
+func (f *formation) poll(addrs []string, decide func([]peerState) (waitsFor string, err error)) error {
+	for logged := time.Now(); ; {
+		waitsFor, err := decide(f.self.survey(addrs))
+		switch {
+		case waitsFor == "" || err != nil:
+			return err
+		case time.Since(f.began) > f.o.file.Quorum.Registration+listenTime:
+			return fmt.Errorf("%w while waiting for %s", errTimeout, waitsFor)
+		case time.Since(logged) > 5*time.Second:
+			logged = time.Now()
+			f.log.Info("the directory is empty: waiting for " + waitsFor)
+		}
+		select {
+		case <-f.signals:
+			return errInterrupted
+		case <-time.After(pollEvery):
+		}
+	}
+}
+
+// pending returns what must happen before a new quorum may be created, or "".
+func (f *formation) pending(peers []peerState) string {
+	for _, p := range peers {
+		if p.stage == unreachable {
+			return fmt.Sprintf("%s to report that it is empty too, but it %v", p.addr, p.err)
+		}
+	}
+	if time.Since(f.began) < listenTime {
+		return "brokers of an earlier cluster"
+	}
+	return ""
+}
+
+func (f *formation) refuse(reason error, remedy string) error {
+	if reason == nil || errors.Is(reason, errInterrupted) {
+		return reason
+	}
+	return fmt.Errorf("%s is not formatted, as it may replace a lost disk: %w. Check that the right volume is mounted. %s", f.o.node.Dir, reason, remedy)
+}
+
+// static formats a voter once all others are empty. It then waits until they are formatted too, since they
+// would refuse if they saw this one running.
+func (f *formation) static(format func(standalone bool) error) error {
+	others := slices.DeleteFunc(slices.Clone(f.o.file.Voters), func(v config.Voter) bool { return v.ID == f.o.file.NodeID })
+	var addrs []string
+	for _, v := range others {
+		addrs = append(addrs, v.Addr)
+	}
+	err := f.poll(addrs, func(peers []peerState) (string, error) {
+		for i, p := range peers {
+			if p.stage == running {
+				return "", fmt.Errorf("voter %d at %s is already running", others[i].ID, p.addr)
+			} else if p.stage != unreachable && p.id != others[i].ID {
+				return "", fmt.Errorf("node %d answers at %s, instead of voter %d", p.id, p.addr, others[i].ID)
+			}
+		}
+		return f.pending(peers), f.self.evidence()
+	})
+	if err != nil {
+		return f.refuse(err, "If the quorum is new, or a majority of its voters is intact, run kraftd format (docs/never.md); otherwise see docs/recovery.md")
+	}
+	f.log.Warn("all voters are empty: creating a new cluster. If it existed before, keep its brokers stopped and see docs/recovery.md")
+	if err := format(false); err != nil {
+		return err
+	}
+	f.self.stage.Store(int32(formatted))
+	err = f.poll(addrs, func(peers []peerState) (string, error) {
+		if i := slices.IndexFunc(peers, func(p peerState) bool { return p.stage < formatted }); i >= 0 {
+			return peers[i].addr + " to be formatted", nil
+		}
+		return "", nil
+	})
+	if errors.Is(err, errTimeout) {
+		return nil
+	}
+	return err
+}
+
+// dynamic formats a controller as an observer once a bootstrap server runs. With quorate.format=bootstrap,
+// if all of them are empty, the one with the lowest id becomes the first voter.
+func (f *formation) dynamic(format func(standalone bool) error) error {
+	c, standalone := f.o.file, false
+	err := f.poll(c.Bootstrap, func(peers []peerState) (string, error) {
+		if slices.ContainsFunc(peers, func(p peerState) bool { return p.stage == running }) {
+			return "", nil
+		}
+		if pending := f.pending(peers); pending != "" && f.o.formatMode == config.FormatBootstrap {
+			return pending, nil
+		} else if pending != "" || f.o.formatMode != config.FormatBootstrap {
+			return "a running quorum at " + strings.Join(c.Bootstrap, ","), nil
+		}
+		if evidence := f.self.evidence(); evidence != nil {
+			return fmt.Sprintf("a running quorum, since %v", evidence), nil
+		}
+		if first := slices.MinFunc(peers, func(a, b peerState) int { return cmp.Compare(a.id, b.id) }); first.id != c.NodeID {
+			return fmt.Sprintf("node %d to create the quorum", first.id), nil
+		}
+		standalone = true
+		return "", nil
+	})
+	if err != nil {
+		return f.refuse(err, "To create a new quorum, run kraftd format -standalone on one node, or list all controllers as bootstrap servers and set quorate.format=bootstrap")
+	}
+	if standalone {
+		f.log.Warn("all bootstrap servers are empty: creating a new cluster. If it existed before, keep its brokers stopped and see docs/recovery.md")
+	}
+	return format(standalone)
+}

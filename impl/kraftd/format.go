@@ -1,0 +1,86 @@
+package kraftd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/format"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/leaderless"
+	"github.com/quorate/quorate/impl/lock"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/metaprops"
+	record "github.com/quorate/quorate/impl/setup"
+	"github.com/quorate/quorate/internal/cmdline"
+)
+
+// FormatOptions returns the options for formatting a node. With standalone, the node becomes the only voter
+// of a dynamic quorum.
+func FormatOptions(c *config.Config, cluster string, standalone bool) (format.Options, error) {
+	o := format.Options{
+		Node: c.NodeID, Controller: c.Controller, StaticVoters: len(c.Voters) > 0, Dirs: Directories(c),
+		ClusterID: cluster, MayLackID: c.Quorate.UnformattedVoters, Release: c.Quorate.FormatRelease, Unstable: c.UnstableFeatures,
+		Timestamp: time.Now().UnixMilli(), NewID: metaprops.NewDirectoryID,
+	}
+	if !standalone {
+		return o, nil
+	}
+	o.Standalone = new(log.VoterEndpoint)
+	if c.Controller {
+		name := c.ControllerListeners[0]
+		var err error
+		if *o.Standalone, err = format.ParseEndpoint(name, Reached(advertised(c, name))); err != nil {
+			return o, fmt.Errorf("-standalone: the voter set needs this node's address, and %w: set advertised.listeners", err)
+		}
+	}
+	return o, nil
+}
+
+// Format formats a node's directories, and prints a line for each. If it refuses, it has changed nothing:
+// it checks the directories before it locks them, and again afterwards.
+func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(string)) error {
+	plan, err := format.New(o)
+	if err != nil {
+		return cmdline.Usagef("%w", err)
+	}
+	if even := leaderless.Even(len(c.Voters) + len(o.Initial)); even != "" {
+		warn(even)
+	}
+	var trace *record.Recorder
+	if name := c.Quorate.TraceFile; name != "" {
+		if trace, err = record.Open(name, c.NodeID); err != nil {
+			return fmt.Errorf("quorate.trace.file=%s: %w", name, err)
+		}
+		defer trace.Close()
+	}
+	fsys := trace.FS(fs.OS{}, o.Dirs, true)
+	todo, err := plan.Check(fsys)
+	if err != nil {
+		return err
+	}
+	for _, dir := range o.Dirs {
+		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+			continue // it cannot be in use
+		}
+		unlock, err := lock.Dir(dir)
+		if err != nil {
+			return fmt.Errorf("lock %s: %w", dir, err)
+		}
+		defer unlock()
+	}
+	if todo == 0 {
+		fmt.Fprintln(stdout, "All of the log directories are already formatted.")
+	}
+	return plan.Run(fsys, func(d format.Formatted) {
+		of := "cluster " + o.ClusterID
+		if o.ClusterID == "" {
+			of = "a cluster that has no id yet"
+		}
+		fmt.Fprintf(stdout, "Formatted %s directory %s for node %d of %s, with directory id %s and metadata.version %s.\n",
+			d.Kind, d.Path, o.Node, of, d.Directory, plan.Version())
+	})
+}

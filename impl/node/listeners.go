@@ -1,0 +1,129 @@
+package node
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"slices"
+
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/impl/sasl"
+	"github.com/quorate/quorate/impl/wire"
+)
+
+// Listener is a further listener of a node. It serves the same requests as the quorum's, with its own
+// security settings. Its responses name the other nodes' listeners of the same name.
+type Listener struct {
+	// Name is in upper case.
+	Name string
+	// Listen is host:port. Advertised is where clients reach it, if that differs.
+	Listen, Advertised string
+	// TLS and SASL secure it, if they are not nil.
+	TLS  *TLS
+	SASL *sasl.Server
+}
+
+// Located is a [Service] that knows the listeners of the other nodes. A static voter set does not have them.
+type Located interface {
+	// Endpoint returns the address of a node's listener.
+	Endpoint(node int32, listener string) (wire.Endpoint, bool)
+}
+
+// openListener is a Listener that is bound.
+type openListener struct {
+	Listener
+	socket   net.Listener
+	endpoint wire.Endpoint // zero if it has no address that others could reach
+}
+
+func (n *Node) openListeners() error {
+	for _, l := range n.cfg.Listeners {
+		socket, err := net.Listen("tcp", l.Listen)
+		if err != nil {
+			return fmt.Errorf("listener %s: %w", l.Name, err)
+		}
+		e, _ := Voter{Addr: advertisedAddr(l.Advertised, socket)}.endpoint()
+		if !config.Reachable(e.Host) {
+			e = wire.Endpoint{}
+		}
+		n.listeners = append(n.listeners, openListener{l, socket, e})
+	}
+	return nil
+}
+
+// advertisedAddr returns the advertised address of a socket, with the socket's port in place of 0.
+func advertisedAddr(advertised string, socket net.Listener) string {
+	addr := socket.Addr().String()
+	if host, port, err := net.SplitHostPort(advertised); err == nil && port == "0" {
+		_, port, _ = net.SplitHostPort(addr)
+		return net.JoinHostPort(host, port)
+	}
+	return cmp.Or(advertised, addr)
+}
+
+func (n *Node) serveListeners() {
+	n.group.Go(func() { n.server.Serve(n.listener, server.Listener{TLS: n.cfg.TLS, SASL: n.cfg.SASL, Codec: n.codec}) })
+	for _, l := range n.listeners {
+		codec := &wire.Codec{Listener: l.Name, Known: func(id core.ReplicaID) (wire.Endpoint, bool) { return n.Endpoint(id, l.Name) }}
+		n.group.Go(func() {
+			n.server.Serve(l.socket, server.Listener{Name: l.Name, TLS: l.TLS, SASL: l.SASL, Codec: codec})
+		})
+	}
+}
+
+// Endpoint returns the address of one of [Config.Listeners] at this or another node, if it is known.
+func (n *Node) Endpoint(id core.ReplicaID, listener string) (wire.Endpoint, bool) {
+	if i := slices.IndexFunc(n.listeners, func(l openListener) bool { return l.Name == listener }); i >= 0 && id == n.cfg.ID {
+		return n.listeners[i].endpoint, n.listeners[i].endpoint.Host != ""
+	}
+	if set := n.State().VoterSet; set.Dynamic() {
+		if v, ok := set.Find(id); ok {
+			for _, e := range driver.Voter(v).Endpoints {
+				if e.Name == listener {
+					return wire.Endpoint{Host: e.Host, Port: e.Port}, true
+				}
+			}
+		}
+	}
+	if s, ok := n.cfg.Service.(Located); ok {
+		return s.Endpoint(int32(id), listener)
+	}
+	return wire.Endpoint{}, false
+}
+
+// codecOf returns a codec that describes the voters by their addresses on the caller's listener.
+func (n *Node) codecOf(who Caller) *wire.Codec {
+	if who.Listener == "" {
+		return n.codec
+	}
+	c := &wire.Codec{ClusterID: n.ClusterID(), Listener: who.Listener, Endpoints: map[core.ReplicaID]wire.Endpoint{}}
+	for _, v := range n.State().VoterSet.Voters {
+		if e, ok := n.Endpoint(v.Key.ID, who.Listener); ok {
+			c.Endpoints[v.Key.ID] = e
+		}
+	}
+	return c
+}
+
+// furtherEndpoints returns the addresses of Config.Listeners, for the voter set.
+func (n *Node) furtherEndpoints() (all []log.VoterEndpoint) {
+	for _, l := range n.listeners {
+		if l.endpoint.Host != "" {
+			all = append(all, log.VoterEndpoint{Name: l.Name, Host: l.endpoint.Host, Port: l.endpoint.Port})
+		}
+	}
+	return all
+}
+
+func (c *Config) usesSASL() bool {
+	return c.SASL != nil || slices.ContainsFunc(c.Listeners, func(l Listener) bool { return l.SASL != nil })
+}
+
+// allowsAnonymous reports whether the quorum's listener serves clients that do not authenticate.
+func (n *Node) allowsAnonymous() bool {
+	return n.server.AllowsAnonymous() && n.cfg.SASL == nil && (n.cfg.TLS == nil || !n.cfg.TLS.RequiresClientCertificate())
+}

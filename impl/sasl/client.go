@@ -1,0 +1,97 @@
+// Package sasl authenticates connections of Kafka's protocol with PLAIN and SCRAM.
+//
+// A [Login] is the client's side, and a [Server] the listener's.
+package sasl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+)
+
+// The supported mechanisms.
+const (
+	Plain    = "PLAIN"
+	Scram256 = "SCRAM-SHA-256"
+	Scram512 = "SCRAM-SHA-512"
+)
+
+// Supported reports whether a mechanism is implemented.
+func Supported(mechanism string) bool {
+	return mechanism == Plain || mechanism == Scram256 || mechanism == Scram512
+}
+
+// ErrFailed is wrapped by errors about a rejected mechanism or rejected credentials.
+var ErrFailed = errors.New("SASL authentication failed")
+
+func failed(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrFailed, fmt.Sprintf(format, args...))
+}
+
+// Login holds a client's credentials. The zero value disables SASL.
+type Login struct {
+	Mechanism, Username, Password string
+}
+
+// String describes the login without its password.
+func (l Login) String() string { return fmt.Sprintf("%s user %q", l.Mechanism, l.Username) }
+
+// Client returns the mechanism for franz-go's client, or nil if it is not supported.
+func (l Login) Client() sasl.Mechanism {
+	switch l.Mechanism {
+	case Plain:
+		return plain.Auth{User: l.Username, Pass: l.Password}.AsMechanism()
+	case Scram256:
+		return scram.Auth{User: l.Username, Pass: l.Password}.AsSha256Mechanism()
+	case Scram512:
+		return scram.Auth{User: l.Username, Pass: l.Password}.AsSha512Mechanism()
+	}
+	return nil
+}
+
+// Authenticate logs in on a connection that has exchanged ApiVersions. offered reports whether the server
+// listed SaslHandshake. ask sends a request in the newest common version and returns its response.
+func (l Login) Authenticate(offered bool, ask func(kmsg.Request) (kmsg.Response, error)) error {
+	mechanism := l.Client()
+	switch {
+	case l == Login{}:
+		return nil
+	case mechanism == nil:
+		return failed("mechanism %q is not supported", l.Mechanism)
+	case !offered:
+		return failed("the listener does not use SASL")
+	}
+	r, err := ask(&kmsg.SASLHandshakeRequest{Mechanism: l.Mechanism})
+	if err != nil {
+		return err
+	}
+	switch r := r.(*kmsg.SASLHandshakeResponse); r.ErrorCode {
+	case 0:
+	case kerr.UnsupportedSaslMechanism.Code:
+		return failed("the listener does not offer %s, only %s", l.Mechanism, strings.Join(r.SupportedMechanisms, ", "))
+	default:
+		return failed("the listener does not use SASL (error %d)", r.ErrorCode)
+	}
+	session, token, err := mechanism.Authenticate(context.Background(), "")
+	for done := false; err == nil && !done; {
+		if r, err = ask(&kmsg.SASLAuthenticateRequest{SASLAuthBytes: token}); err != nil {
+			return err
+		}
+		challenge := r.(*kmsg.SASLAuthenticateResponse)
+		if challenge.ErrorCode != 0 {
+			return failed("the listener rejects the name or password of %s", l)
+		}
+		done, token, err = session.Challenge(challenge.SASLAuthBytes)
+	}
+	if err != nil {
+		return failed("%s: %v", l, err)
+	}
+	return nil
+}

@@ -1,0 +1,135 @@
+// Package client sends single requests to controllers, for the commands of kraftd.
+//
+// Its errors continue a sentence that starts with the node's address.
+package client
+
+import (
+	"crypto/tls"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/sasl"
+	"github.com/quorate/quorate/impl/ssl"
+	"github.com/quorate/quorate/impl/wire"
+)
+
+// Dialer holds the security settings of connections. The zero value uses PLAINTEXT.
+type Dialer struct {
+	TLS   *ssl.TLS
+	Login sasl.Login
+}
+
+// NewDialer loads the keys that a configuration names.
+func NewDialer(c *config.Client) (Dialer, error) {
+	t, err := c.TLS()
+	return Dialer{TLS: t, Login: c.Login}, err
+}
+
+// Conn is an authenticated connection. It handles one request at a time.
+type Conn struct {
+	net.Conn
+	// Peer and Features are from the node's ApiVersions response.
+	Peer     wire.Peer
+	Features []kmsg.ApiVersionsResponseSupportedFeature
+
+	codec  wire.Codec
+	header wire.Header
+}
+
+// Dial connects and authenticates. The deadline also applies to all requests.
+func (d Dialer) Dial(addr string, deadline time.Time) (*Conn, error) {
+	conn, err := d.connect(addr, deadline)
+	if err != nil {
+		return nil, err
+	}
+	conn.SetDeadline(deadline)
+	c := &Conn{Conn: conn, header: wire.Header{ClientID: "kraftd"}}
+	if err := c.open(d.Login); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (d Dialer) connect(addr string, deadline time.Time) (net.Conn, error) {
+	dialer := &net.Dialer{Deadline: deadline}
+	if d.TLS == nil {
+		conn, err := dialer.Dial("tcp", addr)
+		if err != nil {
+			return nil, fmt.Errorf("cannot be reached: %w", err)
+		}
+		return conn, nil
+	}
+	host, _, _ := net.SplitHostPort(addr) // dialing reports a bad address
+	conn, err := tls.DialWithDialer(dialer, "tcp", addr, d.TLS.Client(host))
+	if err != nil {
+		return nil, fmt.Errorf("cannot be reached by TLS: %w", err)
+	}
+	return conn, nil
+}
+
+func (c *Conn) open(login sasl.Login) error {
+	q := kmsg.NewPtrApiVersionsRequest()
+	q.Version, q.ClientSoftwareName, q.ClientSoftwareVersion = 3, "kraftd", "0"
+	r, frame, err := c.exchange(q)
+	if err != nil {
+		return err
+	}
+	versions := r.(*kmsg.ApiVersionsResponse)
+	if versions.ErrorCode != 0 {
+		return Refusal(versions.ErrorCode, nil)
+	}
+	c.Features, c.header.Version = versions.SupportedFeatures, q.Version
+	c.Peer, _, _ = c.codec.ReadPeer(frame, c.header) // the frame has been decoded once
+	if err := login.Authenticate(c.Serves(kmsg.SASLHandshake) >= 0, c.Ask); err != nil {
+		return fmt.Errorf("does not accept the login: %w", err)
+	}
+	return nil
+}
+
+// Serves returns the newest version of a request that the node serves, or -1.
+func (c *Conn) Serves(api kmsg.Key) int16 {
+	if v, ok := c.Peer.Offered[wire.API(api)]; ok && (api != kmsg.DescribeCluster || c.Peer.DescribesCluster) {
+		return v.Max
+	}
+	return -1
+}
+
+// Ask sends a request in the newest version that both ends support, and returns the response.
+func (c *Conn) Ask(q kmsg.Request) (kmsg.Response, error) {
+	version := c.Serves(kmsg.Key(q.Key()))
+	if version < 0 {
+		return nil, fmt.Errorf("does not serve %s", kmsg.NameForKey(q.Key()))
+	}
+	q.SetVersion(min(version, q.MaxVersion()))
+	r, _, err := c.exchange(q)
+	return r, err
+}
+
+func (c *Conn) exchange(q kmsg.Request) (r kmsg.Response, frame []byte, err error) {
+	c.header.Correlation++
+	if _, err = c.Write(c.codec.AppendBodyRequest(nil, c.header, q)); err == nil {
+		frame, err = wire.ReadFrame(c, wire.MaxResponse, nil)
+	}
+	if err == nil {
+		r, err = c.codec.ReadBody(frame, c.header, q)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("does not answer %s: %w (check that both ends use the same security protocol)", kmsg.NameForKey(q.Key()), err)
+	}
+	return r, frame, nil
+}
+
+// Refusal returns the error for an error code in a response.
+func Refusal(code int16, message *string) error {
+	name := kerr.TypedErrorForCode(code).Message
+	if message == nil {
+		return fmt.Errorf("answers with error %d (%s)", code, name)
+	}
+	return fmt.Errorf("answers with error %d (%s): %s", code, name, *message)
+}
