@@ -1,0 +1,112 @@
+{{- define "kraftd.name" -}}
+{{ ternary .Release.Name (printf "%s-kraftd" .Release.Name) (contains "kraftd" .Release.Name) | trunc 50 | trimSuffix "-" }}
+{{- end }}
+
+{{- define "kraftd.selector" -}}
+app.kubernetes.io/name: kraftd
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "kraftd.domain" -}}
+{{ include "kraftd.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{/* The node ids, separated by commas. */}}
+{{- define "kraftd.ids" -}}
+{{ untilStep (int .Values.firstNodeId) (int (add .Values.firstNodeId .Values.replicas)) 1 | join "," }}
+{{- end }}
+
+{{/* The addresses of all controllers. */}}
+{{- define "kraftd.addresses" -}}
+{{- range $i, $id := splitList "," (include "kraftd.ids" .) -}}
+{{ if $i }},{{ end }}{{ include "kraftd.name" $ }}-{{ $id }}.{{ include "kraftd.domain" $ }}:{{ $.Values.ports.controller }}
+{{- end }}
+{{- end }}
+
+{{- define "kraftd.protocol" -}}
+{{ if .Values.sasl.secretName }}SASL_{{ end }}{{ if .Values.tls.secretName }}SSL{{ else }}PLAINTEXT{{ end }}
+{{- end }}
+
+{{/* The variables whose change restarts the pods. */}}
+{{- define "kraftd.settings" -}}
+{{- $keys := dict
+  "process.roles" "controller"
+  "controller.listener.names" "CONTROLLER"
+  "listeners" (printf "CONTROLLER://:%d" (int .Values.ports.controller))
+  "listener.security.protocol.map" (printf "CONTROLLER:%s" (include "kraftd.protocol" .))
+  "log.dirs" "/var/lib/kraftd/data"
+  "controller.quorum.auto.join.enable" true
+  "quorate.auto.join.once" true
+  "quorate.metrics.listener" (printf ":%d" (int .Values.ports.metrics)) }}
+{{- if .Values.tls.secretName }}
+{{- $_ := set $keys "ssl.keystore.location" (print "/etc/kraftd/tls/" .Values.tls.keystore) }}
+{{- $_ := set $keys "ssl.truststore.location" (print "/etc/kraftd/tls/" .Values.tls.truststore) }}
+{{- $_ := set $keys "listener.name.controller.ssl.client.auth" .Values.tls.clientAuth }}
+{{- end }}
+{{- if .Values.sasl.secretName }}
+{{- $_ := set $keys "quorate.jaas.file" (print "/etc/kraftd/sasl/" .Values.sasl.key) }}
+{{- $_ := set $keys "sasl.enabled.mechanisms" (join "," .Values.sasl.mechanisms) }}
+{{- $_ := set $keys "sasl.mechanism.controller.protocol" "PLAIN" }}
+{{- end }}
+{{- range $key, $value := .Values.config }}
+{{- if has $key (list "node.id" "log.dirs" "metadata.log.dir" "controller.quorum.voters" "controller.quorum.bootstrap.servers" "advertised.listeners" "quorate.format") }}
+{{- fail (printf "config.%s is set by the chart: remove it" $key) }}
+{{- end }}
+{{- $_ := set $keys $key $value }}
+{{- end -}}
+CLUSTER_ID: {{ required "clusterId is required: `kraftd random-uuid` prints one" .Values.clusterId | quote }}
+{{- range $key, $value := $keys }}
+{{- /* toJson prints large numbers without an exponent. */}}
+{{- $text := ternary (toString $value) (toJson $value) (kindIs "string" $value) }}
+KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}: {{ $text | replace "\\" "\\\\" | replace "\n" "\\n" | quote }}
+{{- end }}
+{{- end }}
+
+{{/* What the controllers and the scale-down job have in common: the pod, the container, its variables and its mounts. */}}
+{{- define "kraftd.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false # a service named kafka would add KAFKA_ variables
+securityContext: {{ toJson .Values.podSecurityContext }}
+imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+volumes:
+{{- range $name := list "tls" "sasl" }}
+{{- with (get $.Values $name).secretName }}
+  - {name: {{ $name }}, secret: {secretName: {{ quote . }}}}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "kraftd.container" -}}
+name: kraftd
+image: {{ printf "%s:%v" .Values.image.repository .Values.image.tag | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+resources: {{ toJson .Values.resources }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+envFrom:
+  - configMapRef: {name: {{ include "kraftd.name" . }}}
+{{- end }}
+
+{{- define "kraftd.env" -}}
+{{- if and .Values.tls.secretName .Values.tls.passwordKey }}
+{{- range list "KEYSTORE" "TRUSTSTORE" }}
+- name: KAFKA_SSL_{{ . }}_PASSWORD
+  valueFrom: {secretKeyRef: {name: {{ quote $.Values.tls.secretName }}, key: {{ quote $.Values.tls.passwordKey }}}}
+{{- end }}
+{{- end }}
+{{- range .Values.env }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "kraftd.mounts" -}}
+{{- range $name := list "tls" "sasl" }}
+{{- if (get $.Values $name).secretName }}
+- {name: {{ $name }}, mountPath: /etc/kraftd/{{ $name }}, readOnly: true}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,66 @@
+# The cluster id, which the brokers need too. `kraftd random-uuid` prints one.
+clusterId: ""
+# The number of controllers. Change it with `helm upgrade`, which also changes the voters.
+replicas: 3
+# The node id of the first controller. The range must not overlap the brokers' ids, and cannot change.
+firstNodeId: 0
+# Whether the controllers may create a quorum if all of their volumes are empty. By default they may
+# from `helm install` until the first `helm upgrade`. With tools that only render the chart, set it
+# to false once the quorum runs.
+newCluster: null
+# The Kafka release whose features a new cluster gets, such as "4.0". It must not be newer than the
+# brokers. Empty: the latest.
+releaseVersion: ""
+
+image:
+  # Built from packaging/Dockerfile.
+  repository: quorate/kraftd
+  tag: latest
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# More settings, by Kafka's keys. For example, super.users: "User:controller;User:broker"
+config: {}
+# More environment variables, as in a container's spec. Use them for settings that come from secrets.
+env: []
+
+tls:
+  # A secret with a certificate for *.NAME.NAMESPACE.svc.CLUSTER_DOMAIN. Empty: no TLS.
+  secretName: ""
+  # Its keys that hold the stores, as PEM, PKCS12 or JKS. Renewed files are used without a restart.
+  keystore: tls-combined.pem
+  truststore: ca.crt
+  # Its key that holds the stores' password, if they have one.
+  passwordKey: ""
+  clientAuth: required
+
+sasl:
+  # A secret with a JAAS file, whose section KafkaServer has a PlainLoginModule. Empty: no SASL.
+  secretName: ""
+  key: jaas.conf
+  # Controllers use PLAIN with each other. Brokers and tools may also use SCRAM.
+  mechanisms: [PLAIN]
+
+ports:
+  controller: 9093
+  metrics: 9404
+clusterDomain: cluster.local
+
+storage:
+  size: 8Gi
+  # Empty: the default class.
+  className: ""
+
+resources:
+  requests: {cpu: 100m, memory: 256Mi}
+# required keeps controllers on different machines. preferred allows a cluster with fewer machines.
+antiAffinity: required
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  seccompProfile: {type: RuntimeDefault}

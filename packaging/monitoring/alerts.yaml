@@ -1,0 +1,91 @@
+# Prometheus rules for kraftd. Scrape each quorum as one job whose name contains "kraftd".
+groups:
+  - name: kraftd
+    rules:
+      - alert: KraftdDown
+        expr: up{job=~".*kraftd.*"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not serve its metrics."
+          description: "Read its log, or run quorate doctor on it."
+      - alert: KraftdNoLeader
+        expr: |
+          max by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount) == 0
+          unless on (namespace, job) kafka_server_raftmetrics_current_state{state="follower"}
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The quorum has no leader."
+          description: "/readyz of each controller names the cause. See docs/no-leader.md."
+      - alert: KraftdSeveralLeaders
+        expr: sum by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount) > 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} controllers lead at once, so there is more than one quorum."
+          description: "Stop the newer one. See docs/no-leader.md."
+      - alert: KraftdVoterMissing
+        expr: |
+          count by (namespace, job) (kafka_server_raftmetrics_current_state{state=~"leader|follower"})
+          < max by (namespace, job) (kafka_server_raftmetrics_number_of_voters)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Only {{ $value }} voters take part in the quorum."
+          description: "kraftd quorum describe --replication shows which are missing."
+      - alert: KraftdFrequentElections
+        expr: max by (namespace, job) (changes(kafka_server_raftmetrics_current_epoch[15m])) > 4
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader has changed {{ $value }} times in 15 minutes."
+          description: "Compare disk and network latency with the timeouts in docs/configuration.md."
+      - alert: KraftdSlowRequests
+        expr: |
+          histogram_quantile(0.9, sum by (namespace, job, instance, request, le) (
+            rate(quorate_request_duration_seconds_bucket{request!~"Fetch.*|AddRaftVoter"}[5m]))) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A tenth of the {{ $labels.request }} requests at {{ $labels.instance }} take more than a second."
+          description: "Check the disks of the voters, and the network between them."
+      - alert: KraftdClientsRefused
+        expr: increase(quorate_refused_total{reason=~"authentication|principal|connections"}[5m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing clients: {{ $labels.reason }}."
+          description: "Its log names them. See docs/security.md."
+      - alert: KraftdBrokerRefused
+        expr: increase(quorate_request_errors_total{request="BrokerRegistration", error!="NOT_CONTROLLER"}[1m]) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A broker cannot register: {{ $labels.error }}."
+          description: "The leader's log names the broker."
+      - alert: KraftdBrokerFenced
+        expr: |
+          kafka_controller_kafkacontroller_fencedbrokercount > 0
+          and kafka_controller_kafkacontroller_activecontrollercount == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} brokers are fenced."
+          description: "Start them, or unregister those that are gone for good."
+      - alert: KraftdPartitionsOffline
+        expr: |
+          kafka_controller_kafkacontroller_offlinepartitionscount > 0
+          and kafka_controller_kafkacontroller_activecontrollercount == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions have no leader."
+          description: "quorate metadata explains why. See docs/partitions.md."
+      - alert: KraftdUncleanElection
+        expr: |
+          increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) > 0
+          and kafka_controller_kafkacontroller_activecontrollercount == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "A replica that was not in sync became a leader, so messages may be lost."
+          description: "quorate metadata names the partitions. See docs/partitions.md."

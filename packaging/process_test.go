@@ -1,0 +1,90 @@
+//go:build deploy
+
+package packaging
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// kraftd is the program under test.
+var kraftd string
+
+func TestMain(m *testing.M) {
+	dir, err := os.MkdirTemp("", "deploy")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(dir)
+	kraftd = filepath.Join(dir, "kraftd")
+	if out, err := exec.Command("go", "build", "-o", kraftd, "../cmd/kraftd").CombinedOutput(); err != nil {
+		panic(fmt.Sprint(string(out), err))
+	}
+	m.Run()
+}
+
+// process runs until it is killed, or the test ends.
+type process struct {
+	*exec.Cmd
+	log    string
+	exited chan struct{}
+}
+
+// start starts a program. Without environ it inherits the test's variables.
+func start(t *testing.T, environ []string, program string, args ...string) *process {
+	p := &process{Cmd: exec.Command(program, args...), log: filepath.Join(t.TempDir(), "log"), exited: make(chan struct{})}
+	out, err := os.Create(p.log)
+	require.NoError(t, err)
+	defer out.Close()
+	p.Env, p.Stdout, p.Stderr = environ, out, out
+	require.NoError(t, p.Start())
+	go func() {
+		p.Wait()
+		close(p.exited)
+	}()
+	t.Cleanup(func() {
+		if p.kill(); t.Failed() {
+			text := p.output()
+			t.Logf("%s:\n%s", program, text[max(0, len(text)-2000):])
+		}
+	})
+	return p
+}
+
+func (p *process) kill() {
+	p.Process.Kill()
+	<-p.exited
+}
+
+func (p *process) output() string {
+	b, _ := os.ReadFile(p.log)
+	return string(b)
+}
+
+// run runs a program that must succeed, and returns its output.
+func run(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	out, err := exec.Command(program, args...).CombinedOutput()
+	require.NoError(t, err, "%s %v: %s", program, args, out)
+	return strings.TrimSpace(string(out))
+}
+
+func write(t *testing.T, dir, name, content string) string {
+	require.NoError(t, os.MkdirAll(dir, 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
+	return filepath.Join(dir, name)
+}
+
+func eventually(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(3 * time.Minute); !ok(); time.Sleep(200 * time.Millisecond) {
+		require.True(t, time.Now().Before(deadline), "timed out: %s", what)
+	}
+}
