@@ -66,6 +66,9 @@ nfpms:
     description: A KRaft controller on Apache Kafka's files and protocol
     contents:
       - {src: out/manual/kraftd.1, dst: /usr/share/man/man1/kraftd.1}
+      - {src: out/manual/kraftd.bash, dst: /usr/share/bash-completion/completions/kraftd}
+      - {src: out/manual/kraftd.zsh, dst: /usr/share/zsh/vendor-completions/_kraftd}
+      - {src: out/manual/kraftd.fish, dst: /usr/share/fish/vendor_completions.d/kraftd.fish}
       - {src: packaging/kraftd.service, dst: /usr/lib/systemd/system/kraftd.service}
       - {dst: /etc/kraftd, type: dir, file_info: {owner: root, group: kraftd, mode: 0750}} # it holds TLS keys
       - {dst: /var/lib/kraftd, type: dir, file_info: {owner: kraftd, group: kraftd, mode: 0750}}

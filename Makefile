@@ -22,7 +22,7 @@ lint gofmt vet staticcheck govulncheck systems test race check: export GOGC ?= 8
 lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
 
 .DEFAULT_GOAL := help
-.PHONY: help api build check check-deep prove chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop clients tla peers quorums figures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
+.PHONY: help api build check check-deep prove chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop deploy clients tla peers quorums figures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -146,6 +146,10 @@ interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
 	go vet -tags interop ./interop
 	go test -tags interop -count=1 -timeout 15m -v ./interop
 
+# It needs helm, kubectl, kube-apiserver, etcd and prometheus in PATH; conda-forge has them.
+deploy: ## Test the Helm chart and the alert rules (needs Kubernetes's tools and Prometheus)
+	go test -tags deploy -count=1 -timeout 15m -v ./packaging
+
 # Packages come by pip, npm and Maven into a cache (docs/registry-api.md). What cannot be had is said.
 clients: ## Test the registry against Python and JavaScript clients and reference schema checkers
 	cd impl/registry && go vet -tags interop ./interop && go test -tags interop -count=1 -timeout 12m -v ./interop
@@ -200,7 +204,7 @@ vet:
 
 staticcheck: bin/tools/staticcheck
 	@for m in $(MODULES); do (cd $$m && $(CURDIR)/bin/tools/staticcheck ./...) || exit 1; done
-	@bin/tools/staticcheck -tags interop ./interop
+	@bin/tools/staticcheck -tags interop,deploy ./interop ./packaging
 	@cd impl/registry && $(CURDIR)/bin/tools/staticcheck -tags interop ./interop
 
 # The database, or where it cannot be reached, which a small package tells, the same reports from a

@@ -11,5 +11,7 @@ page() { # page PROGRAM WHAT-IT-DOES
 page quorate 'explore executable specifications'
 page kraftd 'run a KRaft controller'
 page tracegen 'record runs of a quorum'
-for shell in bash zsh fish; do out/manual/bin/quorate completion "$shell" >"out/manual/quorate.$shell"; done
+for program in quorate kraftd; do
+  for shell in bash zsh fish; do "out/manual/bin/$program" completion "$shell" >"out/manual/$program.$shell"; done
+done
 rm -r out/manual/bin

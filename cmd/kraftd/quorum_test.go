@@ -229,10 +229,10 @@ func TestQuorumRefused(t *testing.T) {
 		fake(t, describes(31, nil)):          "answers with error 31",
 		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, nil }):                               "does not answer ApiVersions: EOF",
 		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return versions(), nil }):                        "does not serve DescribeQuorum",
-		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0x7f, 0xff, 0xff, 0xff, 0} }): "answers with 2147483647 bytes",
-		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0, 0, 0, 9, 0, 0} }):          "ends its answer too soon",
-		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0, 0, 0, 4, 0, 0, 0, 9} }):    "answers request 9 instead of 1",
-		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0, 0, 0, 5, 0, 0, 0, 1, 0} }): "answers ApiVersions with what is none",
+		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0x7f, 0xff, 0xff, 0xff, 0} }): "frame of 2147483647 bytes",
+		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0, 0, 0, 9, 0, 0} }):          "unexpected EOF",
+		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0, 0, 0, 4, 0, 0, 0, 9} }):    "response to request 9, want 1",
+		fake(t, func(kmsg.Request) (kmsg.Response, []byte) { return nil, []byte{0, 0, 0, 5, 0, 0, 0, 1, 0} }): "does not answer ApiVersions: malformed",
 		fake(t, func(kmsg.Request) (kmsg.Response, []byte) {
 			return nil, []byte{0, 0, 0, 10, 0, 0, 0, 1, 0, 35, 0, 0, 0, 0}
 		}): "answers with error 35",
@@ -241,7 +241,7 @@ func TestQuorumRefused(t *testing.T) {
 				return versions([2]int16{55, 2}), nil
 			}
 			return nil, []byte{0, 0, 0, 7, 0, 0, 0, 2, 0x80, 0x80, 0x80}
-		}): "answers with a malformed header",
+		}): "tagged fields of the header",
 		fake(t, func(r kmsg.Request) (kmsg.Response, []byte) {
 			if r.Key() == 18 {
 				return versions([2]int16{55, 0}), nil

@@ -77,15 +77,14 @@ func (c *Conn) open(login sasl.Login) error {
 	q := kmsg.NewPtrApiVersionsRequest()
 	q.Version, q.ClientSoftwareName, q.ClientSoftwareVersion = 3, "kraftd", "0"
 	r, frame, err := c.exchange(q)
-	if err != nil {
+	c.header.Version = q.Version
+	peer, code, _ := c.codec.ReadPeer(frame, c.header) // unlike kmsg, it understands a refusal in version 0
+	if code != 0 {
+		return Refusal(int16(code), nil)
+	} else if err != nil {
 		return err
 	}
-	versions := r.(*kmsg.ApiVersionsResponse)
-	if versions.ErrorCode != 0 {
-		return Refusal(versions.ErrorCode, nil)
-	}
-	c.Features, c.header.Version = versions.SupportedFeatures, q.Version
-	c.Peer, _, _ = c.codec.ReadPeer(frame, c.header) // the frame has been decoded once
+	c.Peer, c.Features = peer, r.(*kmsg.ApiVersionsResponse).SupportedFeatures
 	if err := login.Authenticate(c.Serves(kmsg.SASLHandshake) >= 0, c.Ask); err != nil {
 		return fmt.Errorf("does not accept the login: %w", err)
 	}
@@ -120,7 +119,7 @@ func (c *Conn) exchange(q kmsg.Request) (r kmsg.Response, frame []byte, err erro
 		r, err = c.codec.ReadBody(frame, c.header, q)
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("does not answer %s: %w (check that both ends use the same security protocol)", kmsg.NameForKey(q.Key()), err)
+		return nil, frame, fmt.Errorf("does not answer %s: %w (check that both ends use the same security protocol)", kmsg.NameForKey(q.Key()), err)
 	}
 	return r, frame, nil
 }
