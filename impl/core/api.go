@@ -156,6 +156,11 @@ type Config struct {
 	// Attach, with Trace: the first event holds the replica's whole state, because earlier incarnations
 	// were not recorded.
 	Attach bool
+
+	// FetchWindow is how many fetches a voter may have in flight to this leader, up to [MaxFetchWindow].
+	// Below 2, the replica neither offers nor requests pipelining. A caller that sets it must support
+	// [Message].Pipelined and InputFetchServed.
+	FetchWindow int
 }
 
 // Election is the content of the quorum-state file.
@@ -321,6 +326,13 @@ type Message struct {
 	// Read is the read round that a BeginQuorumEpoch request and its response confirm, or 0. It is for
 	// the trace, and not on the wire: the requester fills it in.
 	Read int64
+
+	// Window in a Fetch request is 1 if the sender supports pipelining. In a response it is how many
+	// fetches the follower may have in flight. If it is not 0, Offset and LastEpoch are the position to
+	// which the response refers.
+	Window int
+	// Pipelined: this Fetch request follows earlier ones on the same connection, which may be unanswered.
+	Pipelined bool
 }
 
 // InputKind is the type of an Input.
@@ -331,7 +343,7 @@ const (
 	// InputTick: only time has passed. Every input also checks the timers.
 	InputTick InputKind = iota
 	// InputRequest: Conn, Correlation, Message. At most one request of a connection
-	// may be unanswered.
+	// may be unanswered, unless the later ones are Pipelined.
 	InputRequest
 	// InputResponse: Peer, Correlation, Message. With BeginQuorumEpoch, Size is that of the last
 	// Fetch or FetchSnapshot response to Peer if it may still be in transit, and else 0.
@@ -380,6 +392,10 @@ const (
 	// InputUpgradeKRaftVersion: Client wants a static quorum to become dynamic. VoterSet has the
 	// id and Info of each configured voter. With ValidateOnly nothing is written.
 	InputUpgradeKRaftVersion
+	// InputFetchServed: the last response on Conn had a Window and Size bytes of records, which end at End.
+	InputFetchServed
+	// InputTransferLeadership: Client wants the leader to resign in favor of the voter Peer.
+	InputTransferLeadership
 )
 
 // Input is one thing that happened to the replica.
@@ -438,7 +454,7 @@ const (
 	OpEvent
 	// OpSendRequest: send Message to Peer with Correlation. A request to Peer that is
 	// still unanswered has been given up: the driver should drop that connection
-	// rather than queue behind it.
+	// rather than queue behind it, unless Message is Pipelined.
 	OpSendRequest
 	// OpSendResponse: answer the request Correlation of Conn with Message. If ReadTo >
 	// Message.Offset, fill in Records and Batches of the message: whole batches from
@@ -529,7 +545,7 @@ type Effects struct {
 	// the next events take its place; otherwise for ever.
 	Reuse bool
 
-	events []*made
+	events []*eventStorage
 	used   int // of events, in this step
 }
 

@@ -26,6 +26,7 @@ type queuedAppend struct {
 type waitingAppend struct {
 	client    ClientID
 	base, end Offset
+	at        Ticks // when it was written
 }
 
 func (c *clientState) wake() Ticks {
@@ -71,37 +72,6 @@ func overLimit(have, limit int, unit string) string {
 	return "the write has " + strconv.Itoa(have) + " " + unit + ", and the limit of a batch is " + strconv.Itoa(limit) + " " + unit + ": split it"
 }
 
-// Busy reports whether the leader has an uncommitted batch. A caller may then delay new records at
-// little cost: the fetches that commit the batch have room for all of them at once.
-//
-// A batch of several records is under way until the voters that keep up have all fetched again,
-// though for no more than a tick. Its writers often come back together, and so become one batch.
-func (r *Replica) Busy() bool {
-	return r.role == Leader && (r.hw < r.log.end || r.awaitsFetches())
-}
-
-// Stuck reports whether a leader has committed nothing for [Patience], though there is something: it may
-// be cut off.
-func (r *Replica) Stuck() bool {
-	return r.role == Leader && r.hw < r.log.end && r.now >= r.lead.committed+Patience
-}
-
-// Patience is how long a batch may be under way before too many wait for it.
-const Patience Ticks = 100
-
-func (r *Replica) awaitsFetches() bool {
-	l := &r.lead
-	if r.log.end <= l.batch+1 || r.now > l.committed {
-		return false
-	}
-	for i := range l.voters {
-		if end := l.voters[i].end; end >= l.batch && end < r.log.end {
-			return true
-		}
-	}
-	return false
-}
-
 // drain writes the queue when it has lingered long enough or a batch is full.
 func (r *Replica) drain() {
 	c := &r.clients
@@ -134,14 +104,14 @@ func (r *Replica) append(appends []queuedAppend) {
 	for _, q := range appends {
 		r.batch = append(r.batch, q.records...)
 		next := end + Offset(len(q.records))
-		r.clients.waiting = append(r.clients.waiting, waitingAppend{client: q.client, base: end, end: next})
+		r.clients.waiting = append(r.clients.waiting, waitingAppend{client: q.client, base: end, end: next, at: r.now})
 		end = next
 	}
 	if r.hw == base {
 		r.lead.committed = r.now
 	}
 	r.grow(end)
-	r.lead.batch = base
+	r.lead.batch, r.lead.batchAt = base, r.now
 	r.recordAppend(base, r.epoch, event.Data, int64(end-base))
 	o := r.op(OpAppendData)
 	o.Base, o.End, o.Epoch, o.Records = base, end, r.epoch, r.batch[first:len(r.batch):len(r.batch)]
@@ -260,10 +230,14 @@ func (r *Replica) advanceHighWatermark() {
 // completeAppends completes the appends that are committed.
 func (r *Replica) completeAppends() {
 	c := &r.clients
+	first := c.head
 	for c.head < len(c.waiting) && c.waiting[c.head].end <= r.hw {
 		w := &c.waiting[c.head]
 		r.complete(w.client, Result{Offset: w.base})
 		c.head++
+	}
+	if c.head > first {
+		r.lead.latency.add(r.now - c.waiting[c.head-1].at)
 	}
 	switch {
 	case c.head == len(c.waiting):

@@ -73,8 +73,8 @@ func (r *Replica) finish(action string, args event.Args, in *Input, send *Op) {
 // done is finish for an action that sends nothing and has no arguments.
 func (r *Replica) done(action string, in *Input) { r.finish(action, noArgs, in, nil) }
 
-// made is an event with all that it may point to, so that it is one allocation or none.
-type made struct {
+// eventStorage is an event with all that it may point to, so that it is one allocation or none.
+type eventStorage struct {
 	event   event.Event
 	recv    event.Message
 	send    [1]event.Message
@@ -85,9 +85,9 @@ type made struct {
 }
 
 // event is room for the next event of the step.
-func (out *Effects) event() *made {
+func (out *Effects) event() *eventStorage {
 	if !out.Reuse {
-		return new(made)
+		return new(eventStorage)
 	}
 	m := out.next()
 	out.used++
@@ -95,9 +95,9 @@ func (out *Effects) event() *made {
 }
 
 // next is the room that event gives, with Reuse.
-func (out *Effects) next() *made {
+func (out *Effects) next() *eventStorage {
 	if out.used == len(out.events) {
-		out.events = append(out.events, new(made))
+		out.events = append(out.events, new(eventStorage))
 	}
 	return out.events[out.used]
 }
@@ -261,6 +261,11 @@ func messageEvent(m *Message, correlation int32) event.Message {
 		e.Offset, e.LastEpoch = int64(m.Offset), int32(m.LastEpoch)
 	case m.Kind == Fetch:
 		e.Offset, e.HighWatermark = int64(m.Offset), int64(m.HighWatermark)
+		if m.Window > 0 && m.continuesLog() {
+			e.LastEpoch = int32(m.LastEpoch)
+		} else if m.Window > 0 {
+			e.Offset = 0
+		}
 		if m.Diverging.Epoch >= 0 {
 			e.Diverging = &event.EpochEnd{Epoch: int32(m.Diverging.Epoch), EndOffset: int64(m.Diverging.End)}
 		}

@@ -3,9 +3,12 @@ package core
 import "slices"
 
 // sendFetches sends a fetch if none is in flight: two would append the same
-// offsets twice. A fetch claims everything below its offset, so it waits until all
+// offsets twice, unless they are pipelined. A fetch claims everything below its offset, so it waits until all
 // of that is durable (KAFKA-10533).
 func (r *Replica) sendFetches() {
+	if r.fillWindow() {
+		return
+	}
 	if !r.log.settled() || r.receiving.verifying || r.anyBusy() {
 		return
 	}
@@ -67,6 +70,9 @@ func (r *Replica) sendFetch(p *peer) {
 	if r.role == Follower && p.id == r.leader && !r.follow.refused {
 		m.MaxWait = r.cfg.MaxFetchWait // whether the leader is there, or who it is, is to be known at once
 	}
+	if r.cfg.FetchWindow > 1 {
+		m.Window, m.Pipelined = 1, p.window > 1 && r.self >= 0
+	}
 	r.request(actSendFetch, p, &m)
 }
 
@@ -82,8 +88,8 @@ func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 		}
 		return
 	}
-	r.assert(r.log.end == p.offset, "the log changed while a fetch was in flight")
-	r.assert(r.log.settled(), "a fetch was in flight while the log was not durable")
+	r.assert(m.Window > 0 || r.log.end == p.offset, "the log changed while a fetch was in flight")
+	r.assert(m.Window > 0 || r.log.settled(), "a fetch was in flight while the log was not durable")
 	r.persist() // the epoch before records of it
 	switch {
 	case m.Diverging.Epoch >= 0:
@@ -99,6 +105,7 @@ func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 	default:
 		r.appendFetched(m)
 		r.learnHighWatermark(min(r.log.end, m.HighWatermark))
+		r.keepWindow(p, m)
 	}
 	r.follow.fetched, r.follow.refused = true, false
 	r.follow.deadline = r.now + r.cfg.FetchTimeout

@@ -10,9 +10,9 @@ type fetchRequest struct {
 	deadline    Ticks
 }
 
-// tell shortens a fetch's wait to one tick if the high watermark has risen. Records that arrive within
+// hasten shortens a fetch's wait to one tick if the high watermark has risen. Records that arrive within
 // that tick share the response, so a commit costs one response instead of two.
-func (f *fetchRequest) tell(r *Replica) {
+func (f *fetchRequest) hasten(r *Replica) {
 	if f.message.HighWatermark < r.hw { // never with NoHighWatermark
 		f.deadline = min(f.deadline, r.now+1)
 	}
@@ -22,15 +22,17 @@ func (f *fetchRequest) tell(r *Replica) {
 func (r *Replica) handleFetchRequest(in *Input) {
 	m := in.Message
 	answer, readTo := r.fetchRequest(m)
-	nothing := answer.Error == None && answer.Diverging.Epoch < 0 && answer.SnapshotID == NoSnapshot && readTo == 0
-	if nothing && m.MaxWait > 0 {
+	if r.parkPipelined(in, &answer) {
+		return
+	}
+	if answer.continuesLog() && readTo == 0 && m.MaxWait > 0 {
 		wait := m.MaxWait
 		if m.From.ID >= 0 {
 			// A replica of Kafka asks for 500 ms even if its fetch timeout is shorter.
 			wait = min(wait, r.cfg.MaxFetchWait)
 		}
 		f := fetchRequest{conn: in.Conn, correlation: in.Correlation, message: *m, deadline: r.now + wait}
-		f.tell(r)
+		f.hasten(r)
 		r.parked = append(r.parked, f)
 		r.finish(actHandleFetchRequest, event.Args{Park: true}, in, nil)
 		return
@@ -42,22 +44,7 @@ func (r *Replica) handleFetchRequest(in *Input) {
 // from its offset up to readTo, which is 0 if there are none. An invalid fetch proves nothing
 // (KAFKA-13141). (KafkaRaftClient.tryCompleteFetchRequest)
 func (r *Replica) fetchRequest(m *Message) (answer Message, readTo Offset) {
-	answer = Message{HighWatermark: UnknownOffset, Diverging: NoEpochEnd}
-	if answer.Error = r.checkFetchRequest(m); answer.Error != None {
-		return answer, 0
-	}
-	if r.log.belowLog(m.Offset, m.LastEpoch) {
-		answer.SnapshotID, answer.HighWatermark = r.log.latest(), r.hw
-		return answer, 0
-	}
-	if d, diverges := r.log.diverges(m.Offset, m.LastEpoch); diverges {
-		answer.Diverging, answer.HighWatermark = d, r.hw
-		return answer, 0
-	}
-	if m.InBatch > 0 {
-		// The epochs agree, but the logs do not: reformatted disks have reused an epoch. The records
-		// before the batch may be the same.
-		answer.Diverging, answer.HighWatermark = EpochEnd{Epoch: m.LastEpoch, End: m.Offset - m.InBatch}, r.hw
+	if answer = r.validateFetch(m); !answer.continuesLog() {
 		return answer, 0
 	}
 	r.lead.follow(r, m.From, m.Offset)
@@ -73,6 +60,30 @@ func (r *Replica) fetchRequest(m *Message) (answer Message, readTo Offset) {
 	}
 	answer.Offset = m.Offset
 	return answer, r.log.end
+}
+
+// validateFetch returns the response to a fetch, without records.
+func (r *Replica) validateFetch(m *Message) (answer Message) {
+	answer = Message{HighWatermark: UnknownOffset, Diverging: NoEpochEnd}
+	if answer.Error = r.checkFetchRequest(m); answer.Error != None {
+		return answer
+	}
+	if r.log.belowLog(m.Offset, m.LastEpoch) {
+		answer.SnapshotID, answer.HighWatermark = r.log.latest(), r.hw
+		return answer
+	}
+	if d, diverges := r.log.diverges(m.Offset, m.LastEpoch); diverges {
+		answer.Diverging, answer.HighWatermark = d, r.hw
+		return answer
+	}
+	if m.InBatch > 0 {
+		// The epochs agree, but the logs do not: reformatted disks have reused an epoch. The records
+		// before the batch may be the same.
+		answer.Diverging, answer.HighWatermark = EpochEnd{Epoch: m.LastEpoch, End: m.Offset - m.InBatch}, r.hw
+		return answer
+	}
+	answer.HighWatermark = r.hw
+	return answer
 }
 
 // checkFetchRequest: the order of the checks is Kafka's.
@@ -119,7 +130,7 @@ func (r *Replica) wakeParked() {
 	for i := range r.parked {
 		f := &r.parked[i]
 		m := &f.message
-		f.tell(r)
+		f.hasten(r)
 		if r.log.end > m.Offset || r.now >= f.deadline {
 			r.completeFetch(f)
 			continue
@@ -138,8 +149,9 @@ func (r *Replica) completeFetch(f *fetchRequest) {
 	r.answerFetch(&in, &answer, readTo)
 }
 
-// unpark forgets the fetch of a connection that was closed.
+// unpark forgets the fetches of a connection that was closed.
 func (r *Replica) unpark(conn ConnID) {
+	r.dropPipeline(conn)
 	kept := r.parked[:0]
 	for _, f := range r.parked {
 		if f.conn != conn {
@@ -152,6 +164,10 @@ func (r *Replica) unpark(conn ConnID) {
 // failWaiting fails the fetches and client operations that wait on a replica that is no longer the
 // leader.
 func (r *Replica) failWaiting() {
+	for _, p := range r.pipelines {
+		r.parked = append(r.parked, p.fetches...)
+	}
+	r.pipelines = nil
 	for i := range r.parked {
 		f := &r.parked[i]
 		answer := Message{Error: NotLeaderOrFollower, HighWatermark: UnknownOffset, Diverging: NoEpochEnd}

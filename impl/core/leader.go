@@ -14,6 +14,8 @@ type leaderState struct {
 	heartbeat     Ticks      // when it looks which voters need a BeginQuorumEpoch
 	batch         Offset     // where the last batch of clients begins
 	committed     Ticks      // until when nothing was left to commit, or when the high watermark rose last
+	batchAt       Ticks      // when the last batch of clients was written
+	latency       minLatency // of commits
 }
 
 type voterState struct {
@@ -24,6 +26,7 @@ type voterState struct {
 	fetched   bool // since the check-quorum timer was set
 	beginDue  bool // a BeginQuorumEpoch is to be sent
 	confirmed bool // the read round in progress
+	answered  bool // a BeginQuorumEpoch, since a leadership transfer began
 }
 
 func (l *leaderState) start(r *Replica) {
@@ -57,6 +60,7 @@ func (r *Replica) leaderWork() {
 		r.askFlush()
 	}
 	r.wakeParked()
+	r.wakePipelines()
 	r.completeAppends()
 	r.serveReads()
 	r.completeVoterChange()
@@ -120,6 +124,9 @@ func (r *Replica) handleBeginQuorumEpochResponse(in *Input, p *peer, changed boo
 	}
 	r.confirmRead(p)
 	r.noteReceiving(p.voter, in.Size)
+	if p.voter >= 0 {
+		r.lead.voters[p.voter].answered = true
+	}
 	r.done(actHandleBeginQuorumEpochResponse, in)
 }
 
@@ -150,7 +157,7 @@ func (r *Replica) successors() []ReplicaKey {
 
 func (r *Replica) sendEndQuorumEpochs() {
 	for i, acked := range r.resigned.acked {
-		if p := &r.peers[i]; !acked && r.ready(p) {
+		if p := &r.peers[i]; !acked && r.ready(p) && !r.awaitsOthers(i) {
 			r.sendEndQuorumEpoch(p)
 		}
 	}
@@ -170,7 +177,8 @@ func (r *Replica) handleEndQuorumEpochRequest(in *Input) {
 	if answer.Error == None && !r.learn(m.Epoch, m.From.ID, true) {
 		answer.Error = InvalidRequest
 	}
-	if answer.Error == None && r.role == Follower && r.leader == m.From.ID {
+	follows := answer.Error == None && r.role == Follower && r.leader == m.From.ID
+	if follows {
 		// Never later than without the message, however long the backoff is.
 		r.follow.deadline = min(r.follow.deadline, r.now+endQuorumDelay(m.Preferred, r.key(), r.cfg.ElectionBackoffMax))
 		r.follow.ended = true
@@ -179,6 +187,9 @@ func (r *Replica) handleEndQuorumEpochRequest(in *Input) {
 		}
 	}
 	r.respond(actHandleEndQuorumEpochRequest, in, &answer)
+	if follows {
+		r.yieldTo(m.Preferred)
+	}
 }
 
 func (r *Replica) handleEndQuorumEpochResponse(in *Input, p *peer, changed bool) {
@@ -228,6 +239,15 @@ func (r *Replica) leaderWake() Ticks {
 	}
 	if r.awaitsFetches() {
 		wake = min(wake, r.now+1)
+	}
+	if r.Distant() && r.now < r.nextBatch() {
+		wake = min(wake, r.nextBatch())
+	}
+	if r.transfer.active {
+		wake = min(wake, r.transfer.deadline)
+	}
+	for _, p := range r.pipelines {
+		wake = min(wake, p.due(r))
 	}
 	if r.change.active {
 		wake = min(wake, r.change.deadline)

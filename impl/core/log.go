@@ -24,6 +24,16 @@ func (l *logState) lastEpoch() Epoch {
 	return l.epochs[len(l.epochs)-1].Epoch
 }
 
+// epochBefore returns the epoch of the record before an offset that is not below the log start.
+func (l *logState) epochBefore(offset Offset) Epoch {
+	for i := len(l.epochs) - 1; i >= 0; i-- {
+		if l.epochs[i].Start < offset {
+			return l.epochs[i].Epoch
+		}
+	}
+	return l.startEpoch()
+}
+
 // settled: everything that the log claims is durable, truncations too.
 func (l *logState) settled() bool { return l.flushed == l.end && !l.truncating }
 

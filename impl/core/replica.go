@@ -42,11 +42,13 @@ type Replica struct {
 	follow           followerState
 	resigned         resignedState
 
-	parked  []fetchRequest // fetches that wait for something new
-	clients clientState
-	reads   readState
-	batch   [][]byte // records of the OpAppendData of this Step
-	flush   bool     // something was written in this Step and no flush asked for
+	parked    []fetchRequest // fetches that wait for something new
+	pipelines []*pipeline
+	transfer  transfer
+	clients   clientState
+	reads     readState
+	batch     [][]byte // records of the OpAppendData of this Step
+	flush     bool     // something was written in this Step and no flush asked for
 
 	receiving receiving
 	received  bool       // a snapshot was received, or begun, by this process
@@ -153,6 +155,10 @@ func (r *Replica) Step(now Ticks, in *Input, out *Effects) {
 		r.addBootstrap(in.Peer)
 	case InputResponseArriving:
 		r.responseArriving(in)
+	case InputFetchServed:
+		r.fetchServed(in)
+	case InputTransferLeadership:
+		r.transferLeadership(in)
 	}
 	r.poll()
 }
@@ -182,6 +188,9 @@ func (r *Replica) poll() {
 		if r.leaves() {
 			r.resign(actResign)
 		}
+	}
+	if r.transfer.active {
+		r.advanceTransfer()
 	}
 	if r.role != Leader {
 		r.failWaiting()
@@ -285,6 +294,7 @@ func (c *Config) defaults() {
 	if c.MaxSnapshotBytes == 0 {
 		c.MaxSnapshotBytes = 8 << 20
 	}
+	c.FetchWindow = min(c.FetchWindow, MaxFetchWindow)
 	c.Voters, c.Bootstrap = slices.Clone(c.Voters), slices.Clone(c.Bootstrap)
 }
 

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// peer is a replica that requests are sent to, one at a time (RequestManager).
+// peer is a replica that requests are sent to, one at a time (RequestManager), except for pipelined
+// fetches.
 type peer struct {
 	id    ReplicaID
 	voter int // place in the voter set, -1
@@ -16,12 +17,18 @@ type peer struct {
 	deadline    Ticks
 	preVote     bool
 	read        int64
-	offset      Offset
+	offset      Offset // UnknownOffset if the request is Pipelined
+	// queued is how many pipelined fetches follow that request, with consecutive correlations. window is
+	// how many fetches the peer allows in flight.
+	queued, window int
 	// backoff: nothing is sent before.
 	backoff Ticks
 	// failed: the last request was not answered, or not by a working replica.
 	failed bool
 }
+
+// idle forgets the requests in flight.
+func (p *peer) idle() { p.busy, p.queued, p.window = false, 0, 0 }
 
 // peer finds a peer by id, and adds it if it is new. The pointer is good until the
 // next new one.
@@ -75,7 +82,8 @@ func (r *Replica) resetConnections() {
 	}
 	for i := range r.peers {
 		p := &r.peers[i]
-		p.busy, p.backoff, p.failed = false, 0, false
+		p.idle()
+		p.backoff, p.failed = 0, false
 	}
 }
 
@@ -83,18 +91,27 @@ func (r *Replica) resetConnections() {
 func (r *Replica) expireRequests() {
 	for i := range r.peers {
 		if p := &r.peers[i]; p.busy && r.now >= p.deadline {
-			p.busy, p.failed = false, true
+			p.idle()
+			p.failed = true
 		}
 	}
 }
 
 // request ends an action by sending a request.
 func (r *Replica) request(action string, p *peer, m *Message) {
-	r.assert(!p.busy, "two requests in flight to one peer")
+	r.assert(!p.busy || m.Pipelined, "two requests in flight to one peer")
 	r.correlation = (r.correlation + 1) & math.MaxInt32
-	p.busy, p.kind, p.correlation = true, m.Kind, r.correlation
-	p.deadline = r.now + r.cfg.RequestTimeout
-	p.preVote, p.read, p.offset = m.PreVote, m.Read, m.Offset
+	if p.busy {
+		p.queued++
+	} else {
+		p.busy, p.kind, p.correlation = true, m.Kind, r.correlation
+		p.deadline = r.now + r.cfg.RequestTimeout
+		if p.preVote, p.read, p.offset = m.PreVote, m.Read, m.Offset; m.Pipelined {
+			p.offset = UnknownOffset
+		} else {
+			p.window = 0
+		}
+	}
 	m.From = r.key()
 	m.Epoch = r.epoch
 	r.finish(action, noArgs, nil, &Op{Kind: OpSendRequest, Peer: p.id, Correlation: r.correlation, Message: *m})
@@ -112,7 +129,8 @@ func (r *Replica) respond(action string, in *Input, m *Message) {
 func (r *Replica) awaited(in *Input) *peer {
 	for i := range r.peers {
 		p := &r.peers[i]
-		if p.id == in.Peer && p.busy && p.correlation == in.Correlation {
+		behind := int((in.Correlation - p.correlation) & math.MaxInt32)
+		if p.id == in.Peer && p.busy && (p.correlation == in.Correlation || in.Kind == InputRequestFailed && behind <= p.queued) {
 			return p
 		}
 	}
@@ -124,7 +142,7 @@ func (r *Replica) requestFailed(in *Input) {
 	if p == nil {
 		return
 	}
-	p.busy = false
+	p.idle()
 	leads := r.role == Follower && p.id == r.leader
 	switch {
 	case leads && in.Refused:
@@ -167,8 +185,12 @@ func (r *Replica) handleResponse(in *Input) {
 	if p == nil || p.kind != in.Message.Kind || !in.Message.Response {
 		return
 	}
-	p.busy, p.failed = false, false
 	answered := *p // a transition resets p
+	p.idle()
+	p.failed = false
+	if m := in.Message; m.Kind == Fetch && m.Error == None && !r.acceptPosition(&answered, m) {
+		return
+	}
 	r.completed, r.completedMessage = *in, *in.Message
 	in = &r.completed
 	in.Message = &r.completedMessage

@@ -36,6 +36,7 @@ type followerState struct {
 type resignedState struct {
 	acked     []bool // voters that know that we resigned
 	preferred []ReplicaKey
+	transfers bool // to the one voter in preferred
 }
 
 // toUnattached learns of a higher epoch without a leader.
@@ -164,7 +165,7 @@ func (r *Replica) resign(action string) {
 	r.assert(r.role == Leader, "only a Leader resigns")
 	r.role = Resigned
 	r.resigned.acked = append(r.resigned.acked[:0], make([]bool, len(r.voters))...)
-	r.resigned.preferred = r.successors()
+	r.resigned.preferred, r.resigned.transfers = r.successors(), false
 	r.restartElectionTimerAlways()
 	r.resetConnections()
 	r.done(action, nil)

@@ -29,6 +29,7 @@ func (r *Replica) noteReceiving(voter int, bytes int64) {
 	if voter < 0 {
 		return
 	}
+	bytes = max(bytes, r.unackedBytes(r.voters[voter]))
 	if v := &r.lead.voters[voter]; v.hasFetch && r.now < v.lastFetch+TransitTime(bytes) {
 		r.noteQuorum(voter)
 	}

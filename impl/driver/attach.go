@@ -52,21 +52,21 @@ func (d *Driver) Attach(r *core.Replica, known Records, h Hooks) (err error) {
 	}()
 	d.seq, d.changed, d.hasSaved = 0, false, false
 	d.recordedEnd = e.State.LogEnd
-	if err := d.tellRecords(e, known); err != nil {
+	if err := d.attachRecords(e, known); err != nil {
 		return err
 	}
-	return d.tell(e, h)
+	return d.recordMarker(e, h)
 }
 
 // Detach ends recording between two steps, or was to, if there is an error.
 func (d *Driver) Detach(r *core.Replica, h Hooks) error {
 	e := r.Detach()
 	r.Trace(false)
-	return d.tell(e, h)
+	return d.recordMarker(e, h)
 }
 
-// tell records an event that is not an action.
-func (d *Driver) tell(e *event.Event, h Hooks) error {
+// recordMarker records an event that is not an action.
+func (d *Driver) recordMarker(e *event.Event, h Hooks) error {
 	if err := d.complete(e, Link{}); err != nil {
 		return err
 	}
@@ -77,8 +77,8 @@ func (d *Driver) tell(e *event.Event, h Hooks) error {
 	return nil
 }
 
-// tellRecords adds the records of the log to an event with which recording begins.
-func (d *Driver) tellRecords(e *event.Event, known Records) error {
+// attachRecords adds the records of the log to an event with which recording begins.
+func (d *Driver) attachRecords(e *event.Event, known Records) error {
 	start, end := d.log.StartOffset(), d.log.EndOffset()
 	if known.Start != start || known.End < start || known.End > end {
 		known = Records{Start: start, End: start}

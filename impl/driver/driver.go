@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
@@ -69,6 +70,12 @@ type Hooks interface {
 	Complete(client core.ClientID, result core.Result) error
 }
 
+// Pipeliner is implemented by the Hooks of a replica with a FetchWindow.
+type Pipeliner interface {
+	// PipelineLink is RequestLink for a Pipelined fetch, which stays on the connection of the previous one.
+	PipelineLink(peer core.ReplicaID) Link
+}
+
 // Driver is the storage of one replica for one incarnation. Only Flush and
 // VerifySnapshot may be called beside another method.
 type Driver struct {
@@ -91,6 +98,7 @@ type Driver struct {
 	ready     bool // span holds the records of the response that comes next
 	span      log.Span
 	ids       [2][]int32
+	served    []core.Input // see Served
 
 	// Of the Apply that was stopped, see Unrecorded.
 	pending     []core.Op
@@ -224,6 +232,9 @@ func (d *Driver) apply(ops []core.Op, i int, link Link, h Hooks) error {
 		if err := errors.Join(d.fill(op), d.fillChunk(op)); err != nil {
 			return err
 		}
+		if d.ready && op.Message.Window > 0 {
+			d.served = append(d.served, core.Input{Kind: core.InputFetchServed, Conn: op.Conn, End: core.Offset(d.span.End), Size: int64(len(d.span.Bytes))})
+		}
 		d.ready = false
 		return h.SendResponse(op.Conn, op.Correlation, &op.Message)
 	case core.OpComplete:
@@ -326,6 +337,16 @@ func (d *Driver) Locate(m *core.Message) {
 	}
 }
 
+// Served returns the next InputFetchServed that the caller must give to the core after Apply, if any.
+func (d *Driver) Served() (in core.Input, ok bool) {
+	if len(d.served) == 0 {
+		return in, false
+	}
+	in = d.served[0]
+	d.served = slices.Delete(d.served, 0, 1)
+	return in, true
+}
+
 // fill reads the records of a Fetch response, once.
 func (d *Driver) fill(op *core.Op) error {
 	m := &op.Message
@@ -359,7 +380,7 @@ func (d *Driver) record(ops []core.Op, i int, link Link, h Hooks) error {
 		return err
 	}
 	if e.Attach != nil {
-		if err := d.tellRecords(e, Records{}); err != nil {
+		if err := d.attachRecords(e, Records{}); err != nil {
 			return err
 		}
 	}
@@ -381,7 +402,11 @@ func (d *Driver) completeSend(e *event.Event, rest []core.Op, h Hooks) (link Lin
 	m, op := &e.Send[0], &rest[0]
 	switch op.Kind {
 	case core.OpSendRequest:
-		link = h.RequestLink(op.Peer)
+		if op.Message.Pipelined {
+			link = h.(Pipeliner).PipelineLink(op.Peer)
+		} else {
+			link = h.RequestLink(op.Peer)
+		}
 	case core.OpSendResponse:
 		link = h.ResponseLink(op.Conn)
 		if err := d.fill(op); err != nil {

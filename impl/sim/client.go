@@ -107,6 +107,10 @@ func (c *cluster) completed(n *node, id core.ClientID, result core.Result) error
 	if is, err := c.changed(n, id, result); is {
 		return err
 	}
+	if c.transfers[id] {
+		delete(c.transfers, id)
+		return nil
+	}
 	a := c.attempts[id]
 	if a == nil || a.node != n || a.inc != n.inc {
 		return violated("CompletedOnce", "client operation %d completed twice, or at another node", id)

@@ -38,7 +38,8 @@ type cluster struct {
 	// The same, of voter sets; and changes of them in progress, by whom they were asked.
 	memberRNG rng
 	changes   map[core.ClientID]*node
-	cut       []bool // what a partition that comes and goes blocks
+	transfers map[core.ClientID]bool // of leadership, in progress
+	cut       []bool                 // what a partition that comes and goes blocks
 	// Numbers of their own: of when faults strike, and of each link.
 	faultRNG rng
 	links    []rng
@@ -74,8 +75,8 @@ func newCluster(cfg Config, sinks Sinks) (*cluster, error) {
 	return &cluster{
 		cfg: cfg, knobs: k, sinks: sinks, rng: rng{state: mix(cfg.Seed ^ 0x72756e)},
 		snapRNG: rng{state: mix(cfg.Seed ^ 0x736e6170)}, pauseRNG: rng{state: mix(cfg.Seed ^ 0x7061)}, memberRNG: rng{state: mix(cfg.Seed ^ 0x6d62)}, changes: map[core.ClientID]*node{},
-		faultRNG: rng{state: mix(cfg.Seed ^ 0x6661756c74)},
-		conns:    map[core.ConnID]*conn{}, attempts: map[core.ClientID]*attempt{}, stepNode: -1,
+		faultRNG: rng{state: mix(cfg.Seed ^ 0x6661756c74)}, transfers: map[core.ClientID]bool{},
+		conns: map[core.ConnID]*conn{}, attempts: map[core.ClientID]*attempt{}, stepNode: -1,
 	}, err
 }
 

@@ -63,6 +63,8 @@ type Config struct {
 	GrantPreVoteAfterEnd bool
 	// Idle is how long, at the end, nothing happens at least. Not drawn.
 	Idle Time
+	// Pipeline: most replicas pipeline their fetches, and leaders transfer their leadership. Not drawn.
+	Pipeline bool
 
 	// tune lets a test draw by itself, wrap replace a core, and swap the disk that a crash left.
 	tune func(k *knobs)

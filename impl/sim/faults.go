@@ -83,6 +83,11 @@ func (c *cluster) fault(fault Knob, r *rng) error {
 		}
 	case Resign:
 		c.stats.Resignations++
+		if c.cfg.Pipeline && r.chance(700) {
+			c.lastAttempt++
+			c.transfers[c.lastAttempt] = true
+			return l.input(&core.Input{Kind: core.InputTransferLeadership, Client: c.lastAttempt, Peer: c.nodes[r.below(len(c.nodes))].id}, driver.Link{})
+		}
 		return l.input(&core.Input{Kind: core.InputResign}, driver.Link{})
 	}
 	return nil

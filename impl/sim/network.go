@@ -9,16 +9,18 @@ import (
 )
 
 // conn is a connection. Requests go one way and responses the other, one at a
-// time, as in Kafka.
+// time as in Kafka, or pipelined and in order.
 type conn struct {
 	id       core.ConnID
 	name     event.Conn
 	from, to *node
-	open     bool  // for who opened it
-	busy     bool  // a request is not answered
-	awaits   int32 // its correlation
-	accepted int32 // incarnation of who accepted it; 0: not yet
-	gone     bool  // for who accepted it
+	open     bool    // for who opened it
+	awaits   []int32 // the correlations of the unanswered requests
+	arrives  [2]Time // when the last request and the last response arrive
+	broken   [2]bool // a request or a response was lost, and so are the later ones
+	accepted int32   // incarnation of who accepted it; 0: not yet
+	cut      bool    // a partition has stopped a request on its way, and so stops the later ones
+	gone     bool    // for who accepted it
 }
 
 func (c *cluster) connect(from, to *node) *conn {
@@ -34,10 +36,10 @@ func (c *cluster) connect(from, to *node) *conn {
 
 // outgoing is the connection on which the next request to a peer leaves. One
 // whose request was given up is closed.
-func (n *node) outgoing(peer core.ReplicaID) *conn {
+func (n *node) outgoing(peer core.ReplicaID, pipelined bool) *conn {
 	i := int(peer) - 1
 	cn := n.conns[i]
-	if cn != nil && cn.open && !cn.busy {
+	if cn != nil && cn.open && (pipelined || len(cn.awaits) == 0) {
 		return cn
 	}
 	if cn != nil {
@@ -120,15 +122,20 @@ func (c *cluster) resetConn(cn *conn) {
 		return
 	}
 	c.stats.Resets++
-	if cn.busy {
-		c.after(0, item{kind: requestFails, node: cn.from.index, inc: cn.name.Inc, correlation: cn.awaits, conn: cn})
+	if len(cn.awaits) > 0 {
+		c.after(0, item{kind: requestFails, node: cn.from.index, inc: cn.name.Inc, correlation: cn.awaits[len(cn.awaits)-1], conn: cn})
 	}
 	c.close(cn)
 }
 
 // RequestLink implements [driver.Hooks].
 func (n *node) RequestLink(peer core.ReplicaID) driver.Link {
-	return driver.Link{Conn: n.outgoing(peer).name}
+	return driver.Link{Conn: n.outgoing(peer, false).name}
+}
+
+// PipelineLink implements [driver.Pipeliner].
+func (n *node) PipelineLink(peer core.ReplicaID) driver.Link {
+	return driver.Link{Conn: n.outgoing(peer, true).name}
 }
 
 // ResponseLink implements [driver.Hooks].
@@ -141,8 +148,8 @@ func (n *node) SendRequest(peer core.ReplicaID, correlation int32, m *core.Messa
 	if err := n.point(); err != nil {
 		return err
 	}
-	c, cn := n.c, n.outgoing(peer)
-	cn.busy, cn.awaits = true, correlation
+	c, cn := n.c, n.outgoing(peer, m.Pipelined)
+	cn.awaits = append(cn.awaits, correlation)
 	f := &flight{conn: cn, correlation: correlation, message: *m}
 	f.message.Preferred = slices.Clone(m.Preferred)
 	r := c.link(n, cn.to)
@@ -152,8 +159,9 @@ func (n *node) SendRequest(peer core.ReplicaID, correlation int32, m *core.Messa
 		c.stats.Duplicated++
 		c.after(c.delay(r)+r.between(0, c.knobs.slowMax), item{kind: requestArrives, flight: &late})
 	}
-	if !c.lost(cn, n, cn.to) {
-		c.after(c.delay(r), item{kind: requestArrives, flight: f})
+	if cn.broken[0] = cn.broken[0] || c.lost(cn, n, cn.to); !cn.broken[0] {
+		cn.arrives[0] = max(cn.arrives[0], c.now+c.delay(r))
+		c.at(cn.arrives[0], item{kind: requestArrives, flight: f})
 	}
 	return nil
 }
@@ -162,7 +170,8 @@ func (n *node) SendRequest(peer core.ReplicaID, correlation int32, m *core.Messa
 func (c *cluster) requestArrives(it *item) error {
 	f := it.flight
 	cn, n := f.conn, f.conn.to
-	if c.isBlocked(cn.from, n) {
+	if c.isBlocked(cn.from, n) || !f.late && cn.cut {
+		cn.cut = cn.cut || !f.late
 		c.stats.Dropped++
 		return nil
 	}
@@ -192,7 +201,7 @@ func (n *node) SendResponse(id core.ConnID, correlation int32, m *core.Message) 
 	}
 	c, cn := n.c, n.c.conns[id]
 	n.catchUp.Response(n.ticks(c.now), cn.from.id, m)
-	if !cn.open || c.lost(cn, n, cn.from) {
+	if cn.broken[1] = cn.broken[1] || !cn.open || c.lost(cn, n, cn.from); cn.broken[1] {
 		return nil
 	}
 	f := &flight{conn: cn, correlation: correlation, message: *m}
@@ -203,7 +212,9 @@ func (n *node) SendResponse(id core.ConnID, correlation int32, m *core.Message) 
 		f.message.Chunk[c.snapRNG.below(len(m.Chunk))] ^= 1 << c.snapRNG.below(8)
 	}
 	f.left = c.knobs.transit(len(m.Records) + len(m.Chunk))
-	c.transmit(f, c.delay(c.link(n, cn.from)))
+	begins := max(cn.arrives[1], c.now+c.delay(c.link(n, cn.from)))
+	cn.arrives[1] = begins + f.left + 1
+	c.transmit(f, begins-c.now)
 	return nil
 }
 
@@ -211,7 +222,7 @@ func (n *node) SendResponse(id core.ConnID, correlation int32, m *core.Message) 
 // counts as dropped.
 func (c *cluster) awaited(f *flight) bool {
 	cn, n := f.conn, f.conn.from
-	if c.isBlocked(cn.to, n) || !n.up || n.inc != cn.name.Inc || !cn.open || !cn.busy || cn.awaits != f.correlation {
+	if c.isBlocked(cn.to, n) || !n.up || n.inc != cn.name.Inc || !cn.open || len(cn.awaits) == 0 || cn.awaits[0] != f.correlation {
 		c.stats.Dropped++
 		return false
 	}
@@ -225,7 +236,7 @@ func (c *cluster) responseArrives(it *item) error {
 	if !c.awaited(f) {
 		return nil
 	}
-	cn.busy = false
+	cn.awaits = cn.awaits[1:]
 	if err := driver.TakeBatches(&f.message); err != nil {
 		return err // nothing here damages messages
 	}

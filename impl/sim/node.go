@@ -83,6 +83,9 @@ func newNode(c *cluster, index int, voters []core.ReplicaKey) *node {
 	cfg.ID, cfg.Directory, cfg.Voters = id, c.cfg.Directory(id), voters
 	cfg.PreVote, cfg.GrantPreVoteAfterEnd = c.knobs.preVote, c.knobs.grantAfterEnd
 	cfg.Trace = true
+	if c.cfg.Pipeline {
+		cfg.FetchWindow = pick(&rng{state: mix(c.cfg.Seed ^ uint64(id)<<24)}, 0, 2, 3, 5, core.MaxFetchWindow, core.MaxFetchWindow)
+	}
 	n := &node{
 		c: c, index: index, id: id, cfg: cfg, disk: fs.NewDouble(), rng: rng{state: c.rng.next()},
 		clockStart: core.Ticks(c.rng.below(1_000_000)),
@@ -180,6 +183,9 @@ func (n *node) input(in *core.Input, link driver.Link) error {
 	}
 	s := n.core.State()
 	n.committed = max(n.committed, min(s.HighWatermark, s.Flushed))
+	if served, ok := n.driver.Served(); ok {
+		return n.input(&served, driver.Link{})
+	}
 	return nil
 }
 

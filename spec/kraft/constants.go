@@ -53,6 +53,7 @@ var Constants = []Constant{
 	choice("bootstrap", func(m *Model) *bool { return &m.Bootstrap }),
 	choice("check-quorum", func(m *Model) *bool { return &m.CheckQuorum }),
 	choice("park", func(m *Model) *bool { return &m.Park }),
+	choice("pipeline", func(m *Model) *bool { return &m.Pipeline }),
 }
 
 func count(name string, of func(*Model) *uint8) Constant { return module.Number(name, 0, 255, of) }

@@ -24,6 +24,8 @@ type Args struct {
 	Voter ID
 	// WithVoters: a leader writes the voter set with its LeaderChange though the log has one.
 	WithVoters bool
+	// From is the offset at which a pipelined response begins; 0: the response is not pipelined.
+	From Offset
 }
 
 // Action is something that one replica does by itself: it returns false, with

@@ -9,7 +9,7 @@ import (
 
 // Pack fits the parameters of a step of a model into 32 bits.
 func Pack(a Args) uint32 {
-	p := uint32(a.Dst|a.Voter)&0xff | (uint32(a.Keep)|uint32(a.Accepted))&0xff<<8 | uint32(a.Count)&0x7ff<<16 | uint32(a.Size)&0xf<<27
+	p := uint32(a.Dst|a.Voter)&0xff | (uint32(a.Keep)|uint32(a.Accepted)|uint32(a.From))&0xff<<8 | uint32(a.Count)&0x7ff<<16 | uint32(a.Size)&0xf<<27
 	if a.Park {
 		p |= 1 << 31
 	}
@@ -20,6 +20,9 @@ func Pack(a Args) uint32 {
 func UnpackArgs(i contract.Instance) Args {
 	if ActionID(i.Action).AboutMembership() {
 		return Args{Voter: ID(i.Args & 0xff)}
+	}
+	if ActionID(i.Action) == ActionHandleFetchRequest {
+		return Args{From: Offset(i.Args >> 8 & 0xff), Count: int64(i.Args >> 16 & 0x7ff), Park: i.Args>>31 == 1}
 	}
 	if ActionID(i.Action) == ActionAppend {
 		return Args{Accepted: Epoch(i.Args >> 8 & 0xff), Count: int64(i.Args >> 16 & 0x7ff), Park: i.Args>>31 == 1}
@@ -55,6 +58,8 @@ func FormatStep(m *Model, who int, i contract.Instance) string {
 	case ActionHandleFetchRequest:
 		if args.Park {
 			with = "parked"
+		} else if args.From > 0 {
+			with = fmt.Sprintf("%d records from offset %d", args.Count, args.From)
 		} else {
 			with = fmt.Sprintf("%d records", args.Count)
 		}

@@ -22,10 +22,13 @@ func SendFetch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 // instead. A valid fetch is the
 // acknowledgement of everything before it, and may move the high watermark. A
 // fetch that finds nothing new may be parked: its progress counts, the answer
-// comes later. KIP-595; KafkaRaftClient.handleFetchRequest, tryCompleteFetchRequest.
+// comes later, and may be pipelined (pipeline.go). KIP-595; KafkaRaftClient.handleFetchRequest, tryCompleteFetchRequest.
 func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
+	}
+	if a.From > 0 {
+		return c.answerPipelined(r, m, a, out)
 	}
 	e := NoErrorCode
 	switch {
@@ -92,7 +95,7 @@ func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 			return true
 		}
 	}
-	if !c.Require(AnswersFetch, m.Offset == r.Log.End() && m.LastEpoch == r.Log.LastEpoch()) {
+	if !c.Require(AnswersFetch, c.Rules.ContinuesLog(r, m)) {
 		return true
 	}
 	toSnapshot := c.Require(NamesSnapshot, m.Snapshot.End > 0)

@@ -60,6 +60,8 @@ type Model struct {
 	CheckQuorum bool
 	// Park: fetches may be parked.
 	Park bool
+	// Pipeline: a follower may have several fetches in flight, and responses may be pipelined.
+	Pipeline bool
 	// Deep models run in check-deep only.
 	Deep bool
 	// Unsafe models are expected to violate a property: they show an assumption.
@@ -208,6 +210,9 @@ func (m *Model) Constants() string {
 	}
 	if m.Queue {
 		s += ", appends queued"
+	}
+	if m.Pipeline {
+		s += ", fetches pipelined"
 	}
 	return s
 }

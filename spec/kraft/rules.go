@@ -63,6 +63,11 @@ type Rules struct {
 	KnowsDirectory func(c *Ctx, r *Replica, m *Msg) bool
 	// Tells is the high watermark that a leader names to a follower.
 	Tells func(r *Replica, m *Msg) Offset
+	// Pipelined: what a leader notes when it has sent a follower the records below an offset;
+	// nothing that counts as progress.
+	Pipelined func(c *Ctx, r *Replica, follower ID, sent Offset)
+	// ContinuesLog: the position of a Fetch response is the end of the follower's log.
+	ContinuesLog func(r *Replica, m *Msg) bool
 	// TruncationPoint is where a follower told that it has diverged cuts its log.
 	TruncationPoint func(r *Replica, m *Msg) Offset
 	// MayAppend: nothing stands in the way of an append.
@@ -161,6 +166,8 @@ func CleanRules() *Rules {
 		KnowsDirectory: func(c *Ctx, r *Replica, m *Msg) bool {
 			return m.NewDirectory == c.knowsAnew(r, m.Src) || c.awaitsUpgrade(r)
 		},
+		Pipelined:       func(*Ctx, *Replica, ID, Offset) {},
+		ContinuesLog:    func(r *Replica, m *Msg) bool { return m.Offset == r.Log.End() && m.LastEpoch == r.Log.LastEpoch() },
 		TruncationPoint: truncationPoint,
 		MayAppend:       func(r *Replica) bool { return !r.TruncationPending() },
 		MayDrain:        func(r *Replica, accepted Epoch) bool { return r.Role == Leader && r.Election.Epoch == accepted },

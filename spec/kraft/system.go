@@ -297,6 +297,9 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 		if s.model.Park {
 			yield(Args{Park: true})
 		}
+		if s.model.Pipeline {
+			pipelinedAnswers(r, m, yield)
+		}
 	case ActionHandleFetchSnapshotRequest:
 		for k := range s.model.parts() + 1 {
 			yield(Args{Count: k, Size: s.model.parts()})
@@ -492,7 +495,7 @@ func (s *System) Route(m *Msg) contract.Route {
 		from, to = to, from
 	}
 	r := contract.Route{Dst: uint8(m.Dst.Index()), Conn: uint16(from)<<4 | uint16(to)}
-	if m.Late {
+	if m.Late || s.model.Pipeline && m.Kind == Fetch {
 		r.Conn = 0
 	}
 	r.Immediate = s.model.Immediate.has(m.Kind) && !m.Late

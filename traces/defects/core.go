@@ -117,7 +117,7 @@ var core = []Defect{
 	}},
 	{Name: "fetch-unflushed", Wrong: "a follower fetches again before it has flushed", Edits: []Edit{
 		in("fetch_follower.go", "if !r.log.settled() || r.receiving.verifying || r.anyBusy() {", "if r.receiving.verifying || r.anyBusy() {"),
-		in("fetch_follower.go", "\tr.assert(r.log.settled(), \"a fetch was in flight while the log was not durable\")\n", ""),
+		in("fetch_follower.go", "\tr.assert(m.Window > 0 || r.log.settled(), \"a fetch was in flight while the log was not durable\")\n", ""),
 	}},
 	{Name: "append-to-truncated", Wrong: "a follower appends before a truncation is durable", Edits: []Edit{
 		in("log.go", "return l.flushed == l.end && !l.truncating }", "return l.flushed == l.end }"),

@@ -123,7 +123,8 @@ type Message struct {
 	// Offset is the log end offset of a Vote request, the fetch offset of a
 	// Fetch request, and the offset of the first record of a Fetch response.
 	Offset int64
-	// LastEpoch is the epoch of the last record before Offset in a request.
+	// LastEpoch is the epoch of the last record before Offset in a request. In a Fetch
+	// response it marks a pipelined one, which has an Offset even without records.
 	LastEpoch int32
 	// HighWatermark is in Fetch responses, -1 if the leader does not know it.
 	HighWatermark int64

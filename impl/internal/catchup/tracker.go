@@ -83,6 +83,7 @@ func (t *Tracker) Request(now core.Ticks, conn core.ConnID, m *core.Message) {
 	}
 	quick := r.inTransit && now-r.servedAt < t.cfg.RequestTimeout/4
 	switch {
+	case m.Pipelined: // it repeats its offset by design
 	case r.requested == r.served:
 		if r.servedBytes >= minResponse {
 			r.limit = int32(max(minResponse, r.servedBytes/4))
@@ -124,13 +125,14 @@ func (t *Tracker) Response(now core.Ticks, to core.ReplicaID, m *core.Message) {
 	case m.Error != core.None:
 		r.needs = core.UnknownOffset
 	case bytes > 0:
-		if r.requested != r.served {
+		if r.requested != r.served || m.Window > 0 {
 			r.progress, r.verifies = now, core.Ticks(m.Size/verifyRate)
 		}
 		r.served, r.servedBytes, r.servedAt, r.inTransit = r.requested, bytes, now, true
-		if r.needs = m.Offset; m.Kind == core.FetchSnapshot {
+		if r.needs = core.Offset(r.requested.at); m.Kind == core.FetchSnapshot {
 			r.needs = m.SnapshotID.End
 		}
+	case m.Window > 0 && int64(m.Offset) < r.requested.at: // the response to an old fetch
 	case m.SnapshotID != core.NoSnapshot:
 		if r.needs != m.SnapshotID.End {
 			r.needs, r.progress = m.SnapshotID.End, now

@@ -8,7 +8,7 @@ import (
 )
 
 // Models are all models.
-var Models = slices.Concat(fixedModels, membershipModels, upgradeModels, pairModels())
+var Models = slices.Concat(fixedModels, membershipModels, upgradeModels, pipelineModels, pairModels())
 
 // fixedModels are those in which the voter set is what it is.
 var fixedModels = []kraft.Model{

@@ -8,7 +8,7 @@ import (
 )
 
 // Mutations are all known mutations, in the order of the protocol.
-var Mutations = slices.Concat(logMutations, snapshotMutations, membershipMutations, upgradeMutations)
+var Mutations = slices.Concat(logMutations, snapshotMutations, membershipMutations, upgradeMutations, pipelineMutations)
 
 var logMutations = []kraft.Mutation{
 	{

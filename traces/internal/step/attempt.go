@@ -344,7 +344,7 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 			args.Park = true
 		}
 		if len(sends) > 0 {
-			args.Count = Count(sends[0].Records)
+			args.Count, args.From = Count(sends[0].Records), PipelinedFrom(&sends[0])
 		}
 	case kraft.ActionStartRead, kraft.ActionServeRead:
 		want.Read = e.Args.Read
@@ -362,6 +362,15 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 	Same(c, "args.read", want.Read, e.Args.Read)
 	Same(c, "args.voter", want.Voter != nil, e.Args.Voter != nil)
 	return args
+}
+
+// PipelinedFrom returns the offset at which a pipelined Fetch response begins, and 0 for any other
+// message.
+func PipelinedFrom(m *event.Message) kraft.Offset {
+	if m.Kind != event.Fetch || !m.Response || m.LastEpoch == 0 {
+		return 0
+	}
+	return kraft.Offset(m.Offset)
 }
 
 func Count(runs []event.Run) int64 {

@@ -151,7 +151,9 @@ func (v *Verifier) Message(c *Comparison, at string, m *kraft.Msg, e *event.Mess
 		offset, last = int64(m.Offset), int32(m.LastEpoch)
 	case m.Kind == kraft.Fetch:
 		hw = int64(m.HighWatermark)
-		if m.Records.End() > 0 {
+		if PipelinedFrom(e) > 0 {
+			offset, last = int64(m.Offset), int32(m.LastEpoch)
+		} else if m.Records.End() > 0 {
 			offset = int64(m.Offset)
 		}
 	}

@@ -92,7 +92,9 @@ func (ws *Engine) LetterOf(w *step.View, n, s int, e *event.Message) *step.Lette
 func (ws *Engine) fetchResponse(w *step.View, n int, m *kraft.Msg, e *event.Message) {
 	r := &w.Replicas[n]
 	m.Offset, m.LastEpoch = r.Log.End(), r.Log.LastEpoch()
-	if q := w.Bag[step.IDOf(e).Other()]; q != nil {
+	if from := step.PipelinedFrom(e); from > 0 {
+		m.Offset, m.LastEpoch = from, kraft.Epoch(e.LastEpoch)
+	} else if q := w.Bag[step.IDOf(e).Other()]; q != nil {
 		m.Offset, m.LastEpoch = q.Msg.Offset, q.Msg.LastEpoch
 	} else if len(e.Records) > 0 {
 		m.Offset = kraft.Offset(e.Offset)

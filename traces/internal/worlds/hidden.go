@@ -193,7 +193,7 @@ func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Mess
 	last := step.Hidden{After: *r}
 	var m *kraft.Msg
 	n := ws.Who.Index(step.IDOf(want).Receiver())
-	args := kraft.Args{Dst: kraft.ID(n + 1), Count: step.Count(want.Records) + want.Bytes, Size: want.Size}
+	args := kraft.Args{Dst: kraft.ID(n + 1), Count: step.Count(want.Records) + want.Bytes, Size: want.Size, From: step.PipelinedFrom(want)}
 	read := w.Reading[s]
 	if want.Response {
 		id := step.IDOf(want).Other()

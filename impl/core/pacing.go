@@ -1,0 +1,84 @@
+package core
+
+// When a leader starts the next batch. If commits are quick, one batch is in flight at a time, which
+// needs the fewest flushes and messages. If they are slow, waiting would cost a round trip, so batches
+// start at short intervals.
+
+const (
+	// distantFrom is the commit latency from which batches overlap.
+	distantFrom Ticks = 2
+	// batchesPerTrip leaves a part of [MaxFetchWindow] for jitter and high watermarks.
+	batchesPerTrip = 24
+	// maxUncommitted bounds the appends in flight when commits lag or stop.
+	maxUncommitted = 64
+	// latencySamples is the number of commits after which a short latency starts to be forgotten.
+	latencySamples = 8
+)
+
+// Patience is how long a leader may commit nothing before it counts as stuck.
+const Patience Ticks = 100
+
+// minLatency is the least latency of the recent commits. Load raises the mean, but seldom the minimum.
+type minLatency struct {
+	current, previous Ticks
+	samples           int
+}
+
+func (m *minLatency) add(latency Ticks) {
+	switch {
+	case m.samples == 0:
+		m.current, m.previous = latency, latency
+	case m.samples%latencySamples == 0:
+		m.current, m.previous = latency, m.current
+	default:
+		m.current = min(m.current, latency)
+	}
+	m.samples++
+}
+
+func (m *minLatency) get() Ticks { return min(m.current, m.previous) }
+
+// Distant reports whether this is a leader whose recent commits all took at least two milliseconds.
+// It then overlaps batches, and pipelines fetches if [Config].FetchWindow allows.
+func (r *Replica) Distant() bool { return r.role == Leader && r.lead.latency.get() >= distantFrom }
+
+// Busy reports whether a caller should hold new records back, to add them to a larger batch.
+//
+// Unless the leader is [Replica.Distant], that is while it has an uncommitted batch. A batch of several
+// records also counts until the voters that keep up have all fetched again, though for at most a tick.
+// Its writers often return together, and so form one batch.
+func (r *Replica) Busy() bool {
+	switch {
+	case r.role != Leader:
+		return false
+	case r.transfer.active:
+		return true
+	case r.Distant():
+		return r.now < r.nextBatch() || len(r.clients.waiting)-r.clients.head >= maxUncommitted
+	}
+	return r.hw < r.log.end || r.awaitsFetches()
+}
+
+// nextBatch returns when a distant leader may start its next batch.
+func (r *Replica) nextBatch() Ticks {
+	return r.lead.batchAt + (r.lead.latency.get()+batchesPerTrip-1)/batchesPerTrip
+}
+
+// Stuck reports whether a leader has uncommitted records and has committed nothing for [Patience]. It may
+// be cut off.
+func (r *Replica) Stuck() bool {
+	return r.role == Leader && r.hw < r.log.end && r.now >= r.lead.committed+Patience
+}
+
+func (r *Replica) awaitsFetches() bool {
+	l := &r.lead
+	if r.log.end <= l.batch+1 || r.now > l.committed {
+		return false
+	}
+	for i := range l.voters {
+		if end := l.voters[i].end; end >= l.batch && end < r.log.end {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,77 @@
+package core
+
+// Leadership transfer, with Kafka's messages. The leader waits until the chosen voter has the whole log,
+// resigns, and names it as the only preferred successor. The other voters are notified first, so that
+// they grant its pre-vote. Timers may fire at any time in the specification, so this adds no behaviour.
+
+// transfer is a leadership transfer in progress.
+type transfer struct {
+	active   bool
+	client   ClientID
+	to       ReplicaID
+	deadline Ticks
+}
+
+func (r *Replica) transferLeadership(in *Input) {
+	switch _, voter := r.voterSet.Find(in.Peer); {
+	case r.role != Leader:
+		r.complete(in.Client, Result{Error: NotLeaderOrFollower, Reason: "only the leader transfers its leadership"})
+	case in.Peer == r.cfg.ID:
+		r.complete(in.Client, Result{})
+	case !voter:
+		r.complete(in.Client, Result{Error: VoterNotFound, Reason: "the chosen node is not a voter"})
+	case r.transfer.active:
+		r.complete(in.Client, Result{Error: RequestTimedOut, Reason: "another transfer is in progress"})
+	default:
+		r.transfer = transfer{active: true, client: in.Client, to: in.Peer, deadline: r.now + r.cfg.RequestTimeout}
+		for i := range r.lead.voters {
+			r.lead.voters[i].answered = false
+			r.lead.voters[i].beginDue = r.lead.voters[i].beginDue || r.voters[i].ID == in.Peer
+		}
+	}
+}
+
+// advanceTransfer resigns once the chosen voter has answered, and has all of a committed log.
+func (r *Replica) advanceTransfer() {
+	t, l := r.transfer, &r.lead
+	i := r.voterSet.index(t.to)
+	switch {
+	case r.role != Leader:
+		r.complete(t.client, Result{Error: NotLeaderOrFollower, Reason: "the leader has stepped down"})
+	case i >= 0 && l.voters[i].answered && l.voters[i].end == r.log.end && r.hw == r.log.end:
+		r.resign(actResign)
+		r.resigned.preferred, r.resigned.transfers = []ReplicaKey{r.voters[i]}, true
+		r.complete(t.client, Result{})
+	case r.now >= t.deadline:
+		r.complete(t.client, Result{Error: RequestTimedOut, Reason: "the chosen voter is unreachable or has not caught up, so the leader stays"})
+	default:
+		return
+	}
+	r.transfer = transfer{}
+}
+
+// awaitsOthers reports whether a resigned leader must delay its EndQuorumEpoch to a voter: it is the
+// chosen successor, and too few others would grant its pre-vote yet.
+func (r *Replica) awaitsOthers(voter int) bool {
+	if !r.resigned.transfers || r.voters[voter] != r.resigned.preferred[0] {
+		return false
+	}
+	granting := 2 // the successor and this replica
+	for _, acked := range r.resigned.acked {
+		if acked {
+			granting++
+		}
+	}
+	return granting < majority(len(r.voters))
+}
+
+// yieldTo makes a follower grant pre-votes at once if its leader has resigned in favor of one other voter.
+func (r *Replica) yieldTo(preferred []ReplicaKey) {
+	if len(preferred) != 1 || preferred[0].matches(r.key()) || !r.cfg.PreVote || r.self < 0 || !r.follow.fetched {
+		return
+	}
+	deadline := r.follow.deadline
+	r.becomeProspective()
+	r.abandonPreVote()
+	r.follow.deadline, r.follow.ended = deadline, true
+}

@@ -1,0 +1,36 @@
+package kraft
+
+// Pipelined fetches (docs/pipelining.md); Kafka has none. A follower has several fetches in
+// flight, and the leader answers each from where the previous response ended. The response states
+// its position, so [HandleFetchResponse] ignores one that does not continue the follower's log.
+//
+// The specification keeps no position at the leader: it may answer from any offset at or above the
+// fetch's. With reordering and loss, that covers every way to track the position.
+
+// answerPipelined answers a valid fetch with records from a.From on. The fetch offset counted as
+// progress when the fetch was parked. What is only sent never counts.
+func (c *Ctx) answerPipelined(r *Replica, m *Msg, a Args, out *Outbox) bool {
+	endEpoch, end := r.EndOffsetForEpoch(m.LastEpoch)
+	valid := m.Offset >= r.LogStart && endEpoch == m.LastEpoch && m.Offset <= end && !c.Rules.BelowLog(r, m)
+	most := int64(r.Log.End() - a.From)
+	if !c.Require(ServesFetch, r.Role == Leader && r.Election.Epoch == m.Epoch) ||
+		!c.Require(PrefixInRange, valid && !a.Park && a.From >= m.Offset && a.Count >= min(1, most) && a.Count <= most && most >= 0) {
+		return false
+	}
+	to := a.From + Offset(a.Count)
+	c.Rules.Pipelined(c, r, m.Src, to)
+	answer := respond(r, m, NoErrorCode)
+	answer.Offset, answer.LastEpoch, answer.HighWatermark = a.From, r.epochBefore(a.From), c.Rules.Tells(r, m)
+	answer.Records = r.Log.Slice(a.From, to)
+	out.send(answer)
+	return true
+}
+
+// pipelinedAnswers yields the ranges of r's log with which a fetch may be answered.
+func pipelinedAnswers(r *Replica, m *Msg, yield func(Args)) {
+	batchEndsIn(&r.Log, max(1, m.Offset), r.Log.End(), func(from Args) {
+		batchEndsIn(&r.Log, Offset(from.Count), r.Log.End(), func(to Args) {
+			yield(Args{From: Offset(from.Count), Count: to.Count - from.Count})
+		})
+	})
+}
