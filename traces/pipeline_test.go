@@ -70,3 +70,16 @@ func TestWrongPipelines(t *testing.T) {
 		}
 	}
 }
+
+// The followers' traces alone are enough to accept a leader's pipelined responses.
+func TestPipelinesOfUntracedLeader(t *testing.T) {
+	byNode, run := recordEvents(t, sim.Config{Seed: 7, Pipeline: true, NoFaults: true, Voters: 3, Observers: -1, Clients: 4, Steps: 200})
+	leader := byNode[1][len(byNode[1])-1].State.Leader
+	require.True(t, slices.ContainsFunc(byNode[leader], pipelined))
+	run, left, err := traces.Degrade(run, byNode, nil, []int32{leader})
+	require.NoError(t, err)
+	delete(left, leader)
+	res, err := traces.Validate(inputsOf(left), traces.Options{Run: run, Hidden: 8})
+	require.NoError(t, err)
+	require.Equal(t, traces.Accepted, res.Verdict)
+}

@@ -63,7 +63,7 @@ func startEtcd(c config) (node, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := net.Listen("tcp", c.Addrs[c.ID-1])
+	l, err := net.Listen("tcp", c.Listen)
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func startFloor(c config) (node, error) {
 		go func() { exit(follow(c.Addrs[0], d)) }()
 		return n, nil
 	}
-	l, err := net.Listen("tcp", c.Addrs[0])
+	l, err := net.Listen("tcp", c.Listen)
 	if err != nil {
 		return nil, err
 	}

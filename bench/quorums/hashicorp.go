@@ -34,7 +34,7 @@ func startHashicorp(c config) (node, error) {
 	if err != nil {
 		return nil, err
 	}
-	transport, err := raft.NewTCPTransportWithLogger(own.String(), own, 3, 10*time.Second, cfg.Logger)
+	transport, err := raft.NewTCPTransportWithLogger(c.Listen, own, 3, 10*time.Second, cfg.Logger)
 	if err != nil {
 		return nil, err
 	}

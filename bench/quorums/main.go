@@ -3,6 +3,7 @@
 //
 //	go run . -n 200 -for 60ms
 //	go run . -dir /dev/shm -clients 1,256 -only quorate,etcd
+//	go run . -delay 25ms -pause 200ms -clients 32 -for 4s
 //	go run . -kill -n 7
 //
 // Each quorum is three processes on loopback, with writers in the process of the leader. Quorums
@@ -10,6 +11,10 @@
 // ones, and the last column most: it compares with our turn right beside. With -kill it is how long
 // the quorum is without a leader after kill -9, or with -stop after SIGSTOP. It exits with 1 if a
 // quorum fails, and with 2 if it cannot run.
+//
+// With -delay, the nodes reach each other through proxies in this process. With -pause, writes arrive at
+// random times (a Poisson process) whether or not earlier ones have finished, and latency counts from the
+// intended arrival. All quorums get the same arrivals.
 //
 // It is a module of its own, so that nobody else depends on the others.
 package main
@@ -19,6 +24,7 @@ import (
 	"flag"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"strconv"
@@ -29,11 +35,12 @@ import (
 
 // config is what a node is started with.
 type config struct {
-	ID    int // from 1
-	Addrs []string
-	Dir   string
-	Quick bool   // timeouts of 100 ms, not the default ones
-	Trace string // a directory for the trace, empty: none
+	ID     int      // from 1
+	Addrs  []string // at which the others reach each node
+	Listen string
+	Dir    string
+	Quick  bool   // timeouts of 100 ms, not the default ones
+	Trace  string // a directory for the trace, empty: none
 }
 
 // node is a replica of a quorum.
@@ -49,10 +56,14 @@ var quorums = []struct {
 	start func(config) (node, error)
 }{
 	{"quorate", startQuorate},
+	{plain, startPlain},
 	{"etcd", startEtcd},
 	{"hashicorp", startHashicorp},
 	{"floor", startFloor},
 }
+
+// plain is our node with one fetch in flight, as in Kafka. It runs by default only with -delay.
+const plain = "quorate-plain"
 
 func main() {
 	serveIfNode()
@@ -62,6 +73,8 @@ func main() {
 	flag.IntVar(&o.times, "n", 5, "how often each is run, by turns; the median counts")
 	flag.IntVar(&o.size, "bytes", 100, "the size of a value")
 	flag.DurationVar(&o.lasts, "for", 700*time.Millisecond, "how long a run lasts")
+	flag.DurationVar(&o.delay, "delay", 0, "one-way network delay between the nodes")
+	flag.DurationVar(&o.pause, "pause", 0, "mean time between the writes of one writer; default: each follows the previous one")
 	flag.BoolVar(&o.quick, "quick", false, "with -kill or -stop: timeouts of 100 ms")
 	clients := flag.String("clients", "1,16,256", "how many writers there are, separated by commas")
 	only := flag.String("only", "", "quorums, separated by commas; default: all")
@@ -73,6 +86,8 @@ func main() {
 	case err != nil:
 	case flag.NArg() > 0:
 		err = fmt.Errorf("unexpected argument %q", flag.Arg(0))
+	case o.delay < 0 || o.pause < 0:
+		err = errors.New("-delay and -pause must not be negative")
 	case o.times < 1 || o.size < 8 || o.lasts <= 0 || *kill && *stop:
 		err = errors.New("want -n of at least 1, -bytes of at least 8, -for above 0, and one of -kill and -stop")
 	}
@@ -96,12 +111,12 @@ func main() {
 
 // options of a run.
 type options struct {
-	dir, trace  string
-	times, size int
-	lasts       time.Duration
-	quick       bool
-	names       []string
-	clients     []int
+	dir, trace          string
+	times, size         int
+	lasts, delay, pause time.Duration
+	quick               bool
+	names               []string
+	clients             []int
 }
 
 func (o *options) choose(only, clients string) error {
@@ -109,7 +124,7 @@ func (o *options) choose(only, clients string) error {
 	for _, q := range quorums {
 		known = append(known, q.name)
 	}
-	o.names = known
+	o.names = slices.DeleteFunc(slices.Clone(known), func(name string) bool { return name == plain && o.delay == 0 })
 	if only != "" {
 		o.names = strings.Split(only, ",")
 	}
@@ -164,8 +179,9 @@ func (o *options) takeTurns(turns, writers int, runs [][]result) error {
 		up = append(up, q)
 	}
 	for range turns {
+		seed := rand.Uint64()
 		for i, q := range up {
-			r, err := q.measure(writers, o.size, o.lasts)
+			r, err := q.measure(request{Clients: writers, Size: o.size, Lasts: o.lasts, Pause: o.pause, Seed: seed})
 			if err != nil {
 				return fmt.Errorf("%s: %w", o.names[i], err)
 			}

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"runtime"
 	"slices"
@@ -27,7 +29,8 @@ type setup struct {
 type request struct {
 	Do            string
 	Clients, Size int
-	Lasts         time.Duration
+	Lasts, Pause  time.Duration
+	Seed          uint64 // of the arrivals
 }
 
 type answer struct {
@@ -105,7 +108,11 @@ func answerTo(n node, r request) (a answer, err error) {
 	case "usage":
 		a.Usage, err = used()
 	case "load":
-		a.Result, err = load(n, r)
+		if r.Pause > 0 {
+			a.Result, err = arrivals(n, r)
+		} else {
+			a.Result, err = load(n, r)
+		}
 	case "lead":
 		value := make([]byte, 100)
 		for !n.leads() || n.propose(value) != nil {
@@ -171,6 +178,39 @@ func load(n node, r request) (result, error) {
 	over.Store(true)
 	lasted := time.Since(began)
 	writers.Wait()
+	return summarize(all, commits, lasted, failure)
+}
+
+// arrivals proposes values at random times, first for a third of the time without counting. A write
+// that starts late counts from when it was due.
+func arrivals(n node, r request) (result, error) {
+	var mu sync.Mutex
+	var all []time.Duration
+	var failure error
+	var writers sync.WaitGroup
+	random, value := rand.New(rand.NewPCG(r.Seed, 0)), make([]byte, r.Size)
+	due, commits := time.Now(), 0
+	from := due.Add(r.Lasts / 3)
+	for ; due.Before(from.Add(r.Lasts)); commits++ {
+		due = due.Add(time.Duration(random.ExpFloat64() * float64(r.Pause) / float64(r.Clients)))
+		time.Sleep(time.Until(due))
+		due := due
+		writers.Go(func() {
+			err := n.propose(value)
+			took := time.Since(due)
+			mu.Lock()
+			defer mu.Unlock()
+			if failure = cmp.Or(failure, err); due.After(from) {
+				all = append(all, took)
+			}
+		})
+	}
+	writers.Wait()
+	return summarize(all, commits, r.Lasts, failure)
+}
+
+// summarize returns the rate and the percentiles of the counted latencies.
+func summarize(all []time.Duration, commits int, lasted time.Duration, failure error) (result, error) {
 	if failure != nil || len(all) == 0 {
 		return result{}, errors.Join(failure, fmt.Errorf("%d commits in %v", len(all), lasted))
 	}

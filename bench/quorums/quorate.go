@@ -16,8 +16,11 @@ type ours struct {
 	*replica.Node
 }
 
-func startQuorate(c config) (node, error) {
-	cfg := replica.Config{ID: core.ReplicaID(c.ID), Dir: c.Dir, ClusterID: "quorums", Listen: c.Addrs[c.ID-1], Machine: idle{}}
+func startQuorate(c config) (node, error) { return startOurs(c, false) }
+func startPlain(c config) (node, error)   { return startOurs(c, true) }
+
+func startOurs(c config, plain bool) (node, error) {
+	cfg := replica.Config{ID: core.ReplicaID(c.ID), Dir: c.Dir, ClusterID: "quorums", Listen: c.Listen, Machine: idle{}, DisablePipelining: plain}
 	if c.Quick {
 		cfg.Core = core.Config{ElectionTimeout: 100, FetchTimeout: 100}
 	}

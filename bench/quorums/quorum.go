@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -39,16 +40,25 @@ func (o *options) start(name string) (*quorum, error) {
 		return nil, err
 	}
 	q := &quorum{dir: dir}
-	var addrs []string
+	var addrs, listens []string
 	for range size {
 		addr, release, err := loopback.Hold()
 		if err != nil {
 			return nil, errors.Join(err, q.end())
 		}
-		addrs, q.ports = append(addrs, addr), append(q.ports, release)
+		listens, q.ports = append(listens, addr), append(q.ports, release)
+		if o.delay > 0 {
+			proxy, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				return nil, errors.Join(err, q.end())
+			}
+			go loopback.Delay(proxy, addr, o.delay)
+			addr, q.ports = proxy.Addr().String(), append(q.ports, func() { proxy.Close() })
+		}
+		addrs = append(addrs, addr)
 	}
 	for i := range size {
-		c := config{ID: i + 1, Addrs: addrs, Dir: filepath.Join(dir, strconv.Itoa(i+1)), Quick: o.quick}
+		c := config{ID: i + 1, Addrs: addrs, Listen: listens[i], Dir: filepath.Join(dir, strconv.Itoa(i+1)), Quick: o.quick}
 		if o.trace != "" {
 			c.Trace = filepath.Join(o.trace, filepath.Base(dir))
 		}
@@ -137,7 +147,7 @@ func (q *quorum) said(i int) []byte {
 }
 
 // measure has writers at work for a while, and counts what all nodes use.
-func (q *quorum) measure(clients, size int, lasts time.Duration) (r result, err error) {
+func (q *quorum) measure(load request) (r result, err error) {
 	leader, err := q.leader()
 	if err != nil {
 		return r, err
@@ -146,7 +156,8 @@ func (q *quorum) measure(clients, size int, lasts time.Duration) (r result, err 
 	if err != nil {
 		return r, err
 	}
-	a, err := q.nodes[leader].do(request{Do: "load", Clients: clients, Size: size, Lasts: lasts})
+	load.Do = "load"
+	a, err := q.nodes[leader].do(load)
 	if err != nil {
 		return r, err
 	}
@@ -174,7 +185,7 @@ func (q *quorum) used() (sum usage, err error) {
 
 // failover sends the leader a signal, and returns how long it took until another has committed.
 func (q *quorum) failover(signal syscall.Signal) (time.Duration, error) {
-	if _, err := q.measure(1, 100, 300*time.Millisecond); err != nil {
+	if _, err := q.measure(request{Clients: 1, Size: 100, Lasts: 300 * time.Millisecond}); err != nil {
 		return 0, err
 	}
 	leader, err := q.leader()

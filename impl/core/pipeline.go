@@ -179,6 +179,7 @@ func (r *Replica) acceptPosition(sent *peer, m *Message) bool {
 	}
 	if m.SnapshotID != NoSnapshot && m.Offset < r.log.end {
 		r.keepWindow(sent, m) // the leader's log start has passed an old fetch
+		r.follow.deadline = r.now + r.cfg.FetchTimeout
 	} else {
 		r.backOff(r.peer(sent.id))
 	}

@@ -89,6 +89,9 @@ type Config struct {
 	TraceOptional bool
 	// DisablePreVote: the behaviour before Kafka 4.0, Vote up to version 1.
 	DisablePreVote bool
+	// DisablePipelining keeps to one fetch in flight, as Kafka does. Otherwise voters use several while
+	// commits take milliseconds, if both ends support it (docs/pipelining.md).
+	DisablePipelining bool
 	// MaxFetch is the highest version of Fetch to use: 17 or 18 (0).
 	MaxFetch int16
 	// Core holds timeouts and limits. Its fields that this Config also has are ignored. Seed 0 selects a
@@ -213,6 +216,9 @@ func (c *Config) core(incarnation int32) core.Config {
 	}
 	k.PreVote = !c.DisablePreVote
 	k.Trace = c.Trace != ""
+	if k.FetchWindow = core.MaxFetchWindow; c.DisablePipelining {
+		k.FetchWindow = 0
+	}
 	if k.Seed == 0 {
 		k.Seed = uint64(time.Now().UnixNano())<<16 ^ uint64(c.ID)<<8 ^ uint64(incarnation)
 	}

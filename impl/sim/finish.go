@@ -38,6 +38,12 @@ func (c *cluster) endFaults() error {
 	c.heal()
 	for _, n := range c.nodes {
 		n.fuse, n.burnt, n.paused = 0, false, 0
+		for _, cn := range n.conns {
+			// With fetches to spare, a connection that works in one direction can look healthy for long.
+			if c.cfg.Pipeline && cn != nil && (cn.cut || cn.broken != [2]bool{} || cn.arrives[0] > c.now+c.knobs.delayMax) {
+				c.resetConn(cn)
+			}
+		}
 		n.disk.Fail(nil)
 		n.disk.FailRead(nil)
 		if n.fullUntil > 0 {

@@ -223,6 +223,7 @@ func (n *node) SendResponse(id core.ConnID, correlation int32, m *core.Message) 
 func (c *cluster) awaited(f *flight) bool {
 	cn, n := f.conn, f.conn.from
 	if c.isBlocked(cn.to, n) || !n.up || n.inc != cn.name.Inc || !cn.open || len(cn.awaits) == 0 || cn.awaits[0] != f.correlation {
+		cn.broken[1] = cn.broken[1] || c.cfg.Pipeline
 		c.stats.Dropped++
 		return false
 	}

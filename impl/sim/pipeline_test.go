@@ -8,7 +8,7 @@ import (
 
 // All checks hold with pipelined fetches and leadership transfers, together with each other feature.
 func TestSeedsWithPipelines(t *testing.T) {
-	first, last := uint64(1), seeds(40)
+	first, last := uint64(1), seeds(50)
 	if *seedFlag > 0 {
 		first, last = *seedFlag, *seedFlag
 	}

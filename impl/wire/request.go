@@ -36,7 +36,7 @@ func (c *Codec) AppendRequest(dst []byte, h Header, m *core.Message) ([]byte, co
 		return dst, core.UnsupportedVersion
 	}
 	dst, start := beginFrame(dst)
-	dst = appendRequestHeader(dst, h)
+	dst = tagFetch(appendRequestHeader(dst, h), m)
 	switch m.Kind {
 	case core.Vote:
 		dst = c.appendVoteRequest(dst, h.Version, m)
@@ -153,7 +153,9 @@ func (c *Codec) ReadRequest(frame []byte, req *Request) error {
 	case EndQuorumEpoch:
 		req.Refused, err = c.readEndRequest(body, h.Version, req, &m)
 	case Fetch:
-		req.Refused, err = c.readFetchRequest(body, h.Version, req, &m)
+		if err = readFetchTag(frame[10+len(h.ClientID):], &m); err == nil {
+			req.Refused, err = c.readFetchRequest(body, h.Version, req, &m)
+		}
 	case FetchSnapshot:
 		req.Refused, err = c.readFetchSnapshotRequest(body, h.Version, req, &m)
 	}

@@ -17,7 +17,7 @@ func (c *Codec) AppendResponse(dst []byte, h Header, m *core.Message) []byte {
 	case EndQuorumEpoch:
 		dst = c.appendEndResponse(dst, h.Version, m)
 	case Fetch:
-		dst = c.appendFetchResponse(dst, h.Version, m)
+		dst = c.appendFetchResponse(tagFetch(dst, m), h.Version, m)
 	case FetchSnapshot:
 		dst = c.appendFetchSnapshotResponse(dst, h.Version, m)
 	}
@@ -108,7 +108,9 @@ func (c *Codec) ReadResponse(frame []byte, e Expect, m *core.Message) (core.Erro
 	case EndQuorumEpoch:
 		code, err = c.readEndResponse(body, e.Version, m)
 	case Fetch:
-		code, err = c.readFetchResponse(body, e, m)
+		if code, err = c.readFetchResponse(body, e, m); err == nil {
+			err = readFetchTag(frame[4:], m)
+		}
 	case FetchSnapshot:
 		code, err = c.readFetchSnapshotResponse(body, e.Version, m)
 	default:

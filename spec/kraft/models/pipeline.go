@@ -8,7 +8,7 @@ var announced = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch)
 var pipelineModels = []kraft.Model{
 	{
 		Name: "pipeline", Why: "pipelined responses that are lost or reordered, and a crash",
-		Voters: 2, Epochs: 1, Records: 2, Crashes: 1, InFlight: 2, Immediate: announced, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Formed: true, Park: true, Pipeline: true,
+		Voters: 2, Epochs: 1, Records: 3, Crashes: 1, InFlight: 3, Immediate: announced, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Formed: true, Park: true, Pipeline: true,
 	},
 	{
 		Name: "pipeline-epochs", Why: "pipelined responses over a change of leader",
@@ -16,7 +16,7 @@ var pipelineModels = []kraft.Model{
 	},
 	{
 		Name: "pipeline-snapshot", Why: "the log start passes a fetch that waits for its pipelined response",
-		Voters: 2, Epochs: 1, Records: 2, Snapshots: 1, InFlight: 2, Immediate: announced, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Formed: true, MergeFlush: true, Park: true, Pipeline: true,
+		Voters: 2, Epochs: 1, Records: 3, Snapshots: 1, InFlight: 3, Immediate: announced, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Formed: true, MergeFlush: true, Park: true, Pipeline: true,
 	},
 }
 
@@ -40,7 +40,7 @@ var pipelineMutations = []kraft.Mutation{
 		Override: func(r *kraft.Rules) {
 			r.ContinuesLog = func(r *kraft.Replica, m *kraft.Msg) bool { return m.Offset >= r.Log.End() }
 		},
-		Model: "pipeline-epochs", Property: "LogMatching", Steps: 8, Action: kraft.ActionHandleFetchResponse,
+		Model: "pipeline-epochs", Property: "LogMatching", Steps: 9, Action: kraft.ActionHandleFetchResponse,
 	},
 	{
 		ID: "pipeline-overlap", Title: "a follower appends a response that begins before the end of its log",
@@ -49,6 +49,6 @@ var pipelineMutations = []kraft.Mutation{
 		Override: func(r *kraft.Rules) {
 			r.ContinuesLog = func(r *kraft.Replica, m *kraft.Msg) bool { return m.Offset <= r.Log.End() }
 		},
-		Model: "pipeline-epochs", Property: "LogMatching", Steps: 8, Action: kraft.ActionHandleFetchResponse,
+		Model: "pipeline-epochs", Property: "LogMatching", Steps: 12, Action: kraft.ActionHandleFetchResponse,
 	},
 }

@@ -77,6 +77,9 @@ func (ss *Engine) contradicts(sc *scene, r *kraft.Replica, m *event.Message, to 
 		if int64(r.HighWatermark) > m.HighWatermark {
 			return true
 		}
+		if from := step.PipelinedFrom(m); from > 0 {
+			return len(m.Records) == 0 && m.Bytes == 0 && r.Log.End() > from
+		}
 		q := sc.Bag[step.IDOf(m).Other()]
 		return q != nil && len(m.Records) == 0 && m.Bytes == 0 && m.Diverging == nil && m.Snapshot == (event.SnapshotID{}) && r.Log.End() > q.Msg.Offset
 	case event.FetchSnapshot:

@@ -77,7 +77,11 @@ func (l *stepper) VerifySnapshot(id core.SnapshotID, transfer int64) error {
 func (l *stepper) Time() int64 { return time.Now().UnixMilli() }
 
 func (l *stepper) RequestLink(peer core.ReplicaID) driver.Link {
-	return driver.Link{Conn: l.pool.Conn(peer).Name}
+	return driver.Link{Conn: l.pool.Conn(peer, false).Name}
+}
+
+func (l *stepper) PipelineLink(peer core.ReplicaID) driver.Link {
+	return driver.Link{Conn: l.pool.Conn(peer, true).Name}
 }
 
 func (l *stepper) ResponseLink(conn core.ConnID) driver.Link {
@@ -98,9 +102,9 @@ func (l *stepper) Flush(id core.FlushID, end core.Offset) error {
 	return nil
 }
 
-// flushed performs the flush that the step has asked for.
+// flushed performs the flush that the step has requested, unless it can share that of the next response.
 func (l *stepper) flushed() error {
-	for l.flush != nil {
+	for l.flush != nil && !l.more {
 		in := input{Input: *l.flush}
 		l.flush = nil
 		if err := l.flushLog(); err != nil {

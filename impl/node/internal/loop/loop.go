@@ -199,8 +199,12 @@ func (n *Loop) Disconnected(id core.ConnID) {
 }
 
 // Response implements [peers.Replica].
-func (n *Loop) Response(from *peers.Conn, in core.Input, broken error) bool {
-	return n.give(input{Input: in, from: from, link: driver.Link{Conn: from.Name}, broken: broken})
+func (n *Loop) Response(from *peers.Conn, in core.Input, broken error, more bool) (queued, ok bool) {
+	response := input{Input: in, from: from, link: driver.Link{Conn: from.Name}, broken: broken, more: more}
+	if n.turn(&response) {
+		return false, true
+	}
+	return true, n.give(response)
 }
 
 // Ask calls f between two steps. It returns false if the node stops instead.

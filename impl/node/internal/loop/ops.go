@@ -277,7 +277,9 @@ func (l *stepper) finish() {
 			default:
 				if i == 0 {
 					epoch, _ = l.cfg.Driver.Log().EpochOf(offset)
-					l.batcher = newBatcher(len(group))
+					if l.batcher = nil; !l.replica.Distant() {
+						l.batcher = newBatcher(len(group))
+					}
 				}
 				next := offset + int64(len(op.records)) // op may be reused as soon as it is added
 				l.committed.add(op, Result{Offset: offset, Epoch: epoch, with: l.batcher}, next)

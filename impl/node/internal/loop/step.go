@@ -44,6 +44,7 @@ type stepper struct {
 	settled int64         // the step after which due was set
 
 	flush *core.Input // the input that follows the flush that is due; nil: none is
+	more  bool        // of the last input
 
 	// The recording.
 	trace    *event.Writer // nil: none
@@ -63,6 +64,7 @@ type input struct {
 	broken   error        // the error that ended from, if any
 	accepted *server.Conn // InputRequest
 	header   wire.Header
+	more     bool // the next response has already arrived
 }
 
 // send is a message that is held back until the events of its step are written.
@@ -143,6 +145,7 @@ func (l *stepper) untilWake() time.Duration {
 func (l *stepper) step(in *input) error {
 	l.begin()
 	now := l.Now()
+	l.more = in.more
 	switch in.Kind {
 	case core.InputRequest:
 		a := l.inbound[in.Conn]
@@ -187,6 +190,9 @@ func (l *stepper) step(in *input) error {
 	}
 	if err := l.carryOut(in); err != nil {
 		return err
+	}
+	if served, ok := l.cfg.Driver.Served(); ok {
+		return l.step(&input{Input: served})
 	}
 	return l.loss()
 }
@@ -237,8 +243,8 @@ func (l *stepper) carryOut(in *input) error {
 	return nil
 }
 
-// dispatch sends the step's messages. It does not block: a connection has one request or response at a
-// time, and room for it.
+// dispatch sends the step's messages. It does not block, because connections have room for all the
+// messages that may be in flight.
 func (l *stepper) dispatch() {
 	for i := range l.sends {
 		s := &l.sends[i]

@@ -27,22 +27,23 @@ type Conn struct {
 	dialState *dialState
 	ctx       context.Context
 	drop      context.CancelFunc
-	requests  chan Request // one at most
+	requests  chan Request // that the loop cannot write itself
 
 	conn    *dial.Conn // nil: not open
 	in, out []byte
-	answer  core.Message
+	answer  *core.Message
 
 	fetching    bool        // the last request is a Fetch or FetchSnapshot; owned by the loop
 	established atomic.Bool // the peer has answered ApiVersions
 	awaited     int32       // correlation of the response that is being read
 	arriving    time.Time   // when a partial response was last reported to the core
 
-	// From its first response on the loop writes requests itself, if it can, and the goroutine
-	// only reads.
-	now    dial.Direct
-	direct bool             // owned by the loop
-	sent   chan wire.Expect // the request that is written and not answered
+	// After the first response the goroutine only reads. The loop writes requests itself if it can, and
+	// else a second goroutine does.
+	reading bool
+	now     dial.Direct
+	direct  bool             // owned by the loop
+	sent    chan wire.Expect // the requests that are written and not answered
 }
 
 // Request is a copy of a request of the core.
@@ -53,13 +54,7 @@ type Request struct {
 
 func (c *Conn) run() {
 	defer c.drop()
-	for {
-		if c.now.OK() {
-			if !c.read() {
-				return
-			}
-			continue
-		}
+	for !c.reading {
 		var q Request
 		select {
 		case q = <-c.requests:
@@ -67,15 +62,51 @@ func (c *Conn) run() {
 			return
 		}
 		m, code, err := c.exchange(&q)
-		if m != nil {
-			if c.now.Init(c.conn.Conn); c.now.OK() {
-				c.conn.SetDeadline(time.Time{}) // the core times requests out
+		if c.reading = m != nil; c.reading {
+			c.conn.SetDeadline(time.Time{}) // the core times requests out
+			// Requests that are already queued must leave before any that the loop would write.
+			if !q.message.Pipelined {
+				c.now.Init(c.conn.Conn)
+			}
+			if !c.now.OK() {
+				c.pool.group.Go(c.write)
 			}
 		}
 		if !c.deliver(q.correlation, m, code, err) {
 			return
 		}
 	}
+	for c.read() {
+	}
+}
+
+// write writes the requests of a connection that does not support direct writes.
+func (c *Conn) write() {
+	for {
+		select {
+		case q := <-c.requests:
+			if !c.expect(&q) {
+				continue
+			}
+			if _, err := c.conn.Write(c.out); err != nil {
+				c.drop()
+			}
+		case <-c.ctx.Done():
+			return
+		}
+	}
+}
+
+// expect encodes a request and announces it to the reader. It returns false if the peer does not support
+// the request.
+func (c *Conn) expect(q *Request) bool {
+	expect, code := c.encode(q)
+	if correlation := q.correlation; code != core.None {
+		c.pool.group.Go(func() { c.deliver(correlation, nil, code, nil) })
+		return false
+	}
+	c.sent <- expect
+	return true
 }
 
 // deliver passes the outcome of a request to the loop. It returns false if the connection is no longer
@@ -91,7 +122,11 @@ func (c *Conn) deliver(correlation int32, m *core.Message, code core.ErrorCode, 
 	default:
 		in.Kind, in.Message = core.InputResponse, m
 	}
-	return c.pool.replica.Response(c, in, err) && err == nil
+	queued, ok := c.pool.replica.Response(c, in, err, m != nil && m.Window > 0 && c.conn.HasFrame())
+	if queued && m != nil {
+		c.in, c.answer = nil, nil // the loop still needs them
+	}
+	return ok && err == nil
 }
 
 // exchange sends a request and waits for its response. After an error the connection is closed.
@@ -130,25 +165,32 @@ func (c *Conn) encode(q *Request) (expect wire.Expect, code core.ErrorCode) {
 		return expect, core.UnsupportedVersion
 	}
 	h.Version, expect.Version = version, version
+	if c.conn.Peer.Node == core.NoReplica { // Kafka
+		q.message.Window = 0
+	}
 	c.out, code = c.pool.cfg.Dialer.Codec.AppendRequest(c.out[:0], h, &q.message)
 	return expect, code
 }
 
-// response reads the response to a request. The message uses the buffers of c, which are not
-// reused before the core sends its next request.
+// response reads the response to a request. The message uses the buffers of c.
 func (c *Conn) response(expect wire.Expect) (m *core.Message, code core.ErrorCode, err error) {
 	c.awaited = expect.Correlation
 	if c.in, err = wire.ReadFrame((*progressReader)(c), expect.Limit(), c.in); err != nil {
 		return nil, 0, err
 	}
-	m = &c.answer
+	if c.answer == nil {
+		c.answer = new(core.Message)
+	}
+	m = c.answer
 	batches := m.Batches
 	if code, err = c.pool.cfg.Dialer.Codec.ReadResponse(c.in, expect, m); err != nil || code != core.None {
 		c.refused(code)
 		return nil, code, err
 	}
 	c.dialState.refusal.Store(0)
-	m.Batches = batches
+	if m.Batches = batches; m.Window > 1 {
+		c.conn.ReadAhead()
+	}
 	if err := driver.TakeBatches(m); err != nil && len(m.Batches) == 0 {
 		return nil, 0, err
 	}
@@ -166,10 +208,10 @@ func (c *progressReader) Read(p []byte) (int, error) {
 	cfg := &c.pool.cfg.Core
 	if now := time.Now(); now.Sub(c.arriving) >= time.Duration(min(cfg.RequestTimeout, cfg.FetchTimeout))*time.Millisecond/16 {
 		c.arriving = now
-		if !c.now.OK() {
+		if !c.reading {
 			c.conn.SetDeadline(now.Add(2 * time.Duration(cfg.RequestTimeout) * time.Millisecond))
 		}
-		c.pool.replica.Response((*Conn)(c), core.Input{Kind: core.InputResponseArriving, Peer: c.Peer, Correlation: c.awaited}, nil)
+		c.pool.replica.Response((*Conn)(c), core.Input{Kind: core.InputResponseArriving, Peer: c.Peer, Correlation: c.awaited}, nil, false)
 	}
 	return n, nil
 }
@@ -204,13 +246,7 @@ func (c *Conn) Send(q Request) {
 		c.requests <- q
 		return
 	}
-	expect, code := c.encode(&q)
-	if code != core.None {
-		c.pool.group.Go(func() { c.deliver(q.correlation, nil, code, nil) })
-		return
-	}
-	c.sent <- expect
-	if c.now.Write(c.out) < len(c.out) {
+	if c.expect(&q) && c.now.Write(c.out) < len(c.out) {
 		c.conn.Close() // the peer has stopped reading
 	}
 }

@@ -28,8 +28,9 @@ type Config struct {
 // Replica receives the outcomes of requests.
 type Replica interface {
 	// Response passes an InputResponse, InputResponseArriving or InputRequestFailed. broken is the error
-	// that ended the connection, if any. It returns false if the node is stopping.
-	Response(from *Conn, in core.Input, broken error) bool
+	// that ended the connection, if any. more is set if the next response has already arrived. queued
+	// means that the input is still in use after the call; ok is false if the node is stopping.
+	Response(from *Conn, in core.Input, broken error, more bool) (queued, ok bool)
 	// Lost reports that a connection ended while a request awaited its response. It is called from the
 	// Pool's methods.
 	Lost(c *Conn, cause error)
@@ -47,7 +48,7 @@ type Pool struct {
 
 type peer struct {
 	conn      *Conn // nil: none
-	busy      bool  // a request is unanswered
+	open      int   // the number of unanswered requests
 	last      int32 // the correlation of the latest request
 	dialState *dialState
 }
@@ -57,40 +58,41 @@ func NewPool(cfg Config, group *lifecycle.Group, replica Replica) *Pool {
 	return &Pool{cfg: cfg, group: group, replica: replica, peers: map[core.ReplicaID]*peer{}}
 }
 
-// Conn returns the connection on which the next request to a replica will leave.
-func (p *Pool) Conn(id core.ReplicaID) *Conn {
+// Conn returns the connection on which the next request to a replica will leave. A request that is not
+// pipelined gives up the unanswered ones.
+func (p *Pool) Conn(id core.ReplicaID, pipelined bool) *Conn {
 	to, addr := p.peers[id], p.cfg.Addresses.Addr(id)
 	if to == nil {
 		to = &peer{dialState: new(dialState)}
 		p.peers[id] = to
 	}
-	if to.conn != nil && !to.busy && to.conn.Addr == addr {
+	if to.conn != nil && (to.open == 0 && to.conn.Addr == addr || to.open > 0 && pipelined) {
 		return to.conn
 	}
 	if to.conn != nil {
-		if to.busy {
+		if to.open > 0 {
 			p.replica.Lost(to.conn, errGivenUp)
 		}
 		to.conn.drop() // its request was given up, or the peer has moved
 	}
 	p.opened++
 	c := &Conn{
-		pool: p, Peer: id, Addr: addr, requests: make(chan Request, 1), sent: make(chan wire.Expect, 1), dialState: to.dialState,
+		pool: p, Peer: id, Addr: addr, requests: make(chan Request, core.MaxFetchWindow), sent: make(chan wire.Expect, core.MaxFetchWindow), dialState: to.dialState,
 		// A bootstrap server of Kafka has a negative id that this node assigned.
 		Name: event.Conn{From: int32(p.cfg.Core.ID), To: max(-1, int32(id)), Inc: p.cfg.Incarnation, N: p.opened},
 	}
 	c.client = dial.ClientID(c.Name)
 	c.ctx, c.drop = context.WithCancel(p.group.Ctx)
-	to.conn, to.busy = c, false
+	to.conn, to.open = c, 0
 	p.group.Go(c.run)
 	return c
 }
 
 // Prepare copies a request and reserves a connection for it. The caller passes it to [Conn.Send].
 func (p *Pool) Prepare(id core.ReplicaID, correlation int32, m *core.Message) (*Conn, Request) {
-	c := p.Conn(id)
+	c := p.Conn(id, m.Pipelined)
 	to := p.peers[id]
-	to.busy, to.last = true, correlation
+	to.open, to.last = to.open+1, correlation
 	c.fetching = m.Kind == core.Fetch || m.Kind == core.FetchSnapshot
 	q := Request{correlation: correlation, message: *m}
 	q.message.Preferred = slices.Clone(m.Preferred)
@@ -105,12 +107,12 @@ func (p *Pool) Finish(c *Conn, in *core.Input, broken error) bool {
 		return false
 	}
 	if broken != nil {
-		if to.busy {
+		if to.open > 0 {
 			p.replica.Lost(c, broken)
 		}
-		to.conn, in.Correlation = nil, to.last
+		to.conn, to.open, in.Correlation = nil, 0, to.last
 	}
-	to.busy = false
+	to.open = max(0, to.open-1)
 	c.direct = c.direct || in.Kind == core.InputResponse && c.now.OK()
 	return true
 }
@@ -118,7 +120,7 @@ func (p *Pool) Finish(c *Conn, in *core.Input, broken error) bool {
 // Busy reports whether any request is unanswered.
 func (p *Pool) Busy() bool {
 	for _, to := range p.peers {
-		if to.busy {
+		if to.open > 0 {
 			return true
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"runtime"
-	"slices"
 	"sync"
 	"time"
 
@@ -32,14 +31,15 @@ const (
 	writeBytes = 256 << 10
 )
 
-// Conn is an accepted connection. It has one unanswered request at a time.
+// Conn is an accepted connection. It has one unanswered request at a time, or several pipelined
+// fetches.
 type Conn struct {
 	s    *Server
 	id   core.ConnID
 	raw  net.Conn      // closes at once, without TLS's closing alert
 	conn net.Conn      // raw, or TLS on it; set before read and write begin
-	out  chan *Frame   // the response, written by write
-	free chan struct{} // holds a token while no request is unanswered
+	out  chan *Frame   // responses for write
+	free chan struct{} // signaled when a response has been written
 	now  dial.Direct   // of the loop, for a response that is small
 	done chan struct{} // closed when write has ended
 
@@ -55,31 +55,11 @@ type Conn struct {
 	named  named
 
 	mu      sync.Mutex
-	closed  bool  // guarded by mu
-	pending bool  // the core has a request; guarded by mu
-	unsent  int64 // bytes of the response; guarded by mu
-	// api and began describe the pending request, for Config.Answered; guarded by mu.
-	api   wire.API
-	began time.Time
-}
-
-// Frame is a pooled buffer for a response.
-type Frame struct {
-	B []byte
-	// Error is the error code in a response of the replica.
-	Error core.ErrorCode
-}
-
-var frames = sync.Pool{New: func() any { return new(Frame) }}
-
-// NewFrame returns an empty frame.
-func NewFrame() *Frame { return frames.Get().(*Frame) }
-
-func (f *Frame) free() {
-	if cap(f.B) <= keptBuffer {
-		f.B = f.B[:0]
-		frames.Put(f)
-	}
+	open    int   // requests whose responses are not written yet; guarded by mu
+	pending int   // those of them that the core has; guarded by mu
+	unsent  int64 // bytes of the responses in out; guarded by mu
+	// timed has the pending requests, oldest first, if Config.Answered is set; guarded by mu.
+	timed []timed
 }
 
 // ID returns the core's name of the connection.
@@ -93,7 +73,7 @@ func (s *Server) serve(conn net.Conn, l *Listener) {
 	defer conn.Close()
 	c := &Conn{
 		s: s, id: core.ConnID(s.accepted.Add(1)), raw: conn, conn: conn, listener: l,
-		out: make(chan *Frame, 1), free: make(chan struct{}, 1), done: make(chan struct{}),
+		out: make(chan *Frame, core.MaxFetchWindow), free: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	c.evict(s.limiter.take(c))
 	defer s.limiter.leave(c)
@@ -103,7 +83,6 @@ func (s *Server) serve(conn net.Conn, l *Listener) {
 	var cancel context.CancelFunc
 	c.ctx, cancel = context.WithCancel(WithCaller(s.group.Ctx, c.caller))
 	defer cancel()
-	c.free <- struct{}{}
 	c.now.Init(c.conn)
 	stop := make(chan struct{})
 	s.group.Go(func() { c.write(stop) })
@@ -111,7 +90,7 @@ func (s *Server) serve(conn net.Conn, l *Listener) {
 	close(stop)
 	conn.Close()
 	<-c.done
-	c.written(true)
+	c.abandon()
 	if known {
 		s.replica.Disconnected(c.id)
 	}
@@ -234,9 +213,7 @@ func (c *Conn) read() (known bool) {
 			return known
 		}
 		buf = kept
-		select { // the response to the one before has been written
-		case <-c.free:
-		case <-c.done:
+		if !c.reserve(req.Message.Pipelined) {
 			return known
 		}
 		if c.expired() {
@@ -297,106 +274,4 @@ func (c *Conn) link(req *wire.Request) driver.Link {
 		return driver.Link{Conn: conn}
 	}
 	return driver.Link{External: true, Conn: event.Conn{From: -1, To: int32(c.s.cfg.ID), Inc: c.s.cfg.Incarnation, N: int64(c.id)}}
-}
-
-// begin records that the core has a request.
-func (c *Conn) begin(api wire.API) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.pending = true
-	if c.s.cfg.Answered != nil {
-		c.api, c.began = api, time.Now()
-	}
-	c.s.requests.Add(1)
-}
-
-// Respond sends the core's response and takes ownership of the frame. It does not block.
-func (c *Conn) Respond(f *Frame) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !c.pending { // the connection is closed, or its request is answered
-		f.free()
-		return
-	}
-	c.pending = false
-	c.s.requests.Add(-1)
-	if c.closed {
-		f.free()
-		return
-	}
-	code := int16(f.Error)
-	c.enqueue(f)
-	if answered := c.s.cfg.Answered; answered != nil {
-		answered(c.api, code, time.Since(c.began))
-	}
-}
-
-// enqueue queues a response for writing, unless too many bytes of responses are unread. The caller holds
-// mu.
-func (c *Conn) enqueue(f *Frame) {
-	if n := c.now.Write(f.B); n == len(f.B) {
-		f.free()
-		c.free <- struct{}{} // there is room, as the response was awaited
-		return
-	} else if n > 0 {
-		f.B = append(f.B[:0], f.B[n:]...)
-	}
-	c.unsent = int64(len(f.B))
-	if all := c.s.unsent.Add(c.unsent); all > c.s.cfg.Limits.Unsent && !c.s.limiter.isVoter(c) {
-		c.s.Refuse(RefusedMemory, c.raw, "too many bytes of responses are unread", "bytes", all, "limit", c.s.cfg.Limits.Unsent)
-		c.raw.Close()
-		return
-	}
-	select {
-	case c.out <- f:
-	default: // not reached: one request at a time is answered
-		c.raw.Close()
-	}
-}
-
-// written records that the response was written, or that the connection is closed.
-func (c *Conn) written(closed bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.s.unsent.Add(-c.unsent)
-	c.unsent = 0
-	if c.closed = closed; closed && c.pending {
-		c.pending = false
-		c.s.requests.Add(-1)
-	}
-}
-
-// write writes responses. After an error it ends the connection.
-func (c *Conn) write(stop <-chan struct{}) {
-	defer close(c.done)
-	for {
-		select {
-		case f := <-c.out:
-			err := c.writeResponse(f.B)
-			f.free()
-			if err != nil {
-				if errors.Is(err, os.ErrDeadlineExceeded) {
-					c.s.Refuse(RefusedSlowReader, c.raw, "the response was not read in time", "after", c.s.cfg.Limits.Write)
-				}
-				c.raw.Close()
-				return
-			}
-			c.conn.SetWriteDeadline(time.Time{})
-			c.written(false)
-			c.free <- struct{}{}
-		case <-stop:
-			return
-		}
-	}
-}
-
-// writeResponse writes in parts, so that a large response on a slow link does not time out.
-func (c *Conn) writeResponse(b []byte) error {
-	for part := range slices.Chunk(b, writeBytes) {
-		c.conn.SetWriteDeadline(time.Now().Add(c.s.cfg.Limits.Write))
-		if _, err := c.conn.Write(part); err != nil {
-			return err
-		}
-	}
-	return nil
 }

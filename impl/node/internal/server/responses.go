@@ -1,0 +1,174 @@
+package server
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/lifecycle"
+	"github.com/quorate/quorate/impl/wire"
+)
+
+// pipelinedBytes is how many unread bytes of responses stop a connection's pipelined fetches.
+const pipelinedBytes = 4 * wire.MaxRecords
+
+// Frame is a pooled buffer for a response.
+type Frame struct {
+	B []byte
+	// Error is the error code in a response of the replica.
+	Error core.ErrorCode
+}
+
+// timed is a request that the core has.
+type timed struct {
+	api   wire.API
+	began time.Time
+}
+
+var frames = sync.Pool{New: func() any { return new(Frame) }}
+
+// NewFrame returns an empty frame.
+func NewFrame() *Frame { return frames.Get().(*Frame) }
+
+func (f *Frame) free() {
+	if cap(f.B) <= keptBuffer {
+		f.B = f.B[:0]
+		frames.Put(f)
+	}
+}
+
+// reserve waits until the next request may be handled: until the earlier responses are written or, for a
+// pipelined fetch, until the window has room. It returns false if the connection must be closed.
+func (c *Conn) reserve(pipelined bool) bool {
+	for {
+		c.mu.Lock()
+		room := c.open == 0 || pipelined && c.open < core.MaxFetchWindow && c.unsent < pipelinedBytes
+		if room {
+			c.open++
+		}
+		c.mu.Unlock()
+		if room {
+			return true
+		}
+		select {
+		case <-c.free:
+		case <-c.done:
+			return false
+		case <-c.ctx.Done():
+			return false
+		case <-time.After(c.s.cfg.Limits.Idle):
+			return false
+		}
+	}
+}
+
+// begin records that the core has a request.
+func (c *Conn) begin(api wire.API) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.pending++
+	if c.s.cfg.Answered != nil {
+		c.timed = append(c.timed, timed{api, time.Now()})
+	}
+	c.s.requests.Add(1)
+}
+
+// Respond sends a response of the core and takes ownership of the frame. It does not block.
+func (c *Conn) Respond(f *Frame) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.pending == 0 { // the connection is closed, or its requests are answered
+		f.free()
+		return
+	}
+	c.pending--
+	c.s.requests.Add(-1)
+	code := int16(f.Error)
+	c.enqueue(f)
+	if answered := c.s.cfg.Answered; answered != nil {
+		answered(c.timed[0].api, code, time.Since(c.timed[0].began))
+		c.timed = slices.Delete(c.timed, 0, 1)
+	}
+}
+
+// enqueue writes a response or queues it for writing, unless too many bytes of responses are unread. The
+// caller holds mu.
+func (c *Conn) enqueue(f *Frame) {
+	if c.unsent == 0 {
+		if n := c.now.Write(f.B); n == len(f.B) {
+			f.free()
+			c.open--
+			lifecycle.Signal(c.free)
+			return
+		} else if n > 0 {
+			f.B = append(f.B[:0], f.B[n:]...)
+		}
+	}
+	c.unsent += int64(len(f.B))
+	if all := c.s.unsent.Add(int64(len(f.B))); all > c.s.cfg.Limits.Unsent && !c.s.limiter.isVoter(c) {
+		c.s.Refuse(RefusedMemory, c.raw, "too many bytes of responses are unread", "bytes", all, "limit", c.s.cfg.Limits.Unsent)
+		c.raw.Close()
+		return
+	}
+	select {
+	case c.out <- f:
+	default: // not reached: reserve bounds the responses
+		c.raw.Close()
+	}
+}
+
+// written records that a queued response was written.
+func (c *Conn) written(bytes int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.s.unsent.Add(-bytes)
+	c.unsent -= bytes
+	c.open--
+	lifecycle.Signal(c.free)
+}
+
+// abandon removes a closed connection from the server's counters.
+func (c *Conn) abandon() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.s.unsent.Add(-c.unsent)
+	c.s.requests.Add(int64(-c.pending))
+	c.unsent, c.pending = 0, 0
+}
+
+// write writes the queued responses. After an error it ends the connection.
+func (c *Conn) write(stop <-chan struct{}) {
+	defer close(c.done)
+	for {
+		select {
+		case f := <-c.out:
+			size, err := len(f.B), c.writeResponse(f.B)
+			f.free()
+			if err != nil {
+				if errors.Is(err, os.ErrDeadlineExceeded) {
+					c.s.Refuse(RefusedSlowReader, c.raw, "the response was not read in time", "after", c.s.cfg.Limits.Write)
+				}
+				c.raw.Close()
+				return
+			}
+			c.conn.SetWriteDeadline(time.Time{})
+			c.written(int64(size))
+		case <-stop:
+			return
+		}
+	}
+}
+
+// writeResponse writes in parts, so that a large response on a slow link does not time out.
+func (c *Conn) writeResponse(b []byte) error {
+	for part := range slices.Chunk(b, writeBytes) {
+		c.conn.SetWriteDeadline(time.Now().Add(c.s.cfg.Limits.Write))
+		if _, err := c.conn.Write(part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
