@@ -39,7 +39,7 @@ func TestRecordsOfVoterSets(t *testing.T) {
 		require.NoError(t, err)
 		var e event.Event
 		e.Attach = new(event.Attach)
-		require.NoError(t, d.tellRecords(&e, known))
+		require.NoError(t, d.attachRecords(&e, known))
 		require.Equal(t, want, e.Attach.Log, "%d read before", parts)
 		var got event.Event
 		e.Node, e.Inc, e.Seq = event.Node{ID: 1}, 1, 1
@@ -50,5 +50,5 @@ func TestRecordsOfVoterSets(t *testing.T) {
 	// What no reader takes is not written.
 	e := event.Event{Attach: new(event.Attach)}
 	merged := event.Run{Epoch: 4, Kind: event.KRaftVoters, Count: 2, Voters: nodes(1, 3)}
-	require.ErrorContains(t, d.tellRecords(&e, Records{End: 5, Runs: append(want[:2:2], merged)}), "attach.log[2]: a run of 2 KRaftVoters records")
+	require.ErrorContains(t, d.attachRecords(&e, Records{End: 5, Runs: append(want[:2:2], merged)}), "attach.log[2]: a run of 2 KRaftVoters records")
 }
