@@ -66,6 +66,7 @@ var table = []row{
 	{"spec/kafkasqlc", []string{"checker/module", "checker/contract"}, "another protocol than those of spec/kafkasql, with a state of its own"},
 	{"spec/leadership", []string{"checker/module", "checker/contract"}, "as spec/kafkasql; its metadata log is abstract"},
 	{"spec/recovery", []string{"checker/module", "checker/contract"}, "its elections and fetches are single steps, so it needs none of spec/kraft"},
+	{"spec/sessions", []string{"checker/module", "checker/contract"}, "its log is abstract"},
 	{"spec/audit", []string{"spec/...", "checker/..."}, "it judges the specification, and so stands on this side"},
 	{"impl", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "traces/event/mapped"}, "spec and impl are two independent writings of the protocol, and a replica does not judge itself"},
 	{"impl/kraftd", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "internal/cmdline", "internal/client"}, "as impl, with a command line"},

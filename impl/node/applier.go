@@ -35,6 +35,12 @@ type applier struct {
 	mu      sync.Mutex
 	figures Applied // guarded by mu
 
+	// wanted: a snapshot is due whatever the policy.
+	wanted atomic.Bool
+	// progress is closed when applied has grown; nil if nobody waits for that. Guarded by mu.
+	progress chan struct{}
+	awaited  chan struct{} // signaled when somebody starts to wait
+
 	// Owned by its goroutine.
 	span       log.Span
 	records    []Record
@@ -65,7 +71,7 @@ func (a *applier) note(change func(*Applied)) {
 }
 
 func newApplier(n *Node, m Machine) *applier {
-	a := &applier{n: n, machine: m, leadership: Leadership{Epoch: -1, Leader: core.NoReplica}}
+	a := &applier{n: n, machine: m, awaited: make(chan struct{}, 1), leadership: Leadership{Epoch: -1, Leader: core.NoReplica}}
 	a.applied.Store(-1)
 	return a
 }
@@ -73,8 +79,8 @@ func newApplier(n *Node, m Machine) *applier {
 // retryAfter is how long a snapshot waits that is due and may not be taken yet.
 const retryAfter = 50 * time.Millisecond
 
-// followerApplyDelay is how long a follower lets commits accumulate for its machine. No client waits for
-// them, and waking up for each would slow down fetches, which clients do wait for.
+// followerApplyDelay is how long a follower lets commits accumulate for its machine. Waking up for each
+// would slow down fetches. [Node.WaitApplied] ends the delay.
 const followerApplyDelay = 5 * time.Millisecond
 
 // run applies until the node stops.
@@ -97,7 +103,10 @@ func (a *applier) run() {
 		}
 		timer.Reset(next)
 		if !a.leadership.Self && a.applied.Load() > before {
-			time.Sleep(followerApplyDelay)
+			select {
+			case <-time.After(followerApplyDelay):
+			case <-a.awaited:
+			}
 		}
 	}
 }
@@ -107,7 +116,7 @@ func (a *applier) catchUp() (next time.Duration, err error) {
 	if err := a.catchUpTo(a.n.loop.State()); err != nil {
 		return 0, err
 	}
-	a.n.loop.Release(a.applied.Load())
+	a.release()
 	return a.takeSnapshot()
 }
 
@@ -141,7 +150,7 @@ func (a *applier) catchUpTo(s *loop.State) error {
 		if err := a.apply(); err != nil {
 			return err
 		}
-		a.n.loop.Release(a.applied.Load())
+		a.release()
 	}
 }
 
@@ -262,3 +271,25 @@ func stored(id core.SnapshotID) snapshot.ID {
 
 // awake wakes the applier.
 func (a *applier) awake() { lifecycle.Signal(a.n.loop.Progress) }
+
+// advanced returns a channel that is closed after the applier's next round.
+func (a *applier) advanced() <-chan struct{} {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.progress == nil {
+		a.progress = make(chan struct{})
+	}
+	lifecycle.Signal(a.awaited)
+	return a.progress
+}
+
+// release wakes the callers that wait for records to be applied.
+func (a *applier) release() {
+	a.n.loop.Release(a.applied.Load())
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.progress != nil {
+		close(a.progress)
+		a.progress = nil
+	}
+}

@@ -3,9 +3,11 @@ package node
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"iter"
 	"slices"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/loop"
 )
 
@@ -71,6 +73,45 @@ func (n *Node) propose(ctx context.Context, epoch int32, records [][]byte) (int6
 func (n *Node) Read(ctx context.Context) (offset int64, err error) {
 	r := n.loop.Do(ctx, loop.NewRead())
 	return r.Offset, opError(r.Err)
+}
+
+// WaitApplied waits until this node's machine has applied all records below an offset. With an offset
+// from the leader's [Node.Read], it is a barrier for linearizable reads at a follower.
+func (n *Node) WaitApplied(ctx context.Context, offset int64) error {
+	for {
+		advanced := n.applier.advanced()
+		if n.applier.applied.Load() >= offset {
+			return nil
+		}
+		select {
+		case <-advanced:
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-n.group.Ctx.Done():
+			return ErrStopped
+		}
+	}
+}
+
+// TransferLeadership makes another voter the leader, and returns when this node knows that it leads. Only
+// the leader can do this. It holds writes back until the voter has the whole log, for at most a request
+// timeout. Errors are [*OpError]: ErrNotLeader, VOTER_NOT_FOUND, and REQUEST_TIMED_OUT if the voter did not
+// catch up or another was elected.
+func (n *Node) TransferLeadership(ctx context.Context, to core.ReplicaID) error {
+	if r := n.loop.Do(ctx, loop.NewChange(&core.Input{Kind: core.InputTransferLeadership, Peer: to})); r.Err != nil || to == n.cfg.ID {
+		return opError(r.Err)
+	}
+	for {
+		switch s := n.State(); {
+		case s.Leader == to:
+			return nil
+		case s.Leader != core.NoReplica && s.Role != core.Resigned:
+			return &OpError{Code: core.RequestTimedOut, Leader: s.Leader, Reason: fmt.Sprintf("node %d was elected instead", s.Leader)}
+		}
+		if err := n.pause(ctx); err != nil {
+			return &OpError{Unknown: true, Leader: core.NoReplica, Cause: err}
+		}
+	}
 }
 
 // opError converts a failure, which may be nil.

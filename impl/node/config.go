@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/sasl"
@@ -125,6 +126,8 @@ type Config struct {
 	Machine Machine
 	// Service, if not nil, answers requests of clients.
 	Service Service
+	// OnCall, if not nil, answers [Call] and [Node.CallLeader]. It is called concurrently.
+	OnCall func(ctx context.Context, request []byte) (response []byte)
 	// Snapshots determines when the machine is asked for a snapshot. Zero: never.
 	Snapshots snapshot.Policy
 	// Retention limits the log and snapshots that are kept. Zero: 100 MiB, 7 days, as in Kafka. It is
@@ -243,10 +246,19 @@ func (c *Config) codec() *wire.Codec {
 		maps.Copy(extra, w.Extra)
 		w.Extra = extra
 	}
+	if c.OnCall != nil {
+		extra := map[wire.API]wire.Versions{wire.Envelope: {OK: true}}
+		maps.Copy(extra, w.Extra)
+		w.Extra = extra
+	}
 	if f, ok := c.Service.(Featured); ok {
 		w.Features, w.FinalizedFeatures = f.Supported(), f.Finalized
 	}
 	return w
+}
+
+func (c *Config) dialer(codec *wire.Codec) dial.Dialer {
+	return dial.Dialer{TLS: c.TLS, Login: c.Login, Codec: codec, Connect: c.Dial}
 }
 
 // quorumState is how the file is written while the voter set is static.

@@ -34,6 +34,10 @@ var notForwarded = []kmsg.Key{
 // itself fails, so that the broker looks for the leader.
 func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Response {
 	resp := q.ResponseKind().(*kmsg.EnvelopeResponse)
+	if n.cfg.OnCall != nil && len(q.RequestPrincipal) == 0 {
+		resp.ResponseData = n.cfg.OnCall(ctx, q.RequestData)
+		return resp
+	}
 	const length = 4 // of the size that starts a frame
 	var inner wire.Request
 	var client kmsg.DefaultPrincipalData

@@ -44,6 +44,7 @@ type Node struct {
 	done     chan struct{}         // closed after the last goroutine
 	closeErr atomic.Pointer[error] // from closing the log
 
+	idleConns      connPool
 	cause          atomic.Pointer[leaderless.Cause] // the result of the last leader probe
 	removed        atomic.Bool                      // this process has seen its removal from the voter set
 	votesAt        *core.Offset                     // of the latest voter set, if this node is in it; owned by the loop

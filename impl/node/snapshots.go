@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -10,14 +11,31 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
+// Snapshot takes a snapshot of at least the records that are applied now, whatever [Config].Snapshots is.
+// It returns the offset at which the latest snapshot ends, when that is durable. [Config].Retention decides
+// how much of the log is then deleted.
+func (n *Node) Snapshot(ctx context.Context) (end int64, err error) {
+	for applied := n.State().Applied; err == nil; err = n.pause(ctx) {
+		if end = int64(n.State().Snapshot.End); end >= applied {
+			break
+		}
+		if !n.applier.writing.Load() {
+			n.applier.wanted.Store(true)
+			n.applier.awake()
+		}
+	}
+	return end, err
+}
+
 // takeSnapshot starts a snapshot of the applied state, if one is due and allowed. next is when to check
 // again.
 func (a *applier) takeSnapshot() (next time.Duration, err error) {
 	policy, passed := a.n.cfg.snapshotPolicy(a.snapshotBytes.Load()), time.Since(a.since).Milliseconds()
-	if a.writing.Load() || a.postponed.Load() {
+	wanted := a.wanted.Swap(false) && a.bytes > 0
+	if a.writing.Load() || a.postponed.Load() && !wanted {
 		return time.Hour, nil // the writer or the cleaner wakes the applier
 	}
-	if !policy.Due(a.bytes, passed) {
+	if !wanted && !policy.Due(a.bytes, passed) {
 		if policy.MaxIntervalMs > 0 && a.bytes > 0 {
 			return time.Duration(policy.MaxIntervalMs-passed) * time.Millisecond, nil
 		}

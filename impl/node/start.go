@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/leaderless"
-	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/pending"
@@ -30,7 +29,7 @@ func Start(cfg Config) (*Node, error) {
 		cfg: cfg, codec: cfg.codec(), start: time.Now(), listener: cfg.Listener,
 		group: lifecycle.New(cfg.Logger), done: make(chan struct{}), unlock: func() {},
 	}
-	n.dialer = dial.Dialer{TLS: cfg.TLS, Login: cfg.Login, Codec: n.codec, Connect: cfg.Dial}
+	n.dialer = cfg.dialer(n.codec)
 	n.codec.Told = n.addresses.LearnLeader
 	n.codec.Known = n.whereIs
 	if cfg.Machine == nil {

@@ -29,6 +29,7 @@ type cluster struct {
 	clients     []*client
 	attempts    map[core.ClientID]*attempt // in progress; only looked up
 	lastAttempt core.ClientID
+	appCalls    map[core.ClientID]func(int64) error // see World.Append; only looked up
 	lastOp      int64
 	committed   int64 // appends acknowledged, for progress
 
@@ -77,6 +78,7 @@ func newCluster(cfg Config, sinks Sinks) (*cluster, error) {
 		snapRNG: rng{state: mix(cfg.Seed ^ 0x736e6170)}, pauseRNG: rng{state: mix(cfg.Seed ^ 0x7061)}, memberRNG: rng{state: mix(cfg.Seed ^ 0x6d62)}, changes: map[core.ClientID]*node{},
 		faultRNG: rng{state: mix(cfg.Seed ^ 0x6661756c74)}, transfers: map[core.ClientID]bool{},
 		conns: map[core.ConnID]*conn{}, attempts: map[core.ClientID]*attempt{}, stepNode: -1,
+		appCalls: map[core.ClientID]func(int64) error{},
 	}, err
 }
 
@@ -149,6 +151,9 @@ func (c *cluster) build() error {
 		c.met(ClockApart)
 	}
 	c.nextChange()
+	if c.cfg.Application != nil {
+		c.cfg.Application.Start(World{c})
+	}
 	return nil
 }
 
@@ -256,6 +261,10 @@ func (c *cluster) happen(it *item) error {
 		}
 	case resumes:
 		c.resume(c.nodes[it.node], it.inc)
+	case calls:
+		if it.node < 0 || c.nodes[it.node].up {
+			return it.call()
+		}
 	case partitionFlaps:
 		c.flaps(it.inc)
 	case partitionHeals:

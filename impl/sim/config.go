@@ -65,6 +65,8 @@ type Config struct {
 	Idle Time
 	// Pipeline: most replicas pipeline their fetches, and leaders transfer their leadership. Not drawn.
 	Pipeline bool
+	// Application, if not nil, runs on the nodes. It needs Snapshots.
+	Application Application
 
 	// tune lets a test draw by itself, wrap replace a core, and swap the disk that a crash left.
 	tune func(k *knobs)
@@ -437,6 +439,9 @@ func (c Config) draw() (knobs, error) {
 		}
 		// With Pre-Vote a leader comes late only if votes take about as long as candidates wait.
 		k.delayMax = max(k.delayMax, pick(r, 0, Time(k.core.ElectionTimeout)*millisecond*3/4))
+	}
+	if c.Application != nil && !c.Snapshots {
+		return knobs{}, errors.New("sim: an application needs snapshots")
 	}
 	if c.SlowLinks {
 		if !c.Snapshots {

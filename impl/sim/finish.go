@@ -157,7 +157,7 @@ func (c *cluster) agreed() bool {
 		}
 	}
 	leader := c.leader()
-	if leader == nil {
+	if leader == nil || c.cfg.Application != nil && !c.cfg.Application.Idle() {
 		return false
 	}
 	want := leader.core.State()

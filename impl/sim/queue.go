@@ -42,6 +42,7 @@ const (
 	checksVoter      // [node, inc, client, voter]
 	votersChange     //
 	responseArriving // [flight]
+	calls            // [node, or -1; call]
 )
 
 type item struct {
@@ -57,6 +58,7 @@ type item struct {
 	transfer    int64
 	client      core.ClientID
 	voter       core.ReplicaKey
+	call        func() error
 }
 
 // flight is a message on its way.

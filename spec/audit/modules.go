@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 	"github.com/quorate/quorate/spec/leadership"
 	"github.com/quorate/quorate/spec/recovery"
+	"github.com/quorate/quorate/spec/sessions"
 )
 
 // Specifications are all but examples, in the order of tables. A new one is a line here.
@@ -30,6 +31,7 @@ var Specifications = []*module.Module{
 	kafkasqlc.Module(),
 	leadership.Module(),
 	recovery.Module(),
+	sessions.Module(),
 }
 
 // Modules are what the commands know: specifications, and the examples of the checker.

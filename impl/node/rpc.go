@@ -1,0 +1,107 @@
+package node
+
+import (
+	"context"
+	"sync"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/dial"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Calls are opaque requests between the programs that embed the nodes of a quorum. They travel in Kafka's
+// Envelope, without a principal, so they have the listener's encryption and access rules.
+
+// Call sends a request to the [Config].OnCall of the node at addr, and returns the response. It needs no
+// running node, and uses only the settings of cfg for outgoing connections.
+func Call(ctx context.Context, cfg Config, addr string, request []byte) ([]byte, error) {
+	n := &Node{cfg: cfg, coreCfg: cfg.Core.WithTimes(), dialer: cfg.dialer(cfg.codec())}
+	conn, err := n.dial(ctx, addr, n.requestTimeout())
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return n.call(ctx, conn, request)
+}
+
+// CallLeader is [Call] for the leader that this node knows, on a pooled connection. The error is an
+// [*OpError], which is ErrUnknown if the request may have arrived.
+func (n *Node) CallLeader(ctx context.Context, request []byte) ([]byte, error) {
+	leader := n.Leader()
+	addr := n.addresses.Addr(leader)
+	if leader == core.NoReplica || addr == "" {
+		return nil, &OpError{Code: core.NotLeaderOrFollower, Leader: leader}
+	}
+	conn := n.idleConns.take(addr)
+	if conn == nil {
+		// The connection lives as long as the node, but ctx limits the attempt to open it.
+		lifetime, cancel := context.WithCancel(n.group.Ctx)
+		stop := context.AfterFunc(ctx, cancel)
+		opened, err := n.dial(lifetime, addr, n.requestTimeout())
+		if stop(); err != nil {
+			cancel()
+			return nil, &OpError{Leader: leader, Cause: err}
+		}
+		conn = &pooledConn{Conn: opened, addr: addr, close: cancel}
+	}
+	response, err := n.call(ctx, conn.Conn, request)
+	if err != nil {
+		conn.close()
+		return nil, &OpError{Unknown: true, Leader: leader, Cause: err}
+	}
+	n.idleConns.put(conn)
+	return response, nil
+}
+
+func (n *Node) call(ctx context.Context, conn *dial.Conn, request []byte) ([]byte, error) {
+	stop := context.AfterFunc(ctx, func() { conn.Close() })
+	r, err := conn.Ask(&kmsg.EnvelopeRequest{RequestData: request}, 2*n.requestTimeout())
+	if !stop() {
+		return nil, ctx.Err()
+	} else if err != nil {
+		return nil, err
+	}
+	response := r.(*kmsg.EnvelopeResponse)
+	if response.ErrorCode != 0 {
+		return nil, &OpError{Code: core.ErrorCode(response.ErrorCode), Leader: core.NoReplica}
+	}
+	return response.ResponseData, nil
+}
+
+type pooledConn struct {
+	*dial.Conn
+	addr  string
+	close func()
+}
+
+// connPool holds the idle connections of CallLeader.
+type connPool struct {
+	mu   sync.Mutex
+	idle []*pooledConn // guarded by mu
+}
+
+const maxIdleConns = 32
+
+// take returns an idle connection to an address, or nil. It closes those to other addresses on its way.
+func (p *connPool) take(addr string) *pooledConn {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for len(p.idle) > 0 {
+		c := p.idle[len(p.idle)-1]
+		if p.idle = p.idle[:len(p.idle)-1]; c.addr == addr {
+			return c
+		}
+		c.close()
+	}
+	return nil
+}
+
+func (p *connPool) put(c *pooledConn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.idle) == maxIdleConns {
+		c.close()
+		return
+	}
+	p.idle = append(p.idle, c)
+}

@@ -1,0 +1,169 @@
+package replicated
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/quorate/quorate/impl/replicated/internal/session"
+)
+
+// Apply has the cluster execute a command, and returns the result of [StateMachine].Apply. It retries
+// after lost messages and leader changes, and the command is executed at most once.
+func (n *Node) Apply(ctx context.Context, command []byte) ([]byte, error) {
+	for {
+		h, err := n.session.next(ctx, n)
+		if err != nil {
+			return nil, err
+		}
+		result, err := n.execute(ctx, h, command)
+		expired := errors.Is(err, ErrSession)
+		n.session.finish(h, expired)
+		if !expired || errors.Is(err, ErrUnknown) {
+			return result, err
+		}
+	}
+}
+
+// Future is the pending result of [Node.Submit].
+type Future struct {
+	done   chan struct{}
+	result []byte
+	err    error
+}
+
+// Done is closed when the result is available.
+func (f *Future) Done() <-chan struct{} { return f.done }
+
+// Result waits for the result, which is that of [Node.Apply].
+func (f *Future) Result() ([]byte, error) {
+	<-f.done
+	return f.result, f.err
+}
+
+// maxSubmitted bounds the pending commands of Submit.
+const maxSubmitted = 10_000
+
+// Submit is [Node.Apply] without blocking. Commands that are pending together may be executed in any
+// order. With 10,000 pending, the result is ErrBusy.
+func (n *Node) Submit(ctx context.Context, command []byte) *Future {
+	f := &Future{done: make(chan struct{})}
+	if n.submitted.Add(1) > maxSubmitted {
+		n.submitted.Add(-1)
+		f.err = ErrBusy
+		close(f.done)
+		return f
+	}
+	command = bytes.Clone(command)
+	go func() {
+		f.result, f.err = n.Apply(ctx, command)
+		n.submitted.Add(-1)
+		close(f.done)
+	}()
+	return f
+}
+
+// Session names a client whose retries are recognized by every node, also after restarts. It is safe in
+// URLs and headers. A cluster keeps the 10,000 most recently used sessions.
+type Session string
+
+// NewSession opens a session for [Node.ApplyOnce].
+func (n *Node) NewSession(ctx context.Context) (Session, error) {
+	id, err := n.openSession(ctx)
+	if err != nil {
+		return "", err
+	}
+	return Session(fmt.Sprintf("%x-%x", id.Offset, id.Nonce)), nil
+}
+
+// ApplyOnce is [Node.Apply] for a client that retries by itself, at any node. The client numbers its
+// commands in ascending order, and has one pending at a time. Repeating the latest number returns the
+// first result, whatever the command. An earlier number, or an expired session, yields ErrSession.
+func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []byte) ([]byte, error) {
+	first, second, _ := strings.Cut(string(s), "-")
+	offset, err1 := strconv.ParseInt(first, 16, 64)
+	nonce, err2 := strconv.ParseUint(second, 16, 64)
+	if err1 != nil || err2 != nil {
+		return nil, fmt.Errorf("%w: %.40q is not a result of NewSession", ErrSession, s)
+	}
+	result, err := n.execute(ctx, session.Header{ID: session.ID{Offset: offset, Nonce: nonce}, Seq: seq, Floor: seq}, command)
+	if errors.Is(err, ErrSession) && !errors.Is(err, ErrUnknown) {
+		err = fmt.Errorf("%w (%w)", err, ErrUnknown) // an earlier call may have executed it
+	}
+	return result, err
+}
+
+func (n *Node) execute(ctx context.Context, h session.Header, command []byte) ([]byte, error) {
+	if len(command) > session.MaxCommand {
+		return nil, fmt.Errorf("the command has %d bytes: %w", len(command), ErrTooLarge)
+	}
+	return n.do(ctx, message{kindCommand, session.CommandRecord(h, command)})
+}
+
+func (n *Node) openSession(ctx context.Context) (session.ID, error) {
+	nonce := rand.Uint64()
+	offset, err := n.doForOffset(ctx, message{kindOpen, binary.BigEndian.AppendUint64(nil, nonce)})
+	return session.ID{Offset: offset, Nonce: nonce}, err
+}
+
+// ownSession numbers the commands of Apply.
+type ownSession struct {
+	opening chan struct{} // holds a token while a session is being opened
+
+	mu       sync.Mutex
+	open     bool            // guarded by mu, as are the rest
+	header   session.Header  // of the next command
+	finished map[uint64]bool // the commands above the floor that have finished
+}
+
+// next returns the header for a new command. It opens a session if there is none.
+func (s *ownSession) next(ctx context.Context, n *Node) (session.Header, error) {
+	if h, ok := s.take(); ok {
+		return h, nil
+	}
+	select {
+	case s.opening <- struct{}{}:
+		defer func() { <-s.opening }()
+	case <-ctx.Done():
+		return session.Header{}, ctx.Err()
+	}
+	for {
+		if h, ok := s.take(); ok {
+			return h, nil
+		}
+		id, err := n.openSession(ctx)
+		if err != nil {
+			return session.Header{}, err
+		}
+		s.mu.Lock()
+		s.open, s.header, s.finished = true, session.Header{ID: id}, map[uint64]bool{}
+		s.mu.Unlock()
+	}
+}
+
+func (s *ownSession) take() (session.Header, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	h := s.header
+	s.header.Seq++
+	return h, s.open
+}
+
+// finish records that a command will not be retried.
+func (s *ownSession) finish(h session.Header, expired bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if h.ID != s.header.ID {
+		return
+	}
+	s.open = s.open && !expired
+	for s.finished[h.Seq] = true; s.finished[s.header.Floor]; s.header.Floor++ {
+		delete(s.finished, s.header.Floor)
+	}
+}

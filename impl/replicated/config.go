@@ -1,0 +1,125 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"math"
+	"net"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/impl/wire"
+)
+
+// StateMachine is the replicated state. It needs no lock: only calls of Query overlap, with each other. A
+// panic in Apply, or an error from Snapshot or Restore, stops the node.
+type StateMachine interface {
+	// Apply executes a committed command, on every node in the same order. It must be deterministic, and
+	// report an invalid command in its result. It may keep the slice.
+	Apply(command []byte) (result []byte)
+	// Query answers a query, and changes nothing.
+	Query(query []byte) (result []byte)
+	// Snapshot captures the state. write runs later, concurrently with Apply, so it needs a copy or an
+	// immutable view.
+	Snapshot() (write func(io.Writer) error, err error)
+	// Restore replaces the whole state by a snapshot.
+	Restore(r io.Reader) error
+}
+
+// Config of a Node. ID, Dir, Addr and Machine are required. A new directory also needs exactly one of
+// Bootstrap, Join and Restore.
+type Config struct {
+	// ID is a number from 0 that no other member has.
+	ID int
+	// Dir holds the node's files. It is created if it is missing.
+	Dir string
+	// Addr is the host:port at which the other nodes reach this one. Listen is where the node listens, if
+	// that differs.
+	Addr, Listen string
+	// Machine must be empty: the node rebuilds its state from Dir.
+	Machine StateMachine
+
+	// Bootstrap creates a cluster with this node as its only voter. It is ignored after the first start.
+	Bootstrap bool
+	// Join lists the Addr of one or more members of the cluster to join. After the first start they only
+	// help to find the leader.
+	Join []string
+	// Observer, with Join, makes a node that replicates and serves, but does not vote.
+	Observer bool
+	// Restore creates a cluster like Bootstrap, with the state in a backup or in a stopped node's directory.
+	// Dir must be new.
+	Restore string
+
+	// SnapshotBytes is how much the log may grow between snapshots. 0: 16 MiB.
+	SnapshotBytes int64
+	// TLS, if not nil, secures the connections between the nodes.
+	TLS *node.TLS
+	// Logger receives the node's log messages. Nil: [slog.Default].
+	Logger *slog.Logger
+	// Dial opens the connections to other nodes. Nil: TCP.
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+	// Metrics, if not nil, has the node's metrics from Open until Close.
+	Metrics prometheus.Registerer
+	// Tune, if not nil, may change further settings, such as timeouts, retention, access rules and tracing.
+	Tune func(*node.Config)
+}
+
+func (c *Config) check() error {
+	ways := 0
+	for _, set := range []bool{c.Bootstrap, len(c.Join) > 0, c.Restore != ""} {
+		if set {
+			ways++
+		}
+	}
+	switch {
+	case c.Machine == nil:
+		return errors.New("Config.Machine is nil")
+	case c.Dir == "":
+		return errors.New("Config.Dir is empty")
+	case c.ID < 0 || c.ID > math.MaxInt32:
+		return fmt.Errorf("Config.ID is %d: want 0 to %d", c.ID, math.MaxInt32)
+	case c.SnapshotBytes < 0:
+		return errors.New("Config.SnapshotBytes is negative")
+	case ways > 1:
+		return errors.New("Config has more than one of Bootstrap, Join and Restore")
+	case c.Observer && len(c.Join) == 0:
+		return errors.New("Config.Observer needs Config.Join")
+	}
+	for _, addr := range append([]string{c.Addr}, c.Join...) {
+		if host, _ := (node.Voter{Addr: addr}).HostPort(); host == "" || !config.Reachable(host) {
+			return fmt.Errorf("the address %q in Config.Addr or Config.Join is not a host:port that other nodes can reach", addr)
+		}
+	}
+	return nil
+}
+
+// node returns the configuration of the underlying node, without its identity and callbacks.
+func (c *Config) node() node.Config {
+	cfg := node.Config{
+		ID: core.ReplicaID(c.ID), Dir: c.Dir, Listen: cmp.Or(c.Listen, c.Addr), Advertised: c.Addr,
+		Bootstrap: append(slices.Clone(c.Join), c.Addr), Snapshots: snapshot.Policy{MaxBytes: cmp.Or(c.SnapshotBytes, 16<<20)},
+		TLS: c.TLS, Logger: c.Logger, Dial: c.Dial,
+	}
+	if c.Tune != nil {
+		c.Tune(&cfg)
+	}
+	return cfg
+}
+
+// voter returns the entry of a node in a voter set.
+func voter(cfg *node.Config, id core.ReplicaID, directory core.DirectoryID, addr string) log.Voter {
+	host, port := node.Voter{Addr: addr}.HostPort()
+	return log.Voter{
+		ID: int32(id), Directory: directory, MaxVersion: wire.MaxKRaftVersion,
+		Endpoints: []log.VoterEndpoint{{Name: cmp.Or(cfg.ListenerName, "CONTROLLER"), Host: host, Port: uint16(port)}},
+	}
+}

@@ -1,0 +1,161 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node"
+)
+
+const (
+	minBackoff = 2 * time.Millisecond
+	maxBackoff = 100 * time.Millisecond
+	// A follower has up to maxCalls in flight to its leader. Further requests share the next one.
+	maxCalls        = 16
+	maxCallRequests = 1000
+	maxCallBytes    = 512 << 10
+)
+
+// do has the leader serve a request, and retries until it has a final response.
+func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
+	var last message
+	unknown := false
+	fail := func(cause error, reason string) ([]byte, error) {
+		// Callers see no effect of a read or of an unused session.
+		return nil, &node.OpError{Cause: cause, Reason: reason, Unknown: unknown && q.kind != kindRead && q.kind != kindOpen, Leader: n.node.Leader()}
+	}
+	for wait := minBackoff; ctx.Err() == nil; wait = min(2*wait, maxBackoff) {
+		leadership := n.currentLeadership()
+		var r message
+		switch {
+		case n.node.Leader() == n.cfg.ID:
+			r = n.serve(ctx, q)
+		case q.kind >= kindAdd: // slow, so it delays no others
+			r = n.call(ctx, []message{q})[0]
+		default:
+			r = n.forward(ctx, q)
+		}
+		switch r.kind {
+		case kindOK:
+			return r.body, nil
+		case kindRetry, kindUnknown:
+			if unknown = unknown || r.kind == kindUnknown; ctx.Err() == nil {
+				last = r
+			}
+		case kindExpired, kindForgotten:
+			unknown = unknown || r.kind == kindForgotten
+			return fail(ErrSession, string(r.body))
+		case kindOversized:
+			unknown = true
+			return fail(ErrTooLarge, string(r.body))
+		default:
+			return fail(errors.New(string(r.body)), "")
+		}
+		select {
+		case <-time.After(wait):
+		case <-leadership.Done():
+		case <-ctx.Done():
+		case <-n.node.Done():
+			return fail(ErrStopped, "")
+		}
+	}
+	return fail(ctx.Err(), cmp.Or(n.node.Trouble(), string(last.body)))
+}
+
+func (n *Node) doForOffset(ctx context.Context, q message) (int64, error) {
+	body, err := n.do(ctx, q)
+	if err != nil {
+		return 0, err
+	}
+	offset, size := binary.Varint(body)
+	if size <= 0 {
+		return 0, errors.New("the leader's response is malformed")
+	}
+	return offset, nil
+}
+
+// forwarder batches a follower's requests. A request only joins a call that has not been sent, which
+// linearizable reads depend on.
+type forwarder struct {
+	mu    sync.Mutex
+	queue []forwarded // guarded by mu
+	calls int         // guarded by mu
+}
+
+type forwarded struct {
+	ctx      context.Context
+	request  message
+	response chan message
+}
+
+func (n *Node) forward(ctx context.Context, q message) message {
+	if n.node.Leader() == core.NoReplica {
+		return failure(kindRetry, "there is no leader")
+	}
+	f, response := &n.forwarder, make(chan message, 1)
+	f.mu.Lock()
+	if f.queue = append(f.queue, forwarded{ctx, q, response}); f.calls < maxCalls {
+		f.calls++
+		go n.sendQueued()
+	}
+	f.mu.Unlock()
+	select {
+	case r := <-response:
+		return r
+	case <-ctx.Done():
+		return message{kind: kindUnknown}
+	}
+}
+
+// sendQueued makes calls until the queue is empty.
+func (n *Node) sendQueued() {
+	for batch := n.forwarder.take(); batch != nil; batch = n.forwarder.take() {
+		requests := make([]message, len(batch))
+		for i, f := range batch {
+			requests[i] = f.request
+		}
+		for i, r := range n.call(n.currentLeadership(), requests) {
+			batch[i].response <- r
+		}
+	}
+}
+
+// take returns the requests of the next call. If there are none, the caller's turn has ended.
+func (f *forwarder) take() (batch []forwarded) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for size := 0; len(f.queue) > 0 && len(batch) < maxCallRequests; f.queue = f.queue[1:] {
+		next := f.queue[0]
+		if size += len(next.request.body); size > maxCallBytes && batch != nil {
+			break
+		}
+		if f.queue[0] = (forwarded{}); next.ctx.Err() == nil {
+			batch = append(batch, next)
+		}
+	}
+	if batch == nil {
+		f.calls--
+	}
+	return batch
+}
+
+// call sends requests to the leader, and returns a response for each.
+func (n *Node) call(ctx context.Context, requests []message) []message {
+	body, err := n.node.CallLeader(ctx, encode(append([]message{{kindCluster, []byte(n.cfg.ClusterID)}}, requests...)))
+	responses, failed := decode(body), failure(kindUnknown, "the leader's response is malformed")
+	switch {
+	case err == nil && len(responses) == len(requests):
+		return responses
+	case errors.Is(err, node.ErrUnknown):
+		failed = failure(kindUnknown, "forward to the leader: %v", errors.Unwrap(err))
+	case err != nil:
+		failed = failure(kindRetry, "forward to the leader: %v", err)
+	}
+	return slices.Repeat([]message{failed}, len(requests))
+}

@@ -1,0 +1,121 @@
+package session
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+)
+
+// The first byte of a record of a snapshot. The records come in this order, with each session followed by
+// its results.
+const (
+	headerPart  = 'H' // the version, and Machine.evicted
+	sessionPart = 'S'
+	resultPart  = 'R'
+	dataPart    = 'D' // bytes of the wrapped machine's snapshot
+)
+
+const (
+	snapshotVersion = 1
+	dataPartSize    = 256 << 10
+)
+
+// Snapshot captures the state. The returned function passes it to emit, record by record, and may run
+// concurrently with Apply.
+func (m *Machine) Snapshot() (func(emit func(record []byte) error) error, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	write, err := m.user.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	parts := [][]byte{appendNumbers([]byte{headerPart}, snapshotVersion, uint64(m.evicted))}
+	for e := m.byUse.Front(); e != nil; e = e.Next() {
+		s := e.Value.(*session)
+		parts = append(parts, appendNumbers([]byte{sessionPart}, uint64(s.id.Offset), s.id.Nonce, s.floor, uint64(s.lastUsed)))
+		for _, seq := range slices.Sorted(maps.Keys(s.results)) {
+			parts = append(parts, append(appendNumbers([]byte{resultPart}, seq), s.results[seq]...))
+		}
+	}
+	return func(emit func([]byte) error) error {
+		for _, part := range parts {
+			if err := emit(part); err != nil {
+				return err
+			}
+		}
+		w := bufio.NewWriterSize(dataWriter(emit), dataPartSize)
+		if err := write(w); err != nil {
+			return err
+		}
+		return w.Flush()
+	}, nil
+}
+
+type dataWriter func(record []byte) error
+
+func (emit dataWriter) Write(b []byte) (int, error) {
+	for part := range slices.Chunk(b, dataPartSize) {
+		if err := emit(append([]byte{dataPart}, part...)); err != nil {
+			return 0, err
+		}
+	}
+	return len(b), nil
+}
+
+var errFormat = errors.New("the snapshot was written by a newer version, or not by package replicated")
+
+// Load replaces the state by a snapshot. records calls its argument with each record.
+func (m *Machine) Load(records func(yield func(record []byte) error) error) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.broken, m.evicted = true, -1
+	clear(m.sessions)
+	m.byUse.Init()
+	r, w := io.Pipe()
+	read := make(chan error, 1)
+	go func() {
+		err := records(func(record []byte) error { return m.loadPart(record, w) })
+		w.CloseWithError(err)
+		read <- err
+	}()
+	defer r.Close() // ends the goroutine after a panic
+	err := m.user.Restore(r)
+	io.Copy(io.Discard, r) // damage may show only in the rest
+	if err = cmp.Or(<-read, err); err == nil && m.evicted < 0 {
+		err = errFormat
+	}
+	m.broken = err != nil
+	return err
+}
+
+func (m *Machine) loadPart(record []byte, data io.Writer) error {
+	if len(record) == 0 || (record[0] == headerPart) != (m.evicted < 0) {
+		return errFormat
+	}
+	var a, b, c, d uint64
+	switch body := record[1:]; record[0] {
+	case headerPart:
+		if _, ok := readNumbers(body, &a, &b); ok && a == snapshotVersion {
+			m.evicted = int64(b)
+			return nil
+		}
+	case sessionPart:
+		if _, ok := readNumbers(body, &a, &b, &c, &d); ok {
+			m.add(&session{id: ID{int64(a), b}, floor: c, lastUsed: int64(d)})
+			return nil
+		}
+	case resultPart:
+		if result, ok := readNumbers(body, &a); ok && len(result) > 0 && m.byUse.Len() > 0 {
+			m.byUse.Back().Value.(*session).results[a] = bytes.Clone(result)
+			return nil
+		}
+	case dataPart:
+		_, err := data.Write(body)
+		return err
+	}
+	return errFormat
+}

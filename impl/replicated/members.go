@@ -1,0 +1,144 @@
+package replicated
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"net"
+	"path"
+	"strconv"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/node"
+)
+
+// Member is a voter.
+type Member struct {
+	ID   int
+	Addr string
+}
+
+// Status is one node's view of the cluster. It may be out of date.
+type Status struct {
+	ID int
+	// Leader is -1 if none is known.
+	Leader int
+	Voters []Member
+	// Applied is the offset in the log up to which this node's machine has come.
+	Applied int64
+	// Trouble explains why the node has no leader or does not catch up, once that is known.
+	Trouble string
+}
+
+// Status returns this node's view of the cluster.
+func (n *Node) Status() Status {
+	state := n.node.State()
+	s := Status{ID: int(state.ID), Leader: int(state.Leader), Applied: state.Applied, Trouble: n.node.Trouble()}
+	if state.Role != core.Leader && state.Role != core.Follower {
+		s.Leader = -1
+	}
+	for _, v := range driver.Voters(state.VoterSet.Voters) {
+		m := Member{ID: int(v.ID)}
+		if len(v.Endpoints) > 0 {
+			m.Addr = net.JoinHostPort(v.Endpoints[0].Host, strconv.Itoa(int(v.Endpoints[0].Port)))
+		}
+		s.Voters = append(s.Voters, m)
+	}
+	return s
+}
+
+// change is the subject of a request about membership or leadership.
+type change struct {
+	ID        core.ReplicaID
+	Directory core.DirectoryID
+	Addr      string
+}
+
+func (n *Node) change(ctx context.Context, k kind, c change) error {
+	body, _ := json.Marshal(c) // strings and numbers cannot fail
+	_, err := n.do(ctx, message{k, body})
+	return err
+}
+
+// changeVoters is change, and then waits until this node's Status shows the result.
+func (n *Node) changeVoters(ctx context.Context, k kind, c change) error {
+	if err := n.change(ctx, k, c); err != nil {
+		return err
+	}
+	if err := n.barrier(ctx); err != nil {
+		return fmt.Errorf("the change is committed, but this node has not caught up with it (%w): %w", ErrUnknown, err)
+	}
+	return nil
+}
+
+func (n *Node) join(ctx context.Context) error {
+	if err := n.barrier(ctx); err != nil {
+		return fmt.Errorf("catch up with the cluster: %w", err)
+	}
+	if err := n.changeVoters(ctx, kindAdd, change{n.cfg.ID, n.cfg.Directory, n.cfg.Advertised}); err != nil {
+		return fmt.Errorf("become a voter: %w", err)
+	}
+	fsys := fileSystem(&n.cfg)
+	if err := fsys.Remove(path.Join(n.cfg.Dir, joiningFile)); err != nil {
+		return err
+	}
+	return fsys.SyncDir(n.cfg.Dir)
+}
+
+// Remove removes a voter, which may be down, the leader or this node. It succeeds if the id is not a
+// voter's. A removed node that keeps running is an observer.
+func (n *Node) Remove(ctx context.Context, id int) error {
+	if id < 0 || id > math.MaxInt32 {
+		return fmt.Errorf("%d is not a node id", id)
+	}
+	return n.changeVoters(ctx, kindRemove, change{ID: core.ReplicaID(id)})
+}
+
+// Leave removes this node from the voters, and closes it. Its directory may then be deleted.
+func (n *Node) Leave(ctx context.Context) error {
+	if err := n.Remove(ctx, int(n.cfg.ID)); err != nil {
+		return err
+	}
+	return n.Close()
+}
+
+// TransferLeadership makes a voter the leader. Commands pause until it has caught up and is elected.
+func (n *Node) TransferLeadership(ctx context.Context, id int) error {
+	if id < 0 || id > math.MaxInt32 {
+		return fmt.Errorf("%d is not a node id", id)
+	}
+	return n.change(ctx, kindTransfer, change{ID: core.ReplicaID(id)})
+}
+
+// serveChange makes one attempt at a change. One that has already happened succeeds.
+func (n *Node) serveChange(ctx context.Context, k kind, c change) message {
+	if _, err := n.node.Read(ctx); err != nil { // a deposed leader's voter set may be out of date
+		return response(nil, err)
+	}
+	s := n.node.State()
+	v, isVoter := s.VoterSet.Find(c.ID)
+	switch {
+	case s.Role != core.Leader || s.VoterSet.Offset >= s.HighWatermark:
+		return failure(kindRetry, "an earlier change of the voters is not committed yet")
+	case k == kindTransfer && !isVoter:
+		return failure(kindRefused, "node %d is not a voter, so it cannot lead", c.ID)
+	case k == kindTransfer:
+		err := n.node.TransferLeadership(ctx, c.ID)
+		if op := (*node.OpError)(nil); errors.As(err, &op) && op.Code == core.RequestTimedOut && op.Leader == n.cfg.ID {
+			return failure(kindRefused, "transfer to node %d: %s", c.ID, op.Reason) // each attempt pauses the commands
+		}
+		return response(nil, err)
+	case k == kindRemove && isVoter && len(s.VoterSet.Voters) == 1:
+		return failure(kindRefused, "node %d is the only voter, so it cannot be removed", c.ID)
+	case k == kindRemove && isVoter:
+		return response(nil, n.node.RemoveVoter(ctx, v.Key))
+	case k == kindAdd && !isVoter:
+		return response(nil, n.node.AddVoter(ctx, voter(&n.cfg, c.ID, c.Directory, c.Addr)))
+	case k == kindAdd && v.Key.Directory != c.Directory:
+		return failure(kindRefused, "id %d belongs to a voter with another directory: choose another id, or Remove that voter", c.ID)
+	}
+	return message{kind: kindOK}
+}

@@ -1,0 +1,61 @@
+package replicated
+
+import (
+	"encoding/binary"
+	"fmt"
+)
+
+// message is a request to the leader, or its response. A call between nodes has the cluster id and a list
+// of requests, and returns their responses in order.
+type message struct {
+	kind kind
+	body []byte
+}
+
+type kind byte
+
+// Requests. Each is safe to repeat.
+const (
+	kindCluster  kind = iota + 1 // the cluster id
+	kindOpen                     // the nonce of a session; the response is its offset
+	kindCommand                  // a record; the response is the result
+	kindRead                     // the response is the read index
+	kindAdd                      // a change, in JSON
+	kindRemove                   // a change
+	kindTransfer                 // a change
+)
+
+// Responses. The body of all but kindOK is a reason.
+const (
+	kindOK        kind = iota + 64
+	kindRetry          // the request has had no effect
+	kindUnknown        // it may have had one
+	kindRefused        // it has had none, and a retry is of no use
+	kindExpired        // the session was unknown
+	kindForgotten      // the session no longer knows the outcome
+	kindOversized      // the result is too large
+)
+
+func failure(k kind, format string, args ...any) message {
+	return message{k, fmt.Appendf(nil, format, args...)}
+}
+
+func encode(messages []message) (b []byte) {
+	for _, m := range messages {
+		b = append(binary.AppendUvarint(append(b, byte(m.kind)), uint64(len(m.body))), m.body...)
+	}
+	return b
+}
+
+// decode returns nil if b is malformed, or has more messages than a call may.
+func decode(b []byte) (messages []message) {
+	for len(b) > 0 {
+		size, n := binary.Uvarint(b[1:])
+		if n <= 0 || size > uint64(len(b)-1-n) || len(messages) > maxCallRequests {
+			return nil
+		}
+		end := 1 + n + int(size)
+		messages, b = append(messages, message{kind(b[0]), b[1+n : end : end]}), b[end:]
+	}
+	return messages
+}

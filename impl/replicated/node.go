@@ -1,0 +1,193 @@
+package replicated
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/metrics"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/recovery"
+	"github.com/quorate/quorate/impl/replicated/internal/session"
+)
+
+// Errors, for errors.Is. Check ErrUnknown first: it accompanies other errors, such as that of a context.
+var (
+	// ErrUnknown: the operation may have taken effect, or may yet. After any other error it has not.
+	ErrUnknown = node.ErrUnknown
+	// ErrStopped: the node has stopped. [Node.Err] returns the cause.
+	ErrStopped = node.ErrStopped
+	// ErrBusy: too many commands of [Node.Submit] are pending.
+	ErrBusy = node.ErrBusy
+	// ErrTooLarge: a command exceeds 4 MiB. With ErrUnknown: it was executed, and its result does.
+	ErrTooLarge = errors.New("the limit of 4 MiB is exceeded")
+	// ErrSession: the session has expired or never existed, or it has moved past the sequence number.
+	ErrSession = errors.New("the session cannot execute the command")
+)
+
+// Node is a running member of a cluster. Its methods are safe for concurrent use. They wait for a leader
+// and retry until their context ends, so give it a deadline.
+type Node struct {
+	cfg       node.Config
+	node      *node.Node
+	started   chan struct{} // closed when node is set
+	machine   *session.Machine
+	session   ownSession
+	forwarder forwarder
+	submitted atomic.Int32
+	done      chan struct{}
+
+	// leadership ends when the leader changes or the node stops.
+	mu            sync.Mutex
+	leadership    context.Context // guarded by mu
+	endLeadership context.CancelFunc
+}
+
+// Open starts a node. If it joins a cluster, Open returns when it has caught up and become a voter.
+// Otherwise it does not wait for other nodes. ctx limits only the call.
+func Open(ctx context.Context, cfg Config) (*Node, error) {
+	n, err := open(ctx, cfg)
+	if err != nil {
+		return nil, fmt.Errorf("open node %d: %w", cfg.ID, err)
+	}
+	return n, nil
+}
+
+func open(ctx context.Context, cfg Config) (*Node, error) {
+	if err := cfg.check(); err != nil {
+		return nil, err
+	}
+	n := &Node{cfg: cfg.node(), machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
+	n.session.opening = make(chan struct{}, 1)
+	n.leadership, n.endLeadership = context.WithCancel(context.Background())
+	joining, err := cfg.prepare(ctx, &n.cfg)
+	if err != nil {
+		return nil, err
+	}
+	n.cfg.Machine, n.cfg.OnCall = machine{n}, n.onCall
+	tracker := metrics.NewTracker(core.ReplicaKey{ID: n.cfg.ID, Directory: n.cfg.Directory}, nil)
+	if cfg.Metrics != nil {
+		n.cfg.Observer = tracker
+	}
+	if n.node, err = node.Start(n.cfg); err != nil {
+		return nil, err
+	}
+	close(n.started)
+	registered := false
+	if cfg.Metrics != nil {
+		tracker.Watch(n.node.Network)
+		err = cfg.Metrics.Register(tracker)
+		registered = err == nil
+	}
+	go func() {
+		<-n.node.Done()
+		n.leaderChanged()
+		if registered {
+			cfg.Metrics.Unregister(tracker)
+		}
+		close(n.done)
+	}()
+	if err == nil && joining {
+		err = n.join(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
+	return n, nil
+}
+
+// Close stops the node, which stays a member. A leader resigns first.
+func (n *Node) Close() error {
+	n.node.Close()
+	<-n.done
+	return n.Err()
+}
+
+// Done is closed when the node has stopped, by Close or after a failure.
+func (n *Node) Done() <-chan struct{} { return n.done }
+
+// Err returns the failure that stopped the node, or nil.
+func (n *Node) Err() error { return n.node.Err() }
+
+// Query answers a query from this node's machine, once that has every command that completed before the
+// call. It is linearizable, and writes nothing.
+func (n *Node) Query(ctx context.Context, query []byte) ([]byte, error) {
+	if err := n.barrier(ctx); err != nil {
+		return nil, err
+	}
+	return n.QueryStale(query)
+}
+
+// QueryStale answers a query from this node's machine at once, even without a leader. The answer may be
+// arbitrarily old, and after a restart older than before it.
+func (n *Node) QueryStale(query []byte) ([]byte, error) {
+	result, ok := n.machine.Query(query)
+	if !ok {
+		return nil, ErrStopped
+	}
+	return result, nil
+}
+
+// barrier waits until this node has applied everything that was committed before the call.
+func (n *Node) barrier(ctx context.Context) error {
+	offset, err := n.doForOffset(ctx, message{kind: kindRead})
+	if err != nil {
+		return err
+	}
+	return n.node.WaitApplied(ctx, offset)
+}
+
+// Snapshot takes a snapshot on this node now, and returns when it is durable.
+func (n *Node) Snapshot(ctx context.Context) error {
+	_, err := n.node.Snapshot(ctx)
+	return err
+}
+
+// Backup writes a verified copy of the state to a new or empty directory, for [Config].Restore. It holds
+// every command that completed before the call.
+func (n *Node) Backup(ctx context.Context, dir string) error {
+	if err := n.barrier(ctx); err != nil {
+		return err
+	}
+	_, err := recovery.Backup(n.cfg, dir)
+	return err
+}
+
+// currentLeadership returns a context that ends when the leader changes.
+func (n *Node) currentLeadership() context.Context {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.leadership
+}
+
+func (n *Node) leaderChanged() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.endLeadership()
+	n.leadership, n.endLeadership = context.WithCancel(context.Background())
+}
+
+// machine implements [node.Machine].
+type machine struct{ n *Node }
+
+func (m machine) Apply(b node.Batch) error {
+	for _, r := range b.Records {
+		if err := m.n.machine.Apply(r.Offset, r.Value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
+	write, err := m.n.machine.Snapshot()
+	return func(w node.SnapshotWriter) error {
+		return write(func(record []byte) error { return w.Append([][]byte{record}) })
+	}, err
+}
+
+func (m machine) Load(r node.SnapshotReader) error { return m.n.machine.Load(r.Records) }
+func (m machine) LeaderChange(node.Leadership)     { m.n.leaderChanged() }

@@ -1,0 +1,128 @@
+package replicated
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated/internal/session"
+)
+
+const (
+	// maxResponseBytes bounds the results in one response, except for the first. The others are retried.
+	maxResponseBytes = 16 << 20
+	// serveTimeout ends the work for a follower that has long given up.
+	serveTimeout = time.Minute
+)
+
+// clusterInfo is the response to an empty call, with which a new node finds the cluster.
+type clusterInfo struct {
+	ID     string
+	Voters []Member
+}
+
+// onCall serves the requests of another node.
+func (n *Node) onCall(ctx context.Context, call []byte) []byte {
+	<-n.started
+	if len(call) == 0 {
+		about, _ := json.Marshal(clusterInfo{n.cfg.ClusterID, n.Status().Voters}) // strings and numbers cannot fail
+		return about
+	}
+	requests := decode(call)
+	if len(requests) == 0 {
+		return nil
+	}
+	cluster, requests := requests[0], requests[1:]
+	if string(cluster.body) != n.cfg.ClusterID {
+		return encode(slices.Repeat([]message{failure(kindRetry, "the node at %s belongs to another cluster", n.cfg.Advertised)}, len(requests)))
+	}
+	ctx, cancel := context.WithTimeout(ctx, serveTimeout)
+	defer cancel()
+	responses := make([]message, len(requests))
+	var serving sync.WaitGroup
+	for i, q := range requests {
+		serving.Go(func() { responses[i] = n.serve(ctx, q) })
+	}
+	serving.Wait()
+	size := 0
+	for i, r := range responses {
+		if size += len(r.body); size > maxResponseBytes {
+			responses[i] = failure(kindUnknown, "the results did not fit into one response")
+		}
+	}
+	return encode(responses)
+}
+
+// serve makes one attempt at a request. It succeeds only at the leader.
+func (n *Node) serve(ctx context.Context, q message) message {
+	var offset int64
+	var err error
+	switch q.kind {
+	case kindRead:
+		offset, err = n.node.Read(ctx)
+	case kindOpen:
+		if len(q.body) != 8 {
+			return failure(kindRefused, "the request is malformed")
+		}
+		offset, _, err = n.node.Propose(ctx, [][]byte{session.OpenRecord(binary.BigEndian.Uint64(q.body))})
+	case kindCommand:
+		return n.serveCommand(ctx, q.body)
+	case kindAdd, kindRemove, kindTransfer:
+		var c change
+		if json.Unmarshal(q.body, &c) != nil {
+			return failure(kindRefused, "the request is malformed")
+		}
+		return n.serveChange(ctx, q.kind, c)
+	default:
+		return failure(kindRefused, "the leader does not support request %d: upgrade it", q.kind)
+	}
+	return response(binary.AppendVarint(nil, offset), err)
+}
+
+func (n *Node) serveCommand(ctx context.Context, record []byte) message {
+	h, _, ok := session.ParseCommand(record)
+	if !ok { // it would stop every node
+		return failure(kindRefused, "the request is malformed")
+	}
+	offset, _, err := n.node.Propose(ctx, [][]byte{record})
+	if err != nil {
+		return response(nil, err)
+	}
+	switch result, outcome := n.machine.Result(h, offset); outcome {
+	case session.Executed:
+		return message{kindOK, result}
+	case session.Oversized:
+		return failure(kindOversized, "the command was executed, but its result is too large to return")
+	case session.Stale:
+		return failure(kindForgotten, "it has already executed a later one than number %d", h.Seq)
+	case session.Expired:
+		return failure(kindExpired, "it has expired, or is not of this cluster")
+	}
+	return failure(kindForgotten, "it has expired")
+}
+
+// response converts the outcome of an operation of the underlying node.
+func response(body []byte, err error) message {
+	var op *node.OpError
+	switch {
+	case err == nil:
+		return message{kindOK, body}
+	case !errors.As(err, &op):
+		return failure(kindUnknown, "%v", err)
+	case op.Unknown:
+		known := *op
+		known.Unknown = false // the caller adds that
+		return failure(kindUnknown, "%v", &known)
+	case op.Code == core.NotLeaderOrFollower:
+		return failure(kindRetry, "there is no leader")
+	case op.Code == core.None, op.Code == core.RequestTimedOut, op.Code == core.ThrottlingQuotaExceeded:
+		return failure(kindRetry, "%v", err)
+	}
+	return failure(kindRefused, "%v", err)
+}

@@ -1,0 +1,102 @@
+// Package simtest tests a [replicated.StateMachine] on a simulated cluster, in memory and on a virtual
+// clock. Nodes crash, pause, lose unflushed writes and install snapshots, and the network loses, delays and
+// partitions. Everything follows from a seed.
+//
+// The replica core, the log and the sessions are the production code. Clients send their operations to
+// random nodes and retry them; simulated messages replace the forwarding over TCP. [Run] checks that all
+// replicas return the same results, and that the history is linearizable.
+package simtest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/impl/replicated/internal/session"
+	"github.com/quorate/quorate/impl/sim"
+)
+
+// Op is an operation of a client: a command or a query.
+type Op struct {
+	Query bool
+	Input []byte
+}
+
+// Config of a run. New, Next and Model are required.
+type Config struct {
+	Seed uint64
+	// New returns an empty machine. It is called for each start of a node.
+	New func() replicated.StateMachine
+	// Next returns a client's next operation. It must take all randomness from r.
+	Next func(r *rand.Rand) Op
+	// Model specifies the machine. Its Step gets an [Op] as input, and the result as a []byte.
+	Model porcupine.Model
+	// Nodes is the number of voters, 1 to 9. 0: 3.
+	Nodes int
+	// Clients is the number of concurrent clients. 0: 4.
+	Clients int
+	// Duration is how long there are faults, in virtual time. 0: 5 seconds.
+	Duration time.Duration
+}
+
+// Report describes a run.
+type Report struct {
+	// History has the completed operations, with times in virtual microseconds.
+	History []porcupine.Operation
+	// Retries counts repeated attempts, and Restores the snapshots that machines loaded.
+	Retries, Restores   int
+	Crashes, Partitions int
+}
+
+// checkTimeout bounds porcupine's search.
+const checkTimeout = 5 * time.Minute
+
+// Run makes one run. The error names the seed and what went wrong.
+func Run(cfg Config) (Report, error) {
+	if cfg.New == nil || cfg.Next == nil || cfg.Model.Init == nil || cfg.Model.Step == nil && cfg.Model.StepContext == nil {
+		return Report{}, errors.New("simtest: Config needs New, Next, and a Model with Init and Step")
+	}
+	if cfg.Clients < 0 || cfg.Duration < 0 {
+		return Report{}, errors.New("simtest: Config.Clients and Config.Duration must not be negative")
+	}
+	cfg.Nodes, cfg.Clients = cmp.Or(cfg.Nodes, 3), cmp.Or(cfg.Clients, 4)
+	a := &application{cfg: cfg, random: rand.New(rand.NewPCG(cfg.Seed, 0)), machines: map[int]*session.Machine{}, results: map[int64][]byte{}}
+	stats, err := sim.Run(sim.Config{
+		Seed: cfg.Seed, Voters: cfg.Nodes, Observers: -1, Clients: 1, PreVote: sim.On, Duration: sim.Time(cmp.Or(cfg.Duration, 5*time.Second).Microseconds()),
+		Snapshots: true, Pauses: true, Pipeline: true, Application: a,
+	}, sim.Sinks{})
+	a.Crashes, a.Partitions = int(stats.Crashes), int(stats.Partitions)
+	if err != nil {
+		return a.Report, err
+	}
+	switch porcupine.CheckOperationsTimeout(cfg.Model, a.History, checkTimeout) {
+	case porcupine.Illegal:
+		err = fmt.Errorf("simtest: seed %d: the history is not linearizable: no order of the operations explains %s", cfg.Seed, firstIllegal(cfg.Model, a.History))
+	case porcupine.Unknown:
+		err = fmt.Errorf("simtest: seed %d: no verdict on %d operations within %v: use fewer clients, or give the model a Partition", cfg.Seed, len(a.History), checkTimeout)
+	}
+	return a.Report, err
+}
+
+// firstIllegal describes the earliest operation to return that is in no longest linearizable prefix.
+func firstIllegal(model porcupine.Model, history []porcupine.Operation) string {
+	_, info := porcupine.CheckOperationsVerbose(model, history, checkTimeout)
+	explained := map[[2]int64]bool{}
+	for _, partition := range info.PartialLinearizationsOperations() {
+		for _, prefix := range partition {
+			for _, op := range prefix {
+				explained[[2]int64{int64(op.ClientId), op.Call}] = true
+			}
+		}
+	}
+	for _, op := range history {
+		if !explained[[2]int64{int64(op.ClientId), op.Call}] {
+			return fmt.Sprintf("the result %.200q of %.200q, which client %d got at %d us", op.Output, op.Input.(Op).Input, op.ClientId, op.Return)
+		}
+	}
+	return "all results together"
+}

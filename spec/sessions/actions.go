@@ -1,0 +1,201 @@
+// Package sessions specifies forwarding, exactly-once retries and reads at a follower. It is the design
+// of package impl/replicated.
+//
+// A follower issues two concurrent commands and two reads. It forwards them to the leader, and retries.
+// Requests and responses may be lost, delayed or reordered. The log is abstract: a record is committed and
+// applied at the leader in one step, which package kraft justifies. A change of leader appears as a
+// request that fails after it has taken effect.
+package sessions
+
+const (
+	numCommands = 2
+	numReads    = 2
+	maxSessions = 2
+	maxLog      = 10
+)
+
+// Phase is the progress of a command or a read.
+type Phase uint8
+
+// The phases. Only commands are Abandoned, and only reads are Asked or Indexed.
+const (
+	Idle Phase = iota
+	Pending
+	Asked   // it waits for the response to a request for the read index
+	Indexed // it waits until the follower has applied up to its index
+	Done
+	Abandoned
+)
+
+// Record is a record of the log. Seq 0 opens Session, or evicts all sessions if that is 0.
+type Record struct {
+	Session, Seq uint8
+	// Floor is the lowest sequence number whose result the client still needs.
+	Floor uint8
+}
+
+// Replica is a state machine with its table of sessions.
+type Replica struct {
+	Applied uint8
+	// Session is the one open session, or 0. Results has bit Seq for each result that it keeps.
+	Session, Floor, Results uint8
+	// Runs counts how often the machine has executed each command.
+	Runs [numCommands]uint8
+}
+
+// Command is the client's state of a command. Its sequence number is its index plus one.
+type Command struct {
+	Phase  Phase
+	Record Record
+	Sends  uint8
+	// Doubt: an attempt has ended without a response.
+	Doubt bool
+	// Waiting is the number of the attempt whose response the client awaits, or 0.
+	Waiting uint8
+	// InFlight has the record of each attempt that may still reach the leader.
+	InFlight [3]Record
+}
+
+// Read is a linearizable read at the follower. It must see the log below Needs.
+type Read struct {
+	Phase        Phase
+	Needs, Index uint8
+}
+
+// State is the state of the system.
+type State struct {
+	Log              [maxLog]Record
+	Leader, Follower Replica
+	// Session is the client's, or 0. Opened and Evictions count such records.
+	Session, Opened, Evictions uint8
+	Commands                   [numCommands]Command
+	Reads                      [numReads]Read
+	// Asking: a request for the read index is in flight. Answered: its response is, with Index.
+	Asking, Answered bool
+	Index            uint8
+}
+
+// Rules switch on mistakes.
+type Rules struct {
+	SnapshotOmitsResults, ReopensSession, AcceptsBelowFloor, FloorIsOwnSeq, RenewsInDoubt bool
+	ReadSkipsWait, ReadSharesRequest                                                      bool
+}
+
+// outcome is what applying a command's record yields.
+type outcome uint8
+
+const (
+	executed outcome = iota
+	duplicate
+	stale
+	expired
+)
+
+// apply applies the next record at a replica.
+func (rules *Rules) apply(r *Replica, record Record) outcome {
+	r.Applied++
+	if record.Seq == 0 || rules.ReopensSession && r.Session == 0 {
+		r.Session, r.Floor, r.Results = record.Session, 0, 0
+	}
+	switch {
+	case record.Seq == 0:
+		return executed
+	case record.Session != r.Session:
+		return expired
+	}
+	r.Floor = max(r.Floor, record.Floor)
+	r.Results &^= 1<<r.Floor - 1
+	switch {
+	case record.Seq < r.Floor && !rules.AcceptsBelowFloor:
+		return stale
+	case r.Results>>record.Seq&1 == 1:
+		return duplicate
+	}
+	r.Results |= 1 << record.Seq
+	r.Runs[record.Seq-1]++
+	return executed
+}
+
+// commit appends a record, and applies it at the leader.
+func (rules *Rules) commit(s *State, record Record) outcome {
+	s.Log[s.Leader.Applied] = record
+	return rules.apply(&s.Leader, record)
+}
+
+// open registers a session for a client that has none.
+func (rules *Rules) open(s *State) bool {
+	if s.Session != 0 || s.Opened == maxSessions {
+		return false
+	}
+	s.Opened++
+	s.Session = s.Opened
+	rules.commit(s, Record{Session: s.Session})
+	return true
+}
+
+// send forwards a command, first or again. A retry has the same session and sequence number.
+func (rules *Rules) send(s *State, i int, limit uint8) bool {
+	c := &s.Commands[i]
+	if c.Phase > Pending || c.Sends == limit || c.Phase == Idle && (s.Session == 0 || i > 0 && s.Commands[i-1].Phase == Idle) {
+		return false
+	}
+	if c.Phase == Idle {
+		c.Phase, c.Record = Pending, Record{Session: s.Session, Seq: uint8(i + 1), Floor: uint8(i + 1)}
+		if earlier := &s.Commands[0]; earlier.Phase == Pending && earlier.Record.Session == s.Session && !rules.FloorIsOwnSeq {
+			c.Record.Floor = 1
+		}
+	}
+	c.Doubt = c.Doubt || c.Waiting != 0
+	c.InFlight[c.Sends] = c.Record
+	c.Sends++
+	c.Waiting = c.Sends
+	return true
+}
+
+// respond gives the client the outcome of the attempt that it awaits. A command whose session has expired
+// may move to a new one only if no earlier attempt can have been executed.
+func (rules *Rules) respond(s *State, c *Command, o outcome) {
+	c.Waiting = 0
+	switch {
+	case o == executed || o == duplicate:
+		c.Phase = Done
+	case o == expired && (!c.Doubt || rules.RenewsInDoubt):
+		c.Phase = Idle
+	default:
+		c.Phase = Abandoned
+	}
+	if o == expired && s.Session == c.Record.Session {
+		s.Session = 0
+	}
+}
+
+// install replaces the follower's state by the leader's snapshot.
+func (rules *Rules) install(s *State) bool {
+	behind := s.Follower.Applied < s.Leader.Applied
+	if s.Follower = s.Leader; rules.SnapshotOmitsResults {
+		s.Follower.Results = 0
+	}
+	return behind
+}
+
+// beginRead starts a read, which must see everything committed so far.
+func (rules *Rules) beginRead(s *State, i int) bool {
+	if s.Reads[i].Phase != Idle || i > 0 && s.Reads[i-1].Phase == Idle {
+		return false
+	}
+	s.Reads[i] = Read{Phase: Pending, Needs: s.Leader.Applied}
+	if s.Asking && rules.ReadSharesRequest {
+		s.Reads[i].Phase = Asked
+	}
+	return true
+}
+
+// moveReads advances the reads that are in one phase, and reports whether there were any.
+func moveReads(s *State, from, to Phase, index uint8) (moved bool) {
+	for i := range s.Reads {
+		if r := &s.Reads[i]; r.Phase == from {
+			r.Phase, r.Index, moved = to, index, true
+		}
+	}
+	return moved
+}
