@@ -13,7 +13,7 @@ SINCE    ?= HEAD
 PARALLEL ?= 2
 # What starts goroutines.
 RACED    := ./checker/gate ./checker/internal/... ./checker/proof ./checker/simulate ./checker/examples/elect \
-            ./impl/controller ./impl/kraftd ./impl/node/...
+            ./impl/controller ./impl/kraftd ./impl/node/... ./impl/replicated
 MODULES  := $(dir $(shell find . -name go.mod -not -path './tools/*' -not -path './out/*'))
 
 # What compiles, lints and tests allocates much and keeps little: to collect it less often saves a

@@ -1,129 +1,76 @@
-// Command kv is a key-value store replicated by impl/node, with HTTP in front:
+// Command kv is a replicated key-value store with an HTTP interface, built on impl/replicated. Every node
+// serves every request. docs/embedding.md walks through it.
 //
-//	kv -id 1 -dir d1 -http 127.0.0.1:8081 -voters 1@127.0.0.1:7071,2@127.0.0.1:7072,3@127.0.0.1:7073
-//	curl -X PUT 127.0.0.1:8081/colour -d red
-//	curl 127.0.0.1:8081/colour
-//	curl -X PUT '127.0.0.1:8081/colour?if=red' -d blue    409 if it is not red
-//	curl -X DELETE 127.0.0.1:8081/colour
+//	kv -id 1 -dir d1 -addr 127.0.0.1:7071 -http 127.0.0.1:8081 -bootstrap
+//	kv -id 2 -dir d2 -addr 127.0.0.1:7072 -http 127.0.0.1:8082 -join 127.0.0.1:7071
+//	curl -X PUT 127.0.0.1:8082/keys/colour -d red
 //
-// Start it with the ids 2 and 3 too. Only the leader answers; others say 421 and who leads.
-// 503 with "outcome unknown" means that the change may have happened, or may yet.
+// http.go lists the routes. It has no authentication.
 package main
 
 import (
-	"crypto/rand"
+	"context"
 	"errors"
 	"flag"
-	"fmt"
-	"io"
-	"log"
+	"log/slog"
+	"net"
 	"net/http"
 	"os"
 	"os/signal"
-	"strconv"
 	"strings"
+	"syscall"
+	"time"
 
-	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/quorate/quorate/impl/replicated"
 )
 
 func main() {
-	id := flag.Int("id", 1, "id of this node, one of the voters")
-	dir := flag.String("dir", "", "directory of its files")
-	addr := flag.String("http", "127.0.0.1:0", "where to serve HTTP")
-	voters := flag.String("voters", "", "id@host:port of all nodes, comma-separated")
+	var cfg replicated.Config
+	flag.IntVar(&cfg.ID, "id", 1, "id of this node")
+	flag.StringVar(&cfg.Dir, "dir", "", "directory of its files")
+	flag.StringVar(&cfg.Addr, "addr", "127.0.0.1:7071", "host:port at which the other nodes reach it")
+	flag.BoolVar(&cfg.Bootstrap, "bootstrap", false, "create a cluster")
+	flag.Func("join", "join the cluster of these comma-separated `addresses`", func(s string) error {
+		cfg.Join = strings.Split(s, ",")
+		return nil
+	})
+	flag.StringVar(&cfg.Restore, "restore", "", "create a cluster from the backup in this `directory`")
+	addr := flag.String("http", "127.0.0.1:8081", "host:port of the HTTP interface")
+	backups := flag.String("backups", "backups", "`directory` for backups")
 	flag.Parse()
-	if err := run(*id, *dir, *addr, *voters); err != nil {
-		log.Fatal(err)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := run(ctx, cfg, *addr, *backups); err != nil {
+		slog.Error("kv failed", "error", err)
+		os.Exit(1)
 	}
 }
 
-func run(id int, dir, addr, voters string) error {
-	cfg := node.Config{
-		ID: core.ReplicaID(id), Dir: dir, ClusterID: "kv",
-		Snapshots: snapshot.Policy{MaxBytes: 1 << 20},
-	}
-	for part := range strings.SplitSeq(voters, ",") {
-		id, addr, _ := strings.Cut(part, "@")
-		n, err := strconv.ParseInt(id, 10, 32)
-		if err != nil {
-			return fmt.Errorf("voter %q is not id@host:port", part)
-		}
-		cfg.Voters = append(cfg.Voters, node.Voter{ID: core.ReplicaID(n), Addr: addr})
-		if core.ReplicaID(n) == cfg.ID {
-			cfg.Listen = addr
-		}
-	}
-	s, err := start(cfg)
+// run serves until the context ends or the node stops.
+func run(ctx context.Context, cfg replicated.Config, addr, backups string) error {
+	listener, err := net.Listen("tcp", addr)
 	if err != nil {
 		return err
 	}
-	server := &http.Server{Addr: addr, Handler: s}
-	go func() {
-		stop := make(chan os.Signal, 1)
-		signal.Notify(stop, os.Interrupt)
-		select {
-		case <-stop:
-		case <-s.n.Done():
-		}
-		server.Close()
-	}()
-	if err := server.ListenAndServe(); !errors.Is(err, http.ErrServerClosed) {
-		return errors.Join(err, s.n.Close())
+	defer listener.Close()
+	registry := prometheus.NewRegistry()
+	cfg.Machine, cfg.Metrics = newStore(), registry
+	joining, cancel := context.WithTimeout(ctx, 10*time.Minute)
+	defer cancel()
+	n, err := replicated.Open(joining, cfg)
+	if err != nil {
+		return err
 	}
-	return s.n.Close() // a leader resigns first
-}
-
-// start starts a node with a store.
-func start(cfg node.Config) (*store, error) {
-	s := newStore()
-	cfg.Machine = s
-	var err error
-	s.n, err = node.Start(cfg)
-	return s, err
-}
-
-// ServeHTTP implements [http.Handler].
-func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	key := strings.TrimPrefix(r.URL.Path, "/")
-	var err error
-	done := true
-	switch r.Method {
-	case http.MethodGet:
-		var value string
-		if value, err = s.Get(r.Context(), key); err == nil && value == "" {
-			http.Error(w, "no such key", http.StatusNotFound)
-			return
-		}
-		if err == nil {
-			fmt.Fprintln(w, value)
-		}
-	case http.MethodPut, http.MethodDelete:
-		var body []byte
-		if r.Method == http.MethodPut {
-			if body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, 1<<20)); err != nil {
-				http.Error(w, err.Error(), http.StatusBadRequest)
-				return
-			}
-		}
-		var ifOld *string
-		if r.URL.Query().Has("if") {
-			old := r.URL.Query().Get("if")
-			ifOld = &old
-		}
-		done, err = s.Put(r.Context(), rand.Text(), key, ifOld, string(body))
-	default:
-		http.Error(w, "want GET, PUT or DELETE", http.StatusMethodNotAllowed)
-		return
+	server := &http.Server{Handler: routes(n, registry, backups), ReadHeaderTimeout: timeout}
+	served := make(chan error, 1)
+	go func() { served <- server.Serve(listener) }()
+	select {
+	case <-ctx.Done():
+	case <-n.Done():
+	case err = <-served:
 	}
-	var failed *node.OpError
-	switch {
-	case errors.Is(err, node.ErrNotLeader) && !errors.Is(err, node.ErrUnknown) && errors.As(err, &failed):
-		http.Error(w, fmt.Sprintf("node %d leads", failed.Leader), http.StatusMisdirectedRequest)
-	case err != nil:
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
-	case !done:
-		http.Error(w, "it had another value", http.StatusConflict)
-	}
+	draining, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	return errors.Join(err, server.Shutdown(draining), n.Close())
 }

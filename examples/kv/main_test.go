@@ -1,116 +1,134 @@
 package main
 
 import (
+	"context"
+	"encoding/json"
 	"fmt"
-	"net"
+	"io"
+	"math/rand/v2"
 	"net/http"
-	"net/http/httptest"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/anishathalye/porcupine"
+	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/impl/replicated/simtest"
 	"github.com/stretchr/testify/require"
 )
 
-// ask makes a request, at all stores until one leads.
-func ask(t *testing.T, stores []*store, method, path, body string) (int, string) {
-	t.Helper()
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
-		for _, s := range stores {
-			w := httptest.NewRecorder()
-			s.ServeHTTP(w, httptest.NewRequest(method, path, strings.NewReader(body)))
-			if w.Code != http.StatusMisdirectedRequest && w.Code != http.StatusServiceUnavailable {
-				return w.Code, strings.TrimSpace(w.Body.String())
-			}
-		}
-	}
-	t.Fatal("nobody leads")
-	return 0, ""
+// service is a running kv.
+type service struct {
+	t       *testing.T
+	cfg     replicated.Config
+	http    string
+	backups string
+	stop    func() error
+	ended   chan struct{}
 }
 
-// Three stores agree, also on who was first; the values are there after a crash of the
-// leader, and after one of all, from snapshots.
-func TestStores(t *testing.T) {
-	var voters []node.Voter
-	var listeners []net.Listener
-	for id := range core.ReplicaID(3) {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		listeners = append(listeners, l)
-		voters = append(voters, node.Voter{ID: id + 1, Addr: l.Addr().String()})
-	}
-	dir := t.TempDir()
-	stores := make([]*store, 3)
-	begin := func(i int, l net.Listener) {
-		s, err := start(node.Config{
-			ID: voters[i].ID, Dir: filepath.Join(dir, fmt.Sprint(i)), Voters: voters, Listener: l, Listen: voters[i].Addr, ClusterID: "kv",
-			Snapshots: snapshot.Policy{MaxBytes: 3000}, Retention: snapshot.Retention{MaxBytes: 5000, MaxMs: -1},
-			Core: core.Config{ElectionTimeout: 150, FetchTimeout: 400},
-		})
-		require.NoError(t, err)
-		stores[i] = s
-	}
-	for i, l := range listeners {
-		begin(i, l)
-	}
-	t.Cleanup(func() {
-		for _, s := range stores {
-			s.n.Kill()
-		}
-	})
-	code, _ := ask(t, stores, "PUT", "/colour", "red")
-	require.Equal(t, 200, code)
-	code, body := ask(t, stores, "GET", "/colour", "")
-	require.Equal(t, "200 red", fmt.Sprint(code, " ", body))
-	code, _ = ask(t, stores, "GET", "/shape", "")
-	require.Equal(t, 404, code)
+func (s *service) start() *service {
+	ctx, cancel := context.WithCancel(context.Background())
+	var err error
+	ended := make(chan struct{})
+	go func() { err = run(ctx, s.cfg, s.http, s.backups); close(ended) }()
+	stop := func() error { cancel(); <-ended; return err }
+	s.stop, s.ended = stop, ended
+	s.t.Cleanup(func() { require.NoError(s.t, stop()) })
+	s.do("GET", "/status", "")
+	return s
+}
 
-	var wg sync.WaitGroup
-	var mu sync.Mutex
-	winners := 0
-	for i := range 8 {
-		wg.Go(func() {
-			code, body := ask(t, stores, "PUT", "/colour?if=red", fmt.Sprint("blue", i))
-			mu.Lock()
-			defer mu.Unlock()
-			if code == 200 {
-				winners++
-			} else if code != 409 {
-				t.Errorf("%d %s", code, body)
+// do returns the status and the body of a response. It repeats a request that meets no service, or no leader.
+func (s *service) do(method, path, body string, headers ...string) string {
+	s.t.Helper()
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: time.Minute}
+	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(5 * time.Millisecond) {
+		q, err := http.NewRequest(method, "http://"+s.http+path, strings.NewReader(body))
+		require.NoError(s.t, err)
+		for header := range slices.Chunk(headers, 2) {
+			q.Header.Set(header[0], header[1])
+		}
+		r, err := client.Do(q)
+		if err == nil {
+			text, _ := io.ReadAll(r.Body)
+			if r.Body.Close(); r.StatusCode < 500 {
+				return strings.TrimSpace(fmt.Sprintf("%d %s", r.StatusCode, text))
 			}
-		})
-	}
-	wg.Wait()
-	require.Equal(t, 1, winners)
-
-	for i, s := range stores {
-		if s.n.State().Role == core.Leader {
-			s.n.Kill()
-			begin(i, nil)
-			break
 		}
+		select {
+		case <-s.ended:
+			s.t.Fatalf("the service has ended: %v", s.stop())
+		default:
+		}
+		require.True(s.t, time.Now().Before(deadline), "%s %s: %v", method, path, err)
 	}
-	for i := range 60 {
-		code, body = ask(t, stores, "PUT", fmt.Sprint("/n", i), strings.Repeat("x", 50))
-		require.Equal(t, 200, code, body)
+}
+
+// The walk through docs/embedding.md.
+func TestService(t *testing.T) {
+	backups := filepath.Join(t.TempDir(), "backups")
+	start := func(cfg replicated.Config) *service {
+		cfg.Dir, cfg.Addr = t.TempDir(), loopback.Addr(t)
+		return (&service{t: t, cfg: cfg, http: loopback.Addr(t), backups: backups}).start()
 	}
-	code, _ = ask(t, stores, "DELETE", "/n7", "")
-	require.Equal(t, 200, code)
-	require.Eventually(t, func() bool { return stores[0].n.State().LogStart > 0 }, time.Minute, time.Millisecond)
-	for i := range stores {
-		stores[i].n.Kill()
-		begin(i, nil)
+	one := start(replicated.Config{ID: 1, Bootstrap: true})
+	two := start(replicated.Config{ID: 2, Join: []string{one.cfg.Addr}})
+	three := start(replicated.Config{ID: 3, Join: []string{two.cfg.Addr}})
+	require.Equal(t, "200", two.do("PUT", "/keys/colour", "red"))
+	require.Equal(t, "200 red", three.do("GET", "/keys/colour", ""))
+	require.Equal(t, "404 no such key", one.do("GET", "/keys/shape", ""))
+
+	session := strings.TrimPrefix(two.do("POST", "/sessions", ""), "200 ")
+	for _, s := range []*service{two, three} { // the retry is not a conflict
+		require.Equal(t, "200", s.do("PUT", "/keys/colour?if=red", "blue", "Session", session, "Sequence", "1"))
 	}
-	code, _ = ask(t, stores, "GET", "/n7", "")
-	require.Equal(t, 404, code)
-	code, body = ask(t, stores, "GET", "/n59", "")
-	require.Equal(t, fmt.Sprint("200 ", strings.Repeat("x", 50)), fmt.Sprint(code, " ", body))
-	code, body = ask(t, stores, "GET", "/colour", "")
-	require.Equal(t, 200, code)
-	require.Contains(t, body, "blue")
+	require.Contains(t, one.do("PUT", "/keys/colour?if=red", "green"), "409")
+	require.Contains(t, one.do("DELETE", "/keys/colour", "", "Session", session, "Sequence", "0"), "410")
+	require.Contains(t, one.do("PUT", "/backups/..%2Fout", ""), "400")
+	require.Contains(t, one.do("PUT", "/leader/9", ""), "422 node 9 is not a voter")
+	require.Contains(t, one.do("GET", "/metrics", ""), "number_of_voters 3")
+
+	require.Equal(t, "200", three.do("POST", "/snapshot", ""))
+	require.NoError(t, three.stop())
+	require.Equal(t, "200 blue", three.start().do("GET", "/keys/colour", ""))
+	require.Equal(t, "200", three.do("PUT", "/backups/monday", ""))
+	require.Equal(t, "200", two.do("DELETE", "/keys/colour", ""))
+	require.Equal(t, "200", two.do("POST", "/leave", ""))
+
+	restored := start(replicated.Config{ID: 1, Restore: filepath.Join(backups, "monday")})
+	require.Equal(t, "200 blue", restored.do("GET", "/keys/colour", ""))
+}
+
+// The store is linearizable under simulated faults.
+func TestSimulated(t *testing.T) {
+	for seed := range uint64(5) {
+		_, err := simtest.Run(simtest.Config{
+			Seed: seed,
+			New:  func() replicated.StateMachine { return newStore() },
+			Next: func(r *rand.Rand) simtest.Op {
+				if r.IntN(2) == 0 {
+					return simtest.Op{Query: true, Input: []byte("key")}
+				}
+				put, _ := json.Marshal(command{Key: "key", Value: fmt.Append(nil, r.Int())})
+				return simtest.Op{Input: put}
+			},
+			Model: porcupine.Model{
+				Init: func() any { return "" },
+				Step: func(state, input, output any) (bool, any) {
+					op, result := input.(simtest.Op), string(output.([]byte))
+					if op.Query {
+						return result == state, state
+					}
+					var c command
+					json.Unmarshal(op.Input, &c)
+					return result == done, "=" + string(c.Value)
+				},
+			},
+		})
+		require.NoError(t, err)
+	}
 }

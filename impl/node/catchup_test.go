@@ -232,7 +232,7 @@ func TestRetentionBoundsTheDirectory(t *testing.T) {
 }
 
 // BenchmarkCatchUp measures how an empty replica catches up with a state of 80 MB while writes use
-// half of its link. Snapshots and retention are those of docs/embedding.md, and the rest is default.
+// half of its link. Snapshots and retention are those of docs/node.md, and the rest is default.
 func BenchmarkCatchUp(b *testing.B) {
 	defer slog.SetLogLoggerLevel(slog.SetLogLoggerLevel(slog.LevelWarn))
 	const state = 80_000_000

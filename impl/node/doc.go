@@ -16,8 +16,8 @@
 //
 // The replicated state is a [Machine]. Outside the loop, one goroutine applies committed records,
 // another writes its snapshots, a third moves the log start (retention.go). [Node.Propose] and
-// [Node.Read] are how a program that embeds a node uses it: see the example, and examples/counter and
-// examples/kv. A [Service] answers Kafka's requests that are not the replica's; impl/controller is one.
+// [Node.Read] are how a program that embeds a node uses it: see the example, and examples/counter. Package
+// replicated builds a service on them. A [Service] answers Kafka's requests that are not the replica's; impl/controller is one.
 //
 // Provisional: the client protocol of clientapi.go, for histories of whole logs, with
 // [Values] for a machine, which keeps every value and grows without bound.

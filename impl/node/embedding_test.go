@@ -35,9 +35,9 @@ func start(dir string, voters []node.Voter, machine node.Machine) (*node.Node, e
 	})
 }
 
-// What docs/embedding.md shows is what is here, and works.
+// What docs/node.md shows is what is here, and works.
 func TestEmbeddingDocument(t *testing.T) {
-	text, err := os.ReadFile("../../docs/embedding.md")
+	text, err := os.ReadFile("../../docs/node.md")
 	require.NoError(t, err)
 	source, err := os.ReadFile("embedding_test.go")
 	require.NoError(t, err)

@@ -56,7 +56,9 @@ func (c *Config) create(ctx context.Context, cfg *node.Config) (p metaprops.Prop
 	p = metaprops.Properties{Version: 1, NodeID: int32(c.ID), Directory: metaprops.NewDirectoryID(), ClusterID: metaprops.NewDirectoryID().String()}
 	cfg.Directory = core.DirectoryID(p.Directory)
 	names, err := fsys.List(logDir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	} else if err != nil {
 		return p, err
 	}
 	// An interrupted bootstrap leaves only the zero checkpoint.

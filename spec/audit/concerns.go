@@ -20,11 +20,12 @@ type size struct{ models, deep, properties, mutations int }
 // sizes are pinned: a model or a property that goes missing shows here.
 var sizes = map[string]size{
 	"election":   {models: 13, deep: 5, properties: 17, mutations: 7},
-	"commit":     {models: 39, deep: 4, properties: 17, mutations: 17},
+	"commit":     {models: 41, deep: 4, properties: 17, mutations: 20},
 	"bootstrap":  {models: 16, deep: 2, properties: 47, mutations: 37},
-	"snapshot":   {models: 13, deep: 1, properties: 18, mutations: 12},
+	"snapshot":   {models: 14, deep: 1, properties: 18, mutations: 12},
 	"cluster-id": {models: 16, deep: 1, properties: 51, mutations: 35},
 	"membership": {models: 44, deep: 2, properties: 12, mutations: 22},
+	"sessions":   {models: 2, properties: 7, mutations: 7},
 }
 
 // paired are the concerns of which each two have a composed model. Membership is not among
@@ -32,7 +33,7 @@ var sizes = map[string]size{
 var paired = []string{"election", "commit", "bootstrap", "snapshot", "cluster-id"}
 
 // whole are the modules that are of one concern; those of KRaft are several.
-var whole = map[string]string{"bootstrap": "bootstrap", "clusterid": "cluster-id"}
+var whole = map[string]string{"bootstrap": "bootstrap", "clusterid": "cluster-id", "sessions": "sessions"}
 
 // sizesNow counts what there is of each concern, and the states of its models that were
 // explored.
@@ -79,7 +80,7 @@ func byConcern(g *gate.Gate) error {
 	fmt.Fprintf(g.Out, "\nThe concerns\n\n")
 	tw := report.NewColumns(g.Out)
 	fmt.Fprintln(tw, "concern\tmodels\tstates\tproperties\tmutations")
-	for _, name := range append(slices.Clone(paired), "membership") {
+	for _, name := range append(slices.Clone(paired), "membership", "sessions") {
 		n, note := now[name], ""
 		if n != sizes[name] {
 			g.Wrong++

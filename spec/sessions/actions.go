@@ -32,6 +32,8 @@ type Record struct {
 	Session, Seq uint8
 	// Floor is the lowest sequence number whose result the client still needs.
 	Floor uint8
+	// Command is the index of the command.
+	Command uint8
 }
 
 // Replica is a state machine with its table of sessions.
@@ -43,7 +45,7 @@ type Replica struct {
 	Runs [numCommands]uint8
 }
 
-// Command is the client's state of a command. Its sequence number is its index plus one.
+// Command is the client's state of a command.
 type Command struct {
 	Phase  Phase
 	Record Record
@@ -68,11 +70,14 @@ type State struct {
 	Leader, Follower Replica
 	// Session is the client's, or 0. Opened and Evictions count such records.
 	Session, Opened, Evictions uint8
-	Commands                   [numCommands]Command
-	Reads                      [numReads]Read
+	// Seq is the client's last sequence number in its session.
+	Seq      uint8
+	Commands [numCommands]Command
+	Reads    [numReads]Read
 	// Asking: a request for the read index is in flight. Answered: its response is, with Index.
 	Asking, Answered bool
 	Index            uint8
+	_                [7]uint8
 }
 
 // Rules switch on mistakes.
@@ -112,7 +117,7 @@ func (rules *Rules) apply(r *Replica, record Record) outcome {
 		return duplicate
 	}
 	r.Results |= 1 << record.Seq
-	r.Runs[record.Seq-1]++
+	r.Runs[record.Command]++
 	return executed
 }
 
@@ -128,7 +133,7 @@ func (rules *Rules) open(s *State) bool {
 		return false
 	}
 	s.Opened++
-	s.Session = s.Opened
+	s.Session, s.Seq = s.Opened, 0
 	rules.commit(s, Record{Session: s.Session})
 	return true
 }
@@ -140,9 +145,10 @@ func (rules *Rules) send(s *State, i int, limit uint8) bool {
 		return false
 	}
 	if c.Phase == Idle {
-		c.Phase, c.Record = Pending, Record{Session: s.Session, Seq: uint8(i + 1), Floor: uint8(i + 1)}
-		if earlier := &s.Commands[0]; earlier.Phase == Pending && earlier.Record.Session == s.Session && !rules.FloorIsOwnSeq {
-			c.Record.Floor = 1
+		s.Seq++
+		c.Phase, c.Record = Pending, Record{Session: s.Session, Seq: s.Seq, Floor: s.Seq, Command: uint8(i)}
+		if other := &s.Commands[1-i]; other.Phase == Pending && other.Record.Session == s.Session && !rules.FloorIsOwnSeq {
+			c.Record.Floor = other.Record.Seq
 		}
 	}
 	c.Doubt = c.Doubt || c.Waiting != 0

@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 
@@ -35,11 +36,14 @@ func (a *application) Start(w sim.World) {
 	}
 }
 
-func (a *application) Reset(node int) { a.machines[node] = session.New(a.cfg.New()) }
-func (a *application) Idle() bool     { return a.busy == 0 }
+func (a *application) Reset(node int) {
+	a.machines[node] = session.New(a.cfg.New())
+}
+
+func (a *application) Idle() bool { return a.busy == 0 }
 
 func (a *application) Apply(node int, offset int64, record []byte) error {
-	if err := a.machines[node].Apply(offset, record); err != nil {
+	if err := a.apply(node, offset, record); err != nil {
 		return err
 	}
 	h, command, ok := session.ParseCommand(record)
@@ -51,6 +55,30 @@ func (a *application) Apply(node int, offset int64, record []byte) error {
 		return fmt.Errorf("the command %.200q returned %.200q and, when applied again, %.200q: Apply is not deterministic, or Snapshot and Restore lose state", command, first, result)
 	}
 	a.results[offset] = result
+	return nil
+}
+
+// apply applies a record. Now and then it does so between Snapshot and the writing of that snapshot, and
+// checks that a machine restored from it gives the same result for the record.
+func (a *application) apply(node int, offset int64, record []byte) error {
+	m := a.machines[node]
+	h, command, ok := session.ParseCommand(record)
+	if !ok || a.random.IntN(20) > 0 {
+		return m.Apply(offset, record)
+	}
+	write, err := m.Snapshot()
+	if err != nil {
+		return err
+	}
+	restored := session.New(a.cfg.New())
+	if err := cmp.Or(m.Apply(offset, record), restored.Load(write)); err != nil {
+		return err
+	}
+	restored.Apply(offset, record) // it has just succeeded
+	want, _ := m.Result(h, offset)
+	if got, _ := restored.Result(h, offset); !bytes.Equal(got, want) {
+		return fmt.Errorf("the command %.200q returned %.200q, but %.200q after a snapshot: Snapshot must copy the state, or Snapshot and Restore lose state, or Apply is not deterministic", command, want, got)
+	}
 	return nil
 }
 

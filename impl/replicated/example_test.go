@@ -1,0 +1,133 @@
+package replicated_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/impl/replicated/simtest"
+)
+
+// counter adds the numbers in its commands.
+type counter struct{ sum int64 }
+
+func (c *counter) Apply(command []byte) []byte {
+	n, err := strconv.ParseInt(string(command), 10, 64)
+	if err != nil {
+		return []byte("not a number")
+	}
+	c.sum += n
+	return c.Query(nil)
+}
+
+func (c *counter) Query([]byte) []byte { return strconv.AppendInt(nil, c.sum, 10) }
+
+func (c *counter) Snapshot() (func(io.Writer) error, error) {
+	sum := c.sum // a copy, because Apply goes on while it is written
+	return func(w io.Writer) error { return json.NewEncoder(w).Encode(sum) }, nil
+}
+
+func (c *counter) Restore(r io.Reader) error { return json.NewDecoder(r).Decode(&c.sum) }
+
+func must[T any](v T, err error) T {
+	check(err)
+	return v
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// A cluster grows to three nodes, is used through its followers, hands its leadership over, shrinks, and is
+// restored from a backup.
+func Example() {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
+	dir := must(os.MkdirTemp("", "example"))
+	defer os.RemoveAll(dir)
+	var addrs []string
+	for range 4 {
+		addr, release, err := loopback.Hold()
+		check(err)
+		defer release()
+		addrs = append(addrs, addr)
+	}
+	open := func(cfg replicated.Config) *replicated.Node {
+		cfg.Dir, cfg.Addr, cfg.Machine = filepath.Join(dir, strconv.Itoa(cfg.ID)), addrs[cfg.ID], new(counter)
+		cfg.Logger = slog.New(slog.DiscardHandler)
+		return must(replicated.Open(ctx, cfg))
+	}
+	first := open(replicated.Config{ID: 0, Bootstrap: true})
+	defer first.Close()
+	second := open(replicated.Config{ID: 1, Join: addrs[:1]})
+	defer second.Close()
+	third := open(replicated.Config{ID: 2, Join: addrs[:1]})
+	defer third.Close()
+
+	fmt.Printf("apply: %s\n", must(second.Apply(ctx, []byte("5"))))
+	future := second.Submit(ctx, []byte("2"))
+	fmt.Printf("submit: %s\n", must(future.Result()))
+	fmt.Printf("query: %s\n", must(third.Query(ctx, nil)))
+
+	session := must(first.NewSession(ctx))
+	fmt.Printf("once: %s\n", must(first.ApplyOnce(ctx, session, 1, []byte("10"))))
+	check(first.TransferLeadership(ctx, 2))
+	fmt.Printf("again: %s\n", must(second.ApplyOnce(ctx, session, 1, []byte("10"))))
+
+	check(first.Leave(ctx))
+	check(second.Snapshot(ctx))
+	check(second.Backup(ctx, filepath.Join(dir, "backup")))
+	fmt.Println("voters:", len(second.Status().Voters))
+
+	restored := open(replicated.Config{ID: 3, Restore: filepath.Join(dir, "backup")})
+	defer restored.Close()
+	fmt.Printf("restored: %s\n", must(restored.Query(ctx, nil)))
+	// Output:
+	// apply: 5
+	// submit: 7
+	// query: 7
+	// once: 17
+	// again: 17
+	// voters: 2
+	// restored: 17
+}
+
+func simulate(seed uint64, machine func() replicated.StateMachine) (simtest.Report, error) {
+	return simtest.Run(simtest.Config{
+		Seed: seed,
+		New:  machine,
+		Next: func(r *rand.Rand) simtest.Op {
+			return simtest.Op{Query: r.IntN(3) == 0, Input: []byte(strconv.Itoa(r.IntN(100)))}
+		},
+		Model: porcupine.Model{
+			Init: func() any { return 0 },
+			Step: func(state, input, output any) (bool, any) {
+				sum, op := state.(int), input.(simtest.Op)
+				if !op.Query {
+					n, _ := strconv.Atoi(string(op.Input))
+					sum += n
+				}
+				return string(output.([]byte)) == strconv.Itoa(sum), sum
+			},
+		},
+	})
+}
+
+// A machine runs on a simulated cluster, with faults.
+func Example_simulation() {
+	_, err := simulate(1, func() replicated.StateMachine { return new(counter) })
+	fmt.Println(err)
+	// Output: <nil>
+}
