@@ -164,6 +164,6 @@ var core = []Defect{
 
 	// Connections.
 	{Name: "late-response", Wrong: "an answer is taken for that to a later request", Edits: []Edit{
-		in("requests.go", "if p.id == in.Peer && p.busy && p.correlation == in.Correlation {", "if p.id == in.Peer && p.busy {"),
+		in("requests.go", "p.busy && (p.correlation == in.Correlation ||", "p.busy && (true ||"),
 	}, Unsimulated: "the simulator drops late answers on its own; a node may have one in its queue"},
 }
