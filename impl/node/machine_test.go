@@ -393,5 +393,8 @@ func TestBackpressure(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	require.Equal(t, []int{17, 2, 1}, []int{busy, refused, unknown})
+	require.Positive(t, unknown)
+	if unknown == 1 { // otherwise the first commit was slow, and the leader overlaps batches
+		require.Equal(t, []int{17, 2}, []int{busy, refused})
+	}
 }
