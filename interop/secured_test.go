@@ -53,7 +53,7 @@ sasl.enabled.mechanisms=PLAIN
 listener.name.second.sasl.enabled.mechanisms=SCRAM-SHA-512
 listener.name.second.scram-sha-512.sasl.jaas.config=`+scramModule+`;
 listener.name.controller.plain.sasl.jaas.config=`+plainModule+` username="controller" password="one" user_controller="one" user_broker="two" user_guest="three";`)
-		tool(t, storageTool, "format", "-c", m.config(t), "-t", name, "--add-scram", "SCRAM-SHA-512=[name=scram,password=four]")
+		kraftdRun(t, "format", "-c", m.config(t), "-t", name, "--add-scram", "SCRAM-SHA-512=[name=scram,password=four]")
 		m.startBusy(t)
 	}
 	for i, m := range brokers {
@@ -71,7 +71,7 @@ listener.name.controller.plain.sasl.jaas.config=`+plainModule+` username="broker
 			maps.Copy(m.settings, settings("controller.listener.names=SECOND\nsasl.mechanism.controller.protocol=SCRAM-SHA-512\n"+
 				"listener.name.second.scram-sha-512.sasl.jaas.config="+scramModule+` username="scram" password="four";`))
 		}
-		m.formatKafka(t, name)
+		m.formatKraftd(t, name)
 		m.startBusy(t)
 	}
 	client := func(stores, user, password string) string {

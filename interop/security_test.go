@@ -57,7 +57,7 @@ func writeFile(t *testing.T, dir, name, content string) string {
 }
 
 // TestSecuritySyntax compares random principal mapping rules and JAAS settings. If both accept one, they must
-// read it alike, and kraftd may refuse only a few of those that Kafka accepts.
+// read it alike. Only a rule that names a missing group may be refused at once, and by Kafka only when it matches.
 func TestSecuritySyntax(t *testing.T) {
 	r, dir := requests{rand.New(rand.NewPCG(1, 1))}, t.TempDir()
 	var all []question
@@ -114,9 +114,7 @@ func TestSecuritySyntax(t *testing.T) {
 			t.Errorf("only kraftd accepts %q, as %q", q.fields, q.ours)
 		case theirs != "refused":
 			stricter++
-			if stricter < 6 || q.fields[0] != "rules" {
-				t.Logf("only Kafka accepts %q: %v", q.fields, q.err)
-			}
+			assert.ErrorContains(t, q.err, "names no group of the pattern", "only Kafka accepts %q", q.fields)
 		}
 	}
 	t.Logf("%d inputs: %d read alike, %d accepted only by Kafka, %d only by kraftd", len(all), accepted, stricter, laxer)

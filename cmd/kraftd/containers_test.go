@@ -101,6 +101,8 @@ func TestStaticContainers(t *testing.T) {
 	require.NoError(t, os.RemoveAll(c.volume(1)))
 	c.refuses(1, "as it may replace a lost disk")
 	require.NoDirExists(t, c.volume(1))
+	c.run(1, "start", "KAFKA_QUORATE_FORMAT=always")
+	c.awaitVoters(3, "")
 }
 
 // Without CLUSTER_ID, a new volume gets the default id of Kafka's image.

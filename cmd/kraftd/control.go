@@ -36,10 +36,10 @@ type versionsJSON struct {
 	Max int16 `json:"maxSupportedVersion"`
 }
 
-// control is a control record as kafka-dump-log prints it: its type, and its fields as
-// JSON. The text is there also if there is an error.
+// control formats a control record as kafka-dump-log does: its type, and its fields as JSON. It returns
+// a text even with an error.
 func control(r log.Record) (string, error) {
-	kind := binary.BigEndian.Uint16(r.Key[2:]) // Records sees to its length
+	kind := binary.BigEndian.Uint16(r.Key[2:]) // Records has checked its length
 	in := &reader{b: r.Value}
 	var name string
 	var fields any
@@ -92,7 +92,7 @@ func control(r log.Record) (string, error) {
 	return name + " " + asJSON(fields), nil
 }
 
-// reader reads Kafka's compact encoding. After an error all it reads is zero.
+// reader reads Kafka's compact encoding. After an error it returns zero values.
 type reader struct {
 	b   []byte
 	bad bool

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/cmdline"
 )
 
-// dumper prints files, and remembers whether something is wrong with one.
+// dumper prints files, and records whether any has a fault.
 type dumper struct {
 	out, err     io.Writer
 	data, noMeta bool
@@ -172,7 +172,7 @@ func (d *dumper) metaProperties(b []byte) error {
 	return nil
 }
 
-// quoted is a text as it is, or quoted if it would be misread.
+// quoted returns a text, in quotes if it could be misread without them.
 func quoted(s string) string {
 	if q := strconv.Quote(s); s == "" || q != `"`+s+`"` || strings.ContainsRune(s, ' ') {
 		return q
@@ -200,8 +200,7 @@ func (d *dumper) epochs(b []byte) error {
 	return nil
 }
 
-// index prints an offset index, and holds it against the segment beside it, if it is
-// there.
+// index prints an offset index, and checks it against its segment, if that exists.
 func (d *dumper) index(name, base string) error {
 	start, err := baseOffset(base, ".index")
 	if err != nil {
@@ -267,7 +266,7 @@ func (d *dumper) entries(name string, size int, f func([]byte)) error {
 	return nil
 }
 
-// baseOffset is the offset that a file is named after.
+// baseOffset returns the offset in the name of a file.
 func baseOffset(base, suffix string) (int64, error) {
 	offset, err := strconv.ParseInt(strings.TrimSuffix(base, suffix), 10, 64)
 	if err != nil || len(base) != 20+len(suffix) || offset < 0 {
@@ -276,7 +275,7 @@ func baseOffset(base, suffix string) (int64, error) {
 	return offset, nil
 }
 
-// asJSON is for small values of known types.
+// asJSON formats a small value of a known type.
 func asJSON(v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {

@@ -88,7 +88,7 @@ func (d *dumper) batchesIn(f io.ReaderAt, size int64, name, base string) error {
 	return nil
 }
 
-// title is what the name of the file says.
+// title describes a file by the offset and epoch in its name.
 func (d *dumper) title(base string) error {
 	if base == "bootstrap.checkpoint" {
 		fmt.Fprintln(d.out, "KRaft bootstrap snapshot")
@@ -120,7 +120,7 @@ func (d *dumper) title(base string) error {
 	return err
 }
 
-// readBatch reads the batch at a position, nil if there is no whole one.
+// readBatch reads the batch at a position. It returns nil if the batch is incomplete.
 func readBatch(f io.ReaderAt, at, size int64) ([]byte, error) {
 	var head [headerSize]byte
 	if size-at < headerSize {
@@ -138,7 +138,7 @@ func readBatch(f io.ReaderAt, at, size int64) ([]byte, error) {
 	return b, err
 }
 
-// padded says whether only padding follows, as in the segment that an embedded node writes to.
+// padded reports whether only padding follows, as in the segment that an embedded node writes to.
 func padded(f io.ReaderAt, at, size int64) bool {
 	rest := make([]byte, min(size-at, 1<<20))
 	n, _ := f.ReadAt(rest, at)

@@ -84,4 +84,7 @@ func TestPreflight(t *testing.T) {
 	check(tls+"ssl.principal.mapping.rules=RULE:x/x/", "this node's own certificate")
 	check(tls, `{"safe":false,"blockers":["ACLs admit`, "-json")
 	require.Equal(t, before, contents(t, dir))
+
+	file = tempFile(t, before[file]+"# größe\nssl.key.password=größe\n")
+	check("", file+":13 has characters outside ASCII")
 }

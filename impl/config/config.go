@@ -211,6 +211,9 @@ const (
 	FormatAuto = "auto"
 	// FormatBootstrap also creates a dynamic quorum if all bootstrap servers are empty.
 	FormatBootstrap = "bootstrap"
+	// FormatAlways also formats a static voter without asking the others, as Kafka's image does. It hides a
+	// lost disk.
+	FormatAlways = "always"
 )
 
 // IsSet reports whether the file has a key.
@@ -498,8 +501,8 @@ func (r *reader) quorate(c *Config) {
 	c.Quorate.FormatRelease = r.text("quorate.format.release.version", "")
 	c.Quorate.JoinOnce = r.boolean("quorate.auto.join.once")
 	c.Quorate.Format = strings.ToLower(r.text("quorate.format", ""))
-	if !slices.Contains([]string{"", FormatNever, FormatAuto, FormatBootstrap}, c.Quorate.Format) {
-		r.refuse("quorate.format", "want never, auto or bootstrap")
+	if !slices.Contains([]string{"", FormatNever, FormatAuto, FormatBootstrap, FormatAlways}, c.Quorate.Format) {
+		r.refuse("quorate.format", "want never, auto, bootstrap or always")
 	}
 	c.Quorate.BeforeKIP1170 = r.boolean("quorate.internal.before.kip1170")
 	c.Quorate.DeleteLegacy = r.boolean("quorate.bootstrap.checkpoint.delete")

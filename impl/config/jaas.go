@@ -15,11 +15,16 @@ type loginModule struct {
 	options map[string]string
 }
 
-// jaasToken matches a token of Java's StreamTokenizer, as Kafka and the JDK set it up for JAAS. The
-// groups are: ignored text, a word, the content of "…" and of '…', and any other character or number.
-var jaasToken = regexp.MustCompile(`^(?:([\x00-\x20]+|/\*(?s:.*?)(?:\*/|$)|/[^\r\n]*)` +
-	`|([A-Za-z_$\x{a0}-\x{10ffff}][-\w$.\x{a0}-\x{10ffff}]*)` +
-	`|"((?:[^"\\\r\n]|\\(?s:.))*)"?|'((?:[^'\\\r\n]|\\(?s:.))*)'?|(?s:(.)))`)
+// jaasToken returns a pattern for a token of Java's StreamTokenizer, as it is set up for JAAS. The groups
+// are: ignored text, a word, the content of "…" and of '…', and any other character.
+func jaasToken(letters, singleQuote string) *regexp.Regexp {
+	letters += `A-Za-z_$\x{a0}-\x{10ffff}`
+	return regexp.MustCompile(`^(?:([\x00-\x20]+|/\*(?s:.*?)(?:\*/|$)|/[^\r\n]*)|([` + letters + `][-0-9.` + letters + `]*)` +
+		`|"((?:[^"\\\r\n]|\\(?s:.))*)"?|` + singleQuote + `((?:[^'\\\r\n]|\\(?s:.))*)'?|(?s:(.)))`)
+}
+
+// In a file, the JDK allows * in words and has no single quotes.
+var valueToken, fileToken = jaasToken("", "'"), jaasToken("*", `\z.`)
 
 var jaasEscape = regexp.MustCompile(`\\(?:[0-3][0-7]{0,2}|[4-7][0-7]?|(?s:.))`)
 
@@ -35,14 +40,15 @@ func unescapeJAAS(escape string) string {
 
 // jaasParser reads JAAS text. Its errors never quote the text, which holds passwords.
 type jaasParser struct {
-	rest string
+	token *regexp.Regexp
+	rest  string
 	// The current token is either a word or quoted string in text, or a symbol. At the end, symbol is "end".
 	text, symbol string
 }
 
 func (p *jaasParser) next() {
 	for p.rest != "" {
-		m := jaasToken.FindStringSubmatch(p.rest)
+		m := p.token.FindStringSubmatch(p.rest)
 		if p.rest = p.rest[len(m[0]):]; m[1] == "" {
 			p.text, p.symbol = m[2]+jaasEscape.ReplaceAllStringFunc(m[3]+m[4], unescapeJAAS), m[5]
 			return
@@ -88,7 +94,7 @@ func (p *jaasParser) module() (loginModule, error) {
 
 // parseJAAS parses a value of sasl.jaas.config, which has exactly one module.
 func parseJAAS(text string) (loginModule, error) {
-	p := jaasParser{rest: text}
+	p := jaasParser{token: valueToken, rest: text}
 	p.next()
 	m, err := p.module()
 	if err == nil && p.symbol != "end" {
@@ -99,7 +105,7 @@ func parseJAAS(text string) (loginModule, error) {
 
 // parseJAASFile parses a file of sections, each: Name { module… };
 func parseJAASFile(text string) (map[string][]loginModule, error) {
-	p := jaasParser{rest: strings.TrimPrefix(text, "\ufeff")}
+	p := jaasParser{token: fileToken, rest: strings.TrimPrefix(text, "\ufeff")}
 	sections := map[string][]loginModule{}
 	fail := func(err error) (map[string][]loginModule, error) {
 		return nil, fmt.Errorf("line %d: %w", 1+strings.Count(text[:len(text)-len(p.rest)], "\n"), err)

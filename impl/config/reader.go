@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,11 +20,12 @@ type reader struct {
 	used     map[string]bool
 	unfilled map[string]string // why the key's placeholder could not be expanded
 	errs     []error
+	reported map[Error]bool
 	warnings []string
 }
 
 func newReader(file string, entries []properties.Entry, environ []string) *reader {
-	r := &reader{file: file, environ: environ, values: map[string]properties.Entry{}, used: map[string]bool{}, unfilled: map[string]string{}}
+	r := &reader{file: file, environ: environ, values: map[string]properties.Entry{}, used: map[string]bool{}, unfilled: map[string]string{}, reported: map[Error]bool{}}
 	for _, e := range entries {
 		e.Value = strings.TrimSpace(e.Value)
 		before, repeated := r.values[e.Key]
@@ -47,8 +47,8 @@ func (r *reader) where(key string) string {
 
 // add records an error, unless another listener has had the same one.
 func (r *reader) add(e Error) {
-	if !slices.ContainsFunc(r.errs, func(other error) bool { return *other.(*Error) == e }) {
-		r.errs = append(r.errs, &e)
+	if !r.reported[e] {
+		r.reported[e], r.errs = true, append(r.errs, &e)
 	}
 }
 

@@ -52,7 +52,7 @@ func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout 
 		options.NoInitial = c.Controller && len(c.Voters) == 0 && !standalone
 		return Format(c, options, stdout, func(string) {}) // the node repeats the warning
 	}
-	if !c.Controller {
+	if !c.Controller || c.IsVoter() && o.formatMode == config.FormatAlways {
 		return format(false)
 	}
 	self, err := o.listenEmpty()
@@ -151,7 +151,7 @@ func (f *formation) static(format func(standalone bool) error) error {
 		return f.pending(peers), f.self.evidence()
 	})
 	if err != nil {
-		return f.refuse(err, "If the quorum is new, or a majority of its voters is intact, run kraftd format (docs/never.md); otherwise see docs/recovery.md")
+		return f.refuse(err, "If the quorum is new, or a majority of its voters is intact, run kraftd format, or start once with -format always (docs/never.md); otherwise see docs/recovery.md")
 	}
 	f.log.Warn("all voters are empty: creating a new cluster. If it existed before, keep its brokers stopped and see docs/recovery.md")
 	if err := format(false); err != nil {
@@ -173,15 +173,16 @@ func (f *formation) static(format func(standalone bool) error) error {
 // dynamic formats a controller as an observer once a bootstrap server runs. With quorate.format=bootstrap,
 // if all of them are empty, the one with the lowest id becomes the first voter.
 func (f *formation) dynamic(format func(standalone bool) error) error {
-	c, standalone := f.o.file, false
+	c, standalone, mayCreate := f.o.file, false, f.o.formatMode != config.FormatAuto
 	err := f.poll(c.Bootstrap, func(peers []peerState) (string, error) {
 		if slices.ContainsFunc(peers, func(p peerState) bool { return p.stage == running }) {
 			return "", nil
 		}
-		if pending := f.pending(peers); pending != "" && f.o.formatMode == config.FormatBootstrap {
-			return pending, nil
-		} else if pending != "" || f.o.formatMode != config.FormatBootstrap {
+		if !mayCreate {
 			return "a running quorum at " + strings.Join(c.Bootstrap, ","), nil
+		}
+		if pending := f.pending(peers); pending != "" {
+			return pending, nil
 		}
 		if evidence := f.self.evidence(); evidence != nil {
 			return fmt.Sprintf("a running quorum, since %v", evidence), nil

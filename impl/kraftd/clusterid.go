@@ -109,7 +109,7 @@ func (o *options) deleteLegacy(log *slog.Logger) error {
 		return err
 	}
 	o.legacyDeleted()
-	log.Info("deleted the bootstrap that is not needed any more", "file", name)
+	log.Info("deleted the obsolete bootstrap.checkpoint", "file", name)
 	return fs.OS{}.SyncDir(dir)
 }
 

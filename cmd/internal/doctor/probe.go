@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"sync"
@@ -154,7 +155,11 @@ func (r *Report) ask(ctx context.Context, p *Probe) {
 	}
 	if leader == nil {
 		r.Findings = append(r.Findings, live.Findings...)
-		r.Bring = append(r.Bring, "the controller listeners' addresses of all voters, and -command-config if they use TLS or SASL")
+		need := "the controller listeners' addresses of all voters, and -command-config if they use TLS or SASL"
+		if slices.ContainsFunc(r.Live, func(l Response) bool { return rejected.MatchString(l.Text) }) {
+			need = "a -command-config with certificates and a login that the controllers accept, for a principal in their super.users"
+		}
+		r.Bring = append(r.Bring, need)
 		return
 	}
 	r.leader = leader.quorum.LeaderID
@@ -170,6 +175,9 @@ func (r *Report) ask(ctx context.Context, p *Probe) {
 	}
 	r.Findings = append(r.Findings, live.Findings...)
 }
+
+// rejected matches the errors that the probe's own credentials cause.
+var rejected = regexp.MustCompile(`SASL|CLUSTER_AUTHORIZATION_FAILED|tls: `)
 
 type replicaState = kmsg.DescribeQuorumResponseTopicPartitionReplicaState
 

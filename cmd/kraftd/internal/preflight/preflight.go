@@ -3,12 +3,14 @@ package preflight
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/kraftd"
 )
@@ -50,6 +52,7 @@ func Check(cfg *config.Config, errs []error, principals []string) *Report {
 		c.block("%v", err)
 	}
 	c.keys()
+	c.encoding()
 	if cfg.Broker && !cfg.Controller {
 		c.block("process.roles: this node is a broker, and kraftd replaces only controllers")
 	}
@@ -79,6 +82,28 @@ func (c *checker) start() {
 	for _, dir := range kraftd.Directories(c.config) {
 		if err := syscall.Access(dir, readWrite); err != nil && err != syscall.ENOENT {
 			c.block("%s cannot be written (%v): run kraftd as the directory's owner", dir, err)
+		}
+	}
+}
+
+// nonASCII matches a line of a file, or a KAFKA_ variable, that is not a comment and not plain ASCII.
+var nonASCII = regexp.MustCompile(`^\s*[^#!\s].*[^\x00-\x7f]`)
+
+// encoding reports settings that Kafka, which reads ISO 8859-1, and kraftd, which reads UTF-8, would decode differently.
+func (c *checker) encoding() {
+	const reason = `has characters outside ASCII, which Kafka reads as ISO 8859-1 and kraftd as UTF-8: write what Kafka reads as \uXXXX`
+	if c.config.File == config.Environment {
+		for _, variable := range os.Environ() {
+			if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "KAFKA_") && nonASCII.MatchString(variable) {
+				c.block("%s %s", name, reason)
+			}
+		}
+		return
+	}
+	text, _ := fs.ReadText(c.config.File) // it has been read once
+	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+		if nonASCII.MatchString(line) {
+			c.block("%s:%d %s", c.config.File, i+1, reason)
 		}
 	}
 }
