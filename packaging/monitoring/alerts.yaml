@@ -12,7 +12,7 @@ groups:
       - alert: KraftdNoLeader
         expr: |
           max by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount) == 0
-          unless on (namespace, job) kafka_server_raftmetrics_current_state{state="follower"}
+          unless on (namespace, job) kafka_server_raftmetrics_current_state{current_state="follower"}
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -27,7 +27,7 @@ groups:
           description: "Stop the newer one. See docs/no-leader.md."
       - alert: KraftdVoterMissing
         expr: |
-          count by (namespace, job) (kafka_server_raftmetrics_current_state{state=~"leader|follower"})
+          count by (namespace, job) (kafka_server_raftmetrics_current_state{current_state=~"leader|follower"})
           < max by (namespace, job) (kafka_server_raftmetrics_number_of_voters)
         for: 5m
         labels: {severity: warning}
