@@ -14,10 +14,10 @@
 //	High watermark set to …                      the high watermark after it
 //	Sent response … to inbound request …         what it answers
 //
-// So the lines between two that begin an action are one event ([node]). What no line says
-// is left out of the events, and the run says so ([traces.Unlogged]): flushes, what records
-// hold and how many a response has, files, nodes without a log. Requests are matched between
-// nodes by what they say ([match]), since Kafka's correlation ids are those of one node.
+// One event consists of the lines from one that begins an action to the next ([node]). Kafka does not log flushes,
+// files, or the contents and number of records. Events omit those, and the run declares them, and any nodes without
+// a log ([traces.Unlogged]). Requests are matched between nodes by content ([match]), since Kafka's correlation ids
+// are local to a node.
 //
 // A malformed line of a known kind is an error that names the file and the line. Lines that do not
 // concern the protocol are skipped, and those of unknown kinds are counted ([Log].Unknown).

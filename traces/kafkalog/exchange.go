@@ -10,26 +10,30 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// request is one that a node received, with the events that handle it.
+// request is a received request, with the events that handle it.
 type request struct {
 	env     envelope
 	inc     int32 // of the receiver
 	when    int64
 	events  []*recorded
-	answers []*recorded // of events, those that answer it
+	answers []*recorded // the events that send its response
 	done    bool
 }
 
 // sending is a request that a node sent.
 type sending struct {
-	env      envelope
-	inc      int32
-	when     int64
-	event    *recorded
-	answered bool
-	answer   event.Message // if it was answered
-	failed   bool          // the sender was told that it was not
-	received *request
+	env envelope
+	inc int32
+	// after is the time of the node's previous line. Kafka logs a request after it has sent it, so the time of
+	// its own line can be later than its arrival.
+	after      int64
+	event      *recorded
+	answered   bool
+	answer     event.Message // if it was answered
+	answeredAt int64
+	handler    *recorded // of the answer
+	failed     bool      // the sender got a network error
+	received   *request
 }
 
 func (n *node) inbound(l *line, rest string) error {
@@ -59,7 +63,7 @@ func (n *node) inbound(l *line, rest string) error {
 	return nil
 }
 
-// observed says whether another node is known to be no voter.
+// observed reports whether another node is known not to be a voter.
 func (n *node) observed(id int32) bool { return n.voters != nil && !slices.Contains(n.voters, id) }
 
 func actionOf(m *event.Message) kraft.ActionID {
@@ -119,10 +123,9 @@ func (n *node) respond(l *line, rest string) error {
 	return nil
 }
 
-// timedOut notes an answer of nothing to a fetch that was parked, if there is something to
-// fetch by now. A timer of another thread decides that, so the line may come after an
-// append which the answer knows nothing of, and stands where the answer has to be: before
-// it (KafkaRaftClient.handleFetchRequest, the TimeoutException).
+// timedOut handles an empty response to a parked fetch that is logged after an append. A timer thread sends that
+// response without seeing the append, so its event is placed before the append (the TimeoutException in
+// KafkaRaftClient.handleFetchRequest). It reports whether it did so.
 func (n *node) timedOut(l *line, r *request, m *event.Message) bool {
 	if m.Error != 0 || m.Bytes > 0 || m.Diverging != nil || m.Snapshot != (event.SnapshotID{}) || n.known.LogEnd <= r.env.msg.Offset {
 		return false
@@ -145,13 +148,12 @@ func (n *node) timedOut(l *line, r *request, m *event.Message) bool {
 	return true
 }
 
-// complete fills in what a response is only known to say from its request.
+// complete fills in the fields of a response that only its request shows.
 func complete(m, request *event.Message) {
 	m.PreVote = request.PreVote
-	// Of an epoch before all that the leader's log has, ending at the zero checkpoint, Kafka
-	// names that checkpoint's epoch (KafkaRaftLog.endOffsetForEpoch), which no log has; the
-	// specification knows no such checkpoint, and names the epoch that was asked for. The
-	// follower cuts its log to the same offset.
+	// For an epoch older than the leader's whole log, Kafka reports the zero checkpoint's epoch
+	// (KafkaRaftLog.endOffsetForEpoch). The specification has no zero checkpoint, and reports the requested epoch.
+	// The follower truncates to the same offset either way.
 	if d := m.Diverging; d != nil && *d == (event.EpochEnd{}) && request.LastEpoch > 0 {
 		d.Epoch = request.LastEpoch
 	}
@@ -176,14 +178,14 @@ func (n *node) send(l *line, rest string) error {
 		address, _, _ = strings.Cut(address, " ")
 		id, known := n.addresses[address]
 		if !known {
-			n.end() // whoever it is, the answer says nothing of this run
+			n.end() // it is no node of this run, so its response is irrelevant
 			return nil
 		}
 		env.peer = id
 	}
 	if env.peer == n.id {
-		// A replica that knows no leader asks one of controller.quorum.bootstrap.servers, and
-		// may draw itself (since KIP-853). It learns nothing from its own answer.
+		// Since KIP-853, a replica without a leader asks a random one of controller.quorum.bootstrap.servers, which
+		// may be itself. It learns nothing from that.
 		n.end()
 		return nil
 	}
@@ -194,11 +196,11 @@ func (n *node) send(l *line, rest string) error {
 	m := env.msg
 	m.Conn = event.Conn{From: n.id, To: env.peer, Inc: n.inc, N: 1}
 	e.Send, e.at.sent = []event.Message{m}, l.row
-	n.sent = append(n.sent, &sending{env: env, inc: n.inc, when: l.when, event: e})
+	n.sent = append(n.sent, &sending{env: env, inc: n.inc, after: n.previous, event: e})
 	return nil
 }
 
-// mostOpen is how many requests a node may have sent since the one that is answered.
+// mostOpen is how many sent requests are searched for the one that a response belongs to.
 const mostOpen = 10_000
 
 func (n *node) answer(l *line, rest string) error {
@@ -223,21 +225,21 @@ func (n *node) answer(l *line, rest string) error {
 		to.failed = true
 	}
 	if env.local || to == nil || to.answered {
-		return nil // nobody answered, or to what this process did not ask
+		return nil // a local error, or a response to a request of an earlier process
 	}
 	m := env.msg
 	complete(&m, &to.env.msg)
-	to.answered, to.answer = true, m
+	to.answered, to.answer, to.answeredAt = true, m, l.when
 	e, err := n.begin(l, actionOf(&m))
 	if err != nil {
 		return err
 	}
 	m.Conn = to.event.Send[0].Conn
-	e.Recv = &m
+	e.Recv, to.handler = &m, e
 	return nil
 }
 
-// ignore: the response just received was of no use any more, as if it had been lost.
+// ignore drops the event of a response that Kafka ignored, as if it had been lost.
 func (n *node) ignore(l *line, _ string) error {
 	if n.cur == nil || n.cur.Recv == nil || !n.cur.Recv.Response {
 		return nil

@@ -110,8 +110,8 @@ func (f *file) read(lines openLog, see func(l *line), done func(f *file, lines i
 	return nil
 }
 
-// pieces are the lines that have begun and not ended, by stream, in a log of CRI. There
-// "TIME stdout P text" is a piece of a line, and "TIME stdout F text" its end.
+// pieces holds the incomplete line of each stream in a CRI log. There, "TIME stdout P text" is part of a line, and
+// "TIME stdout F text" its end.
 type pieces map[string][]byte
 
 // join returns the line that b is or completes. A line that is never completed is dropped.

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/traces/kafkalog"
 )
 
-// save writes a file as its name says.
+// save writes a file, compressed according to its extension.
 func save(t testing.TB, path string, lines []string) string {
 	text := []byte(strings.Join(lines, "\n") + "\n")
 	f, err := os.Create(path)
@@ -52,8 +52,7 @@ func save(t testing.TB, path string, lines []string) string {
 	return path
 }
 
-// TestFilesOfANode: several files of a node are one log, in whatever order and form they are
-// given, and what two of them have is read once.
+// Several files of a node form one log, in any order and format. Lines that are in two files are read once.
 func TestFilesOfANode(t *testing.T) {
 	dir := t.TempDir()
 	one, two, three := linesOf(t, released[0]), linesOf(t, released[1]), linesOf(t, released[2])
@@ -90,8 +89,8 @@ func TestFilesOfANode(t *testing.T) {
 	require.ErrorContains(t, err, path+": its newest line comes first")
 }
 
-// TestFolder: what else is in a folder, or cannot be read, keeps no log from being read, and links
-// are followed, as Kubernetes has them in /var/log/containers.
+// Other or unreadable files in a folder do not keep the logs from being read. Links are followed, as in Kubernetes'
+// /var/log/containers.
 func TestFolder(t *testing.T) {
 	dir := t.TempDir()
 	logs, links := filepath.Join(dir, "logs"), filepath.Join(dir, "links")
@@ -113,7 +112,7 @@ func TestFolder(t *testing.T) {
 		require.Equal(t, want.Events, log.Events)
 		require.Equal(t, want.Lines, log.Lines)
 	}
-	// One that is packed otherwise may be a log: it is named, and the others are told of.
+	// A file in an unsupported format may be a log, so it is reported, and the others are still read.
 	zip := filepath.Join(logs, "a.zip")
 	require.NoError(t, os.WriteFile(zip, []byte("PK\x03\x04"), 0o600))
 	account, err := kafkalog.ReadTimeline(logs)
@@ -125,7 +124,7 @@ func TestFolder(t *testing.T) {
 	require.ErrorContains(t, err, zip+": a zip archive")
 }
 
-// TestFormsNotRead: what is packed otherwise is refused by its name.
+// A file in an unsupported format is refused, with its name.
 func TestFormsNotRead(t *testing.T) {
 	for start, want := range map[string]string{
 		"\xfd7zXZ\x00":                           "unpack it with unxz",
@@ -142,8 +141,7 @@ func TestFormsNotRead(t *testing.T) {
 	}
 }
 
-// TestMissingNode: without the log of a node, what the others did is judged all the same, and
-// who is missing is said.
+// Without one node's log, the others are still validated, and the missing node is reported.
 func TestMissingNode(t *testing.T) {
 	for missing := range released {
 		var paths []string
@@ -191,7 +189,7 @@ func TestFileWithoutALine(t *testing.T) {
 	require.Contains(t, a.Text(), empty+" is left out")
 }
 
-// What logrotate and the runtime of a container do to a log leaves what it says as it is.
+// Rotation and a container runtime's splitting of lines do not change the result.
 func TestCutAndPieced(t *testing.T) {
 	for name, form := range map[string]func(lines []string) (older, newer []string){
 		// The file was cut by copytruncate, and its writer went on where it had been.
@@ -199,7 +197,7 @@ func TestCutAndPieced(t *testing.T) {
 			half := len(lines) / 2
 			return lines[:half], append([]string{strings.Repeat("\x00", 17<<20) + lines[half]}, lines[half+1:]...)
 		},
-		// CRI-O writes what it has, whether or not the line has ended.
+		// CRI-O writes output as it arrives, even within a line.
 		"pieces": func(lines []string) (_, pieces []string) {
 			const at = "2026-11-30T10:43:55.123456789Z "
 			for _, line := range lines {

@@ -16,7 +16,7 @@ import (
 // other.
 const corpus = "testdata/lines.log"
 
-// FuzzRead: no log makes the reader panic, and whatever it reads the validator can judge.
+// FuzzRead checks that neither the reader nor the validator panics on any log.
 func FuzzRead(f *testing.F) {
 	text, err := os.ReadFile(corpus)
 	require.NoError(f, err)

@@ -111,7 +111,7 @@ var layouts = map[string]func(e *entry) string{
 	},
 }
 
-// TestLayouts: an entry is the same whatever is before and around it.
+// An entry is parsed the same in every layout.
 func TestLayouts(t *testing.T) {
 	packed, err := os.ReadFile("testdata/kafka-4.4.0-1.log.zst")
 	require.NoError(t, err)
@@ -156,8 +156,7 @@ func TestLayouts(t *testing.T) {
 	require.Greater(t, seen, 100)
 }
 
-// TestLongLines: what is no line of a log, however long, is looked through a few times only; with
-// the square of its length this test would not end.
+// Long lines that are no log entries take linear time. With quadratic time this test would not end.
 func TestLongLines(t *testing.T) {
 	const size = 512 << 10
 	for _, part := range []string{"[", "[RaftManager id=", "] (", " (a", "12:34:56 ", `{"`, `{"a":`, "ERROR ", "\x1b[", "voters=[", "=VoterNode("} {

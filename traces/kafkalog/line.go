@@ -10,12 +10,12 @@ import (
 type line struct {
 	file string
 	at   int64 // from 1
-	row  int64 // the same, counted through the files of the node
+	row  int64 // the line number, counted across the node's files
 	node int32 // that wrote it, or -1
-	// context is what stands before the id of the node, as RaftManager.
+	// context is the word before the node's id, such as RaftManager.
 	context string
-	// level is TRACE, DEBUG, INFO, WARN, ERROR or FATAL, and logger the name of the class;
-	// empty where a layout has none.
+	// level is TRACE, DEBUG, INFO, WARN, ERROR or FATAL, and logger the name of the class. They are empty if the
+	// layout omits them.
 	level, logger string
 	text          string
 	// when is the date of the entry in nanoseconds since 1970, 0 if it has none.
@@ -34,7 +34,7 @@ func (l *line) fail(format string, args ...any) error {
 	return &Error{File: l.file, Line: l.at, Err: fmt.Errorf(format, args...)}
 }
 
-// Error is a line that cannot be read.
+// Error is an error in a line of a log.
 type Error struct {
 	File string
 	Line int64
@@ -46,7 +46,7 @@ func (e *Error) Error() string { return fmt.Sprintf("%s:%d: %v", e.File, e.Line,
 // Unwrap returns the fault.
 func (e *Error) Unwrap() error { return e.Err }
 
-// digits is the number at the beginning of s, with its sign.
+// digits returns the number at the beginning of s, with its sign.
 func digits(s string) string {
 	n := 0
 	for n < len(s) && (s[n] >= '0' && s[n] <= '9' || n == 0 && s[n] == '-') {
@@ -55,8 +55,7 @@ func digits(s string) string {
 	return s[:n]
 }
 
-// fields reads numbers out of what Java's toString makes of a message. The first one that
-// is not there, or is no number, stays as the error.
+// fields reads numbers from the output of Java's toString. It keeps the first error.
 type fields struct {
 	text string
 	err  error

@@ -1,8 +1,10 @@
 package kafkalog
 
 import (
+	"math/rand/v2"
 	"runtime"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -18,21 +20,21 @@ func TestIdleQuorum(t *testing.T) {
 	want := map[*sending]*request{}
 	answer := event.Message{Kind: event.Fetch, Response: true, HighWatermark: 7}
 	for i := range int64(fetches) {
-		s := &sending{when: 10*i + 1}
+		s := &sending{after: 10*i + 1}
 		sent = append(sent, s)
 		if i%700 == 5 {
 			continue // lost
 		}
-		r := &request{when: 10*i + 2, answers: []*recorded{{Event: event.Event{Send: []event.Message{answer}}}}}
+		r := &request{when: 10*i + 2, done: true, answers: []*recorded{{Event: event.Event{Send: []event.Message{answer}}}}}
 		received = append(received, r)
 		want[s] = r
 		if i%900 != 7 { // or its answer was
-			s.answered, s.answer = true, answer
+			s.answered, s.answer, s.answeredAt = true, answer, 10*i+3
 		}
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	align(received, sent)
+	skew{}.align(received, sent)
 	runtime.ReadMemStats(&after)
 	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(256<<20))
 	wrong := 0
@@ -42,4 +44,45 @@ func TestIdleQuorum(t *testing.T) {
 		}
 	}
 	require.Zero(t, wrong)
+}
+
+// Bursts of equal requests follow requests that failed, of which some arrived. Timestamps have milliseconds, and
+// the receiver's clock may be far off.
+func TestPairingAfterFailures(t *testing.T) {
+	const ms = int64(time.Millisecond)
+	answer := event.Message{Kind: event.Fetch, Response: true, Error: 6}
+	for seed := range uint64(60) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		ahead := []int64{0, 3*ms + ms/3, -40 * ms, int64(time.Hour)}[seed%4]
+		now := int64(24 * time.Hour)
+		stamp := func(offset int64) int64 {
+			now += random.Int64N(ms)
+			return (now + offset) / ms * ms
+		}
+		vote, fetch := content{from: 1, to: 2, kind: event.Vote}, content{from: 1, to: 2, kind: event.Fetch}
+		sent, got, want := map[content][]*sending{}, map[content][]*request{}, map[*sending]*request{}
+		for i := range 700 {
+			c := fetch
+			if i%100 == 50 {
+				c = vote
+			}
+			s := &sending{after: stamp(0), failed: c == fetch && (i < 8 || random.IntN(150) == 0)}
+			sent[c] = append(sent[c], s)
+			if !s.failed || i >= 8 && random.IntN(2) == 0 {
+				want[s] = &request{when: stamp(ahead), done: true, answers: []*recorded{{Event: event.Event{Send: []event.Message{answer}}}}}
+				got[c] = append(got[c], want[s])
+			}
+			if s.failed {
+				now += 20 * ms // the retry backoff
+			} else {
+				s.answered, s.answer, s.answeredAt = true, answer, stamp(0)
+			}
+		}
+		pairInOrder([]content{fetch, vote}, got, sent)
+		for i, s := range sent[fetch] {
+			if s.answered {
+				require.Same(t, want[s], s.received, "seed %d, request %d", seed, i)
+			}
+		}
+	}
 }

@@ -8,30 +8,29 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// envelope is a message with what its line says around it.
+// envelope is a message, with the other details of its log line.
 type envelope struct {
 	corr int32
 	// class is the name of the message's class, as FetchRequestData.
 	class string
 	msg   event.Message
-	// peer is the node at the other end: whom a request is sent to, or who sent it.
+	// peer is the other node: the destination of a sent request, or the sender of a received one.
 	// -1: a client.
 	peer int32
-	// bytes of records in a Fetch response.
-	local bool // made by the node itself, for a request that nobody answered
+	// local marks a response that the node's own network layer made up.
+	local bool
 }
 
-// errNotRaft is a message between a node and whoever is no replica of the quorum.
+// errNotRaft marks a message that is not between replicas of the quorum.
 var errNotRaft = errors.New("not of the raft protocol")
 
 var errSnapshot = errors.New("FetchSnapshot: what a node does that fetches snapshots cannot be judged")
 
-// local are error codes of responses that the network layer of a node makes up when there
-// is no answer: BROKER_NOT_AVAILABLE, CLUSTER_AUTHORIZATION_FAILED, UNSUPPORTED_VERSION
-// (KafkaNetworkChannel).
+// local lists the error codes that a node's network layer makes up when there is no response: BROKER_NOT_AVAILABLE,
+// CLUSTER_AUTHORIZATION_FAILED and UNSUPPORTED_VERSION (KafkaNetworkChannel).
 var local = map[int16]bool{8: true, 31: true, 35: true}
 
-// payload cuts the message out of a line, and reads it.
+// payload parses the message in a line.
 func payload(text string) (envelope, error) {
 	var e envelope
 	head := fields{text: text}

@@ -10,58 +10,63 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// where has the lines that an event is made of, counted through the files of its node; 0 if
-// there is none.
+// where holds the line numbers of an event's parts, counted across its node's files. 0 means that there is no such
+// line.
 type where struct{ first, sent, role, hw, log int64 }
 
-// part is a file of a node, and how many lines there were before it.
+// part is one file of a node, and the number of lines in earlier files.
 type part struct {
 	file   string
 	before int64
 }
 
-// recorded is an event and where it stands.
+// recorded is an event and its lines.
 type recorded struct {
 	event.Event
 	at where
+	// effects are the events of other nodes that handle what this one sent.
+	effects []*recorded
+	dropped bool
 }
 
-// node makes events of the lines of one node.
+// node turns the lines of one node into events.
 type node struct {
 	id     int32
 	inc    int32
 	events []*recorded
-	// cur is the event in progress, nil between two; handling, if it handles a request,
-	// which.
+	stops  []stop // one for each incarnation that has ended
+	// cur is the event in progress, or nil. handling is the request that it handles, if any.
 	cur      *recorded
 	handling *request
-	known    event.State // of the replica, as far as lines have said
-	wrote    bool        // the LeaderChange record of this epoch
-	// traced: there was a line at TRACE. moved is the first transition that is no start,
-	// and failed what could not be read before the first line at TRACE.
+	known    event.State // the replica's state, as far as it has been logged
+	wrote    bool        // it has appended this epoch's LeaderChange record
+	// traced is set once there was a line at TRACE. moved is the first transition other than a start. failed is the
+	// first error before any line at TRACE.
 	traced bool
 	moved  *Error
 	failed error
 	silent bool // the majority did not fetch
-	// last is the line before, and again says that another file had the lines up to it; fresh
-	// that a file begins.
+	// last is the previous line. fresh is set at the start of a file, and again while its lines repeat those of
+	// another file.
 	last         said
 	fresh, again bool
+	previous     int64 // the time of the line before last
+	active int64 // the time of the last line that has a handler
 
 	parts []part
-	rows  int64 // up to the line before
+	rows  int64 // the number of the previous line
 
 	received []*request
 	sent     []*sending
 	voters   []int32
 	votersAt Error
-	unsaid   bool // no line says that the process starts
-	// addresses are those of voters.
+	unsaid   bool // the release does not log the start of the process
+	// addresses maps the voters' addresses to their ids.
 	addresses map[string]int32
 }
 
-// handler takes lines that begin or continue an event, by their first words. Their class
-// is not asked for, since many layouts leave it out.
+// handler parses the lines with a given prefix, which begin or continue an event. The logger's class is not used,
+// since many layouts omit it.
 type handler struct {
 	prefix string
 	take   func(n *node, l *line, rest string) error
@@ -77,7 +82,7 @@ var handlers = []handler{
 	{"Sent response OutboundResponse", (*node).respond, true},
 	{"Sent outbound request: OutboundRequest", (*node).send, true},
 	{"Ignoring response InboundResponse", (*node).ignore, false},
-	// Of a timer: what follows has nothing to do with the message before.
+	// These come from timers, so they end the event of the previous message.
 	{"Election timed out", (*node).timer, false},
 	{"Election was not granted", (*node).timer, false},
 	{"Transitioning to Prospective", (*node).timer, false},
@@ -94,7 +99,7 @@ var handlers = []handler{
 	{"Did not receive fetch request from the majority", func(n *node, _ *line, _ string) error { n.silent = true; return nil }, false},
 }
 
-// handlerOf is who takes a line that says this, nil if nobody does.
+// handlerOf returns the handler of a line, or nil.
 func handlerOf(text string) *handler {
 	for i := range handlers {
 		if strings.HasPrefix(text, handlers[i].prefix) {
@@ -104,7 +109,7 @@ func handlerOf(text string) *handler {
 	return nil
 }
 
-// protocol are the classes that say what a replica does. Logs, listeners, threads do not.
+// protocol lists the classes that log a replica's actions, as opposed to those of logs, listeners and threads.
 var protocol = []string{
 	"KafkaRaftClient", "QuorumState", "UnattachedState", "FollowerState", "CandidateState", "ProspectiveState", "LeaderState", "ResignedState",
 	"KRaftControlRecordStateMachine",
@@ -112,7 +117,7 @@ var protocol = []string{
 
 func ofProtocol(class string) bool { return slices.Contains(protocol, class) }
 
-// passed are prefixes of their lines that say nothing that another line does not.
+// passed lists the prefixes of their lines that are redundant.
 var passed = []string{
 	"Starting request manager", "Registered the listener", "Setting the next offset of", "Completed commit of", "Notifying listener",
 	"Failed to commit", "Vote request ", "Leader high watermark updated", "Completing delayed fetch", "Re-elect as candidate",
@@ -127,8 +132,8 @@ func (n *node) timer(*line, string) error {
 	return nil
 }
 
-// untraced is the error of a log that cannot be judged: the node moves from role to role,
-// and no line says which messages made it do so. nil if that is not so.
+// untraced returns an error if the node changes roles without logging any message, so that its log cannot be
+// validated.
 func (n *node) untraced() error {
 	if n.traced || n.moved == nil {
 		return nil
@@ -139,9 +144,8 @@ func (n *node) untraced() error {
 	return &at
 }
 
-// next takes the next line of the node. known is false if lines of this kind are not. What
-// cannot be read before the first line at TRACE is an error only once there is one, or at the
-// end, since untraced says more.
+// next processes the node's next line, and reports whether its kind is known. An error before the first line at
+// TRACE is held back until there is one, or until the end, since untraced gives a better message.
 func (n *node) next(l *line) (known bool, err error) {
 	h := handlerOf(l.text)
 	if h == nil {
@@ -154,6 +158,7 @@ func (n *node) next(l *line) (known bool, err error) {
 		return true, n.failed
 	}
 	err = h.take(n, l, l.text[len(h.prefix):])
+	n.active = l.when
 	if e := (*Error)(nil); errors.As(err, &e) && e.Line == l.at && strings.Count(l.text, "(") > strings.Count(l.text, ")") {
 		e.Err = fmt.Errorf("%w: the line is cut short, as by syslog's limit on its length or by a kill", e.Err)
 	}
@@ -163,14 +168,14 @@ func (n *node) next(l *line) (known bool, err error) {
 	return true, err
 }
 
-// said is what an entry says, and when.
+// said is the time and text of an entry.
 type said struct {
 	when int64
 	text string
 }
 
-// repeats says whether another file had this line, or a later one of the node, as the console
-// has what server.log has.
+// repeats reports whether another file already had this line or a later one, as when the console duplicates
+// server.log.
 func (n *node) repeats(l *line) bool {
 	if n.fresh {
 		n.fresh, n.again = false, l.when != 0 && l.when < n.last.when
@@ -181,11 +186,11 @@ func (n *node) repeats(l *line) bool {
 			return true
 		}
 	}
-	n.last = said{l.when, l.text}
+	n.previous, n.last = n.last.when, said{l.when, l.text}
 	return false
 }
 
-// count gives a line its number among those of the node's files.
+// count numbers a line across the node's files.
 func (n *node) count(l *line) {
 	if len(n.parts) == 0 || n.parts[len(n.parts)-1].file != l.file {
 		n.parts = append(n.parts, part{l.file, n.rows})
@@ -194,7 +199,7 @@ func (n *node) count(l *line) {
 	n.rows = l.row
 }
 
-// place is the file, and the line in it, of a line counted through all files of the node.
+// place converts a line number across the node's files to a file and a line in it.
 func (n *node) place(row int64) (file string, at int64) {
 	i := len(n.parts) - 1
 	for i > 0 && n.parts[i].before >= row {
@@ -203,8 +208,8 @@ func (n *node) place(row int64) (file string, at int64) {
 	return n.parts[i].file, row - n.parts[i].before
 }
 
-// forget drops what the node received of others, as if they were clients: of brokers there are
-// many, and their logs say nothing of the quorum.
+// forget drops the requests that the node received from the given nodes. There may be many brokers, and their
+// fetches do not affect the quorum.
 func (n *node) forget(gone func(id int32) bool) {
 	drop := map[*recorded]bool{}
 	n.received = slices.DeleteFunc(n.received, func(r *request) bool {
@@ -241,12 +246,4 @@ func (n *node) end() {
 	n.cur.State = n.known
 	n.events = append(n.events, n.cur)
 	n.cur, n.handling = nil, nil
-}
-
-// cutOff forgets an event in the midst of which the process ended, or its log: what was
-// received has records, and no line says that they were appended.
-func (n *node) cutOff() {
-	if e := n.cur; e != nil && e.Action == kraft.ActionHandleFetchResponse.String() && e.Recv.Error == 0 && e.Recv.Bytes > 0 && e.at.log == 0 {
-		n.cur = nil
-	}
 }

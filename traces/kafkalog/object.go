@@ -155,7 +155,7 @@ func values(object map[string]any, see func(key, value string)) {
 			see(key, v.String())
 		case map[string]any:
 			values(v, see)
-		case []any: // the bytes of a text with colours, in the journal's export
+		case []any: // the journal exports text with colour codes as an array of bytes
 			text := make([]byte, 0, len(v))
 			for _, b := range v {
 				if n, ok := b.(json.Number); ok {
@@ -180,7 +180,7 @@ func several(s string) bool {
 		return false
 	}
 	found := false
-	var entry func(v any) string // one of those in v
+	var entry func(v any) string // finds an entry within v
 	entry = func(v any) (one string) {
 		switch v := v.(type) {
 		case string:
@@ -249,7 +249,7 @@ func lastDate(s string) int64 {
 	return alone
 }
 
-// days are the ways to write a day before a time, of log4j's patterns and of collectors.
+// days lists the date formats that log4j and log collectors put before a time.
 var days = []string{"2006-01-02", "2006/01/02", "20060102", "02 Jan 2006", "02/Jan/2006", "Jan 02, 2006", "Jan 2, 2006", "02.01.2006"}
 
 func dayBefore(s string) (time.Time, bool) {

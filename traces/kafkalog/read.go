@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Hidden is how many steps that no line shows may lie between two events of a node: the
-// flush of what a leader appended, or of what a follower fetched.
+// Hidden is the most unlogged steps between two events of a node: the flush of a leader's append, or of a
+// follower's fetch.
 const Hidden = 2
 
 // MaxEntries is how many lines of the raft layer can be validated together. They take some 3 KB of
@@ -32,13 +32,12 @@ type Log struct {
 	Events map[int32][]event.Event
 	// Lines is how many lines were read, Entries how many of them are of the raft layer.
 	Lines, Entries int64
-	// Unknown are lines of the protocol's classes of a kind that is not known, by their
-	// first words, with the first such line.
+	// Unknown counts the unrecognized lines of the protocol's classes, by their first words.
 	Unknown map[string]Unknown
 	// Account is the timeline, which needs only the lines that Kafka writes by default.
 	Account *Timeline
-	// Missing are the voters without a usable log, and LeftOut explains why given logs were
-	// not used.
+	// Missing are the voters without a usable log, and LeftOut explains why given logs, or
+	// their last lines, were not used.
 	Missing []int32
 	LeftOut []error
 
@@ -69,14 +68,14 @@ func Read(paths ...string) (*Log, error) {
 	return r.log, r.finish(err)
 }
 
-// reading is a log while it is read.
+// reading is the state of reading a Log.
 type reading struct {
 	log     *Log
 	nodes   map[int32]*node
 	builder *builder
 	failed  error  // of the first line that cannot be read
-	file    string // the last one, of which
-	lines   int64  // entries of the raft layer were read
+	file    string // the current file
+	lines   int64  // its entries of the raft layer so far
 }
 
 // ReadTimeline reads any part of the logs of controllers, brokers or kraftd, at any level. If it returns
@@ -161,7 +160,7 @@ func (r *reading) line(l *line) {
 	}
 }
 
-// take takes an entry of the raft layer.
+// take adds an entry of the raft layer to the trace.
 func (r *reading) take(l *line) error {
 	if r.log.Entries++; r.log.Entries > MaxEntries {
 		return l.fail("more than %d lines of the raft layer: a log of a shorter time is needed", MaxEntries)
@@ -255,8 +254,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 		if n.failed != nil {
 			return n.failed
 		}
-		n.cutOff()
-		n.end()
+		n.stop(never)
 		if n.voters != nil && voters != nil && !slices.Equal(n.voters, voters) {
 			at := n.votersAt
 			at.Err = fmt.Errorf("node %d starts with voters %v, others with %v", id, n.voters, voters)
@@ -267,7 +265,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 		}
 		for _, r := range n.received {
 			if !r.done && r.env.msg.Kind != event.Fetch {
-				// Died before it answered, or the log ends here.
+				// Unless the node died before it responded, or the log ends here, lines are missing.
 				if last := n.events[len(n.events)-1]; r.events[0] != last && last.Inc == r.inc {
 					file, at := n.place(r.events[0].at.first)
 					pending = errors.Join(pending, &Error{file, at, errors.New("a request that is never answered: are lines missing?")})
@@ -285,7 +283,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 	for _, n := range nodes {
 		n.forget(func(id int32) bool { return nodes[id] == nil && !slices.Contains(voters, id) })
 	}
-	match(nodes)
+	log.LeftOut = append(log.LeftOut, match(nodes)...)
 	for _, id := range sorted(nodes) {
 		n := nodes[id]
 		if !slices.Contains(voters, id) {
@@ -309,7 +307,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 			log.Events[id] = append(log.Events[id], e.Event)
 			log.where[id] = append(log.where[id], e.at)
 		}
-		n.events, n.sent, n.received = nil, nil, nil // which are large
+		n.events, n.sent, n.received, n.stops = nil, nil, nil, nil // which are large
 		if asks {
 			preVote = append(preVote, id)
 		}
@@ -320,7 +318,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 			log.Missing = append(log.Missing, id)
 		}
 	}
-	if len(preVote) > 0 { // one version of the software for all, unless one stands without asking
+	if len(preVote) > 0 { // assume that all nodes run the same release
 		log.Run.PreVote = traces.PreVote{All: true}
 	}
 	log.Run.Unlogged = &traces.Unlogged{
@@ -332,7 +330,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 	return nil
 }
 
-// Inputs are the traces of the nodes, whose lines are those of the logs.
+// Inputs returns the nodes' traces, with line numbers that refer to the logs.
 func (log *Log) Inputs() []traces.Input {
 	var list []traces.Input
 	for _, id := range slices.Sorted(maps.Keys(log.Events)) {
@@ -363,11 +361,10 @@ func (s *source) Read(e *event.Event) error {
 	return nil
 }
 
-// Line is where the event begins.
+// Line returns the first line of the last event.
 func (s *source) Line() int64 { return s.where[s.at-1].first }
 
-// LineOf is the line that says what a field of the event last read is; 0 if no line of
-// its own does.
+// LineOf returns the line that shows a field of the last event, or 0 if no separate line does.
 func (s *source) LineOf(field string) int64 {
 	w := &s.where[s.at-1]
 	switch {

@@ -52,8 +52,8 @@ func validate(t testing.TB, preVote *bool, paths ...string) *traces.Result {
 
 var names = []string{"initial-election", "leader-failure", "back-to-back-leader-failures", "majority-partition"}
 
-// TestKafkaIsAccepted: what Apache Kafka's own controllers did are behaviours of the
-// specification, with its properties, and flushes are all that has to be guessed.
+// Runs of Apache Kafka's controllers are behaviours of the specification and satisfy its properties. Only flushes
+// have to be inferred.
 func TestKafkaIsAccepted(t *testing.T) {
 	for name, want := range map[string]struct{ events, elections, crashes int }{
 		"initial-election": {383, 1, 0}, "leader-failure": {3023, 2, 0}, "back-to-back-leader-failures": {3629, 3, 0}, "majority-partition": {4701, 2, 0},
@@ -74,8 +74,8 @@ func TestKafkaIsAccepted(t *testing.T) {
 	}
 }
 
-// TestWithPreVote: the specification of 4.x, in which nobody stands before it has asked,
-// refuses what older software did, where it did it.
+// The specification with Pre-Vote rejects the logs of older releases, at the line where a node becomes a candidate
+// without one.
 func TestWithPreVote(t *testing.T) {
 	with := true
 	for _, name := range names {
@@ -173,9 +173,8 @@ func TestEdited(t *testing.T) {
 
 var inbound = regexp.MustCompile(`(InboundRequest\([^)]*\), |OutboundResponse\()correlationId=(\d+)`)
 
-// TestClusterOfItsOwn: the same runs as an operator has them: a file for each node, in the
-// layout of Kafka's log4j configuration, and with correlation ids that each node counts by
-// itself, so that requests have to be matched by what they say.
+// TestClusterOfItsOwn validates the same runs in an operator's form: one file for each node, in Kafka's log4j
+// layout, with correlation ids local to each node. Requests then have to be matched by content.
 func TestClusterOfItsOwn(t *testing.T) {
 	for _, name := range names {
 		files := map[string][]string{}
@@ -211,7 +210,7 @@ func TestClusterOfItsOwn(t *testing.T) {
 	}
 }
 
-// TestFaults: what cannot be read is said with its place.
+// A parse error names the file and the line.
 func TestFaults(t *testing.T) {
 	for _, c := range []struct {
 		old, new string // in the first line that has the old
@@ -240,7 +239,7 @@ func TestFaults(t *testing.T) {
 		lines[at] = strings.Replace(lines[at], c.old, c.new, 1)
 		path := write(t, "raft.log", lines)
 		log, err := kafkalog.Read(path)
-		if err == nil { // of an observer, without which the others are judged
+		if err == nil { // an observer's log is left out, and the others are validated
 			err = errors.Join(log.LeftOut...)
 		}
 		require.ErrorContains(t, err, c.want, c.new)
@@ -262,8 +261,7 @@ func inKafkasLayout(t testing.TB, text string) string {
 	return fmt.Sprintf("[2025-01-01 12:00:00,000] %s [RaftManager id=%s] %s (%s)", m[1], m[3], m[4], m[2])
 }
 
-// TestWithoutTrace: a log that does not say which messages were handled cannot be judged,
-// nor one in which TRACE was switched on later.
+// A log without messages cannot be validated, nor can one in which TRACE was enabled later.
 func TestWithoutTrace(t *testing.T) {
 	for _, name := range names {
 		var info, debug, kafkas, late []string
@@ -294,7 +292,7 @@ func TestWithoutTrace(t *testing.T) {
 		_, err := kafkalog.Read(write(t, "server.log", late))
 		require.ErrorContains(t, err, "at TRACE from the process's start?", name)
 	}
-	// The others are judged without one such node, and its first line says why.
+	// One such node is left out, with the reason, and the others are validated.
 	var lines []string
 	for _, text := range linesOf(t, "initial-election") {
 		if !strings.HasPrefix(text, "TRACE") || !strings.Contains(text, "[Node 1]") {
@@ -310,8 +308,7 @@ func TestWithoutTrace(t *testing.T) {
 	require.Equal(t, traces.Accepted, validate(t, nil, path).Verdict)
 }
 
-// TestGzip: a log that was compressed with gzip is read, whatever it is called, and one
-// that is cut short is refused.
+// A gzip file is read whatever its name, and a truncated one is refused.
 func TestGzip(t *testing.T) {
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)

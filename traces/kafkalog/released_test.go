@@ -14,9 +14,8 @@ import (
 
 var released = []string{"kafka-4.4.0-1", "kafka-4.4.0-2", "kafka-4.4.0-3"}
 
-// TestReleasedKafka: three processes of Apache Kafka 4.4.0, of which the first leader is
-// killed and comes back, on a machine so busy that it took many elections, did what the
-// specification allows, Pre-Vote included.
+// TestReleasedKafka validates three processes of Apache Kafka 4.4.0, with Pre-Vote. The first leader is killed and
+// restarted, on a machine so busy that there are many elections.
 func TestReleasedKafka(t *testing.T) {
 	var paths []string
 	for _, name := range released {
@@ -88,7 +87,7 @@ func TestReleasedKafkaEdited(t *testing.T) {
 		log       int
 		marks     []string
 		from, to  string
-		atOrAfter bool // what follows from it is rejected, not the line
+		atOrAfter bool // the rejection may come at a later line
 	}{
 		"a high watermark one too high": {1, []string{"Follower high watermark updated to 21"}, "to 21", "to 22", false},
 		"a vote granted to another":     {0, []string{"Sent response", "voteGranted=false"}, "voteGranted=false", "voteGranted=true", false},

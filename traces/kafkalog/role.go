@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// roles are the names that QuorumState prints, of several versions of Kafka.
+// roles maps the names that QuorumState prints, in several Kafka releases, to roles.
 var roles = map[string]string{
 	"Unattached": "Unattached", "UnattachedState": "Unattached", "Voted": "Unattached", "VotedState": "Unattached",
 	"Prospective": "Prospective", "ProspectiveState": "Prospective", "Candidate": "Candidate", "CandidateState": "Candidate",
@@ -18,11 +18,11 @@ var roles = map[string]string{
 
 const completed = "Completed transition to "
 
-// errFrom: releases before 3.5 say what a replica becomes, and not what it was.
+// errFrom is returned for releases before 3.5, which do not log the previous role.
 var errFrom = errors.New("a transition from nothing: Kafka says what a replica was before since 3.5")
 
-// transition reads a "Completed transition": the state after it, and what it was from,
-// empty if the process has just started.
+// transition parses a "Completed transition" line. It returns the new state and the previous role, which is empty
+// at the start of a process.
 func transition(text string, node int32) (s event.State, from string, err error) {
 	to, old, found := strings.Cut(strings.TrimPrefix(text, completed), " from ")
 	if s, err = stateOf(to, node); err != nil || !found {
@@ -36,7 +36,7 @@ func transition(text string, node int32) (s event.State, from string, err error)
 	return s, from, nil
 }
 
-// stateOf reads what a replica is, as QuorumState prints it.
+// stateOf parses a replica's state as QuorumState prints it.
 func stateOf(text string, node int32) (s event.State, err error) {
 	name, body, _ := strings.Cut(text, "(")
 	role, known := roles[name]
@@ -74,7 +74,7 @@ func stateOf(text string, node int32) (s event.State, err error) {
 			s.Leader = f.int32("leaderId=OptionalInt[")
 		}
 	}
-	if f.has("highWatermark=") { // a resigned leader does not say
+	if f.has("highWatermark=") { // a resigned leader does not log it
 		s.Has |= event.HasHighWatermark
 		s.HighWatermark = -1
 		if !f.has("highWatermark=Optional.empty") {

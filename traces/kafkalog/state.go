@@ -10,8 +10,7 @@ import (
 )
 
 func (n *node) start(l *line, _ string) error {
-	n.cutOff()
-	n.end()
+	n.stop(l.when)
 	n.inc++
 	n.known, n.wrote, n.silent = event.State{}, false, false
 	_, err := n.begin(l, kraft.ActionRestart)
@@ -34,7 +33,7 @@ func (n *node) starting(l *line, rest string) error {
 	return nil
 }
 
-// votersIn reads a VoterSet: who is in it, and at which addresses.
+// votersIn parses a VoterSet, and returns its ids and addresses.
 func votersIn(text string) (ids []int32, addresses map[string]int32, err error) {
 	addresses = map[string]int32{}
 	for f := (fields{text: text}); f.has("=VoterNode("); {
@@ -59,8 +58,8 @@ func votersIn(text string) (ids []int32, addresses map[string]int32, err error) 
 	return ids, addresses, nil
 }
 
-// startUnsaid is a start of a release before 3.9, of which the first transition is all that
-// says so. It has the voters, too.
+// startUnsaid handles the start of a release before 3.9, which shows only in the first transition. That line also
+// lists the voters.
 func (n *node) startUnsaid(l *line) error {
 	_, list, found := strings.Cut(l.text, "voters=[")
 	if !found {
@@ -139,7 +138,7 @@ func (n *node) highWatermark(l *line, rest string) error {
 		return l.fail("the high watermark moves, and nothing moves it")
 	}
 	if a := n.cur.Action; a == kraft.ActionAppend.String() || a == kraft.ActionAppendLeaderChange.String() {
-		// Of one voter: it counts what it appends before it flushes it (docs/divergence.md).
+		// A sole voter counts its records before it flushes them (docs/divergence.md).
 		if _, err := n.begin(l, kraft.ActionFlush); err != nil {
 			return err
 		}
@@ -149,7 +148,7 @@ func (n *node) highWatermark(l *line, rest string) error {
 	return nil
 }
 
-// logEnd notes where the log ends.
+// logEnd records the log's end offset and last epoch.
 func (n *node) logEnd(l *line, end int64, last int32) {
 	n.known.LogEnd, n.known.LastEpoch = end, last
 	n.known.Has |= event.HasLogEnd | event.HasLastEpoch
@@ -177,7 +176,7 @@ func (n *node) appended(l *line, rest string) error {
 		}
 	}
 	if action == kraft.ActionAppendLeaderChange && end > base+1 {
-		// The first leader adds what the quorum was formatted with: its version and voters.
+		// The first leader also appends the kraft.version and the voters that the quorum was formatted with.
 		n.logEnd(l, base+1, last)
 		if e, err = n.begin(l, kraft.ActionAppend); err != nil {
 			return err

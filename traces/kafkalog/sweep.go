@@ -94,11 +94,11 @@ type sweep struct {
 	nodes  map[int32]view
 	epochs map[int32]*Election
 	opened int32 // the highest epoch that began before the logs
-	// leader of epoch, -1 if there is none, and who follows it.
+	// leader is the leader of epoch, or -1. The other fields track its followers.
 	leader, epoch int32
 	follow        map[int32]bool
 	over          int32          // an epoch whose leader is gone for good
-	resigned      map[int32]bool // epochs that a leader began when it had resigned: no elections
+	resigned      map[int32]bool // epochs that a resigned leader began, which are not elections
 	gap           *Leaderless
 	order         int
 	elected       int64 // when a node last became leader
@@ -180,7 +180,7 @@ func (s *sweep) open(f *fact, old view) {
 		s.gap.PreVotes++
 	}
 	led := now.role == "Leader" || now.role == "Follower"
-	found := led && s.gap != nil && now.epoch == s.opened // of an election that the logs begin in
+	found := led && s.gap != nil && now.epoch == s.opened // the logs begin during this election
 	if now.epoch <= s.opened && now.role != "Candidate" && !found || now.role == "Resigned" || now.epoch == old.epoch && now.role == "Prospective" {
 		return
 	}
@@ -247,7 +247,7 @@ func (s *sweep) close(when int64) {
 	s.gap = nil
 }
 
-// quick is how long nodes may take to find a leader when they start.
+// quick is how long starting nodes may take to find a leader.
 const quick = time.Minute
 
 // firstSymptom returns the earliest symptom that led to the first period without a leader or, if there

@@ -64,7 +64,7 @@ type Election struct {
 	Epoch int32 `json:"epoch"`
 	// At is when the first node entered it.
 	At time.Time `json:"at,omitzero"`
-	// Candidates are the nodes that stood. Granted and Refused are the nodes that logged granting or
+	// Candidates are the nodes that ran for election. Granted and Refused are the nodes that logged granting or
 	// refusing a vote to another node.
 	Candidates []int32 `json:"candidates"`
 	Granted    []int32 `json:"granted,omitempty"`

@@ -1,0 +1,145 @@
+package kafkalog
+
+import (
+	"math"
+	"slices"
+	"time"
+)
+
+// skew bounds by how many nanoseconds a receiver's clock is ahead of a sender's.
+type skew struct{ least, most int64 }
+
+// link is the direction from a sender to a receiver.
+type link struct{ from, to int32 }
+
+type skews map[link]skew
+
+// pairInOrder pairs requests without their correlation ids. It first takes the contents that have only one
+// possible pairing. Those measure the skew between clocks, which the other contents need.
+func pairInOrder(order []content, got map[content][]*request, sent map[content][]*sending) skews {
+	skews := skews{}
+	narrow := func(l link, least, most int64) {
+		k, ok := skews[l]
+		if !ok {
+			k = skew{math.MinInt64, math.MaxInt64}
+		}
+		skews[l] = skew{max(k.least, least), min(k.most, most)}
+	}
+	var ambiguous []content
+	for _, c := range order {
+		answered := slices.DeleteFunc(slices.Clone(sent[c]), func(s *sending) bool { return !s.answered })
+		if len(answered) != len(got[c]) {
+			ambiguous = append(ambiguous, c)
+			continue
+		}
+		for i, s := range answered {
+			s.received = got[c][i]
+			if at := s.received.when; at != 0 && s.after != 0 && s.answeredAt != 0 {
+				narrow(link{c.from, c.to}, at-s.answeredAt, at-s.after)
+				narrow(link{c.to, c.from}, s.after-at, s.answeredAt-at)
+			}
+		}
+	}
+	for _, c := range ambiguous {
+		skews[link{c.from, c.to}].estimate().align(got[c], sent[c])
+	}
+	return skews
+}
+
+// estimate returns no skew if the bounds allow that. Otherwise it widens them by the resolution of timestamps.
+// They are reversed if the clocks drifted.
+func (k skew) estimate() skew {
+	if k.least <= 0 && k.most >= 0 {
+		return skew{}
+	}
+	const resolution = int64(time.Millisecond)
+	return skew{min(k.least, k.most) - resolution, max(k.least, k.most) + resolution}
+}
+
+// Costs of unlikely and impossible pairings.
+const (
+	costFailed  = 1    // the request arrived, although its sender got a network error
+	costTime    = 10   // it arrived before it was sent, or after its response was received
+	costMissing = 1000 // a request arrived that nobody sent, or a response to one that never arrived
+	costAnother = 1000 // the received response is not the one that was sent
+)
+
+// window is the most requests that are aligned at once. The time grows with its square, and an idle quorum
+// repeats one request for hours.
+const window = 512
+
+// align pairs received with sent requests, keeping the order of both, at the least cost.
+func (k skew) align(received []*request, sent []*sending) {
+	for len(received) > 0 && len(sent) > 0 {
+		if s := sent[0]; s.answered && k.cost(s, received[0]) == 0 { // nothing could be better
+			s.received = received[0]
+			received, sent = received[1:], sent[1:]
+			continue
+		}
+		r, s := k.alignWindow(received[:min(len(received), window)], sent[:min(len(sent), window)], len(received) > window || len(sent) > window)
+		received, sent = received[r:], sent[s:]
+	}
+}
+
+// cost returns the cost of pairing s with r.
+func (k skew) cost(s *sending, r *request) int {
+	switch {
+	case s.answered && r.done && !r.answeredBy(s.answer):
+		return costAnother
+	case s.answered && !r.done: // only a process that was killed sends a response without logging it
+		return costTime
+	case r.when != 0 && (s.after != 0 && r.when < s.after+k.least || s.answeredAt != 0 && r.when > s.answeredAt+k.most):
+		return costTime
+	case s.failed:
+		return costFailed
+	}
+	return 0
+}
+
+// alignWindow pairs the requests of one window, and returns how many of each it has dealt with. If more follow,
+// that is only the first half, since later requests may change the best pairing of the rest.
+func (k skew) alignWindow(received []*request, sent []*sending, more bool) (r, s int) {
+	n, m := len(sent), len(received)
+	cost := make([][]int, n+1) // cost[i][j] is for the first i sent and the first j received requests
+	skip := func(s *sending) int {
+		if s.answered {
+			return costMissing
+		}
+		return 0
+	}
+	for i := range cost {
+		cost[i] = make([]int, m+1)
+		for j := range cost[i] {
+			switch {
+			case i == 0:
+				cost[i][j] = j * costMissing
+			case j == 0:
+				cost[i][j] = cost[i-1][0] + skip(sent[i-1])
+			default:
+				cost[i][j] = min(cost[i-1][j]+skip(sent[i-1]), cost[i][j-1]+costMissing, cost[i-1][j-1]+k.cost(sent[i-1], received[j-1]))
+			}
+		}
+	}
+	done := n + m
+	if more {
+		// The last requests may have arrived beyond the window. Of equally cheap ends, the first leaves room for that.
+		m = slices.Index(cost[n], slices.Min(cost[n]))
+		done = (n + m + 1) / 2
+	}
+	for i, j := n, m; i+j > 0; {
+		if r+s == 0 && i+j <= done {
+			r, s = j, i
+		}
+		switch {
+		case j > 0 && cost[i][j] == cost[i][j-1]+costMissing: // if a sender's log ends early, its last requests are missing
+			j--
+		case i > 0 && j > 0 && cost[i][j] == cost[i-1][j-1]+k.cost(sent[i-1], received[j-1]):
+			if i, j = i-1, j-1; r+s > 0 {
+				sent[i].received = received[j]
+			}
+		default:
+			i--
+		}
+	}
+	return r, s
+}

@@ -1,0 +1,213 @@
+package kafkalog
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/internal/step"
+)
+
+// A process can be killed, and a log can be copied, between any two lines. So the last event of an incarnation may
+// be incomplete, and other nodes may have received messages that the log does not have.
+
+// stop is the end of an incarnation's log.
+type stop struct {
+	inc       int32
+	when      int64     // of its last line
+	restarted int64     // when the next incarnation began
+	last      *recorded // the event that may be incomplete, if any
+	completed bool      // a message that was sent but not logged has been added
+}
+
+// never is the time of a restart that the log does not have.
+const never = math.MaxInt64
+
+// stop ends the current incarnation, if there is one.
+func (n *node) stop(restarted int64) {
+	if n.inc == 0 {
+		return
+	}
+	s := stop{inc: n.inc, when: n.active, restarted: restarted}
+	if e := n.cur; e != nil && e.Recv != nil && e.Send == nil {
+		s.last = e
+	}
+	n.end()
+	n.stops = append(n.stops, s)
+}
+
+// stopBefore returns the stop after which a node sent a message that arrived at some time. It returns nil if the
+// node was logging then, or if the logs have no times.
+func (n *node) stopBefore(arrived int64, k skew) *stop {
+	for i := range n.stops {
+		if s := &n.stops[i]; arrived != 0 && s.when != 0 && s.when <= arrived-k.least && arrived-k.most < s.restarted {
+			return s
+		}
+	}
+	return nil
+}
+
+// addLast appends an event to an incarnation. Nothing is known of the state after it.
+func (n *node) addLast(s *stop, action kraft.ActionID) *recorded {
+	i := slices.IndexFunc(n.events, func(e *recorded) bool { return e.Inc > s.inc })
+	e := &recorded{at: where{first: n.events[i-1].at.first}}
+	e.Action, e.Inc = action.String(), s.inc
+	n.events = slices.Insert(n.events, i, e)
+	return e
+}
+
+// findUnlogged finds the messages that were sent after their sender's last line. Kafka logs a message after sending
+// it, so one of them is added before each restart. It returns the events that handle messages from beyond the end
+// of a log, about which nothing can be said.
+func findUnlogged(nodes map[int32]*node, clocks skews, order []content, got map[content][]*request, sent map[content][]*sending) (unlogged []*recorded) {
+	// missing returns the stop at which a message has to be added, if any.
+	missing := func(from, to int32, arrived int64, handler *recorded) *stop {
+		if nodes[from] == nil {
+			return nil
+		}
+		switch s := nodes[from].stopBefore(arrived, clocks[link{from, to}].estimate()); {
+		case s == nil || s.completed:
+		case s.restarted != never:
+			s.completed = true
+			return s
+		case handler != nil:
+			unlogged = append(unlogged, handler)
+		}
+		return nil
+	}
+	for _, id := range sorted(nodes) {
+		for _, s := range nodes[id].sent {
+			r, peer := s.received, s.env.peer
+			if s.answered && (r == nil || !r.done) {
+				if at := missing(peer, id, s.answeredAt, s.handler); at != nil && r != nil && r.inc == at.inc {
+					nodes[peer].addResponse(at, r, s.answer)
+				}
+			}
+			if r != nil {
+				s.event.effects = r.events[:1]
+			}
+			if r != nil && r.done && s.handler != nil {
+				r.answers[0].effects = []*recorded{s.handler}
+			}
+		}
+	}
+	for _, c := range order {
+		paired := map[*request]bool{}
+		for _, s := range sent[c] {
+			paired[s.received] = true
+		}
+		for _, r := range got[c] {
+			if paired[r] {
+				continue
+			}
+			if at := missing(c.from, c.to, r.when, r.events[0]); at != nil {
+				e, m := nodes[c.from].addLast(at, step.SendActions[c.kind]), r.env.msg
+				m.Conn, m.Correlation = event.Conn{From: c.from, To: c.to, Inc: at.inc, N: 1}, math.MaxInt32
+				e.Send = []event.Message{m}
+				name(r, m.Conn, m.Correlation)
+				at.last = nil // a later message shows that it was complete
+			}
+		}
+	}
+	return unlogged
+}
+
+// addResponse adds the response to r that its receiver logged.
+func (n *node) addResponse(at *stop, r *request, m event.Message) {
+	e := at.last
+	if e != r.events[0] { // a parked fetch
+		e = n.addLast(at, actionOf(&r.env.msg))
+		e.Recv, r.events = new(r.env.msg), append(r.events, e)
+	}
+	e.Args.Park, e.Send, at.last = false, []event.Message{m}, nil
+	r.done, r.answers = true, []*recorded{e}
+}
+
+// trimEnds removes from each incarnation's last event what may be incomplete. Then it removes the unlogged events
+// and all that depend on them, and returns where it did.
+func trimEnds(nodes map[int32]*node, unlogged []*recorded) (leftOut []error) {
+	type position struct {
+		n *node
+		i int
+	}
+	positions := map[*recorded]position{}
+	for _, n := range nodes {
+		for _, s := range n.stops {
+			n.addAppend(&s)
+			n.trimLast(s)
+		}
+		for i := 0; len(unlogged) > 0 && i < len(n.events); i++ {
+			positions[n.events[i]] = position{n, i}
+		}
+	}
+	for len(unlogged) > 0 {
+		p, ok := positions[unlogged[0]]
+		unlogged = unlogged[1:]
+		for i := p.i; ok && i < len(p.n.events) && !p.n.events[i].dropped; i++ {
+			p.n.events[i].dropped = true
+			unlogged = append(unlogged, p.n.events[i].effects...)
+		}
+	}
+	for _, id := range sorted(nodes) {
+		n := nodes[id]
+		if i := slices.IndexFunc(n.events, func(e *recorded) bool { return e.dropped }); i >= 0 {
+			file, line := n.place(n.events[i].at.first)
+			leftOut = append(leftOut, &Error{file, line, fmt.Errorf(
+				"the last %d events of node %d are not validated: they follow a message that was sent after another node's log ends", len(n.events)-i, id)})
+			n.events = n.events[:i]
+		}
+	}
+	return leftOut
+}
+
+// addAppend adds an append that was written but not logged. The first request after the restart shows it.
+func (n *node) addAppend(s *stop) {
+	restart := slices.IndexFunc(n.events, func(e *recorded) bool { return e.Inc > s.inc })
+	if restart < 1 {
+		return
+	}
+	before := n.events[restart-1].State
+	for _, e := range n.events[restart:] {
+		if e.Inc > s.inc+1 || e.at.log != 0 || before.Has&event.HasLogEnd == 0 {
+			return
+		}
+		if e.Recv != nil || e.Send == nil || e.Send[0].Kind != event.Fetch && e.Send[0].Kind != event.Vote {
+			continue
+		}
+		m, last := e.Send[0], s.last
+		switch {
+		case m.Offset <= before.LogEnd:
+			return
+		case before.Role == "Leader" && before.LastEpoch == before.Epoch:
+			last = n.addLast(s, kraft.ActionAppend)
+			last.Args.Count = m.Offset - before.LogEnd
+		case last == nil || last.Recv.Bytes == 0 || last.at.log != 0:
+			return
+		}
+		last.State.LogEnd, last.State.LastEpoch, last.at.log = m.Offset, m.LastEpoch, e.at.sent
+		last.State.Has |= event.HasLogEnd | event.HasLastEpoch
+		return
+	}
+}
+
+// trimLast deals with an event whose lines may be incomplete. If it had no lasting effect, its message counts as
+// lost. Otherwise only the log end that it logged is compared.
+func (n *node) trimLast(s stop) {
+	i := slices.Index(n.events, s.last)
+	if i < 1 {
+		return
+	}
+	e, before := s.last, n.events[i-1].State
+	restart := before
+	if i+1 < len(n.events) && n.events[i+1].State.Role != "" {
+		restart = n.events[i+1].State
+	}
+	voted := before.Has&restart.Has&event.HasVoted != 0 && restart.Voted != before.Voted
+	lasting := restart.Epoch != before.Epoch || restart.Leader != before.Leader || voted || e.at.log != 0
+	e.Args.Park = e.Args.Park && before.Role == "Leader" && e.Recv.Epoch == before.Epoch && e.Recv.Offset <= before.LogEnd && e.Recv.LastEpoch == before.LastEpoch
+	if e.State.Has &= event.HasLogEnd | event.HasLastEpoch; !lasting && !e.Args.Park && (!e.Recv.Response || e.Recv.Bytes > 0 || e.Recv.Diverging != nil) {
+		n.events = slices.Delete(n.events, i, i+1)
+	}
+}

@@ -1,0 +1,80 @@
+package kafkalog_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/traces"
+	"github.com/quorate/quorate/traces/kafkalog"
+)
+
+func requireAccepted(t *testing.T, logs [][]string, why string) *kafkalog.Log {
+	var paths []string
+	for i, lines := range logs {
+		paths = append(paths, write(t, fmt.Sprint(i+1, ".log"), lines))
+	}
+	log, err := kafkalog.Read(paths...)
+	require.NoError(t, err, why)
+	res, err := traces.Validate(log.Inputs(), traces.Options{Run: &log.Run})
+	require.NoError(t, err, why)
+	if res.Verdict != traces.Accepted {
+		t.Fatalf("%s: %s", why, res.Rejection.Text())
+	}
+	return log
+}
+
+func releasedLogs(t *testing.T) (logs [][]string) {
+	for _, name := range released {
+		logs = append(logs, linesOf(t, name))
+	}
+	return logs
+}
+
+// Logs that were copied from running nodes end at different times, and often within an event.
+func TestLogsEndAnywhere(t *testing.T) {
+	whole, random, leftOut := releasedLogs(t), rand.New(rand.NewPCG(1, 1)), 0
+	for range 12 {
+		logs, ends := slices.Clone(whole), []int(nil)
+		for i, lines := range logs {
+			first := find(t, lines, 0, "Completed transition to ProspectiveState") + 1
+			ends = append(ends, first+random.IntN(len(lines)-first))
+			logs[i] = lines[:ends[i]]
+		}
+		for _, why := range requireAccepted(t, logs, fmt.Sprint("logs of ", ends, " lines")).LeftOut {
+			require.ErrorContains(t, why, "sent after another node's log ends")
+			leftOut++
+		}
+	}
+	require.Positive(t, leftOut)
+}
+
+// Kafka logs a message after sending it, so a process that is killed may not have logged its last one.
+func TestKilledBeforeLogging(t *testing.T) {
+	whole := releasedLogs(t)
+	restart := find(t, whole[0], find(t, whole[0], 0, "Reading KRaft snapshot")+1, "Reading KRaft snapshot")
+	var responses []int // of the first incarnation, the last one first
+	for i := restart; i > 0; i-- {
+		if strings.Contains(whole[0][i], "Sent response") {
+			responses = append(responses, i)
+		}
+	}
+	without := func(line int) [][]string {
+		return [][]string{slices.Delete(slices.Clone(whole[0]), line, line+1), whole[1], whole[2]}
+	}
+	last := responses[0]
+	logs := without(last)
+	logs[0] = slices.Concat(whole[0][:last], whole[0][restart:])
+	require.Empty(t, requireAccepted(t, logs, "without the last response").LeftOut)
+
+	// An earlier one cannot be missing for that reason.
+	var paths []string
+	for i, lines := range without(responses[1]) {
+		paths = append(paths, write(t, fmt.Sprint(i+1, ".log"), lines))
+	}
+	require.Equal(t, traces.Rejected, validate(t, nil, paths...).Verdict)
+}
