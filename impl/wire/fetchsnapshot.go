@@ -2,6 +2,7 @@ package wire
 
 import (
 	"github.com/quorate/quorate/impl/core"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -75,11 +76,17 @@ func unknownPartition(req *Request) kmsg.Response {
 	return r
 }
 
-func (c *Codec) readFetchSnapshotResponse(body []byte, version int16, m *core.Message) (core.ErrorCode, error) {
+func (c *Codec) readFetchSnapshotResponse(body []byte, e Expect, m *core.Message) (core.ErrorCode, error) {
 	r := kmsg.NewFetchSnapshotResponse()
-	r.Version = version
+	r.Version = e.Version
 	if err := r.UnsafeReadFrom(body); err != nil {
 		return 0, err
+	}
+	if r.ErrorCode == kerr.UnknownServerError.Code {
+		// Kafka 4.4 sends this in place of every error of the partition (docs/findings.md). Ending the transfer is
+		// right for all of them: the next Fetch gets the current leader or snapshot.
+		answer(m, int16(core.SnapshotNotFound), int32(core.NoReplica), int32(e.Epoch))
+		return core.None, nil
 	}
 	if r.ErrorCode != 0 {
 		return core.ErrorCode(r.ErrorCode), nil

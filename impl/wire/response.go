@@ -70,6 +70,8 @@ type Expect struct {
 	Read    int64
 	// Offset is where the records of a Fetch response must begin.
 	Offset core.Offset
+	// Epoch is the epoch of a FetchSnapshot request.
+	Epoch core.Epoch
 }
 
 // ExpectFor returns the Expect for a request.
@@ -78,6 +80,9 @@ func ExpectFor(h Header, m *core.Message) Expect {
 	e := Expect{Header: h, PreVote: m.PreVote, Read: m.Read}
 	if m.Kind == core.Fetch {
 		e.Offset = m.Offset
+	}
+	if m.Kind == core.FetchSnapshot {
+		e.Epoch = m.Epoch
 	}
 	return e
 }
@@ -112,7 +117,7 @@ func (c *Codec) ReadResponse(frame []byte, e Expect, m *core.Message) (core.Erro
 			err = readFetchTag(frame[4:], m)
 		}
 	case FetchSnapshot:
-		code, err = c.readFetchSnapshotResponse(body, e.Version, m)
+		code, err = c.readFetchSnapshotResponse(body, e, m)
 	default:
 		err = malformed("response of API %d", e.API)
 	}

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -58,7 +59,7 @@ func (c *Codec) updateVoter(q *kmsg.UpdateRaftVoterRequest, s core.State) core.E
 		return core.NotLeaderOrFollower
 	case q.VoterID < 0 || q.VoterDirectoryID == [16]byte{}:
 		return core.InvalidRequest
-	case !slices.ContainsFunc(q.Listeners, func(l kmsg.UpdateRaftVoterRequestListener) bool { return l.Name == c.listener() }):
+	case !slices.ContainsFunc(q.Listeners, func(l kmsg.UpdateRaftVoterRequestListener) bool { return strings.EqualFold(l.Name, c.listener()) }):
 		return core.InvalidRequest
 	case supported.MinSupportedVersion < 0 || supported.MaxSupportedVersion < supported.MinSupportedVersion:
 		return core.InvalidRequest
