@@ -19,7 +19,6 @@ import (
 var (
 	episodes  = flag.Uint64("episodes", 10, "episodes of TestDifferential for each profile")
 	firstSeed = flag.Uint64("seed", 1000, "seed of the first episode")
-	upgrade   = flag.Bool("upgrade", false, "also run the profile that raises metadata.version, which has a known difference")
 	record    = flag.Bool("record", false, "save Kafka's outcomes for TestRecorded; needs -seed 0")
 )
 
@@ -35,17 +34,15 @@ func TestDifferential(t *testing.T) {
 		if i >= 2 && os.Getenv("CI") != "" {
 			break // TestRecorded replays the others
 		}
-		if p.Upgrades && !*upgrade {
-			continue
-		}
 		t.Run(p.Name, func(t *testing.T) { compareControllers(t, p, table) })
 	}
 	t.Logf("\n%s", table)
 }
 
 func compareControllers(t *testing.T, p differential.Profile, table differential.Table) {
-	_, theirs := startSide(t, p, true)
+	java, theirs := startSide(t, p, true)
 	controller, ours := startSide(t, p, false)
+	seed := *firstSeed
 	run := func(e differential.Episode) (kafka, kraftd []differential.Outcome) {
 		done := make(chan error, 1)
 		go func() {
@@ -54,13 +51,16 @@ func compareControllers(t *testing.T, p differential.Profile, table differential
 			done <- err
 		}()
 		kraftd, err := ours.Run(e)
-		require.NoError(t, <-done, "Kafka")
-		require.NoError(t, err, "kraftd")
+		if err := <-done; err != nil {
+			log, _ := os.ReadFile(java.kafkaLog())
+			t.Fatalf("Kafka, seed %d: %v\n%s", seed, err, lastLines(string(log), 20))
+		}
+		require.NoError(t, err, "kraftd, seed %d", seed)
 		return kafka, kraftd
 	}
 	var recorded [][]differential.Outcome
 	reported := map[string]int{}
-	for seed := *firstSeed; seed < *firstSeed+p.Episodes(*episodes); seed++ {
+	for ; seed < *firstSeed+p.Episodes(*episodes); seed++ {
 		e := differential.NewEpisode(p, seed)
 		kafka, kraftd := run(e)
 		if *record {
@@ -130,9 +130,13 @@ func startSide(t *testing.T, p differential.Profile, java bool) (*member, *diffe
 	}
 	all := cluster(t, voters, p.Settings(), differential.LeaderSettings)
 	for i, m := range all {
-		kraftdRun(t, "format", "-config", m.config(t), "-cluster-id", differential.ClusterID, "-release-version", p.Release)
+		args := []string{"format", "-cluster-id", differential.ClusterID, "-release-version", p.Release}
+		if p.Dynamic {
+			m.voters, m.settings["controller.quorum.bootstrap.servers"], args = "", m.addr, append(args, "-standalone")
+		}
+		kraftdRun(t, append(args, "-config", m.config(t))...)
 		if java && i == 0 {
-			t.Setenv("INTEROP_LEVEL", "fatal") // it logs each request, and many refusals as errors
+			t.Setenv("INTEROP_LEVEL", "error") // it logs each request at INFO
 			m.startBusy(t)
 		} else {
 			m.startKraftd(t)

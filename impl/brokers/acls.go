@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// acl allows or denies a principal at a host an operation on resources.
+// acl allows or denies one operation on some resources, for a principal at a host.
 type acl struct {
 	pattern
 	principal, host string
@@ -22,7 +22,7 @@ type acl struct {
 // lastOperation is the highest that Kafka 4.4 knows: TWO_PHASE_COMMIT.
 const lastOperation kmsg.ACLOperation = 15
 
-// aclsOf are all ACLs, with their ids.
+// aclsOf returns all ACLs with their ids.
 func aclsOf(m *image.Image) iter.Seq2[records.UUID, acl] {
 	return func(yield func(records.UUID, acl) bool) {
 		for r := range m.ACLs() {
@@ -34,8 +34,8 @@ func aclsOf(m *image.Image) iter.Seq2[records.UUID, acl] {
 	}
 }
 
-// CreateACLs answers CreateAcls (AclControlManager.createAcls). One that is there is not written
-// again: a controller of Kafka ends when the second of two alike is removed.
+// CreateACLs handles CreateAcls (AclControlManager.createAcls). An existing ACL is not written again, because
+// Kafka's controller exits when the second of two equal ACLs is removed.
 func CreateACLs(m *image.Image, q *kmsg.CreateACLsRequest, e *Env) ([][]byte, *kmsg.CreateACLsResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.CreateACLsResponse)
@@ -64,7 +64,7 @@ func CreateACLs(m *image.Image, q *kmsg.CreateACLsRequest, e *Env) ([][]byte, *k
 	return d.records, resp
 }
 
-// refuse says why there cannot be such an ACL.
+// refuse returns why the ACL is invalid, or nil.
 func (a acl) refuse(version metadata.Version) *refusal {
 	switch {
 	case a.kind <= kmsg.ACLResourceTypeAny || a.kind > kmsg.ACLResourceTypeUser:
@@ -94,7 +94,7 @@ func (a acl) refuse(version metadata.Version) *refusal {
 	return nil
 }
 
-// filter selects ACLs. What is nil or ANY selects all (AclBindingFilter).
+// filter selects ACLs. A field that is nil or ANY matches everything (AclBindingFilter).
 type filter kmsg.DeleteACLsRequestFilter
 
 func (f *filter) refuse() *refusal {
@@ -115,7 +115,8 @@ func (f *filter) selects(a acl) bool {
 		(f.PermissionType == kmsg.ACLPermissionTypeAny || f.PermissionType == a.permission)
 }
 
-// names says whether the filter has the name of a pattern or, with MATCH, of a resource of it.
+// names reports whether the filter's name equals the pattern's or, with MATCH, is a resource that the pattern
+// covers.
 func (f *filter) names(p pattern) bool {
 	same := f.ResourceName == nil || *f.ResourceName == p.name
 	switch {
@@ -132,7 +133,7 @@ func DeleteACLs(m *image.Image, q *kmsg.DeleteACLsRequest, e *Env) ([][]byte, *k
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.DeleteACLsResponse)
 	resp.Results = make([]kmsg.DeleteACLsResponseResult, len(q.Filters))
-	named, others := map[string][]int{}, []int(nil) // filters for one name, as most are, and the rest
+	named, others := map[string][]int{}, []int(nil) // most filters name one resource, and are indexed by it
 	for i := range q.Filters {
 		f := (*filter)(&q.Filters[i])
 		switch wrong := f.refuse(); {
@@ -176,7 +177,7 @@ func DeleteACLs(m *image.Image, q *kmsg.DeleteACLsRequest, e *Env) ([][]byte, *k
 	return nil, resp
 }
 
-// DescribeACLs answers DescribeAcls. Brokers answer their clients themselves.
+// DescribeACLs handles DescribeAcls. Brokers do not forward this request.
 func DescribeACLs(m *image.Image, q *kmsg.DescribeACLsRequest, _ *Env) ([][]byte, *kmsg.DescribeACLsResponse) {
 	resp := q.ResponseKind().(*kmsg.DescribeACLsResponse)
 	f := filter{

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// AlterPartition answers AlterPartition: leaders ask for other ISRs, and say that they have recovered
+// AlterPartition handles AlterPartition, with which leaders change an ISR or report that they have recovered
 // (ReplicationControlManager.alterPartition).
 func AlterPartition(m *image.Image, q *kmsg.AlterPartitionRequest, e *Env) ([][]byte, *kmsg.AlterPartitionResponse) {
 	resp := q.ResponseKind().(*kmsg.AlterPartitionResponse)
@@ -60,8 +60,8 @@ func (d *draft) alter(q *kmsg.AlterPartitionRequest, topic records.UUID, a *kmsg
 	return out
 }
 
-// refuseISR makes Kafka's checks, in its order (validateAlterPartitionData). What a leader knows and
-// this controller does not was decided by another one.
+// refuseISR makes Kafka's checks, in Kafka's order (validateAlterPartitionData). If the leader has a newer epoch
+// than this controller, another controller is active.
 func (d *draft) refuseISR(from int32, topic records.UUID, p *records.PartitionRecord, a *kmsg.AlterPartitionRequestTopicPartition, isr []kmsg.AlterPartitionRequestTopicPartitionNewEpochISR) *kerr.Error {
 	has := func(id int32) bool {
 		return slices.ContainsFunc(isr, func(r kmsg.AlterPartitionRequestTopicPartitionNewEpochISR) bool { return r.BrokerID == id })
@@ -97,8 +97,8 @@ func (d *draft) refuseISR(from int32, topic records.UUID, p *records.PartitionRe
 	return nil
 }
 
-// mayJoin says whether a replica may be in an ISR: its broker takes part (KIP-841), in the life in which
-// the leader saw it catch up (KIP-903).
+// mayJoin reports whether a replica may be in an ISR: its broker must be active (KIP-841), with the broker epoch in
+// which the leader saw it catch up (KIP-903).
 func (d *draft) mayJoin(r kmsg.AlterPartitionRequestTopicPartitionNewEpochISR) bool {
 	b := d.m.Brokers[r.BrokerID]
 	return active(b) && (r.BrokerEpoch == -1 || r.BrokerEpoch == b.BrokerEpoch)

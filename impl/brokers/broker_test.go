@@ -75,14 +75,14 @@ func TestUnfence(t *testing.T) {
 	assert.True(t, resp.IsCaughtUp)
 }
 
-// TestSessionsEndTogether: who is dead does not take over from who is dead (KAFKA-13173).
+// A dead broker must not take over leadership from another dead broker (KAFKA-13173).
 func TestSessionsEndTogether(t *testing.T) {
 	r := newRig(t)
 	r.start(1, 2, 3)
 	r.topic([]int32{1, 2, 3}, []int32{2, 1}, []int32{3, 1})
 	r.passes(3)
 	r.is(0, 3, []int32{3}, nil)
-	r.is(1, nobody, []int32{2}, nil) // who had everything last
+	r.is(1, nobody, []int32{2}, nil) // the last in-sync replica stays in the ISR
 	r.is(2, 3, []int32{3}, nil)
 	r.register(request(2, 2))
 	r.heartbeat(2)
@@ -138,8 +138,8 @@ func TestControlledShutdown(t *testing.T) {
 	assert.Zero(t, code)
 }
 
-// TestEligibleReplicas: who leaves an ISR that is too small to commit may lead, unless it has lost
-// what it had (KIP-966, KAFKA-18635).
+// A replica that leaves an ISR which is too small to commit may still lead, unless it has lost data (KIP-966,
+// KAFKA-18635).
 func TestEligibleReplicas(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		r := newRig(t, metadata.ELRFeature)
@@ -177,7 +177,7 @@ func TestUncleanRestart(t *testing.T) {
 	r.start(1, 2)
 	r.topic([]int32{1, 2})
 	epoch := r.partition(0).LeaderEpoch
-	r.now = r.now.Add(timeout + 1) // and nobody has looked yet
+	r.now = r.now.Add(timeout + 1) // before the sessions are checked
 	_, code := r.register(request(1, 2))
 	assert.Zero(t, code)
 	r.is(0, 2, []int32{2}, nil)

@@ -8,37 +8,36 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// election is which leader a change looks for (PartitionChangeBuilder.Election).
+// election is the rule by which a change chooses the leader (PartitionChangeBuilder.Election).
 type election uint8
 
 const (
-	online    election = iota // who leads, or else the first replica that has everything
-	preferred                 // the first replica, if it has everything
-	unclean                   // as online, and if there is none, any that is there
+	online    election = iota // the current leader, or else the first in-sync replica
+	preferred                 // the first replica, if it is in sync
+	unclean                   // like online, or else any available replica
 )
 
-// cause is why partitions change.
+// cause is the reason for a partition change.
 type cause struct {
-	// gone is a broker that is not there for this change, whatever the metadata says.
+	// gone is a broker that this change treats as unavailable, although the metadata may not show that yet.
 	gone int32
-	// lost: it may not have any more what it had.
+	// lost is set if that broker may have lost data.
 	lost     bool
 	election election
 }
 
-// nobody is no broker.
+// nobody is the id that stands for no broker.
 const nobody int32 = image.NoLeader
 
 // Levels of LeaderRecoveryState.
 const (
 	recovered  int8 = 0
-	recovering int8 = 1 // elected from outside of ISR and ELR, and has not reported yet
+	recovering int8 = 1 // elected from outside the ISR and the ELR, and has not yet reported its recovery
 )
 
-// change writes what becomes of a partition that is to be like n, as far as that can be: a
-// reassignment ends if it can, the ELR is kept, and there is another leader if the present one may
-// not go on (PartitionChangeBuilder.build). It returns what it wrote, nil if nothing
-// changes.
+// change writes the record that turns partition p into n (PartitionChangeBuilder.build). It also completes a
+// reassignment if it can, updates the ELR, and elects a leader if the current one cannot continue. It returns the
+// record, or nil if nothing changes.
 func (d *draft) change(p *records.PartitionRecord, n records.PartitionRecord, c cause) *records.PartitionChangeRecord {
 	s := d.settings(p.TopicID)
 	elr := s.elr
@@ -57,12 +56,12 @@ func (d *draft) change(p *records.PartitionRecord, n records.PartitionRecord, c 
 		n.Isr, n.EligibleLeaderReplicas = []int32{n.Leader}, without(n.EligibleLeaderReplicas, n.Leader)
 	}
 	if len(n.Isr) == 0 && !elr {
-		n.Isr = p.Isr // who had everything last
+		n.Isr = p.Isr // keep the last in-sync replicas
 	}
 	switch {
-	case !elr || elected && n.Leader != nobody:
+	case elected && n.Leader != nobody:
 		n.LastKnownElr = nil
-	case elected && len(p.LastKnownElr) == 0:
+	case elr && elected && len(p.LastKnownElr) == 0:
 		n.LastKnownElr = []int32{p.Leader}
 	}
 	r := &d.changed
@@ -71,7 +70,7 @@ func (d *draft) change(p *records.PartitionRecord, n records.PartitionRecord, c 
 	case elected:
 		r.Leader = n.Leader
 	case !subset(p.Replicas, n.Replicas), s.version < keepsEpoch && !subset(p.Isr, n.Isr):
-		r.Leader = n.Leader // who is left out must notice, by the leader epoch
+		r.Leader = n.Leader // a new leader epoch makes the removed replicas notice
 	case r.Isr == nil && r.Replicas == nil && r.AddingReplicas == nil && r.RemovingReplicas == nil && r.Directories == nil &&
 		r.EligibleLeaderReplicas == nil && r.LastKnownElr == nil && r.LeaderRecoveryState < 0:
 		return nil
@@ -80,7 +79,7 @@ func (d *draft) change(p *records.PartitionRecord, n records.PartitionRecord, c 
 	return r
 }
 
-// elect is who leads then, and whether nothing committed is lost by it.
+// elect returns the next leader, and whether it has all committed records.
 func (d *draft) elect(p, n *records.PartitionRecord, c cause, elr bool) (leader int32, clean bool) {
 	has := n.Isr
 	if len(has) == 0 {
@@ -107,35 +106,35 @@ func (d *draft) elect(p, n *records.PartitionRecord, c cause, elr bool) (leader 
 	return nobody, true
 }
 
-// present says whether a replica could lead: its broker takes part, and serves its directory.
+// present reports whether a replica could lead: its broker is active and its directory is online.
 func (d *draft) present(p *records.PartitionRecord, id int32, c cause) bool {
 	b, i := d.m.Brokers[id], slices.Index(p.Replicas, id)
 	return id != c.gone && i >= 0 && active(b) && (i >= len(p.Directories) || serves(b, p.Directories[i]))
 }
 
-// active says whether a broker may lead and be in an ISR.
+// active reports whether a broker may lead and be in an ISR.
 func active(b *image.Broker) bool { return b != nil && !b.Fenced && !b.InControlledShutdown }
 
-// Reserved ids of directories (DirectoryId): of a replica that was there before directories had ids,
-// of one whose broker has yet to choose, and of one whose directory has failed.
+// Reserved directory ids (DirectoryId). A migrating replica predates directory ids, an unassigned one waits for its
+// broker to choose, and a lost one is in a failed directory.
 var (
 	migrating  = records.UUID{}
 	unassigned = records.UUID{15: 1}
 	lostDir    = records.UUID{15: 2}
 )
 
-// reserved says whether an id names no directory.
+// reserved reports whether an id is reserved, and so names no real directory.
 func reserved(dir records.UUID) bool {
 	return binary.BigEndian.Uint64(dir[:8]) == 0 && binary.BigEndian.Uint64(dir[8:]) < 100
 }
 
-// serves says whether a directory of a broker is online (DirectoryId.isOnline).
+// serves reports whether a directory of a broker is online (DirectoryId.isOnline).
 func serves(b *image.Broker, dir records.UUID) bool {
 	return dir == migrating || dir == unassigned || dir != lostDir && (len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, dir))
 }
 
-// eligible are the replicas that have all that is committed, though they are not in the ISR: it was
-// too small to commit when they left (KIP-966).
+// eligible returns the replicas outside the ISR that have all committed records, because the ISR was too small to
+// commit when they left it (KIP-966).
 func eligible(p, n *records.PartitionRecord, c cause) []int32 {
 	return slices.DeleteFunc(slices.Clone(n.Replicas), func(id int32) bool {
 		return c.lost && id == c.gone || slices.Contains(n.Isr, id) ||
@@ -143,7 +142,7 @@ func eligible(p, n *records.PartitionRecord, c cause) []int32 {
 	})
 }
 
-// endReassignment leaves the replicas that are to stay, if they have everything
+// endReassignment completes a reassignment if the target replicas are in sync
 // (PartitionReassignmentReplicas.maybeCompleteReassignment).
 func endReassignment(n *records.PartitionRecord) {
 	if len(n.AddingReplicas)+len(n.RemovingReplicas) == 0 {
@@ -161,7 +160,7 @@ func endReassignment(n *records.PartitionRecord) {
 	*n = rest
 }
 
-// leave takes a replica away from a partition.
+// leave removes a replica from a partition.
 func leave(n *records.PartitionRecord, id int32) {
 	if i := slices.Index(n.Replicas, id); i >= 0 && i < len(n.Directories) {
 		n.Directories = slices.Delete(slices.Clone(n.Directories), i, i+1)
@@ -169,7 +168,7 @@ func leave(n *records.PartitionRecord, id int32) {
 	n.Replicas, n.Isr = without(n.Replicas, id), without(n.Isr, id)
 }
 
-// difference is a change that makes n of p, but for the leader.
+// difference returns the change from p to n, without the leader.
 func difference(p, n *records.PartitionRecord) records.PartitionChangeRecord {
 	r := records.PartitionChangeRecord{
 		TopicID: p.TopicID, PartitionID: p.PartitionID, Leader: image.NoChange, LeaderRecoveryState: -1,
@@ -190,7 +189,8 @@ func difference(p, n *records.PartitionRecord) records.PartitionChangeRecord {
 	return r
 }
 
-// other is a list if it is another than it was, else nil. An empty one is said too.
+// other returns the new list if it differs from the old one, and otherwise nil. A list that became empty is
+// returned as empty, not nil.
 func other[T comparable](was, is []T) []T {
 	switch {
 	case slices.Equal(was, is):

@@ -43,7 +43,7 @@ func abstract(p *records.PartitionRecord) leadership.Partition {
 	}
 }
 
-// TestChangeAgrees holds changes of random partitions against the specification.
+// TestChangeAgrees compares changes of random partitions with the specification.
 func TestChangeAgrees(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 7))
 	rules := leadership.CleanRules()

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// AssignReplicasToDirs answers AssignReplicasToDirs: a broker tells in which directories its replicas are
+// AssignReplicasToDirs handles AssignReplicasToDirs, with which a broker reports the directories of its replicas
 // (ReplicationControlManager.handleAssignReplicasToDirs).
 func AssignReplicasToDirs(m *image.Image, q *kmsg.AssignReplicasToDirsRequest, e *Env) ([][]byte, *kmsg.AssignReplicasToDirsResponse) {
 	resp := q.ResponseKind().(*kmsg.AssignReplicasToDirsResponse)
@@ -43,7 +43,7 @@ func AssignReplicasToDirs(m *image.Image, q *kmsg.AssignReplicasToDirsRequest, e
 	return d.records, resp
 }
 
-// moves notes the directory of a replica. If that has failed, the partition does without it.
+// moves records the directory of a replica. If that directory has failed, the replica goes offline.
 func (d *draft) moves(id int32, topic records.UUID, partition int32, dir records.UUID) *kerr.Error {
 	p := d.image().Partition(topic, partition)
 	switch {
@@ -57,7 +57,7 @@ func (d *draft) moves(id int32, topic records.UUID, partition int32, dir records
 		return kerr.LogDirNotFound
 	}
 	n, c := *p, cause{gone: nobody}
-	n.Directories = make([]records.UUID, len(p.Replicas)) // migrating, if they were not known
+	n.Directories = make([]records.UUID, len(p.Replicas)) // unknown directories count as migrating
 	copy(n.Directories, p.Directories)
 	n.Directories[slices.Index(p.Replicas, id)] = dir
 	if !serves(d.m.Brokers[id], dir) {

@@ -1,11 +1,10 @@
-// Package brokers decides for the active controller: which brokers take part, where partitions
-// are, who leads them, and what their clients may do ([Rights]).
+// Package brokers makes the active controller's decisions: which brokers are active, where partitions are placed,
+// which replicas lead, and what clients may do ([Rights]).
 //
-// Read [Register] first. Each decision is a function of the metadata with all before it applied,
-// of a request, and of an [Env]. It gives the answer, and the records as they are to be written, and
-// changes nothing but [Sessions]. If it writes more than a batch holds, the records go in several, in
-// their order: a broker is fenced when nothing depends on it any more. Every change of a partition is in
-// change.go.
+// Start at [Register]. Each decision is a function of a request, an [Env], and the metadata after all earlier
+// decisions. It returns the response and the encoded records, and changes nothing but [Sessions]. Records that
+// exceed one batch are written as several, in order, so the record that fences a broker comes after its partition
+// changes. All partition changes go through change.go.
 //
-// It serves no request, and knows no log: that is package controller.
+// Package controller serves the requests and writes the log.
 package brokers

@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Env is what a decision may know beside the metadata and the request.
+// Env holds the inputs of a decision other than the metadata and the request.
 type Env struct {
 	ClusterID string
-	// KRaftVersion is the level of kraft.version, which is no record of the metadata.
+	// KRaftVersion is the level of kraft.version, which is not in the metadata records.
 	KRaftVersion int16
 	// Next is the offset of the first record that the decision writes.
 	Next     int64
@@ -57,7 +57,7 @@ func (e *Env) configuration() Settings {
 	return *e.Settings
 }
 
-// Defaults are configurations of the controllers, which count where the metadata says nothing.
+// Defaults are the controller's settings, which apply where the metadata has none.
 type Defaults struct {
 	NumPartitions         int32 // num.partitions
 	ReplicationFactor     int16 // default.replication.factor
@@ -75,26 +75,26 @@ const (
 	hasBlocks  metadata.Version = 32 // 4.4-IV1: the host of an ACL may be a block of addresses
 )
 
-// draft is what a decision writes, and the metadata as that leaves it: a second change of a
-// partition is made from the first (KAFKA-13173).
+// draft holds the records of a decision, and the metadata with them applied. So a second change of a partition
+// builds on the first (KAFKA-13173).
 type draft struct {
 	*Env
 	m       *image.Image
 	records [][]byte
-	applied int // of the records, in m
+	applied int // how many of the records are applied to m
 	encoder image.Encoder
 	decoder records.Decoder
 	changed records.PartitionChangeRecord // the last one
 
-	topic settings // of the partition that was looked at last
+	topic settings // cached for the topic that was used last
 }
 
-// settings are those of a topic that decide who leads, and those of the cluster.
+// settings are the topic and cluster settings that affect elections.
 type settings struct {
 	id      records.UUID
 	minISR  int
 	unclean bool
-	elr     bool // there are eligible leader replicas
+	elr     bool // eligible leader replicas are enabled
 	version metadata.Version
 }
 
@@ -103,14 +103,14 @@ func (d *draft) write(all ...records.Record) {
 		d.encoder.Version = d.m.Version()
 	}
 	if n := len(d.records); n+len(all) > cap(d.records) {
-		d.records = slices.Grow(d.records, n+len(all)) // by itself a long list grows by little
+		d.records = slices.Grow(d.records, n+len(all)) // append would grow a long list in small steps
 	}
 	for _, r := range all {
 		d.records = append(d.records, d.encoder.Encode(r))
 	}
 }
 
-// image is the metadata with all that is written.
+// image returns the metadata with the draft's records applied.
 func (d *draft) image() *image.Image {
 	if d.applied == 0 && len(d.records) > 0 {
 		d.m = d.m.Copy()
@@ -128,7 +128,7 @@ func (d *draft) image() *image.Image {
 	return d.m
 }
 
-// settings are those of a topic.
+// settings returns the settings of a topic.
 func (d *draft) settings(topic records.UUID) *settings {
 	s := &d.topic
 	if s.id == topic && s.minISR > 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ElectLeaders answers ElectLeaders (ReplicationControlManager.electLeaders): the preferred replica is to
-// lead, or with an unclean election any that is there, at the price of what it does not have.
+// ElectLeaders handles ElectLeaders (ReplicationControlManager.electLeaders). It elects the preferred replica or,
+// in an unclean election, any available replica, which may lose records.
 func ElectLeaders(m *image.Image, q *kmsg.ElectLeadersRequest, e *Env) ([][]byte, *kmsg.ElectLeadersResponse) {
 	resp := q.ResponseKind().(*kmsg.ElectLeadersResponse)
 	how := preferred
@@ -45,12 +45,12 @@ func ElectLeaders(m *image.Image, q *kmsg.ElectLeadersRequest, e *Env) ([][]byte
 	return d.records, resp
 }
 
-// needless says whether an election would change nothing.
+// needless reports whether an election would change nothing.
 func needless(p *records.PartitionRecord, how election) bool {
 	return how == preferred && p.Leader == p.Replicas[0] || how == unclean && p.Leader != nobody
 }
 
-// elected is the answer for one partition.
+// elected holds the election for one partition, and returns its result.
 func (d *draft) elected(topic string, partition int32, how election) kmsg.ElectLeadersResponseTopicPartition {
 	out := kmsg.NewElectLeadersResponseTopicPartition()
 	out.Partition = partition
@@ -74,13 +74,12 @@ func (d *draft) elected(topic string, partition int32, how election) kmsg.ElectL
 	return out
 }
 
-// maxElections is how many partitions get another leader at a time (ReplicationControlManager.
-// MAX_ELECTIONS_PER_IMBALANCE).
+// maxElections is the most leader changes in one call of Balance (MAX_ELECTIONS_PER_IMBALANCE).
 const maxElections = 1000
 
-// Balance has preferred replicas lead, and gives partitions a leader that have none and could: where the
-// configuration allows it, by an unclean election. Ask now and then, and at once when there is more to do
-// (maybeBalancePartitionLeaders, maybeElectUncleanLeaders).
+// Balance moves leadership to preferred replicas, and elects leaders for leaderless partitions, uncleanly where
+// that is configured (maybeBalancePartitionLeaders, maybeElectUncleanLeaders). Call it periodically, and again at
+// once if more is true.
 func Balance(m *image.Image, e *Env) (all [][]byte, more bool) {
 	d := &draft{Env: e, m: m}
 	for p := range m.Partitions() {

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Fence is what becomes of a broker whose session has ended: others lead, and then it is fenced. One
-// at a time: who leads depends on who is there (KAFKA-13173).
+// Fence returns the records for a broker whose session has expired: its partitions get other leaders, and then it
+// is fenced. Fence one broker at a time, because each election depends on which brokers are active (KAFKA-13173).
 func Fence(m *image.Image, id int32, e *Env) [][]byte {
 	d := &draft{Env: e, m: m}
 	if b := m.Brokers[id]; b != nil && !b.Fenced {
@@ -30,7 +30,7 @@ func Unregister(m *image.Image, q *kmsg.UnregisterBrokerRequest, e *Env) ([][]by
 		return nil, resp
 	}
 	d := &draft{Env: e, m: m}
-	d.leaves(b.BrokerID, true) // if it ever registers again, nobody knows what it has
+	d.leaves(b.BrokerID, true) // if it registers again, its data is unknown
 	d.write(&records.UnregisterBrokerRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch})
 	return d.records, resp
 }
@@ -52,8 +52,8 @@ func (d *draft) unfence(b *image.Broker) {
 	}
 }
 
-// leaves has every partition do without a broker (generateLeaderAndIsrUpdates). One that has lost
-// what it had is no eligible leader replica either.
+// leaves removes a broker from every ISR and leadership (generateLeaderAndIsrUpdates). If it has lost data, it is
+// also removed from every ELR.
 func (d *draft) leaves(id int32, lost bool) {
 	for p := range d.image().Partitions() {
 		if p.Leader == id || slices.Contains(p.Isr, id) || lost && slices.Contains(p.EligibleLeaderReplicas, id) {
@@ -62,14 +62,14 @@ func (d *draft) leaves(id int32, lost bool) {
 	}
 }
 
-// goes has one partition do without a broker.
+// goes removes a broker from one partition's ISR and leadership.
 func (d *draft) goes(p *records.PartitionRecord, id int32, lost bool) {
 	n := *p
 	n.Isr = without(p.Isr, id)
 	d.change(p, n, cause{gone: id, lost: lost, election: d.allowed(p)})
 }
 
-// allowed is the election that the configuration of a topic allows.
+// allowed returns the kind of election that the topic's configuration allows.
 func (d *draft) allowed(p *records.PartitionRecord) election {
 	if d.settings(p.TopicID).unclean {
 		return unclean

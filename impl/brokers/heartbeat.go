@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Heartbeat answers BrokerHeartbeat, which [Sessions.Heard] had first: a broker tells how far it is,
-// and what it wants (ReplicationControlManager.processBrokerHeartbeat).
+// Heartbeat handles BrokerHeartbeat, with which a broker reports its metadata offset and asks to be fenced,
+// unfenced or shut down (ReplicationControlManager.processBrokerHeartbeat). Call [Sessions.Heard] first.
 func Heartbeat(m *image.Image, q *kmsg.BrokerHeartbeatRequest, e *Env) ([][]byte, *kmsg.BrokerHeartbeatResponse) {
 	resp := q.ResponseKind().(*kmsg.BrokerHeartbeatResponse)
 	b := m.Brokers[q.BrokerID]
@@ -21,7 +21,7 @@ func Heartbeat(m *image.Image, q *kmsg.BrokerHeartbeatRequest, e *Env) ([][]byte
 	}
 	d := &draft{Env: e, m: m}
 	d.directories(b, q)
-	// The log may grow faster than a broker reads. It has to know itself, and no more (KAFKA-13959).
+	// The log may grow faster than a broker reads, so it only has to reach its own registration (KAFKA-13959).
 	resp.IsCaughtUp = q.CurrentMetadataOffset >= b.Offset
 	switch {
 	case b.Fenced && q.WantShutdown:
@@ -44,8 +44,8 @@ func Heartbeat(m *image.Image, q *kmsg.BrokerHeartbeatRequest, e *Env) ([][]byte
 	return d.records, resp
 }
 
-// shutDown moves a broker towards its end, and says whether that is reached: others lead, and all
-// who take part know it (handleBrokerInControlledShutdown).
+// shutDown advances a controlled shutdown (handleBrokerInControlledShutdown). It reports whether the broker may
+// stop: it leads nothing, and all active brokers know that.
 func (d *draft) shutDown(b *image.Broker) bool {
 	s := d.Sessions.of(b, d.Now)
 	leads := false
@@ -63,7 +63,7 @@ func (d *draft) shutDown(b *image.Broker) bool {
 		return false
 	}
 	if b.InControlledShutdown {
-		if s.left < 0 { // another controller had it leave
+		if s.left < 0 { // an earlier controller began the shutdown
 			s.left = d.Next - 1
 		}
 		if d.Sessions.seen(d.m, d.Now) < s.left {
@@ -74,7 +74,7 @@ func (d *draft) shutDown(b *image.Broker) bool {
 	return true
 }
 
-// directories notes those that have failed, and those that take no new partition.
+// directories records the broker's failed and cordoned directories.
 func (d *draft) directories(b *image.Broker, q *kmsg.BrokerHeartbeatRequest) {
 	failed := uuids(q.OfflineLogDirs)
 	has := func(dir records.UUID) bool { return slices.Contains(failed, dir) }
@@ -84,7 +84,7 @@ func (d *draft) directories(b *image.Broker, q *kmsg.BrokerHeartbeatRequest) {
 				d.goes(p, b.BrokerID, false)
 			}
 		}
-		if rest := slices.DeleteFunc(slices.Clone(b.LogDirs), has); len(rest) > 0 { // without any it ends by itself
+		if rest := slices.DeleteFunc(slices.Clone(b.LogDirs), has); len(rest) > 0 { // a broker without directories exits by itself
 			d.write(&records.BrokerRegistrationChangeRecord{BrokerID: b.BrokerID, BrokerEpoch: b.BrokerEpoch, LogDirs: rest})
 		}
 	}

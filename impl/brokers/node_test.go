@@ -33,11 +33,11 @@ type message struct{ number, epoch int32 }
 type replica struct {
 	log   []message
 	epoch int32 // in which the rest counts
-	// What a leader knows.
+	// The state of a leader.
 	began   int // where its epoch begins
 	hw      int
 	has     map[int32]follower
-	pending []int32 // whom it has asked the controller for
+	pending []int32 // the ISR that it has requested from the controller
 }
 
 type follower struct {
@@ -103,7 +103,7 @@ func (s *sim) produce(n *node, p at) {
 	s.commits(n, p)
 }
 
-// fetch is a follower that asks its leader for some messages, and tells what it has.
+// fetch makes a follower fetch some messages from its leader, which learns the follower's offset.
 func (s *sim) fetch(f, l *node, p at, some int) {
 	x := l.leads(p)
 	if f == l || x == nil || !f.up || f.view == nil || f.epoch < 0 || f.stops || !slices.Contains(x.Replicas, f.id) {
@@ -126,17 +126,17 @@ func (s *sim) fetch(f, l *node, p at, some int) {
 	s.commits(l, p)
 }
 
-// counts says whether a leader waits for a replica: one in the ISR, one that it has asked for, or one
-// that has caught up and is about to join (Partition.maybeIncrementLeaderHW).
+// counts reports whether a leader waits for a replica before it commits: one in the ISR, in the requested ISR, or
+// caught up and about to join (Partition.maybeIncrementLeaderHW).
 func (s *sim) counts(n *node, x *records.PartitionRecord, r *replica, id int32) bool {
 	return slices.Contains(x.Isr, id) || slices.Contains(r.pending, id) ||
 		s.eligible(n, id) && !r.has[id].caught.IsZero() && s.now.Sub(r.has[id].caught) < maxLag
 }
 
-// eligible says whether a replica may join, as far as a leader knows (KAFKA-15021).
+// eligible reports whether a replica may join the ISR, in the leader's view (KAFKA-15021).
 func (s *sim) eligible(n *node, id int32) bool { return active(n.view.Brokers[id]) }
 
-// commits moves the high watermark of a leader: what is below is acknowledged.
+// commits advances a leader's high watermark, which acknowledges the messages below it.
 func (s *sim) commits(n *node, p at) {
 	x := n.leads(p)
 	if x == nil || len(x.Isr) < s.minISR(n.view, p) {
@@ -190,7 +190,7 @@ func (s *sim) asks(n *node, p at) *kmsg.AlterPartitionRequest {
 	return q
 }
 
-// ends is a process that is killed, or that stops cleanly. What it did not flush may be gone.
+// ends kills a broker, or stops it cleanly. A kill may lose unflushed messages.
 func (s *sim) ends(n *node, clean bool) {
 	n.up, n.view, n.clean = false, nil, -1
 	if clean {

@@ -104,7 +104,7 @@ func (d *draft) extend(q *kmsg.CreatePartitionsRequestTopic, quota *mutationQuot
 	return nil
 }
 
-// assign gives the replicas of a new topic's partitions.
+// assign returns the replicas of a new topic's partitions.
 func (d *draft) assign(t *kmsg.CreateTopicsRequestTopic) ([][]int32, *refusal) {
 	if len(t.ReplicaAssignment) > 0 {
 		return d.assigned(t)
@@ -122,7 +122,7 @@ func (d *draft) assign(t *kmsg.CreateTopicsRequestTopic) ([][]int32, *refusal) {
 	return d.place(d.count(t), replicas)
 }
 
-// assigned are the replicas that the request itself has.
+// assigned returns the replicas that the request lists.
 func (d *draft) assigned(t *kmsg.CreateTopicsRequestTopic) ([][]int32, *refusal) {
 	if t.ReplicationFactor != -1 || t.NumPartitions != -1 {
 		return nil, refused(kerr.InvalidRequest, "replicas are assigned: replication factor and number of partitions must be -1, not %d and %d", t.ReplicationFactor, t.NumPartitions)
@@ -140,7 +140,8 @@ func (d *draft) assigned(t *kmsg.CreateTopicsRequestTopic) ([][]int32, *refusal)
 	return all, nil
 }
 
-// refuseReplicas says why a partition cannot be on these brokers (validateManualPartitionAssignment).
+// refuseReplicas returns why a partition cannot be placed on these brokers, or nil
+// (validateManualPartitionAssignment).
 func (d *draft) refuseReplicas(ids []int32, want int) *refusal {
 	if len(ids) == 0 || len(ids) != want {
 		return refused(kerr.InvalidReplicaAssignment, "a partition is assigned to brokers %v: want %d", ids, max(1, want))
@@ -171,7 +172,7 @@ func (d *draft) place(partitions, replicas int) ([][]int32, *refusal) {
 	return all, nil
 }
 
-// newPartition is a partition on some brokers; nil: none of them may lead.
+// newPartition returns a partition on the given brokers, or nil if none of them may lead.
 func (d *draft) newPartition(topic records.UUID, number int32, replicas []int32) *records.PartitionRecord {
 	p := &records.PartitionRecord{TopicID: topic, PartitionID: number, Replicas: replicas}
 	for _, id := range replicas {
@@ -189,7 +190,8 @@ func (d *draft) newPartition(topic records.UUID, number int32, replicas []int32)
 	return p
 }
 
-// directoryOf is where a new replica of a broker is, as far as that is known (ClusterControlManager.defaultDir).
+// directoryOf returns the directory for a new replica on a broker, if the controller can know it
+// (ClusterControlManager.defaultDir).
 func directoryOf(b *image.Broker) records.UUID {
 	switch {
 	case b == nil || len(b.LogDirs) > 1:
@@ -200,8 +202,8 @@ func directoryOf(b *image.Broker) records.UUID {
 	return b.LogDirs[0]
 }
 
-// newID draws the id of a topic or an ACL. It is a random UUID, which is none that is reserved, and does not begin
-// with a dash, so that commands take it (Uuid.randomUuid).
+// newID returns a random id for a topic or an ACL. It is not reserved, and does not begin with a dash, which
+// commands would read as a flag (Uuid.randomUuid).
 func (d *draft) newID() (id records.UUID) {
 	for {
 		binary.BigEndian.PutUint64(id[:8], d.Random.Uint64())

@@ -9,13 +9,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// placement spreads the partitions of a topic over racks and brokers, as Kafka does
-// (StripedReplicaPlacer). Leaders go from rack to rack, and replicas to as many racks as there are.
-// Fenced brokers get replicas after the others, and no leaders.
+// placement spreads the partitions of a topic over racks and brokers, as Kafka's StripedReplicaPlacer does. Leaders
+// rotate through the racks, and a partition's replicas use as many racks as possible. Fenced brokers get replicas
+// last, and never lead.
 type placement struct {
 	random *rand.Rand
 	racks  []*rack
-	// brokers and unfenced are how many there are.
+	// brokers counts all brokers, and unfenced the unfenced ones.
 	brokers, unfenced int
 	first             int // the rack of the next leader
 	round             int // since all were shuffled
@@ -26,18 +26,18 @@ type rack struct {
 	unfenced, fenced turns
 }
 
-// turns are brokers of which another one is first for each partition.
+// turns is a list of brokers that rotates by one for each partition.
 type turns struct {
 	ids          []int32
 	first, taken int
-	round        int // in which it was asked last
+	round        int // the round of the last call
 }
 
 // usable reports whether a broker gets new replicas (BrokerHeartbeatManager.usableBrokers). A broker keeps
 // the mark InControlledShutdown until it registers again, but its shutdown ends when it is fenced.
 func usable(b *image.Broker) bool { return (b.Fenced || !b.InControlledShutdown) && !cordoned(b) }
 
-// cordoned says whether no directory of a broker takes new replicas.
+// cordoned reports whether all directories of a broker are closed to new replicas.
 func cordoned(b *image.Broker) bool {
 	for _, dir := range b.LogDirs {
 		if !slices.Contains(b.CordonedLogDirs, dir) {
@@ -83,7 +83,7 @@ func newPlacement(m *image.Image, random *rand.Rand) *placement {
 	return p
 }
 
-// refuse says why partitions cannot have so many replicas.
+// refuse returns why the replication factor is impossible, or nil.
 func (p *placement) refuse(replicas int) *refusal {
 	if p.unfenced == 0 {
 		return refused(kerr.InvalidReplicationFactor, "no broker can lead a new partition: each is fenced, shuts down, or has all its log directories cordoned")
@@ -94,9 +94,9 @@ func (p *placement) refuse(replicas int) *refusal {
 	return nil
 }
 
-// next are the replicas of the next partition, of which the first is to lead.
+// next returns the replicas of the next partition, with its leader first.
 func (p *placement) next(replicas int) []int32 {
-	if p.round == p.unfenced && p.unfenced > 1 { // else the same brokers would follow one leader
+	if p.round == p.unfenced && p.unfenced > 1 { // or each leader would always get the same followers
 		p.shuffle()
 	}
 	all := make([]int32, 0, replicas)
@@ -107,7 +107,7 @@ func (p *placement) next(replicas int) []int32 {
 	leads = (leads - 1) % len(p.racks)
 	for i := p.first; len(all) < replicas; i++ {
 		r := p.racks[i%len(p.racks)]
-		if i%len(p.racks) == leads { // it has one, and is passed by once
+		if i%len(p.racks) == leads { // this rack has the leader, so skip it once
 			leads = -1
 			continue
 		}

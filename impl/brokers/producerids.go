@@ -9,11 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// idBlock is how many producer ids a broker gets at a time (ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE).
+// idBlock is the number of producer ids in one allocation (ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE).
 const idBlock = 1000
 
-// AllocateProducerIDs answers AllocateProducerIds (ProducerIdControlManager.generateNextProducerId):
-// each id is given away once.
+// AllocateProducerIDs handles AllocateProducerIds (ProducerIdControlManager.generateNextProducerId). No id is
+// allocated twice.
 func AllocateProducerIDs(m *image.Image, q *kmsg.AllocateProducerIDsRequest, _ *Env) ([][]byte, *kmsg.AllocateProducerIDsResponse) {
 	resp := q.ResponseKind().(*kmsg.AllocateProducerIDsResponse)
 	if stale(m, q.BrokerID, q.BrokerEpoch) {
@@ -32,7 +32,7 @@ func AllocateProducerIDs(m *image.Image, q *kmsg.AllocateProducerIDsRequest, _ *
 	return [][]byte{image.Encode(r, m.Version())}, resp
 }
 
-// stale says whether a broker is of another epoch than the metadata has (ClusterControlManager.checkBrokerEpoch).
+// stale reports whether a broker epoch differs from the registered one (ClusterControlManager.checkBrokerEpoch).
 func stale(m *image.Image, id int32, epoch int64) bool {
 	b := m.Brokers[id]
 	return b == nil || b.BrokerEpoch != epoch

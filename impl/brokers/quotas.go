@@ -26,10 +26,10 @@ var quotas = map[string]struct {
 	"connection_creation_rate": {ofAddress: true, whole: true, most: math.MaxInt32},
 }
 
-// entity is whom quotas are for.
+// entity is the user, client id or address that a quota applies to.
 type entity struct{ user, client, ip party }
 
-// party is a part of an entity. Without a name it is the default one.
+// party is one part of an entity. An empty name means the default.
 type party struct {
 	given bool
 	name  string
@@ -126,7 +126,7 @@ func entityOf(parts []records.EntityData) (entity, *refusal) {
 	return who, nil
 }
 
-// limit writes the quotas of an entity that change, or says why they cannot be.
+// limit writes the changed quotas of an entity, or returns why they are invalid.
 func (d *draft) limit(of []records.EntityData, address bool, ops []kmsg.AlterClientQuotasRequestEntryOp) *refusal {
 	var all []records.Record
 	seen := map[string]bool{}

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// AlterPartitionReassignments answers AlterPartitionReassignments: a partition is to be on other brokers,
-// or is to stay after all (ReplicationControlManager.alterPartitionReassignments).
+// AlterPartitionReassignments handles AlterPartitionReassignments, which starts or cancels the move of a partition
+// to other brokers (ReplicationControlManager.alterPartitionReassignments).
 func AlterPartitionReassignments(m *image.Image, q *kmsg.AlterPartitionAssignmentsRequest, e *Env) ([][]byte, *kmsg.AlterPartitionAssignmentsResponse) {
 	d := &draft{Env: e, m: m}
 	resp := q.ResponseKind().(*kmsg.AlterPartitionAssignmentsResponse)
@@ -47,7 +47,7 @@ func (d *draft) reassign(topic string, x kmsg.AlterPartitionAssignmentsRequestTo
 	if has := len(p.Replicas) - len(p.RemovingReplicas); !resizes && len(x.Replicas) != has {
 		return refused(kerr.InvalidReplicationFactor, "partition %s-%d has %d replicas, and would have %d", topic, x.Partition, has, len(x.Replicas))
 	}
-	// Who was to come and is not wanted any more goes, like any other replica.
+	// A replica that was being added and is no longer wanted is removed like any other.
 	n := *p
 	n.Replicas, n.AddingReplicas, n.RemovingReplicas = slices.Clone(x.Replicas), nil, nil
 	for _, id := range slices.Sorted(slices.Values(x.Replicas)) {
@@ -70,7 +70,7 @@ func (d *draft) reassign(topic string, x kmsg.AlterPartitionAssignmentsRequestTo
 	return nil
 }
 
-// directoryIn is where a replica of a partition is, or will be.
+// directoryIn returns the directory of an existing or a new replica.
 func (d *draft) directoryIn(p *records.PartitionRecord, id int32) records.UUID {
 	switch i := slices.Index(p.Replicas, id); {
 	case i < 0:
@@ -81,7 +81,7 @@ func (d *draft) directoryIn(p *records.PartitionRecord, id int32) records.UUID {
 	return migrating
 }
 
-// cancel leaves a partition where it was (PartitionReassignmentRevert).
+// cancel reverts a reassignment (PartitionReassignmentRevert).
 func (d *draft) cancel(topic string, p *records.PartitionRecord) *refusal {
 	if len(p.AddingReplicas)+len(p.RemovingReplicas) == 0 {
 		return refused(kerr.NoReassignmentInProgress, "partition %s-%d is not being reassigned", topic, p.PartitionID)

@@ -56,7 +56,7 @@ func TestReassign(t *testing.T) {
 	assert.Empty(t, list.Topics)
 }
 
-// TestReassignBack: who names the old replicas again gets them, and so does who cancels.
+// Reassigning to the old replicas and cancelling both restore the old replicas.
 func TestReassignBack(t *testing.T) {
 	for _, back := range [][]int32{nil, {1, 2}} {
 		r := newRig(t)

@@ -20,7 +20,7 @@ func refused(e *kerr.Error, format string, args ...any) *refusal {
 	return &refusal{e.Code, fmt.Sprintf(format, args...)}
 }
 
-// refuseCount refuses a request that is about too many things.
+// refuseCount refuses a request with too many items.
 func refuseCount(n int, things string) *refusal {
 	if n > MaxRecords {
 		return refused(kerr.InvalidRequest, "a request may be about %d %s at most", MaxRecords, things)
@@ -38,7 +38,7 @@ func unreadable(texts ...string) bool {
 
 var refusedText = refused(kerr.InvalidRequest, "a name must be UTF-8, of at most %d bytes", configdef.MaxText)
 
-// fields are those of a response.
+// fields returns the error code and message for a response.
 func (r *refusal) fields() (code int16, message *string) {
 	if r == nil {
 		return 0, nil

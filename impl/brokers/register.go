@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Register answers BrokerRegistration (ClusterControlManager.registerBroker). A broker that has
-// started is fenced, and out of each ISR, until it has read the metadata.
+// Register handles BrokerRegistration (ClusterControlManager.registerBroker). A newly started broker is fenced, and
+// in no ISR, until it has read the metadata.
 func Register(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) ([][]byte, *kmsg.BrokerRegistrationResponse) {
 	resp := q.ResponseKind().(*kmsg.BrokerRegistrationResponse)
 	if err := refuse(m, q, e); err != nil {
@@ -32,9 +32,9 @@ func Register(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) ([][]by
 	if m.Version() >= hasDirs {
 		r.LogDirs = uuids(q.LogDirs)
 	}
-	if b := m.Brokers[q.BrokerID]; b != nil && b.IncarnationID == r.IncarnationID { // it amends what it said
+	if b := m.Brokers[q.BrokerID]; b != nil && b.IncarnationID == r.IncarnationID { // the same process amends its registration
 		r.BrokerEpoch, r.Fenced, r.InControlledShutdown = b.BrokerEpoch, b.Fenced, b.InControlledShutdown
-	} else { // KAFKA-18635: a broker that stopped cleanly knows the epoch that it had
+	} else { // KAFKA-18635: only a broker that stopped cleanly knows its previous epoch
 		clean := b != nil && q.Version >= 3 && b.BrokerEpoch == q.PreviousBrokerEpoch
 		d.leaves(q.BrokerID, !clean)
 	}
@@ -43,7 +43,7 @@ func Register(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) ([][]by
 	return d.records, resp
 }
 
-// refuse makes Kafka's checks of a broker that wants to register, in its order.
+// refuse makes Kafka's checks of a registration, in Kafka's order.
 func refuse(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) *kerr.Error {
 	if q.ClusterID != e.ClusterID {
 		return kerr.InconsistentClusterID
@@ -62,7 +62,7 @@ func refuse(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) *kerr.Err
 	return supports(m, q, e)
 }
 
-// ownDirs says whether a broker names its directories, and none that another broker has.
+// ownDirs reports whether a broker lists its directories, and no other broker has one of them.
 func ownDirs(m *image.Image, q *kmsg.BrokerRegistrationRequest) bool {
 	dirs := uuids(q.LogDirs)
 	for i, dir := range dirs {
@@ -84,8 +84,8 @@ func invalidListener(l kmsg.BrokerRegistrationRequestListener) bool {
 	return l.SecurityProtocol < 0 || l.SecurityProtocol > 3 || l.Name == "" || strings.TrimSpace(l.Host) == "" || l.Port == 0 || unreadable(l.Name, l.Host)
 }
 
-// supports holds a broker against the levels of all features: those that it does not name are at 0
-// for it.
+// supports checks that a broker supports the level of every feature. A feature that it does not list counts as
+// level 0.
 func supports(m *image.Image, q *kmsg.BrokerRegistrationRequest, e *Env) *kerr.Error {
 	level := func(name string) int16 {
 		if name == metadata.KRaftVersionFeature {

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 
-// rig is a controller without a quorum: what it decides is committed at once, and written as a log,
-// which is judged when the test ends.
+// rig is a controller without a quorum. Its decisions commit at once and go to a log, which is validated when the
+// test ends.
 type rig struct {
 	*testing.T
 	m    *image.Image
@@ -54,7 +54,7 @@ func (r *rig) commit(all ...records.Record) {
 	r.write(values)
 }
 
-// write writes a batch of what was decided, and replays what is read from it.
+// write appends a batch of records, and replays it as decoded.
 func (r *rig) write(values [][]byte) {
 	if len(values) == 0 {
 		return
@@ -83,7 +83,7 @@ func (r *rig) at() *Env {
 	return &r.env
 }
 
-// request is what a broker sends when it starts, in its life of this number.
+// request returns the registration of a broker's nth process.
 func request(id int32, life byte) *kmsg.BrokerRegistrationRequest {
 	q := kmsg.NewPtrBrokerRegistrationRequest()
 	q.Version, q.BrokerID, q.ClusterID, q.IncarnationID = 4, id, "it", [16]byte{byte(id), life}

@@ -13,23 +13,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Names that mean something in ACLs.
+// Special names in ACLs.
 const (
 	clusterName = "kafka-cluster"
 	wildcard    = "*"
 	anyUser     = "User:*"
 )
 
-// Rights are what the ACLs let one client do (StandardAuthorizerData). Nil are those of a super
-// user: all.
+// Rights are the permissions that the ACLs give one client (StandardAuthorizerData). A nil *Rights is a super
+// user's, and allows everything.
 type Rights struct {
 	principal string
 	open      bool
-	grants    map[pattern]grant // has all patterns, also those of other clients only
+	grants    map[pattern]grant // includes patterns whose ACLs are all for other clients
 	lengths   map[int]bool      // of prefixes
 }
 
-// pattern is the resources that an ACL is about.
+// pattern is the set of resources that an ACL covers.
 type pattern struct {
 	kind kmsg.ACLResourceType
 	how  kmsg.ACLResourcePatternType
@@ -39,15 +39,15 @@ type pattern struct {
 // grant has a bit for each operation.
 type grant struct{ allowed, denied uint32 }
 
-// implied is what is allowed along with an operation. Nothing is denied along with one.
+// implied maps an operation to those that allowing it also allows. Denying one implies nothing.
 var implied = map[kmsg.ACLOperation]uint32{
 	kmsg.ACLOperationRead: 1 << kmsg.ACLOperationDescribe, kmsg.ACLOperationWrite: 1 << kmsg.ACLOperationDescribe,
 	kmsg.ACLOperationDelete: 1 << kmsg.ACLOperationDescribe, kmsg.ACLOperationAlter: 1 << kmsg.ACLOperationDescribe,
 	kmsg.ACLOperationAlterConfigs: 1 << kmsg.ACLOperationDescribeConfigs,
 }
 
-// RightsOf are those of a principal at an address. With open, a resource without any ACL is
-// everybody's (allow.everyone.if.no.acl.found).
+// RightsOf returns the rights of a principal at an address. If open is set, anyone may use a resource that has no
+// ACL (allow.everyone.if.no.acl.found).
 func RightsOf(m *image.Image, principal string, addr netip.Addr, open bool) *Rights {
 	r := &Rights{principal, open, map[pattern]grant{}, map[int]bool{}}
 	at := hostsOf(addr.Unmap())
@@ -68,8 +68,8 @@ func RightsOf(m *image.Image, principal string, addr netip.Addr, open bool) *Rig
 	return r
 }
 
-// hostsOf says which hosts of ACLs mean an address. Brokers compare the text that Java prints, so
-// "::1" means nobody.
+// hostsOf returns a function that reports whether an ACL's host matches an address. Brokers compare the text that
+// Java prints, so "::1" never matches.
 func hostsOf(addr netip.Addr) func(host string) bool {
 	text := addr.String()
 	if addr.Is6() {
@@ -112,7 +112,7 @@ func parseBlock(text string) (netip.Prefix, bool) {
 	return block, validAddr && validBits && block.IsValid() && !addr.Is4In6() && (addr.Is6() || ipv4Block.MatchString(text))
 }
 
-// May says whether an operation on a resource is allowed, and not denied.
+// May reports whether an operation on a resource is allowed and not denied.
 func (r *Rights) May(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name string) bool {
 	if r == nil {
 		return true
@@ -137,7 +137,7 @@ func (r *Rights) May(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name strin
 	return all.allowed&asked != 0 && all.denied&asked == 0
 }
 
-// Lacks says which right the client lacks for an operation; empty if none.
+// Lacks describes the right that the client lacks for an operation, or returns "".
 func (r *Rights) Lacks(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name string) string {
 	if r.May(op, kind, name) {
 		return ""
@@ -150,7 +150,7 @@ func (r *Rights) LacksOfCluster(op kmsg.ACLOperation) string {
 	return r.Lacks(op, kmsg.ACLResourceTypeCluster, clusterName)
 }
 
-// refuseTopic refuses an operation on a topic that the client has no right to.
+// refuseTopic returns a refusal unless the client may perform an operation on a topic.
 func (r *Rights) refuseTopic(op kmsg.ACLOperation, topic string) *refusal {
 	if why := r.Lacks(op, kmsg.ACLResourceTypeTopic, topic); why != "" {
 		return refused(kerr.TopicAuthorizationFailed, "%s", why)
@@ -158,8 +158,8 @@ func (r *Rights) refuseTopic(op kmsg.ACLOperation, topic string) *refusal {
 	return nil
 }
 
-// unless are all rights if the client may do an operation on the cluster, and else its own: who may
-// create or delete there may do so with every topic.
+// unless returns unlimited rights if the client may perform an operation on the cluster, and otherwise r. CREATE
+// and DELETE on the cluster apply to every topic.
 func (r *Rights) unless(op kmsg.ACLOperation) *Rights {
 	if r.May(op, kmsg.ACLResourceTypeCluster, clusterName) {
 		return nil

@@ -64,7 +64,7 @@ func TestRights(t *testing.T) {
 	}
 }
 
-// Who may not see a topic does not learn whether it is there, nor its name.
+// A client that may not describe a topic learns neither its name nor whether it exists.
 func TestHiddenTopic(t *testing.T) {
 	r := newRig(t)
 	r.start(1)

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// AlterCredentials answers AlterUserScramCredentials (ScramControlManager.alterCredentials). Each user
-// has one answer: the first thing that is wrong.
+// AlterCredentials handles AlterUserScramCredentials (ScramControlManager.alterCredentials). Each user gets one
+// result, with the first error.
 func AlterCredentials(m *image.Image, q *kmsg.AlterUserSCRAMCredentialsRequest, e *Env) ([][]byte, *kmsg.AlterUserSCRAMCredentialsResponse) {
 	type change struct {
 		user   string
@@ -61,7 +61,7 @@ func AlterCredentials(m *image.Image, q *kmsg.AlterUserSCRAMCredentialsRequest, 
 	return d.records, resp
 }
 
-// refuseUser says why a user cannot have a credential of a mechanism.
+// refuseUser returns why a user name or mechanism is invalid, or nil.
 func refuseUser(m *image.Image, name string, mechanism int8) *refusal {
 	switch by := metadata.ScramMechanism(mechanism); {
 	case m.Version() < metadata.ScramVersion:

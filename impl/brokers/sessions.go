@@ -11,16 +11,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Sessions are those of the brokers with one active controller, which begins with none: a broker
-// that is not fenced then has a fresh one, whether it is heard of or not (KAFKA-18138). They are not
-// safe for concurrent use.
+// Sessions tracks the brokers' sessions at one active controller. It starts empty, and gives each unfenced broker a
+// fresh session even before its first heartbeat (KAFKA-18138). It is not safe for concurrent use.
 type Sessions struct {
 	timeout time.Duration // broker.session.timeout.ms
 	all     map[life]*session
 	buckets map[entity]*bucket // of mutation quotas, which also start afresh with each active controller
 }
 
-// life is a broker in one epoch. A heartbeat of an earlier one keeps nothing alive.
+// life is a broker and its epoch. A heartbeat with an earlier epoch extends no session.
 type life struct {
 	id    int32
 	epoch int64
@@ -28,18 +27,18 @@ type life struct {
 
 type session struct {
 	contact time.Time
-	read    int64      // the offset that the broker has read, -1 if it did not say
-	left    int64      // the offset at which it led nothing any more, -1 if it does not stop
+	read    int64      // the broker's metadata offset, or -1 if unknown
+	left    int64      // the offset from which it leads nothing, or -1 unless it is shutting down
 	failed  [][16]byte // the directories that heartbeats report as offline
 }
 
-// NewSessions has no session yet.
+// NewSessions returns an empty set of sessions.
 func NewSessions(timeout time.Duration) *Sessions {
 	return &Sessions{timeout: timeout, all: map[life]*session{}, buckets: map[entity]*bucket{}}
 }
 
-// Heard notes a heartbeat. Call it when one arrives, also if it waits too long to be answered then:
-// a busy controller must not fence brokers that are alive (KAFKA-15019).
+// Heard records a heartbeat. Call it on arrival, even if the request later times out in the queue: a busy
+// controller must not fence live brokers (KAFKA-15019).
 func (s *Sessions) Heard(q *kmsg.BrokerHeartbeatRequest, now time.Time) {
 	x := s.open(life{q.BrokerID, q.BrokerEpoch}, now)
 	x.contact, x.read = now, max(x.read, q.CurrentMetadataOffset)
@@ -57,7 +56,7 @@ func (s *Sessions) open(of life, now time.Time) *session {
 	return x
 }
 
-// of is the session of a broker, nil if it has none.
+// of returns the session of a broker, or nil.
 func (s *Sessions) of(b *image.Broker, now time.Time) *session {
 	x := s.all[life{b.BrokerID, b.BrokerEpoch}]
 	if x == nil && !b.Fenced {
@@ -68,8 +67,8 @@ func (s *Sessions) of(b *image.Broker, now time.Time) *session {
 
 func (s *Sessions) ended(x *session, now time.Time) bool { return now.Sub(x.contact) > s.timeout }
 
-// Ended is the broker to [Fence], whose session has ended the longest time ago; false: there is none.
-// Ask again when that is applied.
+// Ended returns the broker whose session expired first, or false if none has. [Fence] it, and call Ended again once
+// those records are applied.
 func (s *Sessions) Ended(m *image.Image, now time.Time) (id int32, ok bool) {
 	var first *session
 	for _, b := range sorted(m) {
@@ -87,7 +86,7 @@ func (s *Sessions) Ended(m *image.Image, now time.Time) (id int32, ok bool) {
 	return id, first != nil
 }
 
-// Silences are how long each broker was not heard of, at most the timeout.
+// Silences returns the time since each broker's last heartbeat, capped at the timeout.
 func (s *Sessions) Silences(m *image.Image, now time.Time) map[int32]time.Duration {
 	all := map[int32]time.Duration{}
 	for id, b := range m.Brokers {
@@ -99,7 +98,7 @@ func (s *Sessions) Silences(m *image.Image, now time.Time) map[int32]time.Durati
 	return all
 }
 
-// seen is the offset that all who take part have read.
+// seen returns the lowest metadata offset among the active brokers.
 func (s *Sessions) seen(m *image.Image, now time.Time) int64 {
 	least := int64(math.MaxInt64)
 	for _, b := range m.Brokers {
@@ -110,7 +109,7 @@ func (s *Sessions) seen(m *image.Image, now time.Time) int64 {
 	return least
 }
 
-// sorted are the brokers by id.
+// sorted returns the brokers in the order of their ids.
 func sorted(m *image.Image) []*image.Broker {
 	return slices.SortedFunc(maps.Values(m.Brokers), func(a, b *image.Broker) int { return cmp.Compare(a.BrokerID, b.BrokerID) })
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// sim are brokers that crash, lose what they did not flush, come late, and ask again for what is long
-// over, beside one controller after the other. All of it follows from a seed.
+// sim is a seeded simulation of brokers that crash, lose unflushed data, lag, and repeat stale requests, under a
+// series of controllers.
 type sim struct {
 	*rig
 	*rand.Rand
@@ -34,7 +34,7 @@ const simNodes = 4
 func newSim(t *testing.T, seed uint64) *sim {
 	s := &sim{Rand: rand.New(rand.NewPCG(seed, 0)), acked: map[at]map[int32]bool{}}
 	var features []string
-	if s.cuts = s.IntN(3) > 0; s.cuts { // without an ELR the last one in sync leads, whatever it lost
+	if s.cuts = s.IntN(3) > 0; s.cuts { // without an ELR, the last in-sync replica leads even if it lost data
 		features = append(features, metadata.ELRFeature)
 	}
 	s.rig = newRig(t, features...)
@@ -77,7 +77,7 @@ func (s *sim) minISR(m *image.Image, p at) int {
 	return min(max(n, 1), len(m.Partition(p.topic, 0).Replicas))
 }
 
-// decided commits what the controller decided, and looks at each partition that has another leader.
+// decided commits a decision's records, and checks each partition whose leader changed.
 func (s *sim) decided(all [][]byte) {
 	before := s.m.Copy()
 	s.write(all)
@@ -91,7 +91,7 @@ func (s *sim) decided(all [][]byte) {
 		if is.Leader == nobody || is.LeaderEpoch == was.LeaderEpoch || is.LeaderRecoveryState != recovering {
 			continue
 		}
-		p := at{c.TopicID, c.PartitionID} // by an unclean election: what the new leader lacks is given up
+		p := at{c.TopicID, c.PartitionID} // an unclean election gives up the messages that the new leader lacks
 		kept := map[int32]bool{}
 		for _, m := range s.nodes[is.Leader].replica(p).log {
 			kept[m.number] = s.acked[p][m.number]
@@ -101,8 +101,8 @@ func (s *sim) decided(all [][]byte) {
 	s.check()
 }
 
-// check holds the logs of all who are in sync against what was acknowledged. A process that has ended,
-// or has begun anew, does not count until the controller knows.
+// check requires that in-sync replicas have all acknowledged messages. A broker that has stopped or restarted is
+// exempt until the controller knows.
 func (s *sim) check() {
 	for x := range s.m.Partitions() {
 		p := at{x.TopicID, x.PartitionID}
@@ -248,8 +248,7 @@ func (s *sim) moves(p at) {
 	s.decided(all)
 }
 
-// heals lets all be well for a while. The log of the metadata goes on, so that nobody is ever at its
-// end.
+// heals runs without faults for a while. The metadata log keeps growing, so no broker is ever at its end.
 func (s *sim) heals() {
 	for range 20 {
 		s.now = s.now.Add(timeout / 3)
@@ -284,7 +283,7 @@ func (s *sim) heals() {
 	}
 }
 
-// replicates has all followers fetch what there is.
+// replicates makes all followers catch up.
 func (s *sim) replicates() {
 	for p := range s.m.Partitions() {
 		for _, f := range s.nodes {

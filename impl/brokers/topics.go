@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// MaxRecords is what a request that is done as a whole or not at all may write.
+// MaxRecords is the most records that one atomic request may write.
 const MaxRecords = 10_000
 
 // metadataTopic is the name of the log of the quorum.
@@ -69,7 +69,7 @@ func newTopicResult(name string) kmsg.CreateTopicsResponseTopic {
 	return out
 }
 
-// count is how many partitions a topic is to have.
+// count returns the number of partitions of a new topic.
 func (d *draft) count(t *kmsg.CreateTopicsRequestTopic) int {
 	switch {
 	case len(t.ReplicaAssignment) > 0:
@@ -152,7 +152,7 @@ func (d *draft) refuseName(name string, names map[string]string) *refusal {
 	return nil
 }
 
-// unified is a name in which '.' and '_' are one; empty if it has neither (Topic.unifyCollisionChars).
+// unified returns a name with '.' and '_' made equal, or "" if it has neither (Topic.unifyCollisionChars).
 func unified(name string) string {
 	if !strings.ContainsAny(name, "._") {
 		return ""
@@ -160,7 +160,7 @@ func unified(name string) string {
 	return strings.ReplaceAll(name, ".", "_")
 }
 
-// similar are the names of the topics that are there by what they are unified, if a request needs it.
+// similar maps unified names to existing topics, if the request has a name that could collide.
 func (d *draft) similar(q *kmsg.CreateTopicsRequest) map[string]string {
 	names := map[string]string{}
 	for i := range q.Topics {

@@ -18,15 +18,14 @@ import (
 // term is an epoch in which this node leads.
 type term struct {
 	epoch int32
-	// activated is closed when activation has ended, well if active.
+	// activated is closed when activation has ended, and active is set if it succeeded.
 	activated chan struct{}
 	active    bool
 	sessions  sessionsOf
 }
 
-// activeTerm is the term in which this node is the active controller, nil if in none. It
-// waits for an activation that is under way: nothing is written before, and nothing is
-// answered that does not know of it.
+// activeTerm returns the term in which this node is the active controller, or nil. It waits for an activation in
+// progress, so that no write or response precedes it.
 func (c *Controller) activeTerm() *term {
 	t := c.term.Load()
 	if t == nil {
@@ -39,7 +38,7 @@ func (c *Controller) activeTerm() *term {
 	return t
 }
 
-// activeEpoch is that of the active term, 0 if there is none.
+// activeEpoch returns the epoch of the active term, or 0.
 func (c *Controller) activeEpoch() int32 {
 	if t := c.activeTerm(); t != nil {
 		return t.epoch
@@ -47,9 +46,8 @@ func (c *Controller) activeEpoch() int32 {
 	return 0
 }
 
-// LeaderChange implements [node.Machine]. A node that comes to lead has applied everything
-// of earlier epochs, so that what it decides here to write is decided on all that there is
-// (QuorumController.claim, completeActivation).
+// LeaderChange implements [node.Machine]. A new leader has applied all records of earlier epochs, so activation
+// sees the complete state (QuorumController.claim, completeActivation).
 func (c *Controller) LeaderChange(l node.Leadership) {
 	c.begins(start{})
 	c.stepsDown()
@@ -83,16 +81,15 @@ func (c *Controller) LeaderChange(l node.Leadership) {
 		case err == nil:
 			t.active = true
 		case errors.Is(err, node.ErrNotLeader), errors.Is(err, node.ErrUnknown), errors.Is(err, node.ErrStopped):
-			// The next leader decides anew, by what has become of this.
+			// The next leader decides again, from whatever was committed.
 		default:
 			quorum.Fail(fmt.Errorf("activation in epoch %d: %w", t.epoch, err))
 		}
 	}()
 }
 
-// keepMoving writes a NoOpRecord whenever the log has stood still for so long, so that others can
-// tell a cluster that is idle from one that they do not hear from any more
-// (QuorumController.registerWriteNoOpRecord).
+// keepMoving writes a NoOpRecord whenever the log has been idle for the given time. This lets other nodes
+// distinguish an idle cluster from a lost connection (QuorumController.registerWriteNoOpRecord).
 func (c *Controller) keepMoving(t *term) {
 	<-t.activated
 	<-c.used
@@ -107,7 +104,7 @@ func (c *Controller) keepMoving(t *term) {
 			continue
 		}
 		if !c.turn.TryLock() {
-			continue // who writes knows which offset is the next
+			continue // a decision in progress relies on the next offset
 		}
 		_, err := (*c.quorum.Load()).ProposeIn(context.Background(), t.epoch, [][]byte{metadata.AppendNoOp(nil)})
 		c.turn.Unlock()
@@ -117,10 +114,9 @@ func (c *Controller) keepMoving(t *term) {
 	}
 }
 
-// activation are the records that a new leader has to write before anything else
-// (ActivationRecordsGenerator). The first one writes the bootstrap; whether that was done
-// is asked of the state outside of any transaction, since an open one may be aborted, and
-// is, here (MustWrite and MustAbort of spec/bootstrap).
+// activation returns the records that a new leader must write first (ActivationRecordsGenerator). It aborts an open
+// transaction, and writes the bootstrap unless the state outside that transaction has it (MustWrite and MustAbort
+// of spec/bootstrap).
 func (c *Controller) activation() ([][]byte, error) {
 	var records [][]byte
 	open, version := c.state.transaction != nil, c.state.version()
@@ -156,13 +152,13 @@ func (c *Controller) activation() ([][]byte, error) {
 	return append(records, metadata.AppendEndTransaction(nil)), nil
 }
 
-// What Kafka calls its transaction, and why it aborts another's.
+// Kafka's name for the bootstrap transaction, and its reason for aborting an open one.
 const (
 	bootstrapName = "Bootstrap records"
 	failover      = "Controller failover"
 )
 
-// bootstrapRecords are the records of the source, with what follows from them.
+// bootstrapRecords returns the source's records, and those derived from them.
 func (c *Controller) bootstrapRecords() (bootstrap, error) {
 	b, err := c.source()
 	if err != nil {
@@ -174,7 +170,7 @@ func (c *Controller) bootstrapRecords() (bootstrap, error) {
 		return bootstrap{}, fmt.Errorf("%s has a cluster id at metadata.version %s, which has none", b.source, b.version)
 	case b.version < metadata.ClusterIDVersion:
 	case b.cluster == "" && own == "" && c.cfg.DrawsClusterID:
-		// Nobody may use it before it is committed: this node forgets it if it is not.
+		// The id must not be used before it is committed. If it never is, this node forgets it.
 		b.cluster = metaprops.NewDirectoryID().String()
 		at := len(b.features)
 		b.records = slices.Insert(slices.Clone(b.records), at, metadata.AppendClusterID(nil, b.cluster))
@@ -190,8 +186,7 @@ func (c *Controller) bootstrapRecords() (bootstrap, error) {
 	return b, nil
 }
 
-// writeChunks writes records, as many batches as it takes, each when the one before is
-// committed and applied.
+// writeChunks writes records in as many batches as needed, each after the previous one is committed and applied.
 func (c *Controller) writeChunks(quorum Quorum, epoch int32, records [][]byte) error {
 	for _, chunk := range chunksOf(records, cmp.Or(c.chunk, maxBatchRecords)) {
 		c.appends(epoch, chunk)
@@ -202,17 +197,15 @@ func (c *Controller) writeChunks(quorum Quorum, epoch int32, records [][]byte) e
 	return nil
 }
 
-// What a batch may have (QuorumController.MAX_RECORDS_PER_BATCH, KafkaRaftClient.
-// MAX_BATCH_SIZE_BYTES).
+// Limits of a batch (QuorumController.MAX_RECORDS_PER_BATCH, KafkaRaftClient.MAX_BATCH_SIZE_BYTES).
 const (
 	maxBatchRecords = 10_000
 	maxBatchBytes   = 8 << 20
 	batchOverhead   = 61 // bytes of its header
-	recordOverhead  = 20 // bytes of a record beside its value, at most
+	recordOverhead  = 20 // the most bytes of a record other than its value
 )
 
-// chunksOf cuts records into batches, of at most so many records and by bytes; none is
-// empty.
+// chunksOf splits records into non-empty batches, within the limits on records and bytes.
 func chunksOf(records [][]byte, most int) (chunks [][][]byte) {
 	from, size := 0, batchOverhead
 	for i, r := range records {

@@ -164,9 +164,8 @@ func TestChunks(t *testing.T) {
 	require.Equal(t, []int{1, 1}, size(2, 8<<20), "one that is too large alone is for the log to refuse")
 }
 
-// A leader is lost after each record of what its activation writes, with and without what
-// it has of it reaching the others. Whoever is next, there is one bootstrap in the end, and
-// never a part of one (OneBootstrap and AllOrNothing of spec/bootstrap).
+// The leader fails after each record of its activation, with and without its log reaching the others. In the end
+// there must be exactly one complete bootstrap (OneBootstrap and AllOrNothing of spec/bootstrap).
 func TestActivationFailover(t *testing.T) {
 	points := 0
 	for _, version := range []metadata.Version{v12, v13, v35} {
@@ -282,8 +281,8 @@ func TestCredentials(t *testing.T) {
 	require.Equal(t, memory{mv(v13), credential("a"), credential("b")}, m)
 }
 
-// A node that has no cluster id takes the first that is committed, once, and is told
-// before it counts; one that has another ends.
+// A node without a cluster id adopts the first committed one, once, and calls Learn before using it. A node with
+// another id exits.
 func TestLearn(t *testing.T) {
 	var told []string
 	refuse := errors.New("disk is full")

@@ -92,8 +92,8 @@ func (c *Controller) submit(ch *change) {
 	}
 }
 
-// drain works on the queue until it is empty. Each batch ends, at the latest with the node
-// or its leadership.
+// drain processes the queue until it is empty. Every batch returns, at the latest when the node stops or loses
+// leadership.
 func (c *Controller) drain() {
 	q := &c.queue
 	for {
@@ -116,7 +116,7 @@ func (c *Controller) drain() {
 	}
 }
 
-// maxTogether is how many changes are put together at most.
+// maxTogether is the most changes in one batch.
 const maxTogether = 500
 
 // commit validates changes and commits their records as one batch. It holds the turn, so the state has all

@@ -13,13 +13,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Brokers forward requests of clients unjudged. What a client who is no super user may ask for is
-// judged here, by the ACLs of the log (ControllerApis).
+// Brokers forward clients' requests without authorizing them. This file authorizes clients other than super users,
+// by the ACLs in the log (ControllerApis).
 
-// byResource stands for requests that are judged for each topic or group that they name.
+// byResource marks requests that are authorized for each topic or group that they name.
 const byResource = kmsg.ACLOperationAny
 
-// needs is the operation on the cluster that a request is. What is not here is for super users only.
+// needs maps a request to the cluster operation that it requires. Other requests are for super users only.
 var needs = map[kmsg.Key]kmsg.ACLOperation{
 	kmsg.CreateTopics:               byResource,
 	kmsg.DeleteTopics:               byResource,
@@ -45,7 +45,7 @@ var needs = map[kmsg.Key]kmsg.ACLOperation{
 	kmsg.RemoveRaftVoter:            kmsg.ACLOperationAlter,
 }
 
-// Guarded implements [node.Guarded]: there are ACLs.
+// Guarded implements [node.Guarded]. It reports whether ACLs are in use.
 func (c *Controller) Guarded() bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -70,7 +70,7 @@ func (c *Controller) Authorize(who node.Caller, q kmsg.Request) (code int16, why
 	return 0, ""
 }
 
-// rights are those of a caller. Who asks without a broker is a super user, or was refused by the node.
+// rights returns a caller's rights. A direct caller is a super user, since the node refuses all others.
 func (c *Controller) rights(who node.Caller) *brokers.Rights {
 	if !who.Forwarded || who.Authorised {
 		return nil
@@ -94,7 +94,8 @@ func decidedFor[Q kmsg.Request, R kmsg.Response](ctx context.Context, c *Control
 	})
 }
 
-// decidedOnACLs is decided for a request about ACLs, which nobody is to take for applied if they are not.
+// decidedOnACLs is decided for ACL requests. It refuses them without an authorizer, since the ACLs would not be
+// enforced.
 func decidedOnACLs[Q kmsg.Request, R kmsg.Response](c *Controller, q Q, by decision[Q, R]) kmsg.Response {
 	if !c.cfg.Authorizer {
 		return wire.Failed(q, kerr.SecurityDisabled.Code, "The controllers have no authorizer.class.name.")

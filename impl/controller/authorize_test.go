@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ACLs open nothing without an authorizer, and never what only brokers may ask for.
+// Without an authorizer ACLs grant nothing, and they never grant the requests that only brokers may send.
 func TestAuthorize(t *testing.T) {
 	k := newCluster(t)
 	all := &kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{

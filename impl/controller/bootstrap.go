@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// bootstrap is what the first leader writes, before it knows whether it has to.
+// bootstrap holds the records that this node writes if it turns out to be the first leader.
 type bootstrap struct {
 	source   string
 	records  [][]byte
@@ -21,18 +21,17 @@ type bootstrap struct {
 	cluster  string
 }
 
-// Legacy is a bootstrap.checkpoint, as it was found at the start.
+// Legacy is the bootstrap.checkpoint file, as read at startup.
 type Legacy struct {
-	// Name of the file; empty: there is none.
+	// Name is the file's name, or empty if there is no such file.
 	Name    string
 	Records [][]byte
-	// Err says which file could not be read and why. It matters only if it is needed.
+	// Err is the error from reading the file. It is reported only if the file is needed.
 	Err error
 }
 
-// LoadBootstrap implements [node.Bootstrapper]: it keeps what the zero checkpoint has, and
-// applies nothing of it. A zero checkpoint with no metadata records leaves the choice to
-// bootstrap.checkpoint or the default; one with some comes before both (KIP-1170).
+// LoadBootstrap implements [node.Bootstrapper]. It keeps the zero checkpoint's records without applying them. If
+// there are any, they take precedence over bootstrap.checkpoint and the default (KIP-1170).
 func (c *Controller) LoadBootstrap(r node.SnapshotReader) error {
 	var records [][]byte
 	err := r.Records(func(b []byte) error {
@@ -62,8 +61,8 @@ func (c *Controller) LoadBootstrap(r node.SnapshotReader) error {
 	return nil
 }
 
-// digest tells the bootstraps of controllers apart in their logs: they should be equal, and
-// nobody else compares them.
+// digest identifies a bootstrap in log messages, so that operators can compare those of all controllers. Nothing
+// else checks that they are equal.
 func digest(records [][]byte) string {
 	h := sha256.New()
 	for _, r := range records {
@@ -72,8 +71,8 @@ func digest(records [][]byte) string {
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }
 
-// source chooses where the bootstrap comes from, and reads it as far as that has not been
-// done: what is not needed may be ancient.
+// source chooses where the bootstrap comes from. It parses only that source, since an unused one may be too old to
+// parse.
 func (c *Controller) source() (bootstrap, error) {
 	if c.zero != nil {
 		return *c.zero, nil
@@ -92,8 +91,7 @@ func (c *Controller) source() (bootstrap, error) {
 	return newBootstrap("the default", [][]byte{metadata.AppendFeatureLevel(nil, metadata.VersionFeature, int16(version))})
 }
 
-// newBootstrap looks into records that are to be written, and refuses what could not be
-// applied.
+// newBootstrap parses the records of a bootstrap, and returns an error if they could not be applied.
 func newBootstrap(source string, records [][]byte) (bootstrap, error) {
 	b := bootstrap{source: source, records: records}
 	s := newState()

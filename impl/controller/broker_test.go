@@ -68,8 +68,8 @@ func (k *cluster) partitions() []*records.PartitionRecord {
 	return slices.Collect(k.c.image.Partitions())
 }
 
-// Brokers whose sessions end at the same time are fenced one after the other, and who is left leads
-// (KAFKA-13173); in several batches, if they are in many partitions, of which the fence is last.
+// Brokers whose sessions expire together are fenced one at a time, so that a live broker leads (KAFKA-13173). With
+// many partitions that takes several batches, and the fencing record comes last.
 func TestSessionsEndTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newCluster(t, 1, 2, 3)
@@ -92,7 +92,7 @@ func TestSessionsEndTogether(t *testing.T) {
 		require.NoError(t, err)
 		require.IsType(t, &records.BrokerRegistrationChangeRecord{}, last)
 
-		// Another term begins with fresh sessions: nobody is fenced for what an earlier controller missed.
+		// A new term starts fresh sessions, so heartbeats that an earlier controller missed do not count.
 		k.c.LeaderChange(node.Leadership{Epoch: k.q.epoch + 1, Leader: 9})
 		time.Sleep(time.Minute)
 		k.q.epoch += 2
@@ -106,8 +106,8 @@ func TestSessionsEndTogether(t *testing.T) {
 	})
 }
 
-// While a decision is under way, a broker that wants nothing is answered, and the next decision waits
-// for what the first writes.
+// During a decision, heartbeats that change nothing are answered, and the next decision waits for the first one's
+// records.
 func TestOneDecisionAtATime(t *testing.T) {
 	k := newCluster(t, 1)
 	k.q.wait, k.q.begun = make(chan struct{}), make(chan struct{}, 9)
@@ -123,7 +123,7 @@ func TestOneDecisionAtATime(t *testing.T) {
 	require.Len(t, k.partitions(), 1)
 }
 
-// A controlled shutdown shows in the figures, and the time of its commit is told.
+// A controlled shutdown shows in the metrics, and its commit time is reported.
 func TestShutdownIsMeasured(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newCluster(t, 1, 2)
@@ -146,7 +146,7 @@ func TestShutdownIsMeasured(t *testing.T) {
 	})
 }
 
-// Who is not the active controller says so in every answer.
+// A node that is not the active controller returns NOT_CONTROLLER for every request.
 func TestNotTheController(t *testing.T) {
 	k := newCluster(t, 1)
 	k.c.LeaderChange(node.Leadership{Epoch: k.q.epoch + 1, Leader: 9})

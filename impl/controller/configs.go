@@ -197,7 +197,13 @@ func (b *configBatch) validate(r resource, before configdef.Values, values map[s
 	if b.rules.Releases == 0 || deletes && set == nil {
 		return nil
 	}
-	return b.checkExists(r)
+	if refused := b.checkExists(r); refused != nil || r.kind != brokerResource || forwarded {
+		return refused
+	}
+	if err := b.rules.ValidateReconfiguration(before, overlay(before, values), set); err != nil {
+		return &refusal{invalidConfig, err.Message}
+	}
+	return nil
 }
 
 // checkExists refuses a missing topic or node (QuorumController.ConfigResourceExistenceChecker).

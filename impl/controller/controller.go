@@ -65,7 +65,7 @@ const (
 	featureUpdateFailed     = 96
 )
 
-// Quorum is what a controller asks of its node.
+// Quorum is the part of a node that a controller uses.
 type Quorum interface {
 	ProposeIn(ctx context.Context, epoch int32, records [][]byte) (offset int64, err error)
 	Read(ctx context.Context) (offset int64, err error)
@@ -83,72 +83,71 @@ type Controller struct {
 	quorum atomic.Pointer[Quorum]
 	used   chan struct{} // closed by Use
 	use    sync.Once
-	// term in which this node leads; nil: it does not.
+	// term is the term in which this node leads, or nil.
 	term atomic.Pointer[term]
-	// zero is what the zero checkpoint has. Of the machine's goroutine only.
+	// zero holds the zero checkpoint's records. Only the state machine's goroutine uses it.
 	zero *bootstrap
 	// id is the cluster id of this node, nil until it knows one.
 	id atomic.Pointer[string]
-	// begun: that the machine has begun is recorded. Of the machine's goroutine only.
+	// begun is set once the start has been recorded. Only the state machine's goroutine uses it.
 	begun bool
-	// served is the last epoch of which a client's write is recorded.
+	// served is the last epoch in which a client's write was recorded.
 	served atomic.Int32
 	// decisions that were begun.
 	decisions atomic.Int64
 	// refusalLogged is the second in which a refused registration was last logged.
 	refusalLogged atomic.Int64
 
-	chunk     int // records of a batch of an activation; 0: maxBatchRecords
-	describes int // bytes of configurations in an answer; 0: maxDescribed
+	chunk     int // records in one batch of an activation; 0 means maxBatchRecords
+	describes int // bytes of configurations in one response; 0 means maxDescribed
 	queue     queue
-	turn      sync.Mutex // held by who writes what he made from the state, until that is applied
+	turn      sync.Mutex // held from reading the state for a decision until its records are applied
 }
 
 // Config of a Controller.
 type Config struct {
 	// Node is the node's id, for messages.
 	Node int32
-	// ClusterID of the node; empty: it has yet to learn it.
+	// ClusterID is the node's cluster id, or empty if it has yet to learn it.
 	ClusterID string
-	// Learn is called for a node that does not know its cluster id, with the first one that
-	// is committed. When it returns, that is the node's; an error ends the node.
+	// Learn is called with the first committed cluster id, if the node has none. The node uses that id once Learn
+	// returns. An error stops the node.
 	Learn func(id string) error
-	// Nodes are where the nodes of the quorum can be reached, for Metadata.
+	// Nodes are the addresses of the quorum's nodes, for Metadata responses.
 	Nodes []node.Voter
-	// Voters, if not nil, are those of a dynamic voter set, which count instead of Nodes;
-	// false: it is static.
+	// Voters, if not nil, returns the voters of a dynamic quorum, which replace Nodes. It returns false for a
+	// static quorum.
 	Voters func() ([]node.Voter, bool)
-	// Legacy is a bootstrap.checkpoint, if there is one; ZeroName is what the zero
-	// checkpoint is called in messages.
+	// Legacy is the bootstrap.checkpoint file, if any. ZeroName names the zero checkpoint in messages.
 	Legacy   Legacy
 	ZeroName string
-	// DefaultVersion is the metadata.version of a cluster with no bootstrap. 0: the latest
-	// for production.
+	// DefaultVersion is the metadata.version of a cluster without a bootstrap. 0 means the latest production
+	// version.
 	DefaultVersion metadata.Version
-	// Defaults are what topics and elections follow where nothing else is configured.
+	// Defaults apply to topics and elections that have no setting of their own.
 	Defaults brokers.Defaults
 	// Settings configure inherited defaults, delegation tokens and quotas. Nil means Kafka's defaults.
 	Settings *brokers.Settings
-	// Authorizer: ACLs are served, and say what clients of brokers may do who are not among the
-	// SuperUsers of the node. With AllowWithoutACL all may use a resource that has none.
+	// Authorizer enables ACLs, which authorize forwarded requests of clients other than the node's SuperUsers. With
+	// AllowWithoutACL, anyone may use a resource that has no ACL.
 	Authorizer, AllowWithoutACL bool
 	// SessionTimeout is how long a broker may be silent before it is fenced
 	// (broker.session.timeout.ms). 0: 9 seconds.
 	SessionTimeout time.Duration
-	// Balance is how often preferred replicas are made to lead again. 0: 5 minutes.
+	// Balance is the interval at which leadership moves back to preferred replicas. 0 means 5 minutes.
 	Balance time.Duration
-	// MaxIdle is how long the log of a leader may stand still before it writes a NoOpRecord
-	// (metadata.max.idle.interval.ms). 0: for ever.
+	// MaxIdle is how long a leader's log may be idle before it writes a NoOpRecord (metadata.max.idle.interval.ms).
+	// 0 means no limit.
 	MaxIdle time.Duration
-	// DrawsClusterID: the first leader makes a cluster id if none was given to it (the
-	// second revision of KIP-1262).
+	// DrawsClusterID makes the first leader generate a cluster id if it was given none (the second revision of
+	// KIP-1262).
 	DrawsClusterID bool
-	// Loaded is called when a committed snapshot with a metadata.version was loaded: what
-	// the bootstrap was is not needed any more. Nil: nobody asks.
+	// Loaded, if not nil, is called after loading a committed snapshot with a metadata.version. The bootstrap files
+	// are no longer needed then.
 	Loaded func() error
-	// Decided is told how long a decision waited for its turn, and then took. Nil: nobody asks.
+	// Decided, if not nil, is called with the time that a decision waited for its turn, and the time that it took.
 	Decided func(waited, took time.Duration)
-	// Trace records what the controller does. Nil: nobody does.
+	// Trace, if not nil, records the controller's actions.
 	Trace *setup.Recorder
 }
 
@@ -159,7 +158,7 @@ var (
 	_ node.Guarded      = (*Controller)(nil)
 )
 
-// New makes a controller without state.
+// New returns a controller with an empty state.
 func New(cfg Config) *Controller {
 	c := &Controller{state: newState(), cfg: cfg, used: make(chan struct{})}
 	if cfg.ClusterID != "" {
@@ -168,14 +167,13 @@ func New(cfg Config) *Controller {
 	return c
 }
 
-// Use gives the controller the node that it is the machine and the service of. Before, it
-// answers as one that does not lead.
+// Use connects the controller to its node. Until then, it responds as a controller that does not lead.
 func (c *Controller) Use(q Quorum) {
 	c.quorum.Store(&q)
 	c.use.Do(func() { close(c.used) })
 }
 
-// knownID is the cluster id of this node, empty if it does not know it.
+// knownID returns this node's cluster id, or "" if it has none yet.
 func (c *Controller) knownID() string {
 	if id := c.id.Load(); id != nil {
 		return *id
@@ -189,7 +187,7 @@ func (c *Controller) Apply(b node.Batch) error {
 	if err := c.state.Apply(b); err != nil {
 		return err
 	}
-	if c.knownID() == "" { // it is adopted because it was applied
+	if c.knownID() == "" { // applying the record makes the node adopt the id
 		c.replayed(b, nil)
 		return c.learn()
 	}
@@ -220,8 +218,8 @@ func (c *Controller) Load(r node.SnapshotReader) error {
 	return c.cfg.Loaded()
 }
 
-// learn holds the committed cluster id against the node's, which may have yet to learn
-// it: once here, not from any message and not from what is not committed (KIP-1262).
+// learn compares the committed cluster id with the node's, or adopts it if the node has none. A node learns its id
+// only here, never from a message or an uncommitted record (KIP-1262).
 func (c *Controller) learn() error {
 	committed, own := c.ClusterID(), c.knownID()
 	switch {
@@ -336,13 +334,13 @@ func (c *Controller) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	return wire.Failed(q, unsupportedVersion, "A controller does not serve "+kmsg.NameForKey(q.Key())+".")
 }
 
-// refusal is an error of the protocol for a resource, with a message.
+// refusal is a protocol error code and message for one resource.
 type refusal struct {
 	code    int16
 	message string
 }
 
-// refusalOf is how a client is told of an error of the node.
+// refusalOf converts an error of the node to a refusal.
 func refusalOf(err error) *refusal {
 	var code int16
 	switch {
@@ -371,9 +369,9 @@ func (r *refusal) fields() (int16, *string) {
 	return r.code, kmsg.StringPtr(r.message)
 }
 
-// queue are changes that wait for the batch before them to be committed.
+// queue holds the changes that wait for the previous batch to commit.
 type queue struct {
 	mu      sync.Mutex
 	waiting []*change // guarded by mu
-	busy    bool      // a goroutine works on them; guarded by mu
+	busy    bool      // a goroutine is draining the queue; guarded by mu
 }

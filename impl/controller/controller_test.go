@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// quorum commits at once, and gives what is committed to a controller.
+// quorum commits at once, and applies the records to a controller.
 type quorum struct {
 	mu      sync.Mutex
 	c       *Controller
@@ -29,8 +29,8 @@ type quorum struct {
 	batches int
 	reads   int
 	err     error
-	failed  error         // what the node was told to end with
-	wait    chan struct{} // not nil: what is proposed waits for it
+	failed  error         // the error that the node was stopped with
+	wait    chan struct{} // if not nil, proposals wait for it
 	begun   chan struct{}
 }
 
@@ -127,8 +127,7 @@ func alter(c *Controller, validate bool, ops ...string) (codes []int16, messages
 	return codes, messages
 }
 
-// described is what DescribeConfigs says, "name=value/source/type(synonyms)"; a sensitive value
-// is null.
+// described returns the result of DescribeConfigs as "name=value/source/type(synonyms)". A sensitive value is null.
 func described(c *Controller, kind kmsg.ConfigResourceType, name string, names []string) (all []string, code int16) {
 	q := kmsg.NewPtrDescribeConfigsRequest()
 	q.IncludeSynonyms = true
@@ -153,7 +152,7 @@ func described(c *Controller, kind kmsg.ConfigResourceType, name string, names [
 	return all, r.ErrorCode
 }
 
-// What each operation makes of what is there, and what cannot be, by Kafka's codes.
+// TestAlter checks the result of each operation, and that invalid ones get Kafka's error codes.
 func TestAlter(t *testing.T) {
 	c, q := newController()
 	for _, step := range []struct {
@@ -264,7 +263,7 @@ func TestDescribeBroker(t *testing.T) {
 	}
 }
 
-// A small request does not get a large answer, whatever it names how often.
+// A small request cannot cause a large response, however often it repeats a resource.
 func TestDescribeIsBounded(t *testing.T) {
 	c, _ := newController()
 	const long = 30_000
@@ -285,7 +284,7 @@ func TestDescribeIsBounded(t *testing.T) {
 		}
 		return codes
 	}
-	// Each has it from all brokers, so that none is named twice.
+	// Each resource inherits the cluster default, so no resource has to be named twice.
 	const most = 2 * (long + perConfig + 1)
 	require.Equal(t, []int16{0, 0, messageTooLarge, messageTooLarge}, describe(most, nil, "1", "2", "3", "4"))
 	require.Equal(t, make([]int16, 4), describe(most, []string{"none"}, "1", "2", "3", "4"))
@@ -297,8 +296,7 @@ func TestListed(t *testing.T) {
 	require.Equal(t, []string{"b", "c"}, listed(opSubtract, []string{"a", "b", "b", "c"}, []string{"b", "x", "a"}))
 }
 
-// What an operation makes is made from all before it, also from those that are not
-// committed yet; all that wait are one batch.
+// An operation sees all earlier ones, also uncommitted ones. All waiting changes form one batch.
 func TestChangesWaitTogether(t *testing.T) {
 	c, q := newController()
 	q.wait, q.begun = make(chan struct{}), make(chan struct{}, 10)
@@ -347,7 +345,7 @@ func TestChangesWaitTogether(t *testing.T) {
 	require.EqualValues(t, messageTooLarge, group[2].refused[0].code)
 }
 
-// Who does not lead says so, and what is not known to have happened is not told as either.
+// A follower returns NOT_CONTROLLER, and an unknown outcome is reported as neither success nor failure.
 func TestRefusals(t *testing.T) {
 	c, q := newController()
 	alterCode := func() int16 { codes, _ := alter(c, false, "topic foo segment.ms = 5"); return codes[0] }
@@ -364,7 +362,7 @@ func TestRefusals(t *testing.T) {
 	check(41, 41)
 	q.err = nil
 	c.LeaderChange(node.Leadership{Epoch: 5, Leader: 2, Self: true})
-	check(41, 0) // its node is in another epoch than it has been told
+	check(41, 0) // the node is in a later epoch than the controller knows
 	q.epoch = 5
 	for code, err := range map[int16]error{
 		7:  &node.OpError{Code: core.NotLeaderOrFollower, Unknown: true},
@@ -380,7 +378,7 @@ func TestRefusals(t *testing.T) {
 	require.Equal(t, []int16{41}, codes)
 	_, code := described(fresh, 2, "foo", nil)
 	require.EqualValues(t, 41, code)
-	// Nothing to write is told by one who leads.
+	// Only a leader may report success for a request that writes nothing.
 	q.err = nil
 	reads := q.reads
 	alter(c, false, "topic foo segment.ms x")

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// diskQuorum is a quorum of one: what it has flushed is committed.
+// diskQuorum is a quorum of one node, in which flushed records are committed.
 type diskQuorum struct {
 	l      *log.Log
 	c      *Controller
@@ -50,7 +50,7 @@ func (q *diskQuorum) Fail(err error)                      { q.failed = err }
 
 const logPath = "d/__cluster_metadata-0"
 
-// begun is a controller that has found what is on a disk.
+// begun starts a controller on a disk.
 func begun(d *fs.Double) (*diskQuorum, error) {
 	legacy, ok, err := metadata.ReadLegacy(d, "d")
 	cfg := Config{}
@@ -108,10 +108,10 @@ func (q *diskQuorum) lead() error {
 	return q.failed
 }
 
-// outcome is what may be found: no bootstrap, or the whole one.
+// outcome lists the allowed results: no bootstrap, or a complete one.
 type outcome struct{ none, whole bool }
 
-// found is what a controller has after it has read its log.
+// found returns the outcome that a controller has after reading its log.
 func (q *diskQuorum) found(want [][]byte) (outcome, error) {
 	if q.c.version() == 0 {
 		if len(slices.Collect(q.c.image.All())) > 0 || q.c.cluster != "" {
@@ -230,8 +230,7 @@ func activationCase(version metadata.Version, legacy bool, want, before [][]byte
 	}
 }
 
-// TestEveryCrash: whatever operation of an activation is the last one of its process, with
-// nothing, a part or all of what was not flushed on the disk, there is no bootstrap or the
-// whole one afterwards, the whole one if the controller was active, and the next start
-// makes up for what is missing, once.
+// TestEveryCrash crashes an activation at each file operation, keeping none, some or all of the unflushed data.
+// Afterwards the bootstrap is absent or complete, and complete if the controller was active. The next start writes
+// a missing one exactly once.
 func TestEveryCrash(t *testing.T) { crashtest.Sweep(t, activationCases()) }

@@ -21,19 +21,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Decisions of package brokers are made here one at a time, each from the metadata with all
-// before it committed and applied: two that are made from the same undo each other (KAFKA-13173).
+// This file runs the decisions of package brokers one at a time, each after all earlier ones are committed and
+// applied. Two decisions from the same metadata could undo each other (KAFKA-13173).
 
-// sessionsOf are the sessions of brokers in one term.
+// sessionsOf holds the brokers' sessions in one term.
 type sessionsOf struct {
 	mu  sync.Mutex
 	all *brokers.Sessions // guarded by mu
 }
 
-// decision gives the records that a request makes, and its answer.
+// decision returns the records and the response for a request.
 type decision[Q kmsg.Request, R kmsg.Response] = func(*image.Image, Q, *brokers.Env) ([][]byte, R)
 
-// decided answers a request by a decision.
+// decided runs a decision for a request, and returns its response.
 func decided[Q kmsg.Request, R kmsg.Response](c *Controller, q Q, by decision[Q, R]) kmsg.Response {
 	var resp R
 	err := c.decide(func(m *image.Image, e *brokers.Env) (all [][]byte) {
@@ -46,8 +46,7 @@ func decided[Q kmsg.Request, R kmsg.Response](c *Controller, q Q, by decision[Q,
 	return resp
 }
 
-// decide makes a decision, and commits what it writes, the last records last, before the next one
-// is made.
+// decide runs a decision and commits its records, in order, before the next decision starts.
 func (c *Controller) decide(by func(*image.Image, *brokers.Env) [][]byte) error {
 	t, quorum := c.activeTerm(), c.quorum.Load()
 	if t == nil || quorum == nil {
@@ -60,7 +59,7 @@ func (c *Controller) decide(by func(*image.Image, *brokers.Env) [][]byte) error 
 	t.sessions.mu.Lock()
 	all := by(m, c.env(t, next))
 	t.sessions.mu.Unlock()
-	if len(all) == 0 { // that is an answer of the state, which may be old news
+	if len(all) == 0 { // the response depends on the state, which may be stale
 		_, err := (*quorum).Read(context.Background())
 		return err
 	}
@@ -68,7 +67,7 @@ func (c *Controller) decide(by func(*image.Image, *brokers.Env) [][]byte) error 
 	return proposeAll(*quorum, t.epoch, slices.Values(chunksOf(all, cmp.Or(c.chunk, maxBatchRecords))))
 }
 
-// takeTurn waits for the decisions before one that was asked for at a time.
+// takeTurn waits until all earlier decisions are done. asked is when this one was requested.
 func (c *Controller) takeTurn(asked time.Time) (end func()) {
 	c.turn.Lock()
 	c.decisions.Add(1)
@@ -81,7 +80,8 @@ func (c *Controller) takeTurn(asked time.Time) (end func()) {
 	}
 }
 
-// proposeAll has batches committed in their order: by a node, each while those before it are under way.
+// proposeAll commits batches in order. With a real node, it proposes each one while the earlier ones are still in
+// flight.
 func proposeAll(q Quorum, epoch int32, batches iter.Seq[[][]byte]) error {
 	if n, ok := q.(interface {
 		ProposeAll(context.Context, int32, iter.Seq[[][]byte]) error
@@ -96,7 +96,7 @@ func proposeAll(q Quorum, epoch int32, batches iter.Seq[[][]byte]) error {
 	return nil
 }
 
-// env is what a decision may know. The caller holds the lock of the sessions.
+// env returns the inputs of a decision. The caller must hold the sessions' lock.
 func (c *Controller) env(t *term, next int64) *brokers.Env {
 	return &brokers.Env{
 		ClusterID: c.knownID(), KRaftVersion: c.kraftVersion(), Next: next, Now: time.Now(), Sessions: t.sessions.all,
@@ -104,8 +104,8 @@ func (c *Controller) env(t *term, next int64) *brokers.Env {
 	}
 }
 
-// heartbeat answers BrokerHeartbeat. Most of them change nothing, and wait for no decision: a broker
-// must not seem dead because the controller is busy.
+// heartbeat handles BrokerHeartbeat. Most heartbeats change nothing and do not wait for their turn, so that a busy
+// controller does not make a broker seem dead.
 func (c *Controller) heartbeat(q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
 	now := time.Now()
 	t := c.activeTerm()
@@ -145,7 +145,7 @@ func (c *Controller) assignDirectories(q *kmsg.AssignReplicasToDirsRequest) kmsg
 	return resp
 }
 
-// How often it is looked whose session has ended, and how often who leads which partitions
+// The intervals for checking sessions, and for moving leadership to preferred replicas
 // (leader.imbalance.check.interval.seconds).
 const (
 	sessionCheck    = 250 * time.Millisecond
@@ -153,8 +153,8 @@ const (
 	defaultSessions = 9 * time.Second
 )
 
-// watch fences brokers whose sessions have ended, and has preferred replicas lead, as long as this
-// node leads.
+// watch fences brokers whose sessions have expired, and moves leadership to preferred replicas, while this node
+// leads.
 func (c *Controller) watch(t *term) {
 	<-t.activated
 	<-c.used
@@ -192,7 +192,7 @@ func (c *Controller) watch(t *term) {
 	}
 }
 
-// fence fences those whose sessions have ended, one after the other.
+// fence fences the brokers whose sessions have expired, one at a time.
 func (c *Controller) fence(t *term) (err error) {
 	for err == nil {
 		t.sessions.mu.Lock()
@@ -215,5 +215,5 @@ func (c *Controller) fence(t *term) (err error) {
 	return err
 }
 
-// Version is the metadata.version, 0 if there is none yet.
+// Version returns the metadata.version, or 0 if there is none yet.
 func (c *Controller) Version() metadata.Version { return c.version() }

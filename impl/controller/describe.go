@@ -12,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// maxDescribed bounds the configurations in one answer, in bytes: a small request may name what
-// has much again and again.
+// maxDescribed bounds the bytes of configurations in one response. A small request could otherwise repeat a large
+// resource many times.
 const maxDescribed = 8 << 20
 
-// perConfig is what a configuration takes in an answer beside its name and value, at least.
+// perConfig is the least size of a configuration in a response, apart from its name and value.
 const perConfig = 64
 
 // describe answers DescribeConfigs with one linearizable read for all resources (ConfigHelper.describeConfigs).
@@ -53,7 +53,7 @@ func (c *Controller) describe(ctx context.Context, q *kmsg.DescribeConfigsReques
 				out.Configs, wrong = nil, tooMuch
 			}
 		}
-		// Messages count too, and the first that is too much is the last.
+		// Error messages count too. The response ends with the first resource over the limit.
 		if out.ErrorCode, out.ErrorMessage = wrong.fields(); full {
 			out.ErrorMessage = nil
 		} else if out.ErrorMessage != nil {

@@ -1,7 +1,7 @@
-// Package controller is the state machine of a controller quorum: how a cluster begins (KIP-1170,
-// KIP-1262), its configurations, and what its brokers ask for.
+// Package controller is the state machine of a controller quorum. It bootstraps a cluster (KIP-1170, KIP-1262),
+// stores configurations, and serves the requests of brokers.
 //
-// Read [Controller] and activation.go first. It is what a node applies and asks:
+// Start at [Controller] and activation.go. A node applies records to it, and passes it requests:
 //
 //	c := controller.New(cfg)
 //	n, err := node.Start(node.Config{…, Machine: c, Service: c})
@@ -12,24 +12,21 @@
 // read. Both are NOT_CONTROLLER unless this node leads and its machine has applied
 // everything of earlier epochs.
 //
-// A node that comes to lead activates before it serves: it ends a transaction that a leader
-// before left open, and, if nothing outside of transactions has set a metadata.version,
-// writes the bootstrap. What that is was found at the start, in the zero checkpoint or in
-// bootstrap.checkpoint, and is no state before it is committed. Records of a transaction
-// count when it ends; a snapshot is of the state at such a moment. UpdateFeatures changes
-// metadata.version, and with the first one that has it writes the cluster id; a node that
-// started without one takes it from there.
+// A new leader activates before it serves. It aborts a transaction that an earlier leader left open, and writes the
+// bootstrap unless a metadata.version is set outside transactions. The bootstrap is read at startup from the zero
+// checkpoint or bootstrap.checkpoint, and has no effect until it is committed. A transaction's records take effect
+// when it ends, and snapshots are taken only between transactions. UpdateFeatures changes metadata.version, and
+// writes the cluster id with the first version that supports one. A node that started without an id learns it from
+// that record.
 //
-// Requests of brokers, and those that they forward for clients (Envelope), are decided by package
-// brokers. See decide.go: one decision follows the other, each from what all before it have left.
-// authorize.go says which client may ask for what.
+// Package brokers decides on the requests of brokers, and on those that they forward for clients in an Envelope.
+// decide.go runs one decision at a time, each on the result of all earlier ones. authorize.go authorizes clients.
 //
 // configs.go validates configuration changes by the rules of package configdef. docs/divergence.md lists
 // the intended differences from Kafka's controller.
 //
-// A controller of Kafka is a follower of ours too: its ControllerRegistration becomes a
-// RegisterControllerRecord.
+// Kafka's controllers can follow this one. Their ControllerRegistration becomes a RegisterControllerRecord.
 //
-// A log that Kafka has filled is read too. What its records amount to is kept by package image, and
-// goes into snapshots; records of a type that a newer Kafka has are kept as they are.
+// It also reads logs that Kafka wrote. Package image holds the resulting metadata, which goes into snapshots.
+// Records of unknown types are preserved unchanged.
 package controller

@@ -33,8 +33,7 @@ func (c *Controller) Supported() []wire.Feature {
 	return all
 }
 
-// Finalized implements [node.Featured]: there is nothing in it of a bootstrap that is not
-// committed (KAFKA-19964).
+// Finalized implements [node.Featured]. It never includes an uncommitted bootstrap (KAFKA-19964).
 func (c *Controller) Finalized() (levels []wire.Feature, offset int64) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -47,9 +46,8 @@ func (c *Controller) Finalized() (levels []wire.Feature, offset int64) {
 	return levels, c.last
 }
 
-// updateFeatures answers UpdateFeatures: all updates or none (FeatureControlManager.updateFeatures).
-// The cluster id is in the batch of the first metadata.version that has one, so that neither is
-// there without the other (KIP-1262).
+// updateFeatures handles UpdateFeatures atomically (FeatureControlManager.updateFeatures). The cluster id goes into
+// the same batch as the first metadata.version that supports one, so that the log has both or neither (KIP-1262).
 func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesRequest) kmsg.Response {
 	resp := kmsg.NewPtrUpdateFeaturesResponse()
 	epoch, quorum := c.activeEpoch(), c.quorum.Load()
@@ -101,7 +99,7 @@ func (c *Controller) updateFeatures(ctx context.Context, q *kmsg.UpdateFeaturesR
 	return resp
 }
 
-// levels are those of all features, of kraft.version too.
+// levels returns the levels of all features, including kraft.version.
 func (c *Controller) levels() map[string]int16 {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -122,8 +120,8 @@ func (c *Controller) kraftVersion() int16 {
 	return 0
 }
 
-// checkUpdate refuses a level that this cluster may not have now, in the order of Kafka's checks.
-// levels are those that there would be.
+// checkUpdate refuses a level that the cluster cannot have now, in the order of Kafka's checks. levels are the
+// levels after the update.
 func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeatureUpdate, levels map[string]int16) *refusal {
 	was, to := c.levels()[u.Feature], u.MaxVersionLevel
 	if version == 0 {
@@ -162,7 +160,7 @@ func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeat
 	return &refusal{invalidUpdateVersion, fmt.Sprintf("Invalid update version %d for feature %s. %s", to, u.Feature, why)}
 }
 
-// checkVersion refuses a metadata.version that would lose what there is.
+// checkVersion refuses a metadata.version that would lose existing metadata.
 func (c *Controller) checkVersion(was, to metadata.Version, unsafe bool) *refusal {
 	switch {
 	case to > was && to >= metadata.ClusterIDVersion && c.knownID() == "":
@@ -175,8 +173,8 @@ func (c *Controller) checkVersion(was, to metadata.Version, unsafe bool) *refusa
 	return nil
 }
 
-// levelRecords are those of another level. Behind a metadata.version is the id that the cluster
-// has, never a new one: that would lock out all who know theirs.
+// levelRecords returns the records that change a feature's level. A metadata.version is followed by the cluster's
+// existing id, never a new one, which would lock out every node that knows the old one.
 func (c *Controller) levelRecords(u kmsg.UpdateFeaturesRequestFeatureUpdate) (records [][]byte) {
 	if u.MaxVersionLevel == c.levels()[u.Feature] {
 		return nil
@@ -192,8 +190,8 @@ func (c *Controller) levelRecords(u kmsg.UpdateFeaturesRequestFeatureUpdate) (re
 	return records
 }
 
-// replicaRecords say how many replicas must be in sync for the whole cluster and not for single
-// brokers, as eligible leader replicas need it (maybeGenerateElrSafetyRecords).
+// replicaRecords returns the records that set min.insync.replicas for the cluster and remove it from single
+// brokers, as eligible leader replicas require (maybeGenerateElrSafetyRecords).
 func (c *Controller) replicaRecords() (records [][]byte) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -210,13 +208,13 @@ func (c *Controller) replicaRecords() (records [][]byte) {
 
 const insyncReplicas = "min.insync.replicas"
 
-// insyncRecord sets it to what the configuration of this node has.
+// insyncRecord returns a record that sets the cluster's min.insync.replicas to this node's configured value.
 func (c *Controller) insyncRecord() []byte {
 	value := strconv.Itoa(max(c.cfg.Defaults.MinInsyncReplicas, 1))
 	return metadata.ConfigRecord{ResourceType: brokerResource, Name: insyncReplicas, Value: &value}.Append(nil)
 }
 
-// unsupported says who cannot have a level of a feature.
+// unsupported describes a registered node that does not support a level of a feature, or returns "".
 func (c *Controller) unsupported(feature string, to int16) string {
 	supported := append(c.Supported(), wire.Feature{Name: metadata.KRaftVersionFeature, Max: wire.MaxKRaftVersion})
 	i := slices.IndexFunc(supported, func(f wire.Feature) bool { return f.Name == feature })
@@ -241,8 +239,7 @@ func (c *Controller) unsupported(feature string, to int16) string {
 	return ""
 }
 
-// supportOf is what is said of a feature, zeros if nothing is: what a node does not name it does not
-// have.
+// supportOf returns the range of levels that a node supports. For a feature that it does not list, that is only 0.
 func supportOf[F records.BrokerFeature | records.ControllerFeature](all []F, feature string) records.BrokerFeature {
 	for _, f := range all {
 		if f := records.BrokerFeature(f); f.Name == feature {

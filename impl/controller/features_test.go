@@ -90,7 +90,7 @@ func TestUpdateFeatures(t *testing.T) {
 	require.EqualValues(t, 7, code)
 }
 
-// No version is written that somebody who has registered could not read.
+// A version is refused if a registered node does not support it.
 func TestUpdateFeaturesSupport(t *testing.T) {
 	c := New(Config{ClusterID: "X"})
 	require.NoError(t, c.LoadBootstrap(memory{mv(v13)}))
@@ -141,8 +141,8 @@ func TestUpdateFeaturesSupport(t *testing.T) {
 	require.EqualValues(t, 18, unknown.version())
 }
 
-// Eligible leader replicas need one min.insync.replicas for all brokers: what was configured stays,
-// and else it is that of the configuration.
+// Eligible leader replicas need a cluster-wide min.insync.replicas. An existing value stays, and otherwise the
+// controller's is used.
 func TestUpdateEligibleReplicas(t *testing.T) {
 	const elr = "eligible.leader.replicas.version"
 	c := New(Config{Defaults: brokers.Defaults{MinInsyncReplicas: 2}})
@@ -174,13 +174,13 @@ func TestUpdateEligibleReplicas(t *testing.T) {
 	require.Equal(t, []string{"Broker-level min.insync.replicas cannot be altered while ELR is enabled.", "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."}, messages)
 	codes, _ = alter(c, false, "broker _ min.insync.replicas = 3", "topic foo min.insync.replicas = 1")
 	require.Equal(t, []int16{0, 0}, codes)
-	// Who was eligible by another number is so no more (KAFKA-16540).
+	// A change of the value clears the ELR (KAFKA-16540).
 	cleared, _, err := records.Decode(q.records[len(q.records)-2])
 	require.NoError(t, err)
 	require.Equal(t, &records.ClearElrRecord{}, cleared)
 }
 
-// A controller does not know the directories of a broker, which does, and sends on what it was asked.
+// Only a broker knows its directories, so only forwarded requests may cordon one.
 func TestCordonedDirectories(t *testing.T) {
 	c, _ := newController()
 	set := func(forwarded bool, op string) int16 {

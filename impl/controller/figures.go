@@ -7,24 +7,23 @@ import (
 	"github.com/quorate/quorate/impl/image"
 )
 
-// Figures are what a controller has seen in the log, for metrics.
+// Figures are the metrics that a controller derives from the log.
 type Figures struct {
-	// FencedBrokers and ActiveBrokers are how many are registered.
+	// FencedBrokers and ActiveBrokers count the registered brokers.
 	FencedBrokers, ActiveBrokers int
 	Topics, Partitions           int
-	// Offline are the partitions that nobody leads, and Imbalanced those that another than the first
-	// replica leads.
+	// Offline counts the partitions without a leader, and Imbalanced those whose leader is not the first replica.
 	Offline, Imbalanced int
 	// Levels of features that are in use.
 	Levels map[string]int16
-	// StoppingBrokers have begun a controlled shutdown. They are fenced or active too.
+	// StoppingBrokers counts the brokers in controlled shutdown. They also count as fenced or active.
 	StoppingBrokers int
-	// States of the brokers, and at a leader how long it has not heard of each.
+	// States holds each broker's state. A leader also reports the time since each broker's last heartbeat.
 	States   map[int32]BrokerState
 	Silences map[int32]time.Duration
 	// Decisions that were begun.
 	Decisions int
-	// Elections of partitions, since a snapshot was loaded.
+	// Elections counts partition elections since the last snapshot was loaded.
 	Elections image.Elections
 }
 
@@ -38,7 +37,7 @@ const (
 	Active   BrokerState = 30
 )
 
-// Figures are those of what is applied.
+// Figures returns the metrics of the applied state.
 func (c *Controller) Figures() (f Figures) {
 	f.Decisions, f.States = int(c.decisions.Load()), map[int32]BrokerState{}
 	if t := c.term.Load(); t != nil {

@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Snapshot implements [node.Machine]: the features, metadata.version before all others, the
-// cluster id, and the rest. There is none without a metadata.version: it would be newer than a
-// bootstrap snapshot, and hold nothing of it (MaySnapshot of spec/bootstrap). There is none within
-// a transaction, which may yet be aborted.
+// Snapshot implements [node.Machine]. It writes metadata.version, the other features, the cluster id and then the
+// rest. It takes no snapshot without a metadata.version, because that would supersede the bootstrap snapshot
+// without its contents (MaySnapshot of spec/bootstrap). Nor does it take one within a transaction, which may still
+// abort.
 func (s *state) Snapshot() (func(node.SnapshotWriter) error, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -23,7 +23,7 @@ func (s *state) Snapshot() (func(node.SnapshotWriter) error, error) {
 	return func(w node.SnapshotWriter) error { return write(w, m, cluster) }, nil
 }
 
-// written is how many records are encoded before they are handed over.
+// written is the number of records that are encoded for each write.
 const written = 1000
 
 func write(w node.SnapshotWriter, m *image.Image, cluster string) error {

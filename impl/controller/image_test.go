@@ -25,8 +25,8 @@ func TestNewerFields(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// With a million configurations: how long a write may have to wait for a snapshot to begin, and
-// what the state takes in memory.
+// BenchmarkSnapshot measures, with a million configurations, how long starting a snapshot blocks writes, and the
+// memory of the state.
 func BenchmarkSnapshot(b *testing.B) {
 	const million = 1_000_000
 	s := newState()

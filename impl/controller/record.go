@@ -10,11 +10,10 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// What is recorded of a controller: the actions of spec/bootstrap, and those of
-// spec/clusterid that are the state machine's. See package impl/setup.
+// This file records the controller's actions of spec/bootstrap, and the state machine's actions of spec/clusterid.
+// See package impl/setup.
 
-// record completes an event with what the machine is after it. It is for the machine's
-// goroutine.
+// record adds the resulting state to an event, and records it. Only the state machine's goroutine may call it.
 func (c *Controller) record(e event.Event) {
 	if c.cfg.Trace == nil {
 		return
@@ -26,7 +25,7 @@ func (c *Controller) record(e event.Event) {
 	c.cfg.Trace.Record(e)
 }
 
-// serves says whether the node is the active controller, without waiting for it.
+// serves reports whether the node is the active controller, without waiting for an activation.
 func (c *Controller) serves() bool {
 	t := c.term.Load()
 	if t == nil {
@@ -40,16 +39,16 @@ func (c *Controller) serves() bool {
 	}
 }
 
-// start is what the machine begins with.
+// start describes the state machine's initial state.
 type start struct {
-	zero    bool // the zero checkpoint, with these records
+	zero    bool // it loaded the zero checkpoint as a bootstrap, with these records
 	records [][]byte
 	snap    *event.Snap
-	old     bool  // the zero checkpoint as a snapshot
-	failed  error // the node ends with it
+	old     bool  // it loaded the zero checkpoint as a snapshot
+	failed  error // the error that stops the node
 }
 
-// begins records once with what.
+// begins records the state machine's start, once.
 func (c *Controller) begins(s start) {
 	if c.begun || c.cfg.Trace == nil {
 		return
@@ -77,8 +76,7 @@ func (c *Controller) begins(s start) {
 	c.record(e)
 }
 
-// loaded records that a snapshot has taken the place of what there was. failed: the node ends
-// with that.
+// loaded records that a snapshot has replaced the state. failed is the error that stops the node, if any.
 func (c *Controller) loaded(id snapshot.ID, failed error) {
 	if c.cfg.Trace == nil {
 		return
@@ -98,8 +96,8 @@ func (c *Controller) loaded(id snapshot.ID, failed error) {
 	}
 }
 
-// replayed records a batch, unless nothing in it means anything here. failed: the node ends
-// with that.
+// replayed records a batch, unless it has no record that the specifications model. failed is the error that stops
+// the node, if any.
 func (c *Controller) replayed(b node.Batch, failed error) {
 	if c.cfg.Trace == nil {
 		return
@@ -131,14 +129,14 @@ func (c *Controller) claims(epoch int32) {
 	c.record(event.Event{Concern: event.Bootstrap, Action: "Claim", Epoch: epoch})
 }
 
-// stepsDown records that the node leads no more, if it did.
+// stepsDown records the end of this node's leadership, if it led.
 func (c *Controller) stepsDown() {
 	if t := c.term.Load(); t != nil {
 		c.record(event.Event{Concern: event.Bootstrap, Action: "StepDown", Epoch: t.epoch})
 	}
 }
 
-// activates records what a leader has decided to write.
+// activates records the activation records that a new leader will write.
 func (c *Controller) activates(epoch int32, records [][]byte, failed error) {
 	if c.cfg.Trace == nil {
 		return
@@ -178,20 +176,20 @@ func (c *Controller) appends(epoch int32, chunk [][]byte) {
 	c.hands(event.Event{Action: "AppendChunk", Epoch: epoch, Records: setup.RecordsOf(chunk)})
 }
 
-// upgrades records another metadata.version, before it is handed to the replica.
+// upgrades records a change of metadata.version, before it is proposed.
 func (c *Controller) upgrades(epoch int32, records [][]byte) {
 	id := c.knownID()
 	c.hands(event.Event{Action: "UpgradeFeatures", Epoch: epoch, Records: setup.RecordsOf(records), ID: &id})
 }
 
-// writes records the first write of a client in an epoch, which stands for all.
+// writes records the first client write in an epoch, which represents all of them.
 func (c *Controller) writes(epoch int32) {
 	if c.served.Swap(epoch) != epoch {
 		c.hands(event.Event{Action: "AppendOrdinary", Epoch: epoch})
 	}
 }
 
-// hands completes an event of who writes, which is not the machine's goroutine.
+// hands records an event from a goroutine other than the state machine's.
 func (c *Controller) hands(e event.Event) {
 	if c.cfg.Trace == nil {
 		return

@@ -17,9 +17,9 @@ const invalidRegistration = 119
 // SASL_PLAINTEXT, SASL_SSL.
 const lastProtocol = 3
 
-// registerController answers ControllerRegistration with a RegisterControllerRecord
-// (ClusterControlManager.registerController). Every controller of Kafka sends it once, to
-// the leader that it knows, and goes on until it finds the record in the log.
+// registerController handles ControllerRegistration by writing a RegisterControllerRecord
+// (ClusterControlManager.registerController). Each Kafka controller sends it to the leader, and retries until the
+// record appears in the log.
 func registerController(m *image.Image, q *kmsg.ControllerRegistrationRequest, _ *brokers.Env) ([][]byte, *kmsg.ControllerRegistrationResponse) {
 	resp := kmsg.NewPtrControllerRegistrationResponse()
 	if m.Version() < metadata.RegistersControllers {
@@ -56,7 +56,7 @@ func (c *Controller) unregisterController(m *image.Image, q *kmsg.UnregisterCont
 	return nil, resp
 }
 
-// controllerRecord is the RegisterControllerRecord of a request.
+// controllerRecord converts a request to a RegisterControllerRecord.
 func controllerRecord(q *kmsg.ControllerRegistrationRequest) *records.RegisterControllerRecord {
 	r := &records.RegisterControllerRecord{ControllerID: q.ControllerID, IncarnationID: q.IncarnationID}
 	for _, l := range q.Listeners {

@@ -111,7 +111,7 @@ func TestUnregister(t *testing.T) {
 	require.Equal(t, texts(memory{mv(33)}), texts(m))
 }
 
-// Whatever the order of the log, a snapshot has Kafka's (MetadataImage.write).
+// A snapshot's records are in Kafka's order (MetadataImage.write), whatever their order in the log.
 func TestOrderOfSnapshot(t *testing.T) {
 	c := New(Config{})
 	lead(t, c, mv(33), credential("a"), setting("a", "1"), records.Append(nil, &records.TopicRecord{Name: "t"}, 0),

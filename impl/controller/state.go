@@ -13,36 +13,36 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// resource is what has configurations.
+// resource identifies a topic, broker or other owner of configurations.
 type resource struct {
 	kind int8
 	name string
 }
 
-// state is what the records so far amount to, those of an open transaction left out: they
-// count when it ends. The machine's goroutine changes it.
+// state is the result of the records so far, without those of an open transaction. Only the state machine's
+// goroutine changes it.
 type state struct {
 	mu      sync.RWMutex
 	image   *image.Image // guarded by mu
 	cluster string       // of the ClusterIdRecord; guarded by mu
 	last    int64        // offset of the last record; guarded by mu
 
-	// Of the machine's goroutine only.
-	transaction [][]byte // a transaction that has not ended, from its begin on
+	// Only the state machine's goroutine uses these.
+	transaction [][]byte // the records of the open transaction, from its first
 	decoder     records.Decoder
-	newer       bool // a record had fields that are not known here, and that a snapshot would lose
+	newer       bool // a record had unknown fields, which a snapshot would lose
 }
 
 func newState() state { return state{image: image.New()} }
 
-// version is the metadata.version, 0 if there is none yet.
+// version returns the metadata.version, or 0 if there is none yet.
 func (s *state) version() metadata.Version {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.image.Version()
 }
 
-// ClusterID is that of the committed ClusterIdRecord, empty if there is none.
+// ClusterID returns the id in the committed ClusterIdRecord, or "".
 func (s *state) ClusterID() string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -62,7 +62,7 @@ func (s *state) Apply(b node.Batch) error {
 	return nil
 }
 
-// replay takes a record (QuorumController.replay).
+// replay applies a record (QuorumController.replay).
 func (s *state) replay(b []byte, offset int64) error {
 	r, _, unknown := s.decoder.Decode(b)
 	if unknown != nil && !errors.Is(unknown, records.ErrUnknown) {
@@ -112,8 +112,8 @@ func (s *state) replay(b []byte, offset int64) error {
 	return nil
 }
 
-// takeUnknown takes a record of a type that Kafka's schemas do not have: it is a ClusterIdRecord, or of
-// a newer Kafka and kept as it is.
+// takeUnknown applies a record whose type is not in Kafka's schemas. That is a ClusterIdRecord, or a record of a
+// newer Kafka, which is preserved unchanged.
 func (s *state) takeUnknown(b []byte) error {
 	r, err := metadata.Decode(b)
 	switch {

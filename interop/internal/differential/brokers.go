@@ -149,6 +149,7 @@ func (g *generator) heartbeat() {
 	case 8:
 		q.WantShutdown = mostly(g, q.WantShutdown, false)
 	}
+	g.diverges(inOrder, q.OfflineLogDirs != nil && b != nil && b.Fenced)
 	g.diverges(staleIndex, q.OfflineLogDirs != nil && g.episode.deletedOffline)
 	g.diverges(stoppedBroker, b != nil && b.InControlledShutdown && !q.WantShutdown)
 	g.fromBroker(id, q)

@@ -105,6 +105,7 @@ func (g *generator) quotas() {
 // limitMutations lets forwarded requests change a few partitions. The quota refills too slowly to matter.
 func (g *generator) limitMutations() {
 	const window = 100_000 // seconds
+	g.episode.limited = true
 	g.direct(&kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{{
 		Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id", Name: new(g.limitedClient())}},
 		Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: "controller_mutation_rate", Value: oneOf(g, 0.5, 3.5) / window}},

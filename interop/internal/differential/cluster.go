@@ -71,9 +71,9 @@ func (g *generator) controller() {
 	g.direct(q)
 }
 
-// quorum asks about the quorum, and requests voter changes, which a static quorum refuses.
+// quorum asks about the quorum, and requests voter changes, which cannot succeed.
 func (g *generator) quorum() {
-	cluster := mostly(g, new(ClusterID), nil, new("other"))
+	cluster := g.clusterID()
 	voter, dir := mostly[int32](g, 5, 1, -1), mostly(g, g.directory(5, 1), [16]byte{})
 	switch g.IntN(6) {
 	case 0:
@@ -92,8 +92,8 @@ func (g *generator) quorum() {
 		g.ask(&kmsg.RemoveRaftVoterRequest{ClusterID: cluster, VoterID: voter, VoterDirectoryID: dir})
 	default:
 		g.ask(&kmsg.DescribeQuorumRequest{Version: g.version(0, 2), Topics: some(g, func() kmsg.DescribeQuorumRequestTopic {
-			return kmsg.DescribeQuorumRequestTopic{Topic: mostly(g, "__cluster_metadata", "a"), Partitions: some(g, func() kmsg.DescribeQuorumRequestTopicPartition {
-				return kmsg.DescribeQuorumRequestTopicPartition{Partition: mostly[int32](g, 0, 1)}
+			return kmsg.DescribeQuorumRequestTopic{Topic: g.metadataTopic(), Partitions: some(g, func() kmsg.DescribeQuorumRequestTopicPartition {
+				return kmsg.DescribeQuorumRequestTopicPartition{Partition: g.metadataPartition()}
 			})}
 		})})
 	}

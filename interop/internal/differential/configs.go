@@ -40,6 +40,7 @@ func (g *generator) settings(resource int8) []setting {
 	if slices.Contains([]int8{configdef.Topic, configdef.Group, configdef.Metrics}, resource) {
 		keys = configdef.Rules{}.Keys(resource, func(string) (string, bool) { return "", true })
 	}
+	g.diverges(dynamicDefaults, resource == configdef.Topic && g.hasTieredDefaults())
 	if groups := related[resource]; groups != nil && g.rarely(2) {
 		keys = oneOf(g, groups...)
 	}
@@ -53,10 +54,23 @@ func (g *generator) settings(resource int8) []setting {
 			name = "plugin.key"
 		}
 		g.diverges(brokerValues, resource == configdef.Broker && configdef.Wrong(resource, name, value) != "")
+		g.diverges(brokerValues, resource == configdef.Broker && name == "log.cleaner.threads")
 		g.diverges(storesTrimmed, configdef.Stored(resource, name, value) != value)
-		g.diverges(rarePatterns, name == "match" && containsAny(value, "&&", `\Q`, "(?<!", "-["))
+		g.diverges(rarePatterns, name == "match" && containsAny(value, "&&", `\Q`, "(?<!", "-[", "{2}"))
 		return mostly(g, setting{name, &value}, setting{name, nil}, setting{oneOf(g, "", "other", " "+name, strings.ToUpper(name), "message.format.version"), &value})
 	})
+}
+
+// hasTieredDefaults reports whether tiered storage is on, and a dynamic default affects its rules.
+func (g *generator) hasTieredDefaults() bool {
+	for _, node := range []string{"", "1"} {
+		for name := range g.m.Configs(configdef.Broker, node) {
+			if (name == "log.cleanup.policy" || name == "log.retention.ms") && g.profile.settings["remote.log.storage.system.enable"] != "" {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func containsAny(s string, parts ...string) bool {

@@ -31,7 +31,9 @@ type printer struct {
 	*Side
 	// exact keeps the order of lists, and fields that a response may choose freely.
 	exact bool
-	skip  []string
+	// raft is set for responses to Raft's requests, whose epochs and offsets differ between the sides.
+	raft bool
+	skip []string
 }
 
 func (p printer) print(name string, v reflect.Value) string {
@@ -74,7 +76,9 @@ func (p printer) print(name string, v reflect.Value) string {
 }
 
 func (p printer) list(name string, v reflect.Value) string {
-	if b, ok := v.Interface().([]byte); ok {
+	if b, ok := v.Interface().([]byte); ok && p.raft {
+		return fmt.Sprint(len(b) > 0)
+	} else if ok {
 		for _, id := range p.episode.tokens {
 			if bytes.Equal(b, tokenHMAC(id)) {
 				return "hmac of " + p.episode.labels[id]
@@ -103,6 +107,8 @@ var (
 
 func (p printer) number(name string, n int64) string {
 	switch {
+	case p.raft && strings.HasSuffix(name, "Epoch") && n == int64(p.epochOfLog), p.raft && name == "EndOffset" && n == p.next:
+		return "current"
 	case name == "ThrottleMillis":
 		return "some"
 	case strings.HasSuffix(name, "BrokerEpoch") && p.episode.labels[n] != "":
@@ -146,8 +152,10 @@ func (s *Side) describeResponse(resp kmsg.Response) string {
 			p.skip = append(p.skip, "LeaderID", "CurrentVoters", "Nodes")
 		}
 		p.skip = append(p.skip, "LeaderEpoch", "Port")
-	case *kmsg.UpdateRaftVoterResponse:
-		p.skip = append(p.skip, "LeaderEpoch", "Port")
+	case *kmsg.UpdateRaftVoterResponse, *kmsg.VoteResponse, *kmsg.BeginQuorumEpochResponse, *kmsg.EndQuorumEpochResponse, *kmsg.FetchResponse:
+		p.raft, p.skip = true, append(p.skip, "Port", "AbortedTransactions")
+	case *kmsg.FetchSnapshotResponse: // kraftd echoes the request when it refuses it
+		p.raft, p.skip = true, append(p.skip, "Port", "SnapshotID", "Position")
 	case *kmsg.DescribeClusterResponse:
 		// kraftd lists the voters, and Kafka the registered controllers.
 		r.Brokers = slices.DeleteFunc(r.Brokers, func(b kmsg.DescribeClusterResponseBroker) bool { return b.NodeID == otherController })

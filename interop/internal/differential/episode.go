@@ -89,7 +89,7 @@ func (s *Side) Run(e Episode) (all []Outcome, err error) {
 		kinds[step.Kind](g)
 		for _, o := range g.outcomes {
 			o.Step, o.follower = i, s.profile.Follower
-			if all = append(all, o); o.threw() {
+			if all = append(all, o); o.threw() && o.API != kmsg.FetchSnapshot.Name() {
 				return all, nil
 			}
 		}
@@ -196,8 +196,11 @@ func Compare(kafka, kraftd []Outcome, t Table) *Difference {
 		theirs := kafka[i]
 		differs := theirs.Response != ours.Response || theirs.Changes != ours.Changes
 		ours.Intended = cmp.Or(ours.Intended, theirs.Intended)
+		snapshot := ours.API == kmsg.FetchSnapshot.Name()
 		if theirs.threw() && ours.Codes != nil && !slices.Contains(ours.Codes, 0) && !ours.threw() {
-			ours.Intended = kafkaThrows
+			if ours.Intended = kafkaThrows; snapshot {
+				ours.Intended = snapshotErrors
+			}
 		}
 		if code := kerr.NotController.Code; ours.follower && slices.Equal(ours.Codes, []int16{code}) && !slices.Contains(theirs.Codes, code) {
 			ours.Intended = leaderOnly
@@ -206,7 +209,7 @@ func Compare(kafka, kraftd []Outcome, t Table) *Difference {
 		switch {
 		case differs && ours.Intended == "":
 			return &Difference{theirs, ours}
-		case theirs.Changes != ours.Changes || theirs.threw():
+		case theirs.Changes != ours.Changes || theirs.threw() && !snapshot:
 			return nil
 		}
 	}

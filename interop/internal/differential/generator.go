@@ -17,6 +17,9 @@ var kinds = map[string]func(*generator){
 	"enableFeatures": (*generator).enableFeatures, "updateFeatures": (*generator).updateFeatures, "controller": (*generator).controller,
 	"upgrade": (*generator).upgrade, "quorum": (*generator).quorum, "envelope": (*generator).envelope,
 
+	"vote": (*generator).vote, "beginEpoch": (*generator).beginEpoch, "endEpoch": (*generator).endEpoch, "fetch": (*generator).fetch,
+	"fetchSnapshot": (*generator).fetchSnapshot, "updateVoter": (*generator).updateVoter,
+
 	"startBroker": (*generator).startBroker, "register": (*generator).register, "heartbeat": (*generator).heartbeat,
 	"unregister": (*generator).unregister, "producerIDs": (*generator).producerIDs, "alterPartition": (*generator).alterPartition,
 	"assignDirectories": (*generator).assignDirectories,

@@ -13,12 +13,19 @@ type Profile struct {
 	Release string // the metadata.version
 	// Follower is set if the controller needs a second voter, node 2, which leads.
 	Follower bool
+	// Dynamic is set if the controller is formatted as the only voter of a dynamic quorum.
+	Dynamic bool
 	// Upgrades is set if an episode raises metadata.version level by level. That cannot be undone, so the profile
 	// has one long episode, which cannot be shrunk.
 	Upgrades bool
 	settings map[string]string
 	only     []string // the kinds of step; nil means all
 }
+
+var (
+	neverElects = map[string]string{"controller.quorum.election.timeout.ms": "600000", "controller.quorum.fetch.timeout.ms": "600000"}
+	raftKinds   = []string{"vote", "vote", "beginEpoch", "endEpoch", "fetch", "fetch", "fetchSnapshot", "updateVoter"}
+)
 
 // Profiles lists all profiles.
 var Profiles = []Profile{
@@ -33,9 +40,7 @@ var Profiles = []Profile{
 		"group.consumer.min.session.timeout.ms": "6000", "group.share.max.record.lock.duration.ms": "45000",
 		"delegation.token.secret.key": tokenSecret,
 	}},
-	{Name: "follower", Release: "4.4", Follower: true, settings: map[string]string{
-		"controller.quorum.election.timeout.ms": "600000", "controller.quorum.fetch.timeout.ms": "600000",
-	}},
+	{Name: "follower", Release: "4.4", Follower: true, settings: neverElects},
 	{Name: "4.0", Release: "4.0", settings: map[string]string{
 		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
 		"allow.everyone.if.no.acl.found": "true",
@@ -44,6 +49,9 @@ var Profiles = []Profile{
 	{Name: "3.6", Release: "3.6", settings: map[string]string{"delegation.token.secret.key": tokenSecret}},
 	{Name: "3.3", Release: "3.3", settings: map[string]string{"delegation.token.secret.key": tokenSecret}},
 	{Name: "upgrade", Release: "3.3", Upgrades: true},
+	{Name: "raft", Release: "4.4", only: raftKinds},
+	{Name: "raft-follower", Release: "4.4", Follower: true, settings: neverElects, only: raftKinds},
+	{Name: "dynamic", Release: "4.4", Dynamic: true, only: append([]string{"quorum", "quorum", "quorum", "updateFeatures"}, raftKinds...)},
 	{Name: "undeletable", Release: "4.4", settings: map[string]string{"delete.topic.enable": "false"}, only: []string{"deleteTopics"}},
 }
 

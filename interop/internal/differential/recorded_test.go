@@ -2,6 +2,7 @@ package differential
 
 import (
 	"fmt"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/format"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/stretchr/testify/assert"
@@ -34,7 +36,7 @@ func TestMain(m *testing.M) {
 }
 
 // start formats and starts a kraftd, and returns its directory.
-func start(t *testing.T, id int, addrs []string, release string, settings map[string]string) string {
+func start(t *testing.T, id int, addrs []string, p Profile, settings map[string]string) string {
 	dir := t.TempDir()
 	data, file := filepath.Join(dir, "data"), filepath.Join(dir, "node.properties")
 	var voters []string
@@ -43,13 +45,18 @@ func start(t *testing.T, id int, addrs []string, release string, settings map[st
 	}
 	text := fmt.Sprintf("node.id=%d\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://%s\ncontroller.quorum.voters=%s\nlog.dirs=%s\n",
 		id, addrs[id-1], strings.Join(voters, ","), data)
+	options := format.Options{
+		Node: int32(id), Controller: true, StaticVoters: !p.Dynamic, Dirs: []string{data}, ClusterID: ClusterID, Release: p.Release, NewID: metaprops.NewDirectoryID,
+	}
+	if addr := netip.MustParseAddrPort(addrs[0]); p.Dynamic {
+		text += "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=" + addrs[0] + "\n"
+		options.Standalone = &log.VoterEndpoint{Name: "CONTROLLER", Host: addr.Addr().String(), Port: addr.Port()}
+	}
 	for key, value := range settings {
 		text += key + "=" + value + "\n"
 	}
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-	plan, err := format.New(format.Options{
-		Node: int32(id), Controller: true, StaticVoters: true, Dirs: []string{data}, ClusterID: ClusterID, Release: release, NewID: metaprops.NewDirectoryID,
-	})
+	plan, err := format.New(options)
 	require.NoError(t, err)
 	require.NoError(t, plan.Run(fs.OS{}, func(format.Formatted) {}))
 	cmd := exec.Command(os.Args[0])
@@ -70,18 +77,15 @@ func TestRecorded(t *testing.T) {
 	table := Table{}
 	for _, p := range Profiles {
 		t.Run(p.Name, func(t *testing.T) {
-			if p.Upgrades {
-				t.Skip("not recorded: it has a known difference (docs/interop.md)")
-			}
 			episodes, err := Load(filepath.Join("testdata", p.Name+".json.gz"))
 			require.NoError(t, err)
 			require.NotEmpty(t, episodes)
 			addrs := []string{loopback.Addr(t)}
 			if p.Follower {
 				addrs = append(addrs, loopback.Addr(t))
-				start(t, 2, addrs, p.Release, LeaderSettings)
+				start(t, 2, addrs, p, LeaderSettings)
 			}
-			side, err := Open(p, addrs[0], start(t, 1, addrs, p.Release, p.Settings()), false)
+			side, err := Open(p, addrs[0], start(t, 1, addrs, p, p.Settings()), false)
 			require.NoError(t, err)
 			defer side.Close()
 			for seed, kafka := range episodes {

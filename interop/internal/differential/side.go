@@ -33,14 +33,15 @@ type Side struct {
 	// lags is set for Kafka, whose authorizer, quotas and reads learn of a change after the response.
 	lags bool
 
-	conn    net.Conn
-	in      *bufio.Reader
-	log     *os.File
-	read    int64 // bytes of the log that are in m
-	next    int64 // the offset after them
-	unread  bytes.Buffer
-	batches *records.Reader
-	m       *image.Image
+	conn       net.Conn
+	in         *bufio.Reader
+	log        *os.File
+	read       int64 // bytes of the log that are in m
+	next       int64 // the offset after them
+	epochOfLog int32 // of the last batch
+	unread     bytes.Buffer
+	batches    *records.Reader
+	m          *image.Image
 	// stale is set if the lagging parts may have missed a record, and urgent if that matters for every request.
 	stale, urgent bool
 	marks         int
@@ -57,6 +58,7 @@ type episodeState struct {
 	metadata    map[string]string
 	// deletedOffline is set once a partition with an empty ISR was deleted.
 	deletedOffline bool
+	limited        bool // a client has a mutation quota
 }
 
 // Open returns the side of the controller at addr, whose log.dirs is dir. It waits until the controller serves.
@@ -80,7 +82,7 @@ func Open(p Profile, addr, dir string, kafka bool) (s *Side, err error) {
 func (s *Side) awaitRegistration() {
 	s.await("the controller's registration", func() bool {
 		s.tail()
-		return s.m.Version() < metadata.RegistersControllers || s.m.Controllers[1] != nil
+		return s.m.Version() < metadata.RegistersControllers || s.m.Controllers[1] != nil && (!s.profile.Follower || s.m.Controllers[2] != nil)
 	})
 }
 
@@ -222,7 +224,7 @@ func (s *Side) tail() bool {
 		if err != nil {
 			fail("%s: %w", s.log.Name(), err)
 		}
-		s.read, s.next = s.read+s.batches.Position-position, b.End()
+		s.read, s.next, s.epochOfLog = s.read+s.batches.Position-position, b.End(), b.Epoch
 	}
 }
 
@@ -315,6 +317,9 @@ func (s *Side) observe(c call) Outcome {
 	for p := range s.m.Partitions() {
 		if s.lags && slices.ContainsFunc(p.EligibleLeaderReplicas, func(id int32) bool { return !slices.Contains(p.Replicas, id) }) {
 			o.Intended = onlyReplicas
+		}
+		if s.lags && p.Leader >= 0 && len(p.LastKnownElr) > 0 {
+			o.Intended = clearsLastLeader
 		}
 	}
 	if err == nil {

@@ -94,6 +94,7 @@ func (g *generator) deleteTopics() {
 			return mostly(g, oneOf(g, byName, byID), kmsg.DeleteTopicsRequestTopic{Topic: &name, TopicID: byID.TopicID})
 		})
 	}
+	g.diverges(quotaInOrder, g.episode.limited && q.Version >= 5 && len(q.TopicNames)+len(q.Topics) > 1)
 	g.ask(q)
 }
 
@@ -120,6 +121,7 @@ func (g *generator) createPartitions() {
 		}
 		return t
 	})
+	g.diverges(quotaInOrder, g.episode.limited && q.Version >= 3 && len(q.Topics) > 1)
 	var random []string
 	for i := 0; placed && i < len(q.Topics); i++ {
 		random = append(random, q.Topics[i].Topic)
@@ -160,7 +162,9 @@ func (g *generator) reassign() {
 				}
 				g.diverges(onlyReplicas, moving && a.Replicas != nil)
 				g.diverges(cancelUnclean, moving && a.Replicas == nil && !slices.ContainsFunc(p.Isr, func(id int32) bool { return !slices.Contains(p.AddingReplicas, id) }))
-				g.diverges(inOrder, repeats(seen, name, n))
+				if repeats(seen, name, n) { // Kafka's controller may exit (docs/findings.md)
+					a.Partition = -1
+				}
 				return a
 			})}
 		}),
