@@ -49,9 +49,9 @@ func newDrawer(d *fs.Double) *drawer {
 type crashCase struct {
 	name string
 	with func(o *Options)
-	// before is what else is on the disk.
+	// before prepares the disk.
 	before func(d *fs.Double) error
-	// formatted says that p/d1 is formatted before.
+	// formatted is set if p/d1 is already formatted.
 	formatted bool
 	// again: the process after a crash is format, and not a start.
 	again bool
@@ -91,9 +91,9 @@ func (c crashCase) of() crashtest.Case[known] {
 			err := format(d, &k)
 			return k, err
 		},
-		// A process that would start looks at what is there, and changes nothing. Directories
-		// that were reported as formatted are, data directories first; a controller whose
-		// metadata directory is formatted has its bootstrap, whole and its own.
+		// Inspect the disk as a starting node would, without changing it. Directories that were reported as
+		// formatted must be so, data directories first. A controller's formatted metadata directory must have its
+		// own complete bootstrap.
 		Recover: func(t testing.TB, d *fs.Double, k known) (known, error) {
 			if err := c.check(d, k); err != nil || !c.again {
 				return k, err
@@ -177,7 +177,7 @@ func crashCases() (all []crashtest.Case[known]) {
 		{name: "broker", with: func(o *Options) { o.Controller = false }},
 		{
 			name: "again", with: func(o *Options) { o.StaticVoters, o.Standalone = false, &endpoint },
-			// What a process left behind that was killed before meta.properties.
+			// The files of a process that was killed before it wrote meta.properties.
 			before: func(d *fs.Double) error {
 				c := crashCase{with: func(o *Options) { o.StaticVoters, o.Standalone = false, &endpoint }}
 				return errors.Join(c.plan(d).Run(d, func(Formatted) {}), d.Remove("p/d0/"+metaprops.FileName), d.Remove("p/d1/"+metaprops.FileName))
@@ -198,8 +198,7 @@ func crashCases() (all []crashtest.Case[known]) {
 	return all
 }
 
-// TestEveryCrash: whatever a loss of power leaves, a start finds directories that are not
-// formatted or that are whole, and format, run again, makes them whole.
+// After any power loss, each directory is unformatted or complete, and running format again completes it.
 func TestEveryCrash(t *testing.T) {
 	total := crashtest.Sweep(t, crashCases())
 	require.Greater(t, total.Points, 50)
@@ -208,5 +207,5 @@ func TestEveryCrash(t *testing.T) {
 // TestEveryFlush: each of the flushes is needed for that.
 func TestEveryFlush(t *testing.T) { crashtest.Flushes(t, crashCases(), nil) }
 
-// TestEveryFailure: what fails is said, by operation and file, and can be done again.
+// An error names the operation and the file, and format can be run again.
 func TestEveryFailure(t *testing.T) { crashtest.Failures(t, crashCases()) }

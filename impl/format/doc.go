@@ -1,18 +1,16 @@
-// Package format prepares the log directories of a node: what kafka-storage format does
-// since Kafka 4.4 (KIP-853, KIP-1170), with the cluster id in the bootstrap (KIP-1262).
+// Package format prepares a node's log directories, as kafka-storage format does since Kafka 4.4 (KIP-853,
+// KIP-1170). It also puts the cluster id into the bootstrap (KIP-1262).
 //
-// Read [Options], [New] and [Plan.Run] first. New holds the options to all rules that need no
-// disk, and knows then all that is to be written; Check holds them to what the directories
-// have; Run writes:
+// Start at [Options], [New] and [Plan.Run]. New validates the options without reading the disk, and plans the
+// files. Check validates the plan against the directories. Run writes:
 //
 //	data directories   make it ── meta.properties
 //	metadata directory make it ── of a controller: zero checkpoint ── meta.properties
 //
-// Each file is written under another name, flushed, renamed, and its directory flushed. The
-// metadata directory is the last, and meta.properties the last in it, so a directory is
-// formatted when it has that file, and whole. What was cut short is done again from the
-// beginning: a zero checkpoint without meta.properties is replaced, never kept, since a
-// standalone controller draws another directory id.
+// Each file is written under a temporary name, flushed and renamed, and then its directory is flushed. The metadata
+// directory comes last, and meta.properties last within it, so a directory with that file is complete. An
+// interrupted run starts over. A zero checkpoint without meta.properties is always replaced, because a standalone
+// controller gets a new directory id.
 //
-// The package does not lock directories: who calls it does.
+// The caller must lock the directories.
 package format

@@ -30,8 +30,8 @@ func credential(t *testing.T, text string) []metadata.ScramCredential {
 
 var here = &log.VoterEndpoint{Name: "CONTROLLER", Host: "h", Port: 1}
 
-// TestRules: what is refused is what kafka-storage 4.4.0 refuses, but for -cluster-id, which
-// the second revision of KIP-1262 allows to be left out.
+// Format refuses the same options as kafka-storage 4.4.0, except that the second revision of KIP-1262 makes
+// -cluster-id optional.
 func TestRules(t *testing.T) {
 	voters, err := ParseVoters(initial, "CONTROLLER")
 	require.NoError(t, err)
@@ -139,8 +139,7 @@ func TestUnstableDefault(t *testing.T) {
 	require.Equal(t, metadata.LatestTesting, p.Version())
 }
 
-// TestDirectories: what is refused by what the directories have, and that nothing is
-// written then.
+// Format refuses directories with conflicting contents, and then writes nothing.
 func TestDirectories(t *testing.T) {
 	voters, err := ParseVoters(initial, "CONTROLLER")
 	require.NoError(t, err)
@@ -271,7 +270,7 @@ func TestParse(t *testing.T) {
 	require.EqualValues(t, -3, level)
 }
 
-// TestCredentials: what kafka-storage takes, and what it does not.
+// Format accepts and refuses the same credentials as kafka-storage.
 func TestCredentials(t *testing.T) {
 	c := credential(t, `SCRAM-SHA-512=[name="alice",iterations=8192,salt="N3E=",saltedpassword="YCE="]`)[0]
 	require.Equal(t, metadata.ScramSHA512.Credential("alice", []byte("7q"), []byte("`!"), 8192), c)

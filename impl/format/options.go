@@ -13,23 +13,22 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 )
 
-// Options are what a directory is formatted with.
+// Options configure formatting.
 type Options struct {
 	// Node is node.id.
 	Node int32
-	// Controller: process.roles has controller, alone or with broker.
+	// Controller is set if process.roles includes controller.
 	Controller bool
 	// StaticVoters: controller.quorum.voters is set.
 	StaticVoters bool
-	// Dirs are the log directories, that of the metadata log first.
+	// Dirs are the log directories, starting with the metadata log's.
 	Dirs []string
 	// ClusterID is --cluster-id.
 	ClusterID string
-	// MayLackID: the cluster id may be left out, for the first leader to draw (the second
-	// revision of KIP-1262).
+	// MayLackID allows an empty ClusterID, which the first leader then generates (the second revision of KIP-1262).
 	MayLackID bool
-	// Standalone is --standalone: where the node listens, which is to be the only voter of
-	// a dynamic quorum. Nil: it is not given.
+	// Standalone is --standalone: the endpoint of this node, which becomes the only voter of a dynamic quorum. It
+	// may be nil.
 	Standalone *log.VoterEndpoint
 	// Initial is --initial-controllers: the voters of a dynamic quorum.
 	Initial []log.Voter
@@ -45,13 +44,13 @@ type Options struct {
 	Credentials []metadata.ScramCredential
 	// Unstable is unstable.feature.versions.enable.
 	Unstable bool
-	// Timestamp of what is written, in milliseconds since 1970.
+	// Timestamp is the time of the written records, in milliseconds since 1970.
 	Timestamp int64
 	// NewID draws directory ids.
 	NewID func() metaprops.DirectoryID
 }
 
-// Plan is what is to be written. It is made by [New].
+// Plan describes the files to write. [New] returns one.
 type Plan struct {
 	o       Options
 	version metadata.Version
@@ -60,18 +59,18 @@ type Plan struct {
 	records [][]byte
 }
 
-// Version is the level of metadata.version that the cluster begins with.
+// Version returns the cluster's initial metadata.version.
 func (p *Plan) Version() metadata.Version { return p.version }
 
-// MaxBootstrapBytes is the most that the records of a bootstrap may have, as one batch: the
-// largest that a controller of Kafka appends (KafkaRaftClient.MAX_BATCH_SIZE_BYTES).
+// MaxBootstrapBytes is the largest size of a bootstrap's records, which is the largest batch that Kafka's
+// controller appends (KafkaRaftClient.MAX_BATCH_SIZE_BYTES).
 const MaxBootstrapBytes = 8 << 20
 
-// maxAtomic is how many records a controller writes at once
-// (QuorumController.MAX_RECORDS_PER_USER_OP): all, where there are no transactions.
+// maxAtomic is the most records that a controller writes at once (QuorumController.MAX_RECORDS_PER_USER_OP).
+// Without transactions, the whole bootstrap must fit.
 const maxAtomic = 10000
 
-// New holds options to the rules of kafka-storage format that need no disk.
+// New validates options by those rules of kafka-storage format that need no disk.
 func New(o Options) (*Plan, error) {
 	p := &Plan{o: o}
 	for _, rule := range []func() error{p.quorum, p.versions, p.credentials, p.clusterID, p.bootstrap} {
@@ -82,12 +81,12 @@ func New(o Options) (*Plan, error) {
 	return p, nil
 }
 
-// dynamic: one of the flags of dynamic quorums is given, and it is one.
+// dynamic reports whether the options ask for a dynamic quorum.
 func (o *Options) dynamic() bool {
 	return !o.StaticVoters && (o.Standalone != nil || o.Initial != nil || o.NoInitial)
 }
 
-// quorum is about the flags that say who the first voters are.
+// quorum validates the options that set the initial voters.
 func (p *Plan) quorum() error {
 	o := &p.o
 	given := 0
@@ -127,7 +126,7 @@ func (p *Plan) quorum() error {
 	return nil
 }
 
-// versions is about metadata.version and the other features.
+// versions chooses the levels of metadata.version and the other features.
 func (p *Plan) versions() error {
 	o := &p.o
 	level, ok := o.Features[metadata.VersionFeature]
@@ -194,8 +193,7 @@ func (p *Plan) clusterID() error {
 	return nil
 }
 
-// bootstrap makes the records: metadata.version, the other features by name, the cluster
-// id, credentials.
+// bootstrap builds the records: metadata.version, the other features by name, the cluster id and the credentials.
 func (p *Plan) bootstrap() error {
 	p.records = [][]byte{metadata.AppendFeatureLevel(nil, metadata.VersionFeature, int16(p.version))}
 	for _, name := range metadata.FeatureNames() {

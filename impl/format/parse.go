@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 )
 
-// ParseVoters reads --initial-controllers: id@host:port:directory, separated by commas, and
-// sorts them by id. name is that of the controller listener.
+// ParseVoters parses --initial-controllers, a comma-separated list of id@host:port:directory, and sorts it by id.
+// name is the controller listener's name.
 func ParseVoters(s, name string) ([]log.Voter, error) {
 	var voters []log.Voter
 	var at []config.Voter
@@ -65,7 +65,7 @@ func parseVoter(item, name string) (v log.Voter, err error) {
 	return log.Voter{ID: int32(id), Directory: directory, Endpoints: []log.VoterEndpoint{e}, MaxVersion: 1}, nil
 }
 
-// ParseEndpoint reads host:port, where others reach a listener.
+// ParseEndpoint parses the host:port at which other nodes reach a listener.
 func ParseEndpoint(name, addr string) (log.VoterEndpoint, error) {
 	host, number, err := net.SplitHostPort(addr)
 	port, err2 := strconv.ParseUint(number, 10, 16)
@@ -97,10 +97,9 @@ const (
 	keyIterations = "iterations"
 )
 
-// ParseCredential reads --add-scram, such as
-// SCRAM-SHA-256=[name=alice,password=secret,iterations=8192], with a salt of its own or one
-// that is drawn, or with salt and saltedpassword, both in base64 (ScramParser). A value may
-// stand in double quotes, and cannot have a comma. Errors tell no password.
+// ParseCredential parses --add-scram, such as SCRAM-SHA-256=[name=alice,password=secret,iterations=8192]
+// (ScramParser). The salt is random unless given. Instead of a password, it accepts salt and saltedpassword in
+// base64. A value may be in double quotes, and cannot contain a comma. Errors never include a password.
 func ParseCredential(s string) (metadata.ScramCredential, error) {
 	c, err := parseCredential(s)
 	if err != nil {
@@ -148,7 +147,7 @@ func parseCredential(s string) (c metadata.ScramCredential, err error) {
 	return salted(c.Mechanism, c.Iterations, values)
 }
 
-// salted makes a credential from a password, or from one that is salted.
+// salted derives a credential from a plain or a salted password.
 func salted(m metadata.ScramMechanism, iterations int32, values map[string]string) (c metadata.ScramCredential, err error) {
 	password, plain := values[keyPassword]
 	text, given := values[keySalted]

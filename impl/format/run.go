@@ -16,20 +16,18 @@ import (
 // Formatted is a directory that was formatted.
 type Formatted struct {
 	metaprops.Dir
-	// Kind is what it is, in words.
+	// Kind describes the directory's role.
 	Kind string
 }
 
-// Check holds the options to what the directories have, and changes nothing. todo is how
-// many are to be formatted: those without meta.properties, and those of version 2 that have
-// no cluster id yet.
+// Check validates the options against the directories, and changes nothing. todo is the number of directories to
+// format: those without meta.properties, and those of version 2 without a cluster id.
 func (p *Plan) Check(fsys fs.FS) (todo int, err error) {
 	dirs, err := p.todo(fsys)
 	return len(dirs), err
 }
 
-// todo are the directories that are to be written, with what they are to have; that of the
-// metadata log last.
+// todo returns the directories to write, with their contents. The metadata log's comes last.
 func (p *Plan) todo(fsys fs.FS) ([]metaprops.Dir, error) {
 	set, err := metaprops.Load(fsys, p.o.Dirs)
 	if err != nil {
@@ -60,12 +58,12 @@ func (p *Plan) todo(fsys fs.FS) ([]metaprops.Dir, error) {
 		set.Dirs[i] = d
 		todo = append(todo, d)
 	}
-	// Once more, since the metadata directory of a voter does not draw its id.
+	// Check again, since a voter's metadata directory has a given id, which could collide.
 	return todo, set.Check(p.o.Node, p.o.ClusterID)
 }
 
-// metaVersion is that of meta.properties: 1, which older software reads too, unless the
-// cluster id is missing.
+// metaVersion returns the version of meta.properties: 1, which older software also reads, unless there is no
+// cluster id.
 func (p *Plan) metaVersion() int {
 	if p.o.ClusterID == "" {
 		return 2
@@ -73,7 +71,7 @@ func (p *Plan) metaVersion() int {
 	return 1
 }
 
-// directory is the id of a directory: that of a voter is in the voter set.
+// directory returns the id for a directory. An initial voter's comes from the voter set.
 func (p *Plan) directory(i int) metaprops.DirectoryID {
 	if v := p.voter(); i == 0 && v >= 0 {
 		return metaprops.DirectoryID(p.voters[v].Directory)
@@ -85,15 +83,14 @@ func (p *Plan) voter() int {
 	return slices.IndexFunc(p.voters, func(v log.Voter) bool { return v.ID == p.o.Node })
 }
 
-// Run formats what Check says is to be formatted, and calls done for each directory when
-// it is durable. Those that were formatted are so durably, too.
+// Run formats the directories that Check selects, and calls done for each once it is durable. It also flushes those
+// that were already formatted.
 func (p *Plan) Run(fsys fs.FS, done func(Formatted)) error {
 	todo, err := p.todo(fsys)
 	if err != nil {
 		return err
 	}
-	// A directory that is formatted already may have been so by a process that was killed
-	// before it had flushed that.
+	// An earlier process may have formatted a directory and been killed before the flush.
 	for _, dir := range p.o.Dirs {
 		if slices.ContainsFunc(todo, func(d metaprops.Dir) bool { return d.Path == dir }) {
 			continue
@@ -121,7 +118,7 @@ func (p *Plan) Run(fsys fs.FS, done func(Formatted)) error {
 	return nil
 }
 
-// kind is what kafka-storage calls a directory.
+// kind returns kafka-storage's term for a directory.
 func (p *Plan) kind(metadataDir bool) string {
 	switch {
 	case !metadataDir:
@@ -134,7 +131,7 @@ func (p *Plan) kind(metadataDir bool) string {
 	return "metadata"
 }
 
-// writeZero writes the zero checkpoint, in place of one that is there.
+// writeZero writes the zero checkpoint, replacing any existing one.
 func (p *Plan) writeZero(fsys fs.FS, dir string) error {
 	dir = path.Join(dir, metadata.LogDir)
 	if err := fs.MkdirAll(fsys, dir); err != nil {

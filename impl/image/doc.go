@@ -1,9 +1,7 @@
-// Package image has the metadata of a cluster as it is: what the records of its log amount to.
+// Package image holds the metadata of a cluster: the result of replaying its log.
 //
-// Read [Image] first. Replay takes one record after the other, and All gives the records of a
-// snapshot. What is in an image is never changed, only replaced, and [Image.Copy] costs next to
-// nothing: who has a copy may read it beside whoever replays on.
+// Start at [Image]. Replay applies one record, and All returns the records of a snapshot. Values in an image are
+// replaced, never modified, so [Image.Copy] is cheap, and a copy can be read while the original is updated.
 //
-// The package decides nothing. Who may lead, and what a request makes of the metadata, is
-// decided in package brokers; requests are answered in package controller.
+// Package brokers makes the decisions about this metadata, and package controller serves the requests.
 package image

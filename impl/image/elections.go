@@ -8,15 +8,15 @@ import (
 
 // Elections counts leaders that were elected from outside the ISR.
 type Elections struct {
-	// Unclean elections may have lost records. Those FromELR have not.
+	// Unclean counts elections that may have lost records, and FromELR elections from the ELR, which did not.
 	Unclean, FromELR int
 }
 
 // recovering is the state of a leader after an unclean election (LeaderRecoveryState).
 const recovering = 1
 
-// count looks at a partition before and after a change. A new replica that catches up and takes the
-// lead in one change was not in the ISR either, but has nothing to recover.
+// count counts the election in a partition change, if there is one. A new replica that catches up and becomes
+// leader in one change was not in the ISR either, but has lost nothing.
 func (e *Elections) count(was, is *records.PartitionRecord) {
 	switch {
 	case is.Leader == was.Leader || is.Leader == NoLeader || slices.Contains(was.Isr, is.Leader):

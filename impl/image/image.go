@@ -14,37 +14,37 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// Image is the metadata of a cluster. Its zero value is no image: [New] makes an empty one.
+// Image is the metadata of a cluster. The zero value is not usable: call [New].
 type Image struct {
-	// Features are their levels; none is 0.
+	// Features maps each enabled feature to its level, which is never 0.
 	Features map[string]int16
-	// Brokers and Controllers are those that have registered.
+	// Brokers and Controllers hold the registered nodes.
 	Brokers     map[int32]*Broker
 	Controllers map[int32]*records.RegisterControllerRecord
-	// Elections among the records replayed here. Neither a copy nor a snapshot has them.
+	// Elections counts the elections that this image replayed. Copies and snapshots do not include it.
 	Elections Elections
 
 	names   *btree.Map[string, *records.TopicRecord]
 	topics  *btree.BTreeG[*records.TopicRecord]
 	pages   *btree.BTreeG[*page] // of partitions
 	configs *btree.BTreeG[*records.ConfigRecord]
-	// others are records of which the last one of a name counts, and that nothing here reads.
+	// others holds the latest record for each name, of the types that this package does not interpret.
 	others *btree.Map[string, records.Record]
-	// unknown are records of a newer Kafka as they were written. They are never changed.
+	// unknown holds the encoded records of a newer Kafka. They are never modified.
 	unknown [][]byte
 	alike   *alike // nil until a partition is replayed
-	owner   *int   // is that of the pages that no copy has
+	owner   *int   // marks the pages that no copy shares
 	last    *page  // that was changed
 }
 
-// Broker is a broker that has registered, as it is.
+// Broker is the current state of a registered broker.
 type Broker struct {
 	records.RegisterBrokerRecord
-	// Offset of its registration: a broker that has read so far knows itself (KAFKA-13959).
+	// Offset is the offset of its registration, which it must read before it is unfenced (KAFKA-13959).
 	Offset int64
 }
 
-// New makes an empty image.
+// New returns an empty image.
 func New() *Image {
 	o := btree.Options{NoLocks: true}
 	return &Image{
@@ -60,7 +60,7 @@ func New() *Image {
 	}
 }
 
-// Copy is the image as it is now.
+// Copy returns a copy that later changes do not affect.
 func (m *Image) Copy() *Image {
 	m.owner = new(int)
 	return &Image{
@@ -71,27 +71,27 @@ func (m *Image) Copy() *Image {
 	}
 }
 
-// Version is the metadata.version, 0 if there is none yet.
+// Version returns the metadata.version, or 0 if there is none yet.
 func (m *Image) Version() metadata.Version {
 	return metadata.Version(m.Features[metadata.VersionFeature])
 }
 
-// Topic is the topic of a name, nil if there is none.
+// Topic returns the topic with a name, or nil.
 func (m *Image) Topic(name string) *records.TopicRecord {
 	t, _ := m.names.Get(name)
 	return t
 }
 
-// TopicOf is the topic of an id, nil if there is none.
+// TopicOf returns the topic with an id, or nil.
 func (m *Image) TopicOf(id records.UUID) *records.TopicRecord {
 	t, _ := m.topics.Get(&records.TopicRecord{TopicID: id})
 	return t
 }
 
-// Topics are all topics, by id.
+// Topics returns all topics, in the order of their ids.
 func (m *Image) Topics() iter.Seq[*records.TopicRecord] { return m.topics.Scan }
 
-// Partition is a partition of a topic, nil if there is none. Nobody may change its lists.
+// Partition returns a partition of a topic, or nil. The caller must not modify its lists.
 func (m *Image) Partition(topic records.UUID, number int32) *records.PartitionRecord {
 	r := new(records.PartitionRecord)
 	if !m.page(topic, number).read(number, r) {
@@ -100,8 +100,8 @@ func (m *Image) Partition(topic records.UUID, number int32) *records.PartitionRe
 	return r
 }
 
-// Partitions are those of all topics, by topic. Each is only there until the next one, but for its lists,
-// which nobody may change.
+// Partitions returns all partitions, by topic. Each record is valid until the next one. Its lists stay valid, and
+// must not be modified.
 func (m *Image) Partitions() iter.Seq[*records.PartitionRecord] {
 	return func(yield func(*records.PartitionRecord) bool) {
 		r := new(records.PartitionRecord)
@@ -109,7 +109,7 @@ func (m *Image) Partitions() iter.Seq[*records.PartitionRecord] {
 	}
 }
 
-// PartitionsOf are those of a topic, by their numbers, as [Image.Partitions] has them.
+// PartitionsOf is like [Image.Partitions] for one topic, in the order of partition numbers.
 func (m *Image) PartitionsOf(topic records.UUID) iter.Seq[*records.PartitionRecord] {
 	return func(yield func(*records.PartitionRecord) bool) {
 		r := new(records.PartitionRecord)
@@ -119,7 +119,7 @@ func (m *Image) PartitionsOf(topic records.UUID) iter.Seq[*records.PartitionReco
 	}
 }
 
-// Config is a configuration of a resource, false if it is not set.
+// Config returns the value of a resource's key, and whether it is set.
 func (m *Image) Config(kind int8, resource, name string) (string, bool) {
 	c, ok := m.configs.Get(&records.ConfigRecord{ResourceType: kind, ResourceName: resource, Name: name})
 	if !ok {
@@ -128,7 +128,7 @@ func (m *Image) Config(kind int8, resource, name string) (string, bool) {
 	return *c.Value, true
 }
 
-// Configs are those of a resource, by name.
+// Configs returns a resource's keys and values, sorted by key.
 func (m *Image) Configs(kind int8, resource string) iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
 		m.configs.Ascend(&records.ConfigRecord{ResourceType: kind, ResourceName: resource}, func(c *records.ConfigRecord) bool {
@@ -137,23 +137,23 @@ func (m *Image) Configs(kind int8, resource string) iter.Seq2[string, string] {
 	}
 }
 
-// AllConfigs are those of all resources.
+// AllConfigs returns the configurations of all resources.
 func (m *Image) AllConfigs() iter.Seq[*records.ConfigRecord] { return m.configs.Scan }
 
-// Keep keeps a record of a type that is not known, whose bytes nobody may change any more.
+// Keep preserves a record of an unknown type. The caller must not modify b afterwards.
 func (m *Image) Keep(b []byte) { m.unknown = append(m.unknown, b) }
 
-// Unknown are the records that were kept, in order. [Image.All] leaves them out.
+// Unknown returns the records given to Keep, in order. [Image.All] omits them.
 func (m *Image) Unknown() [][]byte { return m.unknown }
 
-// ProducerIDs is the last block of producer ids that was given away, nil if none was.
+// ProducerIDs returns the last allocated block of producer ids, or nil.
 func (m *Image) ProducerIDs() *records.ProducerIdsRecord {
 	p, _ := m.Replaced(new(records.ProducerIdsRecord)).(*records.ProducerIdsRecord)
 	return p
 }
 
-// Replaced is the record that one about a credential, a quota or producer ids would replace or take
-// away, nil if there is none.
+// Replaced returns the stored record that a credential, quota or producer id record would replace or remove, or
+// nil.
 func (m *Image) Replaced(by records.Record) records.Record {
 	r, _ := m.others.Get(nameOf(by))
 	return r
@@ -179,7 +179,7 @@ func othersOf[R records.Record](m *Image, kind R) iter.Seq[R] {
 	}
 }
 
-// Has says whether there is a record of a type that nothing here reads, such as an ACL.
+// Has reports whether the image has a record of an uninterpreted type, such as an ACL.
 func (m *Image) Has(kind records.Record) (found bool) {
 	prefix := kindOf(kind)
 	m.others.Ascend(prefix, func(name string, _ records.Record) bool {
@@ -189,8 +189,8 @@ func (m *Image) Has(kind records.Record) (found bool) {
 	return found
 }
 
-// All are the records that make this image of an empty one, in the versions that its
-// metadata.version has: features first, metadata.version before all others.
+// All returns the records that rebuild this image, in the record versions of its metadata.version. metadata.version
+// comes first, then the other features.
 func (m *Image) All() iter.Seq[records.Record] {
 	return func(yield func(records.Record) bool) {
 		names := slices.SortedFunc(maps.Keys(m.Features), func(a, b string) int {
@@ -241,7 +241,7 @@ func bit(b bool) int {
 	return 0
 }
 
-// errUnknown is a record that speaks of what is not there, which no controller writes.
+// errUnknown returns the error for a record that refers to something missing. No controller writes such a record.
 func errUnknown(r records.Record, of any) error {
 	return fmt.Errorf("%s of %v, which is not there", records.Name(r), of)
 }

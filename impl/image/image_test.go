@@ -99,8 +99,8 @@ func encoded(m *Image) (all [][]byte) {
 	return all
 }
 
-// What a snapshot makes is the image that it was taken of: it has the same records, and all that
-// comes later does the same to both. A copy stays as it was meanwhile.
+// An image loaded from a snapshot equals the original: it has the same records, and later records have the same
+// effect on both. A copy is unaffected meanwhile.
 func TestSnapshotIsTheImage(t *testing.T) {
 	taken, refused := 0, 0
 	for seed := range uint64(300) {
@@ -133,7 +133,7 @@ func TestSnapshotIsTheImage(t *testing.T) {
 	require.Greater(t, taken, 3*refused, "most records count")
 }
 
-// Nobody can be asked of what is not there, and a record that speaks of it changes nothing.
+// Lookups of missing things return nothing, and a record that refers to one changes nothing.
 func TestNotThere(t *testing.T) {
 	m := New()
 	for _, r := range []records.Record{
@@ -156,7 +156,7 @@ func TestNotThere(t *testing.T) {
 	require.EqualValues(t, 7, m.ProducerIDs().NextProducerID)
 }
 
-// What a partition takes in memory: B/partition, with 3 replicas.
+// BenchmarkPartitions measures the memory for each partition with 3 replicas.
 func BenchmarkPartitions(b *testing.B) {
 	for range b.N {
 		m := New()
@@ -194,7 +194,7 @@ func heap(b *testing.B, m *Image) uint64 {
 	return with.HeapAlloc - without.HeapAlloc
 }
 
-// Partitions that are alike share their lists, which are no part of what was replayed.
+// Partitions with equal lists share them, and keep no memory of the replayed record.
 func TestAlike(t *testing.T) {
 	m := New()
 	topic := records.UUID{1}

@@ -12,24 +12,23 @@ import (
 // pageSize is a power of 2.
 const pageSize = 32
 
-// page has the partitions of a topic from a multiple of pageSize on. What comes together is found, and
-// copied, together.
+// page holds pageSize consecutive partitions of a topic, which are looked up and copied together.
 type page struct {
 	topic      records.UUID
 	first      int32
-	owner      *int // that of the image that may change it
+	owner      *int // identifies the image that may modify the page
 	partitions []partition
 }
 
-// partition is a partition as it is kept: there are many.
+// partition is the compact form in which partitions are stored.
 type partition struct {
 	leader, leaderEpoch, epoch int32
 	recovery                   int8
-	*lists                     // nil: there is no such partition
+	*lists                     // nil if the partition does not exist
 }
 
-// lists are those of a partition. Most partitions are on few sets of brokers, so many have the same. They
-// never change.
+// lists are a partition's lists of brokers and directories. They are immutable, and shared, since most partitions
+// use few distinct sets of brokers.
 type lists struct {
 	replicas, isr, removing, adding, elr, lastKnown []int32
 	directories                                     []records.UUID
@@ -40,7 +39,7 @@ func before(a, b *page) bool {
 	return c < 0 || c == 0 && a.first < b.first
 }
 
-// read has a record be the partition of a number, if there is one. Nobody may change its lists.
+// read fills r with a partition, and reports whether it exists. The caller must not modify its lists.
 func (g *page) read(number int32, r *records.PartitionRecord) bool {
 	if g == nil || int(number-g.first) >= len(g.partitions) || g.partitions[number-g.first].lists == nil {
 		return false
@@ -64,13 +63,13 @@ func (g *page) scan(r *records.PartitionRecord, yield func(*records.PartitionRec
 	return true
 }
 
-// page is where a partition is, or would be; nil: there is none.
+// page returns the page for a partition, or nil if there is none.
 func (m *Image) page(topic records.UUID, number int32) *page {
 	g, _ := m.pages.Get(&page{topic: topic, first: number &^ (pageSize - 1)})
 	return g
 }
 
-// changing is [Image.page] for who changes the image: mostly it is that of the last change.
+// changing is like [Image.page], but returns a page that may be modified. It caches the last one.
 func (m *Image) changing(topic records.UUID, number int32) *page {
 	if g := m.last; g == nil || g.topic != topic || g.first != number&^(pageSize-1) {
 		m.last = m.page(topic, number)
@@ -78,7 +77,7 @@ func (m *Image) changing(topic records.UUID, number int32) *page {
 	return m.last
 }
 
-// put keeps a partition. Whoever reads one counts on it having a replica.
+// put stores a partition. Readers assume that it has at least one replica.
 func (m *Image) put(p *records.PartitionRecord) error {
 	if len(p.Replicas) == 0 {
 		return fmt.Errorf("partition %s-%d without a replica", p.TopicID, p.PartitionID)
@@ -102,10 +101,10 @@ func (m *Image) put(p *records.PartitionRecord) error {
 	return nil
 }
 
-// alike has lists that partitions had lately.
+// alike caches recently used lists, so that partitions can share them.
 type alike [1024]*lists
 
-// partition is a record as it is kept. It has no part of the record.
+// partition converts a record to its stored form, which shares no memory with the record.
 func (a *alike) partition(r *records.PartitionRecord) partition {
 	l := lists{r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr, r.Directories}
 	at := &a[l.hash()%uint64(len(a))]
@@ -144,10 +143,10 @@ func (l *lists) same(o *lists) bool {
 	return equal(l.directories, o.directories)
 }
 
-// equal: none is not the same as empty.
+// equal distinguishes a nil list from an empty one.
 func equal[T comparable](a, b []T) bool { return slices.Equal(a, b) && (a == nil) == (b == nil) }
 
-// clone is a copy that has each list of brokers once.
+// clone returns a copy in which equal lists of brokers share memory.
 func (l *lists) clone() *lists {
 	n := *l
 	all := n.brokers()

@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Replay takes a record at an offset. It keeps the record, which nobody may change any more, but for
-// those of partitions. An error is of a record that no controller writes here: the image is as it was.
+// Replay applies a record at an offset. Except for partition records, it keeps the record, which the caller must
+// not modify afterwards. It returns an error, and changes nothing, for a record that no controller would write in
+// this state.
 func (m *Image) Replay(r records.Record, offset int64) error {
 	switch r := r.(type) {
 	case *records.FeatureLevelRecord:
@@ -94,7 +95,7 @@ func (m *Image) Replay(r records.Record, offset int64) error {
 	return nil
 }
 
-// changeBroker puts a changed copy in the place of a broker.
+// changeBroker replaces a broker by a modified copy.
 func (m *Image) changeBroker(r records.Record, id int32, change func(*Broker)) error {
 	b := m.Brokers[id]
 	if b == nil {
@@ -159,14 +160,14 @@ func (m *Image) clearELR(r *records.ClearElrRecord) error {
 	return nil
 }
 
-// NoChange is the leader in a change that leaves it, NoLeader that of a partition without one
-// (LeaderConstants).
+// Special leader ids (LeaderConstants). NoChange in a change record keeps the leader, and NoLeader marks a
+// partition without one.
 const (
 	NoChange = -2
 	NoLeader = -1
 )
 
-// Changed is a partition after a change (PartitionRegistration.merge).
+// Changed returns a partition with a change applied (PartitionRegistration.merge).
 func Changed(p *records.PartitionRecord, r *records.PartitionChangeRecord) *records.PartitionRecord {
 	n := *p
 	merge(&n, r)
@@ -191,21 +192,21 @@ func merge(n *records.PartitionRecord, r *records.PartitionChangeRecord) {
 	}
 }
 
-// set takes a list of a change, which leaves it if it is nil.
+// set applies one list of a change record. A nil list means no change.
 func set[T any](of *[]T, list []T) {
 	if list != nil {
 		*of = list
 	}
 }
 
-// kindOf begins the names of records of a type.
+// kindOf returns the prefix of the names of a record type.
 func kindOf(r records.Record) string { return fmt.Sprintf("%02d ", r.Type()) }
 
-// nameOf is the name that a record is kept by.
+// nameOf returns the name under which a record is stored.
 func nameOf(r records.Record) string { name, _ := otherName(r); return name }
 
-// otherName names what a record is about, and says whether it takes that away. Of two records with
-// one name the later counts.
+// otherName returns the name of the thing that a record describes, and whether the record removes it. A later
+// record with the same name replaces an earlier one.
 func otherName(r records.Record) (name string, gone bool) {
 	kind := kindOf(r)
 	switch r := r.(type) {
@@ -233,5 +234,5 @@ func otherName(r records.Record) (name string, gone bool) {
 		slices.Sort(of)
 		return kind + strings.Join(of, ", ") + ": " + r.Key, r.Remove
 	}
-	return kind, false // there is one for the cluster
+	return kind, false // a cluster has only one
 }

@@ -5,16 +5,15 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Encode is a record with its frame, in the version that a metadata.version has of it
-// (MetadataVersion).
+// Encode returns a framed record, in the record version that a metadata.version uses (MetadataVersion).
 func Encode(r records.Record, v metadata.Version) []byte {
 	return records.Append(nil, r, versionOf(r, v))
 }
 
-// Encoder encodes records as [Encode] does, many in one piece of memory.
+// Encoder is like [Encode], but allocates memory for many records at once.
 type Encoder struct {
 	Version metadata.Version
-	room    []byte // what is left of it
+	room    []byte // the unused rest of that memory
 	piece   int
 }
 
@@ -29,7 +28,7 @@ func (e *Encoder) Encode(r records.Record) []byte {
 	return b[:len(b):len(b)]
 }
 
-// since are the levels of metadata.version from which on a record has its versions 0, 1, 2, …
+// since lists, for each record type, the metadata.version that introduced each of its versions 0, 1, 2, …
 var since = map[uint64][]metadata.Version{
 	new(records.RegisterBrokerRecord).Type():           {0, 0, 8, 17, 30},
 	new(records.BrokerRegistrationChangeRecord).Type(): {0, 0, 17, 30},

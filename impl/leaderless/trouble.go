@@ -7,14 +7,14 @@ import (
 	"github.com/quorate/quorate/impl/core"
 )
 
-// Trouble is what keeps a peer out of an election.
+// Trouble is the reason why a peer cannot take part in an election.
 type Trouble uint8
 
 // The exported troubles are results of a probe. The others are found in a peer's response.
 const (
 	// Fine: it has answered.
 	Fine Trouble = iota
-	// Silent: nobody answers at its address.
+	// Silent means that nothing responds at its address.
 	Silent
 	// Nameless: its name does not resolve.
 	Nameless
@@ -22,7 +22,7 @@ const (
 	Insecure
 	// Foreign: the server at its address is not a controller.
 	Foreign
-	// Refuses: it does not serve this node.
+	// Refuses means that it refuses this node's requests.
 	Refuses
 	// Unauthenticated: the SASL login fails.
 	Unauthenticated

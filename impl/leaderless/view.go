@@ -10,19 +10,19 @@ import (
 	"github.com/quorate/quorate/impl/core"
 )
 
-// View is what a node knows of its quorum.
+// View is one node's knowledge of its quorum.
 type View struct {
 	Self Replica
 	// File is the file with the cluster id of Self, or empty.
 	File string
 	// Addr is the address that Self advertises.
 	Addr string
-	// Dynamic: the voters are those of the log, and not of the configuration.
+	// Dynamic is set if the voters come from the log, not from the configuration.
 	Dynamic bool
 	Peers   []Peer
-	// Election is the election timeout, within which answers have to come.
+	// Election is the election timeout, within which responses must arrive.
 	Election time.Duration
-	// Without: how long there has been no leader.
+	// Without is how long there has been no leader.
 	Without time.Duration
 }
 
@@ -35,11 +35,11 @@ type Voter struct {
 // Replica is the state that a replica reports.
 type Replica struct {
 	Key       core.ReplicaKey
-	ClusterID string         // empty: it knows none, or does not say
+	ClusterID string         // empty if it has none, or did not report it
 	Epoch     core.Epoch     //
 	Leader    core.ReplicaID // NoReplica: it knows none
-	LogEnd    core.Offset    // UnknownOffset: it does not say
-	Voters    []Voter        // nil: it has none, or does not say
+	LogEnd    core.Offset    // UnknownOffset if it did not report it
+	Voters    []Voter        // nil if it has none, or did not report them
 }
 
 // Peer is the result of probing another node.
@@ -49,11 +49,11 @@ type Peer struct {
 	Trouble Trouble
 	Reason  string
 	Since   time.Time     // of the trouble
-	Trip    time.Duration // that the last answer took
-	Says    Replica       // if there was no trouble
+	Trip    time.Duration // the round-trip time of the last request
+	Says    Replica       // its reported state, if there was no trouble
 }
 
-// Cause is why there is no leader. The zero value is none that is known.
+// Cause explains why there is no leader. The zero value means that the cause is unknown.
 type Cause struct {
 	// Key is equal for causes that need to be logged only once. Text may contain times.
 	Key, Text string
@@ -123,7 +123,7 @@ func only(part int) string {
 // votes reports whether the node is one of its voters.
 func (v *View) votes() bool { return find(v.Self.Voters, v.Self.Key) }
 
-// find looks for a replica among voters; where a directory id is not known, any will do.
+// find reports whether a replica is a voter. An unknown directory id matches any.
 func find(voters []Voter, key core.ReplicaKey) bool {
 	return slices.ContainsFunc(voters, func(w Voter) bool { return same(w.Key, key) })
 }
@@ -133,7 +133,7 @@ func same(a, b core.ReplicaKey) bool {
 	return a.ID == b.ID && (a.Directory == b.Directory || a.Directory == none || b.Directory == none)
 }
 
-// observes is the cause of a node that is no voter: it needs one that leads.
+// observes returns the cause for an observer, which depends on a voter to lead.
 func (v *View) observes(found []finding) Cause {
 	head := "this node is no voter, and needs one that leads"
 	if ok := v.answering(); len(ok) > 0 {
@@ -143,7 +143,7 @@ func (v *View) observes(found []finding) Cause {
 	return v.cause("observer", head, found)
 }
 
-// noVoters is the cause where nobody has a voter set.
+// noVoters returns the cause when no node has a voter set.
 func (v *View) noVoters(found []finding) Cause {
 	const hint = "this node knows no voters, as one that is to join a quorum (-no-initial-controllers)"
 	ok := v.answering()
@@ -157,7 +157,7 @@ func (v *View) noVoters(found []finding) Cause {
 		"and add the others (kraftd quorum add-controller)", hint, strings.Join(names(ok), ", ")), found)
 }
 
-// undecided is the cause where enough voters take part in elections.
+// undecided returns the cause when enough voters take part in elections, yet none wins.
 func (v *View) undecided(found []finding) Cause {
 	for _, p := range v.answering() {
 		if p.Says.Leader == core.NoReplica || p.Says.Epoch < v.Self.Epoch || p.Says.Leader == v.Self.Key.ID {
@@ -187,7 +187,7 @@ func (v *View) undecided(found []finding) Cause {
 		"(controller.quorum.election.timeout.ms is %d) are too short for these machines", strings.Join(names(v.answering()), ", "), v.Election.Milliseconds()), found)
 }
 
-// empty are the peers with nothing in their logs, if this node has something.
+// empty returns the peers with empty logs, if this node's log is not empty.
 func (v *View) empty() (list []*Peer) {
 	for _, p := range v.answering() {
 		if v.Self.LogEnd > 0 && p.Says.LogEnd == 0 && p.Key.ID != core.NoReplica {
@@ -197,7 +197,7 @@ func (v *View) empty() (list []*Peer) {
 	return list
 }
 
-// answering are the peers without any trouble.
+// answering returns the peers without any trouble.
 func (v *View) answering() (list []*Peer) {
 	for i := range v.Peers {
 		if p := &v.Peers[i]; v.check(p).kind == Fine {
@@ -284,7 +284,7 @@ func name(p *Peer) string {
 	return fmt.Sprintf("node %d at %s", id, p.Addr)
 }
 
-// ids are those of voters, ascending.
+// ids formats the voters' ids in ascending order.
 func ids(voters []Voter) string {
 	return list(voters, func(w Voter) string { return fmt.Sprint(w.Key.ID) })
 }

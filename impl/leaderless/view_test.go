@@ -26,7 +26,7 @@ func voters(ids ...core.ReplicaID) (list []Voter) {
 	return list
 }
 
-// three is the view of node 1 of three voters, who all answer and know no leader.
+// three returns node 1's view of three voters, which all respond and know no leader.
 func three() *View {
 	v := &View{
 		Self: Replica{Key: key(1), ClusterID: "A", Epoch: 4, Leader: core.NoReplica, LogEnd: 9, Voters: voters(1, 2, 3)},
@@ -111,7 +111,7 @@ func TestCause(t *testing.T) {
 	}
 }
 
-// One line in a log is enough for a cause, whatever the time is.
+// A cause has a key that does not change with time, so it is logged once.
 func TestKey(t *testing.T) {
 	of := func(reason string, troubled ...int) string {
 		v := three()

@@ -14,34 +14,33 @@ import (
 // LogDir is the directory of the metadata log, below metadata.log.dir.
 const LogDir = "__cluster_metadata-0"
 
-// LegacyFile is the file below metadata.log.dir in which Kafka up to 4.3 has the records
-// that a cluster begins with. It is read and never written.
+// LegacyFile is the file in metadata.log.dir that holds a cluster's initial records, up to Kafka 4.3. It is read
+// but never written.
 const LegacyFile = "bootstrap.checkpoint"
 
-// ZeroID names the zero checkpoint: the snapshot of what is before a log begins.
+// ZeroID is the id of the zero checkpoint, the snapshot before the first record of the log.
 var ZeroID = snapshot.ID{End: 0, Epoch: 0}
 
-// Bootstrap is the content of a zero checkpoint or of a legacy file: what format has written,
-// and nobody has committed.
+// Bootstrap is the content of a zero checkpoint or a legacy file. Format wrote it, and it is not committed.
 type Bootstrap struct {
-	// File is where it is from.
+	// File is the file that it was read from.
 	File string
-	// KRaftVersion and Voters are the half for the replica: the level of kraft.version, and
-	// the voter set that a dynamic quorum begins with; none in a static one.
+	// KRaftVersion and Voters are for the replica: the level of kraft.version, and the initial voters of a dynamic
+	// quorum. A static quorum has none.
 	KRaftVersion int16
 	Voters       []log.Voter
-	// Records are the half for the controller, with their frames, in order. A zero
-	// checkpoint of Kafka up to 4.3 has none.
+	// Records are the framed metadata records for the controller, in order. A zero checkpoint of Kafka up to 4.3
+	// has none.
 	Records [][]byte
-	// Version is the level of metadata.version in Records, whether there is such a version
-	// or not. 0: Records are empty.
+	// Version is the level of metadata.version in Records, even if no such version exists. It is 0 if Records is
+	// empty.
 	Version Version
-	// ClusterID is that of the ClusterIdRecord in Records; empty if there is none.
+	// ClusterID is the id in the ClusterIdRecord of Records, or empty.
 	ClusterID string
 }
 
-// ReadZero reads the zero checkpoint below metadata.log.dir. ok is false if there is none,
-// or if the log has a newer snapshot: then the zero checkpoint counts no more.
+// ReadZero reads the zero checkpoint below metadata.log.dir. ok is false if there is none, or if a newer snapshot
+// supersedes it.
 func ReadZero(fsys fs.FS, metadataLogDir string) (b Bootstrap, ok bool, err error) {
 	dir := path.Join(metadataLogDir, LogDir)
 	id, ok, err := snapshot.Latest(fsys, dir)
@@ -65,8 +64,8 @@ func ReadLegacy(fsys fs.FS, metadataLogDir string) (b Bootstrap, ok bool, err er
 	return b, err == nil, err
 }
 
-// read reads a file. Records that are there must set metadata.version
-// (BootstrapMetadata.fromRecords). Errors name the file.
+// read reads a bootstrap file. If it has records, they must set metadata.version (BootstrapMetadata.fromRecords).
+// Errors name the file.
 func read(fsys fs.FS, name string) (Bootstrap, error) {
 	b := Bootstrap{File: name}
 	r, err := snapshot.OpenFile(fsys, name, ZeroID)
@@ -100,7 +99,7 @@ func read(fsys fs.FS, name string) (Bootstrap, error) {
 	return b, nil
 }
 
-// IsVoter says whether a node is in the voter set that a dynamic quorum begins with.
+// IsVoter reports whether a node is an initial voter of a dynamic quorum.
 func (b Bootstrap) IsVoter(node int32) bool {
 	return slices.ContainsFunc(b.Voters, func(v log.Voter) bool { return v.ID == node })
 }

@@ -10,9 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What kafka-storage format -t X --standalone left: of Kafka 4.3.1, with --release-version
-// 4.0, bootstrap.checkpoint and a zero checkpoint with voters alone; of Kafka 4.4.0 a zero
-// checkpoint with both.
+// Files written by kafka-storage format -t X --standalone. Kafka 4.3.1 with --release-version 4.0 writes
+// bootstrap.checkpoint and a zero checkpoint with only the voters. Kafka 4.4.0 writes a zero checkpoint with both.
 const (
 	legacyHex = "00000000000000000000004700000000024a74cb85002000000000000001a22b5c586d000001a22b5c586dffffffffffffffffffffffffffff000000" +
 		"012a00000008000000031600000000000000000000000000000000000000010000008b0000000002f347a644000000000002000001a22b5c586e0000" +
@@ -166,7 +165,7 @@ func TestLocal(t *testing.T) {
 	require.Error(t, err)
 }
 
-// FuzzBootstrap reads whatever stands in the place of a checkpoint.
+// FuzzBootstrap reads arbitrary bytes as a checkpoint.
 func FuzzBootstrap(f *testing.F) {
 	for _, s := range []string{legacyHex, oldZeroHex, zeroHex} {
 		b, err := hex.DecodeString(s)

@@ -1,21 +1,20 @@
 package metadata
 
-// ELRFeature is that of eligible leader replicas (KIP-966).
+// ELRFeature is the feature that enables eligible leader replicas (KIP-966).
 const ELRFeature = "eligible.leader.replicas.version"
 
-// Feature is one that Kafka 4.4 has beside metadata.version and kraft.version.
+// Feature is a feature of Kafka 4.4 other than metadata.version and kraft.version.
 type Feature struct {
 	Name string
-	// from are the levels of metadata.version from which format sets level 1, 2 and so on by
-	// default; 0: it never does. The length is the highest level.
+	// from lists the metadata.version from which format defaults to level 1, 2 and so on, or 0 if it never does.
+	// Its length is the highest level.
 	from []Version
-	// needs is the least metadata.version for any level but 0.
+	// needs is the least metadata.version for any level above 0.
 	needs Version
 }
 
-// features by name, in the order in which format writes them. What they are at which
-// metadata.version, and what they need, is what kafka-storage version-mapping and
-// feature-dependencies of 4.4.0 print.
+// features lists the features in the order in which format writes them. Their defaults and dependencies are those
+// that kafka-storage 4.4.0 prints for version-mapping and feature-dependencies.
 var features = []Feature{
 	{ELRFeature, []Version{26}, 23},
 	{"group.version", []Version{22}, MinVersion},
@@ -24,8 +23,8 @@ var features = []Feature{
 	{"transaction.version", []Version{0, 24}, MinVersion},
 }
 
-// FeatureNames are the names of all features but metadata.version and kraft.version, in the
-// order in which format writes them.
+// FeatureNames returns the names of all features except metadata.version and kraft.version, in the order in which
+// format writes them.
 func FeatureNames() (names []string) {
 	for _, f := range features {
 		names = append(names, f.Name)
@@ -33,7 +32,7 @@ func FeatureNames() (names []string) {
 	return names
 }
 
-// FeatureOf is the feature of a name; false if there is none.
+// FeatureOf returns the feature with a name, and whether it exists.
 func FeatureOf(name string) (Feature, bool) {
 	for _, f := range features {
 		if f.Name == name {
@@ -43,10 +42,10 @@ func FeatureOf(name string) (Feature, bool) {
 	return Feature{}, false
 }
 
-// Max is the highest level.
+// Max returns the highest level.
 func (f Feature) Max() int16 { return int16(len(f.from)) }
 
-// Default is the level that format sets at a metadata.version.
+// Default returns the level that format sets at a metadata.version.
 func (f Feature) Default(v Version) int16 {
 	for level := f.Max(); level > 0; level-- {
 		if from := f.from[level-1]; from > 0 && v >= from {
@@ -56,7 +55,7 @@ func (f Feature) Default(v Version) int16 {
 	return 0
 }
 
-// Needs is the least metadata.version for a level.
+// Needs returns the least metadata.version for a level.
 func (f Feature) Needs(level int16) Version {
 	if level == 0 {
 		return MinVersion

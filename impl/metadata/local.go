@@ -9,20 +9,20 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// Local is what a metadata log directory tells before a replica is started on it.
+// Local describes a metadata log directory before a replica starts on it.
 type Local struct {
-	// HasZero: there is a zero checkpoint, whether it still counts or not.
+	// HasZero is set if there is a zero checkpoint, even a superseded one.
 	HasZero bool
-	// ZeroClusterID and SnapshotClusterID are the cluster ids of the zero checkpoint, if it
-	// still counts, and of the latest snapshot, whose records were committed. Of what is in
-	// the log itself a node cannot say at its start what of it was.
+	// ZeroClusterID is the cluster id in the zero checkpoint, unless that is superseded. SnapshotClusterID is the
+	// one in the latest snapshot, which is committed. The log is not read, since a starting node does not know
+	// which of its records are committed.
 	ZeroClusterID, SnapshotClusterID string
-	// HasLog: there is a log, a snapshot of one, or the state of a replica.
+	// HasLog is set if there is a log, a snapshot or a replica's state.
 	HasLog bool
 }
 
-// ReadLocal reads the metadata log directory below metadata.log.dir. Beside an error, which
-// is about a checkpoint that cannot be read, all else is right.
+// ReadLocal reads the metadata log directory below metadata.log.dir. An error means that a checkpoint is
+// unreadable, and the other fields are still valid.
 func ReadLocal(fsys fs.FS, metadataLogDir string) (l Local, err error) {
 	dir := path.Join(metadataLogDir, LogDir)
 	names, err := fsys.List(dir)
@@ -58,8 +58,7 @@ func ReadLocal(fsys fs.FS, metadataLogDir string) (l Local, err error) {
 	return l, err
 }
 
-// clusterIDOf is the cluster id in a snapshot, empty if there is none. A snapshot may be of
-// something else than metadata records, which have none.
+// clusterIDOf returns the cluster id in a snapshot, or "". A snapshot of other records than metadata has none.
 func clusterIDOf(fsys fs.FS, dir string, of snapshot.ID) (id string, err error) {
 	r, err := snapshot.Open(fsys, dir, of)
 	if err != nil {

@@ -20,9 +20,8 @@ const (
 	TypeRemoveScramCredential = 22
 	TypeRegisterController    = 27
 	TypeUnregisterController  = 29
-	// TypeClusterID is that of KIP-1262's ClusterIdRecord. No released Kafka has it: the
-	// proposal's branch had 29, which another record (KIP-1312) has taken since, and this
-	// is the next one that is free.
+	// TypeClusterID is the type of KIP-1262's ClusterIdRecord, which no released Kafka has. The proposal used 29,
+	// but KIP-1312 has taken that, and this is the next free number.
 	TypeClusterID = 30
 )
 

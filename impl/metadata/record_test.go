@@ -102,7 +102,7 @@ func FuzzDecode(f *testing.F) {
 		text, err := Format(b)
 		require.NoError(t, err)
 		require.True(t, json.Valid([]byte(text)), text)
-		if r.Config != nil { // what is read is written so that it is read again
+		if r.Config != nil { // a decoded record must survive a round trip
 			again, err := Decode(r.Config.Append(nil))
 			require.NoError(t, err)
 			require.Equal(t, r.Config, again.Config)
@@ -150,7 +150,7 @@ func TestBootstrapRecords(t *testing.T) {
 		_, err = Decode([]byte(of.have + "\x00"))
 		require.ErrorIs(t, err, ErrRecord)
 	}
-	// What Kafka was given to make it of.
+	// The inputs from which Kafka derived it.
 	salted, err := base64.StdEncoding.DecodeString("mT0yyUUxnlJaC99HXgRTSYlbuqa4FSGtJCJfTMvjYCE=")
 	require.NoError(t, err)
 	require.Equal(t, alice, ScramSHA256.Credential("alice", alice.Salt, salted, 8192))

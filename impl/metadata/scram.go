@@ -20,9 +20,8 @@ const (
 	ScramSHA512 ScramMechanism = 2
 )
 
-// MinScramIterations and MaxScramIterations bound what a credential may have. Kafka's
-// formatter knows the least ones of both mechanisms (ScramMechanism.minIterations), and the
-// most (ScramParser).
+// MinScramIterations and MaxScramIterations bound a credential's iterations, for both mechanisms
+// (ScramMechanism.minIterations, ScramParser).
 const (
 	MinScramIterations = 4096
 	MaxScramIterations = 16384
@@ -38,7 +37,7 @@ func ParseScramMechanism(name string) (ScramMechanism, error) {
 	return 0, fmt.Errorf("%q is not SCRAM-SHA-256 or SCRAM-SHA-512", name)
 }
 
-// String is the name of the mechanism.
+// String returns the name of the mechanism.
 func (m ScramMechanism) String() string {
 	switch m {
 	case ScramSHA256:
@@ -56,7 +55,7 @@ func (m ScramMechanism) hash() func() hash.Hash {
 	return sha256.New
 }
 
-// Size is that of its hash, in bytes.
+// Size returns the size of the mechanism's hash, in bytes.
 func (m ScramMechanism) Size() int { return m.hash()().Size() }
 
 // ScramCredential is a UserScramCredentialRecord: the keys that verify a user's password
@@ -70,8 +69,8 @@ type ScramCredential struct {
 	Iterations int32
 }
 
-// SaltPassword is Hi() of RFC 5802, section 2.2: PBKDF2 with HMAC. The password is taken as
-// it is, as Kafka does, which does not normalise it (ScramFormatter).
+// SaltPassword computes Hi() of RFC 5802, section 2.2, which is PBKDF2 with HMAC. Like Kafka's ScramFormatter, it
+// does not normalise the password.
 func (m ScramMechanism) SaltPassword(password string, salt []byte, iterations int) ([]byte, error) {
 	return pbkdf2.Key(m.hash(), password, salt, iterations, m.Size())
 }
@@ -96,7 +95,7 @@ func (c ScramCredential) record() records.Record {
 		StoredKey: c.StoredKey, ServerKey: c.ServerKey, Iterations: c.Iterations}
 }
 
-// String leaves the keys out, so that no message has them.
+// String omits the keys, so that they never appear in a message.
 func (c ScramCredential) String() string {
 	return fmt.Sprintf("%s of %q, %d iterations", c.Mechanism, c.Name, c.Iterations)
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Version is a level of the feature metadata.version: which records a log may have
+// Version is a level of the feature metadata.version, which determines the records that a log may have
 // (MetadataVersion).
 type Version int16
 
@@ -17,42 +17,42 @@ const (
 	KRaftVersionFeature = "kraft.version"
 )
 
-// Levels that mean something here.
+// Levels that the code refers to.
 const (
-	MinVersion           Version = 7  // 3.3-IV3: the least of Kafka 4
+	MinVersion           Version = 7  // 3.3-IV3, the lowest that Kafka 4 supports
 	ScramVersion         Version = 11 // 3.5-IV2: credentials may be written by format
 	RegistersControllers Version = 15 // 3.7-IV0: RegisterControllerRecord
 	TransactionVersion   Version = 13 // 3.6-IV1: BeginTransactionRecord and the others
-	// CordonsDirectories lets a broker put no new partition into some of its directories.
+	// CordonsDirectories lets a broker close some of its directories to new partitions.
 	CordonsDirectories Version = 30 // 4.3-IV0
 	// UnregistersControllers has the UnregisterControllerRecord.
 	UnregistersControllers Version = 33 // 4.4-IV2
-	// LatestProduction is what format writes if nothing is said.
+	// LatestProduction is format's default.
 	LatestProduction Version = 33 // 4.4-IV2
-	// LatestTesting is what it writes if levels may be used that are not for production.
+	// LatestTesting is format's default when unstable versions are enabled.
 	LatestTesting Version = 34 // 4.5-IV0
-	// ClusterIDVersion is the first that allows a ClusterIdRecord (KIP-1262). No released
-	// Kafka has it: the level of the proposal's branch was taken since, and this is the next
-	// one that is free. It is the only one here that Kafka 4.4 does not know.
+	// ClusterIDVersion is the first level that allows a ClusterIdRecord (KIP-1262). No released Kafka has it. The
+	// level that the proposal used has since been taken, and this is the next free one. It is the only level here
+	// that Kafka 4.4 does not know.
 	ClusterIDVersion Version = 35
 	MaxVersion               = ClusterIDVersion
 )
 
-// release is a line of versions: 4.0-IV0, 4.0-IV1, …
+// release is the series of versions of one Kafka release: 4.0-IV0, 4.0-IV1, …
 type release struct {
 	name  string
 	first Version
-	// production is the level that the name alone stands for; 0: none is for production yet.
+	// production is the level that the bare release name means, or 0 if none is ready for production.
 	production Version
 }
 
-// releases are those that Kafka 4.4 knows, and what comes after it.
+// releases lists the releases that Kafka 4.4 knows, and the next one.
 var releases = []release{
 	{"3.3", 7, 7}, {"3.4", 8, 8}, {"3.5", 9, 11}, {"3.6", 12, 14}, {"3.7", 15, 19}, {"3.8", 20, 20}, {"3.9", 21, 21},
 	{"4.0", 22, 25}, {"4.1", 26, 27}, {"4.2", 28, 29}, {"4.3", 30, 30}, {"4.4", 31, 33}, {"4.5", 34, 0},
 }
 
-// String is the name of a version, such as 4.4-IV2.
+// String returns the name of a version, such as 4.4-IV2.
 func (v Version) String() string {
 	for i, r := range releases {
 		last := MaxVersion
@@ -64,27 +64,27 @@ func (v Version) String() string {
 		}
 		number := v - r.first
 		if r.name == "3.3" {
-			number += 3 // the first that Kafka 4 knows is its fourth
+			number += 3 // Kafka 4 supports this release only from IV3
 		}
 		return fmt.Sprintf("%s-IV%d", r.name, number)
 	}
 	return fmt.Sprintf("level %d", int16(v))
 }
 
-// Known says whether it is a version that there is.
+// Known reports whether the version exists.
 func (v Version) Known() bool { return v >= MinVersion && v <= MaxVersion }
 
-// changed are the versions from which on a log may have records that earlier ones do not know
+// changed lists the versions that introduced records which earlier versions cannot read
 // (MetadataVersion.didMetadataChange).
 var changed = []Version{7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33, ClusterIDVersion}
 
-// Loses says whether a downgrade may lose metadata.
+// Loses reports whether a downgrade may lose metadata.
 func (v Version) Loses(to Version) bool {
 	return slices.ContainsFunc(changed, func(c Version) bool { return to < c && c <= v })
 }
 
-// ParseVersion reads a name such as 4.4-IV2, or 4.4 or 4.4.1 for what that release is
-// meant for production (MetadataVersion.fromVersionString).
+// ParseVersion parses a name such as 4.4-IV2. A release such as 4.4 or 4.4.1 means its production version
+// (MetadataVersion.fromVersionString).
 func ParseVersion(name string) (Version, error) {
 	for v := MinVersion; v <= MaxVersion; v++ {
 		if v.String() == name {

@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/traces/event/setup"
 )
 
-// FS is a file system of which the steps on meta.properties of log directories, that of the
-// metadata log first, and on the zero checkpoint below the first, are recorded. formats says
-// that they are those of format.
+// FS returns a file system that records operations on each directory's meta.properties, and on the zero checkpoint.
+// The first of dirs holds the metadata log. Set formats if the operations are those of format.
 func (r *Recorder) FS(fsys fs.FS, dirs []string, formats bool) fs.FS {
 	if r == nil {
 		return fsys
@@ -25,7 +24,7 @@ func (r *Recorder) FS(fsys fs.FS, dirs []string, formats bool) fs.FS {
 	return f
 }
 
-// files records what is done to files.
+// files is a file system that records operations.
 type files struct {
 	fs.FS
 	r       *Recorder
@@ -33,16 +32,16 @@ type files struct {
 	formats bool
 
 	mu sync.Mutex
-	// zero: format is at work on the metadata directory of a controller, which it begins with
-	// the zero checkpoint. Guarded by mu.
+	// zero is set while format works on a controller's metadata directory, where it writes the zero checkpoint
+	// first. Guarded by mu.
 	zero bool
-	// flushed are files whose bytes are flushed, named the directories in which a file got
-	// its name. Guarded by mu.
+	// flushed holds the files whose contents are flushed, and named the directories in which a file was renamed.
+	// Guarded by mu.
 	flushed map[string]bool
 	named   map[int]bool
 }
 
-// of finds the log directory of a file: its meta.properties, or a file that becomes it.
+// of returns the log directory of a file, and whether the file is its meta.properties or a temporary file for that.
 func (f *files) of(name string) (dir int, meta, temp bool) {
 	for i, d := range f.dirs {
 		if path.Clean(path.Dir(name)) == d {
@@ -53,10 +52,10 @@ func (f *files) of(name string) (dir int, meta, temp bool) {
 	return 0, false, false
 }
 
-// partition is the directory of the metadata log.
+// partition returns the directory of the metadata log.
 func (f *files) partition() string { return path.Join(f.dirs[0], metadata.LogDir) }
 
-// part says whether a file becomes the zero checkpoint.
+// part reports whether a file is the temporary file of the zero checkpoint.
 func (f *files) part(name string) bool {
 	return f.formats && path.Clean(path.Dir(name)) == f.partition() && strings.HasSuffix(name, ".part")
 }
@@ -85,7 +84,7 @@ func (f *files) Create(name string) (fs.File, error) {
 	return &watched{File: file, f: f, name: name}, nil
 }
 
-// watched is a file of which writes and flushes are recorded.
+// watched is a file whose writes and flushes are recorded.
 type watched struct {
 	fs.File
 	f       *files
@@ -107,7 +106,7 @@ func (w *watched) WriteAt(b []byte, at int64) (int, error) {
 	case w.written:
 	case w.f.part(w.name):
 		w.f.bootstrap("WriteZeroPart")
-	case meta: // in place, so that a crash leaves neither the old one nor the new
+	case meta: // written in place, so a crash may leave neither the old content nor the new
 		w.f.name(dir, true)
 	case w.f.zero && dir == 0:
 		w.f.bootstrap("WriteMetaTemp")
@@ -155,7 +154,7 @@ func (f *files) Rename(from, to string) error {
 	return nil
 }
 
-// name records that meta.properties of a directory is another one.
+// name records that a directory's meta.properties was replaced.
 func (f *files) name(dir int, unflushed bool) {
 	if f.named == nil {
 		f.named = map[int]bool{}

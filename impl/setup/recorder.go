@@ -1,9 +1,8 @@
-// Package setup records what a node does about the beginning of its cluster (KIP-1170) and
-// its cluster id (KIP-1262): the actions of spec/bootstrap and spec/clusterid.
+// Package setup records how a node bootstraps its cluster (KIP-1170) and learns its cluster id (KIP-1262), as
+// actions of spec/bootstrap and spec/clusterid.
 //
-// Read [Recorder] and [Recorder.FS] first. Steps on disk are seen at the file system, so that
-// an event says what was done and not what was meant; what a controller decides it says
-// itself. A nil Recorder records nothing.
+// Start at [Recorder] and [Recorder.FS]. Disk operations are observed at the file system, so events show what
+// actually happened. A controller reports its own decisions. A nil Recorder records nothing.
 package setup
 
 import (
@@ -18,7 +17,7 @@ import (
 	"github.com/quorate/quorate/traces/event/setup"
 )
 
-// Recorder takes the events of one process of a node, from any goroutine.
+// Recorder records the events of one process of a node. It is safe for concurrent use.
 type Recorder struct {
 	mu   sync.Mutex
 	sink func(*setup.Event) error // guarded by mu; nil after an error
@@ -26,12 +25,12 @@ type Recorder struct {
 	end  func() error
 }
 
-// New records with a function that is called for one event at a time.
+// New returns a recorder that calls sink with one event at a time.
 func New(sink func(*setup.Event) error) *Recorder {
 	return &Recorder{sink: sink, end: func() error { return nil }}
 }
 
-// Open appends to the file of a node beside its trace.
+// Open returns a recorder that appends to a file beside the node's trace.
 func Open(trace string, node int32) (*Recorder, error) {
 	w, err := setup.Append(filepath.Join(filepath.Dir(trace), setup.FileName(node)), node)
 	if err != nil {
@@ -42,8 +41,7 @@ func Open(trace string, node int32) (*Recorder, error) {
 	return r, nil
 }
 
-// Watch says of events from now on at which incarnation of the replica, and after how many
-// of its own events, they were.
+// Watch stamps later events with the replica's incarnation and its number of events, as at returns them.
 func (r *Recorder) Watch(at func() (inc int32, events int64)) {
 	if r == nil {
 		return
@@ -53,8 +51,7 @@ func (r *Recorder) Watch(at func() (inc int32, events int64)) {
 	r.at = at
 }
 
-// Record records an event. If that fails, recording ends: whoever records has no part in
-// what the node does.
+// Record records an event. After an error it stops recording, and the node is not affected.
 func (r *Recorder) Record(e setup.Event) {
 	if r == nil {
 		return
@@ -84,7 +81,7 @@ func (r *Recorder) Close() error {
 	return r.end()
 }
 
-// MetaOf is meta.properties as an event has it.
+// MetaOf converts meta.properties for an event.
 func MetaOf(d metaprops.Dir) setup.Meta {
 	switch {
 	case d.Err != nil:
@@ -99,7 +96,7 @@ func MetaOf(d metaprops.Dir) setup.Meta {
 	return m
 }
 
-// FileOf is a bootstrap as an event has it: its records, and whether it can be used.
+// FileOf converts a bootstrap for an event: its records, and whether it is usable.
 func FileOf(records [][]byte, err error) setup.File {
 	f := setup.File{Unusable: err != nil, Records: len(records)}
 	for _, r := range RecordsOf(records) {
@@ -116,7 +113,7 @@ func FileOf(records [][]byte, err error) setup.File {
 	return f
 }
 
-// Digest is of the values of records, to tell bootstraps apart.
+// Digest returns a hash of the records' values, which identifies a bootstrap.
 func Digest(records [][]byte) string {
 	h := sha256.New()
 	for _, r := range records {
@@ -125,7 +122,7 @@ func Digest(records [][]byte) string {
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }
 
-// RecordsOf is records as an event has them.
+// RecordsOf converts records for an event.
 func RecordsOf(records [][]byte) (list []setup.Record) {
 	for _, b := range records {
 		r := RecordOf(b)
@@ -138,7 +135,7 @@ func RecordsOf(records [][]byte) (list []setup.Record) {
 	return list
 }
 
-// RecordOf is one record as an event has it.
+// RecordOf converts one record for an event.
 func RecordOf(b []byte) setup.Record {
 	r, err := metadata.Decode(b)
 	if err != nil {

@@ -38,7 +38,7 @@ func (r *recorded) recorder() *setup.Recorder {
 	})
 }
 
-// What format does to the directories of a controller, in the order in which it does it.
+// TestFormat checks the events of formatting a controller's directories, and their order.
 func TestFormat(t *testing.T) {
 	plan, err := format.New(format.Options{
 		Node: 1, Controller: true, StaticVoters: true, Dirs: []string{"/d0", "/d1"}, ClusterID: "A", Release: "4.5-IV1", Unstable: true,
@@ -82,7 +82,7 @@ func TestAdoption(t *testing.T) {
 	}, got)
 }
 
-// What fails has not happened, and what was not done is not recorded.
+// Only operations that succeed are recorded.
 func TestWhatHappens(t *testing.T) {
 	disk, dirs := unformatted(t)
 	var got recorded
@@ -108,7 +108,7 @@ func TestWhatHappens(t *testing.T) {
 	require.Equal(t, recorded{`cluster-id WriteMeta 0 V2 "B" unflushed`}, got, "in place")
 }
 
-// Recording ends with an error of whoever records, and the node goes on.
+// After an error of the sink, recording stops and the node continues.
 func TestRecorderFails(t *testing.T) {
 	calls := 0
 	r := setup.New(func(*event.Event) error { calls++; return errors.New("full") })

@@ -10,23 +10,24 @@ import (
 	"io"
 )
 
-// Batch is a batch of a log: a segment and a snapshot are nothing but batches.
+// Batch is a record batch. Segments and snapshots consist of batches.
 type Batch struct {
-	// Base is the offset of its first record, Epoch the leader epoch that it was written in.
+	// Base is the offset of the first record, and Epoch the leader epoch of the batch.
 	Base  int64
 	Epoch int32
-	// Time is in milliseconds since 1970, of its first record.
+	// Time is the timestamp of the first record, in milliseconds since 1970.
 	Time int64
-	// Control: its records are for the replicas, and are no metadata records.
+	// Control is set if the batch has control records for the replicas, not metadata records.
 	Control bool
 	Count   int32
-	// Checksum is that of its bytes but for base and epoch.
+	// Checksum is the batch's CRC, which does not cover the base offset and the epoch.
 	Checksum uint32
 
 	body []byte
 }
 
-// headerSize is the size of a batch without records, and after that of what its length does not count.
+// headerSize is the size of a batch without records. The next constant is the size of the prefix that its length
+// field does not count.
 const (
 	headerSize = 61
 	lengthSize = 12
@@ -35,12 +36,12 @@ const (
 // maxBatch bounds the size of a batch: Kafka's controllers write at most 8 MiB.
 const maxBatch = 256 << 20
 
-// ErrTorn: a file ends inside a batch, as it does when a process or a machine dies.
+// ErrTorn means that a file ends inside a batch, as it may after a crash.
 var ErrTorn = errors.New("the file ends inside a batch")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Reader reads the batches of a file, one after the other.
+// Reader reads the batches of a file in order.
 type Reader struct {
 	r *bufio.Reader
 	// Position is where the next batch begins.
@@ -52,8 +53,8 @@ type Reader struct {
 // NewReader reads batches from r.
 func NewReader(r io.Reader) *Reader { return &Reader{r: bufio.NewReaderSize(r, 1<<20)} }
 
-// Next is the next batch, which belongs to the reader again when it is called next. The end is
-// io.EOF, or wraps ErrTorn.
+// Next returns the next batch, which is valid until the next call. At the end it returns io.EOF, or an error that
+// wraps ErrTorn.
 func (r *Reader) Next() (*Batch, error) {
 	head, err := r.r.Peek(lengthSize)
 	if len(head) == 0 && err == io.EOF {
@@ -69,14 +70,14 @@ func (r *Reader) Next() (*Batch, error) {
 	switch {
 	case size == 0 && binary.BigEndian.Uint64(head) == 0:
 		return nil, fmt.Errorf("%w: zeros from byte %d on", ErrTorn, r.Position)
-	case bytes.Count(head, []byte{0x7f}) == lengthSize: // of a node that is embedded in a program
+	case bytes.Count(head, []byte{0x7f}) == lengthSize: // the padding that an embedded node writes
 		return nil, fmt.Errorf("%w: padding from byte %d on", ErrTorn, r.Position)
 	case size < headerSize-lengthSize || size > maxBatch:
 		return nil, fmt.Errorf("byte %d: not a batch: its length is %d", r.Position, size)
 	}
 	size += lengthSize
 	r.buf.Reset()
-	if _, err := io.CopyN(&r.buf, r.r, size); err == io.EOF { // it grows with what is there, not with what is claimed
+	if _, err := io.CopyN(&r.buf, r.r, size); err == io.EOF { // allocate for the bytes that exist, not for the claimed size
 		return nil, fmt.Errorf("%w: byte %d", ErrTorn, r.Position)
 	} else if err != nil {
 		return nil, err
@@ -106,7 +107,7 @@ func (b *Batch) parse(raw []byte) error {
 	return nil
 }
 
-// End is the offset after the last record.
+// End returns the offset after the last record.
 func (b *Batch) End() int64 { return b.Base + int64(b.Count) }
 
 // Entry is a record in a batch. Its bytes belong to the batch.
@@ -115,7 +116,7 @@ type Entry struct {
 	Key, Value []byte
 }
 
-// Elected is the new leader of the quorum, if a record of a control batch says that there is one.
+// Elected returns the new leader's id if the entry is a LeaderChange record.
 func (e *Entry) Elected() (id int32, ok bool) {
 	if len(e.Key) < 4 || binary.BigEndian.Uint16(e.Key[2:]) != 2 || len(e.Value) < 6 {
 		return 0, false
@@ -152,7 +153,7 @@ func (b *Batch) Records(f func(e *Entry) bool) error {
 	return nil
 }
 
-// varint is one with a sign, as records in a batch have them.
+// varint reads a signed varint, as used by the records in a batch.
 func (d *decoder) varint() int64 {
 	v, n := binary.Varint(d.b)
 	if n <= 0 {
@@ -163,7 +164,7 @@ func (d *decoder) varint() int64 {
 	return v
 }
 
-// AppendBatch appends a batch of records, each with its frame. It is for logs that tests make.
+// AppendBatch appends a batch of framed records. Tests use it to build logs.
 func AppendBatch(dst []byte, b Batch, values ...[]byte) []byte {
 	var body []byte
 	for i, value := range values {

@@ -7,17 +7,18 @@ import (
 	"slices"
 )
 
-// decoder reads fields one after the other, compact and with tagged fields, as all metadata
-// records have them. After an error it reads zeros.
+// decoder reads fields in the compact encoding with tagged fields, which all metadata records use. After an error
+// it returns zeros.
 type decoder struct {
 	b   []byte
 	err error
-	// unknown is 1 more than the first tag that no schema has; 0: none.
+	// unknown is the first tag that is in no schema, plus 1, or 0 if there was none.
 	unknown uint64
 	again   *again
 }
 
-// again is memory for lists of a record that is there until the next one is read. Nil: each has its own.
+// again is reusable memory for a record's lists, valid until the next record is read. If it is nil, each list is
+// allocated.
 type again struct {
 	int32s []int32
 	uuids  []UUID
@@ -30,7 +31,7 @@ func (d *decoder) fail(format string, args ...any) {
 	d.b = nil
 }
 
-// take is the next n bytes. They belong to the input.
+// take returns the next n bytes, which alias the input.
 func (d *decoder) take(n uint64) []byte {
 	if n > uint64(len(d.b)) {
 		d.fail("%d bytes are missing", n-uint64(len(d.b)))
@@ -99,13 +100,13 @@ func (d *decoder) uuids(nullable bool) []UUID {
 	return arrayIn(&d.again.uuids, d, nullable, (*decoder).uuid)
 }
 
-// array reads an array; nil is one that is null.
+// array reads an array, and returns nil for a null one.
 func array[T any](d *decoder, nullable bool, one func(*decoder) T) []T {
 	var own []T
 	return arrayIn(&own, d, nullable, one)
 }
 
-// arrayIn reads an array to the end of another.
+// arrayIn is like array, but allocates at the end of room.
 func arrayIn[T any](room *[]T, d *decoder, nullable bool, one func(*decoder) T) []T {
 	n := d.uvarint()
 	if n == 0 {
@@ -120,7 +121,7 @@ func arrayIn[T any](room *[]T, d *decoder, nullable bool, one func(*decoder) T) 
 	}
 	list, from := *room, len(*room)
 	if list == nil {
-		list = make([]T, 0, min(n-1, 16)) // and not n-1, which may be a lie
+		list = make([]T, 0, min(n-1, 16)) // the claimed length is not trusted
 	}
 	for ; n > 1 && d.err == nil; n-- {
 		list = append(list, one(d))
@@ -129,8 +130,7 @@ func arrayIn[T any](room *[]T, d *decoder, nullable bool, one func(*decoder) T) 
 	return list[from:len(list):len(list)]
 }
 
-// tag begins a tagged field, of which the decoder then has nothing but the bytes. rest is what
-// comes after it.
+// tag starts a tagged field and limits the decoder to its bytes. rest is the input after the field.
 func (d *decoder) tag() (tag uint64, rest []byte) {
 	tag = d.uvarint()
 	b := d.take(d.uvarint())
@@ -140,7 +140,7 @@ func (d *decoder) tag() (tag uint64, rest []byte) {
 	return tag, rest
 }
 
-// skip passes over a field that no schema has.
+// skip skips a field that is in no schema.
 func (d *decoder) skip(tag uint64) {
 	if d.unknown == 0 && d.err == nil {
 		d.unknown = tag + 1
@@ -199,15 +199,15 @@ func appendArray[T any](b []byte, list []T, nullable bool, one func([]byte, T) [
 	return b
 }
 
-// tags are tagged fields, in order.
-type tags struct{ number, field int } // where their number and the last field stand
+// tags writes tagged fields, in order.
+type tags struct{ number, field int } // the positions of the field count and of the last field
 
 func (t *tags) begin(b []byte) []byte {
 	t.number = len(b)
 	return append(b, 0)
 }
 
-// add begins a field, and end writes how long it is.
+// add starts a field, and end writes its length.
 func (t *tags) add(b []byte, tag uint64) []byte {
 	b[t.number]++ // no record has 128
 	b = append(binary.AppendUvarint(b, tag), 0)

@@ -1,9 +1,8 @@
-// Package records has the metadata records of Apache Kafka, which KRaft replicates: a type for
-// each, as Kafka's schemas have it, and the batches that files keep them in.
+// Package records encodes and decodes Apache Kafka's metadata records, with one type for each of Kafka's schemas,
+// and the batches that hold them in files.
 //
-// Read [Decode] first, then generated.go. [Reader] takes a segment or a snapshot apart. The
-// package knows no rule: what a record means is a matter of who reads it. Neither the replica nor
-// a judge of it owns these codecs, so that a mistake in them is in neither alone.
+// Start at [Decode], then generated.go. [Reader] reads a segment or a snapshot. The package does not interpret
+// records. The replica and the validators share it, since it holds formats and no rules.
 //
 //go:generate sh -c "go run ./generate \"$KAFKA_METADATA_JAR\" > generated.go.new && mv generated.go.new generated.go"
 package records

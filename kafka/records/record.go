@@ -9,7 +9,7 @@ import (
 
 // Record is a metadata record: a pointer to one of the types of generated.go.
 type Record interface {
-	// Type is the number of the type (MetadataRecordType).
+	// Type returns the record's type number (MetadataRecordType).
 	Type() uint64
 	read(d *decoder, version int16)
 	append(b []byte, version int16) []byte
@@ -27,18 +27,17 @@ const frameVersion = 1
 
 // Errors of [Decode].
 var (
-	// ErrRecord: bytes are not a metadata record.
+	// ErrRecord means that the bytes are not a metadata record.
 	ErrRecord = errors.New("not a metadata record")
-	// ErrUnknown: the record is of a type, or has fields, of a Kafka that is newer than the
-	// schemas.
+	// ErrUnknown means that the record's type or one of its fields is newer than the schemas.
 	ErrUnknown = errors.New("unknown")
 )
 
-// Decode reads a metadata record and keeps no part of b. A record of a newer version is read as the
-// newest that is known, if it can be: then it is returned with an error that wraps ErrUnknown.
+// Decode decodes a metadata record, which shares no memory with b. It tries to read a newer version as the newest
+// known one, and then returns the record together with an error that wraps ErrUnknown.
 func Decode(b []byte) (Record, int16, error) { return decode(&decoder{b: b}, nil) }
 
-// Decoder decodes one record after the other.
+// Decoder decodes a series of records, and reuses memory.
 type Decoder struct {
 	decoder   decoder
 	again     again
@@ -46,14 +45,14 @@ type Decoder struct {
 	change    PartitionChangeRecord
 }
 
-// Decode is the function [Decode], but a PartitionRecord or PartitionChangeRecord, of which there are many,
-// is only there until the next call.
+// Decode is like the function [Decode], but a PartitionRecord or PartitionChangeRecord is valid only until the next
+// call.
 func (l *Decoder) Decode(b []byte) (Record, int16, error) {
 	l.decoder = decoder{b: b}
 	return decode(&l.decoder, l)
 }
 
-// make is a record to be read: one that is there already, or a new one.
+// make returns a record to decode into, reusing one if it can.
 func (l *Decoder) make(number uint64, k kind) Record {
 	if l == nil || number != l.partition.Type() && number != l.change.Type() {
 		return k.make()
@@ -147,7 +146,7 @@ func TypeName(number uint64) string {
 // UUID is an id of a topic, a directory or an incarnation.
 type UUID [16]byte
 
-// String is the id as Kafka prints it.
+// String returns the id as Kafka prints it.
 func (u UUID) String() string { return base64.RawURLEncoding.EncodeToString(u[:]) }
 
 // MarshalText implements [encoding.TextMarshaler].

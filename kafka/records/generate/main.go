@@ -1,5 +1,4 @@
-// Generate writes the codecs of metadata records from the schemas that Kafka publishes in the
-// jar of its module metadata, below common/metadata.
+// Generate writes the codecs of metadata records, from the schemas in common/metadata of Kafka's metadata jar.
 //
 //	go run ./kafka/records/generate kafka-metadata-4.4.0.jar > kafka/records/generated.go
 package main
@@ -21,7 +20,7 @@ import (
 	"strings"
 )
 
-// message is a schema: of a record, or of a structure in one.
+// message is the schema of a record, or of a structure within one.
 type message struct {
 	Key           int    `json:"apiKey"`
 	Name          string `json:"name"`
@@ -58,7 +57,7 @@ func fail(err error) {
 	os.Exit(1)
 }
 
-// comment is a line of a schema that JSON does not have.
+// comment matches a comment line, which schemas have although JSON does not allow it.
 var comment = regexp.MustCompile(`(?m)^\s*//.*$`)
 
 // schemas reads those of a jar, in the order of their numbers.
