@@ -50,7 +50,7 @@ check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME
 	bin/quorate prove -deep
 	bin/quorate prove -refine -deep
 	go test -count=1 -v -timeout 2h -run TestTriples ./spec/kraft/models -triples
-	go test -count=1 -run TestCounts ./checker/examples/twophase ./checker/examples/elect -large
+	go test -count=1 -run 'TestCounts|TestGallery' ./checker/examples/twophase ./checker/examples/elect ./checker/examples/gallery -large
 	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
 	$(MAKE) simulate SIMFLAGS='-for $(SIMTIME)'
 	$(MAKE) walk
@@ -92,11 +92,11 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 	bin/quorate history check out/upgrade
 
 # Many tests wait for processes and disks: two packages a processor are tested at once, and the other
-# modules meanwhile, which are shown after the first.
+# modules meanwhile, which are shown after the first. with_tla compiles the tracing hooks of etcd's raft.
 AT_ONCE = -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
 test: ## Run the tests of every module (TESTFLAGS=-v, say)
 	@mkdir -p out; \
-	(rc=0; for m in $(filter-out ./,$(MODULES)); do (cd $$m && go test $(AT_ONCE) $(TESTFLAGS) ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
+	(rc=0; for m in $(filter-out ./,$(MODULES)); do (cd $$m && go test -tags with_tla $(AT_ONCE) $(TESTFLAGS) ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
 	rc=0; go test $(AT_ONCE) $(TESTFLAGS) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
 
 race: ## Test the concurrent packages with the race detector
@@ -121,6 +121,12 @@ simulate: build ## Simulate clusters (SIMSEEDS=1-2000) and validate each run
 	bin/tracegen -sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen -sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen -sim -check -members -begins-static -seeds 1-100 -parallel $(PARALLEL) -out out/simulated
+
+pictures: build ## Draw the pictures of the manual again
+	-bin/quorate check -model election -drop-guard BecomeLeader.HasMajority -workers 1 -format svg -o docs/images/two-leaders.svg
+	bin/quorate metadata check -format html -o bin/partitions.html traces/metadatalog/testdata/snapshots
+	{ sed -n 's|<svg |<svg xmlns="http://www.w3.org/2000/svg" |p' bin/partitions.html; sed -n '/<style>/,/<\/style>/p' bin/partitions.html; \
+	  sed '1,/<svg /d; /<\/svg>/q' bin/partitions.html; } >docs/images/partitions.svg
 
 demo: build ## Show failover, a snapshot and disk replacement on three local nodes; with Java, add Kafka brokers
 	go build -o bin/ ./examples/configs ./examples/brokers

@@ -22,5 +22,5 @@
 //	linear     linearizability of histories
 //
 // The names of this package that are marked as deprecated stand for names in those.
-// docs/checker.md has a first specification in 15 minutes.
+// docs/speed.md is the guide to this package. Most users start with package model and docs/checker.md.
 package checker

@@ -12,14 +12,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestOutside builds a program in a module of its own, the one of docs/checker.md with the
+// TestOutside builds a program in a module of its own, the one of docs/speed.md with the
 // main function that has all commands, and uses them.
 func TestOutside(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	source, err := os.ReadFile(filepath.Join(root, "checker/examples/jugs/main.go"))
 	require.NoError(t, err)
-	docs, err := os.ReadFile(filepath.Join(root, "docs/checker.md"))
+	docs, err := os.ReadFile(filepath.Join(root, "docs/speed.md"))
 	require.NoError(t, err)
 	_, section, ok := strings.Cut(string(docs), ". With all commands\n")
 	require.True(t, ok)

@@ -20,6 +20,6 @@
 // enabled. It must depend on nothing else, not even on the order of a map, and keep nothing.
 //
 // [Model.Check] explores a model, package modeltest connects it to tests, code and logs, and
-// command.Main("jobs", m.Module()) makes a program with every command of quorate. docs/model.md
+// command.Main("jobs", m.Module()) makes a program with every command of quorate. docs/checker.md
 // is the guide.
 package model

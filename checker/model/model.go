@@ -140,3 +140,26 @@ func Pairs[A, B any](as []A, bs []B) (all []Pair[A, B]) {
 	}
 	return all
 }
+
+// Tuples returns every list of n of the given values.
+func Tuples[T any](values []T, n int) [][]T {
+	all := [][]T{nil}
+	for range n {
+		var longer [][]T
+		for _, p := range Pairs(all, values) {
+			longer = append(longer, append(p.A[:len(p.A):len(p.A)], p.B))
+		}
+		all = longer
+	}
+	return all
+}
+
+// Count returns the number of items for which is returns true.
+func Count[T any](items []T, is func(T) bool) (n int) {
+	for _, item := range items {
+		if is(item) {
+			n++
+		}
+	}
+	return n
+}

@@ -3,7 +3,6 @@ package model_test
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/command"
+	"github.com/quorate/quorate/checker/examples/gallery"
 	"github.com/quorate/quorate/checker/examples/jobs"
 	"github.com/quorate/quorate/checker/examples/twophase"
 	"github.com/quorate/quorate/checker/model"
@@ -50,50 +50,21 @@ func states[S any](t testing.TB, m *model.Model[S]) int {
 	return int(r.Safety.Distinct)
 }
 
-type commit struct {
-	RM                 [9]uint8 `model:"by=Actor"`
-	Prepared, Reported [9]bool  `model:"by=Actor"`
-	TM                 uint8
-}
-
-// twoPhase is package twophase in ordinary values. The manager's state implies its orders.
-func twoPhase(c *model.Config) *model.Model[commit] {
-	const working, prepared, committed, aborted = 0, 1, 2, 3
-	n, hasty := c.Int("managers", 3), c.Bug("hasty", "the manager does not wait for the first participant", "Consistent")
-	m, all := model.New("commit", commit{}), model.Range[model.Actor](n)
-	model.Action(m, "Receive", all, func(s *commit, a model.Actor) bool { s.Prepared[a] = true; return s.TM == working && s.Reported[a] })
-	m.Action("Commit", func(s *commit) bool { s.TM = committed; return true }).
-		When("Undecided", func(s *commit) bool { return s.TM == working }).
-		When("AllPrepared", func(s *commit) bool { return !slices.Contains(s.Prepared[1:n], false) && (hasty || s.Prepared[0]) })
-	m.Action("Abort", func(s *commit) bool { ok := s.TM == working; s.TM = aborted; return ok })
-	model.Action(m, "Prepare", all, func(s *commit, a model.Actor) bool {
-		ok := s.RM[a] == working
-		s.RM[a], s.Reported[a] = prepared, true
-		return ok
-	})
-	model.Action(m, "GiveUp", all, func(s *commit, a model.Actor) bool { ok := s.RM[a] == working; s.RM[a] = aborted; return ok })
-	model.Action(m, "Learn", all, func(s *commit, a model.Actor) bool { s.RM[a] = s.TM; return s.TM != working })
-	m.Invariant("Consistent", func(s *commit) bool {
-		return !slices.Contains(s.RM[:], committed) || !slices.Contains(s.RM[:], aborted)
-	})
-	return m
-}
-
-func managers(n int) *model.Config { return model.Configure(map[string]int{"managers": n}, "") }
+func managers(n int) *model.Config { return model.Configure(map[string]int{"participants": n}, "") }
 
 // TestTwoPhase compares counts with the hand-packed specification, whose counts equal TLC's.
 func TestTwoPhase(t *testing.T) {
 	for n := 2; n <= 5; n++ {
 		want, err := checker.Run(&twophase.Spec{Managers: n}, checker.Options{})
 		require.NoError(t, err)
-		require.EqualValues(t, want.Distinct, states(t, twoPhase(managers(n))))
+		require.EqualValues(t, want.Distinct, states(t, gallery.TwoPhase(managers(n))))
 	}
 }
 
 func BenchmarkTwoPhase(b *testing.B) {
 	b.Run("values", func(b *testing.B) {
 		for b.Loop() {
-			_, err := twoPhase(managers(8)).Check(checker.Options{Workers: 1})
+			_, err := gallery.TwoPhase(managers(8)).Check(checker.Options{Workers: 1})
 			require.NoError(b, err)
 		}
 	})
@@ -232,16 +203,16 @@ func TestCommands(t *testing.T) {
 		code int
 		want string
 	}{
-		{"check -model commit -set managers=4", 0, "1,568 distinct states"},
-		{"check -model commit -mutate hasty", 1, "n0: GiveUp(n0)"},
-		{"check -model commit -drop-guard Commit.AllPrepared", 1, "Consistent"},
-		{"bugs", 0, "hasty"},
-		{"why -model commit Commit", 0, "AllPrepared"},
+		{"check -model twophase -set participants=4", 0, "1,568 distinct states"},
+		{"check -model twophase -mutate skip-vote", 1, "n0: GiveUp(n0)"},
+		{"check -model twophase -drop-guard Commit.AllVoted", 1, "Consistent"},
+		{"bugs", 0, "skip-vote"},
+		{"why -model twophase Commit", 0, "AllVoted"},
 		{"find -model jobs len(queue)==size&&size==2", 0, "[a, b]"},
 		{"live", 0, "Drains"},
 	} {
 		var out bytes.Buffer
-		p := &command.Program{Name: "p", Modules: []*module.Module{model.Module(twoPhase), jobs.Model().Module()}}
+		p := &command.Program{Name: "p", Modules: []*module.Module{model.Module(gallery.TwoPhase), jobs.Model().Module()}}
 		code := p.Run(t.Context(), strings.Fields(c.args), &out, &out)
 		require.Equal(t, c.code, code, "%s: %s", c.args, &out)
 		require.Contains(t, out.String(), c.want, c.args)

@@ -57,7 +57,11 @@ type Network[M any] struct {
 
 // Send sends a message.
 func (n *Network[M]) Send(from, to Actor, body M) {
-	n.c.Items, n.c.Order = appended(n.c.Items, Envelope[M]{from, to, body}), value.Bag
+	n.set(appended(n.c.Items, Envelope[M]{from, to, body}))
+}
+
+func (n *Network[M]) set(items []Envelope[M]) {
+	n.c.Items, n.c.Order = items, value.Bag
 	if n.FIFO {
 		n.c.Order = value.Queues
 	} else if n.Duplicating {
@@ -67,11 +71,13 @@ func (n *Network[M]) Send(from, to Actor, body M) {
 
 // Broadcast sends a message to each of the given actors except the sender.
 func (n *Network[M]) Broadcast(from Actor, to []Actor, body M) {
+	items := append(make([]Envelope[M], 0, n.Len()+len(to)), n.c.Items...)
 	for _, a := range to {
 		if a != from {
-			n.Send(from, a, body)
+			items = append(items, Envelope[M]{from, a, body})
 		}
 	}
+	n.set(items)
 }
 
 // Len returns the number of messages in flight.
@@ -88,24 +94,29 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 	d := m.definition()
 	codec, _ := value.Compile(reflect.TypeFor[Envelope[M]]()) // AddRule reports an error.
 	same := func(a, b *Envelope[M]) bool {
-		var scratch value.Scratch
-		return a.From == b.From && a.To == b.To &&
-			slices.Equal(scratch.Append(make([]byte, 0, 64), codec, unsafe.Pointer(a)), scratch.Append(make([]byte, 0, 64), codec, unsafe.Pointer(b)))
+		return a.From == b.From && a.To == b.To && codec.Equal(unsafe.Pointer(a), unsafe.Pointer(b))
 	}
 	// remove takes out the first copy of a message.
 	remove := func(s *S, e Envelope[M]) bool {
 		c := &network(s).c
-		i := slices.IndexFunc(c.Items, func(other Envelope[M]) bool { return same(&e, &other) })
-		c.Items = slices.Concat(c.Items[:i], c.Items[i+1:])
+		i := 0
+		for !same(&e, &c.Items[i]) {
+			i++
+		}
+		c.Items = removed(c.Items, i)
 		return true
 	}
 	// A decoded network is sorted, so equal messages and those of one queue are neighbours. Under
 	// FIFO only the head of a queue is offered, also to be lost: losing a later one later is the same.
 	offered := func(s *S) (list []Envelope[M]) {
 		n := network(s)
-		for i := range n.c.Items {
-			if e := &n.c.Items[i]; i == 0 || !same(e, &n.c.Items[i-1]) && !(n.FIFO && e.From == n.c.Items[i-1].From && e.To == n.c.Items[i-1].To) {
-				list = append(list, *e)
+		list = n.c.Items // copied once a message is left out
+		for i := len(list) - 1; i > 0; i-- {
+			if a, b := &n.c.Items[i-1], &n.c.Items[i]; n.FIFO && a.From == b.From && a.To == b.To || same(a, b) {
+				if len(list) == n.Len() {
+					list = slices.Clone(list)
+				}
+				list = slices.Delete(list, i, i+1)
 			}
 		}
 		return list

@@ -32,7 +32,7 @@ func (s *Set[T]) Add(item T) bool {
 func (s *Set[T]) Remove(item T) bool {
 	i := slices.Index(s.c.Items, item)
 	if i >= 0 {
-		s.c.Items = slices.Concat(s.c.Items[:i], s.c.Items[i+1:])
+		s.c.Items = removed(s.c.Items, i)
 	}
 	return i >= 0
 }
@@ -57,4 +57,17 @@ func appended[T any](items []T, item T) []T {
 	longer := make([]T, len(items)+1)
 	longer[copy(longer, items)] = item
 	return longer
+}
+
+// removed returns the items without one. It leaves the original alone.
+func removed[T any](items []T, i int) []T {
+	switch i {
+	case 0:
+		return items[1:]
+	case len(items) - 1:
+		return items[:i]
+	}
+	shorter := make([]T, len(items)-1)
+	copy(shorter[copy(shorter, items[:i]):], items[i+1:])
+	return shorter
 }

@@ -285,9 +285,12 @@ func (a *artist) measure() {
 	a.out.Width = max(a.out.Width, 2*drawMargin+TextWidth(utf8.RuneCountInString(a.d.Title))*13/11)
 }
 
+// legendWidth is what a window of 1280 pixels shows of a diagram, beside the panel.
+const legendWidth = 840
+
 func (a *artist) heading() {
 	a.y = drawMargin + 2*drawLine
-	a.out.Legend = Fold(a.d.Legend, columnsOf(a.out.Width-2*drawMargin))
+	a.out.Legend = Fold(a.d.Legend, columnsOf(min(a.out.Width, legendWidth)-2*drawMargin))
 	if len(a.out.Legend) > 0 {
 		a.y += len(a.out.Legend)*drawLine + 4
 	}

@@ -51,7 +51,7 @@ type node struct {
 	last         said
 	fresh, again bool
 	previous     int64 // the time of the line before last
-	active int64 // the time of the last line that has a handler
+	active       int64 // the time of the last line that has a handler
 
 	parts []part
 	rows  int64 // the number of the previous line

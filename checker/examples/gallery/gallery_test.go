@@ -1,26 +1,69 @@
 package gallery
 
 import (
+	"flag"
+	"fmt"
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/model"
-	"github.com/quorate/quorate/checker/model/modeltest"
 )
 
-func check[S any](t *testing.T, build func(*model.Config) *model.Model[S], constant string, counts map[int]int, bug, property string) {
-	for n, states := range counts {
-		r := modeltest.Check(t, build(model.Configure(map[string]int{constant: n}, "")))
-		require.EqualValues(t, states, r.Safety.Distinct)
-	}
-	_, err := build(model.Configure(nil, bug)).Check(checker.Options{})
-	require.ErrorContains(t, err, "violates "+property)
+var large = flag.Bool("large", false, "also check the models of more than 25,000 states")
+
+// protocol is a model with the number of states for some values of one constant, and its bug.
+type protocol struct {
+	name, constant string
+	states         map[int]int
+	bug, violates  string
+	check          func(c *model.Config) (*model.Result, error)
 }
 
-// The counts are TLC's for the specifications in the TLA+ examples.
+func checkOf[S any](build func(*model.Config) *model.Model[S]) func(*model.Config) (*model.Result, error) {
+	return func(c *model.Config) (*model.Result, error) { return build(c).Check(checker.Options{Workers: 1}) }
+}
+
+// The counts are TLC's, for the specifications in the TLA+ examples. The bug is checked with the least value.
+var protocols = []protocol{
+	{"alternatingbit", "capacity", map[int]int{2: 240}, "no-wait", "NothingSkipped", checkOf(AlternatingBit)},
+	{"changroberts", "nodes", map[int]int{3: 137}, "forward-all", "OneWinner", checkOf(ChangRoberts)},
+	{"ewd840", "nodes", map[int]int{3: 302, 6: 36_990}, "stay-white", "Sound", checkOf(EWD840)},
+	{"ewd998", "nodes", map[int]int{2: 6876, 3: 1_520_618}, "stay-white", "Sound", checkOf(EWD998)},
+	{"lamportmutex", "clocks", map[int]int{3: 10_209, 6: 724_274}, "ignore-ties", "Exclusive", checkOf(LamportMutex)},
+	{"paxos", "ballots", map[int]int{2: 3921, 3: 185_369}, "ignore-votes", "Agreement", checkOf(Paxos)},
+	{"peterson", "", map[int]int{0: 42}, "take-turn", "Exclusive", checkOf(Peterson)},
+	{"readerswriters", "actors", map[int]int{3: 21_527}, "ignore-readers", "Exclusive", checkOf(ReadersWriters)},
+	{"tokenring", "nodes", map[int]int{4: 256, 6: 46_656}, "two-values", "OneToken", checkOf(TokenRing)},
+	{"twophase", "participants", map[int]int{3: 288, 7: 296_448, 8: 1_745_408, 9: 10_340_352}, "skip-vote", "Consistent", checkOf(TwoPhase)},
+}
+
+func (p protocol) configure(n int, bug string) *model.Config {
+	if p.constant == "" {
+		return model.Configure(nil, bug)
+	}
+	return model.Configure(map[string]int{p.constant: n}, bug)
+}
+
 func TestGallery(t *testing.T) {
-	check(t, Paxos, "ballots", map[int]int{2: 3921, 3: 185369}, "ignore-votes", "Agreement")
-	check(t, EWD840, "nodes", map[int]int{3: 302, 6: 36990}, "stay-white", "Sound")
+	for _, p := range protocols {
+		sizes := slices.Sorted(maps.Keys(p.states))
+		for _, n := range sizes {
+			if p.states[n] > 25_000 && !*large {
+				continue
+			}
+			t.Run(fmt.Sprint(p.name, "/", n), func(t *testing.T) {
+				r, err := p.check(p.configure(n, ""))
+				require.NoError(t, err, "%s", r)
+				require.EqualValues(t, p.states[n], r.Safety.Distinct)
+			})
+		}
+		t.Run(p.name+"/"+p.bug, func(t *testing.T) {
+			_, err := p.check(p.configure(sizes[0], p.bug))
+			require.ErrorContains(t, err, "violates "+p.violates)
+		})
+	}
 }

@@ -1,4 +1,4 @@
-// Package jobs specifies a job queue. It is the example of docs/model.md.
+// Package jobs specifies a job queue. It is the example of docs/checker.md.
 package jobs
 
 import (

@@ -57,10 +57,10 @@ func TestGuideShowsThisPackage(t *testing.T) {
 		require.NoError(t, err)
 		return string(b)
 	}
-	blocks := strings.Split(read("../../../docs/model.md"), "```go\n")[1:]
+	blocks := strings.Split(read("../../../docs/checker.md"), "```go\n")[1:]
 	require.NotEmpty(t, blocks)
 	for _, block := range blocks {
 		code, _, _ := strings.Cut(block, "```")
-		require.Contains(t, read("jobs.go")+read("jobs_test.go"), code)
+		require.Contains(t, read("../lock/main.go")+read("jobs.go")+read("jobs_test.go"), code)
 	}
 }

@@ -1,5 +1,5 @@
 // Command jugs measures four litres with a jug of three and a jug of five. It is a whole
-// program around the checker, in one file: the first one of docs/checker.md.
+// program around the checker, in one file: the first one of docs/speed.md.
 package main
 
 import (

@@ -11,15 +11,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// docs/checker.md shows this program, how it becomes a module of its own beside a clone, and
+// docs/speed.md shows this program, how it becomes a module of its own beside a clone, and
 // what that prints.
 func TestModuleOfItsOwn(t *testing.T) {
 	source, err := os.ReadFile("main.go")
 	require.NoError(t, err)
-	text, err := os.ReadFile("../../../docs/checker.md")
+	text, err := os.ReadFile("../../../docs/speed.md")
 	require.NoError(t, err)
 	_, rest, ok := strings.Cut(string(text), "```go\n"+string(source)+"```\n")
-	require.True(t, ok, "docs/checker.md has another program")
+	require.True(t, ok, "docs/speed.md has another program")
 	blocks := strings.SplitN(rest, "```\n", 5) // commands and what they print
 
 	dir := t.TempDir()

@@ -1,6 +1,6 @@
 // Package lease is a lock that its server lends for a time, and the storage that the
 // lock is for. A client that was paused does not know that its time is over; fencing
-// tokens keep it from doing harm. It is the example of docs/checker.md.
+// tokens keep it from doing harm. It is the example of docs/speed.md.
 //
 // Read [Spec.Next] first.
 package lease

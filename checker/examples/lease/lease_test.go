@@ -30,9 +30,9 @@ func TestFencing(t *testing.T) {
 	assert.Error(t, err)
 }
 
-// What docs/checker.md shows of this package is what is here.
+// What docs/speed.md shows of this package is what is here.
 func TestDocument(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/checker.md")
+	text, err := os.ReadFile("../../../docs/speed.md")
 	require.NoError(t, err)
 	source := ""
 	for _, file := range []string{"lease.go", "example_test.go", "lease_test.go", "../jugs/main.go", "../../example_system_test.go"} {
@@ -49,7 +49,7 @@ func TestDocument(t *testing.T) {
 		for part := range strings.SplitSeq(code, "\n…\n") { // what is left out
 			part = strings.Trim(part, "\n…")
 			shown++
-			assert.Contains(t, source, part, "docs/checker.md shows what is not in checker/examples")
+			assert.Contains(t, source, part, "docs/speed.md shows what is not in checker/examples")
 		}
 	}
 	assert.Greater(t, shown, 4)

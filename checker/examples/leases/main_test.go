@@ -17,9 +17,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestCommandsOfTheManual runs those of this program in docs/checker.md.
+// TestCommandsOfTheManual runs those of this program in docs/speed.md.
 func TestCommandsOfTheManual(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/checker.md")
+	text, err := os.ReadFile("../../../docs/speed.md")
 	require.NoError(t, err)
 	found := regexp.MustCompile(`go run \./checker/examples/leases (.+)`).FindAllStringSubmatch(string(text), -1)
 	require.NotEmpty(t, found)

@@ -31,6 +31,16 @@ type Subject interface {
 	Describe(state string) []contract.Field
 }
 
+// Arguments is implemented by a Subject that knows which keys describe a step's argument.
+type Arguments interface {
+	IsArgument(action int, key string) bool
+	// Select makes Steps skip the arguments that accept refuses, before it takes the step. Only Label, and Compare
+	// with the keys of arguments, may be called on that Step. Nil accepts all.
+	Select(accept func(Step) bool)
+	// Disabled returns the name of a guard that keeps an action from being taken with an argument, or "".
+	Disabled(Step) string
+}
+
 // Stutter is the action of an event that only reports the state.
 const Stutter = -1
 
@@ -82,6 +92,9 @@ type run struct {
 	result  *Result
 	keys    map[string]bool // whether any step had a value for the key
 
+	event  *event          // that is being matched
+	accept func(Step) bool // whether a step has its argument
+
 	next []candidate
 	seen map[string]bool
 	key  []byte
@@ -101,6 +114,18 @@ func Run(ctx context.Context, s Subject, logs []Log, o Options) (*Result, error)
 			return nil, fmt.Errorf("hidden action %q is not one of %q", name, s.Actions())
 		}
 		r.hidden = append(r.hidden, action)
+	}
+	if a, ok := s.(Arguments); ok {
+		r.accept = func(step Step) bool {
+			for _, logged := range r.event.attributes {
+				if a.IsArgument(r.event.action, logged.key) {
+					if _, equal := step.Compare(logged.key, logged.value); !equal {
+						return false
+					}
+				}
+			}
+			return true
+		}
 	}
 	for _, log := range logs {
 		r.streams = append(r.streams, newStream(log, names, len(logs) > 1))
@@ -164,6 +189,16 @@ func (r *run) addHidden() {
 	}
 }
 
+// violated returns the name of a property that a step or the state after it violates, or "".
+func (r *run) violated(s Step, state string) string {
+	if checked, ok := s.(interface{ ViolatedByStep() string }); ok {
+		if name := checked.ViolatedByStep(); name != "" {
+			return name
+		}
+	}
+	return r.Violated(state)
+}
+
 // advance lets each candidate take each event that may be its next. It reports whether none is left.
 func (r *run) advance(candidates []candidate) (ended bool, err error) {
 	for i, s := range r.streams {
@@ -176,10 +211,15 @@ func (r *run) advance(candidates []candidate) (ended bool, err error) {
 		}
 	}
 	ended = true
+	if a, ok := r.Subject.(Arguments); ok {
+		a.Select(r.accept)
+		defer a.Select(nil)
+	}
 	for _, c := range candidates {
 		for i, e := range r.due(c) {
 			ended = false
 			var consumed []int
+			r.event = e
 			r.Steps(c.state, e.action, func(s Step) {
 				if !r.matches(s, e) {
 					return
@@ -188,7 +228,7 @@ func (r *run) advance(candidates []candidate) (ended bool, err error) {
 					consumed = slices.Clone(c.consumed)
 					consumed[i]++
 				}
-				if state := s.State(); r.Violated(state) == "" {
+				if state := s.State(); r.violated(s, state) == "" {
 					r.add(state, consumed)
 				}
 			})

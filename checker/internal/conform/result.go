@@ -95,6 +95,9 @@ func (r *run) explain(candidates []candidate) string {
 				from[e] = c.state
 			}
 			r.Steps(c.state, e.action, func(s Step) {
+				if r.event = e; r.accept != nil && !r.accept(s) {
+					return
+				}
 				all := append(misses[e], miss{c.state, s.Label(), r.differences(s, e)})
 				slices.SortStableFunc(all, func(x, y miss) int { return len(x.differences) - len(y.differences) })
 				misses[e] = all[:min(nearest, len(all))]
@@ -119,7 +122,7 @@ func (r *run) explain(candidates []candidate) string {
 				fmt.Fprintln(&b, "  No other enabled step comes nearer.")
 				state = misses[e][0].from
 			} else {
-				fmt.Fprintf(&b, "  %s is not enabled. These are: %s\n", r.Actions()[e.action], r.enabled(state))
+				fmt.Fprintf(&b, "  %s. These are: %s\n", r.disabled(state, e), r.enabled(state, e.action))
 			}
 			fmt.Fprintf(&b, "  The state before it (possible states: %d):\n", len(candidates))
 			for _, f := range r.Describe(state) {
@@ -140,18 +143,55 @@ func (r *run) differences(s Step, e *event) (all []string) {
 		}
 	}
 	if all == nil {
-		all = []string{"fits the log, but violates " + r.Violated(s.State())}
+		all = []string{"fits the log, but violates " + r.violated(s, s.State())}
 	}
 	return all
 }
 
-func (r *run) enabled(state string) string {
+// disabled describes an event for which there is no step.
+func (r *run) disabled(state string, e *event) string {
+	text := r.Actions()[e.action] + " is not enabled"
+	a, ok := r.Subject.(Arguments)
+	if !ok {
+		return text
+	}
+	var given []string
+	for _, logged := range e.attributes {
+		if a.IsArgument(e.action, logged.key) {
+			given = append(given, fmt.Sprintf("%s = %.200s", logged.key, logged.value.Raw))
+		}
+	}
+	if given != nil {
+		text += " with " + strings.Join(given, ", ")
+	}
+	guard := ""
+	a.Select(func(s Step) bool {
+		if r.event = e; guard == "" && r.accept(s) {
+			guard = a.Disabled(s)
+		}
+		return false
+	})
+	r.Steps(state, e.action, func(Step) {})
+	if a.Select(nil); guard != "" {
+		text += ", because its guard " + guard + " is false"
+	}
+	return text
+}
+
+// enabled lists the enabled actions, and the first few steps of one of them.
+func (r *run) enabled(state string, detailed int) string {
+	const most = 5
 	var names []string
 	for action, name := range r.Actions() {
-		enabled := false
-		if r.Steps(state, action, func(Step) { enabled = true }); enabled {
-			names = append(names, name)
-		}
+		n := 0
+		r.Steps(state, action, func(s Step) {
+			switch n++; {
+			case action == detailed && n <= most:
+				names = append(names, s.Label())
+			case n == 1:
+				names = append(names, name)
+			}
+		})
 	}
 	if names == nil {
 		return "none"

@@ -22,6 +22,15 @@ type logSubject[S any] struct {
 	getters         map[*Rule[S]]map[string]func() reflect.Value
 	yield           func(conform.Step)
 	emit            func(*Step)
+	arguments       map[argumentKey]bool
+	accept          func(conform.Step) bool
+	try             func(unsafe.Pointer) bool
+	tried           Step
+}
+
+type argumentKey struct {
+	action int
+	key    string
 }
 
 // LogSubject returns a definition that was built without an error, for package conform.
@@ -34,7 +43,51 @@ func (d *Definition[S]) logSubject(drop dropped) conform.Subject {
 		l.step = s
 		l.yield(l)
 	}
+	l.arguments = map[argumentKey]bool{}
+	l.try = func(argument unsafe.Pointer) bool {
+		l.tried.argument, l.step = argument, &l.tried
+		if l.rule.actors {
+			l.tried.Actor = l.rule.actor(argument)
+		}
+		return l.accept(l)
+	}
 	return l
+}
+
+func (l *logSubject[S]) IsArgument(action int, key string) bool {
+	is, ok := l.arguments[argumentKey{action, key}]
+	if !ok && action != conform.Stutter {
+		if is = l.ofArgument(l.rules[action], key) != nil; len(l.arguments) < 10_000 {
+			l.arguments[argumentKey{action, key}] = is
+		}
+	}
+	return is
+}
+
+func (l *logSubject[S]) Select(accept func(conform.Step) bool) {
+	if l.accept, l.worker.accept = accept, l.try; accept == nil {
+		l.worker.accept = nil
+	}
+}
+
+func (l *logSubject[S]) Disabled(conform.Step) string {
+	for i, name := range l.rule.guards {
+		if !l.rule.allows(i, l.worker.copyTo(&l.worker.other), l.step.argument) {
+			return name
+		}
+	}
+	return ""
+}
+
+// ViolatedByStep returns the name of a step invariant that the current step violates, or "".
+func (l *logSubject[S]) ViolatedByStep() string {
+	w := l.worker
+	for i := range l.properties {
+		if p := &l.properties[i]; p.Step != nil && l.rule != nil && !p.Step(w.copyTo(&w.other), &w.work) {
+			return p.Name
+		}
+	}
+	return ""
 }
 
 func stringBytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
@@ -105,7 +158,7 @@ func (l *logSubject[S]) getter(key string) func() reflect.Value {
 	}
 	get, ok := getters[key]
 	if !ok {
-		if get = l.ofArgument(key); get == nil {
+		if get = l.ofArgument(l.rule, key); get == nil {
 			get = l.ofState(key)
 		}
 		getters[key] = get
@@ -114,17 +167,17 @@ func (l *logSubject[S]) getter(key string) func() reflect.Value {
 }
 
 // ofArgument resolves a key that names the step's actor or argument, or a field of the argument.
-func (l *logSubject[S]) ofArgument(key string) func() reflect.Value {
-	if l.rule == nil || l.rule.Type() == nil {
+func (l *logSubject[S]) ofArgument(rule *Rule[S], key string) func() reflect.Value {
+	if rule == nil || rule.Type() == nil {
 		return nil
 	}
-	t, name := l.rule.typ, value.Fold(key)
+	t, name := rule.typ, value.Fold(key)
 	switch i := value.FieldIndex(t, key); {
 	case i >= 0:
 		return func() reflect.Value { return value.Field(l.argument(), i) }
 	case name == "arg" || t.PkgPath() != "" && name == value.Fold(t.Name()):
 		return l.argument
-	case name == "actor" && l.rule.actors:
+	case name == "actor" && rule.actors:
 		return func() reflect.Value { return reflect.ValueOf(l.step.Actor) }
 	}
 	return nil

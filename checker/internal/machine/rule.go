@@ -21,6 +21,9 @@ type Rule[S any] struct {
 	fair, strong bool
 	guards       []string
 	addGuard     func(any) bool
+	actor        func(argument unsafe.Pointer) int // if actors is set
+	// allows evaluates one guard.
+	allows func(guard int, s *S, argument unsafe.Pointer) bool
 	// bind returns a function that emits the action's steps from a worker's state.
 	bind func(w *Worker[S], id contract.ActionID) func()
 	// argument returns the argument that a step's number stands for.
@@ -55,6 +58,8 @@ func AddRule[S, P any](d *Definition[S], name string, args Arguments[S, P], step
 		}
 	}
 	r.addGuard, r.bind, r.argument = a.addGuard, a.bind, a.argument
+	r.actor = func(argument unsafe.Pointer) int { return args.Actor((*P)(argument)) }
+	r.allows = func(guard int, s *S, argument unsafe.Pointer) bool { return a.guards[guard](s, *(*P)(argument)) }
 	return r
 }
 
@@ -179,6 +184,9 @@ func (a *action[S, P]) bind(w *Worker[S], id contract.ActionID) func() {
 		}
 		return func() {
 			for i := range list {
+				if w.accept != nil && !w.accept(unsafe.Pointer(&list[i])) {
+					continue
+				}
 				if w.work = w.parent; w.deep {
 					w.detach(&w.work)
 				}
@@ -193,7 +201,7 @@ func (a *action[S, P]) bind(w *Worker[S], id contract.ActionID) func() {
 	return func() {
 		list := a.Choose(w.copyTo(&w.source))
 		for i := range list {
-			if !step(w.copyTo(&w.work), list[i]) {
+			if w.accept != nil && !w.accept(unsafe.Pointer(&list[i])) || !step(w.copyTo(&w.work), list[i]) {
 				continue
 			}
 			n, ok := uint32(0), w.unnumbered

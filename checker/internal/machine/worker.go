@@ -37,6 +37,7 @@ type Worker[S any] struct {
 	deep, plain   bool // plain: steps need no further checks
 	unnumbered    bool // steps need no Args
 	dropped       dropped
+	accept        func(argument unsafe.Pointer) bool // if set, chooses the arguments to try
 	scratch       value.Scratch
 	rules         []func()
 	emit          func(*Step)

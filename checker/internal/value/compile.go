@@ -76,7 +76,11 @@ type Codec struct {
 	ops  []op
 	// pointers is set if the type holds any, and deep if an assignment shares mutable memory.
 	pointers, deep bool
-	domains        []domain
+	// flat is set if a value's memory is its encoding.
+	flat bool
+	// shared are the operations that Detach has work for.
+	shared  []op
+	domains []domain
 }
 
 // domain is a Domain with the encodings of its values, and their numbers if they are integers.
@@ -129,7 +133,9 @@ func (k *compiler) codec(t reflect.Type, path string) (*Codec, error) {
 		return nil, err
 	}
 	c.ops = ops
-	c.deep = slices.ContainsFunc(ops, func(o op) bool { return o.kind == opSlice || o.kind == opMap || o.elem != nil && o.elem.deep })
+	c.flat = len(ops) == 1 && ops[0].kind == opRaw && uintptr(ops[0].n) == c.size
+	c.shared = slices.DeleteFunc(slices.Clone(ops), func(o op) bool { return o.kind != opSlice && o.kind != opMap && (o.elem == nil || !o.elem.deep) })
+	c.deep = len(c.shared) > 0
 	c.pointers = slices.ContainsFunc(ops, func(o op) bool {
 		return o.kind >= opString && (o.kind != opArray && o.kind != opSymmetric || o.elem.pointers)
 	})

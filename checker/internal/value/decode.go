@@ -89,6 +89,9 @@ func (s *Scratch) decodeComposite(b []byte, o *op, p unsafe.Pointer) []byte {
 		*(*slice)(p) = s.allocate(o, int(n))
 		p = (*slice)(p).data
 	}
+	if o.elem.flat {
+		return b[copy(unsafe.Slice((*byte)(p), uintptr(n)*o.elem.size), b):]
+	}
 	for i := range uintptr(n) {
 		b = s.Decode(b, o.elem, unsafe.Add(p, i*o.elem.size))
 	}
@@ -124,10 +127,12 @@ func (s *Scratch) decodeMap(b []byte, o *op, m reflect.Value) []byte {
 // Detach makes the value at p, a copy by assignment, independent of its original. Its slices are
 // valid until Reset.
 func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) {
-	for i := range c.ops {
-		o := &c.ops[i]
+	for i := range c.shared {
+		o := &c.shared[i]
 		q, n := unsafe.Add(p, o.offset), o.n
 		switch {
+		case o.kind == opSlice && !o.elem.pointers && s.copyFlat((*slice)(q), o.elem.size):
+			continue
 		case o.kind == opMap:
 			s.detachMap(o, reflect.NewAt(o.typ, q).Elem())
 			continue
@@ -150,6 +155,20 @@ func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) {
 			s.Detach(o.elem, unsafe.Add(q, uintptr(j)*o.elem.size))
 		}
 	}
+}
+
+// copyFlat moves a slice without pointers to the arena, and reports whether there was room.
+func (s *Scratch) copyFlat(list *slice, size uintptr) bool {
+	bytes := list.len * int(size)
+	words := (bytes + 7) >> 3
+	if words == 0 || s.used+words > len(s.arena) {
+		return false
+	}
+	to := unsafe.Pointer(&s.arena[s.used])
+	s.used += words
+	copy(unsafe.Slice((*byte)(to), bytes), unsafe.Slice((*byte)(list.data), bytes))
+	list.data, list.cap = to, list.len
+	return true
 }
 
 func (s *Scratch) detachMap(o *op, m reflect.Value) {

@@ -3,6 +3,7 @@ package value
 import (
 	"bytes"
 	"encoding/binary"
+	"math/bits"
 	"reflect"
 	"slices"
 	"unsafe"
@@ -94,6 +95,9 @@ func (s *Scratch) appendComposite(b []byte, c *Codec, o *op, p unsafe.Pointer) [
 }
 
 func (s *Scratch) appendElements(b []byte, c *Codec, o *op, p unsafe.Pointer, n int) []byte {
+	if o.elem.flat && (o.domain == 0 || s.Permutation == nil) {
+		return append(b, unsafe.Slice((*byte)(p), n*int(o.elem.size))...)
+	}
 	for i := range n {
 		if o.domain > 0 && s.Permutation != nil {
 			// Position i gets the element whose index moves there.
@@ -114,20 +118,50 @@ func (s *Scratch) appendCollection(b []byte, o *op, list *collection) []byte {
 	if list.len == 0 {
 		return append(b, 0)
 	}
-	b = append(b, 1+byte(list.order))
+	b = binary.AppendUvarint(append(b, 1+byte(list.order)), uint64(list.len))
+	start := len(b)
 	first := len(s.items)
 	for i := range list.len {
 		from := len(b)
-		b = s.Append(b, o.elem, unsafe.Add(list.data, uintptr(i)*o.elem.size))
+		if p := unsafe.Add(list.data, uintptr(i)*o.elem.size); o.elem.flat {
+			b = append(b, unsafe.Slice((*byte)(p), o.elem.size)...)
+		} else {
+			b = s.Append(b, o.elem, p)
+		}
 		key := len(b)
 		if list.order == Queues {
-			_, n := binary.Uvarint(b[from:])
-			_, m := binary.Uvarint(b[from+n:])
-			key = from + n + m
+			key = skipVarint(b, skipVarint(b, from))
 		}
 		s.items = append(s.items, item{from, key, len(b)})
 	}
-	return s.sort(b, first, list.order == Set)
+	items := s.items[first:]
+	for i := 1; i < len(items); i++ {
+		if c := compareKeys(b, items[i-1], items[i]); c > 0 || c == 0 && list.order == Set {
+			return s.sort(b, start-uvarintLen(list.len), first, list.order == Set)
+		}
+	}
+	s.items = s.items[:first]
+	return b
+}
+
+func uvarintLen(n int) int { return (bits.Len(uint(n)) + 6) / 7 }
+
+func skipVarint(b []byte, i int) int {
+	for b[i] >= 0x80 {
+		i++
+	}
+	return i + 1
+}
+
+// compareKeys is bytes.Compare for keys, which mostly differ in their first bytes.
+func compareKeys(b []byte, x, y item) int {
+	i, j := x.from, y.from
+	for ; i < x.key && j < y.key; i, j = i+1, j+1 {
+		if b[i] != b[j] {
+			return int(b[i]) - int(b[j])
+		}
+	}
+	return (x.key - i) - (y.key - j)
 }
 
 func (s *Scratch) appendMap(b []byte, o *op, m reflect.Value) []byte {
@@ -144,16 +178,22 @@ func (s *Scratch) appendMap(b []byte, o *op, m reflect.Value) []byte {
 		b = s.Append(s.Append(b, o.key, key.UnsafePointer()), o.elem, elem.UnsafePointer())
 		s.items = append(s.items, item{from, len(b), len(b)})
 	}
-	return s.sort(b, first, false)
+	return s.sort(b, s.items[first].from, first, false)
 }
 
-// sort puts the items from first on, which are at the end of b, in order, after their count.
-func (s *Scratch) sort(b []byte, first int, distinct bool) []byte {
+// sort puts the items from first on, which are at the end of b, in order. It writes their count and them at start.
+func (s *Scratch) sort(b []byte, start, first int, distinct bool) []byte {
 	items := s.items[first:]
 	s.items = s.items[:first]
-	start := items[0].from
-	compare := func(x, y item) int { return bytes.Compare(b[x.from:x.key], b[y.from:y.key]) }
-	slices.SortStableFunc(items, compare)
+	compare := func(x, y item) int { return compareKeys(b, x, y) }
+	if len(items) > 32 {
+		slices.SortStableFunc(items, compare)
+	}
+	for i := 1; i < len(items); i++ { // a decoded collection is sorted but for its last few items
+		for j := i; j > 0 && compareKeys(b, items[j-1], items[j]) > 0; j-- {
+			items[j-1], items[j] = items[j], items[j-1]
+		}
+	}
 	if distinct {
 		items = slices.CompactFunc(items, func(x, y item) bool { return x.key-x.from == y.key-y.from && compare(x, y) == 0 })
 	}
@@ -166,4 +206,24 @@ func (s *Scratch) sort(b []byte, first int, distinct bool) []byte {
 		s.sorted = append(s.sorted, b[from:to]...)
 	}
 	return append(b[:start], s.sorted...)
+}
+
+// Equal reports whether two values have the same encoding.
+func (c *Codec) Equal(p, q unsafe.Pointer) bool {
+	for i := range c.ops {
+		o := &c.ops[i]
+		n := o.n
+		switch o.kind {
+		case opRaw:
+		case opInt16, opInt32, opInt64:
+			n = 2 << (o.kind - opInt16)
+		default:
+			var s Scratch
+			return bytes.Equal(s.Append(nil, c, p), s.Append(nil, c, q))
+		}
+		if unsafe.String((*byte)(unsafe.Add(p, o.offset)), n) != unsafe.String((*byte)(unsafe.Add(q, o.offset)), n) {
+			return false
+		}
+	}
+	return true
 }

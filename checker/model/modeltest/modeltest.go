@@ -69,7 +69,8 @@ func definition[S any](t testing.TB, m *model.Model[S]) *machine.Definition[S] {
 //   - the acting actor's element of a field with the tag by=Actor, or a field of that element;
 //   - a field of the state after the step.
 //
-// What an event leaves out may be anything. The model's bounds do not apply, but its invariants do.
+// What an event leaves out may be anything. The model's bounds do not apply, but its invariants and
+// step invariants do.
 // A single log may instead be a trace in the Informal Trace Format, of at most 64 MiB.
 type Logs struct {
 	Files   []string

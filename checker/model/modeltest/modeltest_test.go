@@ -121,3 +121,21 @@ func BenchmarkValidate(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.N*events)/b.Elapsed().Seconds(), "events/s")
 }
+
+// A rejection names the logged argument and the guard that refuses it, and step invariants apply to logs.
+func TestRejectedSteps(t *testing.T) {
+	type lock struct{ Holder string }
+	m := model.New("lock", lock{})
+	model.Action(m, "Acquire", []string{"a", "b", "c"}, func(s *lock, who string) bool { s.Holder = who; return true }).
+		When("Free", func(s *lock, who string) bool { return s.Holder == "" || who != "b" })
+	m.StepInvariant("NotStolen", func(before, after *lock) bool { return before.Holder == "" || *before == *after })
+	for who, want := range map[string]string{
+		"b": `Acquire is not enabled with arg = "b", because its guard Free is false. These are: Acquire(a), Acquire(c)`,
+		"c": "Acquire(c) fits the log, but violates NotStolen",
+	} {
+		log := `{"msg":"Acquire","arg":"a"}` + "\n" + `{"msg":"Acquire","arg":"` + who + `"}`
+		report, err := modeltest.Validate(t.Context(), m, modeltest.Logs{Readers: []io.Reader{strings.NewReader(log)}})
+		require.ErrorIs(t, err, modeltest.ErrRejected)
+		require.Contains(t, report, want)
+	}
+}

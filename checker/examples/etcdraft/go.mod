@@ -1,0 +1,21 @@
+module github.com/quorate/quorate/checker/examples/etcdraft
+
+go 1.26.0
+
+replace github.com/quorate/quorate => ../../..
+
+require (
+	github.com/quorate/quorate v0.0.0
+	github.com/stretchr/testify v1.12.1
+	go.etcd.io/raft/v3 v3.7.0
+)
+
+require (
+	github.com/expr-lang/expr v1.17.8 // indirect
+	github.com/tidwall/gjson v1.21.3 // indirect
+	github.com/tidwall/match v1.2.0 // indirect
+	github.com/tidwall/pretty v1.3.1 // indirect
+	go.yaml.in/yaml/v3 v3.0.5 // indirect
+	gonum.org/v1/gonum v0.17.0 // indirect
+	google.golang.org/protobuf v1.36.12 // indirect
+)
