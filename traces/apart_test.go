@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// less is a short run of three nodes of which something is not said, and a node may have no
-// trace; in three of four, one thing is changed.
+// less returns a short run of three nodes with some fields unlogged, and perhaps one node untraced. Three of four
+// runs also have one value changed.
 func less(t testing.TB, seed uint64) (inputs []Input, opt Options, changed bool) {
 	rng := rand.New(rand.NewPCG(seed, 99))
 	events := map[int32][]event.Event{}
@@ -68,9 +68,9 @@ func changeOne(rng *rand.Rand, all [][]event.Event) bool {
 	return false
 }
 
-// TestApartAgrees: nodes followed each for itself come to the verdict of whole worlds. These
-// take some true runs for none (they handle what a node without a trace received in one order
-// only), so what only they reject is held against what was recorded.
+// TestApartAgrees compares the per-node search with the search over global states. The latter rejects some true
+// runs, because it tries only one order of an untraced node's messages. So if only it rejects a run, the run's real
+// validity decides.
 func TestApartAgrees(t *testing.T) {
 	cases := uint64(400)
 	if testing.Short() {

@@ -47,9 +47,8 @@ func TestAttached(t *testing.T) {
 	t.Logf("%d runs, %d events, %d recordings begun late, assumed %v, %d judged as a whole", seeds, events, attached, assumed, judged)
 }
 
-// What an event with which recording begins says is held against all that follows: with a
-// false value in it a run is rejected, always or, where nothing may come of the value, in
-// some runs.
+// The state in an Attach event is checked against all later events. A false value always causes a rejection, or in
+// some runs if the value may never be used.
 func TestAttachedDamaged(t *testing.T) {
 	type damage struct {
 		name   string

@@ -9,11 +9,10 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Degrade takes away what a recorder might not have said: without are names of what no
-// event is to say, of [Degradable], nodes those whose traces are lost. It returns the run as
-// it then has to be described. Events that say nothing any more are left out, and what they
-// were is among what may leave no event. The names of
-// StartRead and ServeRead stay, since the number of a read is nowhere else.
+// Degrade removes information from a run, as a less complete recorder would. without names the fields to remove,
+// from [Degradable], and nodes the nodes whose traces to drop. It returns the description of the resulting run.
+// Events that become empty are dropped, and their actions are declared unlogged. StartRead and ServeRead keep their
+// names, since only they carry a read's number.
 func Degrade(run *Run, events map[int32][]event.Event, without []string, nodes []int32) (*Run, map[int32][]event.Event, error) {
 	members, err := run.members()
 	if err != nil {
@@ -72,7 +71,7 @@ func Degrade(run *Run, events map[int32][]event.Event, without []string, nodes [
 			}
 			silent := names && list[i].Action != "" && e.Action == "" && e.Recv == nil && len(e.Send) == 0 && e.State.Has == 0 && e.Log == nil && e.Durable == nil
 			if silent && first {
-				e.Action, silent = list[i].Action, false // that it starts is known
+				e.Action, silent = list[i].Action, false // a restart is always known
 			}
 			if silent {
 				if name := list[i].Action; !slices.Contains(unsaid.Actions, name) {
@@ -101,7 +100,7 @@ var degradable = map[string]event.StateFields{
 	"digest": event.HasDigest, "snapshot": event.HasSnapshot, "fetching": event.HasFetching,
 }
 
-// Degradable are the names of what Degrade can take away.
+// Degradable returns the names of the fields that Degrade can remove.
 func Degradable() []string {
 	return slices.Sorted(maps.Keys(degradable))
 }

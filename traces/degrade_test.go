@@ -8,9 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// hardCase is a run of a hundred events of three nodes, of which one has no trace; the
-// others say neither what they did, nor how their logs changed, what became durable, whom
-// they voted for and follow, and how far they have flushed. change changes it.
+// hardCase returns a run of a hundred events of three nodes, one of them untraced. The events omit the action, log
+// changes, durability, the vote, the leader and the flushed offset. change may alter the events.
 func hardCase(t testing.TB, seed uint64, change func(all [][]event.Event) bool) ([]Input, *Run) {
 	events := map[int32][]event.Event{}
 	all := read(t, generate(seed, three, 100, true))
@@ -78,8 +77,7 @@ func mostHidden(t testing.TB, seed uint64, inputs []Input) int {
 	return most
 }
 
-// TestHardCases: what is not said is found, and what cannot have been is not accepted: it is
-// refused, or there is no answer.
+// Unlogged steps are inferred, and an impossible run is rejected or gets no verdict.
 func TestHardCases(t *testing.T) {
 	verdicts := map[string]map[Verdict]int{}
 	note := func(what string, v Verdict) {

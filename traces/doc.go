@@ -1,16 +1,15 @@
-// Package traces holds recorded runs against the specification: every event of
-// every node must be a step of package spec, and the properties of spec must
-// hold wherever the run can be cut.
+// Package traces validates recorded runs against the specification. Every event of every node must be a step of
+// package spec, and its properties must hold at every consistent cut of the run.
 //
-// Read [Validate], [Result] and [Rejection] first. How it works:
+// Start at [Validate], [Result] and [Rejection].
 //
 //	node-1.ndjson ─► event ─┐  ready: what it receives    spec action on the     compare: message, state,
 //	node-2.ndjson ─► event ─┼─ has been sent, or it    ─► replica of its node ─► log, digest, disk; then the
 //	node-3.ndjson ─► event ─┘  receives nothing           (world)                properties of the cut
 //
-// There are no clocks. Actions are local, so any order that respects "sent before received"
-// stands for all (internal/order). Whether an event is a step of its node, internal/step says.
-// What explains the events so far is followed by one of two engines:
+// Traces have no clocks. Actions are local, so one order in which each message is sent before it is received
+// represents all such orders (internal/order). Package internal/step decides whether an event is a step of its
+// node. One of two engines tracks the states that explain the events so far:
 //
 //	internal/worlds  states of the whole. There is nearly always one. Each validation begins
 //	                 with it, and ends with it if the run is accepted, or if no hidden steps
@@ -19,10 +18,10 @@
 //	                 hidden steps are allowed: it tries all ways to take them, so that a
 //	                 rejection is a proof.
 //
-// What a trace does not show are hidden steps: actions that took effect and died with the process
-// before their event was written, or that the recorder does not log. Loss needs none: a message
-// that is never received is lost. Scenes cannot follow every run: if a recording begins late, or
-// the behaviour that is left violates a property, worlds are followed with all hidden steps.
+// Hidden steps are actions without an event: the process died before writing it, or the recorder does not log that
+// action. Message loss needs no hidden step, since a message that is never received counts as lost. The per-node
+// engine cannot handle every run. If a recording begins late, or the remaining behaviour violates a property, the
+// global engine tries all hidden steps.
 //
-// The package knows nothing of the code that was recorded.
+// The package does not depend on the recorded implementation.
 package traces

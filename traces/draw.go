@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// mostDrawn is how many events of the causal past a picture has.
+// mostDrawn is the most events of the causal past in a diagram.
 const mostDrawn = 24
 
-// lastly is an event of the causal past, with all that a picture shows.
+// lastly is an event of the causal past, with the details that a diagram shows.
 type lastly struct {
 	order.Past
 	line string // file:line
 }
 
-// Behaviour is the causal past of a rejection and the event itself, to be drawn: a lifeline
-// for each node, and as state what the events observed.
+// Behaviour returns the rejected event and its causal past as a diagram, with a lifeline for each node and the
+// observed values as its state.
 func (r *Rejection) Behaviour(title string) report.Behaviour {
 	b := report.Behaviour{
 		Title: fmt.Sprintf("%s: %s:%d is no step of the specification", title, short(r.File), r.Line), Bad: true,
@@ -37,7 +37,7 @@ func (r *Rejection) Behaviour(title string) report.Behaviour {
 		lines[id] = len(b.Processes)
 		b.Processes = append(b.Processes, fmt.Sprint("node ", id))
 	}
-	seen := map[string]string{} // what was last observed, by path
+	seen := map[string]string{} // the last observed value of each field
 	state := func(node int32, s event.State) (fields []checker.Field) {
 		for _, id := range r.nodes {
 			add := func(has event.StateFields, name string, value any) {
@@ -74,8 +74,8 @@ func (r *Rejection) Behaviour(title string) report.Behaviour {
 	return b
 }
 
-// withPast adds to a rejection of the next event of node n the events that led there: the latest
-// for its text, and more for a picture, in an order in which they may have happened.
+// withPast adds the causal past to the rejection of node n's next event, in a possible order: a few events for the
+// text, and more for a diagram.
 func (v *validator) withPast(n int, r *Rejection) *Rejection {
 	r.nodes = v.who.IDs
 	for _, p := range v.causes(n) {

@@ -8,8 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestUnreceivedForgotten: what nobody receives for long is not kept, and if it comes after
-// all there is no verdict.
+// Messages that stay unreceived for long are forgotten. If one is received after all, there is no verdict.
 func TestUnreceivedForgotten(t *testing.T) {
 	node := event.Node{ID: three.Voters[0]}
 	other := event.Node{ID: three.Voters[1]}

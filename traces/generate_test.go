@@ -9,8 +9,7 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// generator walks through the specification at random and records what it does as
-// an implementation would.
+// generator takes random steps of the specification, and records them as an implementation would.
 type generator struct {
 	rng      *rand.Rand
 	who      *step.Members
@@ -27,7 +26,7 @@ type generator struct {
 	asked    []bool // a fetch is in flight
 	total    int
 	calm     bool // no crashes and few elections
-	forgets  bool // replicas forget what they received of snapshots, which leaves no event
+	forgets  bool // replicas may abandon a snapshot transfer, which leaves no event
 }
 
 type inFlight struct {
@@ -205,7 +204,7 @@ const snapshotSize = 7
 
 func fetches(m *kraft.Msg) bool { return m.Kind == kraft.Fetch || m.Kind == kraft.FetchSnapshot }
 
-// deliver hands a message in flight to who it is for.
+// deliver delivers a message in flight to its receiver.
 func (g *generator) deliver(at int) {
 	f := g.flight[at]
 	remove := func() { g.flight = append(g.flight[:at], g.flight[at+1:]...) }

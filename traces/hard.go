@@ -11,31 +11,27 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// HardCase is a short run of which little was recorded: one node has no trace, and the
-// events of the others say neither what they are, nor most of what they did. What is left
-// has so many events.
+// HardCase is a short, sparsely recorded run. One node has no trace, and the other nodes' events omit their action
+// and most of its effects.
 type HardCase struct {
 	Run    *Run
 	Inputs []Input
 	Events int
 	Lost   int32
-	// Hidden is how many steps the lost node took at most between two messages of it that
-	// others handled.
+	// Hidden is the most steps that the untraced node took between two of its messages that others handled.
 	Hidden int
-	// Changed is what was changed to what cannot have been, or is not likely; empty if
-	// nothing was.
+	// Changed describes the impossible or unlikely change that was made, or is empty.
 	Changed string
 }
 
-// ErrNotHard is a run of which no hard case can be made.
+// ErrNotHard means that a run is too short for a hard case.
 var ErrNotHard = errors.New("too few events of all but one of the nodes, or nothing in them that could be changed")
 
-// hardWithout is what the events of a hard case do not say.
+// hardWithout lists the fields that a hard case's events omit.
 var hardWithout = []string{"action", UnloggedLog, UnloggedDurable, "leader", "voted", "flushed", "digest", "lastEpoch", "logStart"}
 
-// Hard makes a hard case of the beginning of a run: of its events, in an order in which they
-// may have happened. The node that is lost is the one of which the fewest hidden steps are
-// needed at once. change makes an event near the end another.
+// Hard makes a hard case from the first events of a run, given in a possible order. It drops the trace of the node
+// that needs the fewest consecutive hidden steps. If change is set, it also falsifies an event near the end.
 func Hard(run *Run, events []event.Event, length int, change bool) (*HardCase, error) {
 	var best *HardCase
 	for _, lost := range run.Voters {
@@ -78,8 +74,7 @@ func hardWithoutNode(run *Run, events []event.Event, length int, lost int32, cha
 	return c, nil
 }
 
-// hiddenAtOnce is how many steps a node took at most between two messages of it that others
-// handled.
+// hiddenAtOnce returns the most steps that a node took between two of its messages that others handled.
 func hiddenAtOnce(byNode map[int32][]event.Event, node int32) int {
 	received := map[step.MessageID]bool{}
 	for id, list := range byNode {
@@ -110,8 +105,8 @@ func hiddenAtOnce(byNode map[int32][]event.Event, node int32) int {
 	return most
 }
 
-// changeLate changes one of the last events into one that should not be: a vote that was
-// refused is granted, or a high watermark or a log end is one further. It returns what was changed.
+// changeLate falsifies one of the last events: it grants a refused vote, or adds one to a high watermark or a log
+// end. It returns a description of the change.
 func changeLate(left map[int32][]event.Event, lost int32) string {
 	vote := func(e *event.Event) string {
 		if len(e.Send) == 1 && e.Send[0].Kind == event.Vote && e.Send[0].Response && !e.Send[0].Granted && e.Send[0].Error == 0 {

@@ -28,7 +28,7 @@ func hardCase(t testing.TB, seed uint64, change bool) (*traces.HardCase, traces.
 	return c, traces.Options{Run: c.Run, Hidden: c.Hidden, HiddenAt: []int32{c.Lost}}, nil
 }
 
-// TestHard: what was recorded is accepted, of whatever is not said; what was changed is decided.
+// A true run is accepted whatever is omitted, and a changed one gets a verdict.
 func TestHard(t *testing.T) {
 	seeds := uint64(60)
 	if testing.Short() {

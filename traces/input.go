@@ -15,23 +15,22 @@ import (
 	"github.com/quorate/quorate/traces/internal/order"
 )
 
-// Source gives the events of one node in order, io.EOF at the end. What an event
-// points to is not changed later. [event.Reader] is one.
+// Source returns the events of one node in order, and then io.EOF. It must not later modify the values that an
+// event points to. [event.Reader] is a Source.
 type Source interface {
 	Read(e *event.Event) error
-	// Line is where the event last read stands, from 1.
+	// Line returns the line of the last event read, from 1.
 	Line() int64
 }
 
 // Input is the trace of one node.
 type Input struct {
-	// Name is for reports: a file.
+	// Name is the file name for reports.
 	Name string
 	// Open starts reading from the beginning; it may be called several times. A
 	// Source that is an io.Closer is closed.
 	Open func() (Source, error)
-	// Where is for a trace that is made of several files: of a line of its source, the file and
-	// the line in that.
+	// Where, for a trace made from several files, maps a line of the source to a file and a line in it.
 	Where func(line int64) (file string, at int64)
 }
 
@@ -41,7 +40,7 @@ func (in Input) ReadAll() (list []event.Event, err error) {
 	return list, err
 }
 
-// queued are inputs as the queue of events takes them.
+// queued converts inputs for the event queue.
 func queued(inputs []Input) []order.Input {
 	var list []order.Input
 	for _, in := range inputs {
@@ -50,7 +49,7 @@ func queued(inputs []Input) []order.Input {
 	return list
 }
 
-// File is an input from a file.
+// File returns an input that reads a file.
 func File(path string) Input {
 	return Input{Name: path, Open: func() (Source, error) {
 		r, err := event.Open(path)
@@ -61,12 +60,12 @@ func File(path string) Input {
 	}}
 }
 
-// Events is an input from memory.
+// Events returns an input that reads events from memory.
 func Events(name string, events []event.Event) Input {
 	return Input{Name: name, Open: func() (Source, error) { return &memory{Events: events}, nil }}
 }
 
-// inputsOf are the events of nodes as inputs, and how many they are.
+// inputsOf returns each node's events as an input, and the total number of events.
 func inputsOf(byNode map[int32][]event.Event) (inputs []Input, events int) {
 	for _, id := range slices.Sorted(maps.Keys(byNode)) {
 		inputs = append(inputs, Events(fmt.Sprintf("node-%d", id), byNode[id]))
@@ -77,7 +76,7 @@ func inputsOf(byNode map[int32][]event.Event) (inputs []Input, events int) {
 
 type memory = Memory[event.Event]
 
-// Memory gives events that are in memory, as files give theirs.
+// Memory is a Source of events in memory.
 type Memory[E any] struct {
 	Events []E
 	at     int
@@ -100,7 +99,7 @@ func (m *Memory[E]) Line() int64 { return int64(m.at) }
 type Recording struct {
 	Name   string
 	Inputs []Input
-	Run    *Run // nil: there was no run.json
+	Run    *Run // nil if there is no run.json
 }
 
 func isTraceFile(name string) bool {
@@ -108,7 +107,7 @@ func isTraceFile(name string) bool {
 	return strings.HasPrefix(name, "node-") && (strings.HasSuffix(plain, ".ndjson") || strings.HasSuffix(plain, event.BinaryExt))
 }
 
-// runOf reads the run.json of a directory, nil if there is none.
+// runOf reads a directory's run.json, or returns nil if there is none.
 func runOf(dir string) (*Run, error) {
 	run, err := ReadRun(filepath.Join(dir, RunFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -117,8 +116,8 @@ func runOf(dir string) (*Run, error) {
 	return run, err
 }
 
-// Files is the run of single files. If all of them are in one directory, its
-// run.json says who took part.
+// Files returns the recording that consists of the given files. If they are all in one directory, its run.json
+// lists the nodes.
 func Files(paths ...string) (Recording, error) {
 	rec := Recording{Name: strings.Join(paths, " ")}
 	one := true
@@ -134,8 +133,8 @@ func Files(paths ...string) (Recording, error) {
 	return rec, err
 }
 
-// Recordings finds the runs at a path: a file, a directory with files named
-// node-*.ndjson or node-*.events, or these with .zst, or a directory of such directories.
+// Recordings finds the runs at a path. That is a file, a directory with files named node-*.ndjson or node-*.events
+// (optionally with .zst), or a directory of such directories.
 func Recordings(path string) ([]Recording, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -146,7 +145,7 @@ func Recordings(path string) ([]Recording, error) {
 		return []Recording{rec}, err
 	}
 	byDir := map[string]*Recording{}
-	err = filepath.WalkDir(path+string(filepath.Separator), func(p string, d fs.DirEntry, err error) error { // it may be a link
+	err = filepath.WalkDir(path+string(filepath.Separator), func(p string, d fs.DirEntry, err error) error { // the trailing separator follows a link
 		if err != nil {
 			return err
 		}

@@ -14,30 +14,30 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// Mutant is a recorded run with one change, which was accepted all the same.
+// Mutant is a recorded run with one change that the validation accepted.
 type Mutant struct {
 	Node   int32
 	Inc    int32
 	Seq    int64
 	Action string
-	// Change is the field that was changed, or what was done with the event.
+	// Change names the changed field, or the operation on the event.
 	Change string
-	// Reason why the change is harmless, empty if there is none.
+	// Reason explains why the change is harmless, or is empty.
 	Reason string
 }
 
-// MutationReport says how many changes of a run a validation notices.
+// MutationReport counts the changes of a run that validation detects.
 type MutationReport struct {
 	Events, Tried, Rejected int
-	// ByChange has for each kind of change how many were tried and rejected.
+	// ByChange counts the tried and the rejected changes of each kind.
 	ByChange map[string][2]int
-	// Harmless counts, by reason, the changes that were accepted for a good one.
+	// Harmless counts the changes that were rightly accepted, by reason.
 	Harmless map[string]int
-	// Unexplained were accepted for no reason known.
+	// Unexplained lists the changes that were accepted for no known reason.
 	Unexplained []Mutant
 }
 
-// Text is the report in words.
+// Text returns the report as text.
 func (r *MutationReport) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d events, %d changes tried: %d rejected, %d accepted and harmless, %d accepted and unexplained",
@@ -120,7 +120,7 @@ func MutateFields(inputs []Input, opt Options) (*MutationReport, error) {
 	return m.report, err
 }
 
-// deal goes through the run, and makes a job of each event.
+// deal walks through the run, and creates a job for each event.
 func (m *mutator) deal(v *validator, jobs chan<- job) error {
 	rejected := errors.New("the run itself is not accepted")
 	for n := v.queue.Choose(); n >= 0; n = v.queue.Choose() {
@@ -139,7 +139,7 @@ func (m *mutator) deal(v *validator, jobs chan<- job) error {
 	return nil
 }
 
-// clone is the validator at its present position; its sources must be in memory.
+// clone returns a copy of the validator at its current position. Its sources must be in memory.
 func (v *validator) clone() *validator {
 	step, q, b, ws := *v.step, *v.queue, *v.budget, *v.worlds
 	step.Outcomes, step.Tolerated = nil, maps.Clone(v.step.Tolerated)
@@ -210,7 +210,7 @@ func (m *mutator) all(j job) {
 	m.try(j, "(repeated)", copyEvent(e), append([]event.Event{again}, renumber(rest, e.Inc, 1)...))
 }
 
-// rest are the events of the node after the next one.
+// rest returns the node's events after the next one.
 func (m *mutator) rest(j job) []event.Event {
 	s := j.v.queue.Nodes[j.n].Source.(*memory)
 	return s.Events[s.at:]
@@ -238,8 +238,8 @@ func (m *mutator) another(j job, e *event.Event) (step.MessageID, bool) {
 	return own, false
 }
 
-// try validates the run with the next event of a node changed (nil: left out), and
-// what follows it, unless nil.
+// try validates the run with a node's next event replaced by e, or dropped if e is nil. If rest is not nil, it
+// replaces the later events.
 func (m *mutator) try(j job, change string, e *event.Event, rest []event.Event) {
 	original := &j.v.queue.Nodes[j.n].Event
 	c := j.v.clone()
@@ -288,8 +288,7 @@ func (m *mutator) try(j job, change string, e *event.Event, rest []event.Event) 
 	m.report.ByChange[kind] = count
 }
 
-// reason says why a change that was accepted is harmless, if it is. changed and
-// after are what [mutator.try] has been given.
+// reason returns why an accepted change is harmless, or "". changed and after are the arguments of [mutator.try].
 func (m *mutator) reason(j job, change string, changed *event.Event, after []event.Event) string {
 	v := j.v
 	e := &v.queue.Nodes[j.n].Event
@@ -335,12 +334,12 @@ func (m *mutator) reason(j job, change string, changed *event.Event, after []eve
 	return ""
 }
 
-// first says whether an event is the first of its node.
+// first reports whether an event is the first of its node.
 func (m *mutator) first(n int, e *event.Event) bool {
 	return m.events[n][0].Inc == e.Inc && m.events[n][0].Seq == e.Seq
 }
 
-// noRecords says that a replica has no records.
+// noRecords reports whether a replica's log is empty.
 func (v *validator) noRecords(n int) bool {
 	r := &v.worlds.List[0].Replicas[n]
 	return r.Log.End() == 0 && r.Disk.End() == 0
@@ -350,8 +349,7 @@ func resigns(e *event.Event) bool {
 	return e.Action == kraft.ActionResign.String() || e.Action == kraft.ActionCheckQuorumResign.String()
 }
 
-// unseen says whether an event shows no change of its node, or one of which
-// nothing is left after the next event.
+// unseen reports whether an event shows no change of its node, or only one that the next event undoes.
 func (m *mutator) unseen(v *validator, n int, e *event.Event, rest []event.Event) bool {
 	var c step.Comparison
 	v.step.State(&c, &v.worlds.List[0].Replicas[n], &e.State)
@@ -363,8 +361,7 @@ func (m *mutator) unseen(v *validator, n int, e *event.Event, rest []event.Event
 	return e.Log == nil && overwritten && !reflect.DeepEqual(next.State, e.State)
 }
 
-// repeatable says whether the specification takes the request once more to no
-// effect that shows.
+// repeatable reports whether the specification can handle the request again without a visible effect.
 func (m *mutator) repeatable(v *validator, n int, e *event.Event) bool {
 	c := v.clone()
 	if c.take(n) != nil {
@@ -376,8 +373,7 @@ func (m *mutator) repeatable(v *validator, n int, e *event.Event) bool {
 	return c.take(n) == nil
 }
 
-// refersToRead says whether anything in the incarnation has the number of the read
-// that an event starts.
+// refersToRead reports whether any event of the incarnation refers to the read that start begins.
 func (m *mutator) refersToRead(n int, start *event.Event) bool {
 	for i := range m.events[n] {
 		e := &m.events[n][i]
@@ -399,8 +395,7 @@ func (m *mutator) refersToRead(n int, start *event.Event) bool {
 	return false
 }
 
-// commute says whether the next two events of a node lead to the same state in
-// the run as it is and with first and then the rest in their place.
+// commute reports whether swapping a node's next two events leads to the same state.
 func (m *mutator) commute(j job, first *event.Event, rest []event.Event) bool {
 	a, b := j.v.clone(), j.v.clone()
 	b.queue.Nodes[j.n].Event, b.queue.Nodes[j.n].Source = *first, &memory{Events: rest}
@@ -411,9 +406,8 @@ func (m *mutator) commute(j job, first *event.Event, rest []event.Event) bool {
 	return step.SameReplica(&x.Replicas[j.n], &y.Replicas[j.n]) && x.Reading[j.n] == y.Reading[j.n] && x.Mute[j.n] == y.Mute[j.n]
 }
 
-// converges says whether a node comes to the same state without its event, by the events after it:
-// by the next one, or, of a request that is parked, by that which takes it again to answer it. The
-// request may as well have come only then.
+// converges reports whether a node reaches the same state without its event: after the next event or, for a parked
+// request, after the event that answers it. The request could then equally have arrived later.
 func (m *mutator) converges(j job, rest []event.Event) bool {
 	e, events := &j.v.queue.Nodes[j.n].Event, int64(2)
 	if e.Args.Park {
@@ -429,8 +423,8 @@ func (m *mutator) converges(j job, rest []event.Event) bool {
 	return step.SameReplica(&a.worlds.List[0].Replicas[j.n], &b.worlds.List[0].Replicas[j.n])
 }
 
-// takeOf goes on until so many more events of a node are taken, with what others do
-// in between; false if that cannot be.
+// takeOf takes the given number of a node's events, and the other nodes' events in between. It reports whether it
+// could.
 func (v *validator) takeOf(n int, events int64) bool {
 	for end := v.queue.Nodes[n].Taken + events; v.queue.Nodes[n].Taken < end; {
 		k := n
@@ -444,7 +438,7 @@ func (v *validator) takeOf(n int, events int64) bool {
 	return true
 }
 
-// alike says whether handling the other message leads to the same replica.
+// alike reports whether handling the other message leads to the same state.
 func (m *mutator) alike(v *validator, n int, e *event.Event) bool {
 	w := v.worlds.List[0]
 	id, ok := m.another(job{v, n}, e)
@@ -463,7 +457,7 @@ type field struct {
 	path string
 }
 
-// here says whether this is the change to make.
+// here reports whether this is the change to make.
 func (f *field) here(path string) bool {
 	if f.path != "" {
 		return false
@@ -475,8 +469,8 @@ func (f *field) here(path string) bool {
 	return false
 }
 
-// mayChange says whether field i of a state is one to change, as it was observed: after Has, the
-// fields are in the order of their bits.
+// mayChange reports whether field i of a state was observed, and so can be changed. The fields after Has are in the
+// order of their bits.
 func mayChange(s *event.State, i int) bool { return i > 0 && (s.Has&^event.HasVoters)>>(i-1)&1 == 1 }
 
 func (f *field) walk(v reflect.Value, path string) {
@@ -545,7 +539,7 @@ var vocabulary = map[string][]string{
 	"Kind": {event.Vote, event.BeginQuorumEpoch, event.EndQuorumEpoch, event.Fetch, event.FetchSnapshot},
 }
 
-// otherName is another word that may stand in the same place.
+// otherName returns another valid value for a named field.
 func otherName(path, name string) string {
 	if a, ok := kraft.ActionNamed(name); ok && path == "Action" {
 		return ((a + 1) % kraft.NumReplicaActions).String()

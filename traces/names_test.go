@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// One action, one name: what the replica records is called as in the specification,
-// and each action of the specification that a replica takes by itself is recorded.
+// The replica records each action under its name in the specification, and records every action that it takes by
+// itself.
 func TestActionNames(t *testing.T) {
 	files, err := filepath.Glob("../impl/core/*.go")
 	require.NoError(t, err)
@@ -46,8 +46,7 @@ func TestActionNames(t *testing.T) {
 			return true
 		})
 	}
-	// What happens to a process from outside leaves no event of its own, nor does that a
-	// snapshot proved to be damaged.
+	// External faults leave no event, and neither does abandoning a damaged snapshot.
 	outside := []string{"Crash", "LoseDisk", "AbandonSnapshot"}
 	var specified []string
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/traces/internal/worlds"
 )
 
-// Rejection says which event is no step of the specification, and why.
+// Rejection describes an event that is not a step of the specification, and why.
 type Rejection struct {
 	File   string `json:"file"`
 	Line   int64  `json:"line"`
@@ -24,7 +24,7 @@ type Rejection struct {
 	Action string `json:"action"`
 	// Why in one sentence.
 	Why string `json:"why"`
-	// Guard that failed, if the action was not enabled, and the values it looked at.
+	// Guard is the guard that disabled the action, if any, and Values are its inputs.
 	Guard       string `json:"guard,omitempty"`
 	GuardValues string `json:"guard_values,omitempty"`
 	// Properties that the step violates.
@@ -33,20 +33,18 @@ type Rejection struct {
 	Differences []Difference `json:"differences,omitempty"`
 	// Received is the message that the event handles.
 	Received string `json:"received,omitempty"`
-	// Unmatched is the message most like the one handled that was sent on its
-	// connection and that nobody has handled.
+	// Unmatched is the unhandled message on the same connection that is most like the received one.
 	Unmatched string `json:"unmatched,omitempty"`
-	// Sent is what the event sends.
+	// Sent is the message that the event sends.
 	Sent string `json:"sent,omitempty"`
 	// Before is the replica before the event, as the specification has it.
 	Before string `json:"before"`
-	// Nearest are the actions that were enabled, with the fewest differences first;
-	// none if the one that was logged is among them.
+	// Nearest lists the enabled actions, with the fewest differences first. It is empty if the logged action was
+	// enabled.
 	Nearest []Near `json:"nearest,omitempty"`
 	// Waiting are the next events of the other nodes, if none can go on.
 	Waiting []PastEvent `json:"waiting,omitempty"`
-	// Past are the events that led here, the latest first: of the node, and of who
-	// sent what it received.
+	// Past lists the events that led here, latest first, of the node and of the senders of its messages.
 	Past []PastEvent `json:"past,omitempty"`
 
 	nodes []int32 // all, for Behaviour
@@ -71,7 +69,7 @@ type PastEvent struct {
 	What   string `json:"what,omitempty"`
 }
 
-// about begins the report on the next event of node n.
+// about starts the report on node n's next event.
 func (v *validator) about(n int) *Rejection {
 	d := &v.queue.Nodes[n]
 	e := &d.Event
@@ -87,7 +85,7 @@ func (v *validator) about(n int) *Rejection {
 	return r
 }
 
-// mismatch reports an event that is no step in any world.
+// mismatch reports an event that is not a step in any world.
 func (v *validator) mismatch(n int) *Rejection {
 	r := v.about(n)
 	e := &v.queue.Nodes[n].Event
@@ -143,8 +141,8 @@ func (v *validator) mismatch(n int) *Rejection {
 	return v.withPast(n, r)
 }
 
-// lineOf takes the line that says what differs, if the trace was made of a log in which
-// an event is several lines.
+// lineOf points the report at the line with the differing field, if the trace comes from a log with several lines
+// for each event.
 func (v *validator) lineOf(n int, r *Rejection) {
 	s, ok := v.queue.Nodes[n].Source.(interface{ LineOf(field string) int64 })
 	if !ok || len(r.Differences) == 0 {
@@ -155,8 +153,7 @@ func (v *validator) lineOf(n int, r *Rejection) {
 	}
 }
 
-// otherDigest says why a digest cannot be. The specification has no digests of its
-// own, it only knows which logs are equal.
+// otherDigest explains an impossible digest. The specification has no digests, but knows which logs are equal.
 func (v *validator) otherDigest(c *step.Comparison) string {
 	if c.List[0].Spec == "" {
 		return "the event contradicts itself: the digests of its log in state and in log differ"
@@ -168,7 +165,7 @@ func (v *validator) otherDigest(c *step.Comparison) string {
 	return why
 }
 
-// place is file and line of an event of a node, in brackets; empty if there is none.
+// place returns the file and line of a node's event in parentheses, or "".
 func (v *validator) place(node int32, line int64) string {
 	n := v.who.Index(node)
 	if n < 0 || line <= 0 {
@@ -216,7 +213,7 @@ func (v *validator) violated(w *worlds.World, n int, bad checker.Props) *Rejecti
 	return v.withPast(n, r)
 }
 
-// rejection reports why the next event of node n cannot be.
+// rejection reports why node n's next event is impossible.
 func (v *validator) rejection(n int, f *worlds.Failure) *Rejection {
 	switch {
 	case v.quiet:
@@ -235,7 +232,7 @@ func (v *validator) tooMany(n, worlds int) *Rejection {
 	return r
 }
 
-// tooLong is why there is no answer, if the search for what the silent node did was given up.
+// tooLong reports that there is no verdict, if the search for the untraced node's behaviour ran out of budget.
 func (v *validator) tooLong() *Rejection {
 	for n := range v.who.IDs {
 		if d := &v.queue.Nodes[n]; n != v.scenes.Silent && (d.Ready || d.Ended) {
@@ -247,7 +244,7 @@ func (v *validator) tooLong() *Rejection {
 	return &Rejection{}
 }
 
-// unsent reports that what node n receives next cannot have been sent by the silent node.
+// unsent reports that the untraced node cannot have sent the message that node n receives next.
 func (v *validator) unsent(n int) *Rejection {
 	r := v.about(n)
 	id := v.who.IDs[v.scenes.Silent]
@@ -266,7 +263,7 @@ func (v *validator) stuck() *Rejection {
 	}
 	for n := range v.who.IDs {
 		if d := &v.queue.Nodes[n]; d.Ready && v.worlds.List[0].Bag[step.IDOf(d.Event.Recv)] != nil {
-			return v.mismatch(n) // it was sent, but looked different
+			return v.mismatch(n) // it was sent, but with other contents
 		}
 	}
 	for n := range v.who.IDs {
@@ -278,8 +275,8 @@ func (v *validator) stuck() *Rejection {
 		}
 	}
 	missing, err := order.NeverSent(v.queue.Inputs, nil)
-	// Who is to blame, rather than waits for them: who handles what never was, or what
-	// another event handles too, or what is nearly what is there.
+	// Find the node at fault, not one that merely waits for it: it handles a message that was never sent, that
+	// another event handles too, or that nearly matches a sent one.
 	worst, most := -1, -1
 	var near unmatched
 	var twice int64
@@ -339,15 +336,15 @@ func (v *validator) stuck() *Rejection {
 	return v.withPast(worst, r)
 }
 
-// unmatched is a message that was sent and not handled, in words; same: but for the
-// correlation id it is the one looked for.
+// unmatched describes a message that was sent but not handled. same is set if it equals the wanted one except for
+// the correlation id.
 type unmatched struct {
 	text string
 	same bool
 }
 
-// unmatched finds what is most like the message that node n handles next, on the
-// same connection in the same direction.
+// unmatched finds the message most like the one that node n handles next, on the same connection and in the same
+// direction.
 func (v *validator) unmatched(w *worlds.World, n int) unmatched {
 	m := v.queue.Nodes[n].Event.Recv
 	want := step.IDOf(m)
@@ -383,8 +380,7 @@ func (v *validator) unmatched(w *worlds.World, n int) unmatched {
 	return best
 }
 
-// handledToo is the line of another event of node n that handles the response which
-// its next event handles, 0 if there is none.
+// handledToo returns the line of another event of node n that handles the same response as its next event, or 0.
 func (v *validator) handledToo(n int) int64 {
 	d := &v.queue.Nodes[n]
 	want := step.IDOf(d.Event.Recv)
@@ -409,7 +405,7 @@ func (v *validator) handledToo(n int) int64 {
 
 const maxPast = 6
 
-// causes are the latest events that the next event of node n depends on.
+// causes returns the latest events that node n's next event depends on.
 func (v *validator) causes(n int) (list []order.Past) {
 	type at struct {
 		n     int
@@ -442,7 +438,7 @@ func (v *validator) causes(n int) (list []order.Past) {
 	return list
 }
 
-// Text is the report for a reader, of at most 20 lines.
+// Text returns the report as text, in at most 20 lines.
 func (r *Rejection) Text() string {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }

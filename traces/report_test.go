@@ -9,8 +9,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// rejection changes one event of a run, the first that change says yes to, and
-// returns the report on it.
+// rejection alters the first event of a run for which change returns true, and returns the resulting report.
 func rejection(t *testing.T, seed uint64, change func(e *event.Event) bool) (*Rejection, *event.Event) {
 	t.Helper()
 	all := read(t, generate(seed, three, 600, false))
@@ -47,7 +46,7 @@ func TestReportValues(t *testing.T) {
 	require.NotContains(t, r.Text(), "nearest")
 }
 
-// TestReportGuard: a guard that refused an action is named with what it looked at.
+// The report names the guard that disabled an action, with its inputs.
 func TestReportGuard(t *testing.T) {
 	r, e := rejection(t, 3, func(e *event.Event) bool {
 		if e.Action != "Flush" || e.State.Flushed != e.State.LogEnd {
@@ -64,7 +63,7 @@ func TestReportGuard(t *testing.T) {
 	require.Equal(t, e.Seq, r.Seq)
 }
 
-// TestReportName: where only the name of the action is wrong, the report says so.
+// If only the action's name is wrong, the report states that.
 func TestReportName(t *testing.T) {
 	r, _ := rejection(t, 3, func(e *event.Event) bool {
 		if e.Action != "Append" {
@@ -109,8 +108,8 @@ func recorded(t *testing.T, name string) ([][]event.Event, *Run) {
 	return read(t, list[0].Inputs), list[0].Run
 }
 
-// TestReportCorrelation: an event that names another message than the one that came
-// is blamed itself, not who waits for its node, and what came is shown.
+// An event with a wrong correlation id is blamed, not the nodes that wait for it, and the report shows the message
+// that was sent.
 func TestReportCorrelation(t *testing.T) {
 	blamed, changed := 0, 0
 	for _, by := range []int32{1, -1, 9000} {

@@ -16,44 +16,42 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// RunFile is the name of the file that says who took part in a run.
+// RunFile is the name of the file that lists a run's nodes.
 const RunFile = "run.json"
 
-// Run says who took part in a run.
+// Run describes the nodes of a run.
 type Run struct {
-	// Voters is the voter set in the beginning, Observers the other replicas.
+	// Voters is the initial voter set, and Observers are the other replicas.
 	Voters    []int32 `json:"voters"`
 	Observers []int32 `json:"observers,omitempty"`
 	// KRaftVersion is that of the beginning: 0 if the voter set is static, and 1 if it is in the
 	// log and may change (KIP-853). A run with 0 may be upgraded.
 	KRaftVersion int16 `json:"kraftVersion,omitempty"`
-	// AsksVoters: a follower that is a voter, and whose leader does not answer, asks other
-	// voters too, as an observer does. Kafka's has since 4.0
-	// (KafkaRaftClient.maybeSendFetchToBestNode); ours does not.
+	// AsksVoters is set if a voter whose leader does not respond fetches from other voters, as an observer does.
+	// Kafka has done so since 4.0 (KafkaRaftClient.maybeSendFetchToBestNode), and kraftd does not.
 	AsksVoters bool `json:"asksVoters,omitempty"`
-	// PreVote says whose software knows pre-votes.
+	// PreVote lists the nodes that support Pre-Vote.
 	PreVote PreVote `json:"preVote"`
 	// Nodes are the replica keys, as far as they are known.
 	Nodes []RunNode `json:"nodes,omitempty"`
-	// Unlogged is what the recorder does not say. Nil: it says everything.
+	// Unlogged describes the data that the recorder omits. It is nil if the recorder logs everything.
 	Unlogged *Unlogged `json:"unlogged,omitempty"`
 }
 
-// Unlogged is what a recorder does not say, so that its absence says nothing.
+// Unlogged describes the data that a recorder omits, so that nothing is concluded from its absence.
 type Unlogged struct {
-	// Actions leave no event: they are hidden steps, of which Hidden may lie between two
-	// events of a node.
+	// Actions leave no event. At most Hidden of them may happen between two events of a node.
 	Actions []string `json:"actions,omitempty"`
 	Hidden  int      `json:"hidden,omitempty"`
-	// Fields of events, of those below.
+	// Fields lists the omitted fields of events, from the constants below.
 	Fields []string `json:"fields,omitempty"`
-	// Nodes have no trace, and were there: what others received of them is assumed to have been
-	// sent. Properties of several replicas are not judged then.
+	// Nodes took part but have no trace. Messages received from them are assumed to have been sent, and properties
+	// that span several replicas are not checked.
 	Nodes []int32 `json:"nodes,omitempty"`
 }
 
-// Fields that a recorder may leave out: how the log changed, what became durable, and the
-// records of Fetch responses, of which it only says whether there are any (the bytes).
+// Fields that a recorder may omit: the log change, the durable data, and the records of Fetch responses. For the
+// last, it must still log the number of bytes.
 const (
 	UnloggedLog     = "log"
 	UnloggedDurable = "durable"
@@ -112,7 +110,7 @@ type PreVote struct {
 	Only []int32
 }
 
-// Has says whether a node is in the set.
+// Has reports whether a node is in the set.
 func (p PreVote) Has(id int32) bool { return p.All || slices.Contains(p.Only, id) }
 
 // UnmarshalJSON reads true, false or a list of ids.
@@ -130,7 +128,7 @@ func (p *PreVote) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// MarshalJSON writes what UnmarshalJSON reads.
+// MarshalJSON writes true, false or a list of ids.
 func (p PreVote) MarshalJSON() ([]byte, error) {
 	if p.Only != nil {
 		return json.Marshal(p.Only)
@@ -138,11 +136,10 @@ func (p PreVote) MarshalJSON() ([]byte, error) {
 	return json.Marshal(p.All)
 }
 
-// maxRun is the largest run.json, in bytes: there is room for ten nodes.
+// maxRun is the largest size of a run.json in bytes, which is ample for ten nodes.
 const maxRun = 1 << 20
 
-// ReadRun reads a run.json. It refuses fields that it does not know; where the run
-// comes from (kind, seed) is of no concern here.
+// ReadRun reads a run.json. It refuses unknown fields, and ignores the run's kind and seed.
 func ReadRun(path string) (*Run, error) {
 	in, err := ndjson.Open(path)
 	if err != nil {
@@ -185,7 +182,7 @@ func ReadRun(path string) (*Run, error) {
 	return r, nil
 }
 
-// nullInList is where a null ends that would be read as node 0, and 0 if there is none.
+// nullInList returns the offset after a null that would be read as node 0, or 0 if there is none.
 func nullInList(text []byte) int64 {
 	d := json.NewDecoder(bytes.NewReader(text))
 	for last := json.Token(nil); ; {
@@ -201,7 +198,7 @@ func nullInList(text []byte) int64 {
 	}
 }
 
-// inJSON says what is wrong with a text in terms of JSON, and not of Go.
+// inJSON rewrites a decoding error in terms of JSON, not of Go types.
 func inJSON(err error) error {
 	var wrong *json.UnmarshalTypeError
 	var syntax *json.SyntaxError

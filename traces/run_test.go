@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// TestReadRun: what is wrong with a run.json is said with its name.
+// An error in a run.json names the file.
 func TestReadRun(t *testing.T) {
 	path := filepath.Join(t.TempDir(), RunFile)
 	for text, want := range map[string]string{

@@ -10,35 +10,31 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// Shrunk is what is left of a rejected run that is still rejected, at the same event and for
-// the same reason.
+// Shrunk is a reduced run that is still rejected, at the same event and for the same reason.
 type Shrunk struct {
-	// Events are those that are left, by node. A node of the run that has none lost its
-	// trace.
+	// Events are the remaining events, by node. A node without any has lost its trace.
 	Events map[int32][]event.Event
-	// Hidden and HiddenAt are what a validation has to allow, so that to have left events out
-	// means that they are not known, and not that nothing happened.
+	// Hidden and HiddenAt are the hidden steps that a validation must allow, so that the removed events count as
+	// unknown and not as absent.
 	Hidden   int
 	HiddenAt []int32
-	// Before is how many events the run had, Past how many of them the rejected one depends
-	// on, with itself, and Left how many are left.
+	// Before is the original number of events. Past counts the rejected event and those that it depends on, and
+	// Left the remaining events.
 	Before, Past, Left int
 	// Tries is how many runs were validated.
 	Tries     int
 	Rejection *Rejection
-	// Stopped: there was more to try, and who watched wanted no more.
+	// Stopped is set if watch ended the reduction early.
 	Stopped bool
 }
 
-// ErrNotRejected is a run that is not rejected, so that there is nothing to shrink.
+// ErrNotRejected means that the run is not rejected, so there is nothing to shrink.
 var ErrNotRejected = errors.New("the run is not rejected: there is nothing to shrink")
 
-// Shrink looks for the fewest events of a rejected run that still cannot be: first only what
-// the rejected event depends on; then without whole nodes; then without single events, at
-// most hidden of a node in a row. Each of these runs says less than the one before: what was
-// left out may have been anything, of so many steps. At most tries runs are validated.
-// watch, unless nil, is told of each how many there were and how many events are left; once it
-// returns false no more are tried.
+// Shrink reduces a rejected run to the fewest events that are still rejected. It keeps the rejected event's causal
+// past, then drops whole nodes, and then single events, at most hidden in a row for each node. Removed events
+// become hidden steps, so each reduction only loses information. It validates at most tries runs. After each it
+// calls watch, if not nil, with the number of tries and of remaining events, and stops if that returns false.
 func Shrink(inputs []Input, opt Options, hidden, tries int, watch func(tries, left int) bool) (*Shrunk, error) {
 	if hidden < 1 || hidden > MaxHidden {
 		return nil, fmt.Errorf("hidden %d: from 1 to %d", hidden, MaxHidden)
@@ -100,7 +96,7 @@ type shrinker struct {
 	limit  int
 	tries  int
 	watch  func(tries, left int) bool
-	// stopped: watch wants no more.
+	// stopped is set once watch has returned false.
 	stopped bool
 	want    *Rejection
 	found   *Rejection // of the smallest run
@@ -108,7 +104,7 @@ type shrinker struct {
 	kept    map[int32][]bool
 }
 
-// left is how many events are kept.
+// left returns the number of kept events.
 func (s *shrinker) left() (n int) {
 	for id := range s.kept {
 		n += len(s.keptOf(id))
@@ -116,7 +112,7 @@ func (s *shrinker) left() (n int) {
 	return n
 }
 
-// keptOf are the places of the events of a node that are kept.
+// keptOf returns the positions of a node's kept events.
 func (s *shrinker) keptOf(id int32) (events []int) {
 	for i, kept := range s.kept[id] {
 		if kept {
@@ -126,7 +122,7 @@ func (s *shrinker) keptOf(id int32) (events []int) {
 	return events
 }
 
-// past keeps what the rejected event depends on.
+// past keeps only the events that the rejected one depends on.
 func (s *shrinker) past() {
 	type place struct {
 		id int32
@@ -166,7 +162,7 @@ func (s *shrinker) past() {
 	}
 }
 
-// events are those that are kept, and the nodes that may take hidden steps.
+// events returns the kept events, and the nodes that may take hidden steps.
 func (s *shrinker) events() (map[int32][]event.Event, []int32) {
 	out := map[int32][]event.Event{}
 	var at []int32
@@ -178,7 +174,7 @@ func (s *shrinker) events() (map[int32][]event.Event, []int32) {
 				missing = true
 				continue
 			}
-			gap = gap || missing // behind the last one nothing is missed
+			gap = gap || missing // events dropped after the last kept one leave no gap
 			e := s.all[id][i]
 			if e.Inc != inc {
 				inc, seq = e.Inc, 0
@@ -194,7 +190,7 @@ func (s *shrinker) events() (map[int32][]event.Event, []int32) {
 	return out, at
 }
 
-// try says whether what is kept is still rejected as it was.
+// try reports whether the kept events are still rejected in the same way.
 func (s *shrinker) try() (bool, error) {
 	s.tries++
 	events, at := s.events()
@@ -203,7 +199,7 @@ func (s *shrinker) try() (bool, error) {
 	if len(at) > 0 {
 		opt.Hidden, opt.HiddenAt = s.hidden, at
 	}
-	opt.MaxWorlds, opt.MaxSearch = 32, 2000 // what takes longer is no simpler
+	opt.MaxWorlds, opt.MaxSearch = 32, 2000 // a run that needs a longer search is no simpler
 	res, err := Validate(inputs, opt)
 	if err != nil {
 		return false, err
@@ -216,7 +212,7 @@ func (s *shrinker) try() (bool, error) {
 	return true, nil
 }
 
-// seqOf is the number of the rejected event among those of its incarnation that are kept.
+// seqOf returns the rejected event's position among the kept events of its incarnation.
 func (s *shrinker) seqOf() (n int) {
 	for i := range s.all[s.want.Node] {
 		if e := &s.all[s.want.Node][i]; e.Inc == s.want.Inc && e.Seq <= s.want.Seq && s.kept[s.want.Node][i] {
@@ -226,14 +222,13 @@ func (s *shrinker) seqOf() (n int) {
 	return n
 }
 
-// sameReason says whether two rejections are of one kind: the guard that refuses, the
-// properties that do not hold, or the fields that differ.
+// sameReason reports whether two rejections have the same guard, violated properties, or differing fields.
 func sameReason(a, b *Rejection) bool {
 	sameField := func(x, y Difference) bool { return x.Field == y.Field }
 	return a.Guard == b.Guard && slices.Equal(a.Properties, b.Properties) && slices.EqualFunc(a.Differences, b.Differences, sameField)
 }
 
-// without tries to do without events of a node.
+// without tries to drop some events of a node.
 func (s *shrinker) without(id int32, events []int) error {
 	if s.watch != nil && !s.stopped && s.tries < s.limit {
 		s.stopped = !s.watch(s.tries, s.left())
@@ -254,12 +249,12 @@ func (s *shrinker) without(id int32, events []int) error {
 	return nil
 }
 
-// loseNodes tries to do without the traces of whole nodes.
+// loseNodes tries to drop the traces of whole nodes.
 func (s *shrinker) loseNodes() error {
 	for _, id := range slices.Sorted(maps.Keys(s.all)) {
 		events := s.keptOf(id)
 		if id == s.want.Node || len(events) == 0 || hiddenAtOnce(s.all, id) > s.hidden {
-			continue // more steps than are allowed might be between two of its messages
+			continue // it might need more hidden steps between two messages than are allowed
 		}
 		if err := s.without(id, events); err != nil {
 			return err
@@ -268,7 +263,7 @@ func (s *shrinker) loseNodes() error {
 	return nil
 }
 
-// dropEvents tries to do without so many events in a row, the earliest first.
+// dropEvents tries to drop size consecutive events at a time, earliest first.
 func (s *shrinker) dropEvents(size int) error {
 	for _, id := range slices.Sorted(maps.Keys(s.all)) {
 		list := s.all[id]
@@ -292,8 +287,8 @@ func (s *shrinker) dropEvents(size int) error {
 	return nil
 }
 
-// row is how many events would be left out in a row around some, without those behind the
-// last that is kept.
+// row returns how many consecutive events would be missing if the given range were dropped, not counting those
+// after the last kept event.
 func (s *shrinker) row(id int32, from, to int) int {
 	kept := s.kept[id]
 	for from > 0 && !kept[from-1] {

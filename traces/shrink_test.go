@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// shrunkInputs are what is left of a run.
+// shrunkInputs returns a reduced run as inputs.
 func shrunkInputs(s *Shrunk) (inputs []Input) {
 	for _, id := range slices.Sorted(maps.Keys(s.Events)) {
 		inputs = append(inputs, Events(fmt.Sprintf("node-%d", id), s.Events[id]))
@@ -85,7 +85,7 @@ func TestShrink(t *testing.T) {
 	require.Equal(t, Accepted, res.Verdict, "what is left is not to be refused for anything else")
 }
 
-// TestShrinkRefuses: what cannot be shrunk is said.
+// Shrink returns an error for a run that it cannot reduce.
 func TestShrinkRefuses(t *testing.T) {
 	inputs := generate(1, three, 50, false)
 	_, err := Shrink(inputs, Options{Run: three}, 4, 10, nil)

@@ -104,9 +104,8 @@ func TestSimulatedSnapshots(t *testing.T) {
 	}
 }
 
-// TestSimulatedInterruptedInstall: a process was killed between the name of a snapshot and
-// its event, which the simulator knows and a real process could not have recorded. What the
-// next one finds, and makes up for, is enough.
+// A process is killed between renaming a snapshot and recording that. The simulator knows of the step, but a real
+// process could not record it. The next incarnation's events must be enough to infer it.
 func TestSimulatedInterruptedInstall(t *testing.T) {
 	dropped := 0
 	for seed := uint64(50); dropped < 2; seed++ {

@@ -13,11 +13,11 @@ import (
 	"github.com/quorate/quorate/traces/internal/worlds"
 )
 
-// Stats say how much was checked, and how strong it was.
+// Stats describe how much of a run was checked.
 type Stats struct {
 	Nodes []int32 `json:"nodes"`
-	// Events were taken; Total is how many there are, if they were not all taken and
-	// the rest can be read.
+	// Events is the number of events taken. Total is the number in the run, if some were not taken and the rest is
+	// readable.
 	Events       int64          `json:"events"`
 	Total        int64          `json:"total,omitempty"`
 	Actions      map[string]int `json:"actions"`
@@ -25,21 +25,20 @@ type Stats struct {
 	Crashes      int            `json:"crashes"`
 	// Torn is how many lines were torn by a crash, and skipped.
 	Torn int `json:"torn,omitempty"`
-	// TornFiles are those that have such lines.
+	// TornFiles are the files with torn lines.
 	TornFiles []string `json:"tornFiles,omitempty"`
-	// Sent and Received are messages between replicas; Lost were sent and never
-	// handled.
+	// Sent and Received count the messages between replicas, and Lost those that were never handled.
 	Sent     int `json:"sent"`
 	Received int `json:"received"`
 	Lost     int `json:"lost"`
-	// Copies are requests that were handled once more.
+	// Copies counts the requests that were handled again.
 	Copies int `json:"copies,omitempty"`
 	// Hidden are the hidden steps that were needed, by action.
 	Hidden map[string]int `json:"hidden,omitempty"`
 	// Worlds is the largest number of explanations at once.
 	Worlds int `json:"worlds"`
-	// Undecided are the fields of a state that an event did not have, and after how many
-	// events the explanations that were left differed in each: to record it would have told.
+	// Undecided counts, for each field that events omitted, the events after which the remaining explanations
+	// differed in it. Recording that field would have distinguished them.
 	Undecided map[string]int `json:"undecided,omitempty"`
 	// Invariants are the properties that were checked, at Cuts cuts.
 	Invariants []string `json:"invariants,omitempty"`
@@ -48,17 +47,17 @@ type Stats struct {
 	// the explanation with the fewest hidden steps.
 	Reached    []string `json:"reached"`
 	NotReached []string `json:"not_reached"`
-	// NotTaken are the actions of the specification that no event is.
+	// NotTaken lists the specification's actions that no event took.
 	NotTaken []string `json:"not_taken"`
-	// Attached and Detached are the nodes whose recordings begin, or end, in their lives.
+	// Attached and Detached list the nodes whose recordings begin, or end, while they run.
 	Attached []int32 `json:"attached,omitempty"`
 	Detached []int32 `json:"detached,omitempty"`
-	// Unlogged are nodes without a trace, which the run says were there.
+	// Unlogged lists the nodes of the run that have no trace.
 	Unlogged []int32 `json:"unlogged,omitempty"`
-	// Assumed are messages that were sent, but not while their sender recorded, by kind.
+	// Assumed counts, by kind, the messages that were sent while their sender was not recording.
 	Assumed map[string]int `json:"assumed,omitempty"`
-	// JudgedFrom is, if there are Attached, after how many events properties of several
-	// replicas began to be judged; -1: never.
+	// JudgedFrom, if there are Attached nodes, is the number of events before properties of several replicas were
+	// checked, or -1 if they never were.
 	JudgedFrom int64 `json:"judged_from,omitempty"`
 	// Tolerated counts known differences, see Differences.
 	Tolerated map[Tolerated]int `json:"tolerated,omitempty"`
@@ -120,7 +119,7 @@ func (v *validator) summary() Stats {
 	return s
 }
 
-// EventsText is how many events were taken, and of how many.
+// EventsText formats the number of events taken, and the total.
 func (s *Stats) EventsText() string {
 	if s.Total == 0 {
 		return thousands(s.Events)
@@ -154,8 +153,8 @@ func counted(of map[string]int) string {
 	return strings.Join(list, ", ")
 }
 
-// PartialText says of recordings that begin or end in the lives of nodes which they are,
-// and what could not be checked; empty if there are none.
+// PartialText describes the recordings that begin or end while their nodes run, and the checks that were therefore
+// skipped. It returns "" if there are none.
 func (s *Stats) PartialText() string {
 	if len(s.Attached)+len(s.Detached)+len(s.Unlogged) == 0 {
 		return ""
@@ -183,7 +182,7 @@ func (s *Stats) PartialText() string {
 	return strings.Join(list, "; ")
 }
 
-// TornText says which lines were passed over, empty if none was.
+// TornText describes the skipped torn lines, or returns "".
 func (s *Stats) TornText() string {
 	switch s.Torn {
 	case 0:
@@ -194,7 +193,7 @@ func (s *Stats) TornText() string {
 	return fmt.Sprintf("%d lines were passed over that end too soon, as if their processes had been killed: %s", s.Torn, strings.Join(s.TornFiles, ", "))
 }
 
-// propertyNames are the names of properties in a set.
+// propertyNames returns the names of the properties in a set.
 func propertyNames(bad checker.Props) []string {
 	var names []string
 	for i, p := range kraft.Properties {
@@ -206,7 +205,7 @@ func propertyNames(bad checker.Props) []string {
 	return names
 }
 
-// tell adds to statistics what is known of recordings that begin or end in a life.
+// tell adds the statistics on partial recordings.
 func (v *validator) tell(s *Stats) {
 	c := &v.worlds.Cut
 	if !c.Partial {
@@ -232,8 +231,8 @@ func (v *validator) tell(s *Stats) {
 	}
 }
 
-// UndecidedText lists the fields that would have told explanations apart, and at how many
-// events; empty if there was one at a time.
+// UndecidedText lists the fields that would have distinguished explanations, with their event counts. It returns ""
+// if there was always one explanation.
 func (s *Stats) UndecidedText() string {
 	if len(s.Undecided) == 0 {
 		return ""

@@ -9,8 +9,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// TestReached: what the events show to have happened is reached, and nothing that
-// was only tried.
+// A property counts as reached if the events show it, not if the search merely tried it.
 func TestReached(t *testing.T) {
 	for seed := range uint64(10) {
 		inputs := generate(seed, three, 600, false)

@@ -10,36 +10,36 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// Strength is how much a run says about the specification: what of it the run exercised, and
-// from which wrong specifications it can tell it.
+// Strength describes how well a run tests the specification: which parts it exercises, and which mutations it rules
+// out.
 type Strength struct {
 	Verdict Verdict `json:"verdict"`
 	Events  int64   `json:"events"`
 	// Taken and NotTaken are the actions of the specification.
 	Taken    []string `json:"actions_taken"`
 	NotTaken []string `json:"actions_not_taken"`
-	// Branches are the sides of guards that were seen: an action that handles a message asks
-	// a guard and goes on either way, one that does not is taken only where its guards hold.
+	// Branches lists the outcomes of guards that were seen. A message handler continues whether its guard holds or
+	// not, and any other action is taken only if its guards hold.
 	Branches    []string `json:"branches_seen"`
 	NotBranches []string `json:"branches_not_seen"`
-	// Mutations are the known bugs, each put into the specification: a run that is no
-	// behaviour of it any more tells it apart.
+	// Mutations lists the known bugs. A run rules one out if it is not a behaviour of the specification with that
+	// bug.
 	Mutations []Told `json:"mutations"`
 }
 
-// Told says whether a run tells a mutation of the specification from the specification.
+// Told reports whether a run distinguishes a mutation from the specification.
 type Told struct {
 	ID    string `json:"id"`
 	Title string `json:"title"`
-	// Apart: it does. Unknown: the search budget was used up before an answer.
+	// Apart is set if it does, and Unknown if the search ran out of budget.
 	Apart   bool `json:"told_apart"`
 	Unknown bool `json:"unknown,omitempty"`
-	// Where is the first event that cannot be, or after which a property does not hold.
+	// Where is the first event that is impossible or violates a property.
 	Where string `json:"where,omitempty"`
 	Why   string `json:"why,omitempty"`
 }
 
-// Measure says how strong a run is. Of a run that is not accepted it says the verdict only.
+// Measure returns the strength of a run. For a run that is not accepted, it returns only the verdict.
 func Measure(inputs []Input, opt Options) (*Strength, error) {
 	trial := &kraft.Trial{}
 	opt.Rules, opt.Trial = nil, trial
@@ -82,12 +82,12 @@ func (s *Strength) branch(t *kraft.Trial, a kraft.ActionID, g kraft.Guard, side 
 	}
 }
 
-// tell holds a run against the specification with one mutation.
+// tell validates a run against the specification with one mutation.
 func tell(inputs []Input, opt Options, m *kraft.Mutation) (*Told, error) {
 	opt.Rules = kraft.CleanRules()
 	m.Override(opt.Rules)
 	if opt.MaxWorlds == 0 {
-		opt.MaxWorlds = 32 // what a bug allows beside the rest need not be followed far
+		opt.MaxWorlds = 32 // a bug's extra behaviours need not be explored far
 	}
 	res, err := Validate(inputs, opt)
 	if err != nil {
@@ -100,7 +100,7 @@ func tell(inputs []Input, opt Options, m *kraft.Mutation) (*Told, error) {
 	return t, nil
 }
 
-// Score is how many mutations the run tells apart, and of how many.
+// Score returns how many mutations the run rules out, and their total.
 func (s *Strength) Score() (apart, all int) {
 	for i := range s.Mutations {
 		if s.Mutations[i].Apart {
@@ -110,7 +110,7 @@ func (s *Strength) Score() (apart, all int) {
 	return apart, len(s.Mutations)
 }
 
-// Text is the report for a reader.
+// Text returns the report as text.
 func (s *Strength) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%v, %s events\n", s.Verdict, thousands(s.Events))

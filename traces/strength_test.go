@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// TestStrength: a recorded run with crashes tells some bugs from the specification, and says
-// what it did not exercise; with less recorded it tells fewer.
+// A recorded run with crashes rules out some bugs, and lists the parts that it did not exercise. With fewer
+// recorded fields, it rules out fewer.
 func TestStrength(t *testing.T) {
 	list, err := Recordings("recorded/seed-19")
 	require.NoError(t, err)

@@ -5,12 +5,11 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// Difference is a Field in which specification and trace differ, with what each has: Spec and
-// Trace. Spec is empty if the event contradicts itself.
+// Difference is a Field in which specification and trace differ, with the values Spec and Trace. Spec is empty if
+// the event contradicts itself.
 type Difference = step.Difference
 
-// Tolerated names a difference between specification and implementation that is
-// not held against a trace.
+// Tolerated names a difference between specification and implementation that does not reject a trace.
 type Tolerated = step.Tolerated
 
 // Tolerated differences.
@@ -29,6 +28,5 @@ const (
 // Differences are the tolerated differences with the reasons.
 var Differences = step.Differences
 
-// MalformedError is a trace that is no trace: its Name, the Line (0: the whole), and Err, why it
-// cannot be.
+// MalformedError reports a malformed trace: its Name, the Line (0 for the whole file), and the cause Err.
 type MalformedError = order.MalformedError

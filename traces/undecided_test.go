@@ -8,8 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// TestUndecided: of a run that does not say how far it has flushed, that is what would tell
-// explanations apart; of one that does, it is not.
+// The flushed offset is reported as undecided exactly if the run omits it.
 func TestUndecided(t *testing.T) {
 	for name, without := range map[string][]string{
 		"with what is flushed": {"action", "log", "durable"},

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestUnlogged: what a recorder may leave out is of a fixed vocabulary.
+// Only known names may be declared as unlogged.
 func TestUnlogged(t *testing.T) {
 	for _, c := range []struct {
 		u    Unlogged
@@ -31,8 +31,7 @@ func TestUnlogged(t *testing.T) {
 	}
 }
 
-// TestUnloggedFields: without what is not logged a run is still accepted, and refused if it
-// is not said to be left out.
+// A run with omitted fields is accepted if it declares them, and rejected otherwise.
 func TestUnloggedFields(t *testing.T) {
 	said := *three
 	said.Unlogged = &Unlogged{Actions: []string{"Flush"}, Hidden: 2, Fields: []string{"log", "durable"}}

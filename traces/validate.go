@@ -16,23 +16,22 @@ import (
 
 // Options of a validation.
 type Options struct {
-	// Run says who took part. Nil: every node that has a trace is a voter, with
-	// Pre-Vote.
+	// Run describes the nodes. If it is nil, every node with a trace is a voter with Pre-Vote.
 	Run *Run
 	// Hidden is how many hidden steps there may be between two events of a node.
 	Hidden int
-	// HiddenAt are the nodes that may take them; nil: all.
+	// HiddenAt lists the nodes that may take them. Nil means all.
 	HiddenAt []int32
-	// NoInvariants leaves the properties of the specification out.
+	// NoInvariants skips the specification's properties.
 	NoInvariants bool
-	// Rules are those of the protocol; nil: kraft.CleanRules.
+	// Rules are the protocol's rules. Nil means kraft.CleanRules.
 	Rules *kraft.Rules
-	// Trial, unless nil, is told of the guards of all actions that were tried.
+	// Trial, if not nil, observes the guards of all tried actions.
 	Trial *kraft.Trial
-	// MaxWorlds is how many explanations are followed at once (256), MaxSearch how
-	// many hidden actions are tried at one place (100000).
+	// MaxWorlds is the most explanations tracked at once (default 256), and MaxSearch the most hidden actions tried
+	// at one point (default 100000).
 	MaxWorlds, MaxSearch int
-	// At, unless nil, is called after each Every events, to watch a long validation.
+	// At, if not nil, is called after every Every events, to report progress.
 	At    func(events int64)
 	Every int64
 
@@ -40,12 +39,11 @@ type Options struct {
 	pruneEvery   int64 // for tests
 }
 
-// Verdict is what came of a validation.
+// Verdict is the result of a validation.
 type Verdict int
 
-// Verdicts. Accepted: the run is a behaviour of the specification, with the hidden
-// steps that are reported, and its properties hold. OutOfBudget: a bound was
-// reached before an answer.
+// Verdicts. Accepted means that the run, with the reported hidden steps, is a behaviour of the specification and
+// satisfies its properties. OutOfBudget means that a limit was reached first.
 const (
 	Accepted Verdict = iota
 	Rejected
@@ -59,7 +57,7 @@ func (v Verdict) String() string { return verdictNames[v] }
 // MarshalText is String.
 func (v Verdict) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
 
-// UnmarshalText reads what MarshalText writes.
+// UnmarshalText parses the output of MarshalText.
 func (v *Verdict) UnmarshalText(text []byte) error {
 	i := slices.Index(verdictNames[:], string(text))
 	if i < 0 {
@@ -76,14 +74,13 @@ type Result struct {
 	Rejection *Rejection `json:"rejection,omitempty"`
 }
 
-// Validate holds a run against the specification. The error is of the input: a
-// [MalformedError], or one of reading.
+// Validate validates a run against the specification. An error means that the input is unreadable, or is a
+// [MalformedError].
 //
-// Hidden steps are taken only where the next event needs some, as few as it needs. If that
-// leads nowhere, and opt.Hidden allows steps of every kind, the run is validated again with
-// all ways in which hidden steps may explain it so far, so that a rejection is a proof for
-// the budget; if they are too many, the verdict is out of budget. So it is if the events alone
-// can be explained in too many ways to follow them as worlds.
+// It first takes hidden steps only where the next event needs them, and as few as possible. If that fails and
+// opt.Hidden allows steps of every kind, it validates again with all choices of hidden steps, so that a rejection
+// is a proof within the budget. The verdict is out of budget if there are too many choices, or if the events alone
+// have too many explanations.
 func Validate(inputs []Input, opt Options) (*Result, error) {
 	res, err := validate(inputs, opt, likely)
 	if errors.Is(err, step.ErrStatic) && showsUpgrade(inputs) {
@@ -107,24 +104,24 @@ func Validate(inputs []Input, opt Options) (*Result, error) {
 	return res, nil
 }
 
-// way is how hidden steps are looked for.
+// way is a strategy for finding hidden steps.
 type way int
 
 const (
-	likely   way = iota // where an event needs some, the fewest
-	apart               // all, of each node for itself
+	likely   way = iota // the fewest, and only where an event needs them
+	apart               // all of them, for each node separately
 	together            // all, as worlds
 )
 
-// errTogether: hidden steps of nodes cannot be followed apart.
+// errTogether means that the nodes' hidden steps cannot be tracked separately.
 var errTogether = errors.New("only whole worlds can be followed here")
 
 func validate(inputs []Input, opt Options, how way) (*Result, error) {
 	return validateTo(inputs, opt, how, 0)
 }
 
-// validateTo is validate where it is known which event is the first that cannot be, if stop
-// is not 0.
+// validateTo is like validate. If stop is not 0, it is the number of the event that is known to be the first
+// impossible one.
 func validateTo(inputs []Input, opt Options, how way, stop int64) (*Result, error) {
 	v, err := newValidator(inputs, opt)
 	if err != nil {
@@ -165,12 +162,12 @@ func validateTo(inputs []Input, opt Options, how way, stop int64) (*Result, erro
 	return res, err
 }
 
-// engine follows what may explain the events taken so far. There are two, see doc.go.
+// engine tracks the states that explain the events so far. doc.go describes its two implementations.
 type engine interface {
 	order.Sender
-	// Take takes the next event of node n. It returns why that cannot be.
+	// Take applies node n's next event, or returns why it is impossible.
 	Take(n int) *worlds.Failure
-	// Settle forgets what is not needed any more, after an event was taken and counted.
+	// Settle drops data that is no longer needed, after an event was taken and counted.
 	Settle(n int)
 }
 
@@ -183,8 +180,8 @@ type validator struct {
 	engine engine // worlds or scenes
 	worlds *worlds.Engine
 	scenes *scenes.Engine // nil: worlds are followed
-	stopAt int64          // the event, among all, that is known not to be; 0: none
-	quiet  bool           // a rejection needs no reasons
+	stopAt int64          // the number of the event known to be impossible, or 0
+	quiet  bool           // do not explain rejections
 }
 
 func newValidator(inputs []Input, opt Options) (*validator, error) {
@@ -206,7 +203,7 @@ func newValidator(inputs []Input, opt Options) (*validator, error) {
 	return v, err
 }
 
-// validatorOf is a validator of traces whose first events were read.
+// validatorOf returns a validator for traces whose first events have been read.
 func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*validator, error) {
 	run := opt.Run
 	if run == nil {
@@ -229,7 +226,7 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 			return nil, fmt.Errorf("hidden steps at node %d, which takes no part in the run (replicas %v)", id, who.IDs)
 		}
 	}
-	// What follows from the rules is said of a voter set that stays (internal/scenes).
+	// The pruning rules of internal/scenes assume a static voter set.
 	b := &worlds.Budget{
 		Hidden: opt.Hidden, MaxWorlds: opt.MaxWorlds, MaxSearch: opt.MaxSearch, NoInvariants: opt.NoInvariants,
 		Clean: opt.Rules == nil && !who.Dynamic && !run.AsksVoters,
@@ -260,7 +257,7 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 	return v, nil
 }
 
-// run takes events until none is left or none can be.
+// run takes events until none is left or none is possible.
 func (v *validator) run() (*Result, error) {
 	if err := v.worlds.Survey(); err != nil {
 		return nil, err
@@ -301,7 +298,7 @@ func (v *validator) run() (*Result, error) {
 	}
 }
 
-// take takes the next event of node n. It returns why that cannot be.
+// take takes node n's next event, or returns why it is impossible.
 func (v *validator) take(n int) *Rejection {
 	if f := v.engine.Take(n); f != nil {
 		return v.rejection(n, f)
@@ -326,11 +323,11 @@ func (v *validator) result(rejection *Rejection) *Result {
 	return res
 }
 
-// end: no node can go on.
+// end returns the result when no node can continue.
 func (v *validator) end() *Result {
 	if v.scenes != nil {
 		if v.stopAt = v.scenes.JudgeSilent(); v.stopAt > 0 {
-			return v.result(&Rejection{}) // it is validated again, up to there
+			return v.result(&Rejection{}) // the caller validates again, up to that event
 		}
 		if v.scenes.Silent >= 0 && v.budget.Exhausted {
 			return v.result(v.tooLong())

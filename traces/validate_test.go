@@ -43,7 +43,7 @@ func TestGenerated(t *testing.T) {
 			}
 			require.EqualValues(t, 600, res.Stats.Events)
 			want := map[string]int{}
-			for a, n := range res.Stats.Hidden { // what leaves no event
+			for a, n := range res.Stats.Hidden { // actions that leave no event
 				require.Equal(t, "AbandonSnapshot", a)
 				abandoned += n
 			}
@@ -102,7 +102,7 @@ func TestEveryChangeIsNoticed(t *testing.T) {
 	}
 }
 
-// TestReasons: what is accepted is not harmless for that alone.
+// An accepted change does not count as harmless without a reason.
 func TestReasons(t *testing.T) {
 	events := read(t, generate(1, single, 200, false))[0]
 	v, err := newValidator([]Input{Events("node", events)}, Options{Run: single})
@@ -169,8 +169,8 @@ func write(all [][]event.Event) []Input {
 	return inputs
 }
 
-// TestLostTail: the last events of incarnations are lost, and with them what they
-// did on disk and what they sent: steps that nobody saw explain the rest.
+// The last events of incarnations are lost, with their disk writes and messages. Hidden steps must explain the
+// rest.
 func TestLostTail(t *testing.T) {
 	needed, accepted, rejected := map[string]int{}, 0, 0
 	for seed := range uint64(40) {
@@ -260,8 +260,7 @@ func TestOutOfBudget(t *testing.T) {
 	require.Equal(t, Rejected, res.Verdict)
 }
 
-// TestProperties: a run that follows broken rules step by step is rejected for
-// what comes of them.
+// A run that follows broken rules is rejected for the property that it violates.
 func TestProperties(t *testing.T) {
 	broken := kraft.CleanRules()
 	broken.MayExpose = func(*kraft.Replica, kraft.Offset) bool { return true }
@@ -368,9 +367,8 @@ func TestWrongInitiator(t *testing.T) {
 	}
 }
 
-// TestTooManyWorlds: a process that starts and does not say how much of its log it
-// has found has many explanations; there is no answer once they are more than are
-// followed.
+// A restart that does not log its recovered log end has many explanations. There is no verdict once they exceed the
+// limit.
 func TestTooManyWorlds(t *testing.T) {
 	events := read(t, generate(1, single, 60, false))[0]
 	end := 0

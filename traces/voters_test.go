@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What a trace says of voter sets is held against the specification: who is added or
-// removed, what a KRaftVoters record holds, and which set is in force.
+// Voter sets in a trace are compared with the specification: the added or removed voter, the contents of a
+// KRaftVoters record, and the current set.
 func TestVotersAreCompared(t *testing.T) {
 	first := func(list [][]event.Event, is func(e *event.Event) bool) *event.Event {
 		for _, events := range list {
@@ -66,8 +66,8 @@ func events(list [][]event.Event) (inputs []Input) {
 	return inputs
 }
 
-// Voters in a run that has none, nodes that take no part, and a node that comes back with
-// another directory are malformed, and say so.
+// Voters in a static run, nodes outside the run, and a node that returns with another directory are reported as
+// malformed.
 func TestVotersThatCannotBe(t *testing.T) {
 	static := *changing
 	static.KRaftVersion = 0

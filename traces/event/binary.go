@@ -4,12 +4,11 @@ import (
 	"encoding/binary"
 )
 
-// The binary form of an event has the fields of its line in another writing, for a node
-// that records all the time: a fifth of the processor time, a quarter of the bytes. What
-// it says is the same. The node is not in it; it is said once in a file.
+// The binary form has the same fields as a JSON line, and suits a node that records all the time: it takes a fifth
+// of the CPU time and a quarter of the bytes. The node's key is stored once, in the file's header.
 //
-// Numbers are varints, those that may be negative in zigzag; a text is its length and its
-// bytes; a set of flags says which of the optional parts follow, in their order.
+// Numbers are varints, in zigzag encoding if they may be negative. A text is its length and its bytes. A set of
+// flags shows which optional parts follow, in order.
 
 // Flags of an event.
 const (
@@ -54,7 +53,7 @@ const (
 	msgSize
 )
 
-// Flags of a change of the log, and of what became durable.
+// Flags of LogChange and Durable.
 const (
 	logTruncated = 1 << iota
 	logReset
@@ -83,9 +82,8 @@ const (
 	leadingFlags  = 3
 )
 
-// AppendBinary appends an event, but for its node, to dst in the binary form. It
-// allocates nothing if dst has room. As [AppendJSON] it leaves out what is absent in the
-// schema, and writes what it is given.
+// AppendBinary appends an event in the binary form, without its node. It does not allocate if dst has room. Like
+// [AppendJSON], it omits absent fields and does not validate.
 func AppendBinary(dst []byte, e *Event) []byte {
 	flags := flag(e.Args != Args{}, hasArgs)
 	flags |= flag(e.Recv != nil, hasRecv)
@@ -146,7 +144,7 @@ func putIf(there bool, dst []byte, v int64) []byte {
 	return dst
 }
 
-// putSome puts a number and its flag, unless it is 0.
+// putSome appends a number and sets its flag, unless the number is 0.
 func putSome(dst []byte, flags *uint16, flag uint16, v int64) []byte {
 	if v == 0 {
 		return dst

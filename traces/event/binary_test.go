@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// Both forms say the same of any event.
+// Both forms hold the same information for any event.
 func TestBinaryRoundTrip(t *testing.T) {
 	r := newRand(3)
 	for range 5000 {
@@ -46,7 +46,7 @@ func TestEveryFieldIsInTheBinaryForm(t *testing.T) {
 			}
 		default:
 			if strings.HasSuffix(at, ".Has") || strings.HasSuffix(at, ".NoDigest") || strings.HasSuffix(at, "[0].Kind") || strings.HasSuffix(at, "[0].Count") ||
-				strings.HasPrefix(at, "Event.Node.") { // which is said once in a file
+				strings.HasPrefix(at, "Event.Node.") { // stored in the file's header
 				return
 			}
 			old := reflect.New(v.Type()).Elem()
@@ -155,8 +155,7 @@ func killedBinary(t *testing.T, path string, node Node, events ...Event) {
 	// The mapping is left to the end of the test's process.
 }
 
-// What was written is there when Write returns, whatever becomes of the process, and the
-// next incarnation goes on after it.
+// An event survives the process once Write returns, and the next incarnation appends after it.
 func TestBinarySurvives(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
 	node := Node{1, "kQ"}
@@ -239,8 +238,8 @@ func TestBinaryClosed(t *testing.T) {
 	require.ErrorIs(t, err, errDetached)
 }
 
-// Whatever byte of a file is damaged or missing, reading says where, or reads what was
-// written but for numbers and names that nobody can hold against anything.
+// For any damaged or missing byte, the reader reports the position, or returns the original events except for
+// values that nothing can check.
 func TestBinaryReaderRefuses(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
 	killedBinary(t, path, Node{1, "kQ"}, at(1, 1, 1), at(1, 2, 1), at(1, 3, 2))

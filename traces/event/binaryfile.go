@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// BinaryExt ends the name of a file in the binary form, which [Create] and [OpenAppend]
-// go by; [Open] looks into the file. Of such a file
+// BinaryExt is the extension of a file in the binary form. [Create] and [OpenAppend] choose the form by it, and
+// [Open] by the content. The layout is:
 //
 //	[0, 8)     binaryMagic
 //	[8, 16)    where the last event ends, published after each
@@ -24,25 +24,25 @@ import (
 //	[24, 26)   length of its directory id, which follows
 //	[4096, …)  events: their length in 4 bytes, the binary form, the length again
 //
-// in little-endian order. What follows the last event is of no account: the file is
-// mapped beyond it, and cut only when it is closed.
+// Numbers are little-endian. Bytes after the last event are ignored, because the file is mapped beyond it and
+// truncated only when closed.
 const BinaryExt = ".events"
 
 const (
 	binaryMagic = "\x89QTRACE\n"
 	endPos      = 8
-	frameBytes  = 8 // the two lengths of an event
+	frameBytes  = 8 // an event's length is stored before and after it
 	maxDir      = mapped.Head - 26
 )
 
-// binaryFile is a file in the binary form that is written.
+// binaryFile is a binary trace file that is open for writing.
 type binaryFile struct {
 	m   *mapped.File
 	end int64
 	buf []byte
 }
 
-// isBinary says whether a file at a path is or is to be in the binary form.
+// isBinary reports whether the file at a path has the binary form, or will have when it is created.
 func isBinary(path string) (bool, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -61,14 +61,14 @@ func isBinary(path string) (bool, error) {
 	return begunBinary(magic), nil
 }
 
-// begunBinary says whether a file begins as one in the binary form. One whose process
-// was killed when it made it has zeros.
+// begunBinary reports whether a file begins like a binary trace. It may begin with zeros if its process was killed
+// while creating it.
 func begunBinary(head []byte) bool {
 	return string(head) == binaryMagic || bytes.Equal(head, make([]byte, len(binaryMagic)))
 }
 
-// damagedMagic says whether a file that does not begin as one in the binary form was to be
-// one: by its name, or as half of it is there. An event in a line begins with a brace.
+// damagedMagic reports whether a file without the binary magic number was meant to have it, judging by its name or
+// by a partial match. A JSON trace begins with a brace.
 func damagedMagic(head []byte, name string) bool {
 	same := 0
 	for i := range binaryMagic {
@@ -101,8 +101,7 @@ func createBinary(path string, flag int, node Node) (*binaryFile, error) {
 	return &binaryFile{m: m, end: mapped.Head}, nil
 }
 
-// openBinary goes on with a file, of which last becomes the last event; false if it has
-// none.
+// openBinary opens a file for appending, and reads its last event into last. It returns false if there is no event.
 func openBinary(path string, node Node, last *Event) (f *binaryFile, found bool, err error) {
 	end, of, begun, err := lastBinary(path, last)
 	if err != nil {
@@ -126,8 +125,7 @@ func otherNode(of, node Node) error {
 	return fmt.Errorf("the file of node %d (directory %q), not of node %d (directory %q)", of.ID, of.Dir, node.ID, node.Dir)
 }
 
-// lastBinary reads the head of a file and its last event, if it has one. Not begun: it
-// has no head yet.
+// lastBinary reads a file's header, and its last event if there is one. begun is false if there is no header yet.
 func lastBinary(path string, last *Event) (end int64, node Node, begun bool, err error) {
 	f, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -173,8 +171,7 @@ func lastBinary(path string, last *Event) (end int64, node Node, begun bool, err
 	return end, node, true, nil
 }
 
-// parseHead reads the head of a file. The end is 0 if it is that of a file that was just
-// made.
+// parseHead parses a file's header. end is 0 for a newly created file.
 func parseHead(h []byte) (end int64, node Node, err error) {
 	if string(h[:len(binaryMagic)]) != binaryMagic {
 		return 0, node, nil
@@ -195,7 +192,7 @@ func parseHead(h []byte) (end int64, node Node, err error) {
 	return int64(at), Node{ID: int32(id), Dir: string(h[26 : 26+n])}, nil
 }
 
-// append adds an event, which is there when it returns.
+// append adds an event, which survives the process once it returns.
 func (f *binaryFile) append(e *Event) error {
 	b := AppendBinary(append(f.buf[:0], 0, 0, 0, 0), e)
 	n := uint32(len(b) - 4)
@@ -221,7 +218,7 @@ type binaryReader struct {
 	name     string
 	node     Node
 	at, end  int64
-	n        int64 // of the event last read
+	n        int64 // the number of the last event read
 	start    int64
 	buf      []byte
 	dec      binaryDecoder
@@ -246,7 +243,7 @@ func (r *binaryReader) head() error {
 	return nil
 }
 
-// read reads the next event, io.EOF after the last.
+// read reads the next event, or returns io.EOF.
 func (r *binaryReader) read(e *Event) error {
 	if r.at == 0 {
 		if err := r.head(); err != nil {
@@ -280,7 +277,7 @@ func (r *binaryReader) read(e *Event) error {
 	return nil
 }
 
-// frame reads a number of bytes, which are good until the next call.
+// frame reads n bytes, which are valid until the next call.
 func (r *binaryReader) frame(n int64) ([]byte, error) {
 	if r.at+n > r.end {
 		return nil, r.fault("the event would end after byte %d, where the head says that the last one ends", r.end)

@@ -174,9 +174,8 @@ func TestEveryPrefixIsTorn(t *testing.T) {
 	}
 }
 
-// agree holds the decoder against encoding/json: what is written again from the
-// decoded event must be, as generic maps, what the line was, but for fields at
-// the value that their absence means.
+// agree compares the decoder with encoding/json. The re-encoded event must equal the line as generic maps, except
+// for fields that have their default value.
 func agree(t testing.TB, line []byte, e *Event) {
 	t.Helper()
 	want, got := parse(t, line), parse(t, AppendJSON(nil, e))

@@ -7,11 +7,9 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// Decode reads one line, without its newline, into e and replaces all of it. It
-// refuses fields that are unknown, twice there or missing, wrong types, numbers
-// out of range and anything after the object; the error is an [*ndjson.Error]
-// that names the field and the byte. Nothing in e shares memory with the line or
-// with what e held before, so parts of it may be kept.
+// Decode parses one line, without its newline, and overwrites e. It refuses unknown, duplicate and missing fields,
+// wrong types, numbers out of range, and anything after the object. The error is an [*ndjson.Error] with the field
+// and the byte. e shares no memory with the line or with its earlier value, so the caller may keep its parts.
 func Decode(line []byte, e *Event) error {
 	s := scanners.Get().(*scanner)
 	err := decode(s, line, e)
@@ -87,7 +85,7 @@ var messageFields = ndjson.Object[Message]{
 	ndjson.Must("kind", func(s *scanner, m *Message) { m.Kind = s.Name() }),
 	ndjson.May("external", func(s *scanner, m *Message) { m.External = s.Bool() }),
 	ndjson.Must("epoch", func(s *scanner, m *Message) { m.Epoch = s.Int32(-1) }),
-	// 0 is a replica and an offset: where a response knows neither it says -1.
+	// 0 is a valid replica id and offset, so a response must state -1 for unknown ones.
 	ndjson.MustIf("leader", isResponse, func(s *scanner, m *Message) { m.Leader = s.Int32(-1) }),
 	ndjson.May("error", func(s *scanner, m *Message) { m.Error = int16(s.Int(math.MinInt16, math.MaxInt16)) }),
 	ndjson.May("preVote", func(s *scanner, m *Message) { m.PreVote = s.Bool() }),
@@ -141,7 +139,7 @@ var snapshotFields = ndjson.Object[SnapshotID]{
 	ndjson.Must("epoch", func(s *scanner, id *SnapshotID) { id.Epoch = s.Int32(math.MinInt32) }),
 }
 
-// readSnapshot reads any snapshot that a peer may name.
+// readSnapshot reads a snapshot id without validating it, since a peer may send any.
 func readSnapshot(s *scanner, id *SnapshotID) { snapshotFields.Tuple(s, id) }
 
 var fetchingFields = ndjson.Object[Fetching]{

@@ -8,20 +8,19 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// DecodeBinary reads an event of a node from its binary form into e and replaces all of
-// it. It refuses what [Decode] refuses of a line, numbers out of range say, flags that
-// are unknown, and bytes after the end; the error names the field and the byte. Nothing in
-// e shares memory with b or with what e held before.
+// DecodeBinary decodes a node's event from the binary form, and overwrites e. It refuses the same values as
+// [Decode], unknown flags, and trailing bytes. The error names the field and the byte. e shares no memory with b or
+// with its earlier value.
 func DecodeBinary(b []byte, node Node, e *Event) error {
 	d := binaryDecoder{b: b}
 	return d.decode(node, e)
 }
 
-// binaryDecoder reads fields until the first fault, after which all are zero.
+// binaryDecoder reads fields. After the first error it returns zeros.
 type binaryDecoder struct {
 	b     []byte
 	at    int
-	names *ndjson.Scanner // keeps texts that repeat; nil: keeps none
+	names *ndjson.Scanner // interns repeated texts; may be nil
 	err   error
 }
 
@@ -73,7 +72,7 @@ func (d *binaryDecoder) int(field string, min, max int64) int64 {
 	return v
 }
 
-// intIf reads a number that is there, else 0.
+// intIf reads a number if it is present, and otherwise returns 0.
 func (d *binaryDecoder) intIf(there bool, field string, min, max int64) int64 {
 	if there {
 		return d.int(field, min, max)
@@ -87,7 +86,7 @@ func (d *binaryDecoder) int32(field string, min int64) int32 {
 	return int32(d.int(field, min, math.MaxInt32))
 }
 
-// positive reads a number that is written without a sign, as it is never negative.
+// positive reads an unsigned number.
 func (d *binaryDecoder) positive(field string, min uint64, max uint64) uint64 {
 	v := d.uint(field)
 	if d.err == nil && (v < min || v > max) {
@@ -133,7 +132,7 @@ func (d *binaryDecoder) digest(field string) uint64 {
 	return 0
 }
 
-// count reads how many elements follow, each of which has at least so many bytes.
+// count reads the number of following elements, each of which has at least size bytes.
 func (d *binaryDecoder) count(field string, min int, size int) int {
 	n := d.positive(field, uint64(min), math.MaxInt32)
 	if int(n) > (len(d.b)-d.at)/size {

@@ -2,10 +2,9 @@ package event
 
 import "github.com/quorate/quorate/traces/event/ndjson"
 
-// AppendJSON appends an event to dst as one JSON object, without a newline, and
-// allocates nothing if dst has room. Fields that are absent in the schema when
-// they are zero are left out; of State only the fields in Has are written. It
-// writes what it is given: numbers out of range are found by [Decode].
+// AppendJSON appends an event as one JSON object, without a newline. It does not allocate if dst has room. It omits
+// optional fields that are zero, and the fields of State that are not in Has. It does not validate: [Decode]
+// reports numbers out of range.
 func AppendJSON(dst []byte, e *Event) []byte {
 	dst = appendNode(append(dst, `{"v":1,"node":`...), &e.Node)
 	dst = ndjson.AppendInt(dst, `,"inc":`, int64(e.Inc))
@@ -41,8 +40,7 @@ func AppendJSON(dst []byte, e *Event) []byte {
 	return append(dst, '}')
 }
 
-// closeObject ends an object that was begun after position at: the comma before
-// its first field becomes its brace.
+// closeObject ends an object that starts at position at, and replaces the comma before its first field by a brace.
 func closeObject(dst []byte, at int) []byte {
 	if len(dst) == at {
 		return append(dst, '{', '}')
@@ -51,7 +49,7 @@ func closeObject(dst []byte, at int) []byte {
 	return append(dst, '}')
 }
 
-// appendIf appends a name and a number that are there.
+// appendIf appends a name and a number, if present.
 func appendIf(there bool, dst []byte, name string, v int64) []byte {
 	if there {
 		return ndjson.AppendInt(dst, name, v)
@@ -59,7 +57,7 @@ func appendIf(there bool, dst []byte, name string, v int64) []byte {
 	return dst
 }
 
-// appendFlag appends a name and its value, true, if it is.
+// appendFlag appends a boolean field if it is true.
 func appendFlag(is bool, dst []byte, text string) []byte {
 	if is {
 		return append(dst, text...)
@@ -101,7 +99,7 @@ func appendNode(dst []byte, n *Node) []byte {
 
 func appendID(dst []byte, id *int32) []byte { return ndjson.AppendInt(dst, "", int64(*id)) }
 
-// appendSnapshot writes a snapshot, if it is one.
+// appendSnapshot appends a snapshot id unless it is zero.
 func appendSnapshot(dst []byte, id SnapshotID) []byte {
 	if id == (SnapshotID{}) {
 		return dst

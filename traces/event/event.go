@@ -1,21 +1,18 @@
-// Package event is the schema of traces: what one replica did, one event for
-// each action of the specification that it took.
+// Package event defines the schema of traces. A trace has one event for each action of the specification that a
+// replica took.
 //
-// Read [Event] first. A trace is one file for each node, a line for each event
-// (see Writer and Reader). Order between nodes comes from messages alone: one
-// that was received was sent before. There are no clocks in a trace.
+// Start at [Event]. Each node writes one file, with one line for each event (see Writer and Reader). Traces have no
+// clocks: only messages order the events of different nodes.
 //
-// The package is a leaf: the implementation records with it, the validator reads
-// with it, and neither knows the other.
+// Both the implementation and the validator import this package, and it imports neither.
 package event
 
 // Version is the version of the schema that this package writes. A reader
 // refuses any other.
 const Version = 1
 
-// Event is one action of one node. Fields are read back from what happened
-// (bytes on the wire, files), not from intentions; an event is written to a file
-// that survives the process before what it sends leaves the node.
+// Event is one action of one node. Its fields are observed from the wire and the files, not from the code's
+// intentions. An event is written, so that it survives the process, before its messages leave the node.
 type Event struct {
 	Node Node
 	// Inc numbers the incarnations of the node's process, from 1.
@@ -25,29 +22,27 @@ type Event struct {
 	// Step is shared by events of one step of the code, which may take several
 	// actions of the specification.
 	Step int64
-	// Action is the name of the action in the specification. Empty: not logged.
+	// Action is the name of the action in the specification, or empty if it was not logged.
 	Action string
 	Args   Args
 	// Recv is the message that the action handles, nil if it handles none.
 	Recv *Message
 	// Send are the messages that the action sends.
 	Send []Message
-	// State is what was observed after the action.
+	// State holds the values observed after the action.
 	State State
-	// Log says how the log changed, nil if it did not.
+	// Log is the change of the log, or nil.
 	Log *LogChange
-	// Durable says what this action made durable, nil if nothing.
+	// Durable describes the data that the action made durable, or is nil.
 	Durable *Durable
-	// Attach is set in the first event of a file, and in no other, if recording began in
-	// the life of the replica: in an event without an action, or in a Restart. Detach is
-	// set in the last event of a file if the process went on without recording; such an
-	// event has no action.
+	// Attach is set in a file's first event if recording began after the replica first started. That event is a
+	// Restart or has no action. Detach is set in a file's last event, which has no action, if the process continued
+	// without recording.
 	Attach *Attach
 	Detach *Detach
 }
 
-// Node is a replica key: the configured id and the id of the log directory
-// (unpadded base64url; empty: not known).
+// Node is a replica key: the configured id, and the log directory's id in unpadded base64url, or empty if unknown.
 type Node struct {
 	ID  int32
 	Dir string
@@ -58,33 +53,31 @@ type Node struct {
 type Args struct {
 	// Count of records that a client appends (Append).
 	Count int64
-	// Park: the request stays with the leader, to be answered later; only its
-	// progress was noted (HandleFetchRequest).
+	// Park is set if the leader records the follower's progress and delays its response (HandleFetchRequest).
 	Park bool
 	// Read numbers a linearizable read at this node (StartRead, ServeRead).
 	Read int64
-	// Snapshot that is taken, installed, or where the log is to start (TakeSnapshot,
-	// InstallSnapshot, AdvanceLogStart).
+	// Snapshot is the snapshot that is taken or installed, or the new log start (TakeSnapshot, InstallSnapshot,
+	// AdvanceLogStart).
 	Snapshot SnapshotID
 	// Voter that is added, removed or updated (AddVoter, RemoveVoter, UpdateVoter).
 	Voter *Node
 }
 
-// SnapshotID names a snapshot: of everything below End, where Epoch is the epoch of
-// the last record of that. The zero value is none.
+// SnapshotID names the snapshot of all records below End. Epoch is the epoch of its last record. The zero value
+// means no snapshot.
 type SnapshotID struct {
 	End   int64
 	Epoch int32
 }
 
-// Fetching is how far a snapshot was received: all bytes below Position.
+// Fetching is the progress of a snapshot transfer: the bytes below Position have been received.
 type Fetching struct {
 	Snapshot SnapshotID
 	Position int64
 }
 
-// Conn names a connection for ever: who opened it, to whom, in which incarnation
-// of the opener, and a counter.
+// Conn identifies a connection uniquely, by its opener, its target, the opener's incarnation and a counter.
 type Conn struct {
 	From, To int32
 	Inc      int32
@@ -100,14 +93,14 @@ const (
 	FetchSnapshot    = "FetchSnapshot"
 )
 
-// Message is what was on the wire, as far as the specification models it. The
-// identity of a message is (Conn, Response, Correlation).
+// Message holds the fields of a wire message that the specification models. Conn, Response and Correlation identify
+// it.
 type Message struct {
 	Conn        Conn
 	Correlation int32
 	Response    bool
 	Kind        string
-	// External: from or to a client, not modelled as a replica.
+	// External is set for a message from or to a client, which is not modelled as a replica.
 	External bool
 
 	// Epoch is the epoch that the sender states: the candidate's in Vote, the
@@ -130,17 +123,16 @@ type Message struct {
 	HighWatermark int64
 	// Diverging is set in the Fetch response to a replica that has diverged.
 	Diverging *EpochEnd
-	// Records are the records of a Fetch response, as runs.
+	// Records are the records of a Fetch response, run-length encoded.
 	Records []Run
-	// Read is the number of the read that a BeginQuorumEpoch request is to
-	// confirm, and that its response so confirms; 0 if none. It is not on the
-	// wire: request and response are matched by correlation.
+	// Read is the number of the read that a BeginQuorumEpoch request or response confirms, or 0. It is not on the
+	// wire: the response gets it from its request.
 	Read int64
-	// Snapshot is what FetchSnapshot is about, and where a Fetch response sends a
-	// follower that the log cannot help; the zero value if it does not.
+	// Snapshot is the subject of a FetchSnapshot message, or the snapshot to which a Fetch response refers a
+	// follower that is behind the log start. Otherwise it is zero.
 	Snapshot SnapshotID
-	// Position is where the bytes of FetchSnapshot begin. Its response says how many
-	// there are, and the Size of the whole snapshot.
+	// Position is the offset of a FetchSnapshot chunk. A response also has the chunk's length in Bytes, and the
+	// Size of the whole snapshot.
 	Position, Bytes, Size int64
 }
 
@@ -158,7 +150,7 @@ const (
 	KRaftVoters  = "KRaftVoters"
 )
 
-// Run is a number of successive records of one epoch and kind.
+// Run is a series of records with the same epoch and kind.
 type Run struct {
 	Epoch int32
 	Kind  string
@@ -188,8 +180,7 @@ const (
 	HasVoters
 )
 
-// State is what was observed of a replica after an action; Has says which
-// fields.
+// State holds the values observed of a replica after an action. Has lists the fields that were observed.
 type State struct {
 	Has   StateFields
 	Role  string // Unattached, Prospective, Candidate, Leader, Follower, Resigned
@@ -206,13 +197,13 @@ type State struct {
 	Flushed int64
 	// Digest is the chained digest of the log up to LogEnd (see [LogChange]).
 	Digest uint64
-	// Snapshot is the latest one held. Not written by a replica that holds none.
+	// Snapshot is the replica's latest snapshot. It is omitted if there is none.
 	Snapshot SnapshotID
-	// Fetching is the snapshot that is being received, the zero value if none is. Not
-	// written by a process that has not received any.
+	// Fetching is the snapshot transfer in progress, or zero. A process that has not received any snapshot omits
+	// it.
 	Fetching Fetching
-	// Voters is the voter set in force, ascending by id. Written where kraft.version is
-	// 1 or above, in a Restart and by an action that changed it.
+	// Voters is the current voter set, sorted by id. From kraft.version 1 on, it is written in a Restart and by
+	// each action that changes it.
 	Voters []Node
 }
 
@@ -220,69 +211,64 @@ type State struct {
 type LogChange struct {
 	// Truncated is the offset that the log was cut to, -1 if it was not.
 	Truncated int64
-	// Reset is where the log, emptied, now starts and ends, as a snapshot took its
-	// place; 0 if it was not.
+	// Reset is the start and end offset of a log that a snapshot replaced, or 0.
 	Reset int64
 	// Base is the offset of the first record appended.
 	Base int64
 	// Appended are the records appended, as runs.
 	Appended []Run
-	// Digest is the chained digest of the log at its new end: of the digest at
-	// the previous batch boundary and the bytes of the batch, from 0 at offset 0.
-	// Two logs that agree at an offset have one digest there.
+	// Digest is the chained digest of the log at its new end. Each batch's bytes are hashed with the digest before
+	// it, starting from 0 at offset 0. Logs that agree up to an offset have the same digest there.
 	Digest uint64
-	// NoDigest: it is not known, as the log began with a snapshot of another replica.
+	// NoDigest is set if the digest is unknown, because the log began with another replica's snapshot.
 	NoDigest bool
 }
 
-// Durable says what an action made durable.
+// Durable describes the data that an action made durable.
 type Durable struct {
-	// Election: the quorum-state file, with the epoch, leader and vote of State.
+	// Election is set if the quorum-state file was written, with the epoch, leader and vote of State.
 	Election bool
 	// LogEnd is the flushed end of the log, -1 if the log was not flushed.
 	LogEnd int64
-	// Snapshot that is now held, the zero value if there is no new one.
+	// Snapshot is the newly stored snapshot, or zero.
 	Snapshot SnapshotID
 }
 
-// Attach begins a recording in the life of a replica: all that the specification knows of
-// it and that [State] does not say. Every field of State is observed beside it, but for
-// Digest, Snapshot and Fetching where there is nothing to tell.
+// Attach begins a recording of a replica that has run before. It holds the parts of the specification's state that
+// [State] lacks. The event must have every field of State, except Digest, Snapshot and Fetching when they are
+// empty.
 type Attach struct {
-	// Correlation id of the last request that was sent, 0 if none was: later ones are
-	// recorded.
+	// Correlation is the id of the last request sent before recording began, or 0.
 	Correlation int32
-	// Log are the records from the log start to the log end. What of them is flushed is in
-	// State; no truncation waits for its flush.
+	// Log holds the records from the log start to the log end. State has the flushed offset. There must be no
+	// unflushed truncation.
 	Log []Run
-	// Snapshots that are held, the one that ends first before the others.
+	// Snapshots are the stored snapshots, sorted by end offset.
 	Snapshots []SnapshotID
-	// Voters is the voter set that was in force where Log begins, ascending by id: that of
-	// the snapshot which ends there, or of the zero checkpoint. None where kraft.version
-	// is 0: then the set is static.
+	// Voters is the voter set at the start of Log, sorted by id. It comes from the snapshot that ends there, or
+	// from the zero checkpoint. It is empty at kraft.version 0, where voters are static.
 	Voters []Node
 	// FetchingSize is how many bytes the snapshot that is being received has, 0 if that is
 	// not known yet.
 	FetchingSize int64
-	// Granted: a nominee has the votes, or pre-votes, of these, its own among them.
+	// Granted lists the nodes that granted a nominee its vote or pre-vote, including itself.
 	Granted []int32
-	// Fetched: the leader has answered a fetch of this follower in this epoch.
+	// Fetched is set if the leader has responded to a fetch of this follower in this epoch.
 	Fetched bool
-	// Leading is what a leader knows, nil if it is none.
+	// Leading is the leader's state, or nil for other roles.
 	Leading *Leading
 }
 
-// Leading is what a leader knows of its epoch.
+// Leading is the state that a leader keeps for its epoch.
 type Leading struct {
-	// EpochStart is where its epoch begins.
+	// EpochStart is the offset at which its epoch begins.
 	EpochStart int64
-	// LeaderChange: the first record of the epoch is in the log.
+	// LeaderChange is set once the epoch's first record is in the log.
 	LeaderChange bool
-	// Ends are the log end offsets of other voters, as far as they have fetched.
+	// Ends are the other voters' log end offsets, according to their fetches.
 	Ends []ReplicaEnd
-	// Read is the number of the linearizable read in progress, 0 if there is none. It
-	// began when ReadOffset was the high watermark, and Confirmed have confirmed it since,
-	// the leader itself among them.
+	// Read is the number of the linearizable read in progress, or 0. ReadOffset was the high watermark when it
+	// began. Confirmed lists the nodes that have confirmed it, including the leader.
 	Read, ReadOffset int64
 	Confirmed        []int32
 }
@@ -293,8 +279,8 @@ type ReplicaEnd struct {
 	Offset int64
 }
 
-// Detach ends a recording, while the process goes on.
+// Detach ends a recording while the process continues.
 type Detach struct {
-	// Correlation id of the last request that was sent: later ones are not recorded.
+	// Correlation is the id of the last request sent before recording ended.
 	Correlation int32
 }

@@ -99,7 +99,7 @@ func TestReaderRefuses(t *testing.T) {
 	}
 	_, _, err := readAll(t, "{:type :invoke}\n", "f")
 	require.EqualError(t, err, "f:1: byte 0: this is EDN, as Jepsen writes histories: quorate history check reads them")
-	// A trace of another tool is called by its name, whatever its logger puts around it.
+	// Another tool's trace is recognized, also with a logger's prefix.
 	for _, line := range []string{
 		`{"level":"debug","msg":"trace","tag":"trace","event":{"name":"BecomeCandidate","nid":"2","state":{"term":2,"vote":"2","commit":3}}}`,
 		`2026-01-02T03:04:05Z DEBUG trace {"tag":"trace","event":{"nid":"2","name":"BecomeCandidate"}}`,
@@ -234,8 +234,7 @@ func TestCompressed(t *testing.T) {
 	require.ErrorAs(t, err, &at)
 }
 
-// TestDamagedStream: damage within a compressed file is said to be that, and where
-// the lines before it end.
+// Damage in a compressed file is reported as such, with the last intact line.
 func TestDamagedStream(t *testing.T) {
 	var b bytes.Buffer
 	z, err := zstd.NewWriter(&b, zstd.WithEncoderConcurrency(1))
@@ -258,8 +257,7 @@ func TestDamagedStream(t *testing.T) {
 	require.ErrorContains(t, err, fmt.Sprintf("the compressed stream is damaged after line %d: ", len(got)))
 }
 
-// TestAppendAfterTornLines: who goes on with a file learns of every incarnation that
-// tore a line, and what is written then can be read.
+// A writer that appends to a file accounts for every incarnation that left a torn line, and the result is readable.
 func TestAppendAfterTornLines(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "t")
 	for _, c := range []struct {

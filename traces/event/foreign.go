@@ -7,8 +7,8 @@ import (
 	"fmt"
 )
 
-// Foreign says what a line is that is neither of a trace nor of a history, but of another tool that
-// people have records of; nil if it is not known. A logger may have put something before the object.
+// Foreign returns an error that names the tool if a line is from another tool's trace, and otherwise nil. The line
+// may have a logger's prefix.
 func Foreign(line []byte) error {
 	if bytes.HasPrefix(bytes.TrimLeft(line, " \t[("), []byte("{:")) {
 		return errors.New("this is EDN, as Jepsen writes histories: quorate history check reads them")

@@ -143,7 +143,7 @@ func randomIDs(r *rand.Rand) (ids []int32) {
 	return ids
 }
 
-// normal clears what Has does not claim.
+// normal clears the fields that are not in Has.
 func normal(s State) State {
 	n := State{Has: s.Has}
 	if s.Has&HasRole != 0 {

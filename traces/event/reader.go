@@ -9,12 +9,11 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// Reader reads the file of one node, of lines or in the binary form, in constant memory. A
-// file whose name ends in .zst is decompressed.
+// Reader reads the trace file of one node, as JSON lines or in the binary form, in constant memory. It decompresses
+// a file whose name ends in .zst.
 //
-// Every event must be the next: same node, no earlier incarnation, Seq from 1
-// without gaps in an incarnation, Step not going back. A line that ends too soon
-// is a crash if it is the last of its incarnation: it is counted and skipped.
+// Events must be in sequence: one node, increasing incarnations, Seq from 1 without gaps in each incarnation, and
+// Step never decreasing. A truncated line at the end of an incarnation is a crash, and is counted and skipped.
 // Errors are [*ndjson.FileError], with file, line and byte.
 type Reader struct {
 	lines *ndjson.Lines
@@ -22,7 +21,7 @@ type Reader struct {
 	dec   ndjson.Scanner
 	seq   sequence
 	torn  int
-	tear  error // the fault of a torn line that must prove to be a crash
+	tear  error // the error of a torn line, returned unless it ends an incarnation
 	err   error
 }
 
@@ -42,11 +41,10 @@ func newReader(lines *ndjson.Lines, name string) *Reader {
 	} else if err == nil && damagedMagic(head, name) {
 		r.err = &ndjson.FileError{Name: name, Line: 1, Err: fmt.Errorf("the head is damaged: a trace in the binary form begins with %q, and this file with %q", binaryMagic, head)}
 	}
-	return r // what is wrong with a shorter file shows when it is read
+	return r // reading reports the error of a shorter file
 }
 
-// NewReader reads a trace from r; the name is for errors, and says by .zst at
-// its end that r is compressed.
+// NewReader reads a trace from r. The name appears in errors, and r is decompressed if it ends in .zst.
 func NewReader(r io.Reader, name string) (*Reader, error) {
 	lines, err := ndjson.NewLines(r, name)
 	if err != nil {
@@ -55,8 +53,8 @@ func NewReader(r io.Reader, name string) (*Reader, error) {
 	return newReader(lines, name), nil
 }
 
-// Read reads the next event into e and replaces all of it; see [Decode] for what
-// may be kept. It returns io.EOF at the end of the file. An error is final.
+// Read reads the next event, and overwrites e as [Decode] does. It returns io.EOF at the end of the file. Errors
+// are permanent.
 func (r *Reader) Read(e *Event) error {
 	if r.err == nil {
 		r.err = r.read(e)
@@ -77,7 +75,7 @@ func (r *Reader) read(e *Event) error {
 	for {
 		line, err := r.lines.Next()
 		if err != nil {
-			return err // of the file, or io.EOF: a tear in the last line is a crash
+			return err // may be io.EOF, since a torn last line is a crash
 		}
 		err = decode(&r.dec, line, e)
 		switch {
@@ -108,8 +106,8 @@ func (r *Reader) read(e *Event) error {
 	}
 }
 
-// All gives every event that is left. The event is only valid within the loop,
-// its parts for ever. After an error it ends.
+// All returns the remaining events, and stops after an error. Each event is valid for one iteration, but the values
+// that it points to stay valid.
 func (r *Reader) All() iter.Seq2[*Event, error] {
 	return func(yield func(*Event, error) bool) {
 		var e Event
@@ -128,8 +126,7 @@ func (r *Reader) All() iter.Seq2[*Event, error] {
 	}
 }
 
-// Line is the number of the line of the event last read, from 1; in the binary form that
-// of the event.
+// Line returns the line number of the last event, from 1. In the binary form it is the event's number.
 func (r *Reader) Line() int64 {
 	if r.bin != nil {
 		return r.bin.n
@@ -137,8 +134,7 @@ func (r *Reader) Line() int64 {
 	return r.lines.Line()
 }
 
-// Offset is the position of that line or event in the file, in bytes, after
-// decompression.
+// Offset returns the byte offset of the last event, after decompression.
 func (r *Reader) Offset() int64 {
 	if r.bin != nil {
 		return r.bin.start
@@ -146,17 +142,17 @@ func (r *Reader) Offset() int64 {
 	return r.lines.Offset()
 }
 
-// Torn is the number of torn lines so far, each the end of an incarnation.
+// Torn returns the number of torn lines so far. Each ended an incarnation.
 func (r *Reader) Torn() int { return r.torn }
 
-// Close closes what Open opened.
+// Close closes the file, if Open opened it.
 func (r *Reader) Close() error { return r.lines.Close() }
 
-// tornInc is the incarnation of a torn line, 0 if the line does not get so far.
+// tornInc returns the incarnation of a torn line, or 0 if the line ends before it.
 func tornInc(err error, e *Event) int32 {
 	var at *ndjson.Error
 	if errors.As(err, &at) && at.Field == "inc" {
-		return 0 // a part of the number
+		return 0 // the number itself is cut off
 	}
 	return e.Inc
 }

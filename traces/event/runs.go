@@ -2,9 +2,8 @@ package event
 
 import "fmt"
 
-// AppendRun adds a run to runs: in the last one if both are of one epoch and kind, unless
-// they hold voter sets, which are runs of their own. All runs that are read from a log are
-// merged here.
+// AppendRun appends a run, merging it into the last one if they have the same epoch and kind. Runs with voter sets
+// are never merged. All runs read from a log go through this function.
 func AppendRun(runs []Run, r Run) []Run {
 	if n := len(runs); n > 0 && runs[n-1].Epoch == r.Epoch && runs[n-1].Kind == r.Kind && r.Kind != KRaftVoters {
 		runs[n-1].Count += r.Count
@@ -13,8 +12,7 @@ func AppendRun(runs []Run, r Run) []Run {
 	return append(runs, r)
 }
 
-// CheckRuns says which of the runs no reader takes, or nil: one of KRaftVoters records has
-// one record.
+// CheckRuns returns an error for a run that readers would refuse: a KRaftVoters run must have exactly one record.
 func CheckRuns(runs []Run) error {
 	for i := range runs {
 		if why := runs[i].wrong(); why != "" {

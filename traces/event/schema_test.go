@@ -17,9 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// validate holds a value, decoded with UseNumber, against the part of JSON
-// Schema that schema.json uses. A keyword that it does not know is an error, so
-// that the schema cannot say something that is not tested.
+// validate checks a value, decoded with UseNumber, against the subset of JSON Schema that schema.json uses. An
+// unknown keyword is an error, so the schema cannot contain untested rules.
 func validate(root, schema map[string]any, v any, at string) error {
 	for word, arg := range schema {
 		if err := keyword(root, schema, word, arg, v, at); err != nil {

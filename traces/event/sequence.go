@@ -2,8 +2,8 @@ package event
 
 import "fmt"
 
-// sequence is the position in the file of one node. Writer and Reader hold every
-// event against it, so that a file with a gap is neither written nor believed.
+// sequence is the position in one node's file. Writer and Reader check every event against it, so a file with a gap
+// is neither written nor accepted.
 type sequence struct {
 	node  Node
 	known bool // node is set
@@ -12,11 +12,11 @@ type sequence struct {
 	step  int64
 	ended bool // the last event is a detach
 	torn  bool // torn lines follow the last event
-	// tornInc is the incarnation of the last of them, or a lower one.
+	// tornInc is a lower bound on the incarnation of the last torn line.
 	tornInc int32
 }
 
-// admit moves on by one event, or says why the event cannot be the next.
+// admit advances by one event, or returns why the event is out of sequence.
 func (q *sequence) admit(e *Event) error {
 	switch {
 	case q.known && e.Node != q.node:
@@ -48,8 +48,7 @@ func (q *sequence) admit(e *Event) error {
 	return nil
 }
 
-// tear moves on by a torn line, which is the last of its incarnation, or says why it
-// cannot be: inc, 0 if unknown.
+// tear advances by a torn line, which ends incarnation inc (0 if unknown), or returns why it is out of sequence.
 func (q *sequence) tear(inc int32) error {
 	least := q.inc
 	if q.torn {

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/traces/event/mapped"
 )
 
-// Last finds the last event of a file; false if there is none, or if the file ends in a
-// torn line, after which nothing of that incarnation may follow.
+// Last returns the last event of a file. found is false if there is none, or if the file ends in a torn line, which
+// must be the end of its incarnation.
 func Last(path string) (last Event, found bool, err error) {
 	if binary, err := isBinary(path); err != nil {
 		return last, false, err
@@ -48,8 +48,8 @@ func Last(path string) (last Event, found bool, err error) {
 	}
 }
 
-// Amend adds an event to the incarnation that a file ends with: what its process has done
-// and was killed before it could tell.
+// Amend appends an event to a file's last incarnation, for an action that its process completed but did not record
+// before it was killed.
 func Amend(path string, e *Event) error {
 	binary, err := isBinary(path)
 	if err != nil {

@@ -9,18 +9,18 @@ import (
 	"strings"
 )
 
-// Writer writes the events of one node, a line for each or in the binary form. Of lines
-// it holds events back until Flush, which hands them to the operating system by one
-// write: after it they survive the process, and what the events send may leave the node.
+// Writer writes the events of one node, as JSON lines or in the binary form. It buffers lines until Flush, which
+// passes them to the operating system in one write. After that they survive the process, and their messages may be
+// sent.
 //
 //	w.Write(&a)   // the events of one step
 //	w.Write(&b)
 //	w.Flush()     // then send
 //
-// In the binary form each survives the process when Write returns, without a system call,
-// and Flush has nothing to do.
+// In the binary form, an event survives the process as soon as Write returns, without a system call, and Flush does
+// nothing.
 //
-// A Writer is not safe for concurrent use. After an error it writes no more.
+// A Writer is not safe for concurrent use, and writes nothing after an error.
 type Writer struct {
 	w    io.Writer
 	bin  *binaryFile // nil: lines
@@ -30,13 +30,13 @@ type Writer struct {
 	err  error
 }
 
-// NewWriter writes the events of a node to w, as lines, from the beginning of a file.
+// NewWriter returns a writer of JSON lines that starts a new trace in w.
 func NewWriter(w io.Writer, node Node) *Writer {
 	return &Writer{w: w, name: fmt.Sprintf("trace of node %d", node.ID), seq: sequence{node: node, known: true}}
 }
 
-// Create makes a new file for the events of a node, in the form that its name says: binary
-// if it ends in [BinaryExt]. It refuses a file that exists.
+// Create creates a trace file for a node, in the binary form if its name ends in [BinaryExt]. It fails if the file
+// exists.
 func Create(path string, node Node) (*Writer, error) {
 	w := writerOf(path, node)
 	var err error
@@ -51,15 +51,14 @@ func Create(path string, node Node) (*Writer, error) {
 	return w, nil
 }
 
-// writerOf is the writer of a file that is still to be opened.
+// writerOf returns a writer whose file is not yet open.
 func writerOf(path string, node Node) *Writer {
 	return &Writer{name: path, seq: sequence{node: node, known: true}}
 }
 
-// OpenAppend opens the file of a node for one more incarnation, and makes it if
-// it is not there, in the form that its name says. If the last line was torn by a crash,
-// it stays and the next event begins on a line of its own. Only a new incarnation can be
-// written, one after [Writer.LastIncarnation].
+// OpenAppend opens or creates a node's trace file for a new incarnation, which must follow
+// [Writer.LastIncarnation]. The name decides the form, as for Create. A last line that a crash tore is kept, and
+// the next event starts on a new line.
 func OpenAppend(path string, node Node) (*Writer, error) {
 	if binary, err := isBinary(path); err != nil {
 		return nil, err
@@ -91,7 +90,7 @@ func appendBinary(path string, node Node) (*Writer, error) {
 		if last.Detach != nil {
 			return nil, errors.Join(fmt.Errorf("%s: %w", path, errDetached), w.bin.close())
 		}
-		// As if a line were torn: nothing of that incarnation may follow.
+		// Treat it like a torn line, so that no event of that incarnation can follow.
 		w.seq.inc, w.seq.tornInc, w.seq.torn = last.Inc, last.Inc, true
 	}
 	return w, nil
@@ -99,7 +98,7 @@ func appendBinary(path string, node Node) (*Writer, error) {
 
 var errDetached = errors.New("recording has ended in it")
 
-// resume finds the last event of a file, and ends a torn line.
+// resume finds the last event of a file, and terminates a torn line.
 func (w *Writer) resume(f *os.File) error {
 	size, err := f.Seek(0, io.SeekEnd)
 	if err != nil || size == 0 {
@@ -142,9 +141,8 @@ func (w *Writer) resume(f *os.File) error {
 	return err
 }
 
-// lastEvent decodes the last line of tail that is not torn; torn are the incarnations
-// of the lines after it, the last first, 0 if unknown. Unless whole, the first line
-// of tail may lack its beginning.
+// lastEvent decodes the last intact line of tail. torn lists the incarnations of the torn lines after it, last
+// first, with 0 for unknown. Unless whole is set, tail may start within a line.
 func lastEvent(tail []byte, whole bool, e *Event) (found bool, torn []int32, err error) {
 	end := len(bytes.TrimSuffix(tail, []byte{'\n'}))
 	for end > 0 {
@@ -165,19 +163,17 @@ func lastEvent(tail []byte, whole bool, e *Event) (found bool, torn []int32, err
 	return false, torn, nil
 }
 
-// LastIncarnation is the incarnation last written to the file, 0 if none: of an
-// event or, at least, of a torn line.
+// LastIncarnation returns the last incarnation in the file, counting torn lines, or 0.
 func (w *Writer) LastIncarnation() int32 { return max(w.seq.inc, w.seq.tornInc) }
 
-// Name is the path of the file.
+// Name returns the path of the file.
 func (w *Writer) Name() string { return w.name }
 
-// Begun says whether the file has an event.
+// Begun reports whether the file has an event.
 func (w *Writer) Begun() bool { return w.seq.inc > 0 }
 
-// Write adds an event, to be written by the next Flush. It refuses an event that
-// is not the next: of another node, of an earlier incarnation, with a gap in
-// Seq, with a Step that goes back.
+// Write adds an event, which the next Flush writes. It refuses an event of another node or an earlier incarnation,
+// a gap in Seq, and a decreasing Step.
 func (w *Writer) Write(e *Event) error {
 	if w.err != nil {
 		return w.err
@@ -196,7 +192,7 @@ func (w *Writer) Write(e *Event) error {
 	return nil
 }
 
-// Flush hands what was written to the operating system, by one write.
+// Flush passes the buffered events to the operating system, in one write.
 func (w *Writer) Flush() error {
 	if w.err != nil || len(w.buf) == 0 {
 		return w.err

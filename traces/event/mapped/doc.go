@@ -1,7 +1,6 @@
-// Package mapped writes files through memory: what was stored survives the process, as
-// what a system call wrote does, and costs no system call.
+// Package mapped writes files through a memory mapping. Stored bytes survive the process, like written ones,
+// without a system call.
 //
-// See [File]. The machine is another matter: nothing here is flushed to a disk. Where a
-// file cannot be mapped (the system has no mmap, or the file system), the same is done
-// by writes.
+// See [File]. Nothing is flushed, so the bytes may not survive a power loss. If the system or the file system
+// cannot map a file, it falls back to writes.
 package mapped

@@ -9,29 +9,28 @@ import (
 )
 
 const (
-	// Head is how many bytes at the start of a file stay mapped: those of its numbers.
+	// Head is the number of bytes at the start of a file that stay mapped. They hold its header fields.
 	Head = 4096
-	// window is how much of a file is mapped at least.
+	// window is the least size of the mapped window.
 	window = 1 << 18
 )
 
-// File is a file of which the head and a window that moves forward are mapped. It is not
-// safe for concurrent use.
+// File is a file with a mapped header, and a mapped window that moves forward. It is not safe for concurrent use.
 //
 //	f.Store(record, end, 8, newEnd)
 //
-// stores first what is to be there, and then that it is: a process that is killed in
-// between has stored some of the record's bytes, or all, and the old end.
+// stores the record first and the new end afterwards. A process that is killed in between leaves some or all of the
+// record, and the old end.
 type File struct {
 	f    *os.File
 	size int64
-	head []byte // nil: nothing is mapped, all is written
+	head []byte // nil if the file is written and not mapped
 	win  []byte // mapped at position at, nil before the first Store
 	at   int64
 }
 
-// Open maps the head of a file, which becomes as long as that at least. flag and perm are
-// those of [os.OpenFile]; the file is opened for reading and writing.
+// Open opens a file for reading and writing, extends it to at least Head bytes, and maps those. flag and perm are
+// as for [os.OpenFile].
 func Open(path string, flag int, perm os.FileMode) (*File, error) {
 	f, err := os.OpenFile(path, flag|os.O_RDWR, perm)
 	if err != nil {
@@ -55,12 +54,12 @@ func Open(path string, flag int, perm os.FileMode) (*File, error) {
 // ReadAt reads from the file, as [os.File.ReadAt].
 func (m *File) ReadAt(b []byte, pos int64) (int, error) { return m.f.ReadAt(b, pos) }
 
-// Size is how long the file is, of which the end may never have been stored.
+// Size returns the file's size, which may exceed the stored bytes.
 func (m *File) Size() int64 { return m.size }
 
-// Store puts bytes at a position, and then a number at a position of the head, a multiple
-// of 8: in little-endian order, as a whole, and after the bytes. The error is that of a
-// file which cannot grow, or which somebody else has made shorter.
+// Store writes b at pos, and then v at offset head of the header, which must be a multiple of 8. v is written
+// atomically, in little-endian order. It returns an error if the file cannot grow, or if another process truncated
+// it.
 func (m *File) Store(b []byte, pos int64, head int, v uint64) error {
 	if err := m.reach(pos, len(b)); err != nil {
 		return err
@@ -71,8 +70,7 @@ func (m *File) Store(b []byte, pos int64, head int, v uint64) error {
 	return m.guarded(b, pos, head, v)
 }
 
-// Replace is Store of what takes the place of other bytes there: the number is 0 from
-// before the first byte is stored until after the last is.
+// Replace is like Store, but overwrites existing bytes. The header field is 0 while it does so.
 func (m *File) Replace(b []byte, pos int64, head int, v uint64) error {
 	if err := m.Store(nil, pos, head, 0); err != nil {
 		return err
@@ -80,7 +78,7 @@ func (m *File) Replace(b []byte, pos int64, head int, v uint64) error {
 	return m.Store(b, pos, head, v)
 }
 
-// write is Store where nothing is mapped.
+// write implements Store for a file that is not mapped.
 func (m *File) write(b []byte, pos int64, head int, v uint64) error {
 	if _, err := m.f.WriteAt(b, pos); err != nil {
 		return err
@@ -91,8 +89,8 @@ func (m *File) write(b []byte, pos int64, head int, v uint64) error {
 	return err
 }
 
-// guarded is Store of bytes that are mapped. A page that the file system cannot give, as
-// the disk is full or the file was cut, is an error and not the end of the process.
+// guarded implements Store for mapped bytes. A page fault from a full disk or a truncated file becomes an error,
+// and does not kill the process.
 func (m *File) guarded(b []byte, pos int64, head int, v uint64) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -107,14 +105,13 @@ func (m *File) guarded(b []byte, pos int64, head int, v uint64) (err error) {
 	return nil
 }
 
-// put is one store, which the compiler moves before no other. No other processor looks,
-// and a process ends after the stores that it has made, in their order: so there is no
-// need for an atomic one, which waits.
+// put is a single store, which the compiler does not move before earlier ones. No other processor reads it, and a
+// killed process has completed its stores in order, so a slower atomic store is not needed.
 //
 //go:noinline
 func put(at []byte, v uint64) { binary.NativeEndian.PutUint64(at, v) }
 
-// reach has the window hold so many bytes at a position.
+// reach moves the window to cover n bytes at pos.
 func (m *File) reach(pos int64, n int) error {
 	if m.head == nil || pos >= m.at && pos+int64(n) <= m.at+int64(len(m.win)) {
 		return nil
@@ -126,8 +123,8 @@ func (m *File) reach(pos int64, n int) error {
 	m.at = pos &^ (page - 1)
 	size := (max(window, pos-m.at+int64(n)) + page - 1) &^ (page - 1)
 	if m.at+size > m.size {
-		// Not by Truncate: pages are got here by the dozen, which is four times as fast as
-		// one by one when they are touched, and where there are none there is an error.
+		// Writing zeros allocates many pages at once, which is four times as fast as faulting them in after
+		// Truncate. It also reports a full disk as an error.
 		if _, err := m.f.WriteAt(make([]byte, m.at+size-m.size), m.size); err != nil {
 			return err
 		}
@@ -153,7 +150,7 @@ func (m *File) unmap(b *[]byte) error {
 	return nil
 }
 
-// Close cuts the file to what was stored, size bytes, and closes it.
+// Close truncates the file to size bytes, and closes it.
 func (m *File) Close(size int64) error {
 	err := cmp.Or(m.unmap(&m.win), m.unmap(&m.head))
 	if err == nil {

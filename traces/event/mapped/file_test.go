@@ -21,8 +21,7 @@ func opened(t *testing.T, mapped bool) (*File, string) {
 	return m, path
 }
 
-// What was stored is in the file at once, wherever it was stored, and at the end the file
-// is as long as was said.
+// Stored bytes are in the file at once, at any position, and Close leaves the given size.
 func TestStore(t *testing.T) {
 	for _, mapped := range []bool{true, false} {
 		m, path := opened(t, mapped)
@@ -54,7 +53,7 @@ func TestStore(t *testing.T) {
 	}
 }
 
-// A file that somebody cuts while it is mapped is an error, and not the end of the process.
+// Truncating a mapped file causes an error, and does not kill the process.
 func TestFileIsCut(t *testing.T) {
 	m, path := opened(t, true)
 	if m.head == nil {

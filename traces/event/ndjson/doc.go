@@ -1,9 +1,7 @@
-// Package ndjson reads and writes files of one JSON object a line, strictly and
-// fast: integers only, no unknown and no duplicate fields, and every fault named
-// by field, line and byte.
+// Package ndjson reads and writes files with one JSON object on each line, strictly and fast. It allows only
+// integers, refuses unknown and duplicate fields, and reports the field, line and byte of each error.
 //
-// Read [Scanner] first (one line), then [Lines] (a file, compressed or not).
-// Traces and client histories are such files; the package knows nothing of what
-// is in them. It is not a general JSON parser: there is no null, no fraction, no
-// tree of values.
+// Start at [Scanner], which parses one line, and [Lines], which reads a possibly compressed file. Traces and client
+// histories use this format, but the package knows nothing of their schemas. It is not a general JSON parser: it
+// has no null, no fractions and no tree of values.
 package ndjson

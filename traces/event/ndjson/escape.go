@@ -16,7 +16,7 @@ func (s *Scanner) unescape(raw []byte, start int) []byte {
 			continue
 		}
 		at := start + i
-		i++ // Text saw to it that a byte follows
+		i++ // Text has checked that a byte follows
 		switch c := raw[i]; c {
 		case '"', '\\', '/':
 			out = append(out, c)
@@ -59,7 +59,7 @@ func hex4(b []byte) (rune, bool) {
 
 const hexDigits = "0123456789abcdef"
 
-// AppendText appends a string in quotes. What is not UTF-8 becomes U+FFFD.
+// AppendText appends a quoted string. Invalid UTF-8 becomes U+FFFD.
 func AppendText(dst []byte, text string) []byte {
 	dst = append(dst, '"')
 	plain := 0 // text[plain:i] needs no escape

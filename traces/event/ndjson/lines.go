@@ -12,7 +12,7 @@ import (
 // MaxLine is the longest line that a file may have, in bytes.
 const MaxLine = 16 << 20
 
-// FileError is a fault in a file: where, and what.
+// FileError is an error at a position in a file.
 type FileError struct {
 	// Name is the name of the file.
 	Name string
@@ -24,7 +24,7 @@ type FileError struct {
 	Err    error
 }
 
-// Error gives file:line, the byte offset and the fault.
+// Error returns file:line, the byte offset and the cause.
 func (e *FileError) Error() string {
 	return fmt.Sprintf("%s:%d: byte %d: %v", e.Name, e.Line, e.Offset, e.Err)
 }
@@ -60,20 +60,19 @@ func Open(path string) (*Lines, error) {
 	return l, nil
 }
 
-// Name is that of the file.
+// Name returns the name of the file.
 func (l *Lines) Name() string { return l.name }
 
-// Peek shows the next bytes of a file, of which nothing counts as read. There are fewer
-// and an error if the file has fewer.
+// Peek returns the next n bytes without consuming them. If the file has fewer, it returns those and an error.
 func (l *Lines) Peek(n int) ([]byte, error) { return l.in.Peek(n) }
 
-// Read reads bytes of a file that proves to have no lines. It and Next exclude each other.
+// Read reads the bytes of a file that turned out not to consist of lines. Do not use both Read and Next.
 func (l *Lines) Read(b []byte) (int, error) { return l.in.Read(b) }
 
-// SkipZeros passes over the zero bytes that come next, and says whether there were no more than most.
+// SkipZeros skips the next zero bytes, and reports whether there were no more than most.
 func (l *Lines) SkipZeros(most int64) bool {
 	for from := l.next; l.next-from <= most; {
-		if first, _ := l.in.Peek(1); len(first) == 0 || first[0] != 0 { // what fails, fails again in Next
+		if first, _ := l.in.Peek(1); len(first) == 0 || first[0] != 0 { // Next will return the same error
 			return true
 		}
 		b, _ := l.in.Peek(l.in.Buffered())
@@ -87,8 +86,8 @@ func (l *Lines) SkipZeros(most int64) bool {
 	return false
 }
 
-// NewLines reads from r. It is decompressed and made UTF-8 as its first bytes say, or as .zst at the
-// end of the name does, which is otherwise for errors.
+// NewLines reads lines from r. It detects compression and UTF-16 from the first bytes, or from a name that ends in
+// .zst. The name also appears in errors.
 func NewLines(r io.Reader, name string) (*Lines, error) {
 	l := &Lines{name: name}
 	r, err := l.text(r)
@@ -99,8 +98,7 @@ func NewLines(r io.Reader, name string) (*Lines, error) {
 	return l, nil
 }
 
-// Next returns the next line that has something in it, without its newline, valid until the
-// next call; io.EOF at the end of the file.
+// Next returns the next non-blank line, without its newline, or io.EOF. The line is valid until the next call.
 func (l *Lines) Next() ([]byte, error) {
 	for {
 		b, err := l.any()
@@ -110,7 +108,7 @@ func (l *Lines) Next() ([]byte, error) {
 	}
 }
 
-// any is the next line, which may be blank.
+// any returns the next line, which may be blank.
 func (l *Lines) any() ([]byte, error) {
 	b, err := l.in.ReadSlice('\n')
 	if errors.Is(err, bufio.ErrBufferFull) {
@@ -144,16 +142,16 @@ func (l *Lines) any() ([]byte, error) {
 	return b, nil
 }
 
-// Line is the number of the line last returned, from 1.
+// Line returns the number of the last line returned, from 1.
 func (l *Lines) Line() int64 { return l.line }
 
-// Offset is the position of the line last returned, in bytes from 0.
+// Offset returns the byte offset of the last line returned.
 func (l *Lines) Offset() int64 { return l.start }
 
-// Terminated says whether the line last returned ended in a newline.
+// Terminated reports whether the last line returned ended in a newline.
 func (l *Lines) Terminated() bool { return l.ending }
 
-// Wrap adds file, line and byte to a fault of the line last returned.
+// Wrap adds the file, line and byte to an error in the last line returned.
 func (l *Lines) Wrap(err error) error {
 	at := l.start
 	var e *Error
@@ -163,7 +161,7 @@ func (l *Lines) Wrap(err error) error {
 	return &FileError{Name: l.name, Line: l.line, Offset: at, Err: err}
 }
 
-// Close closes what Open opened.
+// Close closes the file, if Open opened it.
 func (l *Lines) Close() error {
 	var err error
 	for _, f := range l.close {

@@ -23,7 +23,7 @@ func TestAppendHex(t *testing.T) {
 	require.Equal(t, `"0123456789abcdef"`, string(AppendHex(nil, 0x0123456789abcdef)))
 }
 
-// Strings must be what encoding/json writes and reads, in both directions.
+// Strings are encoded and decoded as encoding/json does.
 func FuzzText(f *testing.F) {
 	for _, text := range []string{"", "plain", "a\"b\\c", "\x00\x1f\x7f", "é漢😀\u2028\ufffd", "\xff\xc3", "\\u0041", `\ud800\u0041`, `\ud83d\ude00`, "/\b\f\n\r\t"} {
 		f.Add(text)
@@ -44,8 +44,7 @@ func FuzzText(f *testing.F) {
 		require.Equal(t, want, string(s.Text()))
 		require.NoError(t, s.Err())
 
-		// The text as the inside of a string: what is accepted is what
-		// encoding/json makes of it.
+		// If the text is accepted as the content of a string, the result must equal encoding/json's.
 		line = append(append([]byte{'"'}, text...), '"')
 		s.Reset(line)
 		got = string(s.Text())

@@ -5,32 +5,32 @@ import (
 	"strings"
 )
 
-// Field is how one field of an object is read into a T.
+// Field describes how one field of an object is read into a T.
 type Field[T any] struct {
 	Name, key string
 	read      func(s *Scanner, v *T)
-	must      func(v *T) bool // whether the object has to have it; nil: it need not
+	must      func(v *T) bool // reports whether the field is required; nil means optional
 }
 
-// May is a field that an object may have.
+// May returns an optional field.
 func May[T any](name string, read func(s *Scanner, v *T)) Field[T] {
 	return MustIf(name, nil, read)
 }
 
-// Must is a field that an object has to have.
+// Must returns a required field.
 func Must[T any](name string, read func(s *Scanner, v *T)) Field[T] {
 	return MustIf(name, func(*T) bool { return true }, read)
 }
 
-// MustIf is a field that an object has to have if the others say so.
+// MustIf returns a field that is required if must returns true for the other fields.
 func MustIf[T any](name string, must func(v *T) bool, read func(s *Scanner, v *T)) Field[T] {
 	return Field[T]{name, `"` + name + `":`, read, must}
 }
 
-// Object is the fields that an object may have, at most 32, and mostly has in this order.
+// Object lists the fields that an object may have, at most 32, in their usual order.
 type Object[T any] []Field[T]
 
-// Read reads an object, and returns which fields are there: bit i for field i.
+// Read reads an object, and returns its fields as a set, with bit i for field i.
 func (o Object[T]) Read(s *Scanner, v *T) (seen uint32) {
 	s.Object()
 	for i := 0; ; i++ {
@@ -59,12 +59,12 @@ func (o Object[T]) Read(s *Scanner, v *T) (seen uint32) {
 	return seen
 }
 
-// follows takes the next name, if it is one of these and has no space around it, and returns
-// how many are before it; all if none follows so.
+// follows consumes the next name if it is one of o's and has no spaces around it. It returns that field's index, or
+// len(o) if there is no match.
 func (o Object[T]) follows(s *Scanner, first bool) int {
 	at := s.i
 	if first {
-		at-- // the brace is for the comma
+		at-- // the first field has a brace in place of a comma
 	}
 	if s.err != nil || len(s.b)-at < 3 || !first && s.b[at] != ',' {
 		return len(o)
@@ -79,7 +79,7 @@ func (o Object[T]) follows(s *Scanner, first bool) int {
 	return len(o)
 }
 
-// Tuple reads an array with a value for each field that it must have.
+// Tuple reads an array with one value for each required field.
 func (o Object[T]) Tuple(s *Scanner, v *T) {
 	s.Array()
 	n := 0
@@ -107,7 +107,7 @@ func (o Object[T]) shape(v *T) string {
 	return "[" + strings.Join(names, ", ") + "]"
 }
 
-// Each reads an array, each element by a function.
+// Each reads an array, calling read for each element.
 func Each[V any](s *Scanner, list *[]V, read func(s *Scanner, v *V)) {
 	s.Array()
 	for i := 0; s.Element(i == 0); i++ {

@@ -6,20 +6,19 @@ import (
 	"unicode/utf8"
 )
 
-// Error says what is wrong with a line, in which field and at which byte.
+// Error is an error in a line, with its field and byte.
 type Error struct {
 	// Field is the path of the field, as in recv.conn.from; empty for the line.
 	Field string
 	// Offset is the position of the fault in the line, in bytes from 0.
 	Offset int
-	// Msg says what was wanted and what was found.
+	// Msg describes the expected and the actual input.
 	Msg string
-	// Torn: the line is the beginning of a well-formed line and ends too soon,
-	// as when the process that wrote it was killed.
+	// Torn is set if the line is a prefix of a well-formed line, as when its writer was killed.
 	Torn bool
 }
 
-// Error gives field, fault and byte offset.
+// Error returns the field, the cause and the byte offset.
 func (e *Error) Error() string {
 	if e.Field == "" {
 		return fmt.Sprintf("%s (byte %d of the line)", e.Msg, e.Offset)
@@ -27,9 +26,8 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%s: %s (byte %d of the line)", e.Field, e.Msg, e.Offset)
 }
 
-// Scanner takes one line apart. The first fault sticks: every later call does
-// nothing and returns a zero value, so a decoder need only ask once for each
-// field. An object is read as
+// Scanner parses one line. After the first error, every call does nothing and returns a zero value, so a decoder
+// checks for errors only once. Read an object like this:
 //
 //	s.Object()
 //	for key := s.Key(true); key != nil; key = s.Key(false) {
@@ -53,15 +51,15 @@ type Scanner struct {
 	names   map[string]string
 }
 
-// Reset starts on a line, without its newline.
+// Reset starts parsing a line, given without its newline.
 func (s *Scanner) Reset(line []byte) {
 	s.b, s.i, s.err = line, 0, nil
 }
 
-// Failed says whether a fault was found.
+// Failed reports whether there was an error.
 func (s *Scanner) Failed() bool { return s.err != nil }
 
-// Err is the fault found, nil if none.
+// Err returns the first error, or nil.
 func (s *Scanner) Err() error {
 	if s.err == nil {
 		return nil
@@ -69,7 +67,7 @@ func (s *Scanner) Err() error {
 	return s.err
 }
 
-// Fail records a fault at the current position.
+// Fail records an error at the current position.
 func (s *Scanner) Fail(format string, args ...any) { s.failAt(s.i, format, args...) }
 
 func (s *Scanner) failAt(at int, format string, args ...any) {
@@ -84,7 +82,7 @@ func (s *Scanner) torn() {
 	}
 }
 
-// In puts the name of an enclosing field before the path of the fault.
+// In prefixes the error's path with the name of an enclosing field.
 func (s *Scanner) In(name []byte) {
 	if s.err.Field == "" {
 		s.err.Field = string(name)
@@ -95,7 +93,7 @@ func (s *Scanner) In(name []byte) {
 	}
 }
 
-// InElement puts the index of an enclosing array before the path of the fault.
+// InElement prefixes the error's path with the index in an enclosing array.
 func (s *Scanner) InElement(i int) { s.In(fmt.Appendf(nil, "[%d]", i)) }
 
 func (s *Scanner) space() {
@@ -109,7 +107,7 @@ func (s *Scanner) space() {
 	}
 }
 
-// peek is the next byte that is no space; 0 and a fault at the end.
+// peek returns the next byte that is not a space. At the end of the line it records an error and returns 0.
 func (s *Scanner) peek() byte {
 	if s.i < len(s.b) && s.b[s.i] > ' ' {
 		return s.b[s.i]
@@ -133,7 +131,7 @@ func (s *Scanner) open(c byte, want string) {
 	}
 }
 
-// want records that something else was found.
+// want records an error for an unexpected byte.
 func (s *Scanner) want(want string, got byte) {
 	if s.err != nil {
 		return
@@ -162,9 +160,8 @@ func (s *Scanner) Object() { s.open('{', "an object") }
 // Array enters an array.
 func (s *Scanner) Array() { s.open('[', "an array") }
 
-// Key moves to the next field of an object and returns its name as it stands in
-// the line; nil at the end of the object or after a fault. First says that no
-// field of the object was read yet.
+// Key advances to the next field of an object and returns its raw name. It returns nil at the end of the object or
+// after an error. Set first for the first field.
 func (s *Scanner) Key(first bool) []byte {
 	if !s.more('}', first) {
 		return nil
@@ -193,7 +190,7 @@ func (s *Scanner) Key(first bool) []byte {
 	return nil
 }
 
-// Element moves to the next element of an array and says whether there is one.
+// Element advances to the next element of an array, and reports whether there is one.
 func (s *Scanner) Element(first bool) bool { return s.more(']', first) }
 
 func (s *Scanner) more(end byte, first bool) bool {
@@ -225,7 +222,7 @@ func (s *Scanner) Once(seen *uint32, bit uint32) {
 	*seen |= bit
 }
 
-// Unknown records that the field just named is not in the schema.
+// Unknown records an error for a field that is not in the schema.
 func (s *Scanner) Unknown() { s.Fail("a field that the schema does not have") }
 
 // Need fails unless a field was read.
@@ -362,14 +359,14 @@ func (s *Scanner) Text() []byte {
 	return nil
 }
 
-// Version reads the version of a schema, and takes no other than this.
+// Version reads a schema version, and fails unless it is want.
 func (s *Scanner) Version(want int64) {
 	if got := s.Int(math.MinInt64, math.MaxInt64); got != want && !s.Failed() {
 		s.Fail("the version of the schema is %d, this program reads version %d only", got, want)
 	}
 }
 
-// Word reads one of some strings, and returns which.
+// Word reads a string that must be one of words, and returns its index.
 func (s *Scanner) Word(words ...string) int {
 	text := s.Text()
 	for i, w := range words {
@@ -383,16 +380,16 @@ func (s *Scanner) Word(words ...string) int {
 	return 0
 }
 
-// Name reads a string that lines repeat, and so allocates it once.
+// Name reads a string that many lines repeat, and interns it.
 func (s *Scanner) Name() string { return s.Keep(s.Text()) }
 
-// Keep is the string of such a text.
+// Keep returns text as an interned string.
 func (s *Scanner) Keep(text []byte) string {
 	if kept, ok := s.names[string(text)]; ok {
 		return kept
 	}
 	name := string(text)
-	const maxNames, maxLen = 256, 64 // names without end are not worth keeping
+	const maxNames, maxLen = 256, 64 // bounds the table of interned strings
 	if s.names == nil || len(s.names) >= maxNames {
 		s.names = make(map[string]string)
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Limits of a compressed file. What unpacks to more than MostUnpacked is refused if that is more
-// than MostRatio times what was read of it: recorded runs have a ratio of 10 to 160.
+// Limits for compressed files. Output beyond MostUnpacked is refused if it exceeds MostRatio times the input so
+// far. Recorded runs have ratios from 10 to 160.
 const (
 	MostUnpacked = 32 << 20
 	MostRatio    = 250
@@ -27,13 +27,13 @@ var (
 	errWindow   = fmt.Errorf("it was compressed with a window of more than %d MiB (zstd --long=28 and above): compress it again with --long=27, or without", maxWindow>>20)
 )
 
-// expanding counts what a decompressor takes and gives.
+// expanding counts the input and output of a decompressor.
 type expanding struct {
 	packed, unpacked io.Reader
 	in, out          int64
 }
 
-// Read is of what comes out.
+// Read reads the decompressed output.
 func (e *expanding) Read(b []byte) (int, error) {
 	n, err := e.unpacked.Read(b)
 	if e.out += int64(n); e.out > MostUnpacked && e.out/MostRatio > e.in {
@@ -45,7 +45,7 @@ func (e *expanding) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// taken is what goes in.
+// taken is the decompressor's input.
 type taken struct{ *expanding }
 
 func (t taken) Read(b []byte) (int, error) {
@@ -54,7 +54,7 @@ func (t taken) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// others are forms that are not read, by their first bytes, with what unpacks them.
+// others lists unsupported formats by their first bytes, with the tool that unpacks each.
 var others = []struct{ magic, what string }{
 	{"\xfd7zXZ\x00", "compressed by xz: unpack it with unxz"},
 	{"PK\x03\x04", "a zip archive: unpack it with unzip"},
@@ -62,11 +62,11 @@ var others = []struct{ magic, what string }{
 	{"SQLite format", "a database"},
 }
 
-// text is what is in a file. If its first bytes say so it is decompressed, from gzip (RFC 1952,
-// 2.3.1), bzip2 or zstd, and made UTF-8 of UTF-16; a byte order mark is left out.
+// text returns a file's content as UTF-8, without a byte order mark. It detects gzip (RFC 1952, 2.3.1), bzip2, zstd
+// and UTF-16 from the first bytes.
 func (l *Lines) text(r io.Reader) (io.Reader, error) {
 	in := bufio.NewReaderSize(r, 1<<16)
-	head, _ := in.Peek(512) // what is wrong with it shows when it is read
+	head, _ := in.Peek(512) // a later read returns the error again
 	is := func(magic string) bool { return strings.HasPrefix(string(head), magic) }
 	x := &expanding{packed: in}
 	var err error
@@ -108,8 +108,7 @@ func (l *Lines) text(r io.Reader) (io.Reader, error) {
 	return ended(in), nil
 }
 
-// ended is a text whose lines end in newlines, also where old programs ended them in carriage
-// returns.
+// ended converts lines that end in carriage returns to lines that end in newlines.
 func ended(in *bufio.Reader) io.Reader {
 	if head, _ := in.Peek(1 << 16); bytes.IndexByte(head, '\n') >= 0 || bytes.IndexByte(head, '\r') < 0 {
 		return in
@@ -129,10 +128,10 @@ func (r returns) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// wide reads UTF-16 as UTF-8: what PowerShell makes of `kubectl logs > FILE`.
+// wide converts UTF-16, which PowerShell writes for `kubectl logs > FILE`, to UTF-8.
 type wide struct {
 	in   *bufio.Reader
-	low  int // where the low byte of a unit is
+	low  int // the index of a code unit's low byte
 	rest []byte
 }
 

@@ -58,7 +58,7 @@ func TestUTF16Pairs(t *testing.T) {
 	}
 }
 
-// A file says the same however it was saved, and whatever its name is then.
+// A file reads the same in every encoding and compression, whatever its name.
 func TestSavedAgain(t *testing.T) {
 	const text = "{\"a\":\"é\"}\n{}\n"
 	var zipped bytes.Buffer
@@ -82,7 +82,7 @@ func TestSavedAgain(t *testing.T) {
 	}
 }
 
-// What a small file unpacks to has a limit, and so has what unpacking takes.
+// Both the unpacked size and the decompressor's memory are limited.
 func TestUnpackingLimits(t *testing.T) {
 	_, l, err := all(strings.NewReader(packed(t, strings.Repeat("{\"type\":\"read\",\"client\":1}\n", 1_500_000))), "f.zst")
 	require.ErrorContains(t, err, "it unpacks to more than 32 MiB and more than 250 times its size")

@@ -13,8 +13,7 @@ import (
 	"strings"
 )
 
-// ErrTorn is wrapped by the error of a line that ends too soon, as when the process that
-// wrote it was killed.
+// ErrTorn is wrapped by the error for a truncated line, as when its writer was killed.
 var ErrTorn = errors.New("the line ends too soon")
 
 // AppendJSON appends an event as a line, without a newline.
@@ -23,13 +22,12 @@ func AppendJSON(dst []byte, e *Event) []byte {
 	w := json.NewEncoder(&b)
 	w.SetEscapeHTML(false)
 	if err := w.Encode(e); err != nil {
-		panic(err) // of texts and numbers alone
+		panic(err) // an event has only texts and numbers
 	}
 	return append(dst, bytes.TrimSuffix(b.Bytes(), []byte("\n"))...)
 }
 
-// Decode reads a line. It refuses what the schema does not have: other fields, fields twice,
-// fields of other types, numbers out of range, and what is missing.
+// Decode parses a line. It refuses unknown, duplicate and missing fields, wrong types, and numbers out of range.
 func Decode(line []byte, e *Event) error {
 	*e = Event{}
 	d := json.NewDecoder(bytes.NewReader(line))
@@ -46,7 +44,7 @@ func Decode(line []byte, e *Event) error {
 	if err := check(reflect.ValueOf(e).Elem()); err != nil {
 		return err
 	}
-	// encoding/json takes names in any case, fields twice, null, and what is left out.
+	// encoding/json would accept names in any case, duplicate and missing fields, and null.
 	given, err := flatten(line)
 	if err != nil {
 		return err
@@ -98,7 +96,7 @@ func flatten(line []byte) (list []string, err error) {
 	return list, err
 }
 
-// difference is the first path that is not the same in both, empty if there is none.
+// difference returns the first path that differs, or "".
 func difference(a, b []string) string {
 	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
 		a, b = a[1:], b[1:]
@@ -110,7 +108,7 @@ func difference(a, b []string) string {
 	return strings.TrimPrefix(path, ".")
 }
 
-// check holds values against the tags min, max, enum and pattern.
+// check validates values against the struct tags min, max, enum and pattern.
 func check(v reflect.Value) error {
 	for i := range v.NumField() {
 		f, tag := v.Field(i), v.Type().Field(i)

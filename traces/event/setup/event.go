@@ -1,15 +1,13 @@
-// Package setup is the schema of what a node does beside its replica: how its cluster
-// begins (KIP-1170) and how it learns which one that is (KIP-1262). It is for both what
-// package event is for elections, commits and snapshots: an event for each action of
-// spec/bootstrap and spec/clusterid, under their names.
+// Package setup defines the events of bootstrapping a cluster (KIP-1170) and learning its id (KIP-1262). There is
+// one event for each action of spec/bootstrap and spec/clusterid, with the same name. Package event does the same
+// for elections, commits and snapshots.
 //
-// Read [Event] first. A node has one file, concerns-N.ndjson beside its trace, to which its
-// processes append one after the other: format, and then each that runs the node. What they
-// say is read back from what happened: files as they are found, operations on disk when they
-// have succeeded, records as they were handed over or applied. An event of a step on disk
-// follows it, every other comes before what follows from it.
+// Start at [Event]. Each node has one file, concerns-N.ndjson, beside its trace. Its processes append to it in
+// turn, starting with format. Events are observations: files as found, disk operations that succeeded, and records
+// as proposed or applied. The event of a disk operation is written after it, and every other event before its
+// consequences.
 //
-// The package is a leaf, as package event is.
+// Like package event, it imports neither the implementation nor the validator.
 package setup
 
 // Version is the version of the schema that this package writes. A reader refuses any
@@ -22,7 +20,7 @@ const (
 	ClusterID = "cluster-id" // actions of spec/clusterid
 )
 
-// Event is one action of one node. Pointers are to what not every action has.
+// Event is one action of one node. Pointer fields are nil unless the action has them.
 type Event struct {
 	V       int    `json:"v" min:"1" max:"1" doc:"Version of this schema."`
 	Node    int32  `json:"node" min:"0" doc:"node.id."`
@@ -75,7 +73,7 @@ const (
 	V2         = "V2"
 )
 
-// Found is what a process finds of a node when it starts.
+// Found describes the files that a process finds at startup.
 type Found struct {
 	Role     string `json:"role" enum:"broker observer static-voter dynamic-voter" doc:"What the node is configured as."`
 	R2       bool   `json:"r2,omitempty" doc:"Voters of a static quorum need no format (the second revision of KIP-1262)."`
@@ -96,7 +94,7 @@ const (
 	DynamicVoter = "dynamic-voter"
 )
 
-// File is the metadata records of a bootstrap.
+// File holds the metadata records of a bootstrap.
 type File struct {
 	Unusable bool   `json:"unusable,omitempty" doc:"It cannot be read, or not be written by this software."`
 	Records  int    `json:"records,omitempty" min:"0" doc:"How many records. 0: it has only records of Raft."`
@@ -111,14 +109,14 @@ type Snap struct {
 	Epoch int32 `json:"epoch" min:"0" doc:"Epoch of its last record."`
 }
 
-// Image is the state of a metadata state machine, as far as bootstrap and cluster id go.
+// Image is the part of a metadata state machine's state that concerns the bootstrap and the cluster id.
 type Image struct {
 	Level   int16  `json:"level" min:"0" doc:"Level of metadata.version. 0: it has none."`
 	Cluster string `json:"cluster,omitempty" doc:"Cluster id of the ClusterIdRecord."`
 	Open    bool   `json:"open,omitempty" doc:"A transaction is open."`
 }
 
-// Source is where a bootstrap is from.
+// Source is the origin of a bootstrap.
 type Source struct {
 	From string `json:"from" enum:"zero legacy default" doc:"The zero checkpoint, bootstrap.checkpoint, or what software makes up that finds neither."`
 	File File   `json:"file" doc:"What is in it."`
@@ -131,7 +129,7 @@ const (
 	FromDefault = "default"
 )
 
-// Record is one metadata record, or several in a row that mean nothing here.
+// Record is one metadata record, or a series of records that the specifications do not model.
 type Record struct {
 	Kind    string `json:"kind" enum:"Begin End Abort Version ClusterID Data" doc:"BeginTransactionRecord, EndTransactionRecord, AbortTransactionRecord, FeatureLevelRecord of metadata.version, ClusterIdRecord; Data is any other."`
 	Level   int16  `json:"level,omitempty" min:"0" doc:"Version: the level."`

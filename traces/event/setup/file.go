@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// FileName is what the file of a node is called, beside its trace.
+// FileName returns the name of a node's file, which lies beside its trace.
 func FileName(node int32) string { return fmt.Sprintf("concerns-%d.ndjson", node) }
 
-// IsFileName says whether it is one, compressed or not, and of which node.
+// IsFileName reports whether a name is that of a node's file, possibly compressed, and returns the node.
 func IsFileName(name string) (node int32, ok bool) {
 	text, ok := strings.CutPrefix(strings.TrimSuffix(filepath.Base(name), ".zst"), "concerns-")
 	if !ok {
@@ -30,9 +30,8 @@ func IsFileName(name string) (node int32, ok bool) {
 	return int32(n), err == nil && n >= 0
 }
 
-// Writer appends the events of one process to the file of its node. What Write has returned
-// from survives the process. It is not safe for concurrent use; after an error it writes no
-// more.
+// Writer appends one process's events to its node's file. An event survives the process once Write returns. It is
+// not safe for concurrent use, and writes nothing after an error.
 type Writer struct {
 	f       *os.File
 	node    int32
@@ -41,7 +40,7 @@ type Writer struct {
 	err     error
 }
 
-// Append opens the file of a node for one more process, and makes it if it is not there.
+// Append opens or creates a node's file for a new process.
 func Append(name string, node int32) (*Writer, error) {
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o644)
 	if err != nil {
@@ -54,8 +53,7 @@ func Append(name string, node int32) (*Writer, error) {
 	return w, nil
 }
 
-// resume finds the last process in the file, and ends a torn line, which may be the first of
-// a later one.
+// resume finds the last process in the file, and terminates a torn line, which may belong to a later process.
 func (w *Writer) resume() error {
 	content, err := io.ReadAll(w.f)
 	if err != nil {
@@ -88,7 +86,7 @@ func (w *Writer) resume() error {
 	return nil
 }
 
-// Write completes an event with node, process and number, and appends it.
+// Write sets an event's node, process and sequence number, and appends it.
 func (w *Writer) Write(e *Event) error {
 	if w.err != nil {
 		return w.err
@@ -107,10 +105,9 @@ func (w *Writer) Close() error {
 	return w.f.Close()
 }
 
-// Reader reads the file of one node. Every event must be the next: of the same node, of no
-// earlier process, Seq from 1 without gaps in a process. A torn line is a process that was
-// killed, if a later one or the end of the file follows: it is skipped. Errors name file,
-// line and byte.
+// Reader reads one node's file. Events must be in sequence: one node, increasing processes, and Seq from 1 without
+// gaps in each. A torn line before a new process or the end of the file is a crash, and is skipped. Errors name the
+// file, line and byte.
 type Reader struct {
 	lines   *ndjson.Lines
 	node    int32
@@ -118,7 +115,7 @@ type Reader struct {
 	seq     int64
 	inc     int32
 	after   int64
-	torn    error // a torn line that must prove to be a crash
+	torn    error // the error of a torn line, returned unless it ends a process
 	err     error
 }
 
@@ -140,7 +137,7 @@ func NewReader(r io.Reader, name string) (*Reader, error) {
 	return &Reader{lines: lines, node: -1}, nil
 }
 
-// Read reads the next event; io.EOF at the end. An error is final.
+// Read reads the next event, or returns io.EOF. Errors are permanent.
 func (r *Reader) Read(e *Event) error {
 	if r.err == nil {
 		r.err = r.read(e)
@@ -173,7 +170,7 @@ func (r *Reader) read(e *Event) error {
 	}
 }
 
-// admit refuses an event that is not the next.
+// admit refuses an event that is out of sequence.
 func (r *Reader) admit(e *Event) error {
 	if r.node < 0 {
 		r.node = e.Node
@@ -200,8 +197,8 @@ func (r *Reader) admit(e *Event) error {
 	return nil
 }
 
-// Line is the number of the line last read, from 1.
+// Line returns the number of the last line read, from 1.
 func (r *Reader) Line() int64 { return r.lines.Line() }
 
-// Close closes what Open opened.
+// Close closes the file, if Open opened it.
 func (r *Reader) Close() error { return r.lines.Close() }

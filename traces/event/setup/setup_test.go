@@ -70,7 +70,7 @@ func schemaOf(t reflect.Type, tag reflect.StructTag) map[string]any {
 	return s
 }
 
-// The schema is what the tags say, and so what Decode holds a line to.
+// The schema matches the struct tags, which Decode enforces.
 func TestSchema(t *testing.T) {
 	s := schemaOf(reflect.TypeFor[Event](), "")
 	s["$schema"], s["title"] = "https://json-schema.org/draft/2020-12/schema", "An event of bootstrap or cluster id"
@@ -84,7 +84,7 @@ func TestSchema(t *testing.T) {
 	require.Equal(t, string(want), string(Schema), "go test ./traces/event/setup -run TestSchema -update")
 }
 
-// Every field says what it is.
+// Every field has a description.
 func TestFieldsAreDescribed(t *testing.T) {
 	n := 0
 	for _, of := range []reflect.Type{

@@ -24,9 +24,9 @@ type Reader struct {
 	in       *bufio.Reader
 	name     string
 	at, line int64 // of the next byte
-	begin    int64 // where the form begins that is read, and its line
+	begin    int64 // the offset and line of the current form
 	beginsAt int64
-	end      byte // closes the list or vector that holds all forms; 0: there is none
+	end      byte // the bracket that closes the list or vector around all forms, or 0
 	some     bool // a form was read
 	room     []byte
 }
@@ -36,19 +36,19 @@ func NewReader(r io.Reader, name string) *Reader {
 	return &Reader{in: bufio.NewReader(r), name: name, line: 1}
 }
 
-// Wrap adds file, line and byte to what is wrong with the form that was returned last.
+// Wrap adds the file, line and byte to an error in the last form.
 func (r *Reader) Wrap(err error) error {
 	at := r.At()
 	at.Err = err
 	return &at
 }
 
-// At is where the form that was returned last begins.
+// At returns the position of the last form.
 func (r *Reader) At() ndjson.FileError {
 	return ndjson.FileError{Name: r.name, Line: r.beginsAt, Offset: r.begin}
 }
 
-// Next is the next form; io.EOF after the last.
+// Next returns the next form, or io.EOF.
 func (r *Reader) Next() (Value, error) {
 	for {
 		c, err := r.skip()
@@ -79,10 +79,10 @@ func (r *Reader) Next() (Value, error) {
 
 var closing = map[byte]byte{'(': ')', '[': ']', '{': '}'}
 
-// errDiscarded: there was a form, and it does not count.
+// errDiscarded is returned for a form that #_ discards.
 var errDiscarded = errors.New("discarded")
 
-// fault is an error at the byte that was read last.
+// fault returns an error at the last byte read.
 func (r *Reader) fault(format string, args ...any) error {
 	return &ndjson.FileError{Name: r.name, Line: r.line, Offset: max(r.at-1, 0), Err: fmt.Errorf(format, args...)}
 }
@@ -102,7 +102,7 @@ func (r *Reader) byte() (byte, error) {
 	return c, nil
 }
 
-// back takes back the byte that was read last.
+// back unreads the last byte.
 func (r *Reader) back(c byte) {
 	r.in.UnreadByte() // never fails after ReadByte
 	r.at--
@@ -113,7 +113,7 @@ func (r *Reader) back(c byte) {
 
 func space(c byte) bool { return c == ' ' || c == ',' || '\t' <= c && c <= '\r' }
 
-// skip is the first byte that is neither space nor of a comment.
+// skip returns the first byte after spaces and comments.
 func (r *Reader) skip() (byte, error) {
 	for comment := false; ; {
 		c, err := r.byte()
@@ -136,7 +136,7 @@ func (r *Reader) skip() (byte, error) {
 	}
 }
 
-// form is the form that begins with a byte.
+// form reads the form that begins with c.
 func (r *Reader) form(c byte, depth int) (Value, error) {
 	switch {
 	case depth > MaxDepth:
@@ -182,7 +182,7 @@ func (r *Reader) form(c byte, depth int) (Value, error) {
 	return v, nil
 }
 
-// items are the forms up to a closing bracket.
+// items reads the forms up to a closing bracket.
 func (r *Reader) items(kind Kind, end byte, depth int) (Value, error) {
 	v := Value{Kind: kind}
 	if kind == Map {
@@ -203,7 +203,7 @@ func (r *Reader) items(kind Kind, end byte, depth int) (Value, error) {
 	}
 }
 
-// within is skip, where the file may not end.
+// within is like skip, but the end of the file is an error.
 func (r *Reader) within() (byte, error) {
 	c, err := r.skip()
 	if err == io.EOF {
@@ -212,8 +212,7 @@ func (r *Reader) within() (byte, error) {
 	return c, err
 }
 
-// dispatch is what follows a #: a set, a form that does not count, a number that is none, or a
-// tag and its value.
+// dispatch reads the form after a #: a set, a discarded form, a symbolic number, or a tag and its value.
 func (r *Reader) dispatch(depth int) (Value, error) {
 	c, err := r.within()
 	switch {
@@ -249,7 +248,7 @@ func (r *Reader) dispatch(depth int) (Value, error) {
 	}
 }
 
-// word is all up to the next space or bracket, from a byte that was read on.
+// word reads from c up to the next space or bracket.
 func (r *Reader) word(c byte) (string, error) {
 	b := append(r.room[:0], c)
 	defer func() { r.room = b }()
@@ -277,7 +276,7 @@ func (r *Reader) valid(b []byte) (string, error) {
 	return string(b), nil
 }
 
-// text is a string, whose first quote was read.
+// text reads a string after its opening quote.
 func (r *Reader) text() (string, error) {
 	var b []byte
 	for {
@@ -307,7 +306,7 @@ func (r *Reader) text() (string, error) {
 		}
 		var hex [4]byte
 		for i := range hex {
-			hex[i], _ = r.byte() // at the end it is no digit
+			hex[i], _ = r.byte() // at the end of the file this is no digit, which is an error below
 		}
 		n, err := strconv.ParseUint(string(hex[:]), 16, 16)
 		if err != nil || utf16.IsSurrogate(rune(n)) {

@@ -2,10 +2,10 @@ package edn
 
 import "strings"
 
-// Kind is what a value is.
+// Kind is the type of a value.
 type Kind uint8
 
-// Kinds of values. Symbol is also of true and false.
+// Kinds of values. true and false are Symbols.
 const (
 	Nil Kind = iota
 	Symbol
@@ -24,15 +24,14 @@ const (
 // Value is a form.
 type Value struct {
 	Kind Kind
-	// Text of what has no items: that of a string without quotes and escapes, that of a keyword
-	// with its colon.
+	// Text is the text of a value without items. A string has no quotes or escapes, and a keyword keeps its colon.
 	Text string
-	// Items of a collection; those of a map are keys and values by turns.
+	// Items are a collection's elements. In a map, keys and values alternate.
 	Items []Value
 }
 
-// Get is the value of a keyword, written with its colon, in a map; nil if it has none. A tag on
-// the map does not matter, so that a record is a map.
+// Get returns a map's value for a keyword, given with its colon, or nil. It ignores a tag on the map, so it also
+// works for records.
 func (v *Value) Get(keyword string) Value {
 	for v.Kind == Tagged {
 		v = &v.Items[0]
@@ -47,8 +46,7 @@ func (v *Value) Get(keyword string) Value {
 	return Value{}
 }
 
-// String is the value as EDN, in one way of the several that there are. Values that differ have
-// texts that do.
+// String returns the value as EDN. Different values have different texts.
 func (v Value) String() string {
 	var b strings.Builder
 	v.write(&b)

@@ -7,18 +7,19 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// Sender knows what was sent, as it follows what may explain the events taken so far.
+// Sender tracks the sent messages, in the states that explain the events so far.
 type Sender interface {
-	// Sent says whether what node n receives next has been sent; again: also if another event
-	// has received it.
+	// Sent reports whether the message that node n receives next has been sent. With again, that includes a message
+	// that another event has already received.
 	Sent(n int, again bool) bool
-	// Send lets hidden steps send what one of the nodes waits for, and says whether any did.
+	// Send tries hidden steps that send a message that one of the nodes waits for, and reports whether it found
+	// any.
 	Send(waiting []int) bool
 }
 
-// Choose finds a node whose next event can be taken: what it receives has been
-// sent. It stays with a node as long as it can; a restart waits until nobody else
-// can go on, if hidden steps before it may still be asked for.
+// Choose returns a node whose next event can be taken, because the message that it receives has been sent. It stays
+// with one node as long as it can. If hidden steps are allowed, it delays a restart until no other node can
+// continue, since they may be needed before it.
 func (q *Queue) Choose() int {
 	if len(q.Unlogged) > 0 {
 		return q.chooseHidden()
@@ -35,7 +36,7 @@ func (q *Queue) Choose() int {
 	return q.able(true)
 }
 
-// able finds the first node whose next event can be taken.
+// able returns the first node whose next event can be taken.
 func (q *Queue) able(again bool) int {
 	for n := range q.Who.IDs {
 		if q.CanTake(n, again) {
@@ -46,8 +47,8 @@ func (q *Queue) able(again bool) int {
 	return -1
 }
 
-// ending finds a node whose recording ends next. That waits until nobody else can go on,
-// since nothing is known of the node from then on.
+// ending returns a node whose next event ends its recording. That is taken only when no other node can continue,
+// since the node's state is unknown afterwards.
 func (q *Queue) ending() int {
 	for n := range q.Who.IDs {
 		if d := &q.Nodes[n]; d.Ready && d.Event.Detach != nil {
@@ -57,15 +58,14 @@ func (q *Queue) ending() int {
 	return -1
 }
 
-// CanTake says whether the next event of node n waits for no message.
+// CanTake reports whether node n's next event does not wait for a message.
 func (q *Queue) CanTake(n int, again bool) bool {
 	d := &q.Nodes[n]
 	return d.Ready && d.Event.Detach == nil && (!step.Receives(&d.Event) || q.By.Sent(n, again))
 }
 
-// chooseHidden is choose where messages are received that no event sends. What
-// sent them is most likely the last thing that a process did, so a node stops
-// before it starts again until nobody else can go on.
+// chooseHidden is Choose for runs in which some received messages have no sending event. A process most likely sent
+// those just before it died, so restarts are delayed until no other node can continue.
 func (q *Queue) chooseHidden() int {
 	for {
 		for n := range q.Who.IDs {
@@ -100,14 +100,14 @@ func (q *Queue) chooseHidden() int {
 	return last
 }
 
-// Restarts says whether the next event of a node begins another incarnation.
+// Restarts reports whether a node's next event begins a new incarnation.
 func (q *Queue) Restarts(n int) bool {
 	d := &q.Nodes[n]
 	return d.Ready && d.Inc != 0 && d.Event.Inc != d.Inc
 }
 
-// findHidden looks for hidden steps that send what somebody waits for; ending:
-// only of nodes whose incarnation has no further event.
+// findHidden looks for hidden steps that send an awaited message. With ending, it tries only senders whose
+// incarnation has no more events.
 func (q *Queue) findHidden(ending bool) bool {
 	var waiting []int
 	for n := range q.Who.IDs {
@@ -120,8 +120,7 @@ func (q *Queue) findHidden(ending bool) bool {
 			waiting = append(waiting, n)
 		}
 	}
-	// Requests have been sent in the order of their correlation ids, if their sender counts
-	// them; before them, answers.
+	// Try responses first, and then requests in the order of their correlation ids.
 	slices.SortStableFunc(waiting, func(a, b int) int {
 		x, y := step.IDOf(q.Nodes[a].Event.Recv), step.IDOf(q.Nodes[b].Event.Recv)
 		if x.Response || y.Response {

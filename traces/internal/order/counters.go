@@ -2,7 +2,7 @@ package order
 
 import "github.com/quorate/quorate/traces/event"
 
-// counters are of what was taken.
+// counters count the events taken.
 type counters struct {
 	Events         int64
 	ByName         map[string]int

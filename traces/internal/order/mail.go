@@ -2,7 +2,7 @@ package order
 
 import "github.com/quorate/quorate/traces/internal/step"
 
-// Letter is what the next event of node n sends, as an outcome of it has it.
+// Letter returns the message that node n's next event sends in a given outcome.
 func (q *Queue) Letter(v *step.Verifier, bag map[step.MessageID]*step.Letter, n int, o *step.Outcome) (step.MessageID, *step.Letter) {
 	d := &q.Nodes[n]
 	m := &step.Sends(&d.Event)[0]
@@ -17,8 +17,8 @@ func (q *Queue) Letter(v *step.Verifier, bag map[step.MessageID]*step.Letter, n 
 	return id, l
 }
 
-// Handle notes that the next event of node n handles what it receives, or parks it. It says
-// whether the message had been handled before.
+// Handle records that node n's next event handles or parks its message. It reports whether the message had been
+// handled before.
 func (q *Queue) Handle(bag map[step.MessageID]*step.Letter, n int, parks bool) (again bool) {
 	id := step.IDOf(q.Nodes[n].Event.Recv)
 	l := *bag[id]

@@ -7,8 +7,7 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// MalformedError is a trace that is no trace: what stands where, and why it
-// cannot be.
+// MalformedError reports a malformed trace, with the position and the cause.
 type MalformedError struct {
 	Name string
 	Line int64 // 0: the whole
@@ -18,7 +17,7 @@ type MalformedError struct {
 func (e *MalformedError) Error() string {
 	var f *ndjson.FileError
 	if errors.As(e.Err, &f) {
-		return e.Err.Error() // says where
+		return e.Err.Error() // it already has the position
 	}
 	if e.Line == 0 {
 		return fmt.Sprintf("%s: %v", e.Name, e.Err)

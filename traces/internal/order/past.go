@@ -5,25 +5,25 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// Past is an event as the validator remembers it.
+// Past is the summary that the validator keeps of an event.
 type Past struct {
 	Node, Inc int32
 	Line, Seq int64
 	Action    string
-	From      int32 // who sent what it received
+	From      int32 // the sender of the message that it received
 	FromIndex int64
 	Recv      bool
-	Send      string // kind of what it sent
+	Send      string // the kind of message that it sent
 	Answers   bool
 	To        int32
-	// For pictures: the place among all events, what was observed, and which messages.
+	// For diagrams: its position among all events, the observed state, and its messages.
 	Order         int64
 	State         event.State
 	GotID, SentID step.MessageID
 	GotKind       string
 }
 
-// PastOf is the next event of node n, as it will be remembered.
+// PastOf returns the summary of node n's next event.
 func (q *Queue) PastOf(n int, e *event.Event) Past {
 	d := &q.Nodes[n]
 	p := Past{Node: q.Who.IDs[n], Inc: e.Inc, Line: d.Source.Line(), Seq: e.Seq, Action: e.Action, Order: q.Stats.Events, State: e.State}

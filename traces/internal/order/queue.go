@@ -12,32 +12,32 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// Queue has the events of all nodes that are still to be taken, and says whose is next: what
-// it receives has been sent before.
+// Queue holds the remaining events of all nodes, and orders them so that each message is sent before it is
+// received.
 type Queue struct {
 	Who    *step.Members
 	Inputs []Input
 	Nodes  [kraft.MaxReplicas]Node
 	By     Sender
 	at     int // the node that took the last event
-	// Unlogged are the messages that are received and that no event sends, Missing those of
-	// each node. Awaited are the messages that events are still to receive, and how often.
-	// InOrder: requests are numbered in the order in which they are sent.
+	// Unlogged holds the received messages that no event sends, and Missing lists them by node. Awaited counts how
+	// often the remaining events receive each message. InOrder is set if correlation ids increase in the order of
+	// sending.
 	Unlogged map[step.MessageID]bool
 	Missing  [kraft.MaxReplicas][]Owed
 	Awaited  map[step.MessageID]int32
 	InOrder  bool
-	Leaders  map[int32]int32                 // who led an epoch, by any event
-	Ends     [kraft.MaxReplicas]*event.Event // with which recording ended, as soon as it was taken
-	LastFrom int64                           // position, at its node, of the event that sent what was last received
-	Every    int64                           // how many events there are between two looks at what can be forgotten
+	Leaders  map[int32]int32                 // the leader of each epoch, according to any event
+	Ends     [kraft.MaxReplicas]*event.Event // each node's Detach event, once it is taken
+	LastFrom int64                           // the position in its trace of the event that sent the last received message
+	Every    int64                           // the number of events between two prunings
 	Stats    counters
 }
 
-// Source gives the events of one node in order, io.EOF at the end.
+// Source returns the events of one node in order, and then io.EOF.
 type Source interface {
 	Read(e *event.Event) error
-	// Line is where the event last read stands, from 1.
+	// Line returns the line of the last event read, from 1.
 	Line() int64
 }
 
@@ -45,11 +45,11 @@ type Source interface {
 type Input struct {
 	Name string
 	Open func() (Source, error)
-	// Where is the file, and the line in it, of a line of the source, if it is made of several.
+	// Where, for a source made from several files, maps one of its lines to a file and a line in it.
 	Where func(line int64) (file string, at int64)
 }
 
-// At is where a line of the source stands.
+// At returns the file and line for a line of the source.
 func (in *Input) At(line int64) (file string, at int64) {
 	if in.Where == nil {
 		return in.Name, line
@@ -83,11 +83,11 @@ type Node struct {
 	Event  event.Event // the next
 	Ready  bool        // event is set
 	Ended  bool
-	// Inc, seq and step are of the event last taken; 0: none.
+	// Inc, seq and step are those of the last event taken, or 0.
 	Inc       int32
 	seq, step int64
 	ID        event.Node
-	// Ring are the events last taken, for reports.
+	// Ring holds the last events taken, for reports.
 	Ring  [RingSize]Past
 	Taken int64
 	Incs  int
@@ -137,7 +137,7 @@ func CloseAll(nodes []Node) {
 	}
 }
 
-// Place puts traces, of which the first event was read, where their nodes are.
+// Place assigns opened traces to their nodes' positions.
 func (q *Queue) Place(first []Node) error {
 	for n := range q.Who.IDs {
 		q.Nodes[n].Ended = true
@@ -156,7 +156,7 @@ func (q *Queue) Place(first []Node) error {
 	return nil
 }
 
-// Malformed is an error of a trace, with its name.
+// Malformed wraps an error in a trace with the trace's name.
 func Malformed(name string, err error) error {
 	var m *MalformedError
 	if errors.As(err, &m) {
@@ -175,8 +175,8 @@ func CloseSource(s Source) {
 // Close closes all sources.
 func (q *Queue) Close() { CloseAll(q.Nodes[:]) }
 
-// NeverSent reads all traces for messages that are received, but not sent. see, if there,
-// is called with every event.
+// NeverSent reads all traces, and returns the messages that are received but never sent. It calls see, if not nil,
+// with every event.
 func NeverSent(inputs []Input, see func(e *event.Event)) (map[step.MessageID]bool, error) {
 	sent, missing := map[step.MessageID]bool{}, map[step.MessageID]bool{}
 	for _, in := range inputs {
@@ -228,7 +228,7 @@ func (q *Queue) Next(n int) error {
 	return q.Admit(n)
 }
 
-// Admit checks that the event read is the next of its node, and sound in itself.
+// Admit checks that the event just read is in sequence and well-formed.
 func (q *Queue) Admit(n int) error {
 	d := &q.Nodes[n]
 	e := &d.Event
@@ -254,7 +254,7 @@ func (q *Queue) Admit(n int) error {
 	return &MalformedError{file, line, err}
 }
 
-// Left reads the rest of the traces and counts it; false if it cannot be read.
+// Left reads the rest of the traces and counts their events. ok is false if they are unreadable.
 func (q *Queue) Left() (events int64, ok bool) {
 	for n := range q.Who.IDs {
 		d := &q.Nodes[n]
@@ -272,7 +272,7 @@ func (q *Queue) Left() (events int64, ok bool) {
 	return events, true
 }
 
-// NewInc says whether the next event of a node begins an incarnation.
+// NewInc reports whether a node's next event begins an incarnation.
 func (q *Queue) NewInc(n int) bool { return q.Nodes[n].Event.Inc != q.Nodes[n].Inc }
 
 // Done moves the position of node n past its event.
@@ -299,7 +299,7 @@ func (q *Queue) Done(n int) {
 	q.Stats.event(e, step.Receives(e) && !e.Args.Park, len(e.Send))
 }
 
-// Foresee reads all traces for what is received, and for what of it no event sends.
+// Foresee reads all traces in advance, to find the received messages and those of them that no event sends.
 func (q *Queue) Foresee() error {
 	q.Awaited, q.InOrder = map[step.MessageID]int32{}, true
 	first := map[step.MessageID]*event.Message{}
@@ -355,32 +355,32 @@ func (q *Queue) Foresee() error {
 	return err
 }
 
-// NoteLeader notes who leads an epoch, if the state of an event says so.
+// NoteLeader records the leader of an epoch, if an event's state shows it.
 func (q *Queue) NoteLeader(e *event.Event) {
 	if e.State.Has&event.HasLeader != 0 && e.State.Has&event.HasEpoch != 0 && e.State.Leader >= 0 {
 		q.Leaders[e.State.Epoch] = e.State.Leader
 	}
 }
 
-// Lost says whether a node has no trace.
+// Lost reports whether a node has no trace.
 func (q *Queue) Lost(n int) bool { return q.Nodes[n].Source == nil }
 
-// Owed is a message that no event sends, and that events receive.
+// Owed is a message that some event receives, but no event sends.
 type Owed struct {
 	*event.Message
 	ID step.MessageID
-	At int // in the list of all
+	At int // its index among all owed messages
 }
 
-// Owed are the messages that no event sends and that events are still to receive, of node n:
-// requests in the order in which they were sent, if they are numbered so.
+// Owed returns node n's owed messages that are still to be received. Requests are in the order of sending, if their
+// ids show it.
 func (q *Queue) Owed(n int) []Owed {
 	q.Missing[n] = slices.DeleteFunc(q.Missing[n], func(m Owed) bool { return !q.Unlogged[m.ID] })
 	return q.Missing[n]
 }
 
-// Pruning says whether it is time to look at what can be forgotten.
+// Pruning reports whether it is time to prune.
 func (q *Queue) Pruning() bool { return q.Stats.Events%q.Every == 0 }
 
-// Generation counts how often there was something to forget.
+// Generation returns the number of prunings so far.
 func (q *Queue) Generation() int64 { return q.Stats.Events / q.Every }

@@ -6,13 +6,12 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// What a node is still to send, and no event shows, says what it can no longer be. These
-// follow from the rules of the protocol, and are used under no others: epochs do not go
-// back; who has not voted for itself in an epoch never leads it, and who led it never
-// follows in it; a vote is given once; the high watermark of a leader does not go back, and
-// its log is not cut; and it is where a majority have said that they are.
+// This file prunes states from which a node cannot send the messages that it owes. The rules below follow from the
+// unmodified protocol, and are not used with mutations. Epochs never decrease. A node that has not voted for itself
+// in an epoch never leads it, and its leader never follows in it. A node votes once in an epoch. A leader's high
+// watermark never decreases, its log is never truncated, and a majority has fetched up to the high watermark.
 
-// deadEnd says whether node n can no longer send what it owes.
+// deadEnd reports whether a node can no longer send the messages that it owes.
 func (ss *Engine) deadEnd(sc *scene, s *reach, to *aim) bool {
 	if !ss.budget.Clean {
 		return false
@@ -30,11 +29,11 @@ func (ss *Engine) deadEnd(sc *scene, s *reach, to *aim) bool {
 	return false
 }
 
-// contradicts says whether a replica that is in the epoch of a message can never again, in
-// that epoch, be what the message shows its sender to be.
+// contradicts reports whether a replica, which is in a message's epoch, can no longer reach the state in which it
+// would send that message.
 func (ss *Engine) contradicts(sc *scene, r *kraft.Replica, m *event.Message, to *aim) bool {
 	led := r.Election.Leader == r.ID
-	// Who is a candidate, or was one and may be again after a crash; or leads.
+	// It leads, is a candidate, or was one and may be again after a crash.
 	stands := r.Election.Voted == r.ID && (r.Election.Leader == kraft.Nobody || r.Role == kraft.Leader)
 	self := ss.who.Node(r.ID)
 	if m.Response {
@@ -88,8 +87,8 @@ func (ss *Engine) contradicts(sc *scene, r *kraft.Replica, m *event.Message, to 
 	return false
 }
 
-// mayCommit says whether a leader may come to know a high watermark: as many others as make
-// a majority with it say, at some time in its epoch, that they have fetched so far.
+// mayCommit reports whether a leader can reach a high watermark: enough other voters must fetch from that offset at
+// some time in its epoch.
 func (ss *Engine) mayCommit(r *kraft.Replica, hw kraft.Offset, to *aim) bool {
 	if hw <= 0 || r.Role == kraft.Leader && r.HighWatermark >= hw {
 		return true

@@ -1,8 +1,7 @@
-// Package scenes follows the states in which each node may be, by itself.
+// Package scenes tracks the possible states of each node separately.
 //
-// It is for runs with hidden steps, where all ways to take them are to be tried: a [worlds.World]
-// for every choice of a state of every node would be too many. Which states a node may be in does
-// not depend on the others, as long as what it sent is recorded (local.go); where it does, there
-// are several scenes (scene.go). A node without a trace is judged at the end (silent.go). One
-// behaviour of what is left is then taken step by step in a world, for the properties.
+// It serves runs in which all hidden steps must be tried, where a [worlds.World] for every combination of node
+// states would be too many. A node's possible states are independent of the other nodes' as long as its messages
+// are recorded (local.go). Where they are not, there are several scenes (scene.go). An untraced node is validated
+// at the end (silent.go). Finally one remaining behaviour is replayed in a world, to check the properties.
 package scenes

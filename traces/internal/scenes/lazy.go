@@ -8,12 +8,10 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// A node without a trace appends what clients send, and flushes, at any time, and nothing
-// tells when. So it does both as late as it can, and only as far as it has to: before a step
-// that would not be possible otherwise, or after which it no longer could. Nothing is lost
-// thereby, under the rules of the protocol. A longer log of a leader, and a longer flushed
-// part, are needed for what it sends, or when it is to lead no more; that they come later
-// makes no other step impossible, since
+// An untraced node may append and flush at any time, and nothing shows when. So the search does both as late and as
+// little as possible: just before a step that needs them, or after which they would be impossible. Under the
+// unmodified protocol this loses no behaviour. A longer log or flushed prefix matters only for the node's messages
+// and when it loses leadership, and delaying it disables no other step, because:
 //
 //   - an answer without records needs a log that is not longer, and one with records one
 //     that is long enough;
@@ -21,15 +19,14 @@ import (
 //   - a flush may move a high watermark, which is seen in answers only, and exactly there;
 //   - what a crash may leave of a log of which less is flushed is more.
 //
-// So it is with reads, of which the requests that they wait for are all that there is to see.
+// The same holds for reads, which show only in the requests that confirm them.
 //
-// These steps are not counted against the bound, so that it does not matter between which
-// messages they lie.
+// These steps do not count against the bound on hidden steps, so their position between messages does not matter.
 
-// lazy says whether node n appends and flushes as late as it can.
+// lazy reports whether node n appends and flushes as late as possible.
 func (ss *Engine) lazy(n int) bool { return ss.queue.Lost(n) && ss.budget.Clean }
 
-// before is a state after a step that is not counted; nil if it is not enabled.
+// before returns the state after an uncounted step, or nil if the step is not enabled.
 func (ss *Engine) before(s *reach, a kraft.ActionID, count int64) *reach {
 	at := *s
 	at.up, at.step = s, step.Hidden{Action: a, After: *s.r}
@@ -41,7 +38,7 @@ func (ss *Engine) before(s *reach, a kraft.ActionID, count int64) *reach {
 	return &at
 }
 
-// flushed is the state after the log was flushed up to an offset, if it was not.
+// flushed returns the state with the log flushed up to at least an offset.
 func (ss *Engine) flushed(s *reach, to int64) *reach {
 	if s.r.Flushed() || int64(s.r.FlushedEnd()) >= to && !s.r.TruncationPending() {
 		return s
@@ -52,7 +49,7 @@ func (ss *Engine) flushed(s *reach, to int64) *reach {
 	return s
 }
 
-// grown is the state after a leader appended records up to an offset, if its log was shorter.
+// grown returns the state with a leader's log extended to at least an offset.
 func (ss *Engine) grown(s *reach, to int64) *reach {
 	if k := to - int64(s.r.Log.End()); k > 0 && k <= step.MaxRecords && s.r.Role == kraft.Leader {
 		if at := ss.before(s, kraft.ActionAppend, k); at != nil {
@@ -62,11 +59,11 @@ func (ss *Engine) grown(s *reach, to int64) *reach {
 	return s
 }
 
-// ready is the state in which a node can send a message, as far as its log goes.
+// ready returns the state with the appends and flushes that sending m requires.
 func (ss *Engine) ready(sc *scene, s *reach, m *event.Message) *reach {
 	switch {
 	case !m.Response && m.Kind == event.BeginQuorumEpoch:
-		if m.Read != 0 && !s.r.Reading { // which read it is, nobody else says
+		if m.Read != 0 && !s.r.Reading { // nothing else shows the read's number
 			if at := ss.before(s, kraft.ActionStartRead, 0); at != nil {
 				return at
 			}
@@ -88,8 +85,7 @@ func (ss *Engine) ready(sc *scene, s *reach, m *event.Message) *reach {
 	return s
 }
 
-// lazily tries a step, and where it may need that the node has flushed, or appended, before
-// it, also that.
+// lazily tries a step, both directly and after the appends and flushes that it may need.
 func (ss *Engine) lazily(s *reach, a kraft.ActionID, m *kraft.Msg, to *aim, try func(*reach) (enabled bool)) {
 	r := s.r
 	end := int64(r.Log.End())
@@ -105,7 +101,7 @@ func (ss *Engine) lazily(s *reach, a kraft.ActionID, m *kraft.Msg, to *aim, try 
 		}
 	case kraft.ActionHandleFetchRequest:
 		if r.Role == kraft.Leader && m.Offset < r.End[m.Src-1] {
-			// What it had acknowledged counts for high watermarks before.
+			// Its flushed offset may count towards a high watermark that it reports later.
 			for _, hw := range to.highWatermarks(s) {
 				if at := ss.flushed(s, hw); at != s {
 					try(at)
@@ -123,7 +119,7 @@ func (ss *Engine) lazily(s *reach, a kraft.ActionID, m *kraft.Msg, to *aim, try 
 	}
 }
 
-// mayEndEpoch says whether a leader may lead no more after a step.
+// mayEndEpoch reports whether a step may end the node's leadership.
 func mayEndEpoch(s *reach, a kraft.ActionID, m *kraft.Msg) bool {
 	switch a {
 	case kraft.ActionResign, kraft.ActionCheckQuorumResign, kraft.ActionCrash, kraft.ActionLoseDisk:
@@ -132,7 +128,7 @@ func mayEndEpoch(s *reach, a kraft.ActionID, m *kraft.Msg) bool {
 	return m != nil && m.Epoch > s.r.Election.Epoch
 }
 
-// highWatermarks are those above the present one that a leader is still to tell.
+// highWatermarks returns the higher high watermarks that a leader has yet to send.
 func (a *aim) highWatermarks(s *reach) []int64 {
 	var list []int64
 	for _, m := range a.owed {
@@ -143,9 +139,8 @@ func (a *aim) highWatermarks(s *reach) []int64 {
 	return list
 }
 
-// ends are where the log may have ended when a leader lost its epoch, as far as that can
-// matter: where it is still to say that its log ends, behind that of who asks for its vote,
-// and behind its present end.
+// ends returns the relevant log end offsets at which a leader may have lost its epoch: those in its later messages,
+// those beyond a candidate's log, and those beyond its current end.
 func (a *aim) ends(s *reach) []int64 {
 	end := int64(s.r.Log.End())
 	list := []int64{end + 1}
@@ -162,13 +157,13 @@ func (a *aim) ends(s *reach) []int64 {
 	return list
 }
 
-// fetcher is who fetches in an epoch.
+// fetcher is a node that fetches in an epoch.
 type fetcher struct {
 	id    kraft.ID
 	epoch kraft.Epoch
 }
 
-// ask notes who asks for votes, and how far others have fetched.
+// ask collects the vote requests to the node, and the other nodes' fetch offsets.
 func (a *aim) ask() {
 	a.fetched = map[fetcher]kraft.Offset{}
 	for _, p := range a.inbox {

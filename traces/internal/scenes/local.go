@@ -12,25 +12,23 @@ import (
 	"github.com/quorate/quorate/traces/internal/worlds"
 )
 
-// How all ways to take hidden steps are followed at once. Worlds would multiply: a state of
-// the whole for every choice of a state of each node. But an action sees its own node and a
-// message, and a message is as it was recorded; so which states a node may be in does not
-// depend on which the others are in, and the states of each are kept for themselves.
-// Where they do depend on each other (what one sends is not all recorded, and differs),
-// there are several scenes. Properties are judged on one behaviour that is left (scene.go).
+// This file tracks all choices of hidden steps at once. Global states would multiply, with one for each combination
+// of node states. But an action depends only on its own node and one recorded message, so each node's possible
+// states can be kept separately. If they do depend on each other, because a node's messages are not fully recorded
+// and differ, there are several scenes. Properties are checked on one remaining behaviour (scene.go).
 
-// local is a state that one node may be in. It is never changed.
+// local is a possible state of one node. It is immutable.
 type local struct {
 	replica    *kraft.Replica
 	reading    int64
 	mute       bool
 	digestless bool
-	// used are messages that hidden steps have handled, in order of their ids.
+	// used lists the messages that hidden steps have handled, sorted by id.
 	used []step.MessageID
-	// sent are messages that hidden steps have sent, and that an event is to receive.
+	// sent lists the messages that hidden steps have sent, and that an event will receive.
 	sent []post
-	// inc is the incarnation of the last request of those, or of any before it, that a node
-	// without a trace sent since it started; 0: none. earlier is that of one it sent before.
+	// For an untraced node, inc is the incarnation in the last request that it sent since its start, or 0. earlier
+	// is the incarnation in a request before that start.
 	inc, earlier int32
 	// steps is how many hidden steps led here.
 	steps int32
@@ -39,37 +37,37 @@ type local struct {
 	by    *move
 }
 
-// post is a letter with its name.
+// post is a sent message and its id.
 type post struct {
 	id     step.MessageID
 	letter *step.Letter
-	at     int // of one that is owed, as in order.Owed
+	at     int // its index if it is owed, as in order.Owed
 }
 
-// move is how a node came from one local to the next.
+// move is the transition from one local state to the next.
 type move struct {
-	order   int64 // among those of all nodes
+	order   int64 // its position among the moves of all nodes
 	hidden  []step.Hidden
-	outcome *step.Outcome // of an event; nil if hidden steps sent what another is to receive
-	// recv is what the event receives, sent what it and the hidden steps before it send that
-	// another receives.
+	outcome *step.Outcome // the event's outcome, or nil if the move consists of hidden steps that send a message
+	// recv is the message that the event receives. sent lists the messages of the event and its hidden steps that
+	// other events receive.
 	recv *step.MessageID
 	sent []step.MessageID
 }
 
-// hasID says whether a list in order of ids has one.
+// hasID reports whether a sorted list has an id.
 func hasID(list []step.MessageID, id step.MessageID) bool {
 	_, ok := slices.BinarySearchFunc(list, id, step.CompareID)
 	return ok
 }
 
-// withID is a list with one id more; the list given is not changed.
+// withID returns a copy of a list with one more id.
 func withID(list []step.MessageID, id step.MessageID) []step.MessageID {
 	at, _ := slices.BinarySearchFunc(list, id, step.CompareID)
 	return slices.Insert(slices.Clip(slices.Clone(list)), at, id)
 }
 
-// subset says whether all of a are in b; both are in order.
+// subset reports whether sorted list a is a subset of sorted list b.
 func subset(a, b []step.MessageID) bool {
 	if len(a) > len(b) {
 		return false
@@ -83,7 +81,7 @@ func subset(a, b []step.MessageID) bool {
 	return i == len(a)
 }
 
-// replicaKey is equal for equal replicas.
+// replicaKey returns a hash of a replica.
 func replicaKey(r *kraft.Replica) uint64 {
 	h := uint64(r.Role)
 	add := func(x uint64) { h = (h ^ x) * 0x9e3779b97f4a7c15; h ^= h >> 29 }
@@ -105,8 +103,8 @@ func (l *local) hash() {
 	}
 }
 
-// covers says whether whatever may follow b may follow a: they differ at most in that b
-// has handled more messages unseen.
+// covers reports whether every continuation of b is possible from l: they are equal, except that b's hidden steps
+// may have handled more messages.
 func (l *local) covers(b *local) bool {
 	if l.key != b.key || l.reading != b.reading || l.mute != b.mute || l.digestless != b.digestless ||
 		l.inc != b.inc || l.earlier != b.earlier || !samePosts(l.sent, b.sent) {
@@ -115,23 +113,23 @@ func (l *local) covers(b *local) bool {
 	return subset(l.used, b.used) && step.SameReplica(l.replica, b.replica)
 }
 
-// samePosts says whether two lists in order of their ids have the same messages.
+// samePosts reports whether two sorted lists have the same messages.
 func samePosts(a, b []post) bool {
 	return slices.EqualFunc(a, b, func(x, y post) bool { return x.id == y.id && step.SameLetter(x.letter, y.letter) })
 }
 
-// posted says whether a message is in such a list, and where it is or would be.
+// posted returns a message's position in a sorted list, and whether it is there.
 func posted(list []post, id step.MessageID) (at int, is bool) {
 	return slices.BinarySearchFunc(list, id, func(p post, id step.MessageID) int { return step.CompareID(p.id, id) })
 }
 
-// withPost is a list in order of ids with one more; the list given is not changed.
+// withPost returns a copy of a sorted list with one more message.
 func withPost(list []post, p post) []post {
 	at, _ := posted(list, p.id)
 	return slices.Insert(slices.Clip(slices.Clone(list)), at, p)
 }
 
-// locals are states of one node, none covered by another.
+// locals is a set of one node's states, none of which covers another.
 type locals struct {
 	list  []*local
 	byKey map[uint64][]*local
@@ -157,25 +155,23 @@ func (s *locals) add(l *local) {
 	s.list = append(s.list, l)
 }
 
-// reach is a state that hidden steps may lead to.
+// reach is a state that hidden steps can reach.
 type reach struct {
 	up   *reach
-	step step.Hidden // the last; after is the state
+	step step.Hidden // the last hidden step, which holds the resulting state
 	r    *kraft.Replica
 	used []step.MessageID
 	sent []post
-	// gap is how many steps there were since an event, or since the last message sent that
-	// an event receives.
+	// gap is the number of steps since the last event, or since the last sent message that an event receives.
 	gap          int
 	inc, earlier int32
-	// In a search for all that a node without a trace did (silent.go), done are the messages
-	// that it has sent, in place of sent, and post is the last of them, if the last step
-	// sent it.
+	// In the search for an untraced node's whole behaviour (silent.go), done replaces sent. post is the last of
+	// those messages, if the last step sent it.
 	done bits
 	post *step.MessageID
 }
 
-// has says whether a message that is owed has been sent.
+// has reports whether an owed message has been sent.
 func (s *reach) has(m *order.Owed) bool {
 	if s.done != nil {
 		return s.done.has(m.At)
@@ -184,12 +180,12 @@ func (s *reach) has(m *order.Owed) bool {
 	return is
 }
 
-// leads says whether whatever b leads to s leads to.
+// leads reports whether every state reachable from b is reachable from s.
 func (s *reach) leads(b *reach) bool {
 	return s.gap <= b.gap && s.inc == b.inc && s.earlier == b.earlier && s.done.same(b.done) && subset(s.used, b.used) && samePosts(s.sent, b.sent) && step.SameReplica(s.r, b.r)
 }
 
-// steps are the hidden steps that led there.
+// steps returns the hidden steps that led to s.
 func (s *reach) steps() []step.Hidden {
 	n := 0
 	for at := s; at.up != nil; at = at.up {
@@ -206,35 +202,33 @@ func (s *reach) steps() []step.Hidden {
 	return list
 }
 
-// aim is what hidden steps are looked for.
+// aim is the goal of a search for hidden steps.
 type aim struct {
-	e *event.Event // before which they lie; nil: they are to send want
-	// owed are the messages of the node that no event sends, and that events are still to
-	// receive.
+	e *event.Event // the event that they precede, or nil if they must send want
+	// owed lists the node's messages that no event sends, and that later events receive.
 	owed []order.Owed
-	// want is a message that they are to send.
+	// want is a message that the steps must send.
 	want *event.Message
 	id   step.MessageID
-	// epoch is the highest that the node can be in before.
+	// epoch is an upper bound on the node's epoch.
 	epoch kraft.Epoch
-	// inbox are the messages that they may handle.
+	// inbox lists the messages that the steps may handle.
 	inbox []post
-	// asked are the log end offsets of those who ask the node for its vote.
+	// asked lists the log end offsets in vote requests to the node.
 	asked []int64
-	// fetched is, in silent.go, how far other nodes say in an epoch that they have fetched.
+	// fetched holds the other nodes' fetch offsets in each epoch. Only silent.go uses it.
 	fetched map[fetcher]kraft.Offset
-	// past is, in silent.go, which messages a node must have sent before it can have received
-	// each of inbox, and answered is that for the requests whose answers are owed.
+	// past holds, for each message in inbox, the messages that the node must have sent before receiving it.
+	// answered is the same for requests whose responses are owed. Only silent.go uses them.
 	past     []bits
 	answered map[step.MessageID]bits
 }
 
-// noBound is an epoch that no node is beyond.
+// noBound is an epoch above all real ones.
 const noBound = kraft.Epoch(math.MaxInt32)
 
-// epochAt is the epoch that an event shows its node to be in after it. Epochs never go back
-// under the rules of the protocol, but for a disk that is lost, and what was done before
-// that is lost with it.
+// epochAt returns the node's epoch after an event. Under the unmodified protocol, epochs decrease only when a disk
+// is lost, which also undoes all earlier steps.
 func (ss *Engine) epochAt(e *event.Event) kraft.Epoch {
 	if !ss.budget.Clean {
 		return noBound
@@ -250,9 +244,9 @@ func (ss *Engine) epochAt(e *event.Event) kraft.Epoch {
 	return noBound
 }
 
-// inbox are the messages that hidden steps of node n may handle: those to it, but not what
-// an event handles that is still to come. A request whose answer is still to be received is
-// handled where that is sent; before that it may be parked.
+// inbox returns the messages that node n's hidden steps may handle: those addressed to it that no later event
+// handles. A request whose response is still to be received is handled when that response is sent, and may be
+// parked before.
 func (ss *Engine) inbox(sc *scene, n int) []post {
 	var list []post
 	for id, l := range sc.Bag {
@@ -266,7 +260,7 @@ func (ss *Engine) inbox(sc *scene, n int) []post {
 	return list
 }
 
-// explore shows all states that at most so many hidden steps of node n lead to from l.
+// explore yields all states that node n can reach from l within budget hidden steps.
 func (ss *Engine) explore(sc *scene, n int, l *local, budget int, to *aim, show func(s *reach)) {
 	ss.budget.Tries = 0
 	first := &reach{r: l.replica, used: l.used, sent: l.sent, inc: l.inc, earlier: l.earlier}
@@ -295,8 +289,8 @@ func (ss *Engine) explore(sc *scene, n int, l *local, budget int, to *aim, show 
 	}
 }
 
-// after is what a step leads to, as long as the step is not changed. sent is what it sends
-// that an event receives, if it does.
+// after sets s to the result of a step, and keeps a reference to the step. sent is the step's message if an event
+// receives it.
 func (s *reach) after(from *reach, step *step.Hidden, sent *post) reach {
 	at := reach{up: from, r: &step.After, used: s.used, sent: s.sent, done: s.done, gap: s.gap + 1, inc: s.inc, earlier: s.earlier}
 	if step.Action == kraft.ActionCrash && s.inc > 0 {
@@ -319,10 +313,11 @@ func (s *reach) after(from *reach, step *step.Hidden, sent *post) reach {
 	return at
 }
 
-// reaches are the states that a search has come to, by their keys.
+// reaches holds the states that a search has visited, by hash.
 type reaches map[uint64][]*reach
 
-// keep adds a copy of a state, with a step of its own; nil if it leads to nothing, or to nothing new.
+// keep adds a copy of a state and its step. It returns nil if the state is a dead end or is covered by a visited
+// one.
 func (ss *Engine) keep(sc *scene, to *aim, seen reaches, at *reach, step *step.Hidden) *reach {
 	if ss.deadEnd(sc, at, to) {
 		return nil
@@ -340,8 +335,8 @@ func (ss *Engine) keep(sc *scene, to *aim, seen reaches, at *reach, step *step.H
 	return &kept
 }
 
-// onward lists what node n may do unseen, if it changes the node, or sends what an event
-// receives. It shows the steps before the last, which count as none, as another reach.
+// onward yields node n's hidden steps that change its state or send a message that an event receives. Uncounted
+// steps before such a step are yielded as a separate reach.
 func (ss *Engine) onward(sc *scene, n int, s *reach, to *aim, yield func(*reach, *step.Hidden, *post)) {
 	next := &ss.spare
 	answers := func(id *step.MessageID) bool {
@@ -368,7 +363,7 @@ func (ss *Engine) onward(sc *scene, n int, s *reach, to *aim, yield func(*reach,
 	}
 	try := func(a kraft.ActionID, id *step.MessageID, m *kraft.Msg, args kraft.Args) {
 		switch {
-		case a == kraft.ActionStartRead || a == kraft.ActionServeRead: // nothing that is recorded can come of them, but see ready
+		case a == kraft.ActionStartRead || a == kraft.ActionServeRead: // they affect nothing recorded, except as in ready
 		case !lazy:
 			take(s, a, id, m, args)
 		case a == kraft.ActionAppend || a == kraft.ActionFlush:
@@ -409,9 +404,9 @@ func (ss *Engine) onward(sc *scene, n int, s *reach, to *aim, yield func(*reach,
 	})
 }
 
-// pay tries to send what node n owes, until it is told that it is enough.
+// pay tries to send each message that node n owes, until yield returns false.
 func (ss *Engine) pay(sc *scene, n int, s *reach, to *aim, yield func(*reach, *step.Hidden, *post) (more bool)) {
-	asked := false // the first request that has not been sent is the next
+	asked := false // only the first unsent request can be next
 	for i := range to.owed {
 		m := &to.owed[i]
 		if s.has(m) || asked && !m.ID.Response && ss.queue.InOrder {
@@ -437,8 +432,7 @@ func (ss *Engine) pay(sc *scene, n int, s *reach, to *aim, yield func(*reach, *s
 	}
 }
 
-// mayEnd says whether a process without a trace may end: no request that it is still to
-// send is of the incarnation of one that it has sent.
+// mayEnd reports whether an untraced process may stop: it owes no more requests of its current incarnation.
 func (s *reach) mayEnd(list []order.Owed) bool {
 	for i := range list {
 		if m := &list[i]; !s.has(m) && !m.Response && m.Conn.Inc == s.inc {
@@ -448,7 +442,7 @@ func (s *reach) mayEnd(list []order.Owed) bool {
 	return true
 }
 
-// maySend says whether a request may be of the present incarnation of node n.
+// maySend reports whether a request can belong to node n's current incarnation.
 func (s *reach) maySend(id step.MessageID, q *order.Queue, n int) bool {
 	switch {
 	case id.Response:
@@ -461,8 +455,7 @@ func (s *reach) maySend(id step.MessageID, q *order.Queue, n int) bool {
 	return id.Conn.Inc > s.earlier
 }
 
-// replay takes the moves that led to a choice of a local for each node in one world, and
-// judges the properties.
+// replay applies the moves that led to one state of each node to a world, and checks the properties.
 func (ss *Engine) replay(w *worlds.World, choice [kraft.MaxReplicas]*local) checker.Props {
 	var chains [kraft.MaxReplicas][]*move
 	for n := range ss.who.IDs {
@@ -477,7 +470,7 @@ func (ss *Engine) replay(w *worlds.World, choice [kraft.MaxReplicas]*local) chec
 	return ss.inTurn(w, chains)
 }
 
-// show makes a world of a choice of locals.
+// show builds a world from one state of each node.
 func (ss *Engine) show(w *worlds.World, sc *scene, choice [kraft.MaxReplicas]*local) {
 	w.Shared = sc.Shared
 	for n := range ss.who.IDs {
@@ -490,7 +483,7 @@ func (ss *Engine) show(w *worlds.World, sc *scene, choice [kraft.MaxReplicas]*lo
 	}
 }
 
-// inTurn takes moves in the order in which they were found.
+// inTurn applies moves in the order in which they were found.
 func (ss *Engine) inTurn(w *worlds.World, chains [kraft.MaxReplicas][]*move) checker.Props {
 	for {
 		n := -1

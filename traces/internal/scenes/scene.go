@@ -11,25 +11,25 @@ import (
 	"github.com/quorate/quorate/traces/internal/worlds"
 )
 
-// Engine follows scenes: the states of each node for itself.
+// Engine tracks the possible states of each node separately.
 type Engine struct {
 	who      *step.Members
 	step     *step.Verifier
 	queue    *order.Queue
 	budget   *worlds.Budget
-	worlds   *worlds.Engine // one: a choice of what the scenes have left
+	worlds   *worlds.Engine // holds one world, chosen from the remaining states
 	list     []*scene
 	moves    int64
 	shown    step.View
 	spare    step.Hidden
-	Silent   int // the node without a trace that is judged by itself, -1 if there is none
+	Silent   int // the untraced node that is validated separately, or -1
 	silence  *silence
-	Tangled  bool // the moves of the choice cannot be put in an order
-	Violates bool // the choice violates a property
+	Tangled  bool // the chosen states' moves have no consistent order
+	Violates bool // the chosen behaviour violates a property
 }
 
-// scene is the states that each node may be in, of which any choice agrees with all events
-// so far, and what they share.
+// scene holds the possible states of each node, and their shared data. Every combination of them agrees with the
+// events so far.
 type scene struct {
 	step.Shared
 	nodes [kraft.MaxReplicas]locals
@@ -45,7 +45,7 @@ func newScene(w *worlds.World, nodes int) *scene {
 	return s
 }
 
-// restart makes what a world has of a node its only state.
+// restart makes node n's state in a world its only possible state.
 func (s *scene) restart(w *worlds.World, n int) {
 	r := w.Replicas[n]
 	l := &local{replica: &r, reading: w.Reading[n], mute: w.Mute[n], digestless: w.Digestless[n], steps: worlds.Sum(w.Hidden[:])}
@@ -53,7 +53,7 @@ func (s *scene) restart(w *worlds.World, n int) {
 	s.nodes[n].add(l)
 }
 
-// size is how many states the nodes may be in, together.
+// size returns the total number of node states.
 func (s *scene) size(nodes int) int {
 	n := 0
 	for i := range nodes {
@@ -62,8 +62,7 @@ func (s *scene) size(nodes int) int {
 	return n
 }
 
-// asWorld shows a scene to what takes a world, with node n in one of its states. It is used
-// until the next call.
+// asWorld returns a view of a scene with node n in state l. It is valid until the next call.
 func (ss *Engine) asWorld(s *scene, n int, l *local) *step.View {
 	w := &ss.shown
 	w.Shared = s.Shared
@@ -71,7 +70,7 @@ func (ss *Engine) asWorld(s *scene, n int, l *local) *step.View {
 	return w
 }
 
-// trail is what an event leaves for others.
+// trail is the effect of an event on the shared data.
 type trail struct {
 	sent            *step.Letter
 	parked, handled bool
@@ -83,7 +82,7 @@ func (a *trail) same(b *trail) bool {
 	return a.parked == b.parked && a.handled == b.handled && a.notes == b.notes && a.note == b.note && step.SameLetter(a.sent, b.sent)
 }
 
-// way is the states of a node that leave the same for others.
+// way groups the states of a node whose trails are equal.
 type way struct {
 	trail
 	nodes locals
@@ -99,7 +98,7 @@ func (list *ways) add(t trail, l *local) {
 	(*list)[i].nodes.add(l)
 }
 
-// New goes on with scenes from the only world.
+// New returns an engine that starts from the only world of ws.
 func New(ws *worlds.Engine) *Engine {
 	ss := &Engine{who: ws.Who, step: ws.Step, queue: ws.Queue, budget: ws.Budget, worlds: ws, list: []*scene{newScene(ws.List[0], len(ws.Who.IDs))}}
 	ss.step.AnyDisk = true
@@ -107,7 +106,7 @@ func New(ws *worlds.Engine) *Engine {
 	return ss
 }
 
-// Take takes the next event of node n in all states that it may be in.
+// Take applies node n's next event to all of its possible states.
 func (ss *Engine) Take(n int) *worlds.Failure {
 	e := &ss.queue.Nodes[n].Event
 	var next []*scene
@@ -136,7 +135,7 @@ func (ss *Engine) Take(n int) *worlds.Failure {
 	return ss.tooMany()
 }
 
-// Settle forgets what is not needed any more.
+// Settle drops data that is no longer needed.
 func (ss *Engine) Settle(int) {
 	ss.worlds.Condense()
 	if ss.queue.Pruning() {
@@ -149,7 +148,7 @@ func (ss *Engine) Settle(int) {
 	ss.fold()
 }
 
-// tooMany says whether there are more states than may be followed.
+// tooMany returns a failure if there are more states than the limit allows.
 func (ss *Engine) tooMany() *worlds.Failure {
 	size := 0
 	for _, s := range ss.list {
@@ -164,10 +163,10 @@ func (ss *Engine) tooMany() *worlds.Failure {
 	return &worlds.Failure{Ways: size}
 }
 
-// statesForWorld is how many states of single nodes are followed in place of one world.
+// statesForWorld is the number of node states that count as one world against the limit.
 const statesForWorld = 32
 
-// withLetter are the scenes in which hidden steps have sent what node n receives next.
+// withLetter returns the scenes in which hidden steps have sent the message that node n receives next.
 func (ss *Engine) withLetter(s *scene, n int) []*scene {
 	id := step.IDOf(ss.queue.Nodes[n].Event.Recv)
 	from := ss.who.Index(id.Sender())
@@ -204,7 +203,7 @@ func (ss *Engine) withLetter(s *scene, n int) []*scene {
 	return list
 }
 
-// aimAt is to let hidden steps of a node send what node n receives next.
+// aimAt returns the goal of making a node send the message that node n receives next.
 func (ss *Engine) aimAt(s *scene, from, n int) *aim {
 	want := ss.queue.Nodes[n].Event.Recv
 	to := &aim{want: want, id: step.IDOf(want), epoch: noBound, inbox: ss.inbox(s, from), owed: ss.queue.Owed(from)}
@@ -212,8 +211,7 @@ func (ss *Engine) aimAt(s *scene, from, n int) *aim {
 	return to
 }
 
-// produceApart shows the states in which a node, after hidden steps from l, has sent what
-// it is to.
+// produceApart yields the states in which a node has sent the wanted message, after hidden steps from l.
 func (ss *Engine) produceApart(s *scene, from int, to *aim, l *local, show func(*local)) {
 	ss.asWorld(s, from, l)
 	ss.explore(s, from, l, ss.budget.Hidden, to, func(at *reach) {
@@ -225,7 +223,7 @@ func (ss *Engine) produceApart(s *scene, from int, to *aim, l *local, show func(
 	})
 }
 
-// news are the ids of messages in the second list that are not in the first.
+// news returns the ids of the messages that are in now but not in old.
 func news(old, now []post) []step.MessageID {
 	var list []step.MessageID
 	for i := range now {
@@ -245,8 +243,8 @@ func (ss *Engine) nextMove() int64 {
 	return ss.moves
 }
 
-// stepApart takes an event of node n in all states that it may be in in one scene. What
-// they leave for others may differ: then there are several scenes.
+// stepApart applies an event of node n to all of its states in one scene. It returns several scenes if their
+// effects on the shared data differ.
 func (ss *Engine) stepApart(s *scene, n int, e *event.Event) []*scene {
 	var ways ways
 	to := &aim{e: e, epoch: ss.epochAt(e), inbox: ss.inbox(s, n), owed: ss.queue.Owed(n)}
@@ -292,7 +290,7 @@ func (ss *Engine) stepApart(s *scene, n int, e *event.Event) []*scene {
 	return list
 }
 
-// afterEvent is the state of a node after an event.
+// afterEvent returns a node's state after an event.
 func afterEvent(l *local, at *reach, o *step.Outcome, e *event.Event) *local {
 	a := &local{
 		replica: &o.Replica, reading: o.Read, mute: o.Mute, digestless: l.digestless || installs(o.Hidden), used: at.used, sent: at.sent,
@@ -307,7 +305,7 @@ func afterEvent(l *local, at *reach, o *step.Outcome, e *event.Event) *local {
 	return a
 }
 
-// trailOf is what an outcome leaves for others.
+// trailOf returns an outcome's effect on the shared data.
 func (ss *Engine) trailOf(s *scene, n int, o *step.Outcome, e *event.Event, after *local) trail {
 	var t trail
 	if step.Receives(e) && !e.Recv.Response {
@@ -327,7 +325,7 @@ func (ss *Engine) trailOf(s *scene, n int, o *step.Outcome, e *event.Event, afte
 	return t
 }
 
-// leave puts what an event leaves for others where they look for it.
+// leave applies an event's trail to the shared data.
 func (ss *Engine) leave(s *scene, n int, e *event.Event, t *trail) {
 	if step.Receives(e) {
 		ss.queue.Handle(s.Bag, n, t.parked)
@@ -345,7 +343,7 @@ func (ss *Engine) leave(s *scene, n int, e *event.Event, t *trail) {
 	}
 }
 
-// merged leaves out scenes that are as another.
+// merged removes duplicate scenes.
 func (ss *Engine) merged(list []*scene) []*scene {
 	var kept []*scene
 	for _, s := range list {
@@ -375,7 +373,7 @@ func (ss *Engine) sameScene(a, b *scene) bool {
 	return true
 }
 
-// fold goes on from one world, once each node has one state.
+// fold continues from a single world, once each node has only one state.
 func (ss *Engine) fold() {
 	s := ss.list[0]
 	if ss.Silent >= 0 || len(ss.list) > 1 || s.size(len(ss.who.IDs)) > len(ss.who.IDs) {
@@ -395,8 +393,7 @@ func (ss *Engine) fold() {
 	}
 }
 
-// Represent makes the one world of one choice of states, with the fewest hidden steps, and
-// judges the properties in it.
+// Represent builds the world from the states with the fewest hidden steps, and checks the properties in it.
 func (ss *Engine) Represent() {
 	s := ss.list[0]
 	var choice [kraft.MaxReplicas]*local
@@ -404,7 +401,7 @@ func (ss *Engine) Represent() {
 		choice[n] = slices.MinFunc(s.nodes[n].list, func(a, b *local) int { return int(a.steps - b.steps) })
 	}
 	if ss.Silent >= 0 && ss.silence.path == nil {
-		ss.show(ss.worlds.List[0], s, choice) // how it came about is not known yet
+		ss.show(ss.worlds.List[0], s, choice) // the untraced node's steps are not known yet
 	} else if ss.replay(ss.worlds.List[0], choice) != 0 {
 		ss.Violates = true
 	} else {
@@ -412,7 +409,7 @@ func (ss *Engine) Represent() {
 	}
 }
 
-// stride takes the moves of one event, or of hidden steps, in a world.
+// stride applies one event, or some hidden steps, to a world.
 func (ss *Engine) stride(w *worlds.World, n int, hidden []step.Hidden, o *step.Outcome) checker.Props {
 	if bad := ss.worlds.Walk(w, n, hidden); bad != 0 {
 		return bad
@@ -432,7 +429,7 @@ func (ss *Engine) stride(w *worlds.World, n int, hidden []step.Hidden, o *step.O
 	return ss.worlds.Move(w, n, o.Action, &o.Replica)
 }
 
-// Sent says whether what node n receives next has been sent in a scene.
+// Sent reports whether some scene has the message that node n receives next.
 func (ss *Engine) Sent(n int, _ bool) bool {
 	want := ss.queue.Nodes[n].Event.Recv
 	id := step.IDOf(want)
@@ -456,8 +453,7 @@ func (ss *Engine) Sent(n int, _ bool) bool {
 	return false
 }
 
-// Send lets hidden steps send what nodes wait for, whichever first. It says whether
-// anything was sent.
+// Send tries hidden steps that send any of the awaited messages, and reports whether it found some.
 func (ss *Engine) Send(waiting []int) bool {
 	if ss.budget.Exhausted {
 		return false

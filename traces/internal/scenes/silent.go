@@ -12,18 +12,16 @@ import (
 	"github.com/quorate/quorate/traces/internal/worlds"
 )
 
-// A node that has no trace is judged by itself. Its messages are as they were received, so
-// the other nodes can be followed without it; and the others are as they were recorded, so
-// that all that is left is whether it can have sent what they received, and handled only
-// what it can have got: a message to it was sent after all that its sender knew of by then.
-// In which order it did so is what is looked for, and no order in which others took their
-// events can stand in the way.
+// An untraced node is validated separately. Its messages are taken as they were received, so the other nodes can be
+// validated without it. It then remains to find a behaviour in which it sends those messages, and handles each
+// incoming message only after sending all that the message causally depends on. The search is for its own order of
+// steps, and does not depend on the order in which the others' events were taken.
 
-// mostOwed is how many messages of a node without a trace there may be for that. If there
-// are more, or what they hold is not told, it is followed beside the others (scene.go).
+// mostOwed is the most messages that an untraced node may owe for that. With more, or if their records are not
+// logged, it is tracked together with the other nodes (scene.go).
 const mostOwed = 4096
 
-// bits is a set of numbers. It is never changed.
+// bits is an immutable set of numbers.
 type bits []uint64
 
 func (b bits) has(i int) bool { return i>>6 < len(b) && b[i>>6]>>(i&63)&1 == 1 }
@@ -47,7 +45,7 @@ func (b bits) or(o bits) bits {
 	return c
 }
 
-// all says whether all of o are in b.
+// all reports whether o is a subset of b.
 func (b bits) all(o bits) bool {
 	for i := range o {
 		if i >= len(b) && o[i] != 0 || i < len(b) && o[i]&^b[i] != 0 {
@@ -59,33 +57,32 @@ func (b bits) all(o bits) bool {
 
 func (b bits) same(o bits) bool { return b.all(o) && o.all(b) }
 
-// silence is what is known of a node without a trace that is judged by itself.
+// silence holds the constraints on an untraced node that is validated separately.
 type silence struct {
 	owed  []order.Owed
 	index map[step.MessageID]int // of owed
-	// taken is which event received each, among all; 0: none yet.
+	// taken holds the number of the event that received each message, or 0.
 	taken []int64
-	// knows are the messages of it that each other node knows of.
+	// knows holds, for each other node, the untraced node's messages in its causal past.
 	knows [kraft.MaxReplicas]bits
-	// sent is which events sent each message: an answer to a copy of a request is another
-	// message of the same name.
+	// sent maps a message id to the events that sent it. Responses to copies of a request share an id.
 	sent map[step.MessageID][]sending
-	// never is more than it ever sent: what was sent after that, was not.
+	// never is a set that it can never have sent, so a message that depends on it is never available.
 	never bits
-	// best is where it came furthest in the last search.
+	// best is the furthest state of the last search.
 	best *reach
-	// path is what it did, once that is known.
+	// path is its behaviour, once found.
 	path *reach
 }
 
-// sending is an event that sent a message, by its number, and what its node knew of by then.
+// sending is the number of an event that sent a message, and that event's causal past.
 type sending struct {
 	message *event.Message
 	event   int64
 	knew    bits
 }
 
-// hush looks for a node that can be judged by itself: the only one without a trace.
+// hush selects the node to validate separately, if exactly one node has no trace.
 func (ss *Engine) hush() {
 	ss.Silent = -1
 	at := -1
@@ -103,7 +100,7 @@ func (ss *Engine) hush() {
 	s := silence{index: map[step.MessageID]int{}, sent: map[step.MessageID][]sending{}}
 	for i, m := range ss.queue.Missing[at] {
 		if m.Kind == event.FetchSnapshot && m.Response {
-			return // what it held is not told
+			return // its records are not logged
 		}
 		m.At = i
 		s.owed = append(s.owed, m)
@@ -114,7 +111,7 @@ func (ss *Engine) hush() {
 	ss.Silent, ss.silence = at, &s
 }
 
-// believed is a scene in which the message that node n receives next is as it was received.
+// believed returns a scene that has the message which node n receives next, as it was received.
 func (ss *Engine) believed(s *scene, n int) []*scene {
 	want := ss.queue.Nodes[n].Event.Recv
 	l := ss.worlds.LetterOf(ss.asWorld(s, n, s.nodes[n].list[0]), n, ss.Silent, want)
@@ -133,7 +130,7 @@ func (ss *Engine) believed(s *scene, n int) []*scene {
 	return []*scene{c}
 }
 
-// learn notes what an event that was taken tells its node.
+// learn updates a node's causal past with an event.
 func (ss *Engine) learn(n int, e *event.Event) {
 	if ss.Silent < 0 {
 		return
@@ -156,7 +153,7 @@ func (ss *Engine) learn(n int, e *event.Event) {
 	}
 }
 
-// knew is what the sender of a message knew of: at the first time that it sent such a one.
+// knew returns the causal past of a message's first sending.
 func (s *silence) knew(m *event.Message) bits {
 	sent := s.sent[step.IDOf(m)]
 	for _, at := range sent {
@@ -170,8 +167,8 @@ func (s *silence) knew(m *event.Message) bits {
 	return nil
 }
 
-// seek looks for what the silent node may have done, so that the first so many events could
-// be. It is nil if there is nothing.
+// seek searches for a behaviour of the untraced node that explains the given number of first events. It returns nil
+// if there is none.
 func (ss *Engine) seek(sc *scene, events int64) *reach {
 	n, all := ss.Silent, ss.silence
 	to := &aim{epoch: noBound, answered: map[step.MessageID]bits{}}
@@ -188,7 +185,7 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 		sent := all.sent[p.id]
 		k := len(sent) - 1
 		for l := sc.Bag[p.id]; l != p.letter; l = l.Next {
-			k-- // the latest is the first
+			k-- // prefer the latest
 		}
 		if k >= 0 && sent[k].event <= events {
 			to.inbox, to.past = append(to.inbox, p), append(to.past, sent[k].knew)
@@ -203,7 +200,7 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 	ss.budget.Tries = 0
 	first := &reach{r: l.replica, done: make(bits, (len(all.owed)+63)/64)}
 	seen := reaches{}
-	left := make([][]*reach, len(to.owed)+1) // by how much has been sent
+	left := make([][]*reach, len(to.owed)+1) // indexed by the number of messages sent
 	count := func(s *reach) (k int) {
 		for i := range to.owed {
 			if s.has(&to.owed[i]) {
@@ -238,7 +235,7 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 			ss.budget.Exhausted = true
 			return nil
 		}
-		// What can be sent without a change of the node may as well be sent now.
+		// A message that needs no change of state can be sent at once, without loss of generality.
 		free := false
 		ss.pay(sc, n, s, to, func(from *reach, last *step.Hidden, sent *post) bool {
 			if free = from == s && step.SameReplica(s.r, &last.After); free {
@@ -257,13 +254,11 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 	}
 }
 
-// searchesForNode is how many times as many hidden actions are tried for all that a node did
-// as for what it did at one place.
+// searchesForNode multiplies the search budget for an untraced node's whole behaviour.
 const searchesForNode = 10
 
-// JudgeSilent looks whether the silent node can have sent what was received. If not, it returns
-// the event that cannot be, by its place among all: the first that receives what the node has
-// not sent, where it came furthest.
+// JudgeSilent checks that the untraced node can have sent the received messages. If not, it returns the number of
+// the first event that receives a message which the furthest search could not send.
 func (ss *Engine) JudgeSilent() (first int64) {
 	if ss.Silent < 0 {
 		return 0
@@ -291,8 +286,7 @@ func (ss *Engine) JudgeSilent() (first int64) {
 	return first
 }
 
-// interleave takes the moves of the nodes with traces, and those of the silent one, in an order
-// in which they may have happened.
+// interleave applies the moves of the traced nodes and of the untraced one, in a possible order.
 func (ss *Engine) interleave(w *worlds.World, chains [kraft.MaxReplicas][]*move) checker.Props {
 	s := ss.silence
 	var steps []*reach

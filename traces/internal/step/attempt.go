@@ -9,30 +9,28 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Verifier holds an event of one node against the specification: it finds the ways in which
-// the event is a step of its replica.
+// Verifier finds the ways in which an event is a step of its replica in the specification.
 type Verifier struct {
 	Who      *Members
 	Ctx      kraft.Ctx
 	outbox   kraft.Outbox
-	Outcomes []Outcome // what was found
-	// Unsaid is what the recorder leaves out, Free which nodes may take hidden steps of any
-	// kind.
+	Outcomes []Outcome // the results
+	// Unsaid describes the unlogged data, and Free the nodes that may take hidden steps of any kind.
 	Unsaid    Unsaid
 	Free      [kraft.MaxReplicas]bool
-	Begins    [kraft.MaxReplicas]*event.Event // with which recording begins late
-	flushTo   int64                           // where a flush ends that does not say it; 0: as far as it can
-	AnyDisk   bool                            // a lost disk is tried also where none is needed
+	Begins    [kraft.MaxReplicas]*event.Event // each node's Attach event, if it has one
+	flushTo   int64                           // the end of a flush that does not log it; 0 means the log end
+	AnyDisk   bool                            // try a lost disk even where it is not needed
 	Tolerated map[Tolerated]int
-	Muted     bool // noting of tolerated differences is off
+	Muted     bool // do not count tolerated differences
 }
 
-// Act takes an action of a replica. It is false if that is not enabled.
+// Act takes an action of a replica, and reports whether it was enabled.
 func (v *Verifier) Act(a kraft.ActionID, r *kraft.Replica, m *kraft.Msg, args kraft.Args) bool {
 	return v.Ctx.Take(a, r, m, args, &v.outbox)
 }
 
-// Sent are the messages of the action taken last.
+// Sent returns the messages of the last action.
 func (v *Verifier) Sent() []kraft.Msg { return v.outbox.Messages() }
 
 // Outcome is one way in which an event is a step of the specification.
@@ -43,17 +41,16 @@ type Outcome struct {
 	Stutter bool // nothing happened
 	HasSent bool
 	Sent    kraft.Msg
-	// SentRead is the number of the read that sent confirms, read that of the one
-	// in progress.
+	// SentRead is the number of the read that the sent message confirms, and Read that of the read in progress.
 	SentRead, Read int64
 	Mute           bool
 	Forgets        bool          // see ResignedForgets
-	Reached        checker.Props // what the action itself noted
+	Reached        checker.Props // the properties that the action itself reached
 	Hidden         []Hidden      // before it
 }
 
-// Apply finds the ways in which event e of node n may be a step from base, and
-// adds them to v.Outcomes. c says why there are none. first: with it an incarnation begins.
+// Apply adds to v.Outcomes each way in which event e of node n is a step from base. If there is none, c explains
+// why. first is set for the first event of an incarnation.
 func (v *Verifier) Apply(w *View, n int, base *kraft.Replica, first bool, e *event.Event, c *Comparison) {
 	switch {
 	case e.Attach != nil || e.Detach != nil: // nothing happens
@@ -112,12 +109,12 @@ func (v *Verifier) attemptOne(w *View, n int, base *kraft.Replica, e *event.Even
 	v.Attempt(w, n, base, a, e, c)
 }
 
-// MayBe says whether an event within an incarnation can be an action at all.
+// MayBe reports whether an event within an incarnation could be a given action.
 func MayBe(e *event.Event, a kraft.ActionID) bool {
 	return a.Handles() == Receives(e) && a != kraft.ActionCrash && a != kraft.ActionLoseDisk && a != kraft.ActionRestart && a != kraft.ActionAbandonSnapshot
 }
 
-// anything tries every action that an event without a name may be.
+// anything tries every action that an unnamed event could be.
 func (v *Verifier) anything(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
 	least := Comparison{N: 1 << 30}
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
@@ -148,17 +145,17 @@ func (v *Verifier) outcome() *Outcome {
 	return &v.Outcomes[len(v.Outcomes)-1]
 }
 
-// Precede puts hidden steps before the outcomes from one on.
+// Precede prepends hidden steps to the outcomes from index from on.
 func (v *Verifier) Precede(from int, steps ...Hidden) {
 	for i := from; i < len(v.Outcomes); i++ {
 		v.Outcomes[i].Hidden = slices.Concat(steps, v.Outcomes[i].Hidden)
 	}
 }
 
-// Receives says whether an event handles a message of a replica.
+// Receives reports whether an event handles a message from a replica.
 func Receives(e *event.Event) bool { return e.Recv != nil && !e.Recv.External }
 
-// Sends are the messages of an event to replicas.
+// Sends returns an event's messages to replicas.
 func Sends(e *event.Event) []event.Message {
 	for i := range e.Send {
 		if e.Send[i].External {
@@ -190,7 +187,7 @@ func (v *Verifier) Attempt(w *View, n int, base *kraft.Replica, a kraft.ActionID
 	}
 }
 
-// handle is attempt with each message that the event may have received.
+// handle calls Attempt with each message that the event may have received.
 func (v *Verifier) handle(w *View, n int, base *kraft.Replica, a kraft.ActionID, e *event.Event, c *Comparison) {
 	l := w.Bag[IDOf(e.Recv)]
 	if l == nil {
@@ -219,11 +216,11 @@ func (v *Verifier) handle(w *View, n int, base *kraft.Replica, a kraft.ActionID,
 	*c = least
 }
 
-// mostFlushes is how many ends of a flush are tried that an event does not show.
+// mostFlushes is the most end offsets that are tried for a flush that does not log its own.
 const mostFlushes = 16
 
-// flushSomewhere is attempt for a flush that does not say how far it went: to the end of the
-// log, or to any offset before, if they are few.
+// flushSomewhere attempts a flush with an unlogged end: up to the log end or, if there are few, up to each earlier
+// offset.
 func (v *Verifier) flushSomewhere(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
 	defer func() { v.flushTo = 0 }()
 	end := int64(base.Log.End())
@@ -233,8 +230,8 @@ func (v *Verifier) flushSomewhere(w *View, n int, base *kraft.Replica, e *event.
 	}
 }
 
-// partsOf is how many records a letter may have had, by what an event that handles it
-// shows: one number, but for one that neither shows the log nor where it ends.
+// partsOf returns the range of record counts that a message may have had, given the event that handles it. That is
+// a single count unless the event shows neither the log change nor the log end.
 func partsOf(l *Letter, e *event.Event) (from, to kraft.Offset) {
 	if !l.Open {
 		return 0, 0
@@ -255,7 +252,7 @@ func partsOf(l *Letter, e *event.Event) (from, to kraft.Offset) {
 	return seen, seen
 }
 
-// attemptWith is attempt with the very message that is handled, nil if none is.
+// attemptWith is Attempt with a specific received message, which may be nil.
 func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.ActionID, l *Letter, e *event.Event, c *Comparison) {
 	before := c.N
 	var m *kraft.Msg
@@ -307,7 +304,7 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 	}
 }
 
-// args are the parameters of an action, from wherever the event has them.
+// args extracts an action's parameters from an event.
 func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c *Comparison) kraft.Args {
 	var args kraft.Args
 	want := event.Args{}
@@ -381,8 +378,8 @@ func Count(runs []event.Run) int64 {
 	return n
 }
 
-// readNumber compares the number of the read that a BeginQuorumEpoch confirms. It
-// is not on the wire, so the answering side may not know it.
+// readNumber compares the number of the read that a BeginQuorumEpoch confirms. It is not on the wire, so the
+// receiver may omit it.
 func (v *Verifier) readNumber(c *Comparison, field string, want int64, m *event.Message, answering bool) {
 	if answering && m.Read == 0 && want != 0 {
 		v.Tolerate(ReadNotOnWire)
@@ -391,7 +388,7 @@ func (v *Verifier) readNumber(c *Comparison, field string, want int64, m *event.
 	Same(c, field, want, m.Read)
 }
 
-// compare holds everything that an event says against the step that was taken.
+// compare compares all fields of an event with the step that was taken.
 func (v *Verifier) compare(c *Comparison, w *View, n int, base *kraft.Replica, o *Outcome, l *Letter, e *event.Event) {
 	if o.Action == kraft.ActionServeRead {
 		Same(c, "args.read", w.Reading[n], e.Args.Read)
@@ -464,8 +461,8 @@ func (v *Verifier) compare(c *Comparison, w *View, n int, base *kraft.Replica, o
 	}
 }
 
-// digest compares the digests of an event with those of the same records in other
-// logs. At a record that nobody had a digest for, it is taken for good by commit.
+// digest compares an event's digests with those that other logs have at the same records. commit stores a digest
+// for a record that has none yet.
 func (v *Verifier) digest(c *Comparison, w *View, n int, base, now *kraft.Replica, e *event.Event) {
 	inState := e.State.Has&event.HasDigest != 0
 	if !inState && e.Log == nil {
@@ -492,8 +489,7 @@ func (v *Verifier) digest(c *Comparison, w *View, n int, base, now *kraft.Replic
 	}
 }
 
-// restart is the first event of an incarnation: before it the process had never
-// run, or it crashed.
+// restart handles the first event of an incarnation, which follows a crash or is the first start.
 func (v *Verifier) restart(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
 	if e.Recv != nil || len(e.Send) > 0 {
 		c.Differ("recv and send", "none: Restart handles and sends nothing", "something")
@@ -518,7 +514,7 @@ func (v *Verifier) restart(w *View, n int, base *kraft.Replica, e *event.Event, 
 	}
 }
 
-// restartFrom is restart for a process that crashed as base.
+// restartFrom is restart for a process that crashed in state base.
 func (v *Verifier) restartFrom(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
 	before := c.N
 	if base.Role == kraft.Down { // its first start
@@ -543,9 +539,8 @@ func (v *Verifier) restartFrom(w *View, n int, base *kraft.Replica, e *event.Eve
 	}
 	if v.Free[n] || !v.Who.MayVote(base) {
 		was := len(v.Outcomes)
-		// The disk may be another one: of all hidden steps the one that is least likely.
-		// Observers may lose theirs as they like: nothing counts on them. Where voters change,
-		// a node with another disk is another replica.
+		// Try a replaced disk last, as the least likely hidden step. Observers may lose their disks freely, since
+		// nothing depends on them. In a dynamic quorum, a node with a new disk is a different replica.
 		lost := *base
 		if (was == 0 || v.AnyDisk) && v.Act(kraft.ActionLoseDisk, &lost, nil, kraft.Args{}) {
 			v.revive(&Comparison{}, w, n, &lost, nil, e)

@@ -9,16 +9,14 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// MaxRecords is how many records one event may have: offsets have room for any
-// number of events that a trace may hold.
+// MaxRecords is the most records in one event. It keeps offsets from overflowing in a trace of any length.
 const MaxRecords = math.MaxInt32
 
 // ErrStatic is wrapped by the error of an event that shows a voter set in a static run.
 var ErrStatic = errors.New("a run whose voter set is static (kraftVersion 0)")
 
-// Check finds what no event may have, whatever the specification says: nothing at
-// all, names that are not in the schema's vocabulary, numbers of records that no
-// step can have, and nodes that take no part.
+// Check refuses events that are malformed under any specification: empty ones, unknown names, impossible record
+// counts, and nodes that are not in the run.
 func (m *Members) Check(e *event.Event) error {
 	if e.Attach != nil || e.Detach != nil {
 		if err := m.checkEnds(e); err != nil {
@@ -100,7 +98,7 @@ func (m *Members) checkRuns(runs []event.Run) error {
 	return nil
 }
 
-// checkEnds is check for an event with which recording begins or ends.
+// checkEnds checks an Attach or Detach event.
 func (m *Members) checkEnds(e *event.Event) error {
 	what := "detach"
 	if e.Attach != nil {
@@ -122,7 +120,7 @@ func (m *Members) checkEnds(e *event.Event) error {
 	return nil
 }
 
-// checkVoters is check for what only a quorum has whose voters may change.
+// checkVoters checks the fields that only a dynamic quorum has.
 func (m *Members) checkVoters(e *event.Event) error {
 	if !m.Dynamic {
 		if e.Args.Voter != nil || e.Action == kraft.ActionUpgradeKRaftVersion.String() || e.State.Has&event.HasVoters != 0 || e.Attach != nil && e.Attach.Voters != nil {
@@ -149,7 +147,7 @@ func (m *Members) checkVoters(e *event.Event) error {
 	return nil
 }
 
-// checkNodes refuses nodes that take no part, and a second directory of one.
+// checkNodes refuses nodes that are not in the run, and a second directory id for a node.
 func (m *Members) checkNodes(nodes []event.Node) error {
 	for _, n := range nodes {
 		if m.Index(n.ID) < 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// How the fields of an event stand for those of the specification:
+// An event's fields map to the specification's as follows:
 //
 //	event               spec                          remark
 //	node.id             Replica.ID, Msg.Src, Msg.Dst  the ids in ascending order are 1, 2, …
@@ -23,20 +23,17 @@ import (
 //	read                ReadRound                     by identity, see below
 //	digest              the record before it          one digest for each, see digestKey
 //
-// Known differences, all of names or of what cannot matter, are listed in
-// [Differences].
+// [Differences] lists the tolerated differences, which concern only names and irrelevant values.
 
 // Difference is one field in which specification and trace differ.
 type Difference struct {
 	Field string `json:"field"`
-	// Spec is what the specification has, Trace what was recorded. Spec is empty if
-	// the event contradicts itself.
+	// Spec is the specification's value, and Trace the recorded one. Spec is empty if the event contradicts itself.
 	Spec  string `json:"spec"`
 	Trace string `json:"trace"`
 }
 
-// Tolerated names a difference between specification and implementation that is
-// not held against a trace.
+// Tolerated names a difference between specification and implementation that does not reject a trace.
 type Tolerated string
 
 // Tolerated differences.
@@ -80,7 +77,7 @@ var ErrorCodes = [...]int16{
 	kraft.PositionOutOfRange:  99,
 }
 
-// SendActions are those that send requests, by their kinds.
+// SendActions maps each kind of request to the action that sends it.
 var SendActions = map[string]kraft.ActionID{
 	event.Vote: kraft.ActionSendVoteRequest, event.Fetch: kraft.ActionSendFetch, event.FetchSnapshot: kraft.ActionSendFetchSnapshot,
 	event.BeginQuorumEpoch: kraft.ActionSendBeginQuorumEpoch, event.EndQuorumEpoch: kraft.ActionSendEndQuorumEpoch,
@@ -90,22 +87,22 @@ var RecordKinds = [...]string{
 	kraft.LeaderChange: event.LeaderChange, kraft.Data: event.Data, kraft.KRaftVersion: event.KRaftVersion, kraft.KRaftVoters: event.KRaftVoters,
 }
 
-// Comparison notes in what an event and a step differ.
+// Comparison collects the differences between an event and a step.
 type Comparison struct {
-	// Verbose keeps the differences; without, they are only counted.
+	// Verbose keeps the differences. Otherwise they are only counted.
 	Verbose bool
 	N       int
 	List    []Difference
 	Blocked bool // a guard kept the action from being taken
-	Taken   bool // the action was enabled, whatever came of it
-	// Guard, if blocked and known, is which one, values what it looked at.
+	Taken   bool // the action was enabled, whatever its result
+	// Guard is the guard that blocked the action, if known, and Values are its inputs.
 	Guard  kraft.Guard
 	Values string
-	// Digests is how many of the differences are of digests, seen where the digest
-	// of the same records was noted first.
+	// Digests counts the differences in digests, and Seen is the event that first had a digest for the same
+	// records.
 	Digests int
 	Seen    Noted
-	// forgets: the high watermark is not compared, see ResignedForgets.
+	// forgets skips the high watermark: see ResignedForgets.
 	forgets bool
 }
 
@@ -118,7 +115,7 @@ func Same[T comparable](c *Comparison, field string, want, seen T) {
 	}
 }
 
-// sameAt is same for a field of a message: names are put together only if needed.
+// sameAt is like same for a field of a message. It builds the field's name only on a difference.
 func sameAt[T comparable](c *Comparison, at, field string, want, seen T) {
 	if want != seen {
 		Same(c, at+field, want, seen)
@@ -132,7 +129,7 @@ func (c *Comparison) Differ(field, want, seen string) {
 	}
 }
 
-// Message compares a message with what was recorded of it, all but its identity.
+// Message compares a message with its recorded form, apart from its id.
 func (v *Verifier) Message(c *Comparison, at string, m *kraft.Msg, e *event.Message) {
 	sameAt(c, at, ".kind", m.Kind.String(), e.Kind)
 	sameAt(c, at, ".dir", Direction(m.Response), Direction(e.Response))
@@ -173,7 +170,7 @@ func (v *Verifier) Message(c *Comparison, at string, m *kraft.Msg, e *event.Mess
 		return
 	}
 	if m.Kind == kraft.FetchSnapshot {
-		sameAt(c, at, ".records", 0, len(e.Records)) // what the snapshot holds is not shown
+		sameAt(c, at, ".records", 0, len(e.Records)) // a snapshot's contents are not recorded
 		return
 	}
 	v.runs(c, at, ".records", m.Records.Runs(), e.Records)
@@ -186,15 +183,14 @@ func Direction(response bool) string {
 	return "request"
 }
 
-// IsSame says whether a letter is the message that was recorded.
+// IsSame reports whether a sent message equals a recorded one.
 func (v *Verifier) IsSame(l *Letter, m *event.Message) bool {
 	var c Comparison
 	v.Message(&c, "", &l.Msg, m)
 	return c.N == 0
 }
 
-// WasSent says whether a message is in a bag. A response that differs may be the one to a copy
-// of the request.
+// WasSent reports whether a message is in a bag. It also tries the responses to copies of the request.
 func (v *Verifier) WasSent(bag map[MessageID]*Letter, m *event.Message) bool {
 	for l := bag[IDOf(m)]; l != nil; l = l.Next {
 		if !m.Response || v.IsSame(l, m) {
@@ -204,8 +200,8 @@ func (v *Verifier) WasSent(bag map[MessageID]*Letter, m *event.Message) bool {
 	return false
 }
 
-// runs compares records. Runs of the specification tell origins apart, those of a
-// trace do not, and may be split anywhere.
+// runs compares records. The specification's runs distinguish the records' origins, and a trace's do not and may be
+// split anywhere.
 func (v *Verifier) runs(c *Comparison, at, field string, want []kraft.Run, seen []event.Run) {
 	i, j, left, right := 0, 0, int64(0), int64(0)
 	for {
@@ -238,7 +234,7 @@ func (v *Verifier) runs(c *Comparison, at, field string, want []kraft.Run, seen 
 	}
 }
 
-// State compares the replica after the step with what was observed.
+// State compares the replica after the step with the observed state.
 func (v *Verifier) State(c *Comparison, r *kraft.Replica, s *event.State) {
 	if s.Has&event.HasRole != 0 {
 		Same(c, "state.role", r.Role.String(), s.Role)
@@ -250,7 +246,7 @@ func (v *Verifier) State(c *Comparison, r *kraft.Replica, s *event.State) {
 		Same(c, "state.leader", v.Who.Node(r.Election.Leader), s.Leader)
 	}
 	if s.Has&event.HasVoted != 0 {
-		// Where it does not matter it may be gone, but not another.
+		// Where the vote no longer matters, it may be absent, but must not be different.
 		switch gone := s.Voted == -1 && r.Election.Voted != kraft.Nobody; {
 		case gone && r.Election.Leader == r.ID:
 			v.Tolerate(LeaderForgetsVote)
@@ -276,7 +272,7 @@ func (v *Verifier) State(c *Comparison, r *kraft.Replica, s *event.State) {
 	}
 }
 
-// logChange compares what a step did to the log with what was recorded.
+// logChange compares a step's change of the log with the recorded one.
 func (v *Verifier) logChange(c *Comparison, a kraft.ActionID, old, now *kraft.Replica, l *event.LogChange) {
 	common := now.Log.End()
 	if old.Log.End() != now.Log.End() || l != nil {
@@ -308,7 +304,7 @@ func (v *Verifier) logChange(c *Comparison, a kraft.ActionID, old, now *kraft.Re
 	v.runs(c, "log", ".appended", appended.Runs(), l.Appended)
 }
 
-// durable compares what a step made durable with what was recorded.
+// durable compares the data that a step made durable with the recorded data.
 func (v *Verifier) durable(c *Comparison, a kraft.ActionID, old, now *kraft.Replica, d *event.Durable) {
 	election, logEnd, snapshot := now.Stored != old.Stored, int64(-1), event.SnapshotID{}
 	switch a {
@@ -328,7 +324,7 @@ func (v *Verifier) durable(c *Comparison, a kraft.ActionID, old, now *kraft.Repl
 			Same(c, "durable.snapshot", snapshot, d.Snapshot)
 			return
 		}
-		logEnd = -1 // nothing was written: what is there is as it was found
+		logEnd = -1 // nothing was written, so the log is as it was found
 	}
 	seen := event.Durable{LogEnd: -1}
 	if d == nil && v.Unsaid.Durable {
@@ -345,13 +341,12 @@ func (v *Verifier) durable(c *Comparison, a kraft.ActionID, old, now *kraft.Repl
 	Same(c, "durable.snapshot", snapshot, seen.Snapshot)
 }
 
-// Untold says whether a message is a Fetch response that has records which the recorder
-// does not tell, or has none.
+// Untold reports whether a message is a Fetch response whose records are not logged.
 func (v *Verifier) Untold(m *event.Message) bool {
 	return v.Unsaid.Records && m.Kind == event.Fetch && m.Response && m.Records == nil
 }
 
-// subject is who an action adds, removes or updates.
+// subject returns the voter that an action adds, removes or updates.
 func (m *Members) subject(e *event.Event, c *Comparison) kraft.ID {
 	if e.Args.Voter == nil {
 		c.Differ("args.voter", "a voter", "none")
@@ -361,9 +356,8 @@ func (m *Members) subject(e *event.Event, c *Comparison) kraft.ID {
 	return id
 }
 
-// votersState compares the voter set in force with what was observed. A replica that was
-// formatted to join has none before it has read one; as long as it is no voter of the first
-// one either, that is the same.
+// votersState compares the current voter set with the observed one. A replica that was formatted to join has none
+// until it fetches one, which is equivalent to the initial set as long as it is not in that set.
 func (v *Verifier) votersState(c *Comparison, r *kraft.Replica, s *event.State) {
 	if s.Has&event.HasVoters == 0 {
 		return
@@ -375,8 +369,8 @@ func (v *Verifier) votersState(c *Comparison, r *kraft.Replica, s *event.State) 
 	c.Differ("state.voters", fmt.Sprint(v.Who.nodeIDs(want)), fmt.Sprint(v.Who.nodeIDs(seen)))
 }
 
-// Round is the read of the specification that a message is to confirm, by the number that
-// its leader has for it: the one in progress, or one that is no more.
+// Round maps the leader's number for the read that a message confirms to the specification's: the read in progress,
+// or an earlier one.
 func (v *Verifier) Round(w *View, l *Letter, e *event.Message) uint32 {
 	if e.Kind != event.BeginQuorumEpoch {
 		return 0
@@ -387,12 +381,12 @@ func (v *Verifier) Round(w *View, l *Letter, e *event.Message) uint32 {
 		return r.ReadRound
 	}
 	if !e.Response {
-		l.Unread = true // it is not on the wire, so who receives it need not know
+		l.Unread = true // it is not on the wire, so the receiver may omit it
 	}
 	return 0
 }
 
-// known is a letter, with the number of a read that only its leader knows.
+// known returns the message with the read number filled in, which only its leader knows.
 func (v *Verifier) known(w *View, l *Letter, e *event.Message) *Letter {
 	if !l.Unread || !e.Response {
 		return l

@@ -1,8 +1,6 @@
-// Package step holds an event of one node against the specification: in which ways can it be a
-// step of that node's replica?
+// Package step finds the ways in which one event is a step of its node's replica in the specification.
 //
-// [Verifier.Apply] takes the action that the event names, or each that it may be, from a
-// replica, and compares what comes of it with what was recorded: message, state, log, digest,
-// disk. It sees one replica and what was sent so far ([View]). In which order events are taken,
-// and which replicas are worth a try, is for its callers to say.
+// [Verifier.Apply] takes the event's action, or each action that it could be, and compares the result with the
+// recorded message, state, log, digest and disk. It sees one replica and the messages sent so far ([View]). Its
+// callers choose the order of events and the replica states to try.
 package step

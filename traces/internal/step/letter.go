@@ -18,7 +18,7 @@ type MessageID struct {
 
 func IDOf(m *event.Message) MessageID { return MessageID{m.Conn, m.Correlation, m.Response} }
 
-// Sender and receiver are node ids.
+// Sender returns the node id of the message's sender.
 func (id MessageID) Sender() int32 {
 	if id.Response {
 		return id.Conn.To
@@ -35,38 +35,37 @@ func (id MessageID) Receiver() int32 {
 
 func (id MessageID) Other() MessageID { id.Response = !id.Response; return id }
 
-// Letter is a message that was sent. It is never changed. A response is gone when
-// it is handled. A request stays for a while, since a copy of it may come.
+// Letter is a sent message, and is immutable. A response is removed when it is handled. A request is kept for a
+// while, since a copy of it may arrive.
 type Letter struct {
 	Msg kraft.Msg
-	// Next is another message of the same identity: the response to a copy.
+	// Next is another message with the same id: the response to a copy of the request.
 	Next *Letter
-	// Read is the number under which the sender knows the read that it confirms.
+	// Read is the sender's number for the read that the message confirms.
 	Read int64
-	// Parked and handled: what was done with the request; gen is when.
+	// Parked and Handled are the request's status, and Gen the generation in which it was set.
 	Parked, Handled bool
 	Gen             int64
-	// Open: of the records, which are all that there were, a part was sent, and it is not
-	// known which.
+	// Open is set if an unknown prefix of the records was sent. The message then holds all available records.
 	Open bool
 	// Inc is the incarnation of the receiver when it was sent.
 	Inc int32
 	// By is the event that sent it.
 	By Origin
-	// Past is what its sender knew of recordings that begin late. assumed: no event sends
-	// it. unread: the number of the read is not known.
+	// Past holds the late-starting recordings in the sender's causal past. Assumed is set if no event sends the
+	// message, and Unread if the read's number is unknown.
 	Past            NodeSet
 	Assumed, Unread bool
 }
 
-// Origin is where an event stands: its place in its node's events, and its line.
+// Origin locates an event by its position in its node's trace, and its line.
 type Origin struct {
 	Node        int32
 	Index, Line int64
 }
 
-// DigestKey names a record: who wrote it, in which epoch, where. Two logs that hold
-// it are equal up to it, so they have one digest there.
+// DigestKey identifies a record by its leader, epoch and offset. Logs that hold it are equal up to it, so they have
+// the same digest there.
 type DigestKey struct {
 	End    kraft.Offset
 	epoch  kraft.Epoch
@@ -74,14 +73,14 @@ type DigestKey struct {
 	life   uint8
 }
 
-// Noted is a digest and the event that had it first; node 0: none had to say it.
+// Noted is a digest and the first event that had it. Node is 0 if no event was needed.
 type Noted struct {
 	Digest uint64
 	Node   int32
 	Line   int64
 }
 
-// DigestOf is the digest that an event gives of its log, if it gives one.
+// DigestOf returns an event's log digest, if it has one.
 func DigestOf(e *event.Event) (digest uint64, given bool) {
 	if e.State.Has&event.HasDigest == 0 && e.Log != nil {
 		return e.Log.Digest, !e.Log.NoDigest
@@ -97,7 +96,7 @@ func DigestKeyOf(l *kraft.Log) DigestKey {
 	return DigestKey{l.End(), r.Epoch, r.Origin, r.Life}
 }
 
-// Hash is a number for a message, equal for equal ones.
+// Hash returns a hash of the id.
 func (id MessageID) Hash() uint64 {
 	h := uint64(0)
 	for _, x := range [...]uint64{uint64(uint32(id.Conn.From)), uint64(uint32(id.Conn.To)), uint64(uint32(id.Conn.Inc)), uint64(id.Conn.N), uint64(uint32(id.Corr)), uint64(len(Direction(id.Response)))} {
@@ -112,38 +111,37 @@ func CompareID(a, b MessageID) int {
 		cmp.Compare(a.Conn.N, b.Conn.N), cmp.Compare(a.Corr, b.Corr), cmp.Compare(Direction(a.Response), Direction(b.Response)))
 }
 
-// View is what an event is held against beside its replica.
+// View is the context, beyond its own replica, in which an event is validated.
 type View struct {
 	Replicas [kraft.MaxReplicas]kraft.Replica
 	// Reading is the number of the read that a leader has in progress.
 	Reading [kraft.MaxReplicas]int64
-	// Mute: the last event left out what it should have sent, so it must be the
-	// last of its incarnation.
+	// Mute is set if a node's last event omitted a message that it should have sent, so that it must be the last of
+	// its incarnation.
 	Mute [kraft.MaxReplicas]bool
-	// Digestless: the log began with a snapshot of which the process knows no digest.
+	// Digestless is set if a node's log began with a snapshot whose digest it does not know.
 	Digestless [kraft.MaxReplicas]bool
 	Shared
 }
 
-// Shared is what events leave for later ones, of any node.
+// Shared is the data that events leave for later events of any node.
 type Shared struct {
 	Bag     map[MessageID]*Letter
 	Digests map[DigestKey]Noted
-	Sizes   map[SizeOf]int64 // of snapshots, as processes said
+	Sizes   map[SizeOf]int64 // the sizes that processes reported for their snapshots
 }
 
-// Copy is one that can be changed.
+// Copy returns an independent copy.
 func (s *Shared) Copy() Shared {
 	return Shared{maps.Clone(s.Bag), maps.Clone(s.Digests), maps.Clone(s.Sizes)}
 }
 
-// Same says whether the same messages are there, and the same records have the same digests,
-// whoever noted them.
+// Same reports whether the messages and digests are equal, ignoring which events recorded them.
 func (s *Shared) Same(o *Shared) bool {
 	return maps.EqualFunc(s.Bag, o.Bag, SameLetter) && maps.EqualFunc(s.Digests, o.Digests, func(x, y Noted) bool { return x.Digest == y.Digest })
 }
 
-// SameReplica says whether two replicas are in the same state.
+// SameReplica reports whether two replicas are in the same state.
 func SameReplica(a, b *kraft.Replica) bool {
 	if !a.Log.SameAs(&b.Log) || !a.Disk.SameAs(&b.Disk) || !a.Snapshots.Same(&b.Snapshots) || !a.Fetching.Contents.SameAs(&b.Fetching.Contents) {
 		return false
@@ -155,7 +153,7 @@ func SameReplica(a, b *kraft.Replica) bool {
 	return x == y
 }
 
-// Arrow names a message in a picture, the same where it is sent and where it is handled.
+// Arrow returns a message's name in a diagram, which is the same at its sender and its receiver.
 func (id MessageID) Arrow(kind string) string {
 	if id.Response {
 		return fmt.Sprintf("%s answer %d->%d, correlation %d", kind, id.Sender(), id.Receiver(), id.Corr)
@@ -169,14 +167,14 @@ func (s NodeSet) With(n int) NodeSet { return s | 1<<n }
 
 func (s NodeSet) Has(n int) bool { return s>>n&1 == 1 }
 
-// SizeOf names the snapshot whose size a process said.
+// SizeOf identifies a snapshot whose size a process reported.
 type SizeOf struct {
 	Node int
 	Inc  int32
 	Name event.SnapshotID
 }
 
-// SameLetter says whether two messages of one name are the same to whoever handles them.
+// SameLetter reports whether two messages with one id are indistinguishable to their receiver.
 func SameLetter(a, b *Letter) bool {
 	if a == b {
 		return true

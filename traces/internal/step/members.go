@@ -9,24 +9,23 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Members maps node ids to replicas of the specification, in ascending order. A replica of the
-// specification is an id; in a trace it is an id and a directory (KIP-853). So every id has one
-// directory in a run, and a run in which a node comes back with another one is refused.
+// Members maps node ids to the specification's replicas, in ascending order. The specification identifies a replica
+// by its id, and a trace by its id and directory (KIP-853). So each id must have one directory in a run, and a run
+// in which a node returns with another is refused.
 type Members struct {
 	IDs    []int32   // by index
 	Voters kraft.Set // in the beginning
 	Pre    [kraft.MaxReplicas]bool
-	// Dynamic: the voters may change. dirs are the directories of the nodes, as far as they
-	// are known.
+	// Dynamic is set if the voters may change. dirs holds the nodes' directory ids, where known.
 	Dynamic bool
 	Dirs    map[int32]string
 }
 
-// Index is the place of a node, -1 if it takes no part.
+// Index returns a node's index, or -1 if it is not in the run.
 func (m *Members) Index(node int32) int { return slices.Index(m.IDs, node) }
 
-// Spec is the replica of the specification that a node id stands for. -1 is
-// nobody; ok is false for a node that takes no part.
+// Spec returns the specification's replica for a node id, where -1 means no node. ok is false for a node that is
+// not in the run.
 func (m *Members) Spec(node int32) (id kraft.ID, ok bool) {
 	if node == -1 {
 		return kraft.Nobody, true
@@ -35,7 +34,7 @@ func (m *Members) Spec(node int32) (id kraft.ID, ok bool) {
 	return kraft.ID(i + 1), i >= 0
 }
 
-// Node is the node id of a replica, -1 for nobody.
+// Node returns a replica's node id, or -1 for no replica.
 func (m *Members) Node(id kraft.ID) int32 {
 	if id == kraft.Nobody {
 		return -1
@@ -43,14 +42,14 @@ func (m *Members) Node(id kraft.ID) int32 {
 	return m.IDs[id-1]
 }
 
-// Unsaid is Unlogged as the validator asks for it.
+// Unsaid is traces.Unlogged in the form that the validator uses.
 type Unsaid struct {
 	Actions               [kraft.NumReplicaActions]bool
 	Log, Durable, Records bool
 	Node                  bool // all of a node
 }
 
-// Handles says whether handling a message may leave no event.
+// Handles reports whether handling a message may leave no event.
 func (u *Unsaid) Handles() bool {
 	for a, is := range u.Actions {
 		if is && kraft.ActionID(a).Handles() {
@@ -60,7 +59,7 @@ func (u *Unsaid) Handles() bool {
 	return false
 }
 
-// VoterSet is a recorded voter set: of nodes that take part, see checkNodes.
+// VoterSet converts a recorded voter set, whose nodes checkNodes has validated.
 func (m *Members) VoterSet(nodes []event.Node) kraft.Set {
 	var s kraft.Set
 	for _, n := range nodes {
@@ -69,7 +68,7 @@ func (m *Members) VoterSet(nodes []event.Node) kraft.Set {
 	return s
 }
 
-// RecordedVoters is a voter set as a trace has it, but for the directories.
+// RecordedVoters converts a voter set to its form in a trace, without directories.
 func (m *Members) RecordedVoters(s kraft.Set) []event.Node {
 	var nodes []event.Node
 	for i, id := range m.IDs {
@@ -92,7 +91,7 @@ func HasVoters(runs []event.Run) bool {
 	return slices.ContainsFunc(runs, func(r event.Run) bool { return r.Kind == event.KRaftVoters })
 }
 
-// MayVoters are those that may be voters at some time, mayVote says whether r is one.
+// MayVoters returns the replicas that may be voters at some time.
 func (m *Members) MayVoters() kraft.Set {
 	if m.Dynamic {
 		return kraft.All(len(m.IDs))
@@ -102,7 +101,7 @@ func (m *Members) MayVoters() kraft.Set {
 
 func (m *Members) MayVote(r *kraft.Replica) bool { return m.MayVoters().Has(r.ID) }
 
-// SetOf is a set of nodes; false if one takes no part.
+// SetOf converts node ids to a set. ok is false if one is not in the run.
 func (m *Members) SetOf(ids []int32) (set kraft.Set, ok bool) {
 	for _, id := range ids {
 		i := m.Index(id)
@@ -114,7 +113,7 @@ func (m *Members) SetOf(ids []int32) (set kraft.Set, ok bool) {
 	return set, true
 }
 
-// RecordedAs are runs of the specification as a trace has them.
+// RecordedAs converts the specification's runs to their form in a trace.
 func (m *Members) RecordedAs(runs []kraft.Run) []event.Run {
 	var list []event.Run
 	for _, r := range runs {
@@ -142,7 +141,7 @@ func RunsText(runs []event.Run) string {
 	return "[" + strings.Join(list, ",") + "]"
 }
 
-// Fresh is a replica before its first start.
+// Fresh returns a replica before its first start.
 func (m *Members) Fresh(i int) kraft.Replica {
 	version := kraft.Version(0)
 	if m.Pre[i] {

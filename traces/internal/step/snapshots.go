@@ -7,14 +7,14 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// What events say of snapshots. The specification has parts of a snapshot, a trace has
-// bytes: position and size are counts in both.
+// This file compares snapshots. The specification transfers a snapshot in parts and a trace in bytes, but in both
+// the position and size are counts.
 
 func NameOf(s kraft.Snapshot) event.SnapshotID {
 	return event.SnapshotID{End: int64(s.End), Epoch: int32(s.Epoch)}
 }
 
-// snapshotMessage compares what messages say of snapshots.
+// snapshotMessage compares the snapshot fields of a message.
 func (v *Verifier) snapshotMessage(c *Comparison, at string, m *kraft.Msg, e *event.Message) {
 	sameAt(c, at, ".snapshot", NameOf(m.Snapshot), e.Snapshot)
 	sameAt(c, at, ".position", m.Position, e.Position)
@@ -24,7 +24,7 @@ func (v *Verifier) snapshotMessage(c *Comparison, at string, m *kraft.Msg, e *ev
 	sameAt(c, at, ".size", m.Size, e.Size)
 }
 
-// snapshotState compares what was observed of snapshots.
+// snapshotState compares the snapshot fields of the observed state.
 func snapshotState(c *Comparison, r *kraft.Replica, s *event.State) {
 	if s.Has&event.HasLogStart != 0 {
 		Same(c, "state.logStart", int64(r.LogStart), s.LogStart)
@@ -38,8 +38,7 @@ func snapshotState(c *Comparison, r *kraft.Replica, s *event.State) {
 	}
 }
 
-// snapshotArgs are the parameters of actions of snapshots, and the snapshot that the
-// event should name.
+// snapshotArgs returns the parameters of a snapshot action, and the snapshot that the event should name.
 func snapshotArgs(a kraft.ActionID, base *kraft.Replica, e *event.Event, sends []event.Message) (args kraft.Args, name event.SnapshotID) {
 	id := e.Args.Snapshot
 	switch a {
@@ -75,7 +74,7 @@ func snapshotArgs(a kraft.ActionID, base *kraft.Replica, e *event.Event, sends [
 	return args, name
 }
 
-// snapshotSeen is the snapshot that an event shows to be held.
+// snapshotSeen returns the snapshot that an event shows the replica to have.
 func snapshotSeen(e *event.Event) event.SnapshotID {
 	if e.Durable != nil && e.Durable.Snapshot.End > 0 {
 		return e.Durable.Snapshot
@@ -83,8 +82,8 @@ func snapshotSeen(e *event.Event) event.SnapshotID {
 	return e.State.Snapshot
 }
 
-// abandoned applies an event to a replica that has forgotten what it received of a
-// snapshot, which leaves no event, if this one shows that it did.
+// abandoned applies an event after abandoning a snapshot transfer, if the event shows that this happened.
+// Abandoning leaves no event of its own.
 func (v *Verifier) abandoned(w *View, n int, base *kraft.Replica, e *event.Event) {
 	if e.State.Has&event.HasFetching == 0 || e.State.Fetching != (event.Fetching{}) {
 		return
@@ -98,9 +97,8 @@ func (v *Verifier) abandoned(w *View, n int, base *kraft.Replica, e *event.Event
 	v.Precede(was, Hidden{Action: kraft.ActionAbandonSnapshot, After: after})
 }
 
-// interrupted are the steps that a process may have taken, on disk, when it was killed
-// before it could record them, if a start shows that it did: a snapshot was taken or
-// installed, the log start moved.
+// interrupted returns the disk steps that a restart shows to have happened, although the process was killed before
+// recording them: taking or installing a snapshot, and moving the log start.
 func (v *Verifier) interrupted(base *kraft.Replica, e *event.Event) []Hidden {
 	var steps []Hidden
 	at := *base
@@ -124,7 +122,7 @@ func (v *Verifier) interrupted(base *kraft.Replica, e *event.Event) []Hidden {
 	return slices.Clip(steps)
 }
 
-// sameSize holds the size that an answer gives against what the process said before.
+// sameSize compares the snapshot size in a response with the one that the process reported before.
 func sameSize(c *Comparison, w *View, n int, e *event.Event, m *event.Message) {
 	if size, said := w.Sizes[SizeOf{n, e.Inc, m.Snapshot}]; said && size != m.Size {
 		Same(c, "send.size", size, m.Size)

@@ -12,13 +12,13 @@ import (
 type Hidden struct {
 	Action kraft.ActionID
 	Recv   *MessageID // the message that it handled
-	Parks  bool       // which stays, to be answered later
+	Parks  bool       // the request is parked, to be answered later
 	After  kraft.Replica
-	// Reached is what the action itself noted.
+	// Reached holds the properties that the action itself reached.
 	Reached checker.Props
 }
 
-// Unseen tries the actions of node n, from r, that handle no message and may leave no event.
+// Unseen tries, from state r, node n's actions that handle no message and may leave no event.
 func (v *Verifier) Unseen(n int, r *kraft.Replica, e *event.Event, want *event.Message, try func(kraft.ActionID, *MessageID, *kraft.Msg, kraft.Args)) {
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
 		switch {
@@ -48,8 +48,8 @@ func (v *Verifier) Unseen(n int, r *kraft.Replica, e *event.Event, want *event.M
 	}
 }
 
-// appendCounts are how many records a hidden append may have: one, or as many as the next
-// event, or the message that is to be sent, shows that there must be.
+// appendCounts returns the record counts to try for a hidden append: one, and the number that the next event or the
+// wanted message requires.
 func appendCounts(r *kraft.Replica, e *event.Event, want *event.Message) []int64 {
 	counts := []int64{1}
 	add := func(end int64) {
@@ -76,10 +76,9 @@ func appendCounts(r *kraft.Replica, e *event.Event, want *event.Message) []int64
 	return counts
 }
 
-// flushEnds are the offsets up to which a hidden flush may go: to the end of the log, or to
-// where the next event shows that it must have ended. What was flushed beyond that shows in
-// nothing but the high watermark of a leader, which is shown, and in what a crash leaves,
-// which may be anything between.
+// flushEnds returns the offsets to try for a hidden flush: the log end, and the offset that the next event
+// requires. Others need not be tried: a flush affects only a leader's high watermark, which is recorded, and the
+// log after a crash, which may end anywhere beyond it.
 func flushEnds(r *kraft.Replica, e *event.Event, want *event.Message) []int64 {
 	ends := []int64{int64(r.Log.End())}
 	add := func(end int64) {

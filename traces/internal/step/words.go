@@ -60,8 +60,8 @@ func (m *Members) Replica(r *kraft.Replica) string {
 	return b.String()
 }
 
-// LogText prints the runs of a log: 3@7x12 are twelve records that node 7 wrote in
-// epoch 3, with a L its LeaderChange.
+// LogText formats the runs of a log. 3@7x12 means twelve records that node 7 wrote in epoch 3, and an L marks a
+// LeaderChange record.
 func (m *Members) LogText(l *kraft.Log) string {
 	var runs []string
 	for _, r := range l.Runs() {
@@ -81,7 +81,7 @@ func (m *Members) LogText(l *kraft.Log) string {
 	return "[" + strings.Join(runs, " ") + "]"
 }
 
-// guarded prints what a guard looks at, where that is a few values.
+// guarded formats a guard's inputs, if they are few.
 func (v *Verifier) guarded(g kraft.Guard, r *kraft.Replica, args kraft.Args, m *kraft.Msg, e *event.Event) string {
 	switch g {
 	case kraft.FlushInRange:
@@ -125,7 +125,7 @@ func (v *Verifier) guarded(g kraft.Guard, r *kraft.Replica, args kraft.Args, m *
 	return ""
 }
 
-// nodeIDs are the ids of the nodes in a set.
+// nodeIDs returns the node ids of a set.
 func (m *Members) nodeIDs(set kraft.Set) []int32 {
 	return idsOf(m.RecordedVoters(set))
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// assumed puts what an event receives among the messages that were sent, if its sender may
-// have sent it before it began to record, or after it ended; false if it cannot have.
+// assumed adds the message that an event receives to the sent messages, if its sender may have sent it before or
+// after its recording. It reports whether it did.
 func (ws *Engine) assumed(n int, m *event.Message, again bool) bool {
 	c, id := &ws.Cut, step.IDOf(m)
 	s := ws.Who.Index(id.Sender())
@@ -34,7 +34,7 @@ func (ws *Engine) assumed(n int, m *event.Message, again bool) bool {
 	default:
 		for _, w := range ws.List {
 			if q := w.Bag[id.Other()]; q != nil && q.Past.Has(s) {
-				return false // who asked knew of what the other recorded by then
+				return false // the request causally follows the start of the responder's recording
 			}
 		}
 	}
@@ -54,7 +54,7 @@ func (ws *Engine) assumed(n int, m *event.Message, again bool) bool {
 	return true
 }
 
-// LetterOf is a message as it was received, nil if the specification has none like it.
+// LetterOf converts a received message, or returns nil if the specification has no such message.
 func (ws *Engine) LetterOf(w *step.View, n, s int, e *event.Message) *step.Letter {
 	m := kraft.Msg{
 		Src: kraft.ID(s + 1), Dst: kraft.ID(n + 1), Response: e.Response, Epoch: kraft.Epoch(e.Epoch), PreVote: e.PreVote, Granted: e.Granted,
@@ -87,8 +87,8 @@ func (ws *Engine) LetterOf(w *step.View, n, s int, e *event.Message) *step.Lette
 	return l
 }
 
-// fetchResponse adds what a Fetch response of the specification says of what it answers:
-// who was not asked takes no notice, so it is what the replica has.
+// fetchResponse fills in the fields of a Fetch response that echo its request. A replica ignores a response that
+// does not match, so they are taken from its state.
 func (ws *Engine) fetchResponse(w *step.View, n int, m *kraft.Msg, e *event.Message) {
 	r := &w.Replicas[n]
 	m.Offset, m.LastEpoch = r.Log.End(), r.Log.LastEpoch()
@@ -113,9 +113,8 @@ func (ws *Engine) fetchResponse(w *step.View, n int, m *kraft.Msg, e *event.Mess
 	}
 }
 
-// untold are the records of a Fetch response of which only the size is known: those up to
-// where the log of node n then ends, as another log has them that has the last one, or, where
-// none has it, one run.
+// untold infers the records of a Fetch response that logs only its size. They reach node n's next log end, and are
+// copied from another log that has the last of them. If no log has it, they form one run.
 func (ws *Engine) untold(w *step.View, n int, from kraft.Offset) kraft.Log {
 	s := &ws.Queue.Nodes[n].Event.State
 	end, epoch := kraft.Offset(s.LogEnd), kraft.Epoch(s.LastEpoch)
@@ -130,7 +129,7 @@ func (ws *Engine) untold(w *step.View, n int, from kraft.Offset) kraft.Log {
 	return l
 }
 
-// contents is what a snapshot holds: what a log has that has its last record.
+// contents returns a snapshot's records, taken from a log that has its last record.
 func (ws *Engine) contents(w *step.View, s kraft.Snapshot) kraft.Log {
 	for n := range ws.Who.IDs {
 		r := &w.Replicas[n]
@@ -144,7 +143,7 @@ func (ws *Engine) contents(w *step.View, s kraft.Snapshot) kraft.Log {
 	return l
 }
 
-// heard notes that node n knows what the sender of what it received knew.
+// heard merges the causal past of a received message into node n's.
 func (ws *Engine) heard(n int) {
 	if c := &ws.Cut; c.Partial && c.past[n]|ws.news != c.past[n] {
 		c.past[n] |= ws.news
@@ -152,7 +151,7 @@ func (ws *Engine) heard(n int) {
 	}
 }
 
-// Detached ends what can be judged of several replicas.
+// Detached stops the checking of properties that span several replicas.
 func (ws *Engine) Detached(n int) error {
 	c := &ws.Cut
 	e := ws.Queue.Nodes[n].Event
@@ -166,11 +165,10 @@ func (ws *Engine) Detached(n int) error {
 	return err
 }
 
-// judging says whether properties of several replicas are judged.
+// judging reports whether properties that span several replicas are being checked.
 func (c *recordings) judging() bool { return !c.Partial || c.judged }
 
-// judge begins to judge properties of several replicas, once what they are together is a
-// state that there can have been.
+// judge starts checking properties that span several replicas, once their states form a consistent cut.
 func (ws *Engine) judge() {
 	c := &ws.Cut
 	if !c.Partial || c.judged || c.over || !c.whole {

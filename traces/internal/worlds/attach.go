@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// A recording may begin in the life of a replica, and end in it. What follows from that:
+// A recording may begin and end while its replica runs. The consequences are:
 //
 //   - Its first event has all of the replica, so that from there on every step is held
 //     against the specification as in any trace.
@@ -28,26 +28,26 @@ import (
 //   - What a log holds below its start is taken from the others, or, where none has it, to
 //     be one run of records of the epoch of the last.
 
-// recordings is what a validation knows of where recordings begin and end.
+// recordings tracks where the recordings of a run begin and end.
 type recordings struct {
-	Partial bool                            // one of them begins late, or is missing
-	whole   bool                            // each replica has a trace
+	Partial bool                            // a recording begins late, or is missing
+	whole   bool                            // every replica has a trace
 	All     step.NodeSet                    // whose recordings begin late
-	past    [kraft.MaxReplicas]step.NodeSet // of the beginnings of whom each has heard
+	past    [kraft.MaxReplicas]step.NodeSet // the recordings whose beginnings are in each node's causal past
 	unsent  map[step.MessageID]bool
 	starts  [kraft.MaxReplicas]kraft.Replica // as recordings begin
-	judged  bool                             // properties of several replicas, now
+	judged  bool                             // properties of several replicas are being checked
 	over    bool                             // one of the recordings has ended
-	First   int64                            // the event from which they are
-	// gapEnd: below it, a run that stands for what a snapshot holds is in some log. blurred:
-	// records came to another that may be others.
+	First   int64                            // the event from which those properties are checked
+	// Below gapEnd, some log has a placeholder run for a snapshot's unknown contents. blurred is set if such
+	// placeholder records were copied to another log.
 	gapEnd    kraft.Offset
 	blurred   bool
 	AssumedBy map[string]int // how many messages
 }
 
-// Survey looks whether recordings begin late. If any does it reads all of them, for who
-// led which epoch and for messages that were received, but never sent.
+// Survey checks whether any recording begins late. If so, it reads all traces to find each epoch's leader, and the
+// messages that are received but never sent.
 func (ws *Engine) Survey() error {
 	c := &ws.Cut
 	for n := range ws.Who.IDs {
@@ -69,8 +69,8 @@ func (ws *Engine) Survey() error {
 	return err
 }
 
-// Begin puts the replicas whose recordings begin late into the world, as their first
-// events have them. It returns what is wrong with one, if it is.
+// Begin adds the replicas whose recordings begin late to the world, in the states of their first events. If a state
+// is invalid, it returns the node and the differences.
 func (ws *Engine) Begin() (n int, wrong []step.Difference) {
 	c := &ws.Cut
 	var order []int
@@ -103,12 +103,12 @@ func (ws *Engine) Begin() (n int, wrong []step.Difference) {
 	return 0, nil
 }
 
-// needed is what of State an event with Attach must have.
+// needed lists the fields of State that an Attach event must have.
 const needed = event.HasRole | event.HasEpoch | event.HasLeader | event.HasVoted | event.HasHighWatermark |
 	event.HasLogStart | event.HasLogEnd | event.HasLastEpoch | event.HasFlushed
 
-// attached makes the replica that an event tells of. earlier are the nodes that are made
-// already, whose logs start earlier.
+// attached builds the replica that an Attach event describes. earlier lists the nodes already built, whose logs
+// start earlier.
 func (ws *Engine) attached(n int, earlier []int, c *step.Comparison) {
 	e := ws.Step.Begins[n]
 	s, a := &e.State, e.Attach
@@ -161,8 +161,8 @@ func snapshotOf(id event.SnapshotID) kraft.Snapshot {
 	return kraft.Snapshot{End: kraft.Offset(id.End), Epoch: kraft.Epoch(id.Epoch)}
 }
 
-// attachElection takes over epoch, leader and vote, all of them durable at the end of a
-// step. Who leads an epoch, or has led it, has voted for itself (see LeaderForgetsVote).
+// attachElection copies the epoch, leader and vote, which are durable at the end of a step. A current or former
+// leader has voted for itself (see LeaderForgetsVote).
 func (ws *Engine) attachElection(r *kraft.Replica, id int32, s *event.State, c *step.Comparison) {
 	leader, ok := ws.Who.Spec(s.Leader)
 	if !ok {
@@ -204,7 +204,7 @@ func (ws *Engine) attachElection(r *kraft.Replica, id int32, s *event.State, c *
 	}
 }
 
-// attachLog makes the log, with what is below its start.
+// attachLog builds the log, including the records below its start.
 func (ws *Engine) attachLog(r *kraft.Replica, n int, earlier []int, c *step.Comparison) {
 	s, a := &ws.Step.Begins[n].State, ws.Step.Begins[n].Attach
 	epoch := kraft.Epoch(0)
@@ -235,7 +235,7 @@ func (ws *Engine) attachLog(r *kraft.Replica, n int, earlier []int, c *step.Comp
 	ws.Step.Ctx.ReadVoters(r)
 }
 
-// runOf is a run as the specification has it: by who led its epoch, if that is known.
+// runOf converts a run to the specification's form, with its epoch's leader if that is known.
 func (ws *Engine) runOf(run event.Run) kraft.Run {
 	out := kraft.Run{Count: run.Count, Epoch: kraft.Epoch(run.Epoch), Kind: kraft.Data}
 	for kind, name := range step.RecordKinds {
@@ -250,13 +250,12 @@ func (ws *Engine) runOf(run event.Run) kraft.Run {
 	return ws.Step.Ctx.MarkUpgrade(out)
 }
 
-// below adds what a log has below its start, whose last record is of an epoch: as another
-// log has it that has that record, now or later, or a record of that epoch before it,
-// behind which there can only be more of the same; or else what is known to be committed,
-// and a run that stands for the rest.
+// below adds the records below a log's start, whose last record has the given epoch. It copies them from another
+// log that has or will have that record, or an earlier one of that epoch, which only records of the same epoch can
+// follow. Failing that, it uses the known committed prefix and a placeholder run.
 func (ws *Engine) below(r *kraft.Replica, start kraft.Offset, epoch kraft.Epoch, earlier []int) {
 	rest := ws.runOf(event.Run{Epoch: int32(epoch), Kind: event.Data})
-	var longest, known kraft.Log // of the same epoch; committed
+	var longest, known kraft.Log // the longest log in that epoch, and the committed prefix
 	for _, m := range earlier {
 		o := &ws.Cut.starts[m]
 		if end := min(o.Log.End(), start); o.EpochBefore(end) == epoch && end > longest.End() {
@@ -276,7 +275,7 @@ func (ws *Engine) below(r *kraft.Replica, start kraft.Offset, epoch kraft.Epoch,
 		known = longest
 	default:
 		if known.LastEpoch() > epoch {
-			known = kraft.Log{} // it cannot be: the properties will say so
+			known = kraft.Log{} // impossible; a property will report it
 		}
 		for _, m := range earlier {
 			ws.Cut.blurred = ws.Cut.blurred || ws.Cut.starts[m].Log.End() > known.End()
@@ -286,7 +285,7 @@ func (ws *Engine) below(r *kraft.Replica, start kraft.Offset, epoch kraft.Epoch,
 	r.Log.AppendAll(&known)
 	rest.Count = int64(start - known.End())
 	voters := ws.Who.VoterSet(ws.Step.Begins[int(r.ID)-1].Attach.Voters)
-	if voters != 0 && rest.Count > 0 { // of what stands for a snapshot the last record has its set
+	if voters != 0 && rest.Count > 0 { // the placeholder's last record carries the snapshot's voter set
 		rest.Count--
 	}
 	r.Log.Append(rest)
@@ -296,9 +295,8 @@ func (ws *Engine) below(r *kraft.Replica, start kraft.Offset, epoch kraft.Epoch,
 	}
 }
 
-// later looks for the log below a start in what events of others make of theirs: their
-// recordings may have begun before records were written that another had below its start
-// when its own began.
+// later looks for the records below a log's start in other nodes' future events. Their recordings may have begun
+// before those records were written.
 func (ws *Engine) later(start kraft.Offset, epoch kraft.Epoch, earlier []int) (kraft.Log, bool) {
 	for n := range ws.Who.IDs {
 		log := kraft.NewLargeLog()
@@ -317,8 +315,8 @@ func (ws *Engine) later(start kraft.Offset, epoch kraft.Epoch, earlier []int) (k
 	return kraft.Log{}, false
 }
 
-// becomes says whether events of a node append the record of an epoch before an offset.
-// It applies what they do until then to a log, if there is one.
+// becomes reports whether a node's events append the record of an epoch just before an offset. It applies the
+// events up to then to log, if that is not nil.
 func (ws *Engine) becomes(n int, log *kraft.Log, start kraft.Offset, epoch kraft.Epoch) bool {
 	s, err := ws.Queue.Nodes[n].Input.Open()
 	if err != nil {
@@ -334,7 +332,7 @@ func (ws *Engine) becomes(n int, log *kraft.Log, start kraft.Offset, epoch kraft
 			continue
 		}
 		if e.Log.Reset > 0 {
-			return false // of what is below, nothing is known
+			return false // the earlier records are unknown
 		}
 		at := kraft.Offset(e.Log.Base)
 		if log != nil {
@@ -355,7 +353,7 @@ func (ws *Engine) becomes(n int, log *kraft.Log, start kraft.Offset, epoch kraft
 	return false
 }
 
-// attachRole takes over what only some roles have.
+// attachRole copies the fields that only some roles have.
 func (ws *Engine) attachRole(r *kraft.Replica, id int32, a *event.Attach, c *step.Comparison) {
 	nominee := r.Role == kraft.Candidate || r.Role == kraft.Prospective
 	granted, ok := ws.Who.SetOf(a.Granted)
@@ -375,7 +373,7 @@ func (ws *Engine) attachRole(r *kraft.Replica, id int32, a *event.Attach, c *ste
 		return
 	}
 	r.EpochStart, r.LeaderChangeWritten = kraft.Offset(l.EpochStart), l.LeaderChange
-	known := r.EpochStart >= r.LogStart // what is below stands for a snapshot
+	known := r.EpochStart >= r.LogStart // records below the log start are placeholders
 	if start := min(r.EpochStart, r.Log.End()); r.EpochStart > r.Log.End() || known && r.EpochBefore(start) >= r.Election.Epoch ||
 		l.LeaderChange != (r.Log.LastEpoch() == r.Election.Epoch) || l.LeaderChange && known && r.EpochBefore(start+1) != r.Election.Epoch {
 		c.Differ("attach.leading.epochStart", fmt.Sprintf("where epoch %d begins in the log", r.Election.Epoch), fmt.Sprint(l.EpochStart))

@@ -2,12 +2,12 @@ package worlds
 
 import "github.com/quorate/quorate/spec/kraft"
 
-// Budget is how far hidden steps are looked for.
+// Budget bounds the search for hidden steps.
 type Budget struct {
 	Hidden, MaxWorlds, MaxSearch int
-	Each                         [kraft.MaxReplicas]int // how many there may be between two events of each node
+	Each                         [kraft.MaxReplicas]int // the most hidden steps between two events of each node
 	NoInvariants                 bool
-	Clean                        bool // the rules are those of the protocol, and the voter set stays
+	Clean                        bool // the protocol is unmodified, and the voter set is static
 	Tries                        int
 	Exhausted                    bool
 }

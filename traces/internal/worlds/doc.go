@@ -1,10 +1,8 @@
-// Package worlds follows the states in which all replicas together may be, after the events taken
-// so far.
+// Package worlds tracks the possible global states of all replicas, after the events so far.
 //
-// There is nearly always one [World], so this is what every validation begins with. Where an
-// event can be explained in several ways, each has a world, until a later event tells them
-// apart. Properties are judged after every step. Hidden steps are looked for where an event
-// needs some, the fewest first; [Engine.Exhaustive] tries all of them, and then worlds multiply:
-// that is what package scenes is for. Recordings that begin or end in the life of a replica
-// (attach.go) are followed here only.
+// There is nearly always exactly one [World], so every validation starts with this engine. If an event has several
+// explanations, each gets a world until a later event distinguishes them. Properties are checked after every step.
+// Hidden steps are tried only where an event needs them, fewest first. [Engine.Exhaustive] tries all of them, which
+// multiplies the worlds; package scenes avoids that. Only this engine handles recordings that begin or end while a
+// replica runs (attach.go).
 package worlds

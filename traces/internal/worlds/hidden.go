@@ -8,9 +8,8 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// search looks for hidden steps of node n after which goal holds, fewest first.
-// goal is asked with a state and the steps to it; it says whether it holds, and
-// then all states that as few steps reach are asked too.
+// search looks for the fewest hidden steps of node n after which goal holds. It calls goal with each state and the
+// steps to it. Once goal returns true, it still tries all other states at that depth.
 func (ws *Engine) search(w *World, n, budget int, e *event.Event, goal func(r *kraft.Replica, steps []step.Hidden) bool) {
 	type state struct {
 		r     *kraft.Replica
@@ -48,8 +47,8 @@ func (ws *Engine) search(w *World, n, budget int, e *event.Event, goal func(r *k
 	}
 }
 
-// successors lists what a replica may do unseen that changes it. What it sends
-// thereby is lost, or found by hiddenSend.
+// successors yields the hidden steps that change a replica. Their messages count as lost, unless hiddenSend needs
+// them.
 func (ws *Engine) successors(w *World, n int, r *kraft.Replica, steps []step.Hidden, e *event.Event, yield func(kraft.ActionID, *step.MessageID, *kraft.Replica)) {
 	try := func(a kraft.ActionID, id *step.MessageID, m *kraft.Msg, args kraft.Args) {
 		ws.Budget.Tries++
@@ -100,8 +99,8 @@ func (ws *Engine) applyHidden(w *World, n int, e *event.Event) {
 	})
 }
 
-// Send lets hidden steps send what nodes wait for: the first that they can, or
-// whichever first.
+// Send tries hidden steps that send an awaited message: the first one possible or, in an exhaustive search, each of
+// them.
 func (ws *Engine) Send(waiting []int) bool {
 	if ws.Exhaustive {
 		return ws.anyHidden(waiting)
@@ -109,7 +108,7 @@ func (ws *Engine) Send(waiting []int) bool {
 	return slices.ContainsFunc(waiting, ws.hiddenSend)
 }
 
-// anyHidden follows whichever of the messages that nodes wait for is sent first.
+// anyHidden keeps a world for each awaited message that hidden steps could send first.
 func (ws *Engine) anyHidden(waiting []int) bool {
 	var all []*World
 	before := ws.List
@@ -132,9 +131,8 @@ func (ws *Engine) anyHidden(waiting []int) bool {
 	return true
 }
 
-// hiddenSend looks for hidden steps of whoever sent the message that node n is to
-// receive, and that no event shows to have been sent. It says whether the message
-// is there now.
+// hiddenSend looks for hidden steps that send the message which node n receives next, and which no event sends. It
+// reports whether the message now exists.
 func (ws *Engine) hiddenSend(n int) bool {
 	id := step.IDOf(ws.Queue.Nodes[n].Event.Recv)
 	s := ws.Who.Index(id.Sender())
@@ -156,8 +154,8 @@ func (ws *Engine) hiddenSend(n int) bool {
 	return true
 }
 
-// produce adds the worlds to a list in which node s, after hidden steps in w, has sent what
-// node n receives next: the first that is found, or all.
+// produce appends the worlds in which node s, after hidden steps in w, has sent the message that node n receives
+// next. It stops at the first unless the search is exhaustive.
 func (ws *Engine) produce(list []*World, w *World, s, n int) []*World {
 	want := ws.Queue.Nodes[n].Event.Recv
 	id := step.IDOf(want)
@@ -188,7 +186,7 @@ func (ws *Engine) produce(list []*World, w *World, s, n int) []*World {
 	return list
 }
 
-// SendOf takes the action of node s from r that sends the message wanted.
+// SendOf takes the action of node s, from state r, that sends the wanted message.
 func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Message) (step.Hidden, *step.Letter) {
 	last := step.Hidden{After: *r}
 	var m *kraft.Msg
@@ -219,7 +217,7 @@ func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Mess
 	l := &step.Letter{Msg: ws.Step.Sent()[0], Gen: ws.Queue.Generation(), Inc: ws.Queue.Nodes[n].Inc, By: step.Origin{Node: ws.Who.IDs[s], Index: -1}}
 	if l.Msg.Read != 0 {
 		if l.Read = read; ws.Queue.Nodes[s].Source == nil {
-			l.Read = want.Read // nobody else says what number it had
+			l.Read = want.Read // nothing else shows the read's number
 		}
 	}
 	l.Open = ws.Step.Untold(want) && want.Bytes > 0

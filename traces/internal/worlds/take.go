@@ -8,35 +8,35 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// Engine follows worlds: states of all replicas together.
+// Engine tracks the possible global states.
 type Engine struct {
 	Who        *step.Members
 	Step       *step.Verifier
 	Queue      *order.Queue
 	Budget     *Budget
 	List       []*World
-	Exhaustive bool // hidden steps are tried also where none are needed
+	Exhaustive bool // try hidden steps even where none are needed
 	Cut        recordings
-	news       step.NodeSet    // what the event taken tells its node of recordings that begin late
-	Forgotten  map[uint64]bool // messages that nobody had received for long, by their hashes
+	news       step.NodeSet    // the late-starting recordings that the last event added to its node's causal past
+	Forgotten  map[uint64]bool // hashes of the messages that were dropped after staying unreceived for long
 }
 
-// New is an engine with the one world in which no node has started.
+// New returns an engine with one world, in which no node has started.
 func New(who *step.Members, step *step.Verifier, q *order.Queue, b *Budget) *Engine {
 	q.Stats.MaxWorlds = 1
 	return &Engine{Who: who, Step: step, Queue: q, Budget: b, List: []*World{newWorld(who)}}
 }
 
-// Failure is why no explanation of the run is left with an event: a property does not hold in
-// a world; there are more ways than are followed; or else the event is no step in any.
+// Failure is the reason why an event leaves no explanation of the run: a violated property, too many explanations,
+// or else a mismatch in every world.
 type Failure struct {
 	World *World
 	Bad   checker.Props
 	Ways  int
 }
 
-// Sent says whether what node n receives next has been sent in a world. It also
-// assumes the message, if it may.
+// Sent reports whether some world has the message that node n receives next. It assumes the message if that is
+// allowed.
 func (ws *Engine) Sent(n int, again bool) bool {
 	want := ws.Queue.Nodes[n].Event.Recv
 	for _, w := range ws.List {
@@ -47,7 +47,7 @@ func (ws *Engine) Sent(n int, again bool) bool {
 	return ws.assumed(n, want, again)
 }
 
-// Take takes the next event of node n in every world. It returns why none is left.
+// Take applies node n's next event to every world. It returns a failure if no world remains.
 func (ws *Engine) Take(n int) *Failure {
 	e := &ws.Queue.Nodes[n].Event
 	old := ws.List
@@ -109,8 +109,8 @@ func (ws *Engine) Take(n int) *Failure {
 	return nil
 }
 
-// withMessage makes hidden steps send what node n receives, where they have not yet: they
-// may have sent something else before.
+// withMessage adds the hidden steps that send node n's next message to the worlds that lack it, where they may have
+// sent another one first.
 func (ws *Engine) withMessage(worlds []*World, n int) []*World {
 	id := step.IDOf(ws.Queue.Nodes[n].Event.Recv)
 	s := ws.Who.Index(id.Sender())
@@ -139,7 +139,7 @@ func (ws *Engine) join(list []*World, w *World) []*World {
 	return append(list, w)
 }
 
-// Sum is the sum of a list.
+// Sum returns the sum of a list.
 func Sum(list []int32) (n int32) {
 	for _, k := range list {
 		n += k
@@ -163,7 +163,7 @@ func (ws *Engine) sameWorld(a, b *World) bool {
 	return a.Same(&b.Shared)
 }
 
-// commit makes an outcome of an event the state of its world.
+// commit applies an event's outcome to its world.
 func (ws *Engine) commit(w *World, n int, o *step.Outcome, e *event.Event) checker.Props {
 	if bad := ws.Walk(w, n, o.Hidden); bad != 0 {
 		return bad
@@ -224,7 +224,7 @@ func (ws *Engine) note(w *World, n int, digest uint64) {
 	}
 }
 
-// SendsOnly says whether an action changes nothing of its replica.
+// SendsOnly reports whether an action leaves its replica unchanged.
 func SendsOnly(a kraft.ActionID) bool {
 	switch a {
 	case kraft.ActionSendVoteRequest, kraft.ActionSendBeginQuorumEpoch, kraft.ActionSendEndQuorumEpoch, kraft.ActionSendFetch:
@@ -242,7 +242,7 @@ func (ws *Engine) Walk(w *World, n int, steps []step.Hidden) checker.Props {
 			return bad
 		}
 		if steps[i].Action == kraft.ActionInstallSnapshot {
-			w.Digestless[n] = true // nobody has said
+			w.Digestless[n] = true // no event has given a digest for it
 		}
 		if steps[i].Recv != nil && !steps[i].Parks {
 			delete(w.Bag, *steps[i].Recv)
@@ -251,7 +251,7 @@ func (ws *Engine) Walk(w *World, n int, steps []step.Hidden) checker.Props {
 	return 0
 }
 
-// Settle forgets what is not needed any more.
+// Settle drops data that is no longer needed.
 func (ws *Engine) Settle(n int) {
 	ws.heard(n)
 	ws.Condense()
@@ -262,7 +262,7 @@ func (ws *Engine) Settle(n int) {
 	}
 }
 
-// Condense lets logs share what they all hold, once in a while.
+// Condense periodically makes the logs share their common prefix.
 func (ws *Engine) Condense() {
 	if ws.Queue.Stats.Events%condenseEvery != 0 || ws.Budget.NoInvariants {
 		return

@@ -6,11 +6,11 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// Where an event can be explained in several ways, and does not say in which of them its node
-// then is, a field more would have told. undecided counts, for each field of a state that the
-// event does not have, the events after which the explanations that are left differ in it.
+// If an event has several explanations that leave its node in different states, one more logged field could have
+// distinguished them. undecided counts, for each field that events omit, the events after which the remaining
+// explanations differ in it.
 
-// tellers are the fields of a state by their names in a trace.
+// tellers maps the state's fields to their names in a trace.
 var tellers = []struct {
 	name string
 	has  event.StateFields
@@ -32,11 +32,11 @@ var tellers = []struct {
 	}},
 }
 
-// memoryOnly is what explanations differ in that no field of a state has: what a leader or a
-// nominee knows of others. The messages that it handled, with names of actions, tell it.
+// memoryOnly stands for state that no event field has: a leader's or nominee's knowledge of other nodes. Logging
+// action names and handled messages determines it.
 const memoryOnly = "what is in no field"
 
-// Undecided notes in what the states of node n after its event differ.
+// Undecided counts the fields in which a node's possible states differ after an event.
 func (ws *Engine) Undecided(e *event.Event, count int, state func(i int) *kraft.Replica) {
 	if count < 2 {
 		return

@@ -34,7 +34,7 @@ func (w *World) link() {
 	}
 }
 
-// Clone is a copy that can be changed.
+// Clone returns an independent copy.
 func (w *World) Clone() *World {
 	c := *w
 	c.Shared = w.Copy()
@@ -42,7 +42,7 @@ func (w *World) Clone() *World {
 	return &c
 }
 
-// keyOf is equal for equal worlds.
+// keyOf returns a hash of a world.
 func (ws *Engine) keyOf(w *World) uint64 {
 	h := uint64(len(w.Bag))
 	add := func(x uint64) { h = (h ^ x) * 0x9e3779b97f4a7c15; h ^= h >> 29 }
@@ -97,19 +97,18 @@ func (ws *Engine) Move(w *World, n int, a kraft.ActionID, next *kraft.Replica) c
 	return bad
 }
 
-// A copy of a request may come for so long after the request was handled, in
-// events of all nodes.
+// A copy of a request may arrive up to this many events, of all nodes, after the request was handled.
 const (
 	PruneEvery      = 1 << 15
-	condenseEvery   = 1 << 12 // how often logs come to share what they all hold
+	condenseEvery   = 1 << 12 // the interval of Condense, in events
 	keepGenerations = 4
-	// What nobody has received is forgotten after so many: if it still comes, there is no
-	// verdict. Without it, runs in which no process ends would grow with what is lost.
+	// An unreceived message is forgotten after this many prunings, and there is no verdict if it arrives later.
+	// Otherwise lost messages would accumulate in runs without restarts.
 	KeepUnreceived = 32
 )
 
-// Prune forgets what no later event can ask for: digests below what all replicas
-// have for good, and messages whose connection is gone at both ends.
+// Prune drops data that no later event can need: digests below the prefix that all replicas keep permanently, and
+// messages whose connection is closed at both ends.
 func (ws *Engine) Prune(w *World) {
 	committed, flushed := kraft.Unknown, w.Replicas[0].FlushedEnd()
 	for i := range ws.Who.IDs {
@@ -123,7 +122,7 @@ func (ws *Engine) Prune(w *World) {
 	}
 	for id, l := range w.Bag {
 		switch age := ws.Queue.Generation() - l.Gen; {
-		case l.Parked, ws.Budget.Hidden > 0: // an unseen step may handle it
+		case l.Parked, ws.Budget.Hidden > 0: // a hidden step may handle it
 		case !l.Handled && age > KeepUnreceived:
 			if ws.Forgotten == nil {
 				ws.Forgotten = map[uint64]bool{}
