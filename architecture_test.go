@@ -51,6 +51,8 @@ var table = []row{
 	{"checker/examples", []string{"checker", "checker/contract", "checker/module"}, "an example is what a user of the engine would write"},
 	{"checker/examples/jobs", []string{"checker/model"}, "an example in ordinary values"},
 	{"checker/examples/gallery", []string{"checker/model"}, "examples in ordinary values"},
+	{"checker/examples/etcdraft", []string{"checker/model"}, "an example in ordinary values"},
+	{"checker/examples/lock", []string{"checker/command", "checker/model"}, "a program around an example in ordinary values"},
 	{"checker/examples/leases", []string{"checker/command", "checker/examples/lease"}, "a program around an example"},
 	{"checker/checkertest", []string{"checker", "checker/report", "checker/internal/explore"}, "help for tests of specifications of any kind"},
 	{"spec", []string{"spec/kraft/...", "checker/contract", "checker/module"}, "it lists KRaft"},

@@ -51,11 +51,17 @@ func compareControllers(t *testing.T, p differential.Profile, table differential
 			done <- err
 		}()
 		kraftd, err := ours.Run(e)
-		if err := <-done; err != nil {
-			log, _ := os.ReadFile(java.kafkaLog())
-			t.Fatalf("Kafka, seed %d: %v\n%s", seed, err, lastLines(string(log), 20))
-		}
 		require.NoError(t, err, "kraftd, seed %d", seed)
+		if err := <-done; err != nil { // Some requests make Kafka's controller exit (docs/findings.md).
+			log, _ := os.ReadFile(java.kafkaLog())
+			fault := regexp.MustCompile(`Encountered fatal fault.*\n.*`).Find(log)
+			require.NotNil(t, fault, "Kafka, seed %d: %v\n%s", seed, err, lastLines(string(log), 20))
+			t.Logf("seed %d is not compared, because Kafka exited: %s", seed, fault)
+			controller.process.stop(t)
+			java, theirs = startSide(t, p, true)
+			controller, ours = startSide(t, p, false)
+			return nil, nil
+		}
 		return kafka, kraftd
 	}
 	var recorded [][]differential.Outcome

@@ -220,10 +220,10 @@ func (g *generator) assignDirectories() {
 	b, seen := g.m.Brokers[id], map[string]bool{}
 	g.direct(&kmsg.AssignReplicasToDirsRequest{BrokerID: id, BrokerEpoch: g.epoch(id), Directories: some(g, func() kmsg.AssignReplicasToDirsRequestDirectory {
 		dir := mostly(g, g.directory(id, oneOf[byte](g, 1, 1, 2)), [16]byte{}, [16]byte{15: 1}, lost)
-		if b != nil && dir[0] != 0 && !slices.Contains(b.LogDirs, dir) && len(b.LogDirs) > 0 && !g.rarely(4) {
+		if b != nil && dir[1] != 0 && !slices.Contains(b.LogDirs, dir) && len(b.LogDirs) > 0 && !g.rarely(4) {
 			dir = b.LogDirs[0]
 		}
-		g.diverges(foreignDirectory, b != nil && dir[0] != 0 && !slices.Contains(b.LogDirs, dir))
+		g.diverges(foreignDirectory, b != nil && dir[1] != 0 && !slices.Contains(b.LogDirs, dir))
 		return kmsg.AssignReplicasToDirsRequestDirectory{ID: dir, Topics: some(g, func() kmsg.AssignReplicasToDirsRequestDirectoryTopic {
 			name := g.topic()
 			return kmsg.AssignReplicasToDirsRequestDirectoryTopic{TopicID: g.topicID(name), Partitions: some(g, func() kmsg.AssignReplicasToDirsRequestDirectoryTopicPartition {

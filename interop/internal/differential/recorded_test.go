@@ -89,6 +89,9 @@ func TestRecorded(t *testing.T) {
 			require.NoError(t, err)
 			defer side.Close()
 			for seed, kafka := range episodes {
+				if kafka == nil { // Kafka's controller exited
+					continue
+				}
 				ours, err := side.Run(NewEpisode(p, uint64(seed)))
 				require.NoError(t, err)
 				if d := Compare(kafka, ours, table); d != nil {
