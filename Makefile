@@ -22,7 +22,7 @@ lint gofmt vet staticcheck govulncheck systems test race check: export GOGC ?= 8
 lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
 
 .DEFAULT_GOAL := help
-.PHONY: help api build check check-deep prove chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop deploy clients tla peers quorums figures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
+.PHONY: help api build check check-deep prove chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

@@ -152,7 +152,7 @@ func (c *Controller) settings(in []resource, name string) (all []configdef.Setti
 	return all
 }
 
-// metadata answers with the nodes of the quorum and who leads it. There are no topics.
+// metadata returns the quorum's nodes and its leader. It lists no topics.
 func (c *Controller) metadata(q *kmsg.MetadataRequest, listener string) kmsg.Response {
 	resp := kmsg.NewPtrMetadataResponse()
 	resp.ClusterID, resp.ControllerID = c.id.Load(), -1
