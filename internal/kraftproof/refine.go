@@ -19,7 +19,8 @@ import (
 var covered = []string{
 	"voters", "observers", "pre-vote", "epochs", "stand", "records", "crashes", "reads", "resignations", "late",
 	"adds", "removes", "updates", "changing", "begins-static", "snapshots", "snapshot-parts",
-	"in-flight", "immediate", "silent", "formed", "merge-flush", "slow-flush", "queue", "stays-down", "bootstrap", "check-quorum", "park",
+	"in-flight", "immediate", "silent", "formed", "merge-flush", "slow-flush", "queue", "stays-down",
+	"bootstrap", "check-quorum", "park", "pipeline",
 }
 
 // OutOfScope returns the settings of a model that the proof does not cover, such as "lost-disks=1".
@@ -55,7 +56,7 @@ type Refinement struct {
 // their behaviours.
 var LargeModels = []*kraft.Model{
 	large(kraft.Model{Name: "large-static", Voters: 3, Observers: 1, PreVote: kraft.All(4), Epochs: 5, Records: 4}),
-	large(kraft.Model{Name: "large-dynamic", Voters: 3, Observers: 2, Epochs: 4, Records: 1, Adds: 1, Removes: 2}),
+	large(kraft.Model{Name: "large-dynamic", Voters: 3, Observers: 2, Epochs: 4, Records: 1, Adds: 1, Removes: 2, Pipeline: true}),
 }
 
 func large(m kraft.Model) *kraft.Model {
