@@ -8,32 +8,32 @@ import (
 	"github.com/quorate/quorate/impl/registry/state"
 )
 
-// batch is what was read of the journal, from an offset on, and where to read on.
+// batch holds records read from the journal, and the offset to read next.
 type batch struct {
 	from, next int64
 	records    []journal.Record
-	ops        []*state.Op // nil is one that is not known
+	ops        []*state.Op // nil for an unknown operation
 }
 
-// more reads on where the batch ends, and waits until there is something.
+// more reads the records after the batch, waiting until there are some.
 func (b *batch) more(ctx context.Context, j journal.Journal) error {
 	records, next, err := j.Read(ctx, b.next)
 	if err != nil {
 		return err
 	}
 	for _, r := range records {
-		op, _ := state.DecodeOp(r.Value) // the database says what is wrong with it
+		op, _ := state.DecodeOp(r.Value) // applying it reports the error
 		b.ops = append(b.ops, op)
 	}
 	b.records, b.next = append(b.records, records...), next
 	return nil
 }
 
-// aheadBytes is how much of the journal is read before the image is there.
+// aheadBytes is how much of the journal is read while the image downloads.
 const aheadBytes = 16 << 20
 
-// readAhead reads and decodes what comes after an image, while that is brought here. What it
-// returns ends that, and is called before anybody else reads the journal.
+// readAhead reads and decodes the records after an image while the image downloads. Call stop before anything else
+// reads the journal.
 func (i *Instance) readAhead(from, end int64) (stop func()) {
 	b := batch{from: from, next: from}
 	var enough atomic.Bool
@@ -43,7 +43,7 @@ func (i *Instance) readAhead(from, end int64) (stop func()) {
 		for size := 0; b.next < end && size < aheadBytes && !enough.Load(); {
 			had := len(b.records)
 			if b.more(i.ctx, i.cfg.Journal) != nil {
-				return // whoever reads on is told
+				return // the next read gets the same error
 			}
 			for _, r := range b.records[had:] {
 				size += len(r.Value)
@@ -69,7 +69,7 @@ func (i *Instance) read(from int64) (batch, error) {
 	return b, err
 }
 
-// holds says whether the journal still has what was read of it: an image may take long.
+// holds reports whether the journal still has the batch's records, since a download may take long.
 func (i *Instance) holds(b batch) bool {
 	if len(b.records) == 0 {
 		return false

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// readTo is a journal that tells when it was read up to an offset.
+// readTo is a journal that signals when it has been read up to an offset.
 type readTo struct {
 	*journal.Memory
 	offset int64
@@ -26,8 +26,8 @@ func (r *readTo) Read(ctx context.Context, from int64) ([]journal.Record, int64,
 	return records, next, err
 }
 
-// What comes after an image is read before the image is there, and read again if the journal has
-// lost it since, or begins after it.
+// Records after an image are read during its download. They are read again if the journal has since lost or trimmed
+// them.
 func TestReadAhead(t *testing.T) {
 	for _, meanwhile := range []string{"nothing", "lost", "trimmed"} {
 		w := newWorld(t, mutation{})

@@ -16,15 +16,15 @@ import (
 	"github.com/quorate/quorate/impl/registry/trace"
 )
 
-// ErrRewound: the journal no longer has what was applied.
+// ErrRewound means that the journal has lost records that were already applied.
 var ErrRewound = errors.New("the journal has lost records that were applied here")
 
 // run starts the database and applies the journal to it, until the instance ends.
 func (i *Instance) run() {
-	i.fail(i.follow()) // which is nothing, if it was told to end
+	i.fail(i.follow()) // ignored after Close
 }
 
-// follow ends with an error, if only that of the context.
+// follow always returns an error, at least the context's.
 func (i *Instance) follow() error {
 	began := time.Now()
 	path := filepath.Join(i.cfg.Dir, "db")
@@ -69,7 +69,7 @@ func (i *Instance) follow() error {
 	}
 }
 
-// applier applies the journal; it is of one goroutine.
+// applier applies the journal, from one goroutine.
 type applier struct {
 	i        *Instance
 	db       *state.DB
@@ -79,7 +79,7 @@ type applier struct {
 	told     time.Time
 }
 
-// endNow is the end of the journal, as far as it can be told.
+// endNow returns the latest known end of the journal.
 func (a *applier) endNow() int64 {
 	b, err := a.i.cfg.Journal.Bounds(a.i.ctx)
 	if err != nil {
@@ -118,7 +118,7 @@ func (a *applier) step(group int) error {
 	return nil
 }
 
-// apply applies some records, which ops are, in one transaction, and answers who waits for them.
+// apply applies decoded records in one transaction, and wakes their writers.
 func (a *applier) apply(records []journal.Record, ops []*state.Op) error {
 	if err := a.sameLine(records[0]); err != nil {
 		return err
@@ -146,9 +146,8 @@ func (a *applier) apply(records []journal.Record, ops []*state.Op) error {
 	return err
 }
 
-// sameLine makes sure, where an epoch begins, that the journal still has the record that
-// was applied last: if it lost its tail and grew again, it is another journal from there
-// on.
+// sameLine checks, at the start of an epoch, that the journal still has the last applied record. A journal that
+// lost its tail and grew again has different records from there on.
 func (a *applier) sameLine(first journal.Record) error {
 	if a.position.Offset < 0 || first.Epoch == a.position.Epoch {
 		return nil
@@ -164,7 +163,7 @@ func (a *applier) sameLine(first journal.Record) error {
 	return nil
 }
 
-// answer hands results to who waits for them.
+// answer delivers results to the waiting writers.
 func (a *applier) answer(ops []*state.Op, results []state.Result) {
 	a.i.mu.Lock()
 	defer a.i.mu.Unlock()
@@ -179,7 +178,7 @@ func (a *applier) answer(ops []*state.Op, results []state.Result) {
 	}
 }
 
-// sumOf is the same of the same records.
+// sumOf returns a checksum of records.
 func sumOf(records []journal.Record) string {
 	h := sha256.New()
 	var b [12]byte

@@ -31,7 +31,7 @@ func specified(events []trace.Event, records int) kafkasql.Run {
 		}
 		switch e.Action {
 		case trace.Append:
-			continue // it may be told after it was applied
+			continue // an append may be recorded after it was applied
 		case trace.CollectGarbage:
 			if strings.HasSuffix(e.Key, ".json") {
 				continue // the commit beside an image
@@ -61,7 +61,7 @@ func followable(events []trace.Event) (run []kafkasql.Event) {
 		}
 		switch {
 		case e.Action == trace.Append, e.Action == trace.CollectGarbage && strings.HasSuffix(e.Key, ".json"):
-			continue // an append may be told after it was applied; the commit beside an image is none
+			continue // an append may be recorded after it was applied, and a manifest is not a commit
 		case e.Action == trace.TrimJournal:
 			f.Offset = e.Offset
 		}
@@ -75,9 +75,9 @@ func (n *inst) crash() {
 	n.w.trace.Record(trace.Event{Action: trace.Crash, Instance: n.ID(), Offset: -1})
 }
 
-// What instances do is a behaviour of the specification: with writes during a capture, a
-// checkpoint that another overtakes while it is uploaded, a trim, an image that is damaged
-// after it, one that is collected, and instances that are killed.
+// The instances' actions are a behaviour of the specification. The run has writes during a capture, a checkpoint
+// that is overtaken during its upload, a trim, an image that is then damaged, a collected image, and killed
+// instances.
 func TestConform(t *testing.T) {
 	w := newWorld(t, mutation{})
 	captured, capturing, goOn := pausing("mid-copy")
@@ -130,9 +130,9 @@ func TestConform(t *testing.T) {
 	for i, s := range run.Steps {
 		switch s.Action {
 		case trace.Crash, trace.CollectGarbage, trace.DamageObject, trace.TrimJournal:
-			continue // what is done to all may be left out
+			continue // global actions may be omitted
 		case trace.Apply:
-			continue // the next one says so, if there is one
+			continue // only a later step could reveal it
 		}
 		other := run
 		other.Steps = append(append([]kafkasql.Recorded{}, run.Steps[:i]...), run.Steps[i+1:]...)
@@ -145,8 +145,7 @@ func TestConform(t *testing.T) {
 	noticed(t, followable(events))
 }
 
-// noticed takes out, one after the other, what others depend on, and changes what others
-// rely on.
+// noticed removes or alters, one at a time, the events that others depend on, and requires a rejection.
 func noticed(t *testing.T, run []kafkasql.Event) {
 	t.Helper()
 	last := map[string]int{}
@@ -188,7 +187,7 @@ func noticed(t *testing.T, run []kafkasql.Event) {
 	}
 }
 
-// last says whether an instance does nothing after a step that depends on it.
+// last reports whether no later step of the instance depends on a step.
 func last(steps []kafkasql.Recorded, i int) bool {
 	for _, s := range steps[i+1:] {
 		if s.Process == steps[i].Process && s.Action != trace.Crash {

@@ -27,8 +27,8 @@ const (
 	unknown  = "unknown"
 )
 
-// call is what a client asked of a registry, when, and what it was answered, if it was.
-// Times are nanoseconds since the run began.
+// call is a client's request to a registry, and the response if there was one. Times are nanoseconds since the run
+// began.
 type call struct {
 	Type    string `json:"type"`
 	Client  int    `json:"client"`
@@ -43,7 +43,7 @@ type call struct {
 	Permanent bool `json:"permanent,omitempty"`
 }
 
-// answer is what a registry answers, as far as it is kept.
+// answer holds the relevant fields of a registry's response.
 type answer struct {
 	ID      int
 	Version int
@@ -79,11 +79,9 @@ func (f *fleet) keep(op call) {
 	f.mu.Unlock()
 }
 
-// write registers schemas with whatever process answers, two versions of each subject, until
-// a context ends, and counts those that were acknowledged. After some of them it reads its
-// subject, and the id that it was told, where it wrote: a registry promises that who wrote
-// reads what it wrote there, and who writes a subject is alone. It deletes every fifth subject,
-// and every tenth for good.
+// write registers two versions of each of its subjects with any process that responds, until ctx ends, and counts
+// the acknowledged ones. It sometimes reads its subject and id back from the same process, which must show the
+// write, since each subject has one writer. It deletes every fifth subject, and every tenth permanently.
 func (f *fleet) write(ctx context.Context, client int, acknowledged *atomic.Int64) {
 	c := &http.Client{Timeout: 2 * time.Second}
 	whole := false // no registration of the subject may still be under way
@@ -121,7 +119,7 @@ func (f *fleet) write(ctx context.Context, client int, acknowledged *atomic.Int6
 	}
 }
 
-// delete deletes a subject, and says whether that was acknowledged.
+// delete deletes a subject, and reports whether that was acknowledged.
 func (f *fleet) delete(c *http.Client, op call, url string) bool {
 	r, err := http.NewRequest(http.MethodDelete, fmt.Sprintf("%s/subjects/%s?permanent=%t", url, op.Subject, op.Permanent), nil)
 	require.NoError(f.t, err)
@@ -138,8 +136,8 @@ func (f *fleet) delete(c *http.Client, op call, url string) bool {
 	return op.Outcome == answered
 }
 
-// requireSubjects wants of a list of subjects, with the deleted ones or without, that it has what
-// was registered, and not what was deleted. It counts the deletions that were acknowledged.
+// requireSubjects checks that a list of subjects, with or without deleted ones, has all registered subjects and no
+// deleted ones. It counts the acknowledged deletions.
 func (f *fleet) requireSubjects(subjects []string, withDeleted bool) (deletions int) {
 	there, asked := map[string]bool{}, map[string]bool{}
 	for _, s := range subjects {

@@ -26,8 +26,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 )
 
-// fleet is three registries, each a process, over a topic of Kafka, and who does something
-// to them.
+// fleet is three registry processes on a Kafka topic, with the means to inject faults.
 type fleet struct {
 	t       *testing.T
 	dir     string
@@ -74,7 +73,7 @@ func (f *fleet) launch(n int) {
 	require.Fail(f.t, "it does not listen", "%v %v: %s", lines.Err(), cmd.Wait(), text)
 }
 
-// tell records what is done to a process.
+// tell records a fault that is injected into a process.
 func (f *fleet) tell(n int, action string) {
 	b, err := json.Marshal(trace.Event{Action: action, Instance: fmt.Sprint("process ", n), Offset: -1})
 	require.NoError(f.t, err)
@@ -82,10 +81,10 @@ func (f *fleet) tell(n int, action string) {
 	require.NoError(f.t, err)
 }
 
-// end kills a process, and is told by which signal it had ended if it had before.
+// end sends a process a signal, and waits for it. The process may have exited before.
 func (f *fleet) end(n int, s syscall.Signal) {
 	cmd := f.cmds[n]
-	_ = cmd.Process.Signal(s) // it may have ended: what it would read next was trimmed
+	_ = cmd.Process.Signal(s) // it may have exited because its next records were trimmed
 	_ = cmd.Wait()
 	f.tell(n, trace.Crash)
 }
@@ -119,8 +118,8 @@ func (f *fleet) suffer(ctx context.Context, r *rand.Rand) (kills, stops int) {
 	}
 }
 
-// linearizable asks of ids what there is to ask of a counter: none is given twice, and who
-// asked after another was answered has a greater one. What is unknown may have any id between.
+// linearizable checks ids as a counter: none is assigned twice, and a request made after another's response gets a
+// greater one. A call with an unknown outcome may have taken any id in between.
 func linearizable(history []call) error {
 	var known []call
 	ids := map[int]bool{}
@@ -163,8 +162,7 @@ func TestLinearizable(t *testing.T) {
 	require.ErrorContains(t, linearizable(back), "smaller")
 }
 
-// What processes do that are killed and stopped again and again is, step by step, what the
-// specification allows, however long it goes on.
+// Processes that are repeatedly killed and paused take only steps that the specification allows.
 func TestKilledProcesses(t *testing.T) {
 	records, faults := int64(1_000), 6
 	long := os.Getenv("CI") != "" && !testing.Short() // and in make check-deep

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Two instances do not use one directory, whatever their journal is.
+// Two instances cannot share a directory, even with different journals.
 func TestLock(t *testing.T) {
 	w := newWorld(t, mutation{})
 	a := w.start("")

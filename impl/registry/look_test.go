@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A start without a digest of the rows takes an image that is what was committed, and none that
-// is larger, even if its digest were believed.
+// Without a digest of the rows, a start accepts the committed image, and refuses a larger one even if its hash
+// matched.
 func TestLook(t *testing.T) {
 	w := newWorld(t, mutation{change: func(r *checkpoint.Rules) {
 		r.Intact = func(checkpoint.Commit, int64, string) error { return nil }

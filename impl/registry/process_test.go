@@ -26,7 +26,7 @@ import (
 
 func init() { scenarios[6] = crashSweep }
 
-// What a child of the tests is told.
+// Environment variables for the tests' child processes.
 const (
 	childDir     = "REGISTRY_CHILD_DIR"     // its files; it is a child if this is set
 	childStore   = "REGISTRY_CHILD_STORE"   // images
@@ -138,9 +138,8 @@ func spawn(t tester, env map[string]string) *exec.Cmd {
 	return cmd
 }
 
-// 6: a process is killed at every point of a checkpoint, and of a restore; the next one
-// has everything that was acknowledged, begins at no image that is not whole, and what
-// was left lying about is collected.
+// 6: a process is killed at every point of a checkpoint and of a restore. The next one has all acknowledged writes,
+// never restores an incomplete image, and collects the leftovers.
 func crashSweep(w *world) {
 	dir, images := w.t.TempDir(), w.t.TempDir()
 	points := []string{
@@ -226,8 +225,7 @@ func TestStoppedProcess(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, cmd.Process.Signal(syscall.SIGCONT))
 	wait(0)
-	// It commits late, or has noticed before that the journal no longer has what it would
-	// apply next.
+	// It commits late, or has already noticed that its next records are trimmed.
 	require.True(t, status.Exited(), "%v", status)
 	list, err := b.Checkpoints(w.ctx)
 	require.NoError(t, err)

@@ -1,11 +1,10 @@
-// Package registry is a schema registry whose database is a cache of a journal: every
-// write is appended to it, and every instance applies it, in order, to a SQLite file of its
-// own. So instances need nothing of each other but the journal; and since to replay it
-// takes long, an instance starts from a checkpoint, an image of somebody's file, and
-// replays what came after.
+// Package registry is a schema registry whose database is a cache of a journal. Every write is appended to the
+// journal, and every instance applies it in order to its own SQLite file, so instances share nothing else. Since a
+// full replay is slow, an instance starts from a checkpoint, which is an image of some instance's file, and replays
+// only the later records.
 //
-// Begin at [Start] and [Instance.Write]. The database is package state, checkpoints are
-// package checkpoint, and what they need from outside is in journal and objects.
+// Start at [Start] and [Instance.Write]. Package state is the database, package checkpoint the checkpoint protocol,
+// and packages journal and objects the external storage.
 package registry
 
 import (
@@ -32,29 +31,28 @@ import (
 
 // Config of an instance.
 type Config struct {
-	// Dir holds its files, which no other instance uses. It is made if it is missing.
+	// Dir holds the instance's files, and must not be shared. It is created if needed.
 	Dir string
-	// Journal and Objects are those of all instances. Objects nil: no checkpoints.
+	// Journal and Objects are shared by all instances. Without Objects there are no checkpoints.
 	Journal journal.Journal
 	Objects objects.Store
-	// Rules of checkpoints. Without Usable: the default.
+	// Rules are the rules of checkpoints. The defaults apply if Usable is nil.
 	Rules checkpoint.Rules
-	// Schema is the layout of tables, 0: the newest.
+	// Schema is the version of the table layout. 0 means the newest.
 	Schema int
-	// Keep is how many images are kept (2), Grace how long others are, too (1 hour).
+	// Keep is the number of images to keep (default 2). Older ones are deleted after Grace (default 1 hour).
 	Keep  int
 	Grace time.Duration
-	// Every is the age of the newest checkpoint, by whomever, at which another is made, 0:
-	// never; Least how many records it must lie back (1); Jitter by how much the first look
-	// is put off at random.
+	// A checkpoint is due when the newest one, by any instance, is older than Every (0 means never) and at least
+	// Least records behind (default 1). The first check is delayed by up to Jitter.
 	Every, Jitter time.Duration
 	Least         int64
-	// Trim: the journal is trimmed after each checkpoint.
+	// Trim trims the journal after each checkpoint.
 	Trim bool
-	// CheckpointCPU is the share of one CPU that checkpoints take (0: [DefaultCheckpointCPU]);
-	// from 1 on, all that they get.
+	// CheckpointCPU is the share of one CPU that checkpoints use. 0 means [DefaultCheckpointCPU], and 1 or more no
+	// limit.
 	CheckpointCPU float64
-	// StateDigest: checkpoints say the digest of all rows, and restores compare it.
+	// StateDigest makes checkpoints record a digest of all rows, which restores compare.
 	StateDigest bool
 	// AcceptNewJournal: see [checkpoint.ErrForeign].
 	AcceptNewJournal bool
@@ -62,15 +60,14 @@ type Config struct {
 	Version string
 	Trace   *trace.Recorder
 	Metrics prometheus.Registerer
-	// Now is the clock; it is asked for ages and durations only. Nil: the machine's.
+	// Now is the clock, used only for ages and durations. Nil means the system clock.
 	Now func() time.Time
-	// Hook, if not nil, is called at points of starts and checkpoints, and may return an
-	// error there. It is for tests.
+	// Hook, if not nil, is called at named points of starts and checkpoints, and may fail them. It is for tests.
 	Hook func(point string) error
 }
 
-// DefaultCheckpointCPU is the share of one CPU that checkpoints take. None has a hurry, and
-// whoever writes or reads meanwhile has.
+// DefaultCheckpointCPU is the share of one CPU that checkpoints use. They are not urgent, and concurrent reads and
+// writes are.
 const DefaultCheckpointCPU = 0.25
 
 // Instance of a registry.
@@ -90,33 +87,32 @@ type Instance struct {
 	err     error                        // why it ended
 	db      *state.DB                    // once there is one
 	waiters map[string]chan state.Result // by request
-	next    int64                        // where to read on; all before is applied
+	next    int64                        // the next offset to apply
 	applied chan struct{}                // closed when next moves
 	began   checkpoint.Restored
 
-	ahead batch // of the goroutine that applies the journal
+	ahead batch // owned by the goroutine that applies the journal
 
-	newest time.Time // checkpoint that the schedule saw
+	newest time.Time // the time of the newest checkpoint that the scheduler saw
 
-	slowest atomic.Int64 // the longest transaction, in nanoseconds, since it was set to 0
+	slowest atomic.Int64 // the longest transaction since the last reset, in nanoseconds
 	replays atomic.Int64
 }
 
-// groups are how many records share a transaction, before and after an instance is ready.
+// The number of records in one transaction, before and after an instance is ready.
 const (
 	replayGroup = 10000
 	serveGroup  = 100
 )
 
 var (
-	// ErrNotReady: the instance has not caught up, or has ended.
+	// ErrNotReady means that the instance has not caught up, or has stopped.
 	ErrNotReady = errors.New("instance is not ready")
-	// ErrUnknown: the write may take effect, now or later, or never.
+	// ErrUnknown means that the write may take effect now, later, or never.
 	ErrUnknown = journal.ErrUnknown
 )
 
-// Start starts an instance, which goes on until Close, or until it must not: see Ready,
-// Done and Err.
+// Start starts an instance, which runs until Close or a fatal error. See Ready, Done and Err.
 func Start(cfg Config) (*Instance, error) {
 	if cfg.Rules.Usable == nil {
 		cfg.Rules = checkpoint.DefaultRules()
@@ -188,8 +184,8 @@ func Start(cfg Config) (*Instance, error) {
 	return i, nil
 }
 
-// lock takes a directory for as long as the instance lives: of two that used the same one, the
-// one would take the database of the other for its own.
+// lock locks a directory for the instance's lifetime. Two instances in one directory would use each other's
+// database.
 func lock(dir string) (unlock func(), err error) {
 	if runtime.GOOS == "windows" {
 		return func() {}, nil // there are none
@@ -200,8 +196,7 @@ func lock(dir string) (unlock func(), err error) {
 	return unlock, nil
 }
 
-// tidy removes what attempts and restores that did not come to
-// their end have left in it. An image that was brought here stays.
+// tidy removes the leftovers of interrupted attempts and restores. It keeps a downloaded image.
 func tidy(dir string) error {
 	for _, pattern := range []string{"attempt-*", "verify-*", "*.tmp"} {
 		names, err := filepath.Glob(filepath.Join(dir, pattern))
@@ -217,17 +212,16 @@ func tidy(dir string) error {
 	return nil
 }
 
-// ID of this start of the instance.
+// ID returns the id of this start of the instance.
 func (i *Instance) ID() string { return i.id }
 
-// Version of the program, as it was configured.
+// Version returns the configured version of the program.
 func (i *Instance) Version() string { return i.cfg.Version }
 
-// Ready is closed when the instance has everything that was in the journal after it had
-// been started.
+// Ready returns a channel that is closed once the instance has applied all records that existed when it started.
 func (i *Instance) Ready() <-chan struct{} { return i.ready }
 
-// IsReady says whether it serves.
+// IsReady reports whether the instance serves requests.
 func (i *Instance) IsReady() bool {
 	select {
 	case <-i.ready:
@@ -237,42 +231,41 @@ func (i *Instance) IsReady() bool {
 	}
 }
 
-// Done is closed when the instance has ended, for whatever reason.
+// Done returns a channel that is closed when the instance has stopped.
 func (i *Instance) Done() <-chan struct{} { return i.done }
 
-// Err says why it ended, nil if it was told to.
+// Err returns why the instance stopped, or nil after Close.
 func (i *Instance) Err() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.err
 }
 
-// Close ends the instance, and not its journal.
+// Close stops the instance. It does not close the journal.
 func (i *Instance) Close() error {
 	i.cancel()
 	<-i.done
 	return i.Err()
 }
 
-// DB is the database, for reading; nil until there is one.
+// DB returns the database for reading, or nil if it is not open yet.
 func (i *Instance) DB() *state.DB {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.db
 }
 
-// Began is how the instance started, and Replayed how many records it applied before it
-// was ready.
+// Began describes how the instance started.
 func (i *Instance) Began() checkpoint.Restored {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.began
 }
 
-// Replayed is how many records were applied before the instance was ready.
+// Replayed returns the number of records applied before the instance was ready.
 func (i *Instance) Replayed() int64 { return i.replays.Load() }
 
-// Next is the offset before which everything is applied.
+// Next returns the offset below which all records are applied.
 func (i *Instance) Next() int64 {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -313,10 +306,9 @@ func (i *Instance) WaitApplied(ctx context.Context, offset int64) error {
 	}
 }
 
-// Write appends an operation and waits until it is applied here, so that whoever reads
-// here afterwards sees it. offset is that of its record. What the registry refuses is in
-// the result. Errors: ErrNotReady, [journal.NotLeaderError], and with both nothing has
-// happened; ErrUnknown.
+// Write appends an operation and waits until this instance has applied it, so later reads here see it. offset is
+// the record's. A refusal by the registry is in the result. With ErrNotReady or [journal.NotLeaderError] nothing
+// was written, and with ErrUnknown the outcome is unknown.
 func (i *Instance) Write(ctx context.Context, op state.Op) (r state.Result, offset int64, err error) {
 	if !i.IsReady() {
 		return r, 0, ErrNotReady
@@ -326,7 +318,7 @@ func (i *Instance) Write(ctx context.Context, op state.Op) (r state.Result, offs
 	if err != nil {
 		return r, 0, err
 	}
-	// Before the append: the record may be applied before the append returns.
+	// Register before appending, since the record may be applied before Append returns.
 	result := make(chan state.Result, 1)
 	i.mu.Lock()
 	i.waiters[op.Request] = result

@@ -24,7 +24,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// patience bounds every wait: on any machine what is waited for comes before, or never.
+// patience bounds every wait. It is long enough for any machine.
 const patience = time.Minute
 
 // tester is a test, or a trial that is expected to fail.
@@ -36,7 +36,7 @@ type tester interface {
 	Cleanup(func())
 }
 
-// trial is a test whose failure is noted, and ends what it tries.
+// trial is a test whose failure is recorded, and stops only the trial.
 type trial struct {
 	*testing.T
 	failed string
@@ -50,7 +50,7 @@ func (t *trial) FailNow() {
 	runtime.Goexit()
 }
 
-// world is what instances have in common, and what a scenario does to it.
+// world holds the storage that instances share, and a scenario's faults.
 type world struct {
 	t       tester
 	ctx     context.Context
@@ -66,7 +66,7 @@ type world struct {
 	patient time.Duration
 }
 
-// lines are what was recorded so far, also while instances go on.
+// lines collects the recorded events while instances run.
 type lines struct {
 	mu  sync.Mutex
 	all strings.Builder // guarded by mu
@@ -100,7 +100,7 @@ func newWorld(t tester, m mutation) *world {
 	return w
 }
 
-// judge holds what was recorded against the properties.
+// judge checks the recorded events against the properties.
 func (w *world) judge() {
 	w.t.Helper()
 	require.NoError(w.t, w.trace.Err())
@@ -294,7 +294,7 @@ func at(point string, f func() error) func(*registry.Config) {
 	}
 }
 
-// pausing waits at a point, once; reached is closed when it is there.
+// pausing makes an instance wait at a point, once. reached is closed when it arrives.
 func pausing(point string) (adjust func(*registry.Config), reached chan struct{}, resume func()) {
 	reached, gate := make(chan struct{}), make(chan struct{})
 	var once sync.Once

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// impatience is how long a trial waits for what a mutation keeps from coming.
+// impatience is how long a trial waits for something that a mutation prevents.
 const impatience = 3 * time.Second
 
 func neverDue(time.Duration, int64, time.Duration, int64) bool { return false }
@@ -37,7 +37,7 @@ func init() {
 	scenarios[27] = startUp
 }
 
-// 1: the journal has no longer what the image has, and all is there.
+// 1: the journal is trimmed past the image, and the restored instance has all data.
 func restoreIsUsed(w *world) {
 	a := w.start("")
 	a.fill("a", 40)
@@ -111,7 +111,7 @@ func equality(w *world) {
 
 func notUsable(checkpoint.Commit, checkpoint.View) error { return errors.New("not now") }
 
-// 3: an id that was given and deleted is not given again by whoever restores.
+// 3: a restored instance does not reuse the id of a deleted schema.
 func hiddenState(w *world) {
 	a := w.start("")
 	a.fill("a", 3)
@@ -154,8 +154,7 @@ func (w *world) during(point string, do func(a *inst)) (*inst, checkpoint.Commit
 	return a, <-made
 }
 
-// 4: writes go on while a checkpoint is made; the image is what it says, and none of them
-// is lost or there twice.
+// 4: writes continue during a checkpoint. The image matches its position, and no write is lost or duplicated.
 func writesDuring(w *world) {
 	var end int64
 	a, c := w.during("mid-copy", func(a *inst) {
@@ -227,7 +226,7 @@ func storeDown(w *world) {
 		return err == nil && len(list) > 0
 	}, w.patient, time.Millisecond)
 	require.True(w.t, a.IsReady())
-	// Whoever watches the age of the newest checkpoint learns that no more are made.
+	// The checkpoint age metric shows that no more are made.
 	require.Eventually(w.t, func() bool { return a.metric("ck_age_seconds") >= 0 }, w.patient, time.Millisecond)
 	w.store.set(func(string, string) error { return down })
 	a.fill("c", 5)
@@ -270,7 +269,7 @@ func diskFull(w *world) {
 		a.fill("still", 5)
 		a.stop()
 	}
-	// A store that is full is rid of what nobody needs, although no image fits in.
+	// Garbage is collected from a full store, although no new image fits.
 	a := w.start("")
 	var keys []string
 	for range 3 {
@@ -294,7 +293,7 @@ func diskFull(w *world) {
 	require.Len(w.t, left, 1)
 }
 
-// 25: three starts are ended in the middle; the fourth uses what they have brought here.
+// 25: three starts are interrupted, and the fourth uses their download.
 func killedRestores(w *world) {
 	a := w.start("")
 	a.fill("a", 20)
@@ -326,7 +325,7 @@ func killedRestores(w *world) {
 	require.Zero(w.t, gets, "it is not brought again")
 	require.Equal(w.t, want, b.digest())
 	require.EqualValues(w.t, 3, b.Replayed())
-	// What is here may have been damaged since.
+	// The local copy may have been damaged since.
 	b.stop()
 	here := filepath.Join(dir, "images", "image-"+c.SHA256)
 	image, err := os.ReadFile(here)
@@ -338,8 +337,7 @@ func killedRestores(w *world) {
 	require.Equal(w.t, want, b.digest())
 }
 
-// 27: what a start replays is the tail, however long the journal. How many seconds that
-// saves is for cmd/ckbench to say.
+// 27: a start replays only the tail, however long the journal is. cmd/ckbench measures the time saved.
 func startUp(w *world) {
 	a := w.start("")
 	a.fill("a", 600)

@@ -30,9 +30,8 @@ func init() {
 	scenarios[22] = clockSkew
 }
 
-// 8: an instance that stood still for two checkpoints and a trim commits late. Nobody
-// takes what it commits, and nobody comes to where the journal no longer is.
-// (TestStoppedProcess does the same to a process.)
+// 8: an instance that was paused for two checkpoints and a trim commits late. No instance restores its image or
+// reads trimmed offsets. (TestStoppedProcess does the same to a process.)
 func zombie(w *world) {
 	adjust, reached, resume := pausing("mid-upload")
 	w.t.Cleanup(resume)
@@ -64,7 +63,7 @@ func zombie(w *world) {
 	require.Len(w.t, left, 4, "its image is garbage")
 }
 
-// 9: whatever is wrong with an image, it is noticed, and the one before is used.
+// 9: any damage to an image is detected, and the previous one is used.
 func corruption(w *world) {
 	a := w.start("", func(c *registry.Config) { c.StateDigest = false })
 	a.fill("a", 40)
@@ -102,7 +101,7 @@ func corruption(w *world) {
 	}
 }
 
-// 10: no image can be used and the journal is whole: it is replayed, and that is told.
+// 10: if no image is usable and the journal is untrimmed, it is replayed, and that is reported.
 func noneUsableWhole(w *world) {
 	a := w.start("")
 	a.fill("a", 20)
@@ -156,8 +155,8 @@ func (o *overtaken) Checkpoints(ctx context.Context) ([][]byte, error) {
 	return all, err
 }
 
-// One that stood still between reading the list and choosing looks again: what it has seen is
-// trimmed, and there are newer images.
+// An instance that is paused between reading the list and choosing reads it again, since the journal is trimmed and
+// newer images exist.
 func TestTrimmedWhileChoosing(t *testing.T) {
 	for _, whole := range []bool{true, false} {
 		w := newWorld(t, mutation{})
@@ -227,7 +226,7 @@ func trimSafety(w *world) {
 	w.change(list[len(list)-1].Key, flip)
 	_, err = a.Trim(w.ctx, false)
 	require.ErrorIs(w.t, err, checkpoint.ErrNotCovered)
-	// And so does who collects: beside one that is damaged an older one is needed.
+	// Collection verifies too: with one image damaged, an older one is needed.
 	a.fill("more", 5)
 	a.checkpoint()
 	collected, err := a.Collect(w.ctx)
@@ -235,7 +234,7 @@ func trimSafety(w *world) {
 	require.Empty(w.t, collected)
 }
 
-// endless is a journal that has grown whenever somebody asks where it ends, or has read.
+// endless is a journal that grows on every read and every query of its end.
 type endless struct {
 	*journal.Memory
 	mu sync.Mutex
@@ -267,8 +266,8 @@ func continuousWriters(w *world) {
 	require.Less(w.t, b.Began().End, int64(1000))
 }
 
-// 15: a journal that was made anew under the same name: images of the old one are none of
-// it, and whether to begin with nothing is for somebody to say.
+// 15: a journal is recreated under the same name. The old images are not used, and starting empty needs the
+// operator's consent.
 func recreated(w *world) {
 	a := w.start("")
 	a.fill("a", 10)
@@ -388,8 +387,7 @@ func unknownOperation(w *world) {
 	require.Empty(w.t, list)
 }
 
-// 21: the list is lost: it is made anew from what stands beside the images. Without
-// those, and a journal that is not whole, nobody serves.
+// 21: a lost list is rebuilt from the manifests. Without those, and with a trimmed journal, no instance serves.
 func listLost(w *world) {
 	a := w.start("")
 	a.fill("a", 10)
@@ -405,7 +403,7 @@ func listLost(w *world) {
 	b := w.start("")
 	require.NotNil(w.t, b.Began().From)
 	require.Equal(w.t, want, b.digest())
-	// A part of it is lost, and what is left names an image that is damaged.
+	// Part of the list is lost, and the rest names a damaged image.
 	lost := *b.Began().From
 	require.NotEqual(w.t, first.ID, lost.ID)
 	record, err := first.Encode()
@@ -425,8 +423,7 @@ func listLost(w *world) {
 	require.ErrorAs(w.t, w.refused(), &missing)
 }
 
-// 22: clocks that are an hour wrong change nothing of what is chosen, and cost one
-// checkpoint more or less.
+// 22: clocks that are an hour off do not affect the choice of image, and cost one checkpoint more or less.
 func clockSkew(w *world) {
 	clock := func(d time.Duration) func(*registry.Config) {
 		return func(c *registry.Config) { c.Now = func() time.Time { return time.Now().Add(d) } }

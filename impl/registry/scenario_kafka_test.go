@@ -42,8 +42,8 @@ func (w *world) each(c *kfake.Cluster) func(*registry.Config) {
 	return func(cfg *registry.Config) { cfg.Journal = w.open(c) }
 }
 
-// 12: brokers delete by time: a registry does not start on such a topic, unless it is told
-// to; and then it notices when something is gone.
+// 12: a registry refuses a topic with time-based retention unless that is allowed, and then detects missing
+// records.
 func retentionByTime(w *world) {
 	c, err := kfake.NewCluster(kfake.NumBrokers(1))
 	require.NoError(w.t, err)
@@ -74,8 +74,8 @@ func retentionByTime(w *world) {
 	require.ErrorAs(w.t, w.refused(), &missing)
 }
 
-// 26: brokers that do what they are asked and say that they did not, and leaders that
-// move: every write and every checkpoint is there once.
+// 26: with brokers that report failure after succeeding, and with moving leaders, every write and checkpoint
+// appears once.
 func brokerFaults(w *world) {
 	c := w.kafka()
 	var moves atomic.Int32

@@ -9,17 +9,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// mutation is what is done to checkpoints so that a scenario must fail.
+// mutation is a change to the checkpoint rules that must make a scenario fail.
 type mutation struct {
 	name    string
 	without bool
 	change  func(*checkpoint.Rules)
 }
 
-// scenarios of acceptance; docs/checkpoints.md says what each shows.
+// scenarios are the acceptance scenarios, which docs/checkpoints.md describes.
 var scenarios = map[int]func(*world){}
 
-// TestScenario plays each, and judges what was recorded.
+// TestScenario runs each scenario, and validates the recorded events.
 func TestScenario(t *testing.T) {
 	for _, n := range sorted() {
 		t.Run(fmt.Sprintf("%02d", n), func(t *testing.T) {
@@ -111,8 +111,7 @@ var mutations = []struct {
 	}}, []int{13}},
 }
 
-// TestMutation: each is noticed by the scenarios that are for it. A scenario that also
-// passes without what it is for would show nothing.
+// Each mutation is detected by its scenarios. A scenario that passes without its rule would prove nothing.
 func TestMutation(t *testing.T) {
 	for _, m := range mutations {
 		for _, n := range m.noticed {

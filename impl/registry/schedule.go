@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/registry/objects"
 )
 
-// ErrNoStore: there is no place for images.
+// ErrNoStore means that no image store is configured.
 var ErrNoStore = errors.New("no store of images is configured")
 
 // none is the store of an instance that makes no checkpoints.
@@ -25,15 +25,14 @@ func (none) Get(context.Context, string) (io.ReadCloser, error) {
 func (none) List(context.Context, string) ([]objects.Object, error) { return nil, nil }
 func (none) Delete(context.Context, string) error                   { return nil }
 
-// Checkpoint makes a checkpoint of what is applied here, while the instance goes on.
-// Errors: ErrNotReady, ErrNoStore, [checkpoint.ErrBusy].
+// Checkpoint makes a checkpoint of this instance's database, while it keeps serving. Errors: ErrNotReady,
+// ErrNoStore, [checkpoint.ErrBusy].
 func (i *Instance) Checkpoint(ctx context.Context) (checkpoint.Commit, error) {
 	if i.cfg.Objects == nil {
 		return checkpoint.Commit{}, ErrNoStore
 	}
 	if !i.IsReady() {
-		// One that has not caught up, or came upon a record that it cannot apply, has
-		// nothing to offer that others have not.
+		// An instance that is behind, or stuck at a record, has nothing that others lack.
 		return checkpoint.Commit{}, ErrNotReady
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -54,12 +53,11 @@ func (i *Instance) Checkpoint(ctx context.Context) (checkpoint.Commit, error) {
 	return c, err
 }
 
-// Pause is the longest time for which a transaction kept others waiting, since the last
-// checkpoint began.
+// Pause returns the longest time that a transaction blocked others since the last checkpoint began.
 func (i *Instance) Pause() time.Duration { return time.Duration(i.slowest.Load()) }
 
-// watchLag looks how many records wait to be applied, until what it returns is called,
-// which waits until there are few again, but not for long.
+// watchLag samples the number of unapplied records until the returned function is called. That function briefly
+// waits for the lag to shrink.
 func (i *Instance) watchLag(ctx context.Context) func() (most int64, recovered time.Duration) {
 	if i.metrics == nil {
 		return nil
@@ -96,7 +94,7 @@ func (i *Instance) watchLag(ctx context.Context) func() (most int64, recovered t
 	}
 }
 
-// Trim trims the journal up to what the images that are kept cover.
+// Trim trims the part of the journal that the kept images cover.
 func (i *Instance) Trim(ctx context.Context, dry bool) (checkpoint.Trimmed, error) {
 	if i.cfg.Objects == nil {
 		return checkpoint.Trimmed{}, ErrNoStore
@@ -107,22 +105,21 @@ func (i *Instance) Trim(ctx context.Context, dry bool) (checkpoint.Trimmed, erro
 	return i.manager.Trim(ctx, dry)
 }
 
-// Collect deletes images that nobody needs any more.
+// Collect deletes the images that are no longer needed.
 func (i *Instance) Collect(ctx context.Context) ([]string, error) { return i.manager.Collect(ctx) }
 
-// Checkpoints are those in the list, oldest first.
+// Checkpoints returns the listed checkpoints, oldest first.
 func (i *Instance) Checkpoints(ctx context.Context) ([]checkpoint.Commit, error) {
 	commits, _, err := i.manager.List(ctx)
 	return commits, err
 }
 
-// Verify reads an image as a start would.
+// Verify checks an image as a start would.
 func (i *Instance) Verify(ctx context.Context, c checkpoint.Commit) error {
 	return i.manager.Verify(ctx, c)
 }
 
-// schedule makes a checkpoint whenever one is due and nobody else has made it. That two
-// do so at once costs some work, and nothing else.
+// schedule makes a checkpoint whenever one is due and no other instance has made it. Two at once only waste work.
 func (i *Instance) schedule() {
 	if i.waitReady(i.ctx) != nil {
 		return
@@ -141,7 +138,7 @@ func (i *Instance) schedule() {
 		}
 		wait = look
 		if err := i.tend(i.ctx); err != nil {
-			// Not before a while, and not only after the interval: nothing was made.
+			// Retry with a backoff, sooner than the full interval.
 			failures = min(failures+1, 6)
 			wait = min(look<<failures, i.cfg.Every)
 			slog.Warn("no checkpoint", "instance", i.id, "err", err, "again", wait)
@@ -151,8 +148,7 @@ func (i *Instance) schedule() {
 	}
 }
 
-// tend makes a checkpoint if it is due, and then tidies up. That it cannot be told whether
-// one is due counts as if none were.
+// tend makes a checkpoint if one is due, and then trims and collects. If it cannot determine that, none is due.
 func (i *Instance) tend(ctx context.Context) error {
 	kept, v, err := i.manager.Kept(ctx, false)
 	if len(kept) > 0 {
@@ -163,7 +159,7 @@ func (i *Instance) tend(ctx context.Context) error {
 		age = max(i.cfg.Now().Sub(i.newest), 0)
 	}
 	if i.metrics != nil {
-		i.metrics.Age.Set(age.Seconds()) // it grows also while nobody can look
+		i.metrics.Age.Set(age.Seconds()) // the age grows even while the list is unreachable
 	}
 	if err != nil {
 		return err
@@ -178,7 +174,7 @@ func (i *Instance) tend(ctx context.Context) error {
 		return nil
 	}
 	if _, err := i.Checkpoint(ctx); err != nil {
-		// There may be no room for it in the store, and garbage in its place.
+		// The store may be full of garbage.
 		_, e := i.Collect(ctx)
 		return errors.Join(err, e)
 	}

@@ -1,10 +1,9 @@
-// Package checkpoint is the protocol by which a store that is fed by a journal starts from
-// an image of itself instead of from the journal's beginning. An attempt writes an object
-// under a name that only it uses; one record in the list of checkpoints makes it known;
-// and who reads the list believes nothing of it but what it has verified. So no lock is
-// needed for anything but to save work.
+// Package checkpoint lets a store that is fed by a journal start from an image of itself, instead of replaying the
+// whole journal. Each attempt writes an object under a unique name, and one record in the list of checkpoints
+// publishes it. Readers verify everything that the list claims. So correctness needs no lock, which would only save
+// work.
 //
-// What is decided is decided in [Rules], by functions of their arguments.
+// All decisions are pure functions, in [Rules].
 package checkpoint
 
 import (
@@ -18,20 +17,20 @@ import (
 // FormatVersion of [Commit].
 const FormatVersion = 1
 
-// Commit is the record that makes a checkpoint known. The same is kept beside the image,
-// so that a list that was lost can be made anew.
+// Commit is the record that publishes a checkpoint. A copy is stored beside the image, so that a lost list can be
+// rebuilt.
 type Commit struct {
 	FormatVersion int `json:"formatVersion"`
-	// ID is of this attempt alone, Instance of one start of a process.
+	// ID identifies the attempt, and Instance one start of a process.
 	ID       string `json:"checkpointId"`
 	Instance string `json:"instanceId"`
 	Attempt  int    `json:"attempt"`
-	// Journal, Offset and Epoch name the last record in the image: its offset alone does
-	// not, since a journal may be made anew, or lose its tail and grow again.
+	// Journal, Offset and Epoch identify the last record in the image. The offset alone does not, since a journal
+	// may be recreated, or lose its tail and grow again.
 	Journal string `json:"journalId"`
 	Offset  int64  `json:"offset"`
 	Epoch   int32  `json:"leaderEpoch"`
-	// Key, Size and SHA256 are of the object as it is stored, compressed by Codec.
+	// Key, Size and SHA256 describe the stored object, which is compressed by Codec.
 	Key    string `json:"objectKey"`
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"`
@@ -45,11 +44,10 @@ type Commit struct {
 	State string `json:"stateDigest,omitempty"`
 	Rows  int64  `json:"rows"`
 	Raw   int64  `json:"rawBytes"`
-	// Time when it was committed, by the committer's clock, in milliseconds since 1970.
-	// It says nothing of which one is newer.
+	// Time is when it was committed, by the committer's clock, in milliseconds since 1970. It is not used to order
+	// checkpoints.
 	Time int64 `json:"timestamp"`
-	// How long the stages took, and for how much of that nothing was done, so that others
-	// could do something ([Manager.Share]).
+	// The durations of the stages, and how much of that was spent pausing for other work ([Manager.Share]).
 	Capture, Verify, Upload, Rested time.Duration
 }
 
@@ -59,8 +57,7 @@ func (c *Commit) Encode() ([]byte, error) {
 	return json.Marshal(c)
 }
 
-// ErrFormat: a record that is no commit, or one of a format that this version does not
-// know.
+// ErrFormat means that a record is not a commit, or has a format that this version does not know.
 var ErrFormat = errors.New("not a checkpoint of a known format")
 
 // Decode is the inverse of [Commit.Encode]. Errors: ErrFormat.
@@ -78,25 +75,24 @@ func Decode(record []byte) (Commit, error) {
 	return c, nil
 }
 
-// Prefix of the keys of all images of a journal.
+// Prefix returns the common prefix of the keys of a journal's images.
 func Prefix(journal string) string { return "images/" + safe(journal) + "/" }
 
-// KeyOf is where an attempt puts its image. Offsets of keys sort as numbers do.
+// KeyOf returns the key of an attempt's image. Keys sort by offset.
 func KeyOf(journal string, offset int64, id string) string {
 	return fmt.Sprintf("%s%020d-%s%s", Prefix(journal), offset, id, imageSuffix)
 }
 
 const (
 	imageSuffix = ".db.zst"
-	// manifestSuffix is that of the commit beside an image.
+	// manifestSuffix ends the key of the commit that is stored beside an image.
 	manifestSuffix = ".json"
 )
 
-// ManifestOf is where the commit is kept beside its image.
+// ManifestOf returns the key of the commit beside an image.
 func ManifestOf(key string) string { return strings.TrimSuffix(key, imageSuffix) + manifestSuffix }
 
-// OffsetOfKey is the offset in the key of an image or of its commit; false if it is no
-// such key.
+// OffsetOfKey returns the offset in the key of an image or its commit. ok is false for other keys.
 func OffsetOfKey(key string) (offset int64, ok bool) {
 	name := key[strings.LastIndexByte(key, '/')+1:]
 	if len(name) < 21 || name[20] != '-' {
@@ -106,7 +102,7 @@ func OffsetOfKey(key string) (offset int64, ok bool) {
 	return offset, err == nil && offset >= 0
 }
 
-// safe makes a name of what may be part of a key.
+// safe replaces the characters that a key must not contain.
 func safe(name string) string {
 	return strings.Map(func(r rune) rune {
 		if 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '-' || r == '_' {

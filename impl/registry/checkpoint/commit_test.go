@@ -77,7 +77,7 @@ func TestUsable(t *testing.T) {
 	}{
 		{with(9, nil), nil},
 		{with(10, nil), nil},
-		{with(8, nil), nil}, // its record is gone, the next one is there
+		{with(8, nil), nil}, // its record is trimmed, and the next one remains
 		{with(7, nil), ErrBeforeStart},
 		{with(12, nil), ErrAhead},
 		{with(11, nil), ErrOtherEpoch},

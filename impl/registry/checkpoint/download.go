@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/impl/registry/objects"
 )
 
-// download brings an image here, and keeps it: a start that does not come to its end, and
-// is tried again, need not bring it twice. What is here is read again like what is not. Its
-// database is written to a file while it comes; expanded says whether that succeeded.
+// download fetches an image and keeps a local copy, so that an interrupted start need not fetch it again. A local
+// copy is verified like a remote one. It also decompresses the database to a file as it arrives, and expanded
+// reports whether that succeeded.
 func (m *Manager) download(ctx context.Context, c Commit, to string, workers int, r *Restored) (expanded, err error) {
 	path := filepath.Join(m.Dir, "image-"+c.SHA256)
 	if in, err := os.Open(path); err == nil {
@@ -39,7 +39,7 @@ func (m *Manager) download(ctx context.Context, c Commit, to string, workers int
 		return nil, err
 	}
 	expanded, err = m.pour(ctx, c, in, out, to, workers, r)
-	// It is not flushed: whoever comes after a loss of power reads it again.
+	// No flush is needed, since the copy is verified before each use.
 	if err = errors.Join(err, out.Close()); err == nil {
 		err = os.Rename(tmp, path)
 	}
@@ -49,8 +49,8 @@ func (m *Manager) download(ctx context.Context, c Commit, to string, workers int
 	return expanded, nil
 }
 
-// pour reads an image, which keep gets too, and expands it. An error: it is not what was
-// committed, and what it was expanded to is nothing.
+// pour reads an image, copies it to keep, and decompresses it. On an error the image is not the committed one, and
+// the output must be discarded.
 func (m *Manager) pour(ctx context.Context, c Commit, in io.Reader, keep io.Writer, to string, workers int, r *Restored) (expanded, err error) {
 	began := m.Now()
 	h := sha256.New()
@@ -62,7 +62,7 @@ func (m *Manager) pour(ctx context.Context, c Commit, in io.Reader, keep io.Writ
 	}, func(image io.Reader) error {
 		from.r = image
 		expanded = expand(from, to, c.Raw, workers)
-		_, err := io.Copy(io.Discard, from) // the digest is of all, also if that failed
+		_, err := io.Copy(io.Discard, from) // the digest covers all bytes, even if decompression failed
 		return err
 	})
 	r.Fetch, r.Load = from.took, m.Now().Sub(began)-from.took
@@ -72,7 +72,7 @@ func (m *Manager) pour(ctx context.Context, c Commit, in io.Reader, keep io.Writ
 	return expanded, m.Rules.Intact(c, read.n, hex.EncodeToString(h.Sum(nil)))
 }
 
-// timed reads, and says how long that took.
+// timed is a reader that measures the time spent reading.
 type timed struct {
 	r    io.Reader
 	now  func() time.Time
@@ -86,8 +86,7 @@ func (t *timed) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// expand writes the database of an image, of which nothing is known yet, to a file of at most so
-// many bytes.
+// expand decompresses an unverified image to a file, writing no more than most bytes.
 func expand(in io.Reader, to string, most int64, workers int) error {
 	z, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(workers), zstd.WithDecoderMaxWindow(largestWindow))
 	if err != nil {
@@ -108,12 +107,12 @@ func expand(in io.Reader, to string, most int64, workers int) error {
 	return errors.Join(err, out.Close())
 }
 
-// largestWindow is that of any image: the encoder makes no larger one.
+// largestWindow is the largest compression window that the encoder uses.
 const largestWindow = 8 << 20
 
 var errTooLong = errors.New("the image is longer than was committed")
 
-// atMost writes so many bytes, and not one more.
+// atMost is a writer that fails beyond a number of bytes.
 type atMost struct {
 	w    io.Writer
 	left int64

@@ -25,34 +25,32 @@ import (
 // codec of images.
 const codec = "zstd"
 
-// Manager makes checkpoints of one instance, and begins at those of all.
+// Manager makes one instance's checkpoints, and restores those of any instance.
 type Manager struct {
 	Journal journal.Journal
 	Objects objects.Store
 	Rules   Rules
-	// Dir is for files of attempts and restores.
+	// Dir holds the temporary files of attempts and restores.
 	Dir string
 	// Instance names this start of the process, App its version.
 	Instance, App string
 	// Schema is the layout of tables that this binary has.
 	Schema int
-	// Keep is how many images are kept, 2 and up; Grace how long those that are not are
-	// kept all the same.
+	// Keep is the number of images to keep, at least 2. Older ones are deleted after Grace.
 	Keep  int
 	Grace time.Duration
-	// StateDigest: commits have the digest of the rows.
+	// StateDigest adds a digest of the rows to each commit.
 	StateDigest bool
-	// Share of one CPU that checkpoints, and looking through images before a trim, take at
-	// most; not between 0 and 1: all that there is. A start does not wait.
+	// Share is the most CPU, as a fraction of one core, that checkpoints and the verification before a trim use. A
+	// value outside 0 to 1 means no limit. Starts are never throttled.
 	Share   float64
 	Now     func() time.Time
 	Trace   *trace.Recorder
 	Metrics *Metrics
-	// Chosen, if not nil, is called when a start is to bring an image, with where to read on after
-	// it and the end of the journal; what it returns, when the image is there or cannot be used.
+	// Chosen, if not nil, is called before a start downloads an image, with the offset after the image and the end
+	// of the journal. The function that it returns is called when the download has succeeded or failed.
 	Chosen func(next, end int64) (done func())
-	// Hook, if not nil, is called at the points of an attempt and of a restore, whose
-	// error it may return.
+	// Hook, if not nil, is called at named points of an attempt or a restore, and may fail them.
 	Hook func(point string) error
 
 	mu       sync.Mutex // one attempt at a time
@@ -64,7 +62,7 @@ type Source interface {
 	CopyTo(ctx context.Context, path string, p *pace.Pacer) error
 }
 
-// ErrBusy: there is an attempt of this instance under way.
+// ErrBusy means that this instance is already making a checkpoint.
 var ErrBusy = errors.New("a checkpoint is being made")
 
 func (m *Manager) hook(point string) error {
@@ -79,8 +77,8 @@ func (m *Manager) record(e trace.Event) {
 	m.Trace.Record(e)
 }
 
-// Make makes a checkpoint of a database, beside whoever reads and writes it. If it fails,
-// nothing has changed but that there may be an object that nobody names. Errors: ErrBusy.
+// Make makes a checkpoint of a database while others read and write it. A failure changes nothing, except that it
+// may leave an unreferenced object. Errors: ErrBusy.
 func (m *Manager) Make(ctx context.Context, src Source) (c Commit, err error) {
 	if !m.mu.TryLock() {
 		return c, ErrBusy
@@ -113,7 +111,7 @@ func (m *Manager) Make(ctx context.Context, src Source) (c Commit, err error) {
 	return c, m.commit(ctx, &c)
 }
 
-// capture makes the file that is to be stored, and fills in what there is to say of it.
+// capture creates the file to store, and fills in the commit's description of it.
 func (m *Manager) capture(ctx context.Context, src Source, dir string, c *Commit, p *pace.Pacer) (stored string, err error) {
 	raw := filepath.Join(dir, "db")
 	if err := m.hook("before-capture"); err != nil {
@@ -132,7 +130,7 @@ func (m *Manager) capture(ctx context.Context, src Source, dir string, c *Commit
 	}
 	c.Capture = m.Now().Sub(began)
 	m.Metrics.stage("capture", c.Capture)
-	// Where the copy stands is said by the copy alone.
+	// The position is read from the copy itself.
 	began = m.Now()
 	img, err := state.Inspect(ctx, raw, m.StateDigest, p)
 	if err != nil {
@@ -159,7 +157,7 @@ func (m *Manager) capture(ctx context.Context, src Source, dir string, c *Commit
 	return stored, os.Remove(raw)
 }
 
-// upload stores the file and reads it again.
+// upload stores the file, and reads it back.
 func (m *Manager) upload(ctx context.Context, stored string, c *Commit, p *pace.Pacer) error {
 	f, err := os.Open(stored)
 	if err != nil {
@@ -192,7 +190,7 @@ func (m *Manager) upload(ctx context.Context, stored string, c *Commit, p *pace.
 	return nil
 }
 
-// halfway reads, and calls when half is read.
+// halfway is a reader that calls a function when half is read.
 type halfway struct {
 	r    io.Reader
 	at   int64
@@ -227,8 +225,8 @@ func (m *Manager) digest(ctx context.Context, key string, p *pace.Pacer) (size i
 	return size, hex.EncodeToString(h.Sum(nil)), err
 }
 
-// commit makes the image known. An append whose outcome is unknown is looked up, and done
-// again only if it is not there: twice would do no harm.
+// commit publishes the image. If the append's outcome is unknown, it checks the list and retries only if the record
+// is missing. A duplicate would be harmless.
 func (m *Manager) commit(ctx context.Context, c *Commit) error {
 	began := m.Now()
 	c.Time = began.UnixMilli()
@@ -239,7 +237,7 @@ func (m *Manager) commit(ctx context.Context, c *Commit) error {
 	if err := m.hook("before-commit"); err != nil {
 		return err
 	}
-	// Beside the image first: the list can be made anew from it.
+	// Write the manifest first, since the list can be rebuilt from it.
 	if err := putBytes(ctx, m.Objects, ManifestOf(c.Key), b); err != nil {
 		return fmt.Errorf("write the commit beside the image: %w", err)
 	}
@@ -277,7 +275,7 @@ func (m *Manager) commit(ctx context.Context, c *Commit) error {
 	return m.hook("after-commit")
 }
 
-// progress says from time to time how far a file has grown.
+// progress periodically logs the size of a growing file.
 func (m *Manager) progress(what, path string, of int64) (stop func()) {
 	began := m.Now()
 	done := make(chan struct{})

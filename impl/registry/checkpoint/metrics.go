@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Metrics of checkpoints and of starts. Nil counts nothing.
+// Metrics are the metrics of checkpoints and starts. A nil *Metrics records nothing.
 type Metrics struct {
 	stages        *prometheus.HistogramVec
 	total         prometheus.Histogram
@@ -27,7 +27,7 @@ type Metrics struct {
 	LagRecover    prometheus.Gauge
 }
 
-// NewMetrics makes them and registers them.
+// NewMetrics creates and registers the metrics.
 func NewMetrics(r prometheus.Registerer) *Metrics {
 	seconds := prometheus.ExponentialBuckets(0.001, 4, 10)
 	gauge := func(name, help string) prometheus.Gauge {
@@ -101,7 +101,7 @@ func (m *Metrics) trimmed(start int64) {
 	}
 }
 
-// Started says how a start went; replay is how long the tail took, for so many records.
+// Started records a start. replay is the time that replaying the tail's records took.
 func (m *Metrics) Started(r Restored, replay, total time.Duration, replayed int64) {
 	if m == nil {
 		return

@@ -6,11 +6,10 @@ import (
 	"io"
 )
 
-// pipeBytes is how much goes from writer to reader at once.
+// pipeBytes is the size of the chunks that go from writer to reader.
 const pipeBytes = 256 << 10
 
-// pipe runs a writer and the reader of its bytes side by side, and returns when both have ended.
-// An error of one ends the other.
+// pipe runs a writer and the reader of its bytes concurrently, and waits for both. An error in one stops the other.
 func pipe(write func(io.Writer) error, read func(io.Reader) error) error {
 	r, w := io.Pipe()
 	written := make(chan error)

@@ -21,16 +21,16 @@ import (
 	"github.com/quorate/quorate/impl/registry/trace"
 )
 
-// Errors of a start that must not go on.
+// Errors that stop a start.
 var (
-	// ErrForeign: there are checkpoints, all of another journal, and this one is whole: it
-	// may have been made anew by mistake.
+	// ErrForeign means that all checkpoints belong to another journal, while this one is untrimmed. It may have
+	// been recreated by mistake.
 	ErrForeign = errors.New("all checkpoints are of another journal: it was made anew, or another is meant")
 )
 
-// MissingError: no image can be used, and the journal is not whole.
+// MissingError means that no image is usable, and the journal has been trimmed.
 type MissingError struct {
-	// First is the first offset that nobody has any more, Start where the journal begins.
+	// First is the first offset that is lost, and Start is the journal's start.
 	First, Start int64
 	// Reasons why images were not used, newest first.
 	Reasons []error
@@ -45,22 +45,21 @@ func (e *MissingError) Error() string {
 	return text
 }
 
-// Restored is what a start begins with.
+// Restored describes the state that a start begins from.
 type Restored struct {
 	// From is the checkpoint, nil if the journal is replayed from its beginning.
 	From *Commit
-	// Next is where to read on, End the end of the journal after the start had begun.
+	// Next is the offset to read next, and End the journal's end as read after the start began.
 	Next, End int64
 	Journal   string
 	Rejected  int
-	// Cached: the image was here already. Both are done at once: Fetch is how long was waited for its
-	// bytes, Load the rest of the time.
+	// Cached is set if there was a local copy of the image. Downloading and loading overlap: Fetch is the time
+	// spent waiting for bytes, and Load the rest.
 	Cached                               bool
 	Scan, Fetch, Verify, Load, Migration time.Duration
 }
 
-// List is the list of checkpoints of the journal, oldest first, and how many records of it
-// are none that this version knows.
+// List returns the journal's checkpoints, oldest first, and the number of records that this version cannot read.
 func (m *Manager) List(ctx context.Context) (commits []Commit, unknown int, err error) {
 	records, err := m.Journal.Checkpoints(ctx)
 	if err != nil {
@@ -77,7 +76,7 @@ func (m *Manager) List(ctx context.Context) (commits []Commit, unknown int, err 
 	return commits, unknown, nil
 }
 
-// Manifests are the commits that are kept beside the images of a store.
+// Manifests returns the commits that are stored beside the images.
 func Manifests(ctx context.Context, store objects.Store, prefix string) (commits []Commit, err error) {
 	all, err := store.List(ctx, prefix)
 	if err != nil {
@@ -101,7 +100,7 @@ func Manifests(ctx context.Context, store objects.Store, prefix string) (commits
 	return commits, nil
 }
 
-// View is what is known of the journal now.
+// View returns the journal's current identity and bounds.
 func (m *Manager) View(ctx context.Context) (View, error) {
 	v := View{Schema: m.Schema, Vocabulary: state.Vocabulary}
 	var err error
@@ -112,15 +111,15 @@ func (m *Manager) View(ctx context.Context) (View, error) {
 		return v, fmt.Errorf("bounds of the journal: %w", err)
 	}
 	v.Epoch = func(offset int64) (int32, bool) {
-		epoch, known, _ := journal.EpochOf(ctx, m.Journal, offset) // the end of ctx is noticed by who asks
+		epoch, known, _ := journal.EpochOf(ctx, m.Journal, offset) // the caller notices if ctx has ended
 		return epoch, known
 	}
 	return v, nil
 }
 
-// Restore makes a database in the file to, from the best image that can be used, or an
-// empty one if the journal has everything. acceptNew: a journal that is none of any
-// checkpoint is taken for a new one. Errors: *MissingError, ErrForeign.
+// Restore creates a database in the file to, from the best usable image, or an empty one if the journal is
+// untrimmed. With acceptNew, a journal that matches no checkpoint is accepted as new. Errors: *MissingError,
+// ErrForeign.
 func (m *Manager) Restore(ctx context.Context, to string, acceptNew bool) (Restored, error) {
 	for try := 1; ; try++ {
 		r, late, err := m.restore(ctx, to, acceptNew)
@@ -134,8 +133,7 @@ func (m *Manager) Restore(ctx context.Context, to string, acceptNew bool) (Resto
 	}
 }
 
-// restore is late if what it had seen was collected or trimmed while it looked: there is something
-// newer then.
+// restore reports late if the images or records that it saw were deleted meanwhile. Newer ones exist then.
 func (m *Manager) restore(ctx context.Context, to string, acceptNew bool) (r Restored, late bool, err error) {
 	began := m.Now()
 	v, err := m.View(ctx)
@@ -153,7 +151,7 @@ func (m *Manager) restore(ctx context.Context, to string, acceptNew bool) (r Res
 	if ok, err := t.try(ctx, commits); ok || err != nil {
 		return r, t.gone, err
 	}
-	// The list, or a part of it, may be lost where the images are not.
+	// The list may be partly or wholly lost while the images remain.
 	beside, err := Manifests(ctx, m.Objects, "images/")
 	if err != nil {
 		slog.Warn("cannot look for images", "err", err)
@@ -183,21 +181,21 @@ func (m *Manager) restore(ctx context.Context, to string, acceptNew bool) (r Res
 	return r, false, removeDB(to)
 }
 
-// trial is a search for an image that can be used.
+// trial is a search for a usable image.
 type trial struct {
 	m  *Manager
 	v  View
 	to string
 	r  *Restored
-	// Of those that cannot be: why, how many are of another journal, the offset after the
-	// last of those that the journal has gone past, and whether one was listed and is gone.
+	// About the unusable images: the reasons, how many belong to another journal, the offset after the newest one
+	// that the journal has been trimmed past, and whether a listed one is gone.
 	reasons []error
 	foreign int
 	first   int64
 	gone    bool
 }
 
-// try restores the best of some checkpoints that can be used; false if none can.
+// try restores the best usable checkpoint, and reports whether there was one.
 func (t *trial) try(ctx context.Context, commits []Commit) (ok bool, err error) {
 	m := t.m
 	m.Rules.Order(commits)
@@ -241,9 +239,9 @@ func (t *trial) try(ctx context.Context, commits []Commit) (ok bool, err error) 
 	return false, nil
 }
 
-// fetch puts an image where the database is to be, if it is what was committed: by its digest,
-// and by where it says that it stands. thorough: SQLite checks it once more, as it did before
-// the digest was taken, and its rows are counted, and digested if the commit says so.
+// fetch puts an image in the database's place, if its digest and its recorded position match the commit. With
+// thorough, it also repeats SQLite's integrity check, counts the rows, and compares their digest if the commit has
+// one.
 func (m *Manager) fetch(ctx context.Context, c Commit, to string, r *Restored, thorough bool) error {
 	m.record(trace.Event{Action: trace.FetchImage, Checkpoint: c.ID, Key: c.Key, Offset: c.Offset})
 	tmp := to + ".restore"
@@ -251,7 +249,7 @@ func (m *Manager) fetch(ctx context.Context, c Commit, to string, r *Restored, t
 		return err
 	}
 	defer removeDB(tmp)
-	workers := 0 // all CPUs: a start has nothing else to do. To share the work out is not worth it between two
+	workers := 0 // use all CPUs, since a start has no other work; with only two, parallel decoding does not pay
 	if thorough || runtime.NumCPU() <= 2 {
 		workers = 1
 	}
@@ -303,7 +301,7 @@ func (m *Manager) fetch(ctx context.Context, c Commit, to string, r *Restored, t
 	return os.Rename(tmp, to)
 }
 
-// prune removes images here but for one.
+// prune removes all local images but one.
 func (m *Manager) prune(c Commit) {
 	names, err := filepath.Glob(filepath.Join(m.Dir, "image-*"))
 	if err != nil {
@@ -311,7 +309,7 @@ func (m *Manager) prune(c Commit) {
 	}
 	for _, n := range names {
 		if !slices.Contains([]string{"image-" + c.SHA256}, filepath.Base(n)) {
-			os.Remove(n) // what is left is removed next time
+			os.Remove(n) // a leftover is removed next time
 		}
 	}
 }
@@ -329,7 +327,7 @@ func removeDB(path string) error {
 func putBytes(ctx context.Context, s objects.Store, key string, b []byte) error {
 	err := s.Put(ctx, key, bytes.NewReader(b))
 	if errors.Is(err, objects.ErrExist) {
-		return nil // of this attempt: the key has its id
+		return nil // it is this attempt's own, since the key has its id
 	}
 	return err
 }
@@ -343,13 +341,13 @@ func getBytes(ctx context.Context, s objects.Store, key string) ([]byte, error) 
 	return io.ReadAll(io.LimitReader(r, 1<<20))
 }
 
-// Export writes the database of an image to a file, if it is what was committed.
+// Export writes an image's database to a file, if the image matches its commit.
 func (m *Manager) Export(ctx context.Context, c Commit, to string) error {
 	var r Restored
 	return m.fetch(ctx, c, to, &r, true)
 }
 
-// Verify reads an image as a restore would, and puts nothing in place.
+// Verify checks an image as a restore would, without installing it.
 func (m *Manager) Verify(ctx context.Context, c Commit) error {
 	dir, err := os.MkdirTemp(m.Dir, "verify-")
 	if err != nil {

@@ -9,17 +9,17 @@ import (
 	"github.com/quorate/quorate/impl/registry/journal"
 )
 
-// View is what is known of a journal when something is decided.
+// View is the state of a journal that a decision is based on.
 type View struct {
 	Journal string
 	journal.Bounds
-	// Epoch of the record at an offset; false if it is not known.
+	// Epoch returns the epoch of the record at an offset, or false if it is unknown.
 	Epoch func(offset int64) (int32, bool)
 	// Schema and Vocabulary are the newest that this binary knows.
 	Schema, Vocabulary int
 }
 
-// Why a checkpoint is none to begin at.
+// Reasons why a checkpoint is unusable.
 var (
 	ErrOtherJournal = errors.New("it is of another journal")
 	ErrBeforeStart  = errors.New("the journal no longer has the record after it")
@@ -28,33 +28,31 @@ var (
 	ErrNewer        = errors.New("it was made by a newer version")
 )
 
-// Rules are all decisions of the protocol. A test that replaces one shows what it is for.
+// Rules are all decisions of the protocol. Tests replace one at a time to show that it is needed.
 type Rules struct {
-	// Usable says whether an image may be begun at, by its commit alone.
+	// Usable returns why an image cannot be restored, judging by its commit alone.
 	Usable func(c Commit, v View) error
-	// Order puts commits in the order in which they are tried.
+	// Order sorts commits into the order in which they are tried.
 	Order func(commits []Commit)
-	// Intact says whether what was read is what was committed.
+	// Intact checks that the bytes read are the committed ones.
 	Intact func(c Commit, size int64, sha256 string) error
-	// Inside says whether the image is of the record that was committed.
+	// Inside checks that the image's own position is the committed one.
 	Inside func(c Commit, journal string, offset int64, epoch int32) error
-	// Resume is the offset at which to read on after an image.
+	// Resume returns the offset to read after an image.
 	Resume func(offset int64) int64
-	// MayReplay says whether the journal alone has everything.
+	// MayReplay reports whether the journal alone has all records.
 	MayReplay func(v View) bool
-	// Ready says whether an instance that reads on at next may serve, where end is the end
-	// of the journal after it had begun, and now tells that of now.
+	// Ready reports whether an instance whose next offset is next may serve. end is the journal's end as read after
+	// the instance started, and now returns its current end.
 	Ready func(next, end int64, now func() int64) bool
-	// TrimTo is up to where the journal may be trimmed, where verified are those kept that
-	// were read and found good just now, and keep is how many there must be. Less than 0:
-	// not at all.
+	// TrimTo returns the offset up to which the journal may be trimmed, or a negative one for no trim. verified are
+	// the kept images that were just verified, and keep is how many are required.
 	TrimTo func(verified []Commit, keep int) int64
-	// Garbage says whether an image may be deleted, where kept are the ones kept, best
-	// first, keep is how many there should be, and age is how long it has been there.
+	// Garbage reports whether an image of a given age may be deleted. kept are the kept images, best first, and
+	// keep is how many there should be.
 	Garbage func(key string, age, grace time.Duration, kept []Commit, keep int) bool
-	// Due says whether a checkpoint is to be made, the newest that is there being so old
-	// and the journal having grown by so many records since. Without one, age is less
-	// than 0.
+	// Due reports whether a checkpoint is due, given the age of the newest one and the number of records since. age
+	// is negative if there is none.
 	Due func(age time.Duration, records int64, every time.Duration, least int64) bool
 }
 
@@ -82,7 +80,7 @@ func usable(c Commit, v View) error {
 	}
 	epoch, known := v.Epoch(c.Offset)
 	if !known && c.Offset+1 == v.Start {
-		return nil // the record itself is trimmed; by [trimTo] that of the oldest is not
+		return nil // the record itself is trimmed, which [trimTo] never does to the oldest kept image's
 	}
 	if !known || epoch != c.Epoch {
 		return ErrOtherEpoch
@@ -90,7 +88,7 @@ func usable(c Commit, v View) error {
 	return nil
 }
 
-// order is by offset, the greatest first, and of equal ones the one committed later.
+// order sorts by descending offset, and then by descending commit order.
 func order(commits []Commit) {
 	slices.Reverse(commits)
 	slices.SortStableFunc(commits, func(a, b Commit) int {
@@ -118,8 +116,7 @@ func inside(c Commit, journal string, offset int64, epoch int32) error {
 	return nil
 }
 
-// trimTo leaves the record that the oldest image ends with, so that its epoch can be
-// compared.
+// trimTo keeps the oldest image's last record, so that its epoch can be compared.
 func trimTo(verified []Commit, keep int) int64 {
 	if len(verified) < max(keep, 2) {
 		return -1
@@ -131,10 +128,9 @@ func trimTo(verified []Commit, keep int) int64 {
 	return oldest
 }
 
-// garbage is what nobody would choose, since as many as are kept are as new: it does not
-// matter then whether somebody is about to commit it. The grace period is for whoever
-// began to restore it before they were there; one that is slower finds it gone, and looks
-// again what there is.
+// garbage selects an image if enough kept images are at least as new. No restore would choose it then, even if it
+// is about to be committed. The grace period protects restores that began earlier. A slower one finds the image
+// gone, and reads the list again.
 func garbage(key string, age, grace time.Duration, kept []Commit, keep int) bool {
 	offset, ok := OffsetOfKey(key)
 	if !ok || len(kept) < keep || age < grace {

@@ -13,12 +13,11 @@ import (
 	"github.com/quorate/quorate/impl/registry/trace"
 )
 
-// ErrNotCovered: fewer images were found good than are to be kept.
+// ErrNotCovered means that fewer images were verified than must be kept.
 var ErrNotCovered = errors.New("nothing is trimmed")
 
-// Kept are the images that are kept, best first: of those that can be used as many as are
-// to be kept. deep: each was read, and found to be what was committed; otherwise each is
-// there, and as large.
+// Kept returns the usable images to keep, best first. With deep, each is read and verified. Otherwise only its
+// existence and size are checked.
 func (m *Manager) Kept(ctx context.Context, deep bool) (kept []Commit, v View, err error) {
 	if v, err = m.View(ctx); err != nil {
 		return nil, v, err
@@ -61,16 +60,16 @@ func (m *Manager) Kept(ctx context.Context, deep bool) (kept []Commit, v View, e
 	return kept, v, nil
 }
 
-// Trimmed is what a trim did, or would do.
+// Trimmed describes a trim, or a planned one.
 type Trimmed struct {
-	// Start of the journal before, To up to where it may be trimmed.
+	// Start is the journal's start before the trim, and To the offset up to which it may be trimmed.
 	Start, To int64
-	// Kept are the images on which that relies.
+	// Kept are the images that the trim relies on.
 	Kept []Commit
 }
 
-// Trim has the journal start where the oldest image that is kept ends, all of which are
-// read before. dry: it only says so. Errors: ErrNotCovered.
+// Trim verifies the kept images, and trims the journal up to the end of the oldest. With dry, it only reports that.
+// Errors: ErrNotCovered.
 func (m *Manager) Trim(ctx context.Context, dry bool) (t Trimmed, err error) {
 	kept, v, err := m.Kept(ctx, true)
 	if err != nil {
@@ -104,8 +103,8 @@ func good(n int) string {
 	return fmt.Sprintf("there are %d good images", n)
 }
 
-// Collect deletes images that nobody needs any more, and returns their keys. It reads those
-// that are kept before: next to one that is damaged, an older one is needed.
+// Collect deletes the images that are no longer needed, and returns their keys. It first verifies the kept ones,
+// since a damaged one makes an older one needed.
 func (m *Manager) Collect(ctx context.Context) (deleted []string, err error) {
 	kept, v, err := m.Kept(ctx, true)
 	if err != nil {

@@ -149,7 +149,7 @@ func (c *command) trim() *cobra.Command {
 	return cmd
 }
 
-// commits are those of a store or, without one, of an instance.
+// commits returns the commits in a store or, without a store, those that an instance lists.
 func (c *command) commits(ctx context.Context, base, where string) ([]checkpoint.Commit, objects.Store, error) {
 	if where == "" && base != "" {
 		var all []checkpoint.Commit
@@ -164,7 +164,7 @@ func (c *command) commits(ctx context.Context, base, where string) ([]checkpoint
 	return all, store, err
 }
 
-// manager is one that only reads.
+// manager returns a read-only manager.
 func manager(store objects.Store) (*checkpoint.Manager, func(), error) {
 	dir, err := os.MkdirTemp("", "registry-")
 	if err != nil {

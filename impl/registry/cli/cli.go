@@ -1,5 +1,5 @@
-// Package cli is the command registry, but for what stores of images it can open beside a
-// directory: impl/registry/cloud has the same with buckets.
+// Package cli implements the registry command. Callers supply the image stores other than directories, as
+// impl/registry/cloud does for buckets.
 package cli
 
 import (
@@ -19,14 +19,14 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Opener opens a store of images that an URL names.
+// Opener opens the image store that a URL names.
 type Opener func(ctx context.Context, u *url.URL) (objects.Store, error)
 
 // Exit codes.
 const (
 	exitFailed  = 1
 	exitUsage   = 2
-	exitMissing = 3 // no checkpoint can be used and the journal is not whole
+	exitMissing = 3 // no checkpoint is usable, and the journal is trimmed
 	exitForeign = 4 // checkpoints are of another journal, or the journal lost its tail
 )
 
@@ -67,7 +67,7 @@ func versionCommand() *cobra.Command {
 	}
 }
 
-// subcommand refuses what is no command below one.
+// subcommand refuses an unknown subcommand.
 func subcommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -84,7 +84,7 @@ func needsSubcommand(cmd *cobra.Command, _ []string) error {
 	return errors.Join(cmd.Help(), usageError{fmt.Errorf("%s: a command must be given", cmd.CommandPath())})
 }
 
-// noArgs refuses arguments that are no flags.
+// noArgs refuses positional arguments.
 func noArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return usageError{fmt.Errorf("%s takes no argument, and %q was given", cmd.CommandPath(), args[0])}
@@ -107,7 +107,7 @@ func normalise(root *cobra.Command, args []string) []string {
 	return args
 }
 
-// known says whether a command, or one below it, has a flag.
+// known reports whether a command or one of its subcommands has a flag.
 func known(c *cobra.Command, flag string) bool {
 	return flag == "help" || c.Flags().Lookup(flag) != nil ||
 		slices.ContainsFunc(c.Commands(), func(sub *cobra.Command) bool { return known(sub, flag) })
@@ -139,7 +139,7 @@ type command struct {
 	tls     string // file
 }
 
-// store opens where images are: a directory, or an URL of a scheme that is known.
+// store opens an image store: a directory, or a URL with a known scheme.
 func (c *command) store(ctx context.Context, where string) (objects.Store, error) {
 	if where == "" {
 		return nil, nil
@@ -158,7 +158,7 @@ func (c *command) store(ctx context.Context, where string) (objects.Store, error
 	return objects.NewDir(where)
 }
 
-// needStore is store where there must be one, with images in it: none is made.
+// needStore is like store, but the store must exist and have images.
 func (c *command) needStore(ctx context.Context, where string) (objects.Store, error) {
 	if where == "" {
 		return nil, usageError{errors.New("--objects must be given")}

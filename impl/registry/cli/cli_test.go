@@ -145,7 +145,7 @@ func TestCommands(t *testing.T) {
 	require.Equal(t, 1, trace.Count(recorded, trace.Install))
 }
 
-// A flag may have one dash, as those of the other commands; what is a value stays.
+// A flag may have one dash, as in the other commands. Values are left alone.
 func TestOneDash(t *testing.T) {
 	root := new(command).root()
 	require.Equal(t,
@@ -154,7 +154,7 @@ func TestOneDash(t *testing.T) {
 	require.Contains(t, do(t, exitUsage, "run", "-dir", "x", "-keep", "1"), "--keep is 1")
 }
 
-// What cannot be used is named.
+// A usage error names the offending argument.
 func TestUsage(t *testing.T) {
 	for want, args := range map[string][]string{
 		"--dir must be given":        {"run"},
@@ -184,7 +184,7 @@ func TestUsage(t *testing.T) {
 	} {
 		require.Contains(t, do(t, exitUsage, args...), want)
 	}
-	// What is only read is not made, and nothing is not all good.
+	// A read-only command does not create a store, and an empty store is not reported as healthy.
 	none := filepath.Join(t.TempDir(), "none")
 	for _, args := range [][]string{{"checkpoint", "verify"}, {"checkpoint", "list"}, {"restore", "--to", "x"}} {
 		require.Contains(t, do(t, exitFailed, append(args, "--objects", none)...), "no such file or directory")

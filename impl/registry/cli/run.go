@@ -84,15 +84,14 @@ func (c *command) run() *cobra.Command {
 	return cmd
 }
 
-// SpareThreads is by how much GOMAXPROCS is above the number of CPUs. A copy of the
-// database computes for long without a pause. If there are no more threads than CPUs, Go
-// lets others wait for up to 10 ms each time; the operating system gives a thread that
-// wakes up its turn at once.
+// SpareThreads is how much GOMAXPROCS exceeds the number of CPUs. Copying the database computes for long without
+// yielding. With no spare threads, Go makes other goroutines wait up to 10 ms each time, whereas the operating
+// system schedules a waking thread at once.
 const SpareThreads = 3
 
 func (c *command) serve(ctx context.Context, f *runFlags) error {
 	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + SpareThreads) // Go's own number is the container's
+		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + SpareThreads) // Go's default respects a container's limit
 	}
 	if f.dir == "" {
 		return usageError{errors.New("--dir must be given")}
@@ -170,7 +169,7 @@ func (c *command) serve(ctx context.Context, f *runFlags) error {
 	return errors.Join(err, r.Close(), cfg.Trace.Err())
 }
 
-// journal opens the journal; quorum is the same, if it is the embedded one.
+// journal opens the journal. If that is the embedded one, it also returns it as quorum.
 func (f *runFlags) journal(ctx context.Context) (j journal.Journal, quorum *journal.KRaft, err error) {
 	if len(f.brokers) > 0 {
 		options, err := f.to.options()

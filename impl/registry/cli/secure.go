@@ -20,7 +20,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// secured reads keys and certificates from a file with Kafka's keys ssl.*; nil without one.
+// secured reads keys and certificates as a file with Kafka's ssl.* keys describes them. It returns nil without a
+// file.
 func secured(file string) (*ssl.TLS, error) {
 	if file == "" {
 		return nil, nil
@@ -46,7 +47,7 @@ func dialer(t *ssl.TLS) func(ctx context.Context, network, addr string) (net.Con
 	}
 }
 
-// clientOf asks instances of registries, by TLS if there is any.
+// clientOf returns a client for registry instances, with TLS if t is not nil.
 func clientOf(t *ssl.TLS) *http.Client {
 	if t == nil {
 		return http.DefaultClient
@@ -54,7 +55,7 @@ func clientOf(t *ssl.TLS) *http.Client {
 	return &http.Client{Transport: &http.Transport{DialTLSContext: dialer(t)}}
 }
 
-// listenerOf serves by TLS if there is any, each connection with the certificates of its time.
+// listenerOf adds TLS to a listener if t is not nil. Each connection uses the current certificates.
 func listenerOf(l net.Listener, t *ssl.TLS) net.Listener {
 	if t == nil {
 		return l
@@ -62,7 +63,7 @@ func listenerOf(l net.Listener, t *ssl.TLS) net.Listener {
 	return tls.NewListener(l, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return t.Server() }})
 }
 
-// brokerFlags say how brokers are connected to.
+// brokerFlags configure connections to brokers.
 type brokerFlags struct{ tls, mechanism, user, password string }
 
 func (f *brokerFlags) add(cmd *cobra.Command) {

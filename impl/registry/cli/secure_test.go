@@ -30,7 +30,7 @@ func keysOf(t *testing.T, a *tlstest.Authority, name string) string {
 	return filepath.Join(dir, "tls")
 }
 
-// Three registries talk TLS with clients and with each other, and answer only who may ask.
+// Three registries use TLS with clients and with each other, and serve only authorized clients.
 func TestTLS(t *testing.T) {
 	a := tlstest.NewAuthority(t, "us")
 	var addrs []string
@@ -86,7 +86,7 @@ func TestTLS(t *testing.T) {
 	require.Contains(t, do(t, 0, "checkpoint", "list", "--tls", keysOf(t, a, "admin"), "--url", "https://"+addrs[3]), "CHECKPOINT")
 }
 
-// Brokers are told who the registry is.
+// The registry authenticates to brokers.
 func TestSASL(t *testing.T) {
 	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-256", "registry", "secret"))
 	require.NoError(t, err)

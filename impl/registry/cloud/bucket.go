@@ -1,6 +1,6 @@
-// Package cloud keeps images in buckets: of S3, Google Cloud Storage and Azure, and of
-// whatever else gocloud.dev/blob has a driver for. It is a module of its own, and the
-// drivers of the clouds are linked with the build tag cloud only, since each brings an SDK.
+// Package cloud stores images in buckets: S3, Google Cloud Storage, Azure, and anything else that gocloud.dev/blob
+// has a driver for. It is a separate module, and links the cloud drivers only with the build tag cloud, since each
+// brings an SDK.
 package cloud
 
 import (
@@ -18,8 +18,8 @@ import (
 // Bucket is a store of images.
 type Bucket struct{ b *blob.Bucket }
 
-// Open opens the bucket that an URL names, as gocloud.dev/blob has them: s3://NAME?region=R,
-// gs://NAME, azblob://NAME, file:///DIR. prefix=P of the query puts everything below P.
+// Open opens a bucket by its gocloud.dev/blob URL: s3://NAME?region=R, gs://NAME, azblob://NAME or file:///DIR. The
+// query parameter prefix=P puts all objects below P.
 func Open(ctx context.Context, u *url.URL) (objects.Store, error) {
 	b, err := blob.OpenBucket(ctx, u.String())
 	if err != nil {
@@ -28,13 +28,12 @@ func Open(ctx context.Context, u *url.URL) (objects.Store, error) {
 	return New(b), nil
 }
 
-// New makes a store of an open bucket.
+// New returns a store for an open bucket.
 func New(b *blob.Bucket) *Bucket { return &Bucket{b} }
 
 // Put implements [objects.Store].
 func (s *Bucket) Put(ctx context.Context, key string, r io.Reader) error {
-	// What was written until then is an object as soon as the writer is closed, unless its
-	// context has ended before.
+	// Closing the writer creates the object from the bytes written so far, unless its context has ended.
 	ctx, abort := context.WithCancel(ctx)
 	defer abort()
 	w, err := s.b.NewWriter(ctx, key, &blob.WriterOptions{IfNotExist: true, ContentType: "application/octet-stream"})
@@ -55,7 +54,7 @@ func (s *Bucket) Put(ctx context.Context, key string, r io.Reader) error {
 	return nil
 }
 
-// ignoreAbort is the error of a close, but for the one that was meant.
+// ignoreAbort returns the error of Close, unless it is the intended cancellation.
 func ignoreAbort(err error) error {
 	if errors.Is(err, context.Canceled) || gcerrors.Code(err) == gcerrors.Canceled {
 		return nil

@@ -26,7 +26,7 @@ func serve(t *testing.T) (url string) {
 	return s.URL
 }
 
-// client runs what one of the clients does.
+// client runs one of the client programs.
 type client func(t *testing.T, args ...string) string
 
 func pythonClient(t *testing.T) client {
@@ -52,7 +52,8 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// What a client of one language writes, with schemas that it registers, those of others read.
+// Data that one language's client writes, with schemas that it registers, is readable by the other languages'
+// clients.
 func TestLanguages(t *testing.T) {
 	url, dir := serve(t), t.TempDir()
 	clients := []client{pythonClient(t), javaScriptClient(t)}

@@ -1,4 +1,3 @@
-// Package interop holds the registry against what others wrote: the clients that people use, and
-// judges of compatibility. It has tests only, for which `make interop` fetches what they need;
-// see install_test.go.
+// Package interop tests the registry against common clients and reference compatibility checkers. It has only
+// tests. `make interop` fetches their dependencies; see install_test.go.
 package interop

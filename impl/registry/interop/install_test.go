@@ -30,8 +30,8 @@ var (
 	java   = tool{"java", "pom.xml", []string{"mvn", "-B", "-q", "-C", "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies", "-DoutputDirectory=jars"}}
 )
 
-// dir is where the packages are. They are installed once, and kept in the user's cache. What
-// this machine does not have is said, and is no failure.
+// dir returns the directory of a tool's packages, which are installed once in the user's cache. It skips the test
+// if a prerequisite is missing.
 func (o tool) dir(t *testing.T) string {
 	t.Helper()
 	skip := func(format string, args ...any) {
@@ -68,7 +68,7 @@ func (o tool) dir(t *testing.T) string {
 	return dir
 }
 
-// run runs a program, and returns what it prints.
+// run runs a program, and returns its output.
 func run(t *testing.T, dir string, in io.Reader, program string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), program, args...)
@@ -79,7 +79,7 @@ func run(t *testing.T, dir string, in io.Reader, program string, args ...string)
 	return out.String()
 }
 
-// here is a file of testdata, for who runs elsewhere.
+// here returns the absolute path of a file in testdata.
 func here(t *testing.T, name string) string {
 	t.Helper()
 	path, err := filepath.Abs(filepath.Join("testdata", name))

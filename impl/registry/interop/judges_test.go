@@ -119,7 +119,7 @@ func (m *maker) change(v any, depth int) any {
 	return m.avro(max(depth, 0))
 }
 
-// Avro's own library says the same of random pairs of schemas, and prints them alike.
+// Avro's Java library gives the same verdicts on random pairs of schemas, and prints them the same.
 func TestAvroPairs(t *testing.T) {
 	dir := java.dir(t)
 	m := &maker{Rand: rand.New(rand.NewPCG(3, 4))}
@@ -185,16 +185,16 @@ func message(fields map[int]string) string {
 	return b.String() + "}\nmessage P { int32 a = 1; }\nmessage Q { string a = 1; }\nenum E { NONE = 0; }\n"
 }
 
-// rules of buf that are about what is on the wire.
+// bufRules selects buf's rules for wire compatibility.
 const bufRules = `version: v2
 breaking:
   use: [FIELD_WIRE_COMPATIBLE_TYPE, FIELD_WIRE_COMPATIBLE_CARDINALITY, FIELD_SAME_ONEOF, MESSAGE_SAME_REQUIRED_FIELDS]
 `
 
-// enumOrInteger is what buf refuses although Protobuf's guide for changes allows it.
+// enumOrInteger matches a change that buf refuses, although Protobuf's guide allows it.
 var enumOrInteger = regexp.MustCompile(`changed type from ("enum" to "u?int(32|64)"|"u?int(32|64)" to "enum")`)
 
-// buf says the same of random pairs of schemas.
+// buf gives the same verdicts on random pairs of schemas.
 func TestProtobufPairs(t *testing.T) {
 	buf := filepath.Join(node.dir(t), "node_modules", ".bin", "buf")
 	m := &maker{Rand: rand.New(rand.NewPCG(5, 6))}

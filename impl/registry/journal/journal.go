@@ -1,7 +1,6 @@
-// Package journal is what a registry needs of a log: one totally ordered sequence of
-// records, whose start may be moved, and beside it a short list of checkpoints. A log of
-// Kafka's is one ([OpenKafka]), our own embedded in the process is another ([OpenKRaft]),
-// and one in memory serves tests and benchmarks ([NewMemory]).
+// Package journal defines the log that a registry needs: a totally ordered sequence of records that can be trimmed,
+// and a short list of checkpoints. It is implemented on a Kafka topic ([OpenKafka]), on an embedded node
+// ([OpenKRaft]), and in memory for tests and benchmarks ([NewMemory]).
 package journal
 
 import (
@@ -15,8 +14,8 @@ import (
 // Record of a journal.
 type Record struct {
 	Offset int64
-	// Epoch of the leader that appended it. Of two logs of the same identity that have
-	// different records at an offset, the epochs there differ.
+	// Epoch is that of the leader that appended the record. If two logs with one identity have different records at
+	// an offset, their epochs differ.
 	Epoch int32
 	Value []byte
 }
@@ -28,47 +27,45 @@ type Bounds struct {
 	Start, End int64
 }
 
-// Journal is a log of one partition. Offsets of records rise, and may have gaps. Its
-// methods may be called at the same time, but for Read, which is one reader's.
+// Journal is a log with one partition. Offsets increase, and may have gaps. Its methods are safe for concurrent
+// use, except that Read has a single caller.
 type Journal interface {
-	// ID is the identity of the journal: another log of the same name has another.
+	// ID returns the journal's identity, which changes if the log is recreated under the same name.
 	ID(ctx context.Context) (string, error)
-	// Bounds are those of now: all that was acknowledged before the call is before End.
+	// Bounds returns the current bounds. End is above every record acknowledged before the call.
 	Bounds(ctx context.Context) (Bounds, error)
-	// EpochAt is the epoch of the record at an offset or, where that is the one before
-	// the first, of what was there. ErrNoEpoch: it is not known, or there is none.
+	// EpochAt returns the epoch of the record at an offset, which may be the one just before Start. It returns
+	// ErrNoEpoch if the epoch is unknown or there is no such record.
 	EpochAt(ctx context.Context, offset int64) (int32, error)
 	// Append appends a record and returns its offset when it is committed. Errors:
 	// ErrUnknown, *NotLeaderError.
 	Append(ctx context.Context, value []byte) (offset int64, err error)
-	// Read waits for records from an offset on, and returns some of them, in order; next
-	// is where to read on. There may be none, if next is larger than from: what was there
-	// is not ours. Errors: *HoleError.
+	// Read waits for records from an offset on, and returns some in order, with the offset to read next. It may
+	// return none with next above from, if it skipped foreign records. Errors: *HoleError.
 	Read(ctx context.Context, from int64) (records []Record, next int64, err error)
-	// TrimTo has the journal start at an offset, or not long before, and returns where it
-	// starts.
+	// TrimTo moves the journal's start to an offset, or shortly before it, and returns the new start.
 	TrimTo(ctx context.Context, offset int64) (start int64, err error)
-	// Checkpoints are all records of the list, oldest first, up to its end of now.
+	// Checkpoints returns all current records of the list, oldest first.
 	Checkpoints(ctx context.Context) ([][]byte, error)
-	// AddCheckpoint appends a record to the list. Errors as Append's.
+	// AddCheckpoint appends a record to the list. It returns the same errors as Append.
 	AddCheckpoint(ctx context.Context, value []byte) error
 	// Close ends all calls.
 	Close() error
 }
 
 var (
-	// ErrUnknown: what was to be appended may be in the log, now or later, or never.
+	// ErrUnknown means that the record may be in the log now, may appear later, or may never appear.
 	ErrUnknown = errors.New("outcome is unknown")
-	// ErrTooLarge: the journal does not take a record of this size. Nothing has happened.
+	// ErrTooLarge means that the record exceeds the journal's limit, and was not appended.
 	ErrTooLarge = errors.New("record is too large")
-	// ErrNoEpoch: no epoch is known of an offset.
+	// ErrNoEpoch means that the epoch at an offset is unknown.
 	ErrNoEpoch = errors.New("no epoch is known of this offset")
-	// ErrClosed: the journal was closed.
+	// ErrClosed means that the journal was closed.
 	ErrClosed = errors.New("journal is closed")
 )
 
-// EpochOf is [Journal.EpochAt] with patience: that a journal cannot be asked says nothing of its
-// records. Errors: that of the context.
+// EpochOf is like [Journal.EpochAt], but retries errors, since an unreachable journal implies nothing about its
+// records. It returns only the context's error.
 func EpochOf(ctx context.Context, j Journal, offset int64) (epoch int32, known bool, err error) {
 	for wait := 50 * time.Millisecond; ; wait = min(2*wait, 5*time.Second) {
 		epoch, err = j.EpochAt(ctx, offset)
@@ -87,9 +84,9 @@ func EpochOf(ctx context.Context, j Journal, offset int64) (epoch int32, known b
 	}
 }
 
-// HoleError: records are asked for that the journal does not have.
+// HoleError means that the journal does not have the requested records.
 type HoleError struct {
-	// Offset that was asked for; Bounds of the journal.
+	// Offset is the requested offset, and Bounds are the journal's.
 	Offset int64
 	Bounds Bounds
 }
@@ -99,9 +96,9 @@ func (e *HoleError) Error() string {
 	return fmt.Sprintf("offset %d is not in the journal, which is from %d to %d", e.Offset, e.Bounds.Start, e.Bounds.End)
 }
 
-// NotLeaderError: only the leader appends. Nothing has happened.
+// NotLeaderError means that this node is not the leader, and appended nothing.
 type NotLeaderError struct {
-	// Leader is who leads, less than 0 if that is not known.
+	// Leader is the leader's id, or negative if it is unknown.
 	Leader int32
 }
 

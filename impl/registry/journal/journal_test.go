@@ -28,7 +28,7 @@ func alone(t *testing.T, dir string) *journal.KRaft {
 	return k
 }
 
-// What a registry needs of a journal, of each kind.
+// TestJournals checks the Journal contract for each implementation.
 func TestJournals(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -93,7 +93,7 @@ func TestJournals(t *testing.T) {
 			_, at = read(start)
 			require.Equal(t, offsets[10:], at)
 
-			// A reader waits for what comes.
+			// A reader waits for new records.
 			b, err = j.Bounds(ctx)
 			require.NoError(t, err)
 			got := make(chan []journal.Record)
@@ -161,7 +161,7 @@ func (f *flaky) EpochAt(context.Context, int64) (int32, error) {
 	return 7, nil
 }
 
-// An error of the network says nothing of a record's epoch.
+// A network error does not make a record's epoch unknown.
 func TestEpochOf(t *testing.T) {
 	epoch, known, err := journal.EpochOf(t.Context(), &flaky{failures: 2}, 0)
 	require.NoError(t, err)
@@ -173,7 +173,7 @@ func TestEpochOf(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 }
 
-// silent are peers that take a write, say so, and never answer.
+// silent are peers that accept a write, signal that, and never respond.
 type silent struct {
 	journal.Peers
 	took chan int32

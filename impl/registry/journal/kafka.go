@@ -15,32 +15,31 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// KafkaConfig says which topics of which cluster are the journal.
+// KafkaConfig names the cluster and the topics of a journal.
 type KafkaConfig struct {
 	Brokers []string
-	// Topic of the journal, Checkpoints of the list. They are made if they are missing,
-	// with one partition, and as CheckTopic wants them.
+	// Topic holds the journal, and Checkpoints the list. Missing ones are created with one partition and the
+	// settings that CheckTopic requires.
 	Topic, Checkpoints string
-	// Replication factor of topics that are made; -1: the cluster's default.
+	// Replication is the replication factor of created topics. -1 means the cluster's default.
 	Replication int16
-	// AllowRetention: a journal from which the brokers delete records by time or size is
-	// taken all the same.
+	// AllowRetention accepts a topic from which brokers delete records by time or size.
 	AllowRetention bool
-	// NoImages: nothing outlives the process that could be taken for that of another topic of
-	// the same name, so brokers need not tell which one it is.
+	// NoImages means that no image outlives the process. A recreated topic then does no harm, so brokers need not
+	// report topic ids.
 	NoImages bool
-	// Options for all clients, of TLS and the like.
+	// Options apply to all clients, for TLS and the like.
 	Options []kgo.Opt
 }
 
-// Kafka is a journal that is a topic of a Kafka cluster.
+// Kafka is a journal in a Kafka topic.
 type Kafka struct {
 	cfg   KafkaConfig
 	id    string
 	admin *kadm.Client
 	write *kgo.Client
 
-	largest atomic.Int32 // batch that the topics take
+	largest atomic.Int32 // the largest batch that the topics accept
 
 	mu     sync.Mutex
 	reader *kgo.Client // of Read
@@ -48,7 +47,7 @@ type Kafka struct {
 	closed bool
 }
 
-// RetentionError: brokers would delete records that no checkpoint may cover.
+// RetentionError means that brokers could delete records that no checkpoint covers.
 type RetentionError struct{ Topic, Key, Value, Want string }
 
 // Error implements error.
@@ -64,8 +63,8 @@ var wanted = []struct{ key, value string }{
 // OpenKafka opens a journal, or makes one. Errors: *RetentionError.
 func OpenKafka(ctx context.Context, cfg KafkaConfig) (*Kafka, error) {
 	options := append([]kgo.Opt{kgo.SeedBrokers(cfg.Brokers...), kgo.ClientID("registry")}, cfg.Options...)
-	// Acks of all and the idempotent producer are the client's default: a retry whose
-	// first try was heard is no second record. Partitions are given, not chosen.
+	// By default the client is idempotent and waits for all replicas, so a retry never duplicates a record.
+	// Partitions are set explicitly.
 	k := &Kafka{cfg: cfg}
 	k.largest.Store(defaultBatch)
 	write, err := kgo.NewClient(append(options, kgo.MetadataMinAge(100*time.Millisecond), kgo.ProducerBatchMaxBytesFn(func(string) int32 { return k.largest.Load() }), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.UnknownTopicRetries(2),
@@ -81,8 +80,8 @@ func OpenKafka(ctx context.Context, cfg KafkaConfig) (*Kafka, error) {
 	return k, nil
 }
 
-// What brokers take at once if nothing else is configured, less what the client leaves for a
-// batch's head; and what the topics take that are made here: the largest schema, and more.
+// The brokers' default batch limit less the client's allowance for the header, and the limit of topics created
+// here, which fits the largest schema.
 const (
 	defaultBatch = 1_000_012
 	madeBatch    = "5242880"
@@ -103,7 +102,7 @@ func (k *Kafka) open(ctx context.Context) error {
 		if !errors.Is(err, kerr.UnknownTopicOrPartition) || time.Now().After(end) {
 			return fmt.Errorf("look up the topics: %w", err)
 		}
-		// Only who has to make one needs the right to.
+		// Create only missing topics, so that others need no permission to create.
 		for _, t := range topics {
 			if errors.Is(t.Err, kerr.UnknownTopicOrPartition) {
 				if err := k.make(ctx, t.Topic); err != nil {
@@ -127,7 +126,7 @@ func (k *Kafka) make(ctx context.Context, topic string) error {
 	return nil
 }
 
-// identify takes the identity of the journal from what brokers say of its topics.
+// identify derives the journal's identity from the brokers' topic ids.
 func (k *Kafka) identify(topics kadm.TopicDetails) error {
 	for _, t := range topics {
 		if len(t.Partitions) != 1 {
@@ -175,8 +174,7 @@ func (k *Kafka) checkTopics(ctx context.Context) error {
 	return nil
 }
 
-// ID implements [Journal]: the id of the topic, which is another if it was deleted and
-// made again.
+// ID implements [Journal]. It returns the topic id, which changes if the topic is recreated.
 func (k *Kafka) ID(context.Context) (string, error) { return k.id, nil }
 
 // Bounds implements [Journal].
@@ -212,9 +210,8 @@ func (k *Kafka) EpochAt(ctx context.Context, offset int64) (int32, error) {
 		return 0, err
 	}
 	if offset >= b.End || offset < b.Start {
-		// A broker knows the epoch of the record before its log only for a while, and
-		// says of no epoch where it began before that. So nothing is claimed; trimming
-		// leaves the record that the oldest image ends with.
+		// A broker remembers the epoch before its log start only for a while, and not reliably. So report it as
+		// unknown. Trimming keeps the oldest image's last record for this reason.
 		return 0, ErrNoEpoch
 	}
 	c, err := k.consumer(k.cfg.Topic, offset)
@@ -239,7 +236,7 @@ func (k *Kafka) EpochAt(ctx context.Context, offset int64) (int32, error) {
 	}
 }
 
-// consumer reads a topic from exactly an offset on, and never from anywhere else.
+// consumer returns a client that reads a topic from exactly one offset, and never resets it.
 func (k *Kafka) consumer(topic string, from int64) (*kgo.Client, error) {
 	return kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(k.cfg.Brokers...), kgo.ClientID("registry"),
@@ -257,8 +254,8 @@ func (k *Kafka) Append(ctx context.Context, value []byte) (int64, error) {
 }
 
 func (k *Kafka) produce(ctx context.Context, topic string, value []byte) (int64, error) {
-	// The client does not give up a record that is under way, since it may be there; whoever
-	// waits for it may.
+	// The client never abandons a record in flight, since it may have been written. The caller can still stop
+	// waiting.
 	done := make(chan error, 1)
 	r := &kgo.Record{Topic: topic, Partition: 0, Value: value}
 	k.write.Produce(ctx, r, func(_ *kgo.Record, err error) { done <- err })
@@ -290,7 +287,7 @@ func (k *Kafka) Read(ctx context.Context, from int64) ([]Record, int64, error) {
 			k.reader = nil
 		}
 		k.mu.Unlock()
-		// An offset that is not there is silently made the nearest one by the client.
+		// The client silently replaces an offset that is out of range by the nearest one.
 		b, err := k.Bounds(ctx)
 		if err != nil {
 			return nil, from, err
@@ -363,7 +360,7 @@ func (k *Kafka) Checkpoints(ctx context.Context) (all [][]byte, err error) {
 	}
 	defer c.Close()
 	for {
-		// No end but the one that the brokers named: that nothing came means nothing.
+		// Read up to the end that the brokers reported. An empty poll does not mean the end.
 		fetches := c.PollFetches(ctx)
 		if err := fetches.Err0(); err != nil {
 			return nil, err

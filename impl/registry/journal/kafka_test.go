@@ -22,7 +22,7 @@ func brokers(t *testing.T, options ...kfake.Opt) (*kfake.Cluster, journal.KafkaC
 	return c, journal.KafkaConfig{Brokers: c.ListenAddrs(), Topic: "t", Checkpoints: "c", Replication: 1}
 }
 
-// A write ends when who asked for it has no more time, also while brokers say nothing.
+// A write returns when its context ends, even if the brokers do not respond.
 func TestWriteEnds(t *testing.T) {
 	c, cfg := brokers(t)
 	k, err := journal.OpenKafka(t.Context(), cfg)
@@ -75,7 +75,7 @@ func TestNoRightToCreate(t *testing.T) {
 	require.ErrorIs(t, err, kerr.TopicAuthorizationFailed)
 }
 
-// Brokers that do not tell which topic it is let a new one pass for an old one.
+// Without topic ids, a recreated topic cannot be distinguished from the old one.
 func TestTopicWithoutID(t *testing.T) {
 	_, cfg := brokers(t, kfake.MaxVersions(kversion.V2_7_0()))
 	_, err := journal.OpenKafka(t.Context(), cfg)
@@ -86,7 +86,7 @@ func TestTopicWithoutID(t *testing.T) {
 	require.NoError(t, k.Close())
 }
 
-// The largest schema fits into topics that were made here. What does not fit was not written.
+// The largest schema fits the topics that the journal creates. A record that is too large is not written.
 func TestLargeRecords(t *testing.T) {
 	_, cfg := brokers(t)
 	k, err := journal.OpenKafka(t.Context(), cfg)

@@ -16,30 +16,29 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// What a record of the embedded log is, by its first byte.
+// The kinds of record in the embedded log, by their first byte.
 const (
 	kindOp         = 'o' // a record of the journal
 	kindCheckpoint = 'c' // a record of the list of checkpoints
-	kindGenesis    = 'g' // the identity of the journal; the first one counts
-	kindTrim       = 't' // where all nodes are to have the log start, 8 bytes
+	kindGenesis    = 'g' // the journal's identity; only the first such record counts
+	kindTrim       = 't' // the offset at which all nodes must start their logs, in 8 bytes
 )
 
 // readBytes is how much of the log is read at once.
 const readBytes = 1 << 20
 
-// KRaft is a journal that is a log of ours, in this process: alone, or one of a quorum.
-// The list of checkpoints is in the same log, and needs no place of its own: a checkpoint
-// is appended after the last record that it covers, so it is trimmed when it is too old to
-// begin at. What a node has in its snapshot is therefore the journal's identity alone, and
-// a node that was away for long gets that, and a newer image from where all images are.
+// KRaft is a journal on an embedded node, alone or in a quorum. The list of checkpoints shares its log: a
+// checkpoint is appended after the records that it covers, so it is trimmed only when it is too old to use. A
+// node's snapshot therefore holds only the journal's identity. A node that was away for long gets that, and a newer
+// image from the image store.
 type KRaft struct {
 	n     *node.Node
-	peers Peers // nil: nobody can be asked
+	peers Peers // nil if requests cannot be forwarded
 
 	mu          sync.Mutex
 	id          string
 	checkpoints []checkpointAt
-	trim        int64 // where the log is to start
+	trim        int64 // the requested log start
 	changed     chan struct{}
 
 	trimming sync.Mutex // one at a time
@@ -53,7 +52,7 @@ type checkpointAt struct {
 	value  []byte
 }
 
-// Peers are the journals of the other nodes of a quorum: those of whoever leads.
+// Peers forwards requests to the journal of the quorum's leader.
 type Peers interface {
 	// End is [KRaft.EndAsLeader] there.
 	End(ctx context.Context, leader int32) (int64, error)
@@ -61,8 +60,8 @@ type Peers interface {
 	Propose(ctx context.Context, leader int32, kind byte, value []byte) (offset int64, err error)
 }
 
-// OpenKRaft starts a node. What cfg says of machine, snapshots and retention is not used.
-// peers may be nil, if there are no others.
+// OpenKRaft starts a node. It ignores cfg's machine, snapshot and retention settings. peers may be nil for a single
+// node.
 func OpenKRaft(cfg node.Config, peers Peers) (*KRaft, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	k := &KRaft{peers: peers, changed: make(chan struct{}), stop: stop}
@@ -82,16 +81,16 @@ func OpenKRaft(cfg node.Config, peers Peers) (*KRaft, error) {
 	return k, nil
 }
 
-// Node is the node itself.
+// Node returns the embedded node.
 func (k *KRaft) Node() *node.Node { return k.n }
 
-// change wakes who waits. With mu.
+// change wakes all waiters. The caller holds mu.
 func (k *KRaft) change() {
 	close(k.changed)
 	k.changed = make(chan struct{})
 }
 
-// wait waits for a change, or for a while: of the node's state nobody is told.
+// wait waits for a change, or for a short time, since changes of the node's role are not signalled.
 func (k *KRaft) wait(ctx context.Context, changed <-chan struct{}) error {
 	select {
 	case <-changed:
@@ -108,8 +107,7 @@ func (k *KRaft) wait(ctx context.Context, changed <-chan struct{}) error {
 	}
 }
 
-// maintain names the journal when this node leads and it has no name, and moves the log
-// start.
+// maintain gives the journal an identity if this node leads and it has none, and moves the log start.
 func (k *KRaft) maintain(ctx context.Context) {
 	for {
 		k.mu.Lock()
@@ -117,7 +115,7 @@ func (k *KRaft) maintain(ctx context.Context) {
 		k.mu.Unlock()
 		s := k.n.State()
 		if id == "" && s.Role == core.Leader {
-			// If it fails it is tried again, and if there are two the first counts.
+			// A failure is retried, and of two identities the first counts.
 			_, _, _ = k.n.Propose(ctx, [][]byte{append([]byte{kindGenesis}, rand.Text()...)})
 		}
 		if trim > int64(s.LogStart) && trim <= s.Applied {
@@ -129,7 +127,7 @@ func (k *KRaft) maintain(ctx context.Context) {
 	}
 }
 
-// kraftMachine is the machine of the node: the identity, the list, and where to trim to.
+// kraftMachine is the node's state machine: the identity, the list of checkpoints and the trim offset.
 type kraftMachine KRaft
 
 // Apply implements [node.Machine].
@@ -143,7 +141,7 @@ func (m *kraftMachine) Apply(b node.Batch) error {
 	return nil
 }
 
-// applied takes note of a record. One that is none of ours is nobody's.
+// applied applies a record, and ignores unknown kinds.
 func (m *kraftMachine) applied(r node.Record) {
 	if len(r.Value) == 0 {
 		return
@@ -193,7 +191,7 @@ func (m *kraftMachine) LeaderChange(node.Leadership) {
 	(*KRaft)(m).change()
 }
 
-// until waits until f, which is called with mu, says true.
+// until waits until f, which is called with mu held, returns true.
 func (k *KRaft) until(ctx context.Context, f func() bool) error {
 	for {
 		k.mu.Lock()
@@ -214,8 +212,7 @@ func (k *KRaft) ID(ctx context.Context) (id string, err error) {
 	return id, err
 }
 
-// Bounds implements [Journal]. It waits for a leader, and for what that has committed to
-// be here.
+// Bounds implements [Journal]. It waits for a leader, and until this node has that leader's committed records.
 func (k *KRaft) Bounds(ctx context.Context) (Bounds, error) {
 	for {
 		k.mu.Lock()
@@ -235,8 +232,7 @@ func (k *KRaft) Bounds(ctx context.Context) (Bounds, error) {
 	}
 }
 
-// EndAsLeader is the end of what is committed, which only a leader knows. Errors:
-// *NotLeaderError.
+// EndAsLeader returns the end of the committed records, which only a leader knows. Errors: *NotLeaderError.
 func (k *KRaft) EndAsLeader(ctx context.Context) (int64, error) {
 	end, err := k.n.Read(ctx)
 	return end, mapError(err)
@@ -250,13 +246,12 @@ func (k *KRaft) EpochAt(_ context.Context, offset int64) (int32, error) {
 	return 0, ErrNoEpoch
 }
 
-// Append implements [Journal]. A node that does not lead has the one that does append.
+// Append implements [Journal]. A follower forwards the record to the leader.
 func (k *KRaft) Append(ctx context.Context, value []byte) (int64, error) {
 	return k.propose(ctx, kindOp, value)
 }
 
-// AppendAll appends many records at once, if this node leads: all of them, or none. It is
-// for bringing in a journal that there was before.
+// AppendAll appends many records atomically, if this node leads. It is for importing an existing journal.
 func (k *KRaft) AppendAll(ctx context.Context, values [][]byte) (first int64, err error) {
 	records := make([][]byte, len(values))
 	for i, v := range values {
@@ -266,7 +261,7 @@ func (k *KRaft) AppendAll(ctx context.Context, values [][]byte) (first int64, er
 	return first, mapError(err)
 }
 
-// propose appends here or where the leader is. It waits for a leader.
+// propose appends a record here or through the leader. It waits for a leader.
 func (k *KRaft) propose(ctx context.Context, kind byte, value []byte) (int64, error) {
 	for {
 		k.mu.Lock()
@@ -282,17 +277,17 @@ func (k *KRaft) propose(ctx context.Context, kind byte, value []byte) (int64, er
 				return offset, err
 			}
 		}
-		// Nothing has happened: it may be tried again.
+		// Nothing was appended, so it is safe to retry.
 		if e := k.wait(ctx, changed); e != nil {
 			return 0, errors.Join(err, e)
 		}
 	}
 }
 
-// lastWord is how long a leader that was replaced has to say what became of a record.
+// lastWord is how long to wait for a replaced leader to report a record's outcome.
 const lastWord = time.Second
 
-// forward has the leader append. One that stands still is waited for until another leads.
+// forward asks the leader to append. It waits for an unresponsive leader until another one is elected.
 func (k *KRaft) forward(ctx context.Context, leader int32, kind byte, value []byte) (int64, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -362,7 +357,7 @@ func (k *KRaft) Read(ctx context.Context, from int64) ([]Record, int64, error) {
 	}
 }
 
-// TrimTo implements [Journal]: all nodes do.
+// TrimTo implements [Journal]. All nodes trim their logs.
 func (k *KRaft) TrimTo(ctx context.Context, offset int64) (int64, error) {
 	if _, err := k.propose(ctx, kindTrim, binary.BigEndian.AppendUint64(nil, uint64(offset))); err != nil {
 		return int64(k.n.State().LogStart), err

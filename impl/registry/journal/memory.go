@@ -21,7 +21,7 @@ type Memory struct {
 	faults      func(what string) (before, after error)
 }
 
-// NewMemory makes an empty journal.
+// NewMemory returns an empty journal.
 func NewMemory(id string) *Memory { return &Memory{id: id, epoch: 1, changed: make(chan struct{})} }
 
 func (m *Memory) change() {
@@ -86,8 +86,8 @@ func (m *Memory) fault(what string) (before, after error) {
 	return f(what)
 }
 
-// SetFault has f asked before each append, "append" or "checkpoint". before makes it fail;
-// after is told when it was made all the same. nil: no more.
+// SetFault calls f before each append, with "append" or "checkpoint". If f returns before, the append fails. If it
+// returns after, the append succeeds but returns that error. Nil removes the fault.
 func (m *Memory) SetFault(f func(what string) (before, after error)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -139,8 +139,7 @@ func (m *Memory) TrimTo(_ context.Context, offset int64) (int64, error) {
 	return m.start, nil
 }
 
-// Rewind takes the tail away from an offset on, as a leader does that was elected without
-// having it, and goes on in another epoch.
+// Rewind drops the records from an offset on and starts a new epoch, as an unclean election does.
 func (m *Memory) Rewind(offset int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -150,8 +149,7 @@ func (m *Memory) Rewind(offset int64) {
 	m.change()
 }
 
-// Recreate makes the journal an empty one of another identity. The list of checkpoints
-// stays.
+// Recreate empties the journal and changes its identity. The list of checkpoints stays.
 func (m *Memory) Recreate(id string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -14,18 +14,17 @@ import (
 	"time"
 )
 
-// Dir is a directory, which may be shared by processes and machines. Whoever finds an
-// object in it finds all of it: it is written beside, under a name that no key has,
-// flushed, linked to its name, and the directory flushed.
+// Dir is an image store in a directory, which processes and machines may share. Objects appear atomically: each is
+// written under a temporary name, flushed and linked to its key, and then the directory is flushed.
 type Dir struct {
 	root string
 	link func(from, to string) error
 }
 
-// partial is where what is being written is, below the root.
+// partial is the subdirectory for objects that are being written.
 const partial = ".partial"
 
-// NewDir makes the directory if it is missing.
+// NewDir returns a store, and creates its directory if needed.
 func NewDir(root string) (*Dir, error) {
 	if err := os.MkdirAll(filepath.Join(root, partial), 0o750); err != nil {
 		return nil, err
@@ -33,7 +32,7 @@ func NewDir(root string) (*Dir, error) {
 	return &Dir{root: root, link: os.Link}, nil
 }
 
-// path of a key, which must not lead out of the root.
+// path returns the file for a key, which must not lead outside the root.
 func (d *Dir) path(key string) (string, error) {
 	bad := func(r rune) bool {
 		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || strings.ContainsRune("-._/", r))
@@ -63,7 +62,7 @@ func (d *Dir) Put(ctx context.Context, key string, r io.Reader) error {
 	if err := d.mkdir(filepath.Dir(name)); err != nil {
 		return err
 	}
-	// A link fails if the name is taken, also by another process; a rename would not.
+	// Unlike a rename, a link fails if the name exists, even if another process just took it.
 	err = d.link(tmp, name)
 	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, fs.ErrPermission) {
 		err = renameNew(tmp, name, filepath.Join(d.root, partial, "of-"+strings.ReplaceAll(key, "/", "_")))
@@ -76,8 +75,8 @@ func (d *Dir) Put(ctx context.Context, key string, r io.Reader) error {
 	return syncDir(filepath.Dir(name))
 }
 
-// renameNew is a link for file systems that have none, as some network shares: a directory, which
-// only one process can make, keeps others from the name meanwhile.
+// renameNew replaces link on file systems without links, such as some network shares. It locks the name by creating
+// a directory, which only one process can do.
 func renameNew(from, to, guard string) error {
 	for tries := 0; ; tries++ {
 		err := os.Mkdir(guard, 0o750)
@@ -85,7 +84,7 @@ func renameNew(from, to, guard string) error {
 			break
 		}
 		if !errors.Is(err, fs.ErrExist) || tries == 500 {
-			return fmt.Errorf("keep others from writing %s: %v", to, err) // which is not that it is there
+			return fmt.Errorf("keep others from writing %s: %v", to, err) // not ErrExist, since the object may not exist
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -98,8 +97,8 @@ func renameNew(from, to, guard string) error {
 	return os.Rename(from, to)
 }
 
-// flushed is how much is written before the disk has to have it. What waits to be written
-// when somebody flushes another file of the same disk, a journal say, keeps him waiting.
+// flushed is the number of bytes after which the file is written back. Dirty pages would otherwise delay flushes of
+// other files on the disk, such as a journal.
 const flushed = 1 << 20
 
 func copyFlushed(f *os.File, r io.Reader) error {
@@ -118,7 +117,7 @@ func copyFlushed(f *os.File, r io.Reader) error {
 	}
 }
 
-// mkdir makes the directories of a key, each durably.
+// mkdir durably creates the directories of a key.
 func (d *Dir) mkdir(dir string) error {
 	if _, err := os.Stat(dir); err == nil || dir == d.root {
 		return err
@@ -195,7 +194,7 @@ func (d *Dir) List(ctx context.Context, prefix string) (all []Object, err error)
 	return all, err
 }
 
-// Sweep removes what was begun so long ago, and never became an object.
+// Sweep removes unfinished objects that are older than age.
 func (d *Dir) Sweep(_ context.Context, age time.Duration) error {
 	entries, err := os.ReadDir(filepath.Join(d.root, partial))
 	for _, e := range entries {

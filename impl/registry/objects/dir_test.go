@@ -33,7 +33,7 @@ func TestDir(t *testing.T) {
 	_, err = d.Get(ctx, "images/x")
 	require.ErrorIs(t, err, objects.ErrNotExist)
 
-	// What a process leaves that is killed while it writes is no object, and is swept.
+	// A killed writer's temporary file is not an object, and Sweep removes it.
 	left := filepath.Join(root, ".partial", "half")
 	require.NoError(t, os.WriteFile(left, []byte("half"), 0o644))
 	all, err := d.List(ctx, "")

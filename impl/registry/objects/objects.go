@@ -1,6 +1,5 @@
-// Package objects is where images are kept: whole objects that are written once, under a
-// name that nobody else uses, read and deleted. [Dir] is a directory; the buckets of
-// clouds are in impl/registry/cloud, a module of its own, since they bring many others.
+// Package objects stores images as immutable objects with unique names. [Dir] stores them in a directory. Cloud
+// buckets are in impl/registry/cloud, which is a separate module because of its many dependencies.
 package objects
 
 import (
@@ -13,21 +12,20 @@ import (
 // Store keeps objects. Keys are paths with forward slashes, of letters, digits and
 // "-._/".
 type Store interface {
-	// Put writes an object from what is read until the end. It is there, whole and
-	// durable, when Put returns nil, and not at all if it fails before its end. Errors:
-	// ErrExist, and then nothing was changed.
+	// Put writes an object from r. If it returns nil, the object is complete and durable. If it fails earlier,
+	// there is no object. With ErrExist, nothing was changed.
 	Put(ctx context.Context, key string, r io.Reader) error
 	// Get reads an object. Errors: ErrNotExist.
 	Get(ctx context.Context, key string) (io.ReadCloser, error)
-	// List lists what begins with a prefix, sorted by key.
+	// List returns the objects whose keys have a prefix, sorted by key.
 	List(ctx context.Context, prefix string) ([]Object, error)
-	// Delete deletes an object; one that is not there is no error.
+	// Delete deletes an object. A missing object is not an error.
 	Delete(ctx context.Context, key string) error
 }
 
-// Sweeper is a store in which what was begun may lie about.
+// Sweeper is a store in which interrupted writes may leave files behind.
 type Sweeper interface {
-	// Sweep removes what was begun at least so long ago and never became an object.
+	// Sweep removes unfinished objects that are at least as old as age.
 	Sweep(ctx context.Context, age time.Duration) error
 }
 
@@ -40,8 +38,8 @@ type Object struct {
 }
 
 var (
-	// ErrExist: there is an object of that name.
+	// ErrExist means that an object with that key exists.
 	ErrExist = errors.New("object exists")
-	// ErrNotExist: there is no object of that name.
+	// ErrNotExist means that there is no object with that key.
 	ErrNotExist = errors.New("object does not exist")
 )

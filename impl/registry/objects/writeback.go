@@ -4,5 +4,5 @@ package objects
 
 import "os"
 
-// writeBack has the disk write what was written to a file.
+// writeBack writes a file's dirty pages to the disk.
 func writeBack(f *os.File, _, _ int64) error { return f.Sync() }

@@ -1,5 +1,4 @@
-// Package pace keeps work that has no hurry to a share of one CPU, so that work that has
-// some need not wait for it.
+// Package pace limits background work to a share of one CPU, so that it does not delay urgent work.
 package pace
 
 import (
@@ -9,23 +8,21 @@ import (
 )
 
 const (
-	// slice is how long is worked between two rests. Whoever waits for the CPU that the
-	// work is on waits about as long, at worst.
+	// slice is the working time between two rests, and about the longest that other work waits for that CPU.
 	slice = 300 * time.Microsecond
-	// longest is the longest rest: a step that took long, because the machine or its disk
-	// is busy, is not followed by one that takes for ever.
+	// longest caps a rest, so that a step slowed by a busy machine or disk is not followed by a very long one.
 	longest = 100 * time.Millisecond
 )
 
-// Pacer is of one piece of work, which one goroutine at a time does. Nil never rests.
+// Pacer throttles one piece of work, which one goroutine does at a time. A nil *Pacer never rests.
 type Pacer struct {
 	share  float64
 	began  time.Time // of the slice
 	rested time.Duration
 }
 
-// New is a pacer that works for so great a share of the time, more than 0 and less than 1.
-// Any other share: nil.
+// New returns a pacer that works for the given share of the time. It returns nil unless the share is strictly
+// between 0 and 1.
 func New(share float64) *Pacer {
 	if share <= 0 || share >= 1 {
 		return nil
@@ -33,8 +30,7 @@ func New(share float64) *Pacer {
 	return &Pacer{share: share, began: time.Now()}
 }
 
-// Step is called between small steps of the work. It rests when it is time to. Errors:
-// that of the context.
+// Step rests if it is time to. Call it between small steps of the work. It returns the context's error.
 func (p *Pacer) Step(ctx context.Context) error {
 	if p == nil {
 		return ctx.Err()
@@ -55,7 +51,7 @@ func (p *Pacer) Step(ctx context.Context) error {
 	return nil
 }
 
-// Rested is how long it has rested in all.
+// Rested returns the total time spent resting.
 func (p *Pacer) Rested() time.Duration {
 	if p == nil {
 		return 0
@@ -67,7 +63,7 @@ func (p *Pacer) Rested() time.Duration {
 // has ended.
 func (p *Pacer) Reader(ctx context.Context, r io.Reader) io.Reader { return reader{ctx, p, r} }
 
-// little is what is read at a time, in bytes: it is compressed in less than a slice.
+// little is the number of bytes in one read, which can be compressed within a slice.
 const little = 64 << 10
 
 type reader struct {

@@ -23,8 +23,7 @@ func TestRest(t *testing.T) {
 		work()
 		require.NoError(t, p.Step(ctx))
 	}
-	// A rest is at least three times what was worked before, however busy the machine is,
-	// but for the longest.
+	// Each rest is at least three times the work before it, up to the cap, however busy the machine is.
 	require.GreaterOrEqual(t, p.Rested(), 10*3*slice)
 	before := p.Rested()
 	require.NoError(t, p.Step(ctx))

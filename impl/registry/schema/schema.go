@@ -1,5 +1,5 @@
-// Package schema is what a registry needs of a language of schemas. Packages avro, jsonschema
-// and protobuf are one [Language] each.
+// Package schema defines the interface of a schema language. Packages avro, jsonschema and protobuf each implement
+// [Language].
 package schema
 
 import (
@@ -12,18 +12,17 @@ import (
 
 // Language of schemas.
 type Language interface {
-	// Parse reads a schema and what it refers to. What the text leaves unsaid, and what is
-	// wrong in it, is an error for whoever wrote it.
+	// Parse parses a schema with its references. An incomplete or invalid schema is an error, meant for its author.
 	Parse(text string, refs []Reference) (Schema, error)
 }
 
-// Tolerant is a [Language] in which other registries have let mistakes pass.
+// Tolerant is a [Language] in which other registries have accepted invalid schemas.
 type Tolerant interface {
-	// ParseFlawed is Parse that takes those too.
+	// ParseFlawed is like Parse, but also accepts those.
 	ParseFlawed(text string, refs []Reference) (Schema, error)
 }
 
-// Flaw is the mistake in a schema that only [Tolerant.ParseFlawed] takes, nil if it has none.
+// Flaw returns the mistake in a schema that only [Tolerant.ParseFlawed] accepts, or nil.
 func Flaw(s Schema) error {
 	if f, ok := s.(interface{ Flaw() error }); ok {
 		return f.Flaw()
@@ -31,31 +30,30 @@ func Flaw(s Schema) error {
 	return nil
 }
 
-// Reference is a schema that others refer to by a name. Of two in a list, the one that the
-// other refers to is first.
+// Reference is a schema that others refer to by name. In a list, each comes before those that refer to it.
 type Reference struct{ Name, Text string }
 
 // Schema that was parsed.
 type Schema interface {
-	// Text is what a registry keeps: all that was said, in the usual form.
+	// Text returns the text that a registry stores: the whole schema, in the usual form.
 	Text() string
-	// Normal is the same for all schemas that say the same, in whatever order.
+	// Normal returns a text that is equal for equivalent schemas, whatever their order.
 	Normal() string
-	// As is the text in another form, which a language names; ErrForm if it does not.
+	// As returns the schema in another form of its language, or ErrForm if there is no such form.
 	As(form string) (string, error)
-	// CannotRead says why data that was written with another schema of the same language
-	// cannot be read with this one: nothing if it can. Lenient takes it that writers write
-	// only what their schema names, and that readers pass over what theirs does not.
+	// CannotRead returns the reasons why this schema cannot read data written with another one of the same
+	// language, or nil if it can. With lenient, it assumes that writers write only the fields of their schema, and
+	// that readers skip unknown ones.
 	CannotRead(writer Schema, lenient bool) []string
 }
 
-// ErrForm: a schema has no such form.
+// ErrForm means that the language has no such form.
 var ErrForm = errors.New("unknown format")
 
-// NoForm is ErrForm with the name.
+// NoForm returns ErrForm with the form's name.
 func NoForm(form string) error { return fmt.Errorf("%w %q", ErrForm, form) }
 
-// JSON is a value that was read from JSON as text, with sorted keys and without blanks.
+// JSON formats a decoded JSON value, with sorted keys and without spaces.
 func JSON(v any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)

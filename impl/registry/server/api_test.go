@@ -32,7 +32,7 @@ func ask(t *testing.T, base, method, path, body string) (status int, answer any)
 	return a.StatusCode, answer
 }
 
-// has says whether an answer has what it must: objects may have more.
+// has reports whether a response contains the wanted value. Objects may have more fields.
 func has(answer, want any) bool {
 	switch want := want.(type) {
 	case map[string]any:
@@ -48,7 +48,7 @@ func has(answer, want any) bool {
 	return answer == want
 }
 
-// Every route answers as testdata/api.txt has it, and none is left out there.
+// Every route responds as testdata/api.txt shows, and that file covers all routes.
 func TestAPI(t *testing.T) {
 	base := quorum(t, 1, nil)[0].http.URL
 	b, err := os.ReadFile("testdata/api.txt")
@@ -94,7 +94,7 @@ func TestAPI(t *testing.T) {
 	}
 }
 
-// What older versions kept as they were given it is the same schema, and has the same id.
+// A schema that an older version stored verbatim is still the same schema, with the same id.
 func TestOldRows(t *testing.T) {
 	m := quorum(t, 1, nil)[0]
 	for _, op := range []state.Op{
@@ -121,7 +121,7 @@ func TestOldRows(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(c.want), &want))
 		require.True(t, status == 200 && has(answer, want), "%s %s: %v", c.method, c.path, answer)
 	}
-	// With what cannot be compared nothing is compatible, unless nobody asks.
+	// Nothing is compatible with a schema that cannot be compared, unless checks are off.
 	status, _ := ask(t, m.http.URL, "POST", "/subjects/j/versions", `{"schemaType":"JSON","schema":"{}"}`)
 	require.Equal(t, 409, status)
 	status, _ = ask(t, m.http.URL, "PUT", "/config/j", `{"compatibility":"NONE"}`)
@@ -130,7 +130,7 @@ func TestOldRows(t *testing.T) {
 	require.Equal(t, 200, status)
 }
 
-// A parsed schema keeps what it refers to in memory, and counts for that much.
+// A parsed schema's references count towards its size in the cache.
 func TestParsedReferences(t *testing.T) {
 	base := quorum(t, 1, nil)[0].http.URL
 	status, _ := ask(t, base, "POST", "/subjects/large/versions", `{"schemaType":"JSON","schema":"{\"description\":\"`+strings.Repeat("x", 1<<20)+`\"}"}`)

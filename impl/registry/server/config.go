@@ -18,7 +18,7 @@ const (
 	lenient          = "LENIENT"
 )
 
-// setting is one that a configuration may have beside its level, kept as text.
+// setting is a configuration key other than the compatibility level. It is stored as text.
 type setting struct {
 	allowed []string
 	value   func(string) any
@@ -29,7 +29,7 @@ var settings = map[string]setting{
 	policySetting:    {[]string{"STRICT", lenient}, func(s string) any { return s }},
 }
 
-// setConfig changes what is given, and leaves the rest; null takes a setting away.
+// setConfig changes the given settings and keeps the others. null removes a setting.
 func (s *Server) setConfig(r *http.Request) (any, error) {
 	subject, err := scopeOf(r)
 	if err != nil {

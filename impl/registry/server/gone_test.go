@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 )
 
-// watched is Avro, and a schema of it, that tells when it parses or compares.
+// watched is an Avro language and schema that signals each parse and comparison.
 type watched struct {
 	schema.Schema
 	works func()

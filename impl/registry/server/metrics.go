@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// requests counts what was asked.
+// requests holds the request metrics.
 type requests struct {
 	total   *prometheus.CounterVec
 	seconds *prometheus.HistogramVec

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/impl/registry/journal"
 )
 
-// own are the paths that are this registry's own.
+// own registers the routes that are specific to this registry.
 func (s *Server) own() {
-	// Live as long as it has not ended for a reason; ready when it serves.
+	// An instance is live until it fails, and ready when it serves.
 	s.mux.HandleFunc("GET /health/live", func(w http.ResponseWriter, _ *http.Request) {
 		if err := s.cfg.Registry.Err(); err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
@@ -36,7 +36,7 @@ func (s *Server) own() {
 	if s.cfg.Quorum != nil {
 		s.quorum()
 	}
-	// Instances that have applied the same records have the same.
+	// Instances that have applied the same records have the same digest.
 	s.mux.HandleFunc("GET /digest", func(w http.ResponseWriter, r *http.Request) {
 		if !s.cfg.Registry.IsReady() {
 			reply(w, nil, registry.ErrNotReady)
@@ -53,7 +53,7 @@ func (s *Server) own() {
 		reply(w, all, err)
 	})
 	s.mux.HandleFunc("POST /checkpoints", func(w http.ResponseWriter, r *http.Request) {
-		// It is made to its end also if who asked for it goes away.
+		// The checkpoint completes even if the client disconnects.
 		c, err := s.cfg.Registry.Checkpoint(context.WithoutCancel(r.Context()))
 		reply(w, c, err)
 	})
@@ -63,7 +63,7 @@ func (s *Server) own() {
 	})
 }
 
-// reply answers one of the registry's own requests.
+// reply writes the response for one of these routes.
 func reply(w http.ResponseWriter, v any, err error) {
 	var notLeader *journal.NotLeaderError
 	switch {

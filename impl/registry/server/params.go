@@ -14,8 +14,8 @@ func flagOf(r *http.Request, name string) bool {
 	return ok
 }
 
-// deletedOnly is told by the client for Python with another name, and would list the living.
-// So would a value that is not understood.
+// deletedOnly parses that parameter, also under the name that the Python client uses. An ignored name or value
+// would list live subjects instead.
 func deletedOnly(r *http.Request) (only bool, err error) {
 	for _, name := range []string{"deletedOnly", "deleted_only"} {
 		text := r.URL.Query().Get(name)
@@ -28,13 +28,13 @@ func deletedOnly(r *http.Request) (only bool, err error) {
 	return only, nil
 }
 
-// defaultContext is what a subject, or a prefix of some, may begin with.
+// defaultContext is an optional prefix of a subject or a subject prefix.
 const defaultContext = ":.:"
 
-// scopeOf is the subject in the path of a configuration or a mode, "" for all.
+// scopeOf returns the subject in a configuration or mode path, or "" for the global one.
 func scopeOf(r *http.Request) (string, error) { return plain(r.PathValue("subject")) }
 
-// subjectOf is the subject in the path.
+// subjectOf returns the subject in the path.
 func subjectOf(r *http.Request) (string, error) {
 	subject, err := scopeOf(r)
 	if err == nil && subject == "" {
@@ -43,7 +43,7 @@ func subjectOf(r *http.Request) (string, error) {
 	return subject, err
 }
 
-// plain is the name of a subject without the context that it is in.
+// plain returns a subject's name without its context.
 func plain(subject string) (string, error) {
 	name := strings.TrimPrefix(subject, defaultContext)
 	if strings.HasPrefix(name, ":.") {
@@ -52,12 +52,12 @@ func plain(subject string) (string, error) {
 	return name, nil
 }
 
-// prefixOf is that of the subjects that are asked for.
+// prefixOf returns the requested subject prefix.
 func prefixOf(r *http.Request) (string, error) {
 	return plain(strings.TrimPrefix(r.URL.Query().Get("subjectPrefix"), ":*:"))
 }
 
-// versionOf is the version in the path: 0 for the latest.
+// versionOf returns the version in the path, or 0 for the latest.
 func versionOf(r *http.Request) (int, error) {
 	v := r.PathValue("version")
 	if v == "latest" || v == "-1" || v == "" {
@@ -82,7 +82,7 @@ func idOf(r *http.Request) (int, error) {
 	return n, nil
 }
 
-// page is the part of a list that was asked for by offset and limit.
+// page returns the part of a list that offset and limit select.
 func page[T any](r *http.Request, all []T, err error) (any, error) {
 	if err != nil {
 		return nil, err

@@ -15,18 +15,18 @@ import (
 	"github.com/quorate/quorate/impl/registry/journal"
 )
 
-// quorumAnswer is what a server tells another of the same quorum.
+// quorumAnswer is a server's response to another server of its quorum.
 type quorumAnswer struct {
 	Offset int64 `json:"offset"`
-	// NotLeader: nothing was done; Leader is who leads, -1 if it is not known.
+	// NotLeader means that nothing was done. Leader is the leader's id, or -1 if it is unknown.
 	NotLeader bool  `json:"notLeader,omitempty"`
 	Leader    int32 `json:"leader,omitempty"`
-	// Unknown: it may have been done.
+	// Unknown means that the request may have taken effect.
 	Unknown bool   `json:"unknown,omitempty"`
 	Error   string `json:"error,omitempty"`
 }
 
-// quorum are the paths for the servers of other nodes.
+// quorum registers the routes for the other nodes' servers.
 func (s *Server) quorum() {
 	tell := func(w http.ResponseWriter, offset int64, err error) {
 		a := quorumAnswer{Offset: offset, Unknown: errors.Is(err, journal.ErrUnknown)}
@@ -38,7 +38,7 @@ func (s *Server) quorum() {
 		}
 		w.Header().Set("Content-Type", "application/json")
 		if err := json.NewEncoder(w).Encode(a); err != nil {
-			return // who asked has gone
+			return // the client has disconnected
 		}
 	}
 	s.mux.HandleFunc("GET /internal/end", func(w http.ResponseWriter, r *http.Request) {
@@ -68,7 +68,7 @@ type Peers map[int32]string
 
 var _ journal.Peers = Peers(nil)
 
-// By has them asked by a client of one's own.
+// By returns the peers, reached with the given HTTP client.
 func (p Peers) By(c *http.Client) journal.Peers { return asked{p, c} }
 
 type asked struct {
@@ -116,8 +116,8 @@ func (a asked) ask(ctx context.Context, leader int32, method, path string, body 
 	return told.Offset, nil
 }
 
-// A leader that stands still answers nothing, and another may lead by now. How long to wait: for
-// a question that can be asked again, and for a write, which the leader itself gives up before.
+// A paused leader never responds, and may have been replaced. These are the timeouts for a request that can be
+// retried, and for a write, which the leader itself times out sooner.
 const (
 	endPatience   = 2 * time.Second
 	writePatience = 40 * time.Second

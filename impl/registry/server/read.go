@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/registry/state"
 )
 
-// schemaBody is what clients send and get.
+// schemaBody is a schema in requests and responses.
 type schemaBody struct {
 	Subject    string            `json:"subject,omitempty"`
 	Version    int               `json:"version,omitempty"`
@@ -25,7 +25,7 @@ type schemaBody struct {
 	MaxID      int               `json:"maxId,omitempty"`
 }
 
-// wire is a schema for a client, in the form that was asked for.
+// wire converts a schema for a response, in the requested form.
 func (s *Server) wire(r *http.Request, v state.Schema) (schemaBody, error) {
 	if r.URL.Query().Get("findTags") != "" {
 		return schemaBody{}, &state.Refusal{Code: http.StatusUnprocessableEntity, Message: "findTags is not served: the tags are in the schema and its metadata"}
@@ -43,7 +43,7 @@ func (s *Server) wire(r *http.Request, v state.Schema) (schemaBody, error) {
 	return b, err
 }
 
-// form is the text of a schema in the form that was asked for.
+// form returns a schema's text in the requested form.
 func (s *Server) form(r *http.Request, v state.Schema) (string, error) {
 	form := r.URL.Query().Get("format")
 	if form == "" && v.Type != protobufType {
@@ -52,9 +52,9 @@ func (s *Server) form(r *http.Request, v state.Schema) (string, error) {
 	p, err := s.parse(r.Context(), v)
 	if form == "" {
 		if err != nil {
-			return v.Text, nil // it is as it was given
+			return v.Text, nil // return it as stored
 		}
-		return p.Text(), nil // which is no descriptor, as older versions kept it
+		return p.Text(), nil // older versions stored descriptors verbatim
 	}
 	if err != nil {
 		return "", err
@@ -138,7 +138,7 @@ func (s *Server) referencedBy(r *http.Request) (any, error) {
 	return page(r, ids, err)
 }
 
-// withMetadata finds the latest version that has all properties asked for.
+// withMetadata returns the latest version that has all requested properties.
 func (s *Server) withMetadata(r *http.Request) (any, error) {
 	subject, err := subjectOf(r)
 	if err != nil {
@@ -205,7 +205,7 @@ func (s *Server) byID(r *http.Request) (state.Schema, error) {
 	if err != nil {
 		return state.Schema{}, err
 	}
-	// In another context the same id is another schema.
+	// In another context, the same id means another schema.
 	if _, err := plain(r.URL.Query().Get("subject")); err != nil {
 		return state.Schema{}, err
 	}
@@ -247,7 +247,7 @@ func (s *Server) idsOfGUID(r *http.Request) (any, error) {
 	return []map[string]any{{"context": ".", "id": v.ID}}, err
 }
 
-// uses are the versions that are a schema, of one subject if one is asked for.
+// uses returns the versions that use a schema, within one subject if the request names one.
 func (s *Server) uses(r *http.Request) ([]state.Schema, error) {
 	id, err := idOf(r)
 	if err != nil {

@@ -5,15 +5,15 @@ import "net/http"
 // Route of the API.
 type Route struct {
 	Method, Path string
-	// Query are the parameters that count. Others are passed over, as registries do.
+	// Query lists the supported parameters. Others are ignored, as in other registries.
 	Query []string
-	// Does says what it is for, and what is not served of it.
+	// Does describes the route, and its unsupported parts.
 	Does string
 
 	answer func(*Server, *http.Request) (any, error)
 }
 
-// Routes of the API that are served; all others are refused with an error in JSON.
+// Routes lists the supported routes. All others return an error in JSON.
 var Routes = []Route{
 	{"GET", "/{$}", nil, "returns an empty object", func(*Server, *http.Request) (any, error) { return struct{}{}, nil }},
 	{"POST", "/{$}", nil, "returns an empty object", func(*Server, *http.Request) (any, error) { return struct{}{}, nil }},

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/impl/registry/state"
 )
 
-// rules are a rule set as far as clients must be able to read it. One that they cannot would keep
-// them from every later version of its subject, which inherits it.
+// rules are the parts of a rule set that clients must be able to parse. An unparsable one would lock them out of
+// all later versions of the subject, which inherit it.
 type rules struct {
 	MigrationRules, DomainRules, EncodingRules []rule
 }
@@ -24,7 +24,7 @@ type rule struct {
 	Disabled bool
 }
 
-// ruleSet is one as it is kept, nil for null.
+// ruleSet validates a rule set, and returns its stored form, or nil for null.
 func ruleSet(raw json.RawMessage) (json.RawMessage, error) {
 	v, err := object("ruleSet", raw)
 	if v == nil {
@@ -36,15 +36,15 @@ func ruleSet(raw json.RawMessage) (json.RawMessage, error) {
 	return json.RawMessage(schema.JSON(v)), nil
 }
 
-// hasRule says whether a schema has a rule of a type.
+// hasRule reports whether a schema has a rule of a type.
 func hasRule(v state.Schema, ruleType string) bool {
 	var all rules
 	return json.Unmarshal(v.RuleSet, &all) == nil &&
 		slices.ContainsFunc(slices.Concat(all.MigrationRules, all.DomainRules, all.EncodingRules), func(r rule) bool { return r.Type == ruleType })
 }
 
-// metadata is that of a schema as it is kept, nil for null. Its properties are strings, also those
-// that came as numbers or booleans.
+// metadata returns the stored form of a schema's metadata, or nil for null. Property values become strings, even
+// numbers and booleans.
 func metadata(raw json.RawMessage) (json.RawMessage, error) {
 	v, err := object("metadata", raw)
 	if v == nil {
@@ -69,7 +69,7 @@ func metadata(raw json.RawMessage) (json.RawMessage, error) {
 	return kept, nil
 }
 
-// object is a JSON object, nil for null.
+// object parses a JSON object, and returns nil for null.
 func object(name string, raw json.RawMessage) (v map[string]any, err error) {
 	if len(raw) == 0 {
 		return nil, nil

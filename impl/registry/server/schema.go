@@ -27,7 +27,7 @@ const (
 	protobufType = "PROTOBUF"
 )
 
-// languages by the type of a schema.
+// languages maps each schema type to its language.
 var languages = map[string]schema.Language{avroType: avro.Language{}, jsonType: jsonschema.Language{}, protobufType: protobuf.Language{}}
 
 var schemaTypes = slices.Sorted(maps.Keys(languages))
@@ -36,7 +36,7 @@ func invalid(format string, args ...any) error {
 	return &state.Refusal{Code: 42201, Message: "Invalid schema: " + fmt.Sprintf(format, args...)}
 }
 
-// sent is a schema that a client sent, with what it said beside it.
+// sent returns the schema in a request, with its references, metadata and rules.
 func (s *Server) sent(r *http.Request) (v state.Schema, err error) {
 	var b struct {
 		schemaBody
@@ -53,7 +53,7 @@ func (s *Server) sent(r *http.Request) (v state.Schema, err error) {
 		}
 		return v, invalid("the request is no JSON: %v", err)
 	}
-	b.Schema = strings.TrimPrefix(b.Schema, "\ufeff") // of a file that was saved on Windows
+	b.Schema = strings.TrimPrefix(b.Schema, "\ufeff") // a byte order mark, from a file saved on Windows
 	v = state.Schema{Type: strings.ToUpper(b.SchemaType), Text: b.Schema, References: b.References, ID: max(b.ID, 0), Version: max(b.Version, 0)}
 	if v.Type == "" {
 		v.Type = avroType
@@ -81,7 +81,7 @@ func (s *Server) sent(r *http.Request) (v state.Schema, err error) {
 	return v, s.pin(r.Context(), v.References)
 }
 
-// pin has references name subjects as they are kept, and the latest version (-1) by its number.
+// pin normalizes the references' subjects, and replaces the latest version (-1) by its number.
 func (s *Server) pin(ctx context.Context, refs []state.Reference) (err error) {
 	for i := range refs {
 		r := &refs[i]
@@ -93,7 +93,7 @@ func (s *Server) pin(ctx context.Context, refs []state.Reference) (err error) {
 		}
 		latest, err := s.db().Version(ctx, r.Subject, 0, false)
 		if refused := (*state.Refusal)(nil); errors.As(err, &refused) {
-			continue // parse says that there is none
+			continue // parse reports the missing version
 		}
 		if err != nil {
 			return err
@@ -103,12 +103,12 @@ func (s *Server) pin(ctx context.Context, refs []state.Reference) (err error) {
 	return nil
 }
 
-// maxParsed is how many bytes of schemas are kept parsed, with what they refer to. There they take
-// ten times as many, or more.
+// maxParsed is the size of the cache of parsed schemas, in bytes of text including references. Parsed, they take
+// ten times as much or more.
 const maxParsed = 8 << 20
 
-// parse parses a schema with what it refers to. It may have a [schema.Flaw], with which it can be
-// imported and used, and cannot be a new version.
+// parse parses a schema with its references. The result may have a [schema.Flaw]. Such a schema can be imported and
+// used, but not registered as a new version.
 func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, error) {
 	key, err := v.GUID()
 	if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -140,7 +140,7 @@ func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, erro
 			if err := load(to.References, depth+1); err != nil {
 				return err
 			}
-			guid, err := to.GUID() // an import can put another schema in the place of one that is gone
+			guid, err := to.GUID() // an import may reuse the version of a deleted schema for another one
 			if err != nil {
 				return err
 			}
@@ -158,7 +158,7 @@ func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, erro
 	if p != nil {
 		return p, nil
 	}
-	select { // it takes many times the memory of its text
+	select { // parsing takes many times the memory of the text
 	case s.parsing <- struct{}{}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -187,8 +187,8 @@ func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, erro
 	return p, nil
 }
 
-// same finds the newest of some versions that says the same as a schema. Where one does not
-// say what its metadata or rules are, any will do.
+// same returns the newest of some versions that is equivalent to a schema. If the schema has no metadata or rules,
+// any match.
 func (s *Server) same(ctx context.Context, v state.Schema, p schema.Schema, versions []state.Schema) (state.Schema, bool) {
 	for _, old := range slices.Backward(versions) {
 		if old.Type != v.Type || !slices.Equal(old.References, v.References) ||
@@ -233,7 +233,7 @@ func (s *Server) lookup(r *http.Request) (any, error) {
 	return s.wire(r, found)
 }
 
-// incompatible says what of the versions a schema is not compatible with, at a level.
+// incompatible returns why a schema is incompatible with a subject's versions, at a level.
 func (s *Server) incompatible(ctx context.Context, subject, level string, v state.Schema, p schema.Schema, versions []state.Schema) (bad []string, err error) {
 	if level == "NONE" || len(versions) == 0 {
 		return nil, nil
@@ -247,7 +247,7 @@ func (s *Server) incompatible(ctx context.Context, subject, level string, v stat
 	}
 	for _, old := range slices.Backward(versions) {
 		if err := ctx.Err(); err != nil {
-			return nil, err // the client has gone, or it takes too long
+			return nil, err // the client has disconnected, or the request timed out
 		}
 		if old.Type != v.Type {
 			bad = append(bad, fmt.Sprintf("version %d is of type %s", old.Version, old.Type))

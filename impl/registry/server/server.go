@@ -1,6 +1,5 @@
-// Package server is the HTTP API of a schema registry, as clients of registries speak it:
-// subjects, versions, schemas by id, compatibility, deletion. Beside it are the paths of
-// health, metrics and checkpoints, which are this registry's own.
+// Package server is the HTTP API that schema registry clients use: subjects, versions, schemas by id, compatibility
+// and deletion. It adds its own routes for health, metrics and checkpoints.
 package server
 
 import (
@@ -26,8 +25,7 @@ import (
 	"github.com/quorate/quorate/impl/ssl"
 )
 
-// How large a request may be: that of a schema, and the record that it becomes, which one
-// registry sends another.
+// Size limits for a client's request, and for the record that one registry forwards to another.
 const (
 	maxBody   = 4 << 20
 	maxRecord = 2 * maxBody
@@ -36,14 +34,14 @@ const (
 // Config of a server.
 type Config struct {
 	Registry *registry.Instance
-	// Quorum is the journal, if it is one of ours: for the servers of its other nodes.
+	// Quorum is the embedded journal, if any, which serves the requests of the other nodes' servers.
 	Quorum *journal.KRaft
-	// Gatherer of /metrics; nil: none.
+	// Gatherer provides /metrics. It may be nil.
 	Gatherer prometheus.Gatherer
-	// SuperUsers, if there are any, are the principals who may ask for anything, by the names of
-	// their certificates as Kafka has them. Others may ask for health only.
+	// SuperUsers, if not empty, lists the principals that may use the API, named by their certificates as in Kafka.
+	// Others may use only the health routes.
 	SuperUsers []string
-	// Timeout of a write (30 s).
+	// Timeout bounds a write. The default is 30 s.
 	Timeout time.Duration
 }
 
@@ -51,12 +49,12 @@ type Config struct {
 type Server struct {
 	cfg      Config
 	mux      *http.ServeMux
-	requests *requests // nil: nobody counts
+	requests *requests // nil without metrics
 
 	parsing chan struct{} // holds a token for each schema that is being parsed
 
 	mu     sync.Mutex
-	parsed map[string]schema.Schema // by GUID, with those of what it refers to
+	parsed map[string]schema.Schema // keyed by the GUIDs of the schema and its references
 	bytes  int                      // of their texts
 }
 
@@ -82,8 +80,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refusal(w, &state.Refusal{Code: 40301, Message: who + " is not authorized: add it with --super-user"})
 		return
 	}
-	// A client may put a slash too many between the server and what it asks for, or at the end.
-	// Between two others there is a name that it has not got.
+	// Tolerate an extra slash at the start or the end. A double slash elsewhere means an empty name.
 	path := "/" + strings.Trim(r.URL.EscapedPath(), "/")
 	if name, err := url.PathUnescape(path); err == nil && !strings.Contains(path, "//") {
 		u := *r.URL
@@ -104,7 +101,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.mux.ServeHTTP(w, r)
 		return
 	}
-	// No route: clients read an error from JSON only.
+	// There is no such route. Clients can parse errors only in JSON.
 	status := statusOnly{ResponseWriter: w, code: http.StatusNotFound}
 	h.ServeHTTP(&status, r)
 	refusal(w, &state.Refusal{Code: status.code, Message: fmt.Sprintf("HTTP %d %s: %s %s is not served", status.code, http.StatusText(status.code), r.Method, r.URL.Path)})
@@ -118,7 +115,7 @@ func principal(r *http.Request) string {
 	return "User:" + ssl.DistinguishedName(r.TLS.VerifiedChains[0][0].RawSubject)
 }
 
-// statusOnly takes headers and the status of an answer, and neither sends it nor its text.
+// statusOnly captures a response's status and passes on its headers, but sends neither status nor body.
 type statusOnly struct {
 	http.ResponseWriter
 	code int
@@ -127,7 +124,7 @@ type statusOnly struct {
 func (s *statusOnly) WriteHeader(code int)        { s.code = code }
 func (s *statusOnly) Write(b []byte) (int, error) { return len(b), nil }
 
-// text is an answer that is not JSON of a value, but one already.
+// text is a response that is already JSON.
 type text string
 
 func answer(w http.ResponseWriter, code int, v any) {
@@ -143,10 +140,10 @@ func answer(w http.ResponseWriter, code int, v any) {
 	}
 	w.Header().Set("Content-Type", "application/vnd.schemaregistry.v1+json")
 	w.WriteHeader(code)
-	_, _ = w.Write(b) // a client that has gone is told nothing
+	_, _ = w.Write(b) // fails only if the client has disconnected
 }
 
-// refusal answers with an error, as clients of registries know them.
+// refusal writes an error response in the form that registry clients expect.
 func refusal(w http.ResponseWriter, err error) (status int) {
 	var r *state.Refusal
 	var notLeader *journal.NotLeaderError
@@ -158,7 +155,7 @@ func refusal(w http.ResponseWriter, err error) (status int) {
 	case errors.Is(err, journal.ErrTooLarge):
 		r = &state.Refusal{Code: 41300, Message: "The schema was not registered: " + err.Error()}
 	case errors.Is(err, registry.ErrUnknown):
-		// It may yet happen: whoever asks again gets the same id for the same schema.
+		// It may still take effect. A retry gets the same id for the same schema.
 		r = &state.Refusal{Code: 50002, Message: "Outcome of the write is unknown: " + err.Error()}
 	case errors.As(err, &notLeader):
 		r = &state.Refusal{Code: 50003, Message: "The write was not made: " + err.Error()}
@@ -176,8 +173,8 @@ func refusal(w http.ResponseWriter, err error) (status int) {
 	return status
 }
 
-// serve answers a route. A write is answered when it is applied here, so that a client reads
-// here what it wrote here.
+// serve returns the handler of a route. A write responds once this instance has applied it, so a client can read
+// its own writes here.
 func (s *Server) serve(route Route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		began := time.Now()

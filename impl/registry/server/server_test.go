@@ -91,7 +91,7 @@ const (
 	userV3 = `{"type":"record","name":"User","fields":[{"name":"id","type":"long"},{"name":"age","type":"int"}]}`
 )
 
-// What a client of registries asks is answered as it expects.
+// A registry client gets the responses that it expects.
 func TestClient(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
@@ -186,8 +186,7 @@ func requireCode(t *testing.T, err error, code int) {
 	require.Equal(t, code, e.ErrorCode, e.Message)
 }
 
-// Whoever is asked: a write is there, also where the client reads next, and all instances
-// have the same rows.
+// A write to any instance is visible there afterwards, and all instances end with the same rows.
 func TestQuorum(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
@@ -245,7 +244,7 @@ func TestQuorum(t *testing.T) {
 	require.Len(t, digests, 1)
 }
 
-// Who asks a leader that stands still is told so, and asks the next one.
+// A request to a paused leader fails, and the next one goes to the new leader.
 func TestSilentLeader(t *testing.T) {
 	end := make(chan struct{})
 	silent := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-end }))

@@ -27,7 +27,7 @@ func (s *Server) register(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !utf8.ValidString(subject) { // its record would name another
+	if !utf8.ValidString(subject) { // encoding the record would change the name
 		return nil, &state.Refusal{Code: 42208, Message: fmt.Sprintf("Subject %q is not UTF-8", subject)}
 	}
 	v, err := s.sent(r)
@@ -65,7 +65,7 @@ func registration(subject string, v state.Schema) state.Op {
 	}
 }
 
-// next registers a schema as the next version of a subject, if it has none that is the same.
+// next registers a schema as a subject's next version, unless the subject has an equivalent one.
 func (s *Server) next(r *http.Request, subject string, v state.Schema, p schema.Schema) (any, error) {
 	ctx := r.Context()
 	versions, err := s.db().Schemas(ctx, subject, "", false)
@@ -74,7 +74,7 @@ func (s *Server) next(r *http.Request, subject string, v state.Schema, p schema.
 	}
 	latest := state.Schema{}
 	if n := len(versions); n > 0 {
-		// A client that knows of no rules does not take them away.
+		// A client that sends no rules does not remove the existing ones.
 		latest = versions[n-1]
 		if v.Metadata == nil {
 			v.Metadata = latest.Metadata
@@ -108,7 +108,7 @@ func (s *Server) next(r *http.Request, subject string, v state.Schema, p schema.
 	return s.registered(ctx, op, v)
 }
 
-// kept is the text that a schema is kept as.
+// kept returns the text under which a schema is stored.
 func (s *Server) kept(r *http.Request, subject string, v state.Schema, p schema.Schema) (string, error) {
 	normalize, err := s.db().Setting(r.Context(), subject, normalizeSetting)
 	if err != nil {
@@ -117,7 +117,7 @@ func (s *Server) kept(r *http.Request, subject string, v state.Schema, p schema.
 	if flagOf(r, normalizeSetting) || normalize == "true" {
 		return p.Normal(), nil
 	}
-	// Older versions kept what they were given. It has an id then, and stays the same schema.
+	// Older versions stored texts verbatim. If this text has an id, it remains that schema.
 	given := v
 	v.Text = p.Text()
 	for _, known := range []state.Schema{v, given} {
@@ -138,9 +138,8 @@ func (s *Server) registered(ctx context.Context, op state.Op, v state.Schema) (a
 	return registered(v, given)
 }
 
-// registered tells a client what its schema became. A client remembers under the id what it sent,
-// unless it is told more; so rules and metadata, which may be inherited, are told, with the text
-// in the form that it gave.
+// registered returns the response to a registration. A client caches what it sent under the id, unless the response
+// has more. So it includes rules and metadata, which may be inherited, and the text as the client sent it.
 func registered(v state.Schema, given string) (any, error) {
 	guid, err := v.GUID()
 	if v.Metadata == nil && v.RuleSet == nil {
@@ -149,8 +148,8 @@ func registered(v state.Schema, given string) (any, error) {
 	return schemaBody{ID: v.ID, Version: v.Version, GUID: guid, SchemaType: v.Type, Schema: given, References: v.References, Metadata: v.Metadata, RuleSet: v.RuleSet}, err
 }
 
-// delete deletes a subject or a version. Only where deleted schemas alone stand in its way does it
-// write a record that older binaries do not know.
+// delete deletes a subject or a version. It writes a record that older binaries cannot read only if deleted schemas
+// are the sole obstacle.
 func (s *Server) delete(ctx context.Context, op state.Op) (state.Result, error) {
 	result, err := s.do(ctx, op)
 	if op.Permanent || result.Refused == nil || result.Refused.Code != state.CodeReferenced {

@@ -19,7 +19,7 @@ type Record struct {
 	Value  []byte
 }
 
-// ErrOrder: a record is not after the last one that was applied.
+// ErrOrder means that a record is not after the last applied one.
 var ErrOrder = errors.New("record is not after the last one applied")
 
 // statements of the writer.
@@ -83,7 +83,7 @@ func (s *statements) prepare(ctx context.Context, c *sql.Conn, version int) erro
 	return nil
 }
 
-// close closes them: with one open, SQLite would keep the file open too.
+// close closes the statements. An open one would keep the file open.
 func (s *statements) close() (err error) {
 	for _, stmt := range s.all {
 		err = errors.Join(err, stmt.Close())
@@ -91,22 +91,21 @@ func (s *statements) close() (err error) {
 	return err
 }
 
-// Apply applies records, in the order of the journal, and says for each what came of it.
-// They and the position after them are in the file together or not at all. What is refused
-// moves the position too: it is refused everywhere. Errors: ErrUnknownOp, ErrOrder, and
-// those of the file; then those before the record are applied, if they are in results.
+// Apply applies records in journal order, and returns a result for each. The changes and the new position are
+// written atomically. A refused record also advances the position, since every instance refuses it. Errors are
+// ErrUnknownOp, ErrOrder and I/O errors. The records that have results were applied even then.
 func (d *DB) Apply(ctx context.Context, records []Record) (results []Result, err error) {
 	return d.ApplyDecoded(ctx, records, make([]*Op, len(records)))
 }
 
-// ApplyDecoded is Apply where ops are what [DecodeOp] has made of the records, nil where that is
-// still to be done.
+// ApplyDecoded is like Apply, with ops holding the results of [DecodeOp], or nil for records that are not decoded
+// yet.
 func (d *DB) ApplyDecoded(ctx context.Context, records []Record, ops []*Op) (results []Result, err error) {
 	if len(records) == 0 {
 		return nil, nil
 	}
-	// To be able to break off a statement costs as much as the statement: they are short, and the
-	// end of ctx is noticed between records.
+	// Making a statement cancellable costs as much as running it. Statements are short, so ctx is checked only
+	// between records.
 	running := ctx
 	ctx = context.WithoutCancel(ctx)
 	if _, err := d.conn.ExecContext(ctx, `BEGIN IMMEDIATE`); err != nil {
@@ -115,7 +114,7 @@ func (d *DB) ApplyDecoded(ctx context.Context, records []Record, ops []*Op) (res
 	rollback := func(err error) ([]Result, error) {
 		_, e := d.conn.ExecContext(context.WithoutCancel(ctx), `ROLLBACK`)
 		if e != nil && strings.Contains(e.Error(), "no transaction is active") {
-			e = nil // SQLite has done so itself, as it does if the disk is full
+			e = nil // SQLite has already rolled back, as it does when the disk is full
 		}
 		return nil, errors.Join(fmt.Errorf("write %s: %w", d.path, err), e, d.recall(context.WithoutCancel(ctx)))
 	}
@@ -175,7 +174,7 @@ func (d *DB) ApplyDecoded(ctx context.Context, records []Record, ops []*Op) (res
 	return results, unknown
 }
 
-// apply carries out an operation. A [*Refusal] has changed nothing.
+// apply executes an operation. If it returns a [*Refusal], nothing has changed.
 func (d *DB) apply(ctx context.Context, op *Op) (Result, error) {
 	if d.modes || op.ID != 0 {
 		if err := d.mayChange(ctx, op, d.stmts.setting.QueryRowContext); err != nil {
@@ -220,7 +219,7 @@ func (d *DB) apply(ctx context.Context, op *Op) (Result, error) {
 	return Result{}, fmt.Errorf("%w: %q", ErrUnknownOp, op.Type)
 }
 
-// hashOf is what makes two schemas the same one.
+// hashOf returns the hash that identifies a schema.
 func hashOf(schemaType, text, refs string) []byte {
 	h := sha256.New()
 	fmt.Fprintf(h, "%d %d ", len(schemaType), len(text))
@@ -230,14 +229,14 @@ func hashOf(schemaType, text, refs string) []byte {
 	return h.Sum(nil)
 }
 
-// said is what is said of a schema beside its text.
+// said holds a schema's references, metadata and rules.
 type said struct {
 	References []Reference     `json:"references,omitempty"`
 	Metadata   json.RawMessage `json:"metadata,omitempty"`
 	RuleSet    json.RawMessage `json:"ruleSet,omitempty"`
 }
 
-// saidText is how it is stored: references alone as their list.
+// saidText returns their stored form, which is a plain list if there are only references.
 func saidText(refs []Reference, metadata, ruleSet string) (string, error) {
 	if metadata != "" || ruleSet != "" {
 		b, err := json.Marshal(said{refs, json.RawMessage(metadata), json.RawMessage(ruleSet)})
@@ -282,8 +281,7 @@ func (d *DB) register(ctx context.Context, op *Op) (Result, error) {
 		}
 	}
 	if id == 0 {
-		// A counter, and not the largest id there is: that would be given again after it
-		// was deleted.
+		// Use a counter, not the largest existing id, which would be reused after a deletion.
 		id = d.nextID
 		if err := d.add(ctx, id, op, op.sum); err != nil {
 			return Result{}, err
@@ -297,7 +295,7 @@ func (d *DB) register(ctx context.Context, op *Op) (Result, error) {
 	return Result{ID: id, Version: version}, err
 }
 
-// referable refuses references to what is not there.
+// referable refuses references to missing versions.
 func (d *DB) referable(ctx context.Context, refs []Reference) error {
 	for _, r := range refs {
 		_, deleted, err := d.findVersion(ctx, r.Subject, r.Version)
@@ -311,7 +309,7 @@ func (d *DB) referable(ctx context.Context, refs []Reference) error {
 	return nil
 }
 
-// add adds a schema under an id, after which the next one is greater.
+// add stores a schema under an id, and advances the id counter past it.
 func (d *DB) add(ctx context.Context, id int, op *Op, sum []byte) error {
 	if _, err := d.stmts.addSchema.ExecContext(ctx, id, sum, op.SchemaType, op.Schema, op.said); err != nil {
 		return err
@@ -325,7 +323,7 @@ func (d *DB) add(ctx context.Context, id int, op *Op, sum []byte) error {
 	return nil
 }
 
-// unchanged refuses a registration whose check no longer holds.
+// unchanged refuses a registration whose compatibility check is out of date.
 func (d *DB) unchanged(ctx context.Context, op *Op) error {
 	latest, err := d.latestVersion(ctx, op.Subject)
 	if err != nil {
@@ -341,7 +339,7 @@ func (d *DB) unchanged(ctx context.Context, op *Op) error {
 	return nil
 }
 
-// latestVersion of a subject that is not deleted, 0 if there is none.
+// latestVersion returns a subject's latest version that is not deleted, or 0.
 func (d *DB) latestVersion(ctx context.Context, subject string) (version int, err error) {
 	err = d.stmts.latest.QueryRowContext(ctx, subject).Scan(&version)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -350,7 +348,7 @@ func (d *DB) latestVersion(ctx context.Context, subject string) (version int, er
 	return version, err
 }
 
-// levelOf is the compatibility that counts for a subject.
+// levelOf returns the compatibility level in effect for a subject.
 func (d *DB) levelOf(ctx context.Context, subject string) (level string, err error) {
 	for _, name := range []string{subject, ""} {
 		err = d.stmts.config.QueryRowContext(ctx, name).Scan(&level)
@@ -361,7 +359,7 @@ func (d *DB) levelOf(ctx context.Context, subject string) (level string, err err
 	return DefaultLevel, nil
 }
 
-// findVersion is the schema of a version; deleted says so also if there is none.
+// findVersion returns the schema of a version. deleted is also set if there is no such version.
 func (d *DB) findVersion(ctx context.Context, subject string, version int) (schema int, deleted bool, err error) {
 	err = d.stmts.version.QueryRowContext(ctx, subject, version).Scan(&schema, &deleted)
 	if errors.Is(err, sql.ErrNoRows) {

@@ -15,18 +15,16 @@ import (
 	"modernc.org/sqlite/vfs"
 )
 
-// stepPages is how many pages are copied at a time, some tenths of a millisecond's work.
+// stepPages is the number of pages copied in one step, which takes a few tenths of a millisecond.
 const stepPages = 32
 
-// ErrNoRoom: a copy would fill the disk, and the database, which is on the same one, could not
-// be written any more.
+// ErrNoRoom means that a copy would fill the disk, and so block writes to the database on it.
 var ErrNoRoom = errors.New("no room for a copy of the database")
 
-// spare is what a copy leaves free.
+// spare is the space that a copy must leave free.
 const spare = 8 << 20
 
-// room says whether a copy, and half of it again for what is made of it, leave the disk of the
-// database with something to spare.
+// room checks that the disk has space for a copy, half as much again for its compressed form, and spare.
 func (d *DB) room() error {
 	var size int64
 	for _, suffix := range []string{"", "-wal"} {
@@ -44,8 +42,8 @@ func (d *DB) room() error {
 	return nil
 }
 
-// CopyTo writes a copy of the database, as it is at one moment, to a file, which must not
-// exist, beside whoever reads and writes, and at a pace. It is not flushed. Errors: ErrNoRoom.
+// CopyTo writes a consistent copy of the database to a new file, throttled by p, while others read and write. It
+// does not flush the copy. Errors: ErrNoRoom.
 func (d *DB) CopyTo(ctx context.Context, path string, p *pace.Pacer) error {
 	if _, err := os.Lstat(path); !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("copy to %s: %w", path, errors.Join(os.ErrExist, err))
@@ -53,7 +51,7 @@ func (d *DB) CopyTo(ctx context.Context, path string, p *pace.Pacer) error {
 	if err := d.room(); err != nil {
 		return err
 	}
-	// A connection of its own: the copy's long read must not hold one of the readers'.
+	// Use a separate connection, so that the long read does not occupy one of the readers'.
 	db, err := sql.Open("sqlite", dsn(d.path, "_pragma=query_only(1)"))
 	if err != nil {
 		return err
@@ -64,8 +62,7 @@ func (d *DB) CopyTo(ctx context.Context, path string, p *pace.Pacer) error {
 		return err
 	}
 	defer c.Close()
-	// While a transaction reads, all pages are those of one moment, however many steps
-	// the copy takes; without one, each write would have it begin anew.
+	// Within a read transaction, all steps see the same snapshot. Without one, each write would restart the copy.
 	if _, err := c.ExecContext(ctx, `BEGIN`); err != nil {
 		return err
 	}
@@ -77,7 +74,7 @@ func (d *DB) CopyTo(ctx context.Context, path string, p *pace.Pacer) error {
 	if err := copyPages(ctx, c, path, p); err != nil {
 		return err
 	}
-	// The copy has no log of its own, and can be read where nothing can be written.
+	// The copy has no write-ahead log, so it can be opened on a read-only disk.
 	out, err := sql.Open("sqlite", dsn(path, "_pragma=synchronous(off)"))
 	if err != nil {
 		return err
@@ -107,7 +104,7 @@ func copyPages(ctx context.Context, c *sql.Conn, path string, p *pace.Pacer) err
 	})
 }
 
-// openCopy opens a copy for reading. With a pacer every page is read at its pace.
+// openCopy opens a copy for reading, and throttles page reads if p is not nil.
 func openCopy(path string, p *pace.Pacer) (db *sql.DB, done func() error, err error) {
 	if p == nil {
 		db, err = sql.Open("sqlite", dsn(path, "mode=ro", "immutable=1"))
@@ -127,7 +124,7 @@ func openCopy(path string, p *pace.Pacer) (db *sql.DB, done func() error, err er
 	return db, func() error { return errors.Join(db.Close(), files.Close()) }, nil
 }
 
-// pacedDir are the files of a directory, read at a pace.
+// pacedDir is a directory whose files are read with throttling.
 type pacedDir struct {
 	dir string
 	p   *pace.Pacer
@@ -147,6 +144,6 @@ type pacedFile struct {
 }
 
 func (f pacedFile) Read(b []byte) (int, error) {
-	_ = f.p.Step(context.Background()) // the end of a context is noticed by who asks
+	_ = f.p.Step(context.Background()) // the caller notices if its context has ended
 	return f.File.Read(b)
 }

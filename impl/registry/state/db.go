@@ -14,11 +14,11 @@ import (
 	_ "modernc.org/sqlite" // the driver "sqlite"
 )
 
-// walBytes is how large the write-ahead log may grow before it is brought into the file.
+// walBytes is the size at which the write-ahead log is merged into the file.
 const walBytes = 4 << 20
 
-// DB is a database that one goroutine writes and many read. The file is a cache of the
-// journal, so nothing of it is flushed: after a crash it is made anew.
+// DB is a database with one writer and many readers. The file is a cache of the journal, so it is never flushed,
+// and is rebuilt after a crash.
 type DB struct {
 	path    string
 	write   *sql.DB
@@ -26,24 +26,24 @@ type DB struct {
 	read    *sql.DB
 	stmts   statements
 	version int
-	// Of the writer, and in the file at the end of each transaction: the highest
-	// vocabulary of any operation applied, and the id of the next schema.
+	// The highest vocabulary of any applied operation, and the next schema id. The writer owns them, and stores
+	// them with each transaction.
 	vocabulary, nextID int
-	// modes says whether any mode is set, of which few registries have one.
+	// modes is set if any mode is set, which is rare.
 	modes bool
 
-	// free is how many bytes are free where a directory is.
+	// free returns the free bytes on a directory's disk.
 	free func(dir string) (int64, error)
 
 	stop context.CancelFunc
 	wg   sync.WaitGroup
 }
 
-// Position is where a database stands.
+// Position is how far a database has applied its journal.
 type Position struct {
-	// Journal is the identity of the journal, "" of a database that has none yet.
+	// Journal is the journal's identity, or "" if it is not set yet.
 	Journal string
-	// Offset of the last record applied, -1 if none is.
+	// Offset is the offset of the last applied record, or -1.
 	Offset int64
 	// Epoch of that record.
 	Epoch int32
@@ -52,17 +52,17 @@ type Position struct {
 	Schema, Vocabulary int
 }
 
-// Open opens the database in a file, which is made if it is missing, and brings its tables
-// to the schema version given (0: [SchemaVersion]). Errors: ErrNewer.
+// Open opens or creates the database in a file, and migrates it to the given schema version (0 means
+// [SchemaVersion]). Errors: ErrNewer.
 func Open(ctx context.Context, path string, schema int) (*DB, error) {
 	if schema == 0 {
 		schema = SchemaVersion
 	}
 	d := &DB{path: path, version: schema, free: free}
 	var err error
-	// Other than by the writer the log is brought into the file beside it, so that no
-	// write pays for what has piled up while a copy was made (shrink). The driver sets the mode after all
-	// that is a _pragma: before synchronous(off) it would flush the whole file.
+	// shrink merges the write-ahead log, not the writer, so that no write pays for the backlog of a copy. The
+	// driver sets the journal mode after all _pragma parameters, which matters: before synchronous(off) it would
+	// flush the whole file.
 	if d.write, err = sql.Open("sqlite", dsn(path, "_journal_mode=wal", "_pragma=synchronous(off)", "_pragma=wal_autocheckpoint(0)", "_pragma=cache_size(-16000)")); err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func Open(ctx context.Context, path string, schema int) (*DB, error) {
 		err = d.recall(ctx)
 	}
 	if err == nil {
-		// It is a reader that brings the log into the file: it flushes as little as the writer.
+		// A reader merges the write-ahead log, so readers must not flush either.
 		d.read, err = sql.Open("sqlite", dsn(path, "_pragma=query_only(1)", "_pragma=synchronous(off)", "_pragma=cache_size(-8000)"))
 	}
 	if err != nil {
@@ -92,7 +92,7 @@ func Open(ctx context.Context, path string, schema int) (*DB, error) {
 	return d, nil
 }
 
-// recall reads what the writer keeps in memory.
+// recall loads the values that the writer keeps in memory.
 func (d *DB) recall(ctx context.Context) error {
 	p, err := position(ctx, d.conn)
 	if err != nil {
@@ -107,7 +107,7 @@ func (d *DB) recall(ctx context.Context) error {
 	return d.conn.QueryRowContext(ctx, `SELECT value FROM counters WHERE name = 'schema'`).Scan(&d.nextID)
 }
 
-// dsn names a file for the driver.
+// dsn returns the driver's name for a file.
 func dsn(path string, params ...string) string {
 	u := url.URL{Scheme: "file", Opaque: (&url.URL{Path: path}).EscapedPath()}
 	u.RawQuery = "_pragma=busy_timeout(10000)"
@@ -117,8 +117,8 @@ func dsn(path string, params ...string) string {
 	return u.String()
 }
 
-// shrink brings the write-ahead log into the file when it is large, as far as no reader
-// is in the way: the writer never waits for that, and begins the log anew after it.
+// shrink merges a large write-ahead log into the file, as far as readers allow. The writer never waits for it, and
+// restarts the log afterwards.
 func (d *DB) shrink(ctx context.Context) {
 	for {
 		select {
@@ -129,7 +129,7 @@ func (d *DB) shrink(ctx context.Context) {
 		if info, err := os.Stat(d.path + "-wal"); err != nil || info.Size() < walBytes {
 			continue
 		}
-		// What cannot be done now is next time.
+		// Whatever cannot be merged now is merged next time.
 		_, _ = d.read.ExecContext(ctx, `PRAGMA wal_checkpoint(PASSIVE)`)
 	}
 }
@@ -150,7 +150,7 @@ func (d *DB) Close() error {
 	return errors.Join(append(errs, d.write.Close())...)
 }
 
-// Position is where the database stands, for a reader.
+// Position returns the database's position, as a reader sees it.
 func (d *DB) Position(ctx context.Context) (Position, error) { return position(ctx, d.read) }
 
 func position(ctx context.Context, q querier) (p Position, err error) {
@@ -178,8 +178,7 @@ func meta(ctx context.Context, q querier, name string) (value string, err error)
 	return value, err
 }
 
-// Begin says of which journal the database is to be; one that was made of another is an
-// error.
+// Begin sets the database's journal. It returns an error if the database belongs to another one.
 func (d *DB) Begin(ctx context.Context, journal string) error {
 	p, err := position(ctx, d.conn)
 	if err != nil {

@@ -42,8 +42,8 @@ func (d *DB) deleteVersion(ctx context.Context, op *Op) (Result, error) {
 	return Result{Version: version}, d.drop(ctx, op.Subject, version, schema)
 }
 
-// drop removes a version, and its schema if it was the last to have it. The subject stays:
-// its counter is what keeps versions from being given twice.
+// drop removes a version, and its schema if no other version uses it. The subject stays, since its counter keeps
+// version numbers from being reused.
 func (d *DB) drop(ctx context.Context, subject string, version, schema int) error {
 	s := &d.stmts
 	if _, err := s.dropVersion.ExecContext(ctx, subject, version); err != nil {

@@ -4,5 +4,5 @@ package state
 
 import "math"
 
-// free is not known here: a copy that does not fit fails when the disk is full.
+// free cannot measure free space on this system, so a copy that does not fit fails when the disk is full.
 func free(string) (int64, error) { return math.MaxInt64, nil }

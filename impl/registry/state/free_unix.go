@@ -4,7 +4,7 @@ package state
 
 import "syscall"
 
-// free is how many bytes are free where a directory is, for who is not root.
+// free returns the bytes that unprivileged users can still write on a directory's disk.
 func free(dir string) (int64, error) {
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(dir, &s); err != nil {

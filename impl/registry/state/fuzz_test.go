@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whatever a record is, it is applied or named as unknown.
+// Any record is either applied or reported as unknown.
 func FuzzDecodeOp(f *testing.F) {
 	for _, op := range []Op{register("a", "x"), {Type: OpDeleteSubject, Subject: "a", Permanent: true}, {Type: OpSetConfig, Level: "FULL"}} {
 		b, err := op.Encode()

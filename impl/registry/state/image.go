@@ -13,22 +13,22 @@ import (
 	"github.com/quorate/quorate/impl/registry/pace"
 )
 
-// Image is what a copy of a database says of itself.
+// Image describes a copy of a database.
 type Image struct {
 	Position
-	// Rows of all tables, Bytes of the file.
+	// Rows counts the rows of all tables, and Bytes is the file's size.
 	Rows, Bytes int64
-	// Digest of the rows, "" if it was not asked for.
+	// Digest is the digest of the rows, or "" if it was not requested.
 	Digest string
 }
 
-// tables in the order in which they are digested, each with an order of its rows.
+// tables lists the tables in the order in which they are digested, each with the order of its rows.
 var tables = []struct{ name, order string }{
 	{"meta", "name"}, {"position", "one"}, {"counters", "name"}, {"schemas", "id"}, {"subjects", "name"},
 	{"versions", "subject, version"}, {"config", "subject"}, {"refs", "subject, version, schema"}, {"settings", "subject, name"},
 }
 
-// tablesOf are those that a schema version has.
+// tablesOf returns the tables of a schema version.
 func tablesOf(version int) []struct{ name, order string } {
 	if version < settingsVersion {
 		return tables[:len(tables)-1]
@@ -36,7 +36,7 @@ func tablesOf(version int) []struct{ name, order string } {
 	return tables
 }
 
-// Look reads where a copy stands, and how large it is, and no more.
+// Look reads only the position and size of a copy.
 func Look(ctx context.Context, path string) (img Image, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -54,9 +54,8 @@ func Look(ctx context.Context, path string) (img Image, err error) {
 	return img, err
 }
 
-// Inspect opens a copy, has SQLite check how it is built, and reads where it stands. The
-// file is not changed. That its bytes are those that were written is not its business: a
-// letter that has changed within a text is none of SQLite's.
+// Inspect opens a copy, runs SQLite's integrity check, and reads its position. It does not change the file. The
+// check covers the file's structure, and does not detect a changed byte within a value.
 func Inspect(ctx context.Context, path string, digest bool, p *pace.Pacer) (img Image, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -91,14 +90,14 @@ func Inspect(ctx context.Context, path string, digest bool, p *pace.Pacer) (img 
 	return img, err
 }
 
-// Digest of all rows: equal of two databases exactly if all that they hold is equal. How
-// the file is laid out, and its schema version, do not count.
+// Digest returns a digest of all rows. It is equal for two databases exactly if their contents are, whatever their
+// file layout or schema version.
 func (d *DB) Digest(ctx context.Context) (string, error) {
 	_, digest, err := d.DigestAt(ctx)
 	return digest, err
 }
 
-// DigestAt is the digest, and the last record that is applied in the rows it is of.
+// DigestAt returns the digest, and the position at which it was taken.
 func (d *DB) DigestAt(ctx context.Context) (at Position, digest string, err error) {
 	// All from one snapshot.
 	tx, err := d.read.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
@@ -138,7 +137,7 @@ func digestTable(ctx context.Context, q querier, h hash.Hash, table, order strin
 		return err
 	}
 	head := fmt.Sprintf("%s %d\n", table, len(columns))
-	if table != "settings" { // which is as if it were not there while it is empty
+	if table != "settings" { // an empty settings table is skipped, as if it did not exist
 		fmt.Fprint(h, head)
 		head = ""
 	}
@@ -160,8 +159,8 @@ func digestTable(ctx context.Context, q querier, h hash.Hash, table, order strin
 	return rows.Err()
 }
 
-// Migrate brings the tables of a file to a schema version (0: [SchemaVersion]). If the process is
-// killed there are the old ones or the new ones; like [DB] it flushes nothing. Errors: ErrNewer.
+// Migrate atomically migrates a file to a schema version (0 means [SchemaVersion]). Like [DB], it does not flush.
+// Errors: ErrNewer.
 func Migrate(ctx context.Context, path string, schema int) error {
 	if schema == 0 {
 		schema = SchemaVersion

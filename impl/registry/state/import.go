@@ -9,7 +9,7 @@ import (
 	"fmt"
 )
 
-// bring registers a schema with the id, and perhaps the version, that it has elsewhere.
+// bring imports a schema with the id, and optionally the version, that it has in another registry.
 func (d *DB) bring(ctx context.Context, op *Op) (Result, error) {
 	if op.ID < 0 || op.Version < 0 {
 		return Result{}, errNotPermitted("Ids and versions are greater than 0")
@@ -17,7 +17,7 @@ func (d *DB) bring(ctx context.Context, op *Op) (Result, error) {
 	if err := d.referable(ctx, op.References); err != nil {
 		return Result{}, err
 	}
-	// Elsewhere the same schema may have had two ids. The other one has a hash of its own.
+	// The other registry may have two ids for one schema. The second gets a distinct hash.
 	sum := op.sum
 	salted := sha256.Sum256(fmt.Append(sum, " id ", op.ID))
 	var there []byte
@@ -48,7 +48,7 @@ func (d *DB) bring(ctx context.Context, op *Op) (Result, error) {
 	return Result{ID: op.ID, Version: version}, err
 }
 
-// place is the version that a schema is to have; done says that it has it.
+// place returns the version for an imported schema. done is set if it already has that version.
 func (d *DB) place(ctx context.Context, op *Op) (version int, done bool, err error) {
 	if op.Version == 0 {
 		var deleted bool

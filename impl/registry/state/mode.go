@@ -7,23 +7,23 @@ import (
 	"slices"
 )
 
-// Modes of a subject, or of all that have none of their own.
+// Modes of a subject, or of all subjects without their own.
 const (
 	ReadWrite = "READWRITE"
 	ReadOnly  = "READONLY"
-	// ReadOnlyOverride of all is that of each, whatever its own is.
+	// ReadOnlyOverride, as the global mode, overrides each subject's own.
 	ReadOnlyOverride = "READONLY_OVERRIDE"
-	// Import: schemas come with their ids, and no others come.
+	// Import accepts only schemas that come with their ids.
 	Import = "IMPORT"
 )
 
-// Modes are all of them.
+// Modes lists all modes.
 var Modes = []string{ReadWrite, ReadOnly, ReadOnlyOverride, Import}
 
-// modeSetting is a mode among the settings. Others are of the configuration.
+// modeSetting is the setting that stores the mode. All other settings are configuration.
 const modeSetting = "mode"
 
-// settingOf is a setting of a subject, or else that of all; "" if there is none.
+// settingOf returns a subject's setting, or else the global one, or "".
 func settingOf(ctx context.Context, subject, name string, look func(ctx context.Context, args ...any) *sql.Row) (value string, err error) {
 	for _, s := range []string{subject, ""} {
 		err = look(ctx, s, name).Scan(&value)
@@ -34,7 +34,7 @@ func settingOf(ctx context.Context, subject, name string, look func(ctx context.
 	return "", nil
 }
 
-// modeOf is the mode that counts for a subject.
+// modeOf returns the mode in effect for a subject.
 func modeOf(ctx context.Context, subject string, look func(ctx context.Context, args ...any) *sql.Row) (string, error) {
 	all, err := settingOf(ctx, "", modeSetting, look)
 	if err != nil || all == ReadOnlyOverride {
@@ -47,7 +47,7 @@ func modeOf(ctx context.Context, subject string, look func(ctx context.Context, 
 	return mode, err
 }
 
-// MayChange refuses what the mode does not allow, as it will be refused when it is applied.
+// MayChange returns the refusal that applying op would get because of the mode, or nil.
 func (d *DB) MayChange(ctx context.Context, op *Op) error { return d.mayChange(ctx, op, d.look) }
 
 func (d *DB) mayChange(ctx context.Context, op *Op, look func(ctx context.Context, args ...any) *sql.Row) error {
@@ -98,7 +98,7 @@ func (d *DB) changeMode(ctx context.Context, op *Op) (Result, error) {
 	return Result{Level: op.Mode}, err
 }
 
-// setAll changes settings of the configuration.
+// setAll changes configuration settings.
 func (d *DB) setAll(ctx context.Context, op *Op) error {
 	if _, ok := op.Settings[modeSetting]; ok {
 		return refuse(42204, "A mode is no part of a configuration")
@@ -117,7 +117,7 @@ func (d *DB) setAll(ctx context.Context, op *Op) error {
 	return nil
 }
 
-// unsetAll takes the mode of a subject away, or all of its other settings.
+// unsetAll removes a subject's mode, or all of its other settings.
 func (d *DB) unsetAll(ctx context.Context, subject string, mode bool) (had bool, err error) {
 	if d.version < settingsVersion {
 		return false, nil

@@ -1,8 +1,7 @@
-// Package state is the database of a schema registry: what the operations of a journal
-// make of an empty SQLite file. [DB.Apply] is the only way to change it, and a function of
-// the file and of the record: no clock, no random number, nothing in memory that
-// influences a result. So every instance that applied the same records has the same rows,
-// and a copy of the file, taken at any moment, names the record up to which it has come.
+// Package state is a schema registry's database: an SQLite file with the journal's operations applied. Only
+// [DB.Apply] changes it, as a pure function of the file and the record, with no clock, randomness or hidden state.
+// So all instances that applied the same records have the same rows, and any copy of the file records its own
+// position.
 package state
 
 import (
@@ -11,9 +10,8 @@ import (
 	"fmt"
 )
 
-// Vocabulary is the highest version of operations that this binary knows. The second has
-// rules and metadata of schemas, ids that come with them, modes, and settings beside the level.
-// The third has [Op.PastDeleted].
+// Vocabulary is the highest version of operations that this binary knows. Version 2 added rules and metadata,
+// explicit ids, modes, and settings other than the level. Version 3 added [Op.PastDeleted].
 const Vocabulary = 3
 
 // The operations.
@@ -27,13 +25,13 @@ const (
 	OpDeleteMode    = "delete-mode"
 )
 
-// Op is a record of the journal. All that it needs is in it, so that to apply it is a
-// function: what is generated or looked up is so before the append.
+// Op is a journal record. It is self-contained, so that applying it is deterministic: anything generated or looked
+// up is resolved before the append.
 type Op struct {
-	// Vocabulary is the version of the operations that has this one.
+	// Vocabulary is the version of operations that this one needs.
 	Vocabulary int    `json:"v"`
 	Type       string `json:"type"`
-	// Request names who waits for the result; it has no other meaning.
+	// Request identifies the waiting writer, and has no other effect.
 	Request string `json:"req,omitempty"`
 	Subject string `json:"subject,omitempty"`
 	// Of OpRegister.
@@ -43,48 +41,45 @@ type Op struct {
 	// Metadata and RuleSet are JSON, "" if there is none.
 	Metadata string `json:"metadata,omitempty"`
 	RuleSet  string `json:"ruleSet,omitempty"`
-	// ID that the schema has elsewhere, with its Version there if that is to be the same:
-	// only of a subject that is in import mode. 0: the next one.
+	// ID and Version are the schema's id and optional version in another registry. They need a subject in import
+	// mode. 0 means the next one.
 	ID int `json:"id,omitempty"`
-	// Checked is the latest version, deleted ones aside, of the subject with which the
-	// schema was found to be compatible, and Level the compatibility that was asked for:
-	// if there are others by now, the operation is refused and may be tried again. Level
-	// "": nothing was checked and nothing is asked.
+	// Checked is the subject's latest live version when the schema's compatibility was checked, and Level the level
+	// that was used. If either has changed, the operation is refused and may be retried. An empty Level means no
+	// check.
 	Checked int    `json:"checked,omitempty"`
 	Level   string `json:"level,omitempty"` // of OpSetConfig too
-	// Settings are changed with the level of OpSetConfig, "" takes one away; then Level may be
-	// "", and stays.
+	// Settings are changed by OpSetConfig, and "" removes one. With them, Level may be "" to keep the level.
 	Settings map[string]string `json:"settings,omitempty"`
-	// Mode of OpSetMode. Force: also where there are schemas.
+	// Mode is the mode for OpSetMode. Force sets it even if schemas exist.
 	Mode  string `json:"mode,omitempty"`
 	Force bool   `json:"force,omitempty"`
-	// Of the deletions. Version 0 is the latest.
+	// For deletions. Version 0 is the latest.
 	Version   int  `json:"version,omitempty"`
 	Permanent bool `json:"permanent,omitempty"`
-	// PastDeleted: schemas whose versions are all deleted do not stand in the way of a deletion
-	// that is not permanent, although they refer to what it deletes.
+	// PastDeleted allows a soft deletion although deleted schemas refer to its target.
 	PastDeleted bool `json:"pastDeleted,omitempty"`
 
-	// Of OpRegister when it is decoded: what is stored beside the text, why that is none, and what
-	// makes two schemas the same one.
+	// Derived when an OpRegister is decoded: the stored references, metadata and rules, any error in them, and the
+	// schema's hash.
 	said    string
 	badSaid error
 	sum     []byte
 }
 
-// Reference of a schema to another.
+// Reference is one schema's reference to another.
 type Reference struct {
 	Name    string `json:"name"`
 	Subject string `json:"subject"`
 	Version int    `json:"version"`
 }
 
-// ErrUnknownOp: a record that this binary cannot apply. To leave it out would make the
-// database, and every image of it, another one than that of binaries that can.
+// ErrUnknownOp means that this binary cannot apply a record. Skipping it would make the database and its images
+// differ from those of newer binaries.
 var ErrUnknownOp = errors.New("operation is not known to this version")
 
-// Encode is the record of an operation, of the oldest vocabulary that has it: older binaries
-// go on until they cannot.
+// Encode encodes an operation in the oldest vocabulary that has it, so that older binaries work for as long as
+// possible.
 func (o *Op) Encode() ([]byte, error) {
 	o.Vocabulary = 1
 	if o.Metadata != "" || o.RuleSet != "" || o.ID != 0 || len(o.Settings) > 0 || o.Type == OpSetMode || o.Type == OpDeleteMode {
@@ -120,21 +115,20 @@ func DecodeOp(record []byte) (*Op, error) {
 	return nil, fmt.Errorf("%w: %q", ErrUnknownOp, o.Type)
 }
 
-// Result of an operation, the same on every instance.
+// Result is the result of an operation, which is the same on every instance.
 type Result struct {
-	// Refused is why nothing was changed, nil if it was done.
+	// Refused is why nothing was changed, or nil on success.
 	Refused  *Refusal
 	ID       int
 	Version  int
 	Versions []int
-	// Level that was set, or that was there before it was deleted; a mode likewise.
+	// Level is the level or mode that was set, or the one that was deleted.
 	Level string
 }
 
-// Refusal is an error of the registry's API: one that is the same wherever and whenever
-// the operation is applied.
+// Refusal is an API error that every instance returns for the same operation.
 type Refusal struct {
-	// Code as the API has it: three digits of HTTP, and two more.
+	// Code is the API's error code: an HTTP status and two more digits.
 	Code    int
 	Message string
 }
@@ -180,15 +174,14 @@ func errBadReference(r Reference) *Refusal {
 	return refuse(42201, "Invalid schema: no schema reference found for subject \"%s\" and version %d", r.Subject, r.Version)
 }
 
-// Levels of compatibility, as the API has them.
+// Levels lists the API's compatibility levels.
 var Levels = []string{"NONE", "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE"}
 
-// DefaultLevel is the compatibility where none was set.
+// DefaultLevel applies where no level is set.
 const DefaultLevel = "BACKWARD"
 
-// CodeChanged is the code of a registration that was checked against versions which have
-// changed meanwhile; who sees it checks again.
+// CodeChanged means that the versions changed after a registration was checked. The caller must check again.
 const CodeChanged = 40999
 
-// CodeReferenced is the code of a deletion of what other schemas refer to.
+// CodeReferenced means that other schemas refer to the target of a deletion.
 const CodeReferenced = 42206

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Schema as a reader sees it.
+// Schema is a stored schema, as readers see it.
 type Schema struct {
 	Subject    string
 	Version    int
@@ -24,7 +24,7 @@ type Schema struct {
 	Deleted           bool
 }
 
-// GUID is the same for all schemas that say the same, in every registry like this one.
+// GUID returns an id that is equal for equal schemas, in any instance of this registry.
 func (s *Schema) GUID() (string, error) {
 	text, err := saidText(s.References, string(s.Metadata), string(s.RuleSet))
 	h := hashOf(s.Type, s.Text, text)
@@ -47,8 +47,8 @@ func (d *DB) SchemaByGUID(ctx context.Context, guid string) (Schema, error) {
 	return d.SchemaByID(ctx, id)
 }
 
-// Subjects with versions, sorted, that begin with a prefix; those all of whose versions
-// are deleted if deleted is set.
+// Subjects returns the sorted subjects that have a prefix and a live version. With deleted, it includes those whose
+// versions are all deleted.
 func (d *DB) Subjects(ctx context.Context, prefix string, deleted bool) ([]string, error) {
 	names, err := list[string](ctx, d.read, `SELECT DISTINCT subject FROM versions WHERE deleted <= ? ORDER BY subject`, deleted)
 	if prefix == "" || err != nil {
@@ -63,7 +63,7 @@ func (d *DB) Subjects(ctx context.Context, prefix string, deleted bool) ([]strin
 	return kept, nil
 }
 
-// Versions of a subject. Errors: a [*Refusal].
+// Versions returns a subject's versions. Errors: a [*Refusal].
 func (d *DB) Versions(ctx context.Context, subject string, deleted bool) ([]int, error) {
 	versions, err := list[int](ctx, d.read, `SELECT version FROM versions WHERE subject = ? AND deleted <= ? ORDER BY version`, subject, deleted)
 	if err == nil && len(versions) == 0 {
@@ -72,12 +72,12 @@ func (d *DB) Versions(ctx context.Context, subject string, deleted bool) ([]int,
 	return versions, err
 }
 
-// DeletedSubjects are those that begin with a prefix and have no version that is not deleted.
+// DeletedSubjects returns the subjects with a prefix whose versions are all deleted.
 func (d *DB) DeletedSubjects(ctx context.Context, prefix string) ([]string, error) {
 	return list[string](ctx, d.read, `SELECT subject FROM versions WHERE substr(subject, 1, length(?)) = ? GROUP BY subject HAVING min(deleted) = 1 ORDER BY subject`, prefix, prefix)
 }
 
-// DeletedVersions of a subject. Errors: a [*Refusal].
+// DeletedVersions returns a subject's deleted versions. Errors: a [*Refusal].
 func (d *DB) DeletedVersions(ctx context.Context, subject string) ([]int, error) {
 	if _, err := d.Versions(ctx, subject, true); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (d *DB) DeletedVersions(ctx context.Context, subject string) ([]int, error)
 	return list[int](ctx, d.read, `SELECT version FROM versions WHERE subject = ? AND deleted = 1 ORDER BY version`, subject)
 }
 
-// Version of a subject, 0 for the latest. Errors: a [*Refusal].
+// Version returns a version of a subject, where 0 is the latest. Errors: a [*Refusal].
 func (d *DB) Version(ctx context.Context, subject string, version int, deleted bool) (Schema, error) {
 	s := Schema{Subject: subject}
 	var refs string
@@ -104,7 +104,7 @@ func (d *DB) Version(ctx context.Context, subject string, version int, deleted b
 	return s, s.parseSaid(refs)
 }
 
-// Schemas are all versions of a subject ("": of all that begin with a prefix), in order.
+// Schemas returns all versions of a subject in order or, if subject is "", of all subjects with a prefix.
 func (d *DB) Schemas(ctx context.Context, subject, prefix string, deleted bool) (all []Schema, err error) {
 	rows, err := d.read.QueryContext(ctx, `SELECT v.subject, v.version, v.deleted, s.id, s.type, s.text, s.refs FROM versions v JOIN schemas s ON s.id = v.schema
 		WHERE (v.subject = ?1 OR ?1 = '' AND substr(v.subject, 1, length(?2)) = ?2) AND v.deleted <= ?3 ORDER BY v.subject, v.version`, subject, prefix, deleted)
@@ -126,7 +126,7 @@ func (d *DB) Schemas(ctx context.Context, subject, prefix string, deleted bool) 
 	return all, rows.Err()
 }
 
-// Knows says whether a schema with exactly this text, and this beside it, has an id.
+// Knows reports whether a schema with exactly this text, references, metadata and rules has an id.
 func (d *DB) Knows(ctx context.Context, s Schema) (bool, error) {
 	text, err := saidText(s.References, string(s.Metadata), string(s.RuleSet))
 	if err != nil {
@@ -137,23 +137,23 @@ func (d *DB) Knows(ctx context.Context, s Schema) (bool, error) {
 	return n > 0, err
 }
 
-// MaxID is the greatest id that was given.
+// MaxID returns the greatest id assigned so far.
 func (d *DB) MaxID(ctx context.Context) (id int, err error) {
 	err = d.read.QueryRowContext(ctx, `SELECT value - 1 FROM counters WHERE name = 'schema'`).Scan(&id)
 	return id, err
 }
 
-// look asks for a setting.
+// look queries a setting.
 func (d *DB) look(ctx context.Context, args ...any) *sql.Row {
 	return d.read.QueryRowContext(ctx, `SELECT value FROM settings WHERE subject = ? AND name = ?`, args...)
 }
 
-// Setting that counts for a subject, "" if there is none.
+// Setting returns the setting in effect for a subject, or "".
 func (d *DB) Setting(ctx context.Context, subject, name string) (string, error) {
 	return settingOf(ctx, subject, name, d.look)
 }
 
-// Settings are those that a subject itself has, but for its mode.
+// Settings returns a subject's own settings, without its mode.
 func (d *DB) Settings(ctx context.Context, subject string) (map[string]string, error) {
 	rows, err := d.read.QueryContext(ctx, `SELECT name, value FROM settings WHERE subject = ? AND name <> 'mode'`, subject)
 	if err != nil {
@@ -171,7 +171,8 @@ func (d *DB) Settings(ctx context.Context, subject string) (map[string]string, e
 	return all, rows.Err()
 }
 
-// Mode of a subject ("": of all). Without orDefault, one that has none is a [*Refusal].
+// Mode returns a subject's mode, or the global one for "". Without orDefault, a subject with no mode gets a
+// [*Refusal].
 func (d *DB) Mode(ctx context.Context, subject string, orDefault bool) (string, error) {
 	if subject != "" && !orDefault {
 		var mode string
@@ -184,7 +185,7 @@ func (d *DB) Mode(ctx context.Context, subject string, orDefault bool) (string, 
 	return modeOf(ctx, subject, d.look)
 }
 
-// SchemaByID is a schema wherever it is used. Errors: a [*Refusal].
+// SchemaByID returns the schema with an id. Errors: a [*Refusal].
 func (d *DB) SchemaByID(ctx context.Context, id int) (Schema, error) {
 	s := Schema{ID: id}
 	var refs string
@@ -198,7 +199,7 @@ func (d *DB) SchemaByID(ctx context.Context, id int) (Schema, error) {
 	return s, s.parseSaid(refs)
 }
 
-// Uses of a schema: subjects and versions. Errors: a [*Refusal].
+// Uses returns the subjects and versions that use a schema. Errors: a [*Refusal].
 func (d *DB) Uses(ctx context.Context, id int, deleted bool) ([]Schema, error) {
 	if _, err := d.SchemaByID(ctx, id); err != nil {
 		return nil, err
@@ -238,7 +239,7 @@ func (d *DB) Lookup(ctx context.Context, subject, schemaType, text string, refer
 	return s, err
 }
 
-// Referrers are the ids of schemas that refer to a version.
+// Referrers returns the ids of the schemas that refer to a version.
 func (d *DB) Referrers(ctx context.Context, subject string, version int) ([]int, error) {
 	return list[int](ctx, d.read, `SELECT schema FROM refs WHERE subject = ? AND version = ? ORDER BY schema`, subject, version)
 }
@@ -246,13 +247,13 @@ func (d *DB) Referrers(ctx context.Context, subject string, version int) ([]int,
 const liveReferrers = `SELECT schema FROM refs r WHERE subject = ? AND version = ?
 	AND EXISTS (SELECT 1 FROM versions v WHERE v.schema = r.schema AND v.deleted = 0) ORDER BY schema`
 
-// LiveReferrers are those of [DB.Referrers] that have a version which is not deleted.
+// LiveReferrers returns those of [DB.Referrers] that have a live version.
 func (d *DB) LiveReferrers(ctx context.Context, subject string, version int) ([]int, error) {
 	return list[int](ctx, d.read, liveReferrers, subject, version)
 }
 
-// Level is the compatibility set for a subject ("": for all). Without orDefault, one that
-// has none is a [*Refusal].
+// Level returns a subject's compatibility level, or the global one for "". Without orDefault, a subject with no
+// level gets a [*Refusal].
 func (d *DB) Level(ctx context.Context, subject string, orDefault bool) (level string, err error) {
 	names := []string{subject}
 	if orDefault && subject != "" {

@@ -7,8 +7,8 @@ import (
 	"fmt"
 )
 
-// migrations are the steps of the tables' layout; the number of those done is the schema
-// version of a file. Each is run once, in a transaction, and never changed afterwards.
+// migrations are the steps that build the table layout. A file's schema version is the number of steps applied.
+// Each runs once, in a transaction, and must never be changed.
 var migrations = []string{
 	`CREATE TABLE meta (name TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
 	CREATE TABLE position (one INTEGER PRIMARY KEY CHECK (one = 1), off INTEGER NOT NULL, epoch INTEGER NOT NULL);
@@ -25,24 +25,23 @@ var migrations = []string{
 	`CREATE TABLE settings (subject TEXT NOT NULL, name TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY (subject, name)) WITHOUT ROWID;`,
 }
 
-// settingsVersion is the first schema version that has settings, and so the one that operations
-// of the second vocabulary need.
+// settingsVersion is the first schema version with settings, which operations of vocabulary 2 need.
 const settingsVersion = 3
 
-// SchemaVersion is the layout of the tables that this binary makes and serves.
+// SchemaVersion is the table layout that this binary creates and serves.
 var SchemaVersion = len(migrations)
 
-// ErrNewer: a file was made by a newer binary.
+// ErrNewer means that a newer binary created the file.
 var ErrNewer = errors.New("layout of the database is newer than this version knows")
 
-// versionOf is the schema version of a file, 0 if it is empty.
+// versionOf returns a file's schema version, or 0 if it is empty.
 func versionOf(ctx context.Context, q querier) (int, error) {
 	var v int
 	err := q.QueryRowContext(ctx, `PRAGMA user_version`).Scan(&v)
 	return v, err
 }
 
-// migrate brings the tables to a version, in one transaction.
+// migrate migrates the tables to a version, in one transaction.
 func migrate(ctx context.Context, c *sql.Conn, to int) error {
 	from, err := versionOf(ctx, c)
 	if err != nil {

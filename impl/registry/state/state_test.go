@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// journal is what a test appended.
+// journal holds the records that a test appended.
 type journal struct {
 	t       *testing.T
 	records []Record
@@ -148,7 +148,7 @@ func TestCopyBesideWriter(t *testing.T) {
 	steps, last := 0, j.records[len(j.records)-1].Offset
 	copied := filepath.Join(dir, "copy")
 	require.NoError(t, d.CopyTo(between{ctx, func() {
-		if steps++; steps < 50 { // a copy that begins anew after each write ends too
+		if steps++; steps < 50 { // bounded, so that a copy that restarts after each write also ends
 			j.do(d, register("other", fmt.Sprint("y", steps)))
 		}
 	}}, copied, nil))
@@ -160,7 +160,7 @@ func TestCopyBesideWriter(t *testing.T) {
 		require.Equal(t, want, img.Digest)
 	}
 	require.ErrorIs(t, d.CopyTo(ctx, copied, nil), os.ErrExist)
-	// What is wrong with a file is said at a pace as well.
+	// A damaged file is also reported when reads are throttled.
 	b, err := os.ReadFile(copied)
 	require.NoError(t, err)
 	clear(b[8192:12288])
@@ -226,7 +226,7 @@ func TestMigrate(t *testing.T) {
 	require.ErrorIs(t, err, ErrNewer)
 }
 
-// A registry is moved in with its ids; nothing that is there is overwritten.
+// An import keeps the ids, and overwrites nothing.
 func TestImport(t *testing.T) {
 	ctx := context.Background()
 	d, j := open(t, t.TempDir()), &journal{t: t}
@@ -261,7 +261,7 @@ func TestImport(t *testing.T) {
 	require.Equal(t, 40409, j.do(d, Op{Type: OpDeleteMode, Subject: "a"}).Refused.Code)
 	require.Equal(t, Result{ID: 10, Version: 5}, j.do(d, register("a", "c")), "after all that came")
 
-	// Who may not write changes nothing; one's own mode counts before that of all.
+	// A read-only mode blocks changes, and a subject's own mode overrides the global one.
 	j.do(d, Op{Type: OpSetMode, Mode: ReadOnly})
 	require.Equal(t, 42205, j.do(d, register("a", "d")).Refused.Code)
 	require.Equal(t, 42205, j.do(d, Op{Type: OpDeleteSubject, Subject: "a"}).Refused.Code)
@@ -271,7 +271,7 @@ func TestImport(t *testing.T) {
 	require.Equal(t, 42205, j.do(d, register("a", "e")).Refused.Code)
 }
 
-// What is said of a schema beside its text makes it another, and is kept.
+// Different references, metadata or rules make a different schema, and are stored.
 func TestSaid(t *testing.T) {
 	ctx := context.Background()
 	d, j := open(t, t.TempDir()), &journal{t: t}

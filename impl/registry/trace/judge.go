@@ -5,10 +5,9 @@ import (
 	"slices"
 )
 
-// Judge holds what was recorded, of all instances and in the order in which it happened,
-// against what checkpoints have to keep to (the properties of spec/kafkasql; keep is how
-// many images are kept). It returns the first violation of each kind, nil if there is
-// none. What is judged is the outcome: it does not know the decisions that led to it.
+// Judge checks the events of all instances, in the order in which they happened, against the properties of
+// spec/kafkasql. keep is the number of images kept. It returns the first violation of each kind, or nil. It checks
+// outcomes only, not the decisions behind them.
 func Judge(events []Event, keep int) []error {
 	j := &judge{keep: keep, lives: map[string]*life{}, commits: map[string]Event{}, applied: map[int64]bool{}, order: map[string]string{}, seen: map[string]bool{}}
 	for _, e := range events {
@@ -24,7 +23,7 @@ type life struct {
 	last  int64 // applied, -1: nothing
 	ready bool
 	ended bool
-	began bool // has restored, or replays all
+	began bool // it has restored an image, or replays the whole journal
 }
 
 type judge struct {
@@ -73,7 +72,7 @@ func (j *judge) step() {
 	switch e.Action {
 	case Start:
 		l.start = e
-		if e.Journal != j.journal { // made anew
+		if e.Journal != j.journal { // the journal was recreated
 			j.journal, j.applied, j.order = e.Journal, map[int64]bool{}, map[string]string{}
 		}
 	case Install:
@@ -98,8 +97,7 @@ func (j *judge) step() {
 	}
 }
 
-// install judges a restore: it is what was committed, of this journal, and what comes after
-// it is still there.
+// install checks a restore: the image was committed, belongs to this journal, and the records after it still exist.
 func (j *judge) install(l *life) {
 	e := j.event
 	if c, ok := j.commits[e.Checkpoint]; ok && (c.Offset != e.Offset || c.Epoch != e.Epoch || c.Key != e.Key) {
@@ -114,7 +112,7 @@ func (j *judge) install(l *life) {
 	l.last, l.began = e.Offset, true
 }
 
-// apply judges that what is applied is the next of the journal, and the same for all.
+// apply checks that the applied records are the journal's next ones, and the same for all instances.
 func (j *judge) apply(l *life) {
 	e := j.event
 	if !l.began {
@@ -148,7 +146,7 @@ func (j *judge) becomeReady(l *life) {
 	l.ready = true
 }
 
-// apart judges what is done to all.
+// apart checks the actions that belong to no instance.
 func (j *judge) apart() {
 	e := j.event
 	switch e.Action {
@@ -177,7 +175,7 @@ func (j *judge) apart() {
 	}
 }
 
-// Count is how often each action was recorded.
+// Count returns the number of events with one of the given actions.
 func Count(events []Event, actions ...string) (n int) {
 	for _, e := range events {
 		if slices.Contains(actions, e.Action) {

@@ -1,5 +1,4 @@
-// Package trace records what instances of a registry do, by the names of the actions of
-// spec/kafkasql, and judges what was recorded.
+// Package trace records the actions of registry instances, under their names in spec/kafkasql, and validates them.
 package trace
 
 import (
@@ -11,36 +10,35 @@ import (
 	"sync"
 )
 
-// Event is one action. Fields that an action has not are zero.
+// Event is one action. Fields that do not apply to it are zero.
 type Event struct {
 	// Seq numbers the events of a recorder from 1.
 	Seq    int64  `json:"seq"`
 	Action string `json:"action"`
-	// Instance names one life of a process.
+	// Instance identifies one start of a process.
 	Instance string `json:"instance,omitempty"`
 	// Journal is the identity of the journal.
 	Journal string `json:"journal,omitempty"`
-	// Offset, inclusive, and Epoch: of the record that was appended or applied last, or
-	// that an image ends with; where the journal starts, of TrimJournal; the first that is
-	// missing, of GiveUp and OutOfRange; -1: of nothing.
+	// Offset and Epoch identify the last record appended, applied or in an image. For TrimJournal, Offset is the
+	// new start, and for GiveUp and OutOfRange the first missing offset. -1 means none.
 	Offset int64 `json:"offset"`
 	Epoch  int32 `json:"epoch,omitempty"`
-	// First of the records of an Apply, and a sum of all of them.
+	// First is the first offset of an Apply, and Sum a checksum of its records.
 	First int64  `json:"first,omitempty"`
 	Sum   string `json:"sum,omitempty"`
-	// Start and End of the journal as they were seen by Start and TrimJournal. End is of
-	// BecomeReady too: what had to be applied.
+	// Start and End are the journal's bounds as Start and TrimJournal saw them. For BecomeReady, End is the offset
+	// that had to be reached.
 	Start int64 `json:"start,omitempty"`
 	End   int64 `json:"end,omitempty"`
-	// Checkpoint and Key of an attempt; Kept are those that a TrimJournal or
-	// CollectGarbage relies on.
+	// Checkpoint and Key identify an attempt. Kept lists the checkpoints that a TrimJournal or CollectGarbage
+	// relies on.
 	Checkpoint string   `json:"checkpoint,omitempty"`
 	Key        string   `json:"key,omitempty"`
 	Digest     string   `json:"digest,omitempty"`
 	Kept       []string `json:"kept,omitempty"`
-	// Tail: of Install, the records that were skipped; of BecomeReady, those replayed.
+	// Tail is the number of records that an Install skipped, or that a BecomeReady replayed.
 	Tail int64 `json:"tail,omitempty"`
-	// Reason of what was refused.
+	// Reason explains a refusal.
 	Reason string `json:"reason,omitempty"`
 }
 
@@ -72,8 +70,7 @@ const (
 	DamageObject   = "DamageObject"
 )
 
-// Recorder takes events of all instances of a process, in the order in which they
-// happened. Nil records nothing.
+// Recorder records the events of all instances in a process, in order. A nil *Recorder records nothing.
 type Recorder struct {
 	mu  sync.Mutex
 	w   io.Writer
@@ -81,10 +78,10 @@ type Recorder struct {
 	err error
 }
 
-// NewRecorder records into w, a line of JSON for each event, each written at once.
+// NewRecorder returns a recorder that writes each event to w as one JSON line, in one write.
 func NewRecorder(w io.Writer) *Recorder { return &Recorder{w: w} }
 
-// Record records an event, whose Seq it gives.
+// Record sets an event's Seq, and records it.
 func (r *Recorder) Record(e Event) {
 	if r == nil {
 		return
@@ -102,7 +99,7 @@ func (r *Recorder) Record(e Event) {
 	}
 }
 
-// Err is the first error of writing.
+// Err returns the first write error.
 func (r *Recorder) Err() error {
 	if r == nil {
 		return nil
@@ -112,8 +109,8 @@ func (r *Recorder) Err() error {
 	return r.err
 }
 
-// Read reads what was recorded. A line that a kill has cut off is left out: the last one, or
-// the beginning of one where another process went on in the same file.
+// Read reads recorded events. It skips a line that a kill cut off, whether at the end of the file or before the
+// next process's events.
 func Read(r io.Reader) (events []Event, err error) {
 	lines := bufio.NewReader(r)
 	for n := 1; ; n++ {

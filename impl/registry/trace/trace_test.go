@@ -46,8 +46,8 @@ func find(events []Event, action, instance string) *Event {
 	return &events[i]
 }
 
-// A journal may begin earlier than it did: a broker that is killed soon after a trim has
-// forgotten it. What is judged of a start is the journal as that start saw it.
+// A journal's start may move back, since a broker that is killed soon after a trim forgets it. A start is checked
+// against the journal as that start saw it.
 func TestJudgeStartGoesBack(t *testing.T) {
 	back := append(run(),
 		Event{Action: Start, Instance: "c", Journal: "j", End: 10, Offset: -1},

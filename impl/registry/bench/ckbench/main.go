@@ -1,10 +1,10 @@
-// Command ckbench measures what checkpoints cost and what they save, over databases of
-// different sizes, and writes a table (Markdown) and plots (SVG):
+// Command ckbench measures the cost and benefit of checkpoints for databases of several sizes, and writes a
+// Markdown table and SVG plots:
 //
 //	go run ./bench/ckbench -out ../../docs/registry
 //
-// The journal is the embedded one, each write flushed; the images go to a directory, each
-// flushed. Everything is made from a seed; the times are the machine's.
+// It uses the embedded journal and a directory of images, and flushes every write and image. The data comes from a
+// seed.
 package main
 
 import (
@@ -27,15 +27,14 @@ import (
 	"github.com/quorate/quorate/impl/registry/cli"
 )
 
-// shape is a database and the journal that leads to it.
+// shape describes a database and the journal that produces it.
 type shape struct {
 	rows, payload, factor int
 }
 
 func (s shape) records() int { return s.rows * s.factor }
 
-// shapes are all combinations whose journal has at most so many records, the small ones
-// first.
+// shapes returns all combinations whose journal has at most the given number of records, smallest first.
 func shapes(most int) (all []shape) {
 	for _, f := range []int{1, 10} {
 		for _, p := range []int{100, 1000} {
@@ -73,7 +72,7 @@ func main() {
 	}
 }
 
-// run measures shapes. keep: those that are not in the list stay as they were.
+// run measures shapes. With keep, earlier results for other shapes are preserved.
 func run(out, scratch string, list []shape, keep bool) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -102,7 +101,7 @@ func run(out, scratch string, list []shape, keep bool) error {
 		if err := os.RemoveAll(filepath.Join(dir, fmt.Sprint(n))); err != nil {
 			return err
 		}
-		// After each, so that a run that is ended has told what it knows.
+		// Publish after each shape, so that an interrupted run keeps its results.
 		if err := publish(out, all); err != nil {
 			return err
 		}
@@ -110,7 +109,7 @@ func run(out, scratch string, list []shape, keep bool) error {
 	return nil
 }
 
-// recall reads what was measured before.
+// recall reads earlier results.
 func recall(out string) (all []result, err error) {
 	b, err := os.ReadFile(filepath.Join(out, "results.json"))
 	if errors.Is(err, os.ErrNotExist) {
@@ -122,8 +121,7 @@ func recall(out string) (all []result, err error) {
 	return all, err
 }
 
-// publish writes table and plots, and the numbers for a run that measures some of them anew,
-// or prints the table.
+// publish writes the table, the plots and the raw results for later runs, or prints the table.
 func publish(out string, all []result) error {
 	slices.SortStableFunc(all, func(a, b result) int {
 		return cmp.Or(a.Factor-b.Factor, a.Payload-b.Payload, a.Rows-b.Rows)
@@ -151,7 +149,7 @@ func publish(out string, all []result) error {
 	return plots(out, all)
 }
 
-// cpu is what the processor calls itself.
+// cpu returns the processor's model name.
 func cpu() string {
 	b, err := os.ReadFile("/proc/cpuinfo")
 	if err != nil {
@@ -165,7 +163,7 @@ func cpu() string {
 	return runtime.GOARCH
 }
 
-// load is the load average of a minute, "unknown" where it is not told.
+// load returns the one-minute load average, or "unknown".
 func load() string {
 	b, err := os.ReadFile("/proc/loadavg")
 	if err != nil {

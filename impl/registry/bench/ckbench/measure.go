@@ -20,20 +20,20 @@ import (
 	"github.com/quorate/quorate/impl/registry/state"
 )
 
-// sample is what is measured of a shape.
+// sample holds the raw measurements of a shape.
 type sample struct {
 	shape
 	raw, stored int64
 	// Of each checkpoint.
 	total, work, capture, pause []time.Duration
-	// Of writes and reads while nothing else is done, and while a checkpoint is made.
+	// Latencies of writes and reads, when idle and during a checkpoint.
 	writeIdle, writeDuring, readIdle, readDuring []time.Duration
-	// Start from the whole journal, and from an image with a tail of so many records.
+	// Start times from the whole journal, and from an image plus a tail of records.
 	without, with time.Duration
 	tail          int64
 }
 
-// result is what is told of it.
+// result summarizes a sample.
 type result struct {
 	Rows, Payload, Factor int
 	Raw, Stored           int64
@@ -58,15 +58,14 @@ func (r *sample) result() result {
 	}
 }
 
-// latency is of N calls: the middle, the slowest of a hundred, the slowest of all, and how many
-// were slow.
+// latency summarizes N calls: the median, the 99th percentile, the maximum, and the number of slow ones.
 type latency struct {
 	N              int
 	P50, P99, P100 time.Duration
 	Slow           int
 }
 
-// slow is what no write should take.
+// slow is a latency that no write should reach.
 const slow = 50 * time.Millisecond
 
 func latencyOf(d []time.Duration) latency {
@@ -79,14 +78,13 @@ func latencyOf(d []time.Duration) latency {
 	return l
 }
 
-// enough are so many reads that a hundredth of them is more than chance. Latencies are taken
-// with and without a checkpoint in turns, each turn as long as the other: what else the
-// machine does falls on both.
+// enough is the number of reads for a meaningful 99th percentile. Periods with and without a checkpoint alternate
+// and are equally long, so other load affects both alike.
 const (
 	enough = 3000
-	fewest = 3  // checkpoints, unless one of them has ten times as many reads
+	fewest = 3  // checkpoints, unless one alone has ten times enough reads
 	most   = 40 // checkpoints
-	// A turn without a checkpoint is no shorter and no longer than this.
+	// Bounds on a period without a checkpoint.
 	shortTurn, longTurn = 200 * time.Millisecond, 20 * time.Second
 )
 
@@ -101,8 +99,8 @@ func filler(r *rand.Rand, size int) string {
 	return b.String()[:size]
 }
 
-// history writes the journal that leads to a shape. Of each row there are as many records
-// as its factor: the schema is registered, deleted, registered again, and so on.
+// history writes the journal that produces a shape. Each row gets as many records as the shape's factor, by
+// registering and deleting its schema repeatedly.
 func history(ctx context.Context, k *journal.KRaft, s shape) error {
 	r := rand.New(rand.NewPCG(1, uint64(s.rows*s.factor)))
 	var batch [][]byte
@@ -145,7 +143,7 @@ func history(ctx context.Context, k *journal.KRaft, s shape) error {
 	return flush()
 }
 
-// measure measures a shape. That the rows are those of a full replay is part of it.
+// measure measures a shape, and checks that a restore has the same rows as a full replay.
 func measure(ctx context.Context, dir string, s shape) (r sample, err error) {
 	r.shape = s
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -180,7 +178,7 @@ func measure(ctx context.Context, dir string, s shape) (r sample, err error) {
 	if err := r.load(ctx, a); err != nil {
 		return r, err
 	}
-	// A tail, and a start with it; the last write of the load may still be under way.
+	// Append a tail and start with it. The load's last write may still be in flight.
 	bounds, err := k.Bounds(ctx)
 	if err != nil {
 		return r, err
@@ -197,7 +195,7 @@ func measure(ctx context.Context, dir string, s shape) (r sample, err error) {
 	if err := history(ctx, k, shape{rows: int(r.tail), payload: s.payload, factor: 1}); err != nil {
 		return r, err
 	}
-	// Not while the first instance applies the same tail: a start is alone.
+	// Wait until the first instance has applied the tail, so that the start runs alone.
 	if bounds, err = k.Bounds(ctx); err != nil {
 		return r, err
 	}
@@ -229,7 +227,8 @@ func measure(ctx context.Context, dir string, s shape) (r sample, err error) {
 	return r, nil
 }
 
-// starts from a checkpoint are measured, each in an empty directory. One alone is too short to tell.
+// starts is the number of measured starts from a checkpoint, each in an empty directory. One is too short to
+// measure reliably.
 const starts = 5
 
 // restored checks that an instance began with an image, and has the rows of a full replay.
@@ -259,9 +258,9 @@ func start(ctx context.Context, cfg registry.Config) (*registry.Instance, error)
 	}
 }
 
-// load takes latencies of a writer and a reader, without and with checkpoints.
+// load measures the latencies of a writer and a reader, without and with checkpoints.
 func (r *sample) load(ctx context.Context, a *registry.Instance) error {
-	running, cancel := context.WithCancel(ctx) // no write is given up: it might yet happen
+	running, cancel := context.WithCancel(ctx) // an abandoned write might still take effect
 	var mu sync.Mutex
 	var during bool
 	var failed error
@@ -346,7 +345,7 @@ func (r *sample) load(ctx context.Context, a *registry.Instance) error {
 	return nil
 }
 
-// quantile of durations, 0 of none.
+// quantile returns a quantile of durations, or 0 if there are none.
 func quantile(d []time.Duration, q float64) time.Duration {
 	if len(d) == 0 {
 		return 0

@@ -58,8 +58,8 @@ func (l latency) String() string {
 	return fmt.Sprintf("%.2f / %.2f / %.2f", ms(l.P50), ms(l.P99), ms(l.P100))
 }
 
-// fit is the line y = a + b·x of least squares of the relative error, with a not negative: the
-// small ones count as much as the large.
+// fit returns the line y = a + b·x, with a ≥ 0, that minimizes the squared relative error. So small values weigh as
+// much as large ones.
 func fit(x, y []float64) (a, b float64) {
 	var s, sx, sy, sxx, sxy float64
 	for i := range x {
@@ -68,7 +68,7 @@ func fit(x, y []float64) (a, b float64) {
 	}
 	b = (s*sxy - sx*sy) / (s*sxx - sx*sx)
 	a = (sy - b*sx) / s
-	if !(a >= 0) { // or there are no two points
+	if !(a >= 0) { // also if there are fewer than two points
 		return 0, sxy / sxx
 	}
 	return a, b

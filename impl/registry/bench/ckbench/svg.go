@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// line of a plot; both axes are logarithmic.
+// line is one line of a plot with logarithmic axes.
 type line struct {
 	name   string
 	points [][2]float64

@@ -2,5 +2,5 @@
 
 package main
 
-// settle does nothing where there is no call for it.
+// settle does nothing on systems without sync.
 func settle() {}

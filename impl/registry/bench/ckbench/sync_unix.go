@@ -4,6 +4,6 @@ package main
 
 import "syscall"
 
-// settle has the kernel write what a setup left behind, so that it does not do so in the
-// midst of what is measured: it begins after half a minute, and whoever flushes then waits.
+// settle makes the kernel write back the setup's dirty pages now. It would otherwise start after half a minute, and
+// delay the measured flushes.
 func settle() { syscall.Sync() }

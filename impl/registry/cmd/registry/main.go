@@ -1,5 +1,4 @@
-// Command registry is a schema registry that is fed by a journal and starts from
-// checkpoints; docs/registry.md tells how it is used.
+// Command registry is a schema registry that is fed by a journal and starts from checkpoints. See docs/registry.md.
 package main
 
 import (

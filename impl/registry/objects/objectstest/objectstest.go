@@ -1,4 +1,4 @@
-// Package objectstest is what every store of images must pass.
+// Package objectstest has the tests that every image store must pass.
 package objectstest
 
 import (
@@ -36,7 +36,7 @@ func Run(t *testing.T, s objects.Store) {
 	require.NoError(t, err)
 	require.Len(t, some, 1)
 
-	// Of several who write the same name one does.
+	// Of several concurrent writers of one key, exactly one succeeds.
 	var wg sync.WaitGroup
 	errs := make([]error, 8)
 	for i := range errs {

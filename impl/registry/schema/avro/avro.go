@@ -53,7 +53,7 @@ func (Language) ParseFlawed(text string, refs []schema.Reference) (schema.Schema
 	return &parsed{root: root, doc: doc, named: p.named, text: out.String(), flaw: p.flaw}, nil
 }
 
-// Flaw is what [schema.Flaw] returns.
+// Flaw implements [schema.Flaw].
 func (p *parsed) Flaw() error { return p.flaw }
 
 // Text implements [schema.Schema].

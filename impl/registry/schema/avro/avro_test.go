@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// One schema, in whatever order it is written, has one text.
+// A schema has one canonical text, whatever the order of its attributes.
 func TestText(t *testing.T) {
 	for text, want := range map[string]string{
 		` {"type" : "string"} `: `"string"`,

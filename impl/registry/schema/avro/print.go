@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/impl/registry/schema"
 )
 
-// attributes are those that a type begins with, in the order in which Avro's own library
-// prints them. Others follow by name, and aliases are last.
+// attributes lists each type's leading attributes, in the order in which Avro's library prints them. Others follow
+// by name, and aliases come last.
 var attributes = map[string][]string{
 	"record": {"doc", "fields"}, "error": {"doc", "fields"}, "enum": {"doc", "symbols", "default"}, "fixed": {"doc", "size"},
 	"array": {"items"}, "map": {"values"},
@@ -49,7 +49,7 @@ func (p *printer) list(all []any, f func(any)) {
 	p.WriteByte(']')
 }
 
-// schema writes a schema that stands within a namespace.
+// schema prints a schema that is nested in a namespace.
 func (p *printer) schema(v any, space string) {
 	switch v := v.(type) {
 	case string:

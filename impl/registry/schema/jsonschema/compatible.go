@@ -14,17 +14,17 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// comparison asks whether a reader's schema accepts all that a writer writes. It says yes only
-// if that follows from the keywords of both; there are schemas of which it cannot be told.
+// comparison decides whether a reader's schema accepts every value that a writer's allows. It answers yes only if
+// that follows from their keywords, so some compatible pairs are refused.
 type comparison struct {
 	*effort
-	docs    map[string]any // of both, by where they are
+	docs    map[string]any // the documents of both schemas, by location
 	texts   map[*jsonschema.Schema]string
 	lenient bool
-	seen    map[string]bool // what is being compared: in what refers to itself it is taken to hold
+	seen    map[string]bool // the pairs being compared, which recursive references assume to hold
 }
 
-// gaps are what a reader does not accept.
+// gaps returns the reasons why a reader does not accept a writer's values.
 func (c *comparison) gaps(at string, r *jsonschema.Schema, w writes) []string {
 	if r == nil || w.kinds == 0 || slices.Contains(w.all, r) || c.unchanged(r, w) {
 		return nil
@@ -61,13 +61,13 @@ func (c *comparison) gaps(at string, r *jsonschema.Schema, w writes) []string {
 	return gaps
 }
 
-// unchanged says whether a schema is written as one of the writer's is, and refers to nothing.
+// unchanged reports whether a schema has the same text as one of the writer's, and no references.
 func (c *comparison) unchanged(r *jsonschema.Schema, w writes) bool {
 	text := c.text(r)
 	return text != "" && w.some(func(s *jsonschema.Schema) bool { return text == c.text(s) })
 }
 
-// text stands for that of a part of one of the two, "" if it is elsewhere or refers to others.
+// text returns a key for a subschema's text, or "" if it is in another document or has references.
 func (c *comparison) text(s *jsonschema.Schema) string {
 	text, ok := c.texts[s]
 	if !ok {
@@ -109,7 +109,7 @@ func (c *comparison) textOf(s *jsonschema.Schema) string {
 	return ""
 }
 
-// direct are the gaps without taking alternatives of the writer apart.
+// direct returns the gaps without splitting the writer's alternatives.
 func (c *comparison) direct(at string, r *jsonschema.Schema, w writes) (gaps []string) {
 	gap := func(format string, args ...any) { gaps = append(gaps, at+": "+fmt.Sprintf(format, args...)) }
 	if values, ok := w.values(); ok {
@@ -181,8 +181,7 @@ func (k kinds) String() string {
 	return strings.Join(names, ", ")
 }
 
-// oneOf says whether all that is written is one of some alternatives, and of no other if only
-// one may be.
+// oneOf reports whether every written value matches one of some alternatives, and no other if they are exclusive.
 func (c *comparison) oneOf(at string, all []*jsonschema.Schema, w writes, only bool) bool {
 	if values, ok := w.values(); ok {
 		return !slices.ContainsFunc(values, func(v any) bool {
@@ -208,7 +207,7 @@ func (c *comparison) oneOf(at string, all []*jsonschema.Schema, w writes, only b
 	return parts != nil && !slices.ContainsFunc(parts, func(part writes) bool { return part.kinds != 0 && !c.oneOf(at, all, part, only) })
 }
 
-// never says whether nothing that is written is accepted by a schema.
+// never reports whether a schema accepts none of the written values.
 func (c *comparison) never(at string, w writes, s *jsonschema.Schema) bool {
 	if c.apart(w, c.written(s), 4) {
 		return true
@@ -219,7 +218,7 @@ func (c *comparison) never(at string, w writes, s *jsonschema.Schema) bool {
 	return slices.ContainsFunc(w.none, func(n *jsonschema.Schema) bool { return len(c.gaps(at, n, c.written(s))) == 0 })
 }
 
-// apart says whether no value is in both.
+// apart reports whether two sets of values are disjoint.
 func (e *effort) apart(a, b writes, depth int) bool {
 	e.spend(10)
 	if a.kinds&b.kinds == 0 {
@@ -290,7 +289,7 @@ func numbers(at string, r *jsonschema.Schema, w writes) (gaps []string) {
 	return gaps
 }
 
-// limits compares a least and a most of something.
+// limits compares a minimum and a maximum count.
 func limits(at, what string, r *jsonschema.Schema, w writes, of func(*jsonschema.Schema) (least, most *int)) (gaps []string) {
 	least, most := of(r)
 	if least != nil && *least > 0 && !w.some(func(s *jsonschema.Schema) bool { l, _ := of(s); return l != nil && *l >= *least }) {
@@ -324,7 +323,7 @@ func (c *comparison) arrays(at string, r *jsonschema.Schema, w writes) []string 
 	if r.UnevaluatedItems != nil {
 		gaps = append(gaps, at+": unevaluatedItems cannot be compared")
 	}
-	// The places that any schema names, and one for all that come after them.
+	// Compare each position that a schema names, and one for all later positions.
 	places, most := placesOf(r), -1
 	for _, s := range w.all {
 		places = max(places, placesOf(s))
@@ -341,7 +340,7 @@ func (c *comparison) arrays(at string, r *jsonschema.Schema, w writes) []string 
 			gaps = append(gaps, c.gaps(fmt.Sprintf("%s/%d", at, i), s, values)...)
 		}
 		if values.kinds == 0 {
-			break // there is none here, and so none after it
+			break // the array cannot be this long
 		}
 	}
 	return gaps
@@ -402,7 +401,7 @@ func (c *comparison) objects(at string, r *jsonschema.Schema, w writes) []string
 	return append(gaps, c.others(at, r, w)...)
 }
 
-// others compares the properties that no schema names.
+// others compares the properties that neither schema names.
 func (c *comparison) others(at string, r *jsonschema.Schema, w writes) (gaps []string) {
 	rest := asSchema(r.AdditionalProperties)
 	if c.lenient {
@@ -420,8 +419,8 @@ func (c *comparison) others(at string, r *jsonschema.Schema, w writes) (gaps []s
 		}
 		return nil
 	}
-	// accepted says whether a schema accepts all others that one of the writer's allows,
-	// but for those that the reader has a pattern of.
+	// accepted reports whether a schema accepts all additional properties that one of the writer's allows, except
+	// those that match a pattern of the reader.
 	accepted := func(s, by *jsonschema.Schema, except map[jsonschema.Regexp]*jsonschema.Schema) bool {
 		for re, p := range by.PatternProperties {
 			if same(except, re) == nil && len(c.gaps(at+"/*", s, c.written(p))) > 0 {
@@ -447,7 +446,7 @@ func (c *comparison) others(at string, r *jsonschema.Schema, w writes) (gaps []s
 	return gaps
 }
 
-// dependent compares what is asked of an object that has some property.
+// dependent compares the requirements that the presence of a property triggers.
 func (c *comparison) dependent(at string, r *jsonschema.Schema, w writes) (gaps []string) {
 	asked, before := dependencies(r), map[string][]*jsonschema.Schema{}
 	for _, s := range w.all {
@@ -469,7 +468,7 @@ func (c *comparison) dependent(at string, r *jsonschema.Schema, w writes) (gaps 
 	return gaps
 }
 
-// dependencies are the schemas for objects that have a property.
+// dependencies returns the schemas that apply when a property is present.
 func dependencies(s *jsonschema.Schema) map[string][]*jsonschema.Schema {
 	all := map[string][]*jsonschema.Schema{}
 	for name, v := range s.Dependencies {

@@ -4,21 +4,21 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// maxEffort is what one comparison may take, in steps of some ten nanoseconds.
+// maxEffort is the budget of one comparison, in steps of about ten nanoseconds.
 const maxEffort = 200_000_000
 
-// effort is what a comparison may still take. Schemas that are compared alternative by
-// alternative can need more than anybody would wait for.
+// effort is a comparison's remaining budget. Comparing alternative by alternative could otherwise take practically
+// for ever.
 type effort struct {
 	left    int
 	weights map[*jsonschema.Schema]int
 	listed  map[*jsonschema.Schema]listed
 }
 
-// exhausted ends, as a panic, what would take too much.
+// exhausted is the panic value that ends a comparison over budget.
 type exhausted struct{}
 
-// bounded says whether f came to its end, and did not take too much.
+// bounded runs f, and reports whether it finished within the budget.
 func bounded(f func()) (ended bool) {
 	defer func() {
 		switch e := recover().(type) {
@@ -35,14 +35,14 @@ func newEffort(left int) *effort {
 	return &effort{left: left, weights: map[*jsonschema.Schema]int{}, listed: map[*jsonschema.Schema]listed{}}
 }
 
-// spend is called before something is done. It panics with exhausted.
+// spend charges for work before it is done. It panics with exhausted.
 func (e *effort) spend(steps int) {
 	if e.left -= steps; e.left < 0 {
 		panic(exhausted{})
 	}
 }
 
-// listed are the texts that a schema counts up, and what else it asks for.
+// listed holds a schema's enumerated strings, and its other requirements.
 type listed struct {
 	texts map[string]bool
 	rest  *jsonschema.Schema
@@ -66,7 +66,7 @@ func listOf(s *jsonschema.Schema) listed {
 	return l
 }
 
-// accepts says whether a schema accepts a value. In a long list it finds a text at once.
+// accepts reports whether a schema accepts a value. It looks strings up in constant time in a long enum.
 func (e *effort) accepts(s *jsonschema.Schema, v any) bool {
 	if text, ok := v.(string); ok && (s.Enum != nil || s.Const != nil) {
 		l, ok := e.listed[s]
@@ -83,7 +83,7 @@ func (e *effort) accepts(s *jsonschema.Schema, v any) bool {
 	return s.Validate(v) == nil
 }
 
-// weight is what it takes to hold one value against a schema.
+// weight returns the cost of validating one value against a schema.
 func (e *effort) weight(s *jsonschema.Schema) int {
 	if s == nil {
 		return 0
@@ -92,7 +92,7 @@ func (e *effort) weight(s *jsonschema.Schema) int {
 		return n
 	}
 	n := 50
-	e.weights[s] = n // where it refers to itself
+	e.weights[s] = n // for recursive references
 	if s.Enum != nil {
 		n += len(s.Enum.Values)
 	}

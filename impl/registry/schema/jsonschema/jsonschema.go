@@ -18,17 +18,16 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// Language is JSON Schema. A schema that does not say of which draft it is, is of draft 7, as
-// the clients of registries take it.
+// Language is JSON Schema. A schema without a draft is read as draft 7, as registry clients do.
 type Language struct{}
 
-// count of schemas that were parsed. Each is taken to be somewhere else, so that it can be told
-// of a part to which of two it belongs.
+// count numbers the parsed schemas. Each gets its own location, so that a subschema shows which of two it belongs
+// to.
 var count atomic.Int64
 
 type parsed struct {
 	*jsonschema.Schema
-	root         string // where it is taken to be, if it does not say so itself
+	root         string // its location, unless it declares one
 	doc          any
 	text, normal string
 }
@@ -46,7 +45,7 @@ func (Language) Parse(text string, refs []schema.Reference) (schema.Schema, erro
 	c := jsonschema.NewCompiler()
 	c.DefaultDraft(jsonschema.Draft7)
 	c.UseRegexpEngine(expression)
-	c.UseLoader(references(refs)) // and nothing from files, or from a network
+	c.UseLoader(references(refs)) // never load from files or the network
 	if err := c.AddResource(root, doc); err != nil {
 		return nil, err
 	}
@@ -62,8 +61,8 @@ func (Language) Parse(text string, refs []schema.Reference) (schema.Schema, erro
 	return &parsed{s, root, doc, compact.String(), schema.JSON(doc)}, err
 }
 
-// Beyond these, a schema takes long: each part is looked for among all others, a place that is hidden
-// more than once, and what is nested is gone through from each level.
+// Limits beyond which compiling is slow: the compiler searches all subschemas for each one, repeats that for hidden
+// locations, and traverses nested schemas from each level.
 const (
 	maxDepth  = 200
 	maxHidden = 1000
@@ -82,8 +81,8 @@ func digits(n json.Number) int {
 	return len(mantissa) + int(max(e, -e))
 }
 
-// checkShape refuses a schema that is nested too deep, has too many parts or too long a number, or refers to too many
-// places within it where its draft has no schemas: $defs before 2019-09, for instance.
+// checkShape refuses a schema with too deep a nesting, too many subschemas, or too long a number. It also limits
+// references to places where the draft has no schemas, such as $defs before 2019-09.
 func checkShape(doc any) error {
 	places, deepest, parts := map[string]bool{}, 0, 0
 	var long json.Number
@@ -134,12 +133,10 @@ func checkShape(doc any) error {
 	return nil
 }
 
-// references are the schemas that one may refer to: by their names, as they are or as seen
-// from where it is.
+// references are the schemas that a schema may refer to, by absolute or relative name.
 type references []schema.Reference
 
-// Load implements [jsonschema.URLLoader]. Of two whose names an address ends with, the longer is
-// meant.
+// Load implements [jsonschema.URLLoader]. If an address ends with two of the names, the longer one wins.
 func (all references) Load(address string) (any, error) {
 	best, found := schema.Reference{}, false
 	for _, r := range all {
@@ -162,13 +159,13 @@ func (all references) Load(address string) (any, error) {
 	return doc, checkShape(doc)
 }
 
-// ecma is an expression as JSON Schema has them, which Go's own cannot all be.
+// ecma is an ECMAScript regular expression, which Go's regexp cannot always express.
 type ecma struct{ *regexp2.Regexp }
 
 func expression(text string) (jsonschema.Regexp, error) {
 	re, err := regexp2.Compile(text, regexp2.ECMAScript|regexp2.Unicode)
 	if err != nil {
-		// Needless escapes, and a dash after \w: most validators take them, so schemas have them.
+		// Allow needless escapes and a dash after \w. Most validators accept them, so real schemas have them.
 		re, err = regexp2.Compile(text, regexp2.ECMAScript)
 	}
 	if err != nil {
@@ -178,8 +175,8 @@ func expression(text string) (jsonschema.Regexp, error) {
 	return ecma{re}, nil
 }
 
-// MatchString implements [jsonschema.Regexp]. It panics with exhausted after a match that takes too
-// long: a schema may have many such expressions.
+// MatchString implements [jsonschema.Regexp]. It panics with exhausted after a match times out, since a schema may
+// have many slow expressions.
 func (e ecma) MatchString(s string) bool {
 	ok, err := e.Regexp.MatchString(s)
 	if err != nil {
@@ -197,8 +194,8 @@ func (p *parsed) Normal() string { return p.normal }
 // As implements [schema.Schema]. There is no other form.
 func (p *parsed) As(form string) (string, error) { return "", schema.NoForm(form) }
 
-// CannotRead implements [schema.Schema]: what is allowed by the schema of the writer must be
-// by this one. Whatever cannot be told is a reason.
+// CannotRead implements [schema.Schema]. This schema must accept every value that the writer's allows. Anything
+// undecidable counts as a reason.
 func (p *parsed) CannotRead(writer schema.Schema, lenient bool) (gaps []string) {
 	w := writer.(*parsed)
 	c := comparison{effort: newEffort(maxEffort), docs: map[string]any{p.root: p.doc, w.root: w.doc}, texts: map[*jsonschema.Schema]string{}, lenient: lenient, seen: map[string]bool{}}

@@ -47,9 +47,9 @@ func many(n int, part string) string {
 	return strings.Join(all, ",")
 }
 
-// What a schema costs grows with it, or is refused.
+// A schema's cost is proportional to its size, or it is refused.
 func TestLarge(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(100)) // what is not collected counts
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // uncollected memory counts too
 	const symbols = 60_001
 	before, after := parse(t, `{"enum":[`+many(symbols, `"S#"`)+`]}`), parse(t, `{"enum":[`+many(symbols+1, `"S#"`)+`]}`)
 	used := cpu(t, func() {
@@ -82,7 +82,7 @@ func TestLarge(t *testing.T) {
 	parse(t, `{"$schema":"https://json-schema.org/draft/2020-12/schema",`+text[1:])
 }
 
-// cpu is what a function takes of processors.
+// cpu returns the CPU time of a function.
 func cpu(t *testing.T, f func()) time.Duration {
 	t.Helper()
 	used := func() time.Duration { u := rusage(t); return time.Duration(u.Utime.Nano() + u.Stime.Nano()) }
@@ -235,8 +235,8 @@ func (m maker) change(v any, depth int) any {
 	return s
 }
 
-// What is called compatible accepts every document that the writer's schema does; the
-// documents, and who judges them, know nothing of the comparison.
+// A compatible reader accepts every document that the writer's schema does. The documents and their validator are
+// independent of the comparison.
 func TestCompatibleWithDocuments(t *testing.T) {
 	m := maker{rand.New(rand.NewPCG(1, 2))}
 	documents := make([]any, 300)

@@ -7,14 +7,14 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// kinds of values, as a set.
+// kinds is a set of JSON types.
 type kinds uint8
 
 const (
 	null kinds = 1 << iota
 	boolean
 	integer
-	fraction // a number that is no integer
+	fraction // a number that is not an integer
 	text
 	array
 	object
@@ -33,20 +33,20 @@ func kindsOf(s *jsonschema.Schema) (k kinds) {
 	return k
 }
 
-// writes are the values that a writer may write: those that all of some schemas accept, that
-// none of others does, and that are of some kinds.
+// writes is a set of values that a writer may produce: those of some kinds that all of some schemas accept, and
+// that none of some others accepts.
 type writes struct {
 	*effort
 	all, none []*jsonschema.Schema
 	kinds     kinds
-	parted    []*jsonschema.Schema // whose alternatives were taken apart
+	parted    []*jsonschema.Schema // the schemas whose alternatives have been split
 }
 
 func (e *effort) written(all ...*jsonschema.Schema) writes {
 	return writes{effort: e, kinds: every}.and(all...)
 }
 
-// and are those that other schemas accept too.
+// and returns the values that more schemas also accept.
 func (w writes) and(more ...*jsonschema.Schema) writes {
 	w.all, w.none = slices.Clip(w.all), slices.Clip(w.none)
 	var add func(s *jsonschema.Schema)
@@ -77,10 +77,10 @@ func (w writes) and(more ...*jsonschema.Schema) writes {
 	return w
 }
 
-// some says whether one of the schemas says something.
+// some reports whether f is true of one of the schemas.
 func (w writes) some(f func(*jsonschema.Schema) bool) bool { return slices.ContainsFunc(w.all, f) }
 
-// cases are the values by alternative, nil if there are none.
+// cases splits the values by alternative, or returns nil if there are none.
 func (w writes) cases() []writes {
 	for _, s := range w.all {
 		if slices.Contains(w.parted, s) || len(s.AnyOf)+len(s.OneOf) == 0 {
@@ -104,7 +104,7 @@ func (w writes) cases() []writes {
 	return nil
 }
 
-// byKind are the values by their kinds, nil if they are of one.
+// byKind splits the values by kind, or returns nil if they have only one.
 func (w writes) byKind() []writes {
 	if w.kinds&(w.kinds-1) == 0 {
 		return nil
@@ -120,7 +120,7 @@ func (w writes) byKind() []writes {
 	return parts
 }
 
-// values are all that there are, if they were counted up.
+// values returns all values, if they are enumerated.
 func (w writes) values() (all []any, ok bool) {
 	for _, s := range w.all {
 		if s.Const != nil {
@@ -160,7 +160,7 @@ func kindOf(v any) kinds {
 	}
 }
 
-// member are the values of a property, and whether one of the schemas names it.
+// member returns the values of a property, and whether a schema names it.
 func (w writes) member(name string) (values writes, named bool) {
 	values = w.written()
 	for _, s := range w.all {
@@ -172,7 +172,7 @@ func (w writes) member(name string) (values writes, named bool) {
 	return values, named
 }
 
-// ofMember are the schemas that one applies to a property.
+// ofMember returns the subschemas that s applies to a property.
 func ofMember(s *jsonschema.Schema, name string) (apply []*jsonschema.Schema, named bool) {
 	if p := s.Properties[name]; p != nil {
 		apply = append(apply, p)
@@ -188,7 +188,7 @@ func ofMember(s *jsonschema.Schema, name string) (apply []*jsonschema.Schema, na
 	return asSchema(s.AdditionalProperties), false
 }
 
-// element are the values at a place of an array.
+// element returns the values at a position of an array.
 func (w writes) element(i int) writes {
 	values := w.written()
 	for _, s := range w.all {
@@ -197,7 +197,7 @@ func (w writes) element(i int) writes {
 	return values
 }
 
-// ofElement are the schemas that one applies to a place of an array.
+// ofElement returns the subschemas that s applies to a position of an array.
 func ofElement(s *jsonschema.Schema, i int) []*jsonschema.Schema {
 	first, rest := places(s)
 	if i < len(first) {
@@ -206,7 +206,7 @@ func ofElement(s *jsonschema.Schema, i int) []*jsonschema.Schema {
 	return rest
 }
 
-// places are the schemas of the first elements of an array, and that of all others.
+// places returns the schemas of an array's first elements, and of the remaining ones.
 func places(s *jsonschema.Schema) (first, rest []*jsonschema.Schema) {
 	switch items := s.Items.(type) {
 	case []*jsonschema.Schema:
@@ -220,7 +220,7 @@ func places(s *jsonschema.Schema) (first, rest []*jsonschema.Schema) {
 	return s.PrefixItems, rest
 }
 
-// asSchema is what stands where a schema or a boolean may: none, if all is accepted.
+// asSchema converts a schema or a boolean. It returns nothing for one that accepts everything.
 func asSchema(v any) []*jsonschema.Schema {
 	switch v := v.(type) {
 	case *jsonschema.Schema:

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// alike are kinds that the wire does not tell apart, as Protobuf's guide for changes has them.
+// alike groups the kinds that are compatible on the wire, according to Protobuf's guide.
 var alike = [][]protoreflect.Kind{
 	{protoreflect.Int32Kind, protoreflect.Int64Kind, protoreflect.Uint32Kind, protoreflect.Uint64Kind, protoreflect.BoolKind},
 	{protoreflect.Int32Kind, protoreflect.Int64Kind, protoreflect.Uint32Kind, protoreflect.Uint64Kind, protoreflect.EnumKind},
@@ -18,8 +18,7 @@ var alike = [][]protoreflect.Kind{
 	{protoreflect.StringKind, protoreflect.BytesKind},
 }
 
-// CannotRead implements [schema.Schema]. Fields that a reader does not know are passed over,
-// so it is the same whether lenient or not.
+// CannotRead implements [schema.Schema]. Readers skip unknown fields, so lenient changes nothing.
 func (p *parsed) CannotRead(writer schema.Schema, _ bool) []string {
 	c := comparison{seen: map[protoreflect.FullName]bool{}}
 	c.messages(p.file, writer.(*parsed).file)
@@ -35,8 +34,8 @@ func (c *comparison) gap(format string, args ...any) {
 	c.gaps = append(c.gaps, fmt.Sprintf(format, args...))
 }
 
-// messages compares those of a file, or within another. Who reads finds one by its name,
-// whatever the package is.
+// messages compares the messages of a file, or the nested ones of a message. Readers look them up by name, ignoring
+// the package.
 func (c *comparison) messages(reader, writer interface {
 	Messages() protoreflect.MessageDescriptors
 }) {
@@ -47,7 +46,7 @@ func (c *comparison) messages(reader, writer interface {
 	for i := range writer.Messages().Len() {
 		w := writer.Messages().Get(i)
 		if w.IsMapEntry() {
-			continue // it is compared as its field
+			continue // a map entry is compared with its field
 		}
 		r := of[w.Name()]
 		if r == nil {
@@ -95,7 +94,7 @@ func (c *comparison) fields(reader, writer protoreflect.MessageDescriptor) {
 			c.gap("field %s is required, and was not", r.FullName())
 		}
 	}
-	// Of the fields of a oneof only the last is kept.
+	// A reader keeps only the last field of a oneof.
 	for i := range reader.Oneofs().Len() {
 		o := reader.Oneofs().Get(i)
 		if o.IsSynthetic() {
@@ -116,7 +115,7 @@ func (c *comparison) fields(reader, writer protoreflect.MessageDescriptor) {
 	}
 }
 
-// byNumber are the fields of a message. (Its own ByNumber looks at one after the other.)
+// byNumber indexes a message's fields. The descriptor's own ByNumber is a linear search.
 func byNumber(m protoreflect.MessageDescriptor) map[protoreflect.FieldNumber]protoreflect.FieldDescriptor {
 	all := make(map[protoreflect.FieldNumber]protoreflect.FieldDescriptor, m.Fields().Len())
 	for i := range m.Fields().Len() {
@@ -125,7 +124,7 @@ func byNumber(m protoreflect.MessageDescriptor) map[protoreflect.FieldNumber]pro
 	return all
 }
 
-// oneof of a field, nil if it has none but that of an optional field.
+// oneof returns a field's oneof, or nil if it has none or only the synthetic one of an optional field.
 func oneof(f protoreflect.FieldDescriptor) protoreflect.OneofDescriptor {
 	if o := f.ContainingOneof(); o != nil && !o.IsSynthetic() {
 		return o
@@ -133,7 +132,7 @@ func oneof(f protoreflect.FieldDescriptor) protoreflect.OneofDescriptor {
 	return nil
 }
 
-// field compares two of the same number.
+// field compares two fields with the same number.
 func (c *comparison) field(r, w protoreflect.FieldDescriptor) {
 	if r.IsMap() != w.IsMap() || r.IsList() != w.IsList() {
 		c.gap("field %s was %s, and is %s", w.FullName(), typeOf(w), typeOf(r))
@@ -155,11 +154,11 @@ func (c *comparison) field(r, w protoreflect.FieldDescriptor) {
 		return
 	}
 	if r.Message() != nil {
-		c.fields(r.Message(), w.Message()) // which may be of another file
+		c.fields(r.Message(), w.Message()) // the type may be in another file
 	}
 }
 
-// within is the name of a type, without the package if it is of the schema itself.
+// within returns a type's name, without the package if that is the schema's own.
 func within(d protoreflect.Descriptor) string {
 	name := string(d.FullName())
 	if p := d.ParentFile().Package(); p != "" && d.ParentFile().Path() == root {

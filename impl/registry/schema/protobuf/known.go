@@ -20,9 +20,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// known are files that clients take for known, and register nowhere: those of google/type, and
-// these, by which schemas tag fields and have types that Protobuf lacks. What they say is on the
-// wire of every client.
+// known holds the files that clients import without registering them, besides those of google/type. They define
+// field tags and types that Protobuf lacks, and every client has them built in.
 var known = map[string]string{
 	"confluent/meta.proto": `syntax = "proto3";
 package confluent;
@@ -49,7 +48,7 @@ message Variant { bytes metadata = 1; bytes value = 2; }`,
 import public "confluent/type/decimal.proto";`,
 }
 
-// knownFile finds one of them.
+// knownFile looks up a built-in file.
 func knownFile(path string) (r protocompile.SearchResult, ok bool) {
 	if source := known[path]; source != "" {
 		return protocompile.SearchResult{Source: strings.NewReader(source)}, true

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 )
 
-// Numbers of the fields of descriptors, of which the paths to their parts are made.
+// Field numbers of descriptors, which make up the paths in source info.
 const (
 	fileMessages  = 4
 	messageFields = 2
@@ -15,9 +15,9 @@ const (
 	messageOneofs = 8
 )
 
-// keepPlaces has a descriptor printed with its nested messages in their order, by which writers
-// name them. The entry of a map is one, and stands where its field does; fields are printed first
-// unless the descriptor says on which lines things stood. So it is made to say that.
+// keepPlaces adds line numbers to a descriptor, so that its nested messages print in their original order. Writers
+// refer to messages by position. A map's entry is a nested message at its field's position, and without line
+// numbers all fields would print first.
 func keepPlaces(d *descriptorpb.FileDescriptorProto) {
 	if len(d.GetSourceCodeInfo().GetLocation()) > 0 {
 		return

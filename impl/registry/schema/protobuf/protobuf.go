@@ -1,5 +1,5 @@
-// Package protobuf is Protobuf as a [schema.Language]. A schema comes as text, or as a
-// serialized descriptor in base64, which is what some clients have; it is kept as text.
+// Package protobuf is Protobuf as a [schema.Language]. A schema arrives as text or, from some clients, as a
+// serialized descriptor in base64. It is stored as text.
 package protobuf
 
 import (
@@ -23,7 +23,7 @@ import (
 // Language is Protobuf.
 type Language struct{}
 
-// root is the name of the file that a schema is.
+// root is the file name given to a schema.
 const root = "default"
 
 type parsed struct {
@@ -65,8 +65,8 @@ func (Language) Parse(text string, refs []schema.Reference) (schema.Schema, erro
 	return p, err
 }
 
-// maxLine is the longest line of a source in bytes, if it is the only long one. The compiler goes
-// through a line again for each word of it.
+// maxLine is the longest source line in bytes, if it is the only long one. The compiler rescans a line for each of
+// its tokens.
 const maxLine = 100_000
 
 func checkLines(source string) error {
@@ -81,7 +81,7 @@ func checkLines(source string) error {
 	return nil
 }
 
-// serialized is the descriptor that a text is, nil if it is a source.
+// serialized decodes a base64 descriptor, or returns nil if the text is source code.
 func serialized(text string) *descriptorpb.FileDescriptorProto {
 	b, err := base64.StdEncoding.DecodeString(text)
 	d := new(descriptorpb.FileDescriptorProto)
@@ -93,8 +93,8 @@ func serialized(text string) *descriptorpb.FileDescriptorProto {
 	return d
 }
 
-// nameFields gives fields their names in JSON, which descriptors within a program lack, and of
-// which the compiler thinks then that they are all "".
+// nameFields sets the fields' JSON names. Descriptors embedded in programs lack them, and the compiler would take
+// them all for "".
 func nameFields(all []*descriptorpb.DescriptorProto) {
 	for _, m := range all {
 		for _, f := range m.Field {
@@ -114,12 +114,12 @@ func nameFields(all []*descriptorpb.DescriptorProto) {
 	}
 }
 
-// normal is a file without comments, and with imports and fields in order. Messages stay in
-// theirs: who writes one names it by its place.
+// normal prints a file without comments, with sorted imports and fields. Messages keep their order, since writers
+// refer to them by position.
 func normal(file protoreflect.FileDescriptor) (string, error) {
 	d := protodesc.ToFileDescriptorProto(file)
-	d.SourceCodeInfo = nil                                  // which is where all stood
-	if len(d.PublicDependency)+len(d.WeakDependency) == 0 { // which name others by their place
+	d.SourceCodeInfo = nil                                  // it records the original positions
+	if len(d.PublicDependency)+len(d.WeakDependency) == 0 { // these refer to imports by position
 		slices.Sort(d.Dependency)
 	}
 	var sort func([]*descriptorpb.DescriptorProto)
@@ -141,7 +141,7 @@ func normal(file protoreflect.FileDescriptor) (string, error) {
 	return (&protoprint.Printer{Compact: true, OmitComments: protoprint.CommentsAll}).PrintProtoToString(sorted)
 }
 
-// sortFields sorts by number. Those of a oneof must stay together, and stand where its first does.
+// sortFields sorts fields by number. The fields of a oneof stay together, at the position of its first.
 func sortFields(fields []*descriptorpb.FieldDescriptorProto) {
 	slices.SortFunc(fields, func(a, b *descriptorpb.FieldDescriptorProto) int { return cmp.Compare(a.GetNumber(), b.GetNumber()) })
 	first := map[int32]int32{}
@@ -182,7 +182,7 @@ func (p *parsed) Text() string { return p.text }
 // Normal implements [schema.Schema].
 func (p *parsed) Normal() string { return p.normal }
 
-// As implements [schema.Schema]: "serialized" is the descriptor in base64.
+// As implements [schema.Schema]. The form "serialized" is the descriptor in base64.
 func (p *parsed) As(form string) (string, error) {
 	if form != "serialized" {
 		return "", schema.NoForm(form)

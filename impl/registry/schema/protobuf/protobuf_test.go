@@ -18,7 +18,7 @@ func parse(t *testing.T, text string, refs ...schema.Reference) *parsed {
 	return s.(*parsed)
 }
 
-// A text and its descriptor are one schema, and what is kept is text.
+// A text and its descriptor are the same schema, which is stored as text.
 func TestForms(t *testing.T) {
 	date := schema.Reference{Name: "date.proto", Text: `syntax = "proto3"; package d; message Date { int32 day = 1; }`}
 	s := parse(t, `
@@ -105,8 +105,7 @@ func TestCompatible(t *testing.T) {
 	require.Len(t, r.CannotRead(w, false), 1)
 }
 
-// What clients take for known needs no reference, and tags come through a descriptor: rules that
-// encrypt go by them.
+// Built-in files need no reference, and field tags survive in a descriptor, since encryption rules depend on them.
 func TestKnownFiles(t *testing.T) {
 	s := parse(t, `syntax = "proto3";
 import "confluent/meta.proto";

@@ -1,6 +1,6 @@
-// Command registry is that of impl/registry, which also keeps images in buckets:
+// Command registry is the command of impl/registry, with support for buckets:
 // --objects s3://NAME, gs://NAME or azblob://NAME. Build it with the tag cloud, which links
-// the SDKs; without it only file:///DIR is known, as gocloud.dev/blob writes it.
+// the SDKs. Without it, only file:///DIR works, in the layout of gocloud.dev/blob.
 package main
 
 import (
