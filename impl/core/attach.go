@@ -46,7 +46,7 @@ func (r *Replica) leading() *event.Leading {
 		}
 	}
 	if r.voterSet.Dynamic() {
-		for _, p := range r.lead.progress { // an observer may become a voter, with what it has
+		for _, p := range r.lead.progress { // an observer may become a voter with its current progress
 			if voterIndex(r.voters, p.Key) < 0 {
 				l.Ends = append(l.Ends, event.ReplicaEnd{ID: int32(p.Key.ID), Offset: int64(p.End)})
 			}

@@ -79,7 +79,7 @@ func (r *Replica) vote(m *Message) bool {
 	r.assert(m.Epoch == r.epoch, "a vote in another epoch")
 	// An observer never gives up its leader, and may have been made a voter by a record that it
 	// lacks. If it refused pre-votes for that leader's sake, as Kafka's does, it would for ever.
-	yes := grant(grantQuestion{
+	yes := grant(voteInputs{
 		role: r.role, leader: r.leader, voted: r.voted, fetched: r.follow.fetched && r.self >= 0,
 		candidate: m.From, upToDate: r.log.upToDate(m.Offset, m.LastEpoch), preVote: m.PreVote,
 	})

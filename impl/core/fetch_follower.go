@@ -68,7 +68,7 @@ func (r *Replica) sendFetch(p *peer) {
 		HighWatermark: r.hw, MaxBytes: r.cfg.MaxFetchBytes,
 	}
 	if r.role == Follower && p.id == r.leader && !r.follow.refused {
-		m.MaxWait = r.cfg.MaxFetchWait // whether the leader is there, or who it is, is to be known at once
+		m.MaxWait = r.cfg.MaxFetchWait // find the leader, or confirm it, without delay
 	}
 	if r.cfg.FetchWindow > 1 {
 		m.Window, m.Pipelined = 1, p.window > 1 && r.self >= 0

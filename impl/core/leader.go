@@ -6,7 +6,7 @@ import "slices"
 type leaderState struct {
 	epochStart    Offset
 	changeWritten bool         // the LeaderChange record of the epoch
-	granting      []ReplicaID  // who voted for it
+	granting      []ReplicaID  // the voters that elected it
 	voters        []voterState // in the order of the voter set
 	scratch       []Offset
 	progress      []Progress // of all that fetch, for Describe

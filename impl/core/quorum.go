@@ -73,9 +73,9 @@ func voterIndex(voters []ReplicaKey, k ReplicaKey) int {
 	return -1
 }
 
-// grantQuestion is all that the answer to a vote request depends on, once epochs
+// voteInputs determines the response to a vote request, once epochs
 // are equal.
-type grantQuestion struct {
+type voteInputs struct {
 	role      Role
 	leader    ReplicaID // known leader of the epoch
 	voted     ReplicaKey
@@ -86,7 +86,7 @@ type grantQuestion struct {
 }
 
 // grant answers it (EpochState.canGrantVote of each role; KIP-996).
-func grant(q grantQuestion) bool {
+func grant(q voteInputs) bool {
 	switch q.role {
 	case Unattached, Prospective:
 		switch {

@@ -89,7 +89,7 @@ func New(cfg Config, disk DiskState, now Ticks, out *Effects) (*Replica, error) 
 		},
 	}
 	if latest := r.log.latest(); latest != NoSnapshot {
-		r.hwFloor = latest.End // it is committed; that more is, the leader has to say
+		r.hwFloor = latest.End // committed; only the leader knows about later offsets
 	}
 	r.history.static = &VoterSet{Offset: StaticVoters}
 	for _, key := range cfg.Voters {
@@ -238,9 +238,9 @@ func (r *Replica) restart(disk DiskState) {
 		r.role = Unattached
 	}
 	if len(r.voters) == 1 && r.self == 0 {
-		r.electionDeadline, r.follow.deadline = r.now, r.now // nobody to wait for
+		r.electionDeadline, r.follow.deadline = r.now, r.now // no other voter to wait for
 	}
-	r.durable.Epoch = -1 // the file is written even if it is there: it may not be durable
+	r.durable.Epoch = -1 // rewrite an existing file: it may not be durable
 	r.recording.flushed, r.recording.voters = r.log.flushed, true
 	r.done(actRestart, nil)
 }

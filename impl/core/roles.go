@@ -91,8 +91,8 @@ func (r *Replica) learn(epoch Epoch, leader ReplicaID, announced bool) bool {
 	case epoch == r.epoch && leader != NoReplica && r.leader == NoReplica:
 		r.toFollower(epoch, leader)
 	case epoch == r.epoch && leader != NoReplica && announced && (r.role == Unattached || r.role == Prospective):
-		// The leader that we had given up, or could not reach, is there. The answers of
-		// others that merely name it must not end a pre-vote round.
+		// A leader that was given up or unreachable has responded itself. Responses that merely name it must not
+		// end a pre-vote round.
 		r.toFollower(epoch, leader)
 	}
 	return true

@@ -2,16 +2,15 @@ package core
 
 import "github.com/quorate/quorate/traces/event"
 
-// receiving is a snapshot on its way from the leader of an epoch. It belongs to that
-// epoch: the bytes of another replica's snapshot of the same id may be others, and a
-// leader cannot lose its disk and still lead. Within the epoch a transfer goes on where
-// it ended, whatever roles were in between.
+// receiving is a snapshot transfer from the leader of one epoch. Another replica's snapshot with the same id may
+// have different bytes, and a leader that loses its disk stops leading. Within the epoch, a transfer resumes across
+// role changes.
 type receiving struct {
 	id        SnapshotID // NoSnapshot: none
 	epoch     Epoch
 	position  int64 // bytes received
-	size      int64 // of all of it; 0: not said yet
-	transfer  int64 // counts transfers, so that the driver's answers can be told apart
+	size      int64 // total; 0 if not yet known
+	transfer  int64 // numbers the transfers, to match the driver's results
 	verifying bool
 }
 

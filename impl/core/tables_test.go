@@ -82,7 +82,7 @@ func TestGrant(t *testing.T) {
 		for bits := range 16 {
 			upToDate, preVote, fetched, knowsLeader := bits&1 != 0, bits&2 != 0, bits&4 != 0, bits&8 != 0
 			for _, voted := range []ReplicaKey{NoKey, candidate, {ID: 2}, {ID: 2, Directory: DirectoryID{9}}, other} {
-				q := grantQuestion{role: role, leader: NoReplica, voted: voted, fetched: fetched,
+				q := voteInputs{role: role, leader: NoReplica, voted: voted, fetched: fetched,
 					candidate: candidate, upToDate: upToDate, preVote: preVote}
 				if knowsLeader {
 					q.leader = 1

@@ -20,9 +20,8 @@ type Config struct {
 	QuorumState quorumstate.Config
 	// Incarnation numbers the process, from 1; each start has a higher one.
 	Incarnation int32
-	// SnapshotDigest, if it is there, knows the digest of the log at the end of a frozen
-	// snapshot that was received; an error of it ends the replica. Without it the events
-	// of such a log have no digests.
+	// SnapshotDigest, if not nil, returns the log's digest at the end of a received, frozen snapshot. An error
+	// stops the replica. Without it, the events of such a log have no digests.
 	SnapshotDigest func(id core.SnapshotID) (digest uint64, err error)
 	// Unwanted, if not nil, selects snapshots that Open should delete. Open keeps those whose
 	// records it does not find elsewhere.
@@ -91,7 +90,7 @@ type Driver struct {
 
 	node      event.Node
 	seq, step int64
-	saved     core.Election // what OpPersist wrote last
+	saved     core.Election // last written by OpPersist
 	hasSaved  bool
 	change    event.LogChange // of the log since the last event
 	changed   bool

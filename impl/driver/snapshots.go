@@ -23,7 +23,7 @@ type snapshots struct {
 	fsys fs.FS
 	// mu is held while a snapshot is verified, which may be in another goroutine.
 	mu     sync.Mutex
-	part   *snapshot.Partial // being received, nil if none is
+	part   *snapshot.Partial // the snapshot being received, or nil
 	reader *snapshot.Reader  // the last one served, nil if none was
 	chunk  []byte
 }
@@ -236,7 +236,7 @@ func (d *Driver) deleteBefore(id snapshot.ID) error {
 	return nil
 }
 
-// deleteSnapshot deletes a snapshot, if it is there.
+// deleteSnapshot deletes a snapshot if it exists.
 func (d *Driver) deleteSnapshot(id snapshot.ID) error {
 	if r := d.snap.reader; r != nil && r.ID() == id {
 		d.snap.reader = nil
@@ -297,7 +297,7 @@ func (s *snapshots) close() error {
 	return err
 }
 
-// checkSnapshot holds an event that calls a snapshot held against the disk.
+// checkSnapshot verifies that the snapshot that an event reports is on disk.
 func (d *Driver) checkSnapshot(e *event.Event) error {
 	if e.Durable == nil || e.Durable.Snapshot == (event.SnapshotID{}) {
 		return nil

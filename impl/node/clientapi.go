@@ -16,9 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// The client protocol is PROVISIONAL: it is there until appends and reads have a
-// place in Kafka's protocol, has a listener of its own (client.listener), which
-// should be on loopback as there is no authentication, and will go without notice.
+// The client protocol is PROVISIONAL, until Kafka's protocol has appends and reads, and may be removed without
+// notice. It has no authentication, so its listener (client.listener) should be on loopback.
 //
 // A request and a response are a line of JSON each, one after the other on a
 // connection:
@@ -28,10 +27,9 @@ import (
 //	{"op":"values","from":0}            {"values":[{"offset":7,"value":"aGVsbG8="}]}
 //	{"op":"state"}                      {"state":{"id":1,"role":"Leader", …}}
 //
-// Values are base64. An answer to an append or a read that failed has "error" (a
-// name of Kafka's), "code" (its number), "leader" (-1: not known) and "unknown":
-// true if the append may yet take effect. "values" is what this node has committed,
-// some of it if there is much; it is not linearizable.
+// Values are base64. The response to a failed append or read has "error" (Kafka's name), "code" (its number),
+// "leader" (-1 if unknown) and "unknown", which is true if the append may yet take effect. "values" lists this
+// node's committed values, up to a limit; it is not linearizable.
 
 // maxLine bounds a line of the client protocol.
 const maxLine = 2 << 20

@@ -46,8 +46,8 @@ type Config struct {
 	Directory core.DirectoryID
 	// Dir holds all files of the replica. It is made if it is missing.
 	Dir string
-	// FS holds Dir. Nil: the operating system's, and Dir is locked against another
-	// process.
+	// FS is the file system of Dir. If it is nil, the operating system's is used, and Dir is locked against other
+	// processes.
 	FS fs.FS
 	// Listen is host:port of the quorum's listener. Empty: any port of 127.0.0.1.
 	// Listener, if not nil, is used instead.

@@ -72,7 +72,7 @@ type SnapshotReader interface {
 // Leadership identifies the leader of an epoch.
 type Leadership struct {
 	Epoch int32
-	// Leader is NoReplica if none is known, or if this node led and has resigned.
+	// Leader is NoReplica if the leader is unknown, or if this node has resigned.
 	Leader core.ReplicaID
 	// Self: it is this node.
 	Self bool

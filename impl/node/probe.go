@@ -185,7 +185,7 @@ func (n *Node) probePeer(p *leaderless.Peer) error {
 		if i < len(t.CurrentVoters) {
 			s.Voters = append(s.Voters, leaderless.Voter{Key: key, Addr: at[key.ID]})
 		}
-		if key.ID == s.Key.ID && r.LogEndOffset >= 0 && s.LogEnd < 0 { // nobody but a leader knows more than its own
+		if key.ID == s.Key.ID && r.LogEndOffset >= 0 && s.LogEnd < 0 { // only a leader knows other replicas' offsets
 			s.Key, s.LogEnd = key, core.Offset(r.LogEndOffset)
 		}
 	}

@@ -50,7 +50,7 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 	}
 	switch {
 	case errors.Is(refused, core.ErrSnapshotUnflushed), errors.Is(refused, core.ErrSnapshotUncommitted):
-		return retryAfter, nil // a flush is under way, or a leader does not know yet what is committed
+		return retryAfter, nil // a flush is in progress, or a new leader has no high watermark yet
 	case errors.Is(refused, core.ErrSnapshotOld):
 		a.bytes, a.since = 0, time.Now()
 		return time.Hour, nil
@@ -60,7 +60,7 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 	var write func(SnapshotWriter) error
 	err = recovering(func() (err error) { write, err = a.machine.Snapshot(); return err })
 	if errors.Is(err, ErrNoSnapshot) {
-		return time.Hour, nil // still due: what is applied next wakes the applier
+		return time.Hour, nil // still due: the next applied record wakes the applier
 	}
 	if err != nil {
 		return 0, fmt.Errorf("make snapshot %s: %w", stored(id), err)

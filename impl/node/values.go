@@ -15,11 +15,11 @@ type Value struct {
 	Value  []byte
 }
 
-// Values is the state machine of a node that is given none: it keeps every committed value in memory,
-// and so grows without bound. It is there for tests, and for runs whose whole history is checked.
+// Values is the default state machine. It keeps every committed value in memory, without bound, for tests and for
+// runs whose whole history is checked.
 type Values struct {
 	mu  sync.Mutex
-	all []Value // guarded by mu; what is in it never changes
+	all []Value // guarded by mu; append-only
 }
 
 var _ Machine = (*Values)(nil)

@@ -23,8 +23,7 @@ func (n *node) attach() error {
 	return err
 }
 
-// detach ends the recording, as soon as the node is up. It still gives events, to whoever
-// checks the run.
+// detach ends the recording once the node is up. The run's checker still receives events.
 func (n *node) detach() error {
 	switch {
 	case !n.up || n.attachDue:

@@ -20,12 +20,12 @@ type history struct {
 	id     int32
 	voter  bool
 	voters []int32    // of the set in force, if that is in the log
-	log    []boundary // as recorded; what is flushed and what is not
+	log    []boundary // as recorded, flushed or not
 	// durable is the end below which all is flushed.
 	durable int64
 	// cut holds the records removed by a truncation that is not known to be durable.
 	cut                  []boundary
-	epoch, leader, voted int32 // what the quorum-state file holds
+	epoch, leader, voted int32 // the content of the quorum-state file
 	seen                 bool
 	start                int64 // of the log, and the latest snapshot; both durable
 	snapshot             event.SnapshotID
@@ -81,8 +81,8 @@ func (h *history) has(b boundary) bool {
 	return ok && have.digest == b.digest
 }
 
-// durably reports whether a prefix of the log is flushed.
-func (h *history) durably(b boundary) bool { return b.end <= h.durable && h.has(b) }
+// isDurable reports whether a prefix of the log is flushed.
+func (h *history) isDurable(b boundary) bool { return b.end <= h.durable && h.has(b) }
 
 // checker follows the events of a cluster and reports the first that violates a property. It knows
 // properties, not protocol rules.
@@ -149,8 +149,7 @@ func (c *checker) observe(i int, e *event.Event, appended []boundary) error {
 	return c.observeHighWatermark(h, e)
 }
 
-// observeLog keeps the log of a node: LogMatching of what is recorded with what
-// is there.
+// observeLog tracks a node's log, and checks LogMatching between the recorded and the actual log.
 func (c *checker) observeLog(h *history, e *event.Event, appended []boundary) error {
 	if l := e.Log; l != nil && l.Truncated >= 0 {
 		keep, ok := find(h.log, l.Truncated)
@@ -241,7 +240,7 @@ func (c *checker) observeElection(h *history, e *event.Event) error {
 	if e.Durable != nil && e.Durable.Election {
 		h.epoch, h.leader, h.voted, h.seen = s.Epoch, s.Leader, s.Voted, true
 	}
-	// The event may be followed by a message that says so.
+	// A message that reveals this state may follow the event.
 	if s.Epoch != h.epoch || s.Voted != h.voted {
 		return violated("ElectionDurable", "epoch %d and vote %d, durable are %d and %d", s.Epoch, s.Voted, h.epoch, h.voted)
 	}
@@ -336,7 +335,7 @@ func (c *checker) extend(h *history, e *event.Event, from int64, to boundary) er
 		if h.voters != nil {
 			voter = slices.Contains(h.voters, other.id)
 		}
-		if voter && other.durably(to) {
+		if voter && other.isDurable(to) {
 			have++
 		}
 	}

@@ -26,7 +26,7 @@ type attempt struct {
 	op     *Operation
 	node   *node
 	inc    int32
-	floor  int64 // of a read: what had been acknowledged when it arrived
+	floor  int64 // for a read: the acknowledged offset when it arrived
 	result core.Result
 	saw    []byte // value that a read saw
 }

@@ -34,14 +34,14 @@ type cluster struct {
 	committed   int64 // appends acknowledged, for progress
 
 	machines machines
-	snapRNG  rng // of what concerns snapshots, so that runs without are what they were
+	snapRNG  rng // separate, so that runs without snapshots keep their random choices
 	pauseRNG rng // the same, of pauses
-	// The same, of voter sets; and changes of them in progress, by whom they were asked.
+	// The same for voter sets, and the changes in progress by requester.
 	memberRNG rng
 	changes   map[core.ClientID]*node
 	transfers map[core.ClientID]bool // of leadership, in progress
-	cut       []bool                 // what a partition that comes and goes blocks
-	// Numbers of their own: of when faults strike, and of each link.
+	cut       []bool                 // the links that a flapping partition blocks
+	// Separate generators for the times of faults, and for each link.
 	faultRNG rng
 	links    []rng
 
@@ -193,14 +193,14 @@ func (c *cluster) until(end Time, done func() bool) error {
 		it := c.queue.pop()
 		c.now = it.at
 		c.stats.VirtualTime = c.now
-		if err := c.happen(&it); err != nil {
+		if err := c.dispatch(&it); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *cluster) happen(it *item) error {
+func (c *cluster) dispatch(it *item) error {
 	if c.waits(it) {
 		return nil
 	}
@@ -253,7 +253,7 @@ func (c *cluster) happen(it *item) error {
 		return c.nodes[it.node].detach()
 	case faultStrikes:
 		if it.inc == c.healed {
-			return c.strike()
+			return c.injectFault()
 		}
 	case pauses:
 		if it.inc == c.healed {
@@ -320,5 +320,5 @@ func (c *cluster) give(n *node, e *event.Event) error {
 	return nil
 }
 
-// errCrash is what a hook returns where a crash was to happen.
+// errCrash is returned by a hook at a planned crash.
 var errCrash = errors.New("sim: crash")

@@ -119,8 +119,7 @@ type Operation struct {
 	// ID is unique in the run.
 	ID   int64
 	Kind OperationKind
-	// Value is what is appended, unique in the run; of a read that was answered the
-	// last value below Offset.
+	// Value is the appended value, unique in the run. For a completed read it is the last value below Offset.
 	Value    []byte
 	Invoked  Time
 	Returned Time
@@ -131,7 +130,7 @@ type Operation struct {
 	Error core.ErrorCode
 }
 
-// Stats counts what happened in a run.
+// Stats counts the events of a run.
 type Stats struct {
 	Steps, Events                     int64
 	Faults                            int64 // those skipped too
@@ -193,8 +192,7 @@ const (
 	StorageFailed
 	// BitFlipped: a corrupt read stopped a replica.
 	BitFlipped
-	// SnapshotTaken: a state machine wrote a snapshot. This and what follows only
-	// happens with Config.Snapshots.
+	// SnapshotTaken: a state machine wrote a snapshot. This and the following need Config.Snapshots.
 	SnapshotTaken
 	// SnapshotInstalled: one took the place of a log.
 	SnapshotInstalled
@@ -210,8 +208,7 @@ const (
 	UnrecordedSnapshotKept
 	// UnrecordedInstallKept: a crash before the event kept a snapshot and the empty log.
 	UnrecordedInstallKept
-	// Paused: a process stopped, and went on. This and what follows only happens with
-	// Config.Pauses.
+	// Paused: a process was paused and resumed. This and the following need Config.Pauses.
 	Paused
 	// LeaderPaused: it led.
 	LeaderPaused
@@ -219,8 +216,7 @@ const (
 	PausedLeaderReplaced
 	// PartitionFlapped: a partition came and went quickly.
 	PartitionFlapped
-	// VoterChangeDone: a change of the voter set was answered with success. This and what
-	// follows only happens with Config.Members.
+	// VoterChangeDone: a voter change succeeded. This and the following need Config.Members.
 	VoterChangeDone
 	// VoterAdded: a replica became a voter.
 	VoterAdded
@@ -230,8 +226,8 @@ const (
 	VotersTruncated
 	// VotersInstalled: a voter set came with a snapshot.
 	VotersInstalled
-	// DiskStayedFull: a process started and found its disk full still. This and what
-	// follows may happen in every run.
+	// DiskStayedFull: a process restarted on a disk that was still full. This and the following can occur in any
+	// run.
 	DiskStayedFull
 	// ClockApart: two clocks of a cluster run at rates that are a tenth apart.
 	ClockApart
@@ -394,7 +390,7 @@ func (c Config) draw() (knobs, error) {
 		ElectionBackoffMax: core.Ticks(pick(r, 100, 500, 1000)) / scale,
 		RequestTimeout:     core.Ticks(pick(r, 200, 600, 2000)) / scale,
 		RetryBackoff:       core.Ticks(pick(r, 5, 20, 50)),
-		MaxFetchWait:       core.Ticks(pick(r, 0, 50, 100)) / scale, // 0: what fits
+		MaxFetchWait:       core.Ticks(pick(r, 0, 50, 100)) / scale, // 0: the default
 		AppendLinger:       core.Ticks(pick(r, 0, 0, 5, 25)),
 		MaxFetchBytes:      int32(pick(r, 1, 200, 1000, 8<<20)),
 		MaxBatchRecords:    pick(r, 1, 3, 10_000),

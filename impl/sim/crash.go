@@ -9,8 +9,7 @@ import (
 	"github.com/quorate/quorate/impl/quorumstate"
 )
 
-// crash ends the process, and mostly the machine: then the disk keeps some of
-// what was not flushed.
+// crash kills the process and usually the machine, whose disk then keeps only some unflushed writes.
 func (n *node) crash() error {
 	c := n.c
 	if n.up {
@@ -174,7 +173,7 @@ func explain(h *history, d *driver.Driver) string {
 // keep adopts the recovered state, all of which is durable now.
 func (h *history) keep(d *driver.Driver) {
 	l := d.Log()
-	var kept []boundary // what is before the start it has, as a snapshot
+	var kept []boundary // a snapshot covers the log before its start
 	for _, b := range h.log {
 		if b.end <= l.StartOffset() {
 			kept = append(kept, b)

@@ -1,5 +1,5 @@
-// Package sim runs a cluster of replica cores on one seeded scheduler, with a
-// bad network, disks that forget what was not flushed, and clocks that drift.
+// Package sim runs a cluster of replica cores on one seeded scheduler, with an unreliable network, disks that lose
+// unflushed writes, and clocks that drift.
 //
 // Read [Run], [Config] and [Sinks] first. Everything is a function of the seed:
 //

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// numFaults is how many knobs are faults that strike.
+// numFaults is how many knobs are injected faults.
 const numFaults = int(Resign) + 1
 
 func (c *cluster) nextFault() {
@@ -17,8 +17,8 @@ func (c *cluster) nextFault() {
 	}
 }
 
-// strike makes one thing go wrong.
-func (c *cluster) strike() error {
+// injectFault injects one random fault.
+func (c *cluster) injectFault() error {
 	if c.calm {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (c *cluster) fault(fault Knob, r *rng) error {
 	case CrashOne, CrashLeader:
 		return c.kill(n, r)
 	case CrashInStep:
-		c.light(n, fs.Crash, r)
+		c.armFault(n, fs.Crash, r)
 	case Storage:
 		kind := pick(r, fs.Error, fs.TornWrite, fs.DiskFull)
 		if kind == fs.DiskFull && r.chance(c.knobs.fullDisk) && n.up && n.fuse == 0 && n.fullUntil == 0 {
@@ -64,7 +64,7 @@ func (c *cluster) fault(fault Knob, r *rng) error {
 			n.arm()
 			break
 		}
-		c.light(n, kind, r)
+		c.armFault(n, kind, r)
 	case FlipBit:
 		c.flip(n, r)
 	case CrashAll:
@@ -103,8 +103,8 @@ func (c *cluster) kill(n *node, r *rng) error {
 	return n.crash()
 }
 
-// light makes a node crash, or its disk fail, at some point in what it does next.
-func (c *cluster) light(n *node, kind fs.Fault, r *rng) {
+// armFault makes a node crash, or its disk fail, during one of its next operations.
+func (c *cluster) armFault(n *node, kind fs.Fault, r *rng) {
 	if !n.up || n.fuse > 0 || n.fullUntil > 0 {
 		return
 	}

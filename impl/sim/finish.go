@@ -8,12 +8,10 @@ import (
 	"github.com/quorate/quorate/impl/log"
 )
 
-// Bounds of progress once there are no more faults, in rounds: with whatever state the
-// faults have left a leader must be elected within the first, records of clients committed
-// within the second, and all logs equal and clients answered within the third, each counted
-// from when the one before was reached. A round is as long as the timeouts of the run make
-// all of an election, if every timer takes its longest, and a request be given up. Then, while
-// nobody asks for anything, all stay with their leader.
+// Deadlines for progress after the last fault, in rounds. A leader must be elected within the first, client records
+// must commit within the second, and all logs must be equal and all clients answered within the third. Each counts
+// from the previous milestone. A round is the longest election plus a request timeout. After that, the idle cluster
+// must keep its leader.
 const (
 	electedWithin   = 4
 	committedWithin = 6
@@ -47,7 +45,7 @@ func (c *cluster) endFaults() error {
 		n.disk.Fail(nil)
 		n.disk.FailRead(nil)
 		if n.fullUntil > 0 {
-			n.roomAgain()
+			n.freeDisk()
 		}
 		if !n.up {
 			if err := n.start(); err != nil {
@@ -75,7 +73,7 @@ func (c *cluster) within(stage, rounds int, property, what string, done func() b
 	return nil
 }
 
-// progress demands that a leader is elected, and what clients append is committed.
+// progress requires that a leader is elected and that appends commit.
 func (c *cluster) progress() error {
 	err := c.within(0, electedWithin, "Progress", "no leader", func() bool { return c.leader() != nil })
 	if err != nil {
@@ -127,7 +125,7 @@ func (c *cluster) finish() error {
 // stays demands that a cluster that has agreed keeps its leader, as nothing happens for a while.
 func (c *cluster) stays(d Time) error {
 	steps := c.stats.Steps
-	defer func() { c.stats.Steps = steps }() // what timers do meanwhile is no part of a run that is made smaller
+	defer func() { c.stats.Steps = steps }() // these steps do not count when a run is minimized
 	leader := c.leader()
 	epoch := leader.core.State().Epoch
 	left := func() bool {

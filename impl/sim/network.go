@@ -14,13 +14,13 @@ type conn struct {
 	id       core.ConnID
 	name     event.Conn
 	from, to *node
-	open     bool    // for who opened it
+	open     bool    // at the dialing end
 	awaits   []int32 // the correlations of the unanswered requests
 	arrives  [2]Time // when the last request and the last response arrive
 	broken   [2]bool // a request or a response was lost, and so are the later ones
-	accepted int32   // incarnation of who accepted it; 0: not yet
+	accepted int32   // incarnation of the accepting node; 0 until then
 	cut      bool    // a partition has stopped a request on its way, and so stops the later ones
-	gone     bool    // for who accepted it
+	gone     bool    // at the accepting end
 }
 
 func (c *cluster) connect(from, to *node) *conn {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// replica is a core.Replica, or what a test puts in its place.
+// replica is a core.Replica, or a test's substitute.
 type replica interface {
 	Step(now core.Ticks, in *core.Input, out *core.Effects)
 	State() core.State
@@ -30,7 +30,7 @@ type node struct {
 	cfg   core.Config
 	store quorumstate.Config
 
-	rng        rng // of what happens to it and its disk
+	rng        rng // for its faults and those of its disk
 	disk       *fs.Double
 	fullUntil  Time // its disk is full until then
 	clockStart core.Ticks
@@ -42,7 +42,7 @@ type node struct {
 	committed core.Offset
 	paused    Time // until then, if that is to come
 	core      replica
-	raw       *core.Replica // what core wraps, if it does
+	raw       *core.Replica // the replica inside core, if that is a wrapper
 	driver    *driver.Driver
 	out       core.Effects
 	was       core.State     // before the step in progress
@@ -71,7 +71,7 @@ type node struct {
 	silent    bool // nothing is recorded: not yet, or not any more
 	attachDue bool // recording begins with the next start
 
-	// Of the crash: what may have been left on disk without an event.
+	// The driver at the crash, which may have left writes on disk without an event.
 	interrupted *driver.Driver
 	scratch     *fs.Double
 	wasLeader   bool
@@ -171,7 +171,7 @@ func (n *node) driverConfig() driver.Config {
 	return cfg
 }
 
-// input gives the core one input, and carries out what it asks for.
+// input gives the core one input, and executes the resulting operations.
 func (n *node) input(in *core.Input, link driver.Link) error {
 	n.c.stepNode = n.index
 	n.c.stats.Steps++
@@ -193,7 +193,7 @@ func (n *node) input(in *core.Input, link driver.Link) error {
 }
 
 func (n *node) apply(in *core.Input, link driver.Link) error {
-	n.aim()
+	n.biasCrash()
 	err := n.driver.Apply(in, link, n.out.Ops, n)
 	if err == nil && n.c.cfg.Snapshots && !n.burnt {
 		err = n.machineStep()
@@ -241,14 +241,14 @@ func (n *node) arm() {
 		return
 	}
 	if n.fullUntil > 0 {
-		n.roomAgain()
+		n.freeDisk()
 	}
 	if n.fuse == 0 {
 		n.disk.Fail(nil)
 		return
 	}
 	n.disk.Fail(func(op fs.Op) fs.Fault {
-		if !n.burn() {
+		if !n.crashesNow() {
 			return fs.None
 		}
 		n.killed = false
@@ -271,14 +271,14 @@ func (n *node) full(op fs.Op) fs.Fault {
 	return fs.DiskFull
 }
 
-// roomAgain ends a full disk.
-func (n *node) roomAgain() {
+// freeDisk ends a full disk.
+func (n *node) freeDisk() {
 	n.fullUntil = 0
 	n.disk.Restart()
 }
 
-// aim lets a step that writes crash more often than chance alone would.
-func (n *node) aim() {
+// biasCrash makes a crash more likely in a step that writes.
+func (n *node) biasCrash() {
 	c := n.c
 	if c.calm || c.knobs.aim == 0 || n.fuse > 0 || n.fullUntil > 0 {
 		return
@@ -305,8 +305,8 @@ func (n *node) aim() {
 	}
 }
 
-// burn is called at each point where a crash may happen.
-func (n *node) burn() bool {
+// crashesNow is called at each point where a crash may happen.
+func (n *node) crashesNow() bool {
 	if n.fuse == 0 {
 		return false
 	}
@@ -316,7 +316,7 @@ func (n *node) burn() bool {
 }
 
 func (n *node) point() error {
-	if n.burn() {
+	if n.crashesNow() {
 		return errCrash
 	}
 	return nil

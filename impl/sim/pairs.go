@@ -68,10 +68,10 @@ var (
 		"receiving", "low epoch", "cut off", "stopped"}
 )
 
-// never are the conditions in which a replica does something never, whatever happens.
+// never lists, for each activity, the conditions in which it cannot occur.
 var never = [numDoings][]Condition{
 	Starts:        {Receiving, Stopped}, // a process that starts knows of neither
-	Leads:         {Receiving},          // what it had was of another epoch
+	Leads:         {Receiving},          // the transfer belonged to another epoch
 	Resigns:       {Receiving},
 	Copies:        {Unflushed, Receiving}, // it asks for records when it has flushed, and for a snapshot if it needs one
 	Truncates:     {Unflushed, Receiving},
@@ -101,8 +101,8 @@ func (p *Pairs) Missing(c Config) (list []string) {
 	return list
 }
 
-// doings returns the set of activities in an event.
-func doings(e *event.Event, h *history) (set uint32) {
+// activities returns the set of activities in an event.
+func activities(e *event.Event, h *history) (set uint32) {
 	add := func(d Doing, does bool) {
 		if does {
 			set |= 1 << d
@@ -185,7 +185,7 @@ func (n *node) in(what Condition) bool {
 
 // meetPairs counts the pairs of an event.
 func (c *cluster) meetPairs(n *node, e *event.Event) {
-	set := doings(e, c.check.nodes[n.index])
+	set := activities(e, c.check.nodes[n.index])
 	if set == 0 || n.voters == nil {
 		return
 	}

@@ -14,7 +14,7 @@ const (
 
 type kind uint8
 
-// What can happen at a time. The fields of item that each uses are in brackets.
+// The kinds of scheduled items. The fields that each uses are in brackets.
 const (
 	wake           kind = iota + 1 // [node]
 	requestArrives                 // [node, flight]
@@ -81,7 +81,7 @@ type queue struct {
 
 type entry struct {
 	at    Time
-	seq   uint64 // what was put first comes first
+	seq   uint64 // breaks ties in insertion order
 	place int32
 }
 

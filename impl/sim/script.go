@@ -12,7 +12,7 @@ import (
 // larger.
 type Knob uint8
 
-// Knobs. Those up to Resign strike now and then; those up to Wipe happen to messages,
+// Knobs. Those up to Resign are injected at intervals; those up to Wipe happen to messages,
 // writes and processes by chance; the others are how a run is.
 const (
 	CrashOne Knob = iota
@@ -210,7 +210,7 @@ func (c *cluster) happens(k Knob, a, b *node) bool {
 	return true
 }
 
-// without turns off what the configuration leaves out.
+// without disables the features that the configuration omits.
 func (k *knobs) without(s Knobs) {
 	for fault := range numFaults {
 		if s.has(Knob(fault)) {

@@ -60,7 +60,7 @@ func (n *node) memberOf(voters, all int) error {
 	return errors.Join(w.Freeze(), n.disk.SyncDir("."))
 }
 
-// voter is a replica as a voter set has it; it may be said to listen at several ports.
+// voter returns a replica's entry in a voter set. Entries of one replica may differ in their port.
 func (c *cluster) voter(id core.ReplicaID, port int) log.Voter {
 	return log.Voter{ID: int32(id), Directory: c.cfg.Directory(id), MaxVersion: 1,
 		Endpoints: []log.VoterEndpoint{{Name: "CONTROLLER", Host: fmt.Sprint("replica-", id), Port: uint16(1 + port)}}}

@@ -6,9 +6,8 @@ import (
 	"syscall"
 )
 
-// Hold returns an address that the system gives to nobody who asks for any free port, as
-// listeners on port 0 and outgoing connections do, until it is released. Whoever names the
-// port can listen there: a socket that is bound and does not listen forbids only the former.
+// Hold reserves an address until it is released. The system does not assign it to listeners on port 0 or to
+// outgoing connections, but a listener that names the port may use it.
 func Hold() (addr string, release func(), err error) {
 	s, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {

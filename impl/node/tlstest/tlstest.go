@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// TB is what is needed of a test.
+// TB is the part of testing.TB that this package uses.
 type TB interface {
 	Helper()
 	Fatal(args ...any)

@@ -203,7 +203,7 @@ func (l *stepper) guarded(call func() error) (err error) {
 	defer func() {
 		switch p := recover().(type) {
 		case nil:
-		case string: // an assertion, which says "core: ..."
+		case string: // a failed assertion: "core: ..."
 			err = fmt.Errorf("replica %d: %s", l.id, p)
 		default:
 			err = fmt.Errorf("replica %d: core: %v\n%s", l.id, p, debug.Stack())

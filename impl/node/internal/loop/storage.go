@@ -12,7 +12,7 @@ import (
 // next one.
 type flusher struct {
 	mu   sync.Mutex
-	id   core.FlushID // 0: none is asked for; guarded by mu
+	id   core.FlushID // 0 if no flush is requested; guarded by mu
 	end  core.Offset  // guarded by mu
 	busy bool         // a flush is under way; guarded by mu
 }

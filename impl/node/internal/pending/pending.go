@@ -52,7 +52,7 @@ func (p *File) Write(ops []core.Op, step, seq int64, link driver.Link) error {
 		}
 	}
 	if len(p.buf) == 0 {
-		return nil // what stands there has been recorded
+		return nil // already recorded
 	}
 	return p.f.Replace(p.buf, mapped.Head, 0, uint64(len(p.buf))) // at no time a part of it
 }
