@@ -584,6 +584,12 @@ Model_to_dynamic_deep ==
 
 \* to-dynamic-lost-disk is not here: the twin has no directory ids.
 
+\* pipeline is not here: the twin has no Pipeline.
+
+\* pipeline-epochs is not here: the twin has no Pipeline.
+
+\* pipeline-snapshot is not here: the twin has no Pipeline.
+
 \* conditions of which no other model has each two together.
 Model_voters_1_with_pre_vote_A ==
     [voters |-> 1, observers |-> 1, preVote |-> {1}, epochs |-> 2, stand |-> <<{1}, {1, 2}>>,
