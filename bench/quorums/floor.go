@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"encoding/binary"
+	"errors"
 	"io"
 	"net"
 	"os"
@@ -41,7 +42,14 @@ func startFloor(c config) (node, error) {
 	n := &floor{flushed: [size]int64{0, -1, -1}}
 	n.more.L = &n.mu
 	if c.ID != 1 {
-		go func() { exit(follow(c.Addrs[0], d)) }()
+		go func() {
+			for {
+				if err := follow(c.Addrs[0], d); !errors.Is(err, errNoLeader) {
+					exit(err)
+				}
+				time.Sleep(5 * time.Millisecond)
+			}
+		}()
 		return n, nil
 	}
 	l, err := net.Listen("tcp", c.Listen)
@@ -142,20 +150,26 @@ func (n *floor) serve(node int, conn net.Conn) error {
 	}
 }
 
+// errNoLeader means that the leader does not listen yet. A delaying proxy accepts the connection anyway.
+var errNoLeader = errors.New("the leader has not started")
+
 func follow(leader string, d *disk) error {
 	conn, err := net.Dial("tcp", leader)
-	for ; err != nil; conn, err = net.Dial("tcp", leader) {
-		time.Sleep(5 * time.Millisecond)
+	if err != nil {
+		return errNoLeader
 	}
+	defer conn.Close()
 	r := bufio.NewReaderSize(conn, 1<<20)
 	var head [8]byte
 	var b []byte
 	for at := uint64(0); ; at += uint64(len(b)) {
 		binary.BigEndian.PutUint64(head[:], at)
-		if _, err := conn.Write(head[:]); err != nil {
-			return err
+		if _, err = conn.Write(head[:]); err == nil {
+			_, err = io.ReadFull(r, head[:])
 		}
-		if _, err := io.ReadFull(r, head[:]); err != nil {
+		if err != nil && at == 0 {
+			return errNoLeader
+		} else if err != nil {
 			return err
 		}
 		b = slices.Grow(b[:0], int(binary.BigEndian.Uint64(head[:])))[:binary.BigEndian.Uint64(head[:])]
