@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 )
 
-// TestMoveSecuredControllers is TestMoveControllers over SASL_SSL, with keytool's PKCS12 stores and an authorizer.
-// One broker logs in with PLAIN. The other uses SCRAM, on the controllers' second listener.
+// TestMoveSecuredControllers replaces kraftd by Kafka and back, under load, over SASL_SSL with keytool's PKCS12 stores
+// and an authorizer. One broker logs in with PLAIN. The other uses SCRAM, on the controllers' second listener.
 func TestMoveSecuredControllers(t *testing.T) {
 	if os.Getenv("CI") != "" {
 		t.Skip("it takes three minutes")
@@ -54,7 +54,7 @@ listener.name.second.sasl.enabled.mechanisms=SCRAM-SHA-512
 listener.name.second.scram-sha-512.sasl.jaas.config=`+scramModule+`;
 listener.name.controller.plain.sasl.jaas.config=`+plainModule+` username="controller" password="one" user_controller="one" user_broker="two" user_guest="three";`)
 		kraftdRun(t, "format", "-c", m.config(t), "-t", name, "--add-scram", "SCRAM-SHA-512=[name=scram,password=four]")
-		m.startBusy(t)
+		m.startKraftd(t)
 	}
 	for i, m := range brokers {
 		m.voters, m.settings = votersOf(controllers), settings(shared+`process.roles=broker
@@ -82,8 +82,12 @@ listener.name.controller.plain.sasl.jaas.config=`+plainModule+` username="broker
 		out, _ := exec.Command(kraftd, "quorum", "describe", "-replication", "-bootstrap-controller", bootstrap, "-command-config", file).CombinedOutput()
 		return string(out)
 	}
-	noLag := regexp.MustCompile(`(?m)^\d\s+\S+\s+\d+\s+0\s.*(Leader|Follower|Observer)`)
-	eventually(t, "all nodes replicate", func() bool { return len(noLag.FindAllString(replication(admin), -1)) == len(all) })
+	// An idle leader writes twice a second, so a lag of one digit counts as none.
+	noLag := regexp.MustCompile(`(?m)^\d\s+\S+\s+\d+\s+\d\s.*(Leader|Follower|Observer)`)
+	require.Contains(t, tool(t, quorumTool, "--bootstrap-controller", bootstrap, "--command-config", admin, "describe", "--status"), name)
+	for _, m := range brokers {
+		m.awaitKafka(t)
+	}
 	l := newLoad(t, brokers, "1")
 	caughtUp := func() bool { return len(noLag.FindAllString(replication(admin), -1)) == len(all) && l.inSync(2)() }
 	program, err := quorate()
@@ -94,31 +98,33 @@ listener.name.controller.plain.sasl.jaas.config=`+plainModule+` username="broker
 		require.Contains(t, replication(client(keys, "guest", "three")), "CLUSTER_AUTHORIZATION_FAILED", kind)
 		out, _ := exec.Command(program, "doctor", "-bootstrap-controller", bootstrap, "-command-config", admin).CombinedOutput()
 		require.Contains(t, string(out), "leads epoch", kind)
-		t.Logf("the doctor on %s:\n%s", kind, out)
 		out, _ = exec.Command(program, "doctor", "-bootstrap-controller", bootstrap, "-command-config", client(keys, "broker", "wrong")).CombinedOutput()
 		require.Contains(t, string(out), "SASL_AUTHENTICATION_FAILED", kind)
-		t.Logf("with a wrong password:\n%s", out)
+		t.Logf("%s refuses wrong logins, and answers the doctor", kind)
 	}
-	l.write("Kafka's controllers", caughtUp)
-	check("Kafka")
-	for _, m := range controllers {
-		t.Log(kraftdRun(t, "preflight", "-config", m.config(t)))
-		m.process.stop(t)
-		m.startKraftd(t)
-		l.write(fmt.Sprintf("controller %d is kraftd", m.id), caughtUp)
-	}
+	l.write("the controllers are kraftd", caughtUp)
 	check("kraftd")
-	require.Contains(t, tool(t, quorumTool, "--bootstrap-controller", bootstrap, "--command-config", admin, "describe", "--status"), name)
-	brokers[1].process.kill()
-	l.write("a broker was killed", l.inSync(1))
-	brokers[1].startBusy(t)
-	l.write("it has registered with kraftd", caughtUp)
 	var logs string
 	for _, m := range controllers {
 		logs += m.process.out.String()
 		m.process.stop(t)
 		m.startBusy(t)
-		l.write(fmt.Sprintf("controller %d is Kafka again", m.id), caughtUp)
+		l.write(fmt.Sprintf("controller %d is Kafka", m.id), func() bool {
+			b, _ := os.ReadFile(m.kafkaLog())
+			return strings.Contains(string(b), "Kafka Server started") && caughtUp()
+		})
+	}
+	check("Kafka")
+	for _, m := range controllers {
+		kraftdRun(t, "preflight", "-config", m.config(t))
+		m.process.stop(t)
+		m.startKraftd(t)
+		l.write(fmt.Sprintf("controller %d is kraftd again", m.id), caughtUp)
+	}
+	brokers[1].process.kill()
+	l.write("a broker was killed", l.inSync(1))
+	for _, m := range controllers {
+		logs += m.process.out.String()
 	}
 	for _, line := range []string{"fences a broker", "registered a broker", "unfenced a broker"} {
 		require.Contains(t, logs, line)

@@ -132,6 +132,7 @@ func TestAlerts(t *testing.T) {
 	healthy := add(newQuorum(t, "healthy", 3, false))
 	minority := add(newQuorum(t, "minority-down", 3, false), "Down", "VoterMissing")
 	majority := add(newQuorum(t, "majority-down", 3, false), "Down", "NoLeader", "VoterMissing")
+	isolated := add(newQuorum(t, "voter-locked-out", 3, false), "ClientsRefused", "VoterMissing")
 	add(newQuorum(t, "split", 2, true), "SeveralLeaders")
 	flapping := add(newQuorum(t, "flapping", 1, false), "FrequentElections")
 	slow := add(newQuorum(t, "slow", 1, false, "KAFKA_CONTROLLER_QUORUM_APPEND_LINGER_MS=1500"), "SlowRequests")
@@ -144,7 +145,7 @@ func TestAlerts(t *testing.T) {
 	dir, addr := t.TempDir(), loopback.Addr(t)
 	rules, err := os.ReadFile("monitoring/alerts.yaml")
 	require.NoError(t, err)
-	scaled := regexp.MustCompile(`(\[|for: )\d+[ms]`).ReplaceAllStringFunc(string(rules), func(s string) string {
+	scaled := regexp.MustCompile(`(\[|for: |offset )\d+[ms]`).ReplaceAllStringFunc(string(rules), func(s string) string {
 		i := strings.IndexAny(s, "0123456789")
 		d, _ := time.ParseDuration(s[i:])
 		return fmt.Sprintf("%s%dms", s[:i], d.Milliseconds()/20)
@@ -169,7 +170,7 @@ func TestAlerts(t *testing.T) {
 		}
 		return labels
 	}
-	eventually(t, "all nodes are scraped", func() bool { return len(query("up == 1")) == 18 })
+	eventually(t, "all nodes are scraped", func() bool { return len(query("up == 1")) == 21 })
 
 	// Ordinary operation: a broker with a topic, one mistyped password, and a restart of the leader.
 	healthy.broker(10)
@@ -180,6 +181,11 @@ func TestAlerts(t *testing.T) {
 	<-healthy.nodes[leader].exited
 	healthy.start(leader)
 
+	isolated.nodes[0].kill()
+	for i, variable := range isolated.environ[0] {
+		isolated.environ[0][i] = strings.ReplaceAll(variable, `"p"`, `"other"`)
+	}
+	isolated.start(0)
 	minority.nodes[0].kill()
 	majority.nodes[0].kill()
 	majority.nodes[1].kill()

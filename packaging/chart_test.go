@@ -35,14 +35,17 @@ func TestChartOnAPIServer(t *testing.T) {
 	key, chain := ca.Issue("api", "127.0.0.1")
 	keyFile, certificate := write(t, dir, "key", key), write(t, dir, "certificate", chain)
 	start(t, nil, "etcd", "--data-dir", dir+"/etcd", "--unsafe-no-fsync", "--listen-client-urls", etcd, "--advertise-client-urls", etcd, "--listen-peer-urls", peer)
-	start(t, nil, "kube-apiserver", "--etcd-servers", etcd, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--secure-port", port,
+	server := start(t, nil, "kube-apiserver", "--etcd-servers", etcd, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--secure-port", port,
 		"--tls-cert-file", certificate, "--tls-private-key-file", keyFile, "--token-auth-file", write(t, dir, "tokens", "test,test,1,system:masters\n"),
-		"--service-account-key-file", keyFile, "--service-account-signing-key-file", keyFile, "--service-account-issuer=test", "--service-cluster-ip-range=10.0.0.0/24")
+		"--service-account-key-file", certificate, "--service-account-signing-key-file", keyFile, "--service-account-issuer=test", "--service-cluster-ip-range=10.0.0.0/24")
 	t.Setenv("HOME", dir)
 	t.Setenv("KUBECONFIG", write(t, dir, "kubeconfig", fmt.Sprintf(`{"apiVersion": "v1", "kind": "Config", "current-context": "c",
 		"clusters": [{"name": "c", "cluster": {"server": "https://%s", "certificate-authority": %q}}], "users": [{"name": "u", "user": {"token": "test"}}],
 		"contexts": [{"name": "c", "context": {"cluster": "c", "user": "u", "namespace": "kafka"}}]}`, api, write(t, dir, "ca", ca.PEM))))
-	eventually(t, "the API server is ready", func() bool { return exec.Command("kubectl", "get", "--raw=/readyz").Run() == nil })
+	eventually(t, "the API server is ready", func() bool {
+		require.NotContains(t, server.output(), "command failed")
+		return exec.Command("kubectl", "get", "--raw=/readyz").Run() == nil
+	})
 	run(t, "kubectl", "create", "namespace", "kafka")
 	run(t, "kubectl", "label", "namespace", "kafka", "pod-security.kubernetes.io/warn=restricted")
 

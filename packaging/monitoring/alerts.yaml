@@ -1,4 +1,5 @@
-# Prometheus rules for kraftd. Scrape each quorum as one job whose name contains "kraftd".
+# Prometheus rules for kraftd. Scrape each quorum as one job whose name contains "kraftd". During a migration,
+# include the JMX exporters of Kafka's controllers in it.
 groups:
   - name: kraftd
     rules:
@@ -10,9 +11,7 @@ groups:
           summary: "{{ $labels.instance }} does not serve its metrics."
           description: "Read its log, or run quorate doctor on it."
       - alert: KraftdNoLeader
-        expr: |
-          max by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount) == 0
-          unless on (namespace, job) kafka_server_raftmetrics_current_state{current_state="follower"}
+        expr: max by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -25,9 +24,14 @@ groups:
         annotations:
           summary: "{{ $value }} controllers lead at once, so there is more than one quorum."
           description: "Stop the newer one. See docs/no-leader.md."
+      # It counts the voters that have what was committed a minute ago. Their states would not do: a voter
+      # that is cut off alternates between follower and prospective.
       - alert: KraftdVoterMissing
         expr: |
-          count by (namespace, job) (kafka_server_raftmetrics_current_state{current_state=~"leader|follower"})
+          count by (namespace, job) (
+            kafka_server_raftmetrics_high_watermark
+              >= on (namespace, job) group_left () max by (namespace, job) (kafka_server_raftmetrics_high_watermark offset 1m)
+            unless on (namespace, job, instance) kafka_server_raftmetrics_current_state{current_state="observer"})
           < max by (namespace, job) (kafka_server_raftmetrics_number_of_voters)
         for: 5m
         labels: {severity: warning}
