@@ -100,6 +100,17 @@ super.users=User:node;User:admin
 	}
 	require.Eventually(t, func() bool { code, _, _ := command("health", "-config", files[0]); return code == 0 }, time.Minute, 50*time.Millisecond)
 
+	scrape := func() string {
+		r, err := http.Get("http://" + metrics + "/metrics")
+		require.NoError(t, err)
+		defer r.Body.Close()
+		text, err := io.ReadAll(r.Body)
+		require.NoError(t, err)
+		return string(text)
+	}
+	// A leader has answered a Fetch, and a follower a Vote.
+	require.Regexp(t, `quorate_request_duration_seconds_count{request="(Fetch|Vote)"} [1-9]`, scrape())
+
 	_, trustOnly, _ := strings.Cut(admin, "password=storepass\n")
 	for _, c := range []struct {
 		addr   string
@@ -143,14 +154,8 @@ super.users=User:node;User:admin
 		}
 	}
 
-	r, err := http.Get("http://" + metrics + "/metrics")
-	require.NoError(t, err)
-	defer r.Body.Close()
-	text, err := io.ReadAll(r.Body)
-	require.NoError(t, err)
-	require.Contains(t, string(text), `quorate_request_errors_total{error="CLUSTER_AUTHORIZATION_FAILED",request="DescribeQuorum"} 2`+"\n")
-	require.Regexp(t, `quorate_request_duration_seconds_count{request="(Vote|BeginQuorumEpoch)"} [1-9]`, string(text))
-	require.Regexp(t, `quorate_refused_total{reason="authentication"} [1-9]\d`, string(text))
+	require.Contains(t, scrape(), `quorate_request_errors_total{error="CLUSTER_AUTHORIZATION_FAILED",request="DescribeQuorum"} 2`+"\n")
+	require.Regexp(t, `quorate_refused_total{reason="authentication"} [1-9]\d`, scrape())
 }
 
 // askOnce sends an empty request on a new connection.
