@@ -45,7 +45,7 @@ named: the leader is found through it.`,
 			if err != nil {
 				return err
 			}
-			if q.ErrorMessage != nil {
+			if q.ErrorMessage != nil && *q.ErrorMessage != "" { // Kafka 3.9 sends an empty one
 				cmd.PrintErrf("kraftd quorum: warning: %s says: %s\n", q.by, *q.ErrorMessage)
 			}
 			if status {
