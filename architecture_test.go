@@ -70,6 +70,7 @@ var table = []row{
 	{"spec/recovery", []string{"checker/module", "checker/contract"}, "its elections and fetches are single steps, so it needs none of spec/kraft"},
 	{"spec/sessions", []string{"checker/module", "checker/contract"}, "its log is abstract"},
 	{"spec/audit", []string{"spec/...", "checker/..."}, "it judges the specification, and so stands on this side"},
+	{"spec/quorate", []string{"spec/audit", "checker/command"}, "the program for the edit loop, which is quick to build because it imports no more"},
 	{"impl", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "traces/event/mapped"}, "spec and impl are two independent writings of the protocol, and a replica does not judge itself"},
 	{"impl/kraftd", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "internal/cmdline", "internal/client"}, "as impl, with a command line"},
 	{"impl/core", []string{"traces/event"}, "the core is a function: who performs its effects is not its business"},
@@ -152,14 +153,14 @@ var pure = []struct {
 	// contract is the package of the project that they may use, as far as names are
 	// declared in a file or folder: data and interfaces, nothing that acts.
 	contract, names string
-	// but is a folder below that is not meant.
-	but string
+	// but are folders below that are not meant.
+	but []string
 	// whole are packages of the project that they may use whatever is in them.
 	whole []string
 }{
-	{"spec", "checker/contract", "checker/contract", "spec/audit", []string{"checker/module"}},                                           // audit runs the checker, and spec cannot import it
-	{"checker/module", "checker", "checker/contract", "", []string{"checker", "checker/contract", "checker/liveness", "checker/report"}}, // it says how a specification is run, and runs none
-	{"impl/core", "traces/event", "traces/event/event.go", "", nil},
+	{"spec", "checker/contract", "checker/contract", []string{"spec/audit/...", "spec/quorate"}, []string{"checker/module"}},              // audit runs the checker, and spec cannot import it
+	{"checker/module", "checker", "checker/contract", nil, []string{"checker", "checker/contract", "checker/liveness", "checker/report"}}, // it says how a specification is run, and runs none
+	{"impl/core", "traces/event", "traces/event/event.go", nil, nil},
 }
 
 // harmless are the packages of the standard library that only compute.
@@ -201,14 +202,14 @@ func TestPurity(t *testing.T) {
 	for _, p := range pure {
 		declared := declarations(t, p.names)
 		for _, f := range sources(t, p.folder, parser.SkipObjectResolution) {
-			if p.but != "" && under(p.but, f.pkg) {
+			if covers(p.but, f.pkg) {
 				continue
 			}
 			local := f.localName(p.contract)
 			for _, imported := range f.imports() {
 				to, ours := strings.CutPrefix(imported, module+"/")
 				switch {
-				case ours && (to == p.contract || slices.Contains(p.whole, to) || under(p.folder, to) && (p.but == "" || !under(p.but, to))), slices.Contains(harmless, imported), excepted[f.name+" "+imported] != "":
+				case ours && (to == p.contract || slices.Contains(p.whole, to) || under(p.folder, to) && !covers(p.but, to)), slices.Contains(harmless, imported), excepted[f.name+" "+imported] != "":
 				case ours:
 					t.Errorf("%s imports %s: %s may use %s and nothing else of the project", f.name, to, p.folder, p.names)
 				default:

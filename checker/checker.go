@@ -45,6 +45,8 @@ const (
 type (
 	// Options say how to explore. The zero value explores everything.
 	Options = explore.Options
+	// Cluster connects the processes of a distributed search. Package command has one on MPI.
+	Cluster = explore.Cluster
 	// Result has the verdict, counterexamples and counts of a run.
 	Result = report.Result
 	// Runnable is a specification of which the type of states does not show.
@@ -85,6 +87,12 @@ func Interned[R, M, G comparable](sys System[R, M, G]) Spec[Tuple] { return expl
 // Flat makes a Spec of a System over plain structs. It is slow, and simple enough to hold
 // Interned against it.
 func Flat[R, M, G comparable](sys System[R, M, G]) Spec[FlatState[R, M, G]] { return explore.Flat(sys) }
+
+// CheckpointHasSymmetry reports whether the checkpoint in a directory is of a search with
+// [Options.Symmetry]. The cluster is nil unless the search is distributed.
+func CheckpointHasSymmetry(dir string, cluster Cluster) bool {
+	return explore.CheckpointHasSymmetry(dir, cluster)
+}
 
 // HasCheckpoint says whether a directory has a checkpoint that [Options.Resume] can go on from.
 func HasCheckpoint(dir string) bool { return explore.HasCheckpoint(dir) }

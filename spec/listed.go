@@ -21,7 +21,8 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 	Actions: kraft.ActionNames(), Guards: kraft.GuardNames[:], GuardsOf: guardsOfAction, Example: "BecomeLeader.HasMajority", Properties: kraft.Properties,
 	Models: models.Models, Blank: &kraft.Model{Voters: 3, Epochs: 1, InFlight: 1},
 	About: func(m *kraft.Model) module.Model {
-		return module.Model{Name: m.Name, Why: m.Why, Constants: m.Constants(), Deep: m.Deep, Unsafe: m.Unsafe}
+		orbits, _ := m.Orbits()
+		return module.Model{Name: m.Name, Why: m.Why, Constants: m.Constants(), Deep: m.Deep, Unsafe: m.Unsafe, Orbits: orbits}
 	},
 	Assumed:   []string{"lost-disks"},
 	Along:     map[string]module.Setting{"epochs": {Name: "stand", Value: "any"}, "crashes": {Name: "merge-flush", Value: "false"}},

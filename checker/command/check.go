@@ -188,7 +188,11 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 	if x := e.Expect; x.Property != "" && x.Verdict == "violates" && opt.Properties == nil && f.variant() == (module.Variant{}) {
 		opt.Properties = []string{x.Property} // and not what is violated sooner
 	}
-	r, err := model.Run(opt)
+	chosen := cmd.Flags().Changed("symmetry")
+	if !chosen && opt.Resume != "" {
+		opt.Symmetry = checker.CheckpointHasSymmetry(opt.Resume, opt.Cluster)
+	}
+	r, err := e.Run(f.variant(), opt, !chosen)
 	if err != nil {
 		return 0, err
 	}
@@ -260,7 +264,7 @@ func (p *Program) worth(cmd *cobra.Command, model string) {
 
 // suite is check without a model: all modules are held to what they list.
 func (p *Program) suite(cmd *cobra.Command, f *runFlags, deep bool) error {
-	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: f.options(cmd), Deep: deep, Brief: !f.output.Details}
+	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: f.options(cmd), Deep: deep, Brief: !f.output.Details, Full: cmd.Flags().Changed("symmetry")}
 	g.Record = func(c *gate.Case, r *checker.Result, v Verdict) { f.output.record(c, module.Variant{}, r, v, "") }
 	explore := p.Suite
 	if explore == nil {

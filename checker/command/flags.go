@@ -36,7 +36,7 @@ func (f *runFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.Lookup("json").Usage = "write JSON, one line for each model: as -format json"
 	flags.BoolVar(&f.exact, "exact", false, "compare whole states, not fingerprints")
-	flags.BoolVar(&f.symmetry, "symmetry", false, "explore one of the states that differ only in the names of interchangeable processes")
+	flags.BoolVar(&f.symmetry, "symmetry", false, "explore one of the states that differ only in the names of interchangeable processes; check does so by itself where counts are pinned, unless -symmetry=false")
 	f.output.Register(cmd)
 	f.output.registerDetails(cmd)
 	f.store.register(cmd)

@@ -63,6 +63,7 @@ func Main(name string, modules ...*module.Module) {
 // Main runs the program with the arguments of the process, and ends that.
 func (p *Program) Main() {
 	survivePipes()
+	collectLessOften()
 	ctx, cancel := context.WithCancel(context.Background())
 	told := make(chan os.Signal, 1)
 	signal.Notify(told, os.Interrupt, syscall.SIGTERM)

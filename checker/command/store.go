@@ -20,6 +20,7 @@ type storeFlags struct {
 	mem     size
 	dir     string
 	parents string
+	bits    int
 
 	checkpoint string
 	every      time.Duration
@@ -32,6 +33,7 @@ func (f *storeFlags) register(cmd *cobra.Command) {
 	flags.Var(&f.mem, "mem", "memory for states, as 500M or 4G; what does not fit goes to disk (default: no limit, no disk)")
 	flags.StringVar(&f.dir, "dir", "", "directory for what goes to disk (default: $TMPDIR, or else /tmp, or /var/tmp where /tmp is memory)")
 	flags.StringVar(&f.parents, "parents", "", "where to keep what counterexamples are rebuilt from: memory or disk (default: memory, with -mem disk)")
+	flags.IntVar(&f.bits, "fingerprint-bits", 0, "64 or 96 (default: 96 from 500 million states on, and under MPI)")
 	flags.StringVar(&f.checkpoint, "checkpoint", "", "directory to write checkpoints to, from which -resume goes on, also after kill -9; of several models each has a directory in it")
 	flags.DurationVar(&f.every, "checkpoint-every", 10*time.Minute, "time between checkpoints, which are written between two levels")
 	flags.StringVar(&f.resume, "resume", "", "directory with a checkpoint to go on from, with any number of workers")
@@ -41,6 +43,8 @@ func (f *storeFlags) check() error {
 	switch {
 	case f.parents != "" && f.parents != "memory" && f.parents != "disk":
 		return fmt.Errorf("-parents %s: want memory or disk", f.parents)
+	case f.bits != 0 && f.bits != 64 && f.bits != 96:
+		return fmt.Errorf("-fingerprint-bits %d: want 64 or 96", f.bits)
 	case f.parents == "memory" && f.mem > 0:
 		return fmt.Errorf("-parents memory: with -mem they are on disk")
 	}
@@ -57,7 +61,7 @@ func (f *storeFlags) check() error {
 
 func (f *storeFlags) set(o *checker.Options) {
 	o.Mem, o.Dir, o.ParentsOnDisk = uint64(f.mem), f.dir, f.parents == "disk"
-	o.Checkpoint, o.CheckpointEvery, o.Resume = f.checkpoint, f.every, f.resume
+	o.Checkpoint, o.CheckpointEvery, o.Resume, o.FingerprintBits = f.checkpoint, f.every, f.resume, f.bits
 }
 
 // checkpointDir is where the checkpoint of a model is: with several models each has

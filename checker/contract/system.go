@@ -1,8 +1,8 @@
 package contract
 
-// MaxProcesses and MaxMessages bound a System.
+// MaxProcesses and MaxMessages bound a System. With seven processes, five messages fit.
 const (
-	MaxProcesses = 6
+	MaxProcesses = 7
 	MaxMessages  = 6
 )
 

@@ -21,6 +21,8 @@ type Gate struct {
 	Options checker.Options
 	// Deep has it explore the big models too.
 	Deep bool
+	// Full turns off the symmetry that models with pinned orbits use by default.
+	Full bool
 	// Brief makes Section print one line for a part that passes, instead of its tables.
 	Brief bool
 	// Record, if there is one, is told of each run.
@@ -199,7 +201,7 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		}
 		opt := g.Options
 		opt.Projected, opt.KeepGoing = budgets && hasBudgets(run.Info()), c.Unsafe != ""
-		res, err := run.Run(opt)
+		res, err := c.Run(module.Variant{}, opt, !g.Full)
 		if err != nil {
 			return fmt.Errorf("model %s: %w", c.Name, err)
 		}
@@ -274,6 +276,7 @@ func (g *Gate) Known(modules []*module.Module, name string, opt checker.Options,
 	if err != nil {
 		return nil, "", err
 	}
+	opt.ExpectedStates = distinct
 	if res, err = c.Explore(opt); err != nil {
 		return nil, "", err
 	}

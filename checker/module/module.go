@@ -52,6 +52,9 @@ type Model struct {
 	// Meets is the sometimes property that shows them meeting.
 	Meets string
 	Pin
+	// Orbits is the pinned number of states with symmetry, 0 if there is none. It lets a check use
+	// symmetry by default.
+	Orbits uint64
 
 	module *Module
 	made   func(Variant) (Subject, error)

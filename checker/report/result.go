@@ -125,6 +125,16 @@ type Result struct {
 	Explanation *Explanation `json:"explanation,omitempty"`
 
 	Nearest [64][]TraceStep `json:"-"` // of a question: the way to the nearest state of each answer
+
+	// Orbits is how many states were explored if the search used symmetry and reports the counts of
+	// the search without it.
+	Orbits uint64 `json:"orbits,omitempty"`
+	// FingerprintBits is 96 if fingerprints had more than the usual 64 bits.
+	FingerprintBits int `json:"fingerprint_bits,omitempty"`
+	// Ranks is how many processes shared the search, and BytesSent how much they sent each other
+	// since it was started or resumed.
+	Ranks     int    `json:"ranks,omitempty"`
+	BytesSent uint64 `json:"bytes_sent,omitempty"`
 }
 
 // ActionCount is how often an action was taken: as a step, and within steps
@@ -249,6 +259,9 @@ func (r *Result) Never() []string {
 func (r *Result) Rate() float64 {
 	if r.Seconds == 0 {
 		return 0
+	}
+	if r.Orbits > 0 { // most steps were counted, not taken
+		return float64(r.Generated) / r.Seconds * float64(r.Orbits) / float64(r.Distinct)
 	}
 	return float64(r.Generated) / r.Seconds
 }

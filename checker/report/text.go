@@ -206,6 +206,8 @@ func (p *Printer) counts(r *Result) {
 		p.Line("  %s distinct states, %s steps, depth %d, widest level %s", Thousands(r.Distinct), Thousands(r.Generated), r.Depth, Thousands(r.Widest))
 	}
 	switch {
+	case r.Orbits > 0:
+		p.Line("  counted from %s states that differ in more than names (%s renamings)", Thousands(r.Orbits), Thousands(uint64(r.Symmetry)))
 	case r.Symmetry == 1:
 		p.Line("  symmetry gains nothing here: no process can take the place of another")
 	case r.Symmetry > 1:
@@ -215,7 +217,13 @@ func (p *Printer) counts(r *Result) {
 		p.Line("  %s distinct states without budgets", Thousands(r.Projected))
 	}
 	p.Line("  %.2f s, %.1f M steps/s, workers %d, %.2g states expected to be missed", r.Seconds, r.Rate()/1e6, r.Workers, r.Omission)
-	p.Line("  %s", r.Memory.text(r.Distinct))
+	p.Line("  %s", r.Memory.text(cmp.Or(r.Orbits, r.Distinct)))
+	if r.FingerprintBits > 0 {
+		p.Line("  fingerprints of %d bits", r.FingerprintBits)
+	}
+	if r.Ranks > 0 {
+		p.Line("  ranks %d, %.1f bytes sent per state", r.Ranks, float64(r.BytesSent)/float64(r.Distinct))
+	}
 	p.notes(r)
 	if r.Stuck > 0 || r.Stopped > 0 {
 		p.Line("  without a step: %s stuck, %s at a bound", Thousands(r.Stuck), Thousands(r.Stopped))

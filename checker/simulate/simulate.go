@@ -451,10 +451,10 @@ func (w *simulator[S]) walk(k uint64) *outcome {
 	w.character, w.path = random, w.path[:0]
 	soFar := func() []uint32 { return slices.Clone(w.path) }
 	w.Begin()
-	if len(w.Kids) == 0 {
+	if len(w.Children) == 0 {
 		panic(fmt.Errorf("%s has no initial state", w.Info.Name))
 	}
-	choice := w.anyOf(random, func(*explore.Kid[S]) bool { return true })
+	choice := w.anyOf(random, func(*explore.Child[S]) bool { return true })
 	for n := 0; ; n++ {
 		if n%64 == 0 && w.run.ctx.Err() != nil {
 			return nil
@@ -474,7 +474,7 @@ func (w *simulator[S]) walk(k uint64) *outcome {
 		state := choice.State
 		w.Enumerate(&state)
 		random = chance(random, uint64(n))
-		if len(w.Kids) == 0 {
+		if len(w.Children) == 0 {
 			o.stuck, o.stopped = w.Sink.Met == 0, w.Sink.Met != 0
 			return o
 		}
@@ -485,12 +485,12 @@ func (w *simulator[S]) walk(k uint64) *outcome {
 	}
 }
 
-// judge judges every kid, and says whether one violates a property. The behaviour so far is only
+// judge judges every child, and says whether one violates a property. The behaviour so far is only
 // put together if it is needed.
 func (w *simulator[S]) judge(o *outcome, soFar func() []uint32) (end bool) {
-	var by [64]*explore.Kid[S]
-	for i := range w.Kids {
-		k := &w.Kids[i]
+	var by [64]*explore.Child[S]
+	for i := range w.Children {
+		k := &w.Children[i]
 		violated, reached := w.Check(k)
 		violated |= k.Violated
 		o.reached |= reached | k.Reached
@@ -528,17 +528,17 @@ func (w *simulator[S]) liking(a contract.ActionID) float64 {
 // many in the same time; wider ones, or one draw for each process, find fewer too.
 var likings = [...]float64{0.1, 0.5, 1, 1, 2, 5}
 
-// draw draws an action by its weight among those of the kids, and then one of its
-// kids; nil if all have weight 0.
-func (w *simulator[S]) draw(random uint64) *explore.Kid[S] {
+// draw draws an action by its weight among those of the children, and then one of its
+// children; nil if all have weight 0.
+func (w *simulator[S]) draw(random uint64) *explore.Child[S] {
 	best, action, before := math.Inf(1), -1, -1
-	for i := range w.Kids {
-		a := int(w.Kids[i].Instance.Action)
+	for i := range w.Children {
+		a := int(w.Children[i].Instance.Action)
 		if a == before { // those of an action mostly follow each other
 			continue
 		}
 		before = a
-		weight := w.liking(w.Kids[i].Instance.Action)
+		weight := w.liking(w.Children[i].Instance.Action)
 		if weight == 0 {
 			continue
 		}
@@ -548,14 +548,14 @@ func (w *simulator[S]) draw(random uint64) *explore.Kid[S] {
 			best, action = key, a
 		}
 	}
-	return w.anyOf(random, func(k *explore.Kid[S]) bool { return int(k.Instance.Action) == action })
+	return w.anyOf(random, func(k *explore.Child[S]) bool { return int(k.Instance.Action) == action })
 }
 
-// anyOf draws one of the kids that are wanted; nil if none is.
-func (w *simulator[S]) anyOf(random uint64, wanted func(*explore.Kid[S]) bool) (chosen *explore.Kid[S]) {
+// anyOf draws one of the children that are wanted; nil if none is.
+func (w *simulator[S]) anyOf(random uint64, wanted func(*explore.Child[S]) bool) (chosen *explore.Child[S]) {
 	var least uint64
-	for i := range w.Kids {
-		k := &w.Kids[i]
+	for i := range w.Children {
+		k := &w.Children[i]
 		if !wanted(k) {
 			continue
 		}
@@ -573,7 +573,7 @@ func chance(a, b uint64) uint64 {
 }
 
 // lot is the number that a step has drawn: by what it is, not by where it stands.
-func (w *simulator[S]) lot(k *explore.Kid[S], random uint64) uint64 {
+func (w *simulator[S]) lot(k *explore.Child[S], random uint64) uint64 {
 	step := uint64(k.Instance.Args)<<16 ^ uint64(k.Instance.Action)<<8 ^ uint64(uint8(k.Process))
 	return chance(k.Fp^random, step)
 }

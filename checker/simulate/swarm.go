@@ -81,15 +81,15 @@ func (w *simulator[S]) search(k uint64) *outcome {
 		o.swarm.Expanded++
 		o.length = max(o.length, int(top.Depth)-1)
 		w.Enumerate(&top.State)
-		if len(w.Kids) == 0 {
+		if len(w.Children) == 0 {
 			continue
 		}
 		if w.judge(o, s.stack.Path) {
 			return o
 		}
-		for i := range w.Kids {
-			if w.liking(w.Kids[i].Instance.Action) > 0 {
-				o.fired[w.Kids[i].Instance.Action]++
+		for i := range w.Children {
+			if w.liking(w.Children[i].Instance.Action) > 0 {
+				o.fired[w.Children[i].Instance.Action]++
 				o.steps++
 			}
 		}
@@ -115,14 +115,14 @@ func (w *simulator[S]) searchDepth(random uint64) int {
 	return min(w.run.opt.Depth, quarter*int(1+random>>16%4))
 }
 
-// pushKids puts those kids on the stack that are not remembered, in a random order in
+// pushKids puts those children on the stack that are not remembered, in a random order in
 // which actions that are liked come first more often. The order is made before the
 // memory is asked, which may forget and so must be asked in the same order each time.
 func (w *simulator[S]) pushKids(c *SwarmCounts, depth uint32, random uint64) {
 	s := w.swarm
 	s.list = s.list[:0]
-	for i := range w.Kids {
-		k := &w.Kids[i]
+	for i := range w.Children {
+		k := &w.Children[i]
 		if depth > 1 && w.liking(k.Instance.Action) == 0 {
 			continue
 		}
@@ -145,8 +145,8 @@ func (w *simulator[S]) pushKids(c *SwarmCounts, depth uint32, random uint64) {
 	}
 }
 
-// shuffle is the place of a kid among its siblings; the greatest is on top.
-func (w *simulator[S]) shuffle(k *explore.Kid[S], random uint64, depth uint32) float32 {
+// shuffle is the place of a child among its siblings; the greatest is on top.
+func (w *simulator[S]) shuffle(k *explore.Child[S], random uint64, depth uint32) float32 {
 	h := w.lot(k, chance(random, uint64(depth)))
 	if depth == 1 {
 		return float32(h >> 40)

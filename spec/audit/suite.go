@@ -2,6 +2,7 @@ package audit
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
@@ -136,7 +137,7 @@ func symmetry(g *gate.Gate) error {
 		if !ok || !g.Deep && (m.Deep || want > largeOrbits) {
 			continue
 		}
-		res, err := m.Explore(opt)
+		res, err := reducedRun(g, m, opt)
 		if err != nil {
 			return fmt.Errorf("model %s up to symmetry: %w", m.Name, err)
 		}
@@ -151,6 +152,37 @@ func symmetry(g *gate.Gate) error {
 		fmt.Fprintf(tw, "%s\t%s\t\t\t\t%s\t%.2f\n", k.name, gate.Count(res.Distinct), note, res.Seconds)
 	}
 	return tw.Flush()
+}
+
+// reducedRun returns a run of a model with symmetry: the one that was made by default, if there is
+// one. With -deep, it explores the model without symmetry too, and compares all counts.
+func reducedRun(g *gate.Gate, m *gate.Case, opt checker.Options) (*checker.Result, error) {
+	first := g.Results[m.Name]
+	if first == nil || first.Orbits == 0 {
+		return m.Run(module.Variant{}, opt, false)
+	}
+	if opt.Symmetry = false; g.Deep {
+		full, err := m.Run(module.Variant{}, opt, false)
+		if err != nil {
+			return nil, err
+		}
+		if full.Status == checker.Limit {
+			return full, nil
+		}
+		if !sameCounts(first, full) {
+			g.Wrong++
+			fmt.Fprintf(g.Out, "* %s has other counts with symmetry than without\n", m.Name)
+		}
+	}
+	reduced := *first
+	reduced.Distinct = first.Orbits
+	return &reduced, nil
+}
+
+// sameCounts reports whether two runs agree on their verdicts and on all counts of states and steps.
+func sameCounts(a, b *checker.Result) bool {
+	return a.Generated == b.Generated && a.Stuck == b.Stuck && a.Stopped == b.Stopped && slices.Equal(a.Levels, b.Levels) &&
+		slices.Equal(a.Actions, b.Actions) && slices.Equal(a.Bounds, b.Bounds) && slices.Equal(a.Properties, b.Properties)
 }
 
 // inTheEnd judges what comes about in the end.

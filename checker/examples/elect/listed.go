@@ -11,7 +11,11 @@ func Module() *module.Module {
 	return module.Of(&module.Listing[Spec, bool]{
 		Name: "examples/elect", Doc: "a Raft-like election whose counts other checkers know",
 		Actions: (&Spec{}).Info().Actions, Properties: (&Spec{}).Info().Properties,
-		Models:   []Spec{{Servers: 3, Terms: 2}, {Servers: 3, Terms: 3}, {Servers: 3, Terms: 4}},
+		Models: []Spec{{Servers: 3, Terms: 2}, {Servers: 3, Terms: 3}, {Servers: 3, Terms: 4}},
+		Pinned: "checker/examples/elect/listed.go",
+		Pins: map[string]module.Pin{
+			"elect3_2": {Distinct: 6_140, Depth: 14}, "elect3_3": {Distinct: 194_179, Depth: 20}, "elect3_4": {Distinct: 5_881_161, Depth: 26},
+		},
 		Families: []module.Family[Spec]{{Name: "elect", Why: "Raft-like election, of -set servers=N and terms=N", Model: Spec{Servers: 3, Terms: 3}}},
 		About: func(m *Spec) module.Model {
 			return module.Model{Name: m.Info().Name, Why: fmt.Sprintf("Raft-like election, %d servers, %d terms", m.Servers, m.Terms)}

@@ -20,19 +20,29 @@ type totals struct {
 // totals are those of all workers.
 func (s *search[S]) totals() (c totals) {
 	for _, w := range s.workers {
-		c.Generated += w.generated
-		c.Projected += w.projected
-		c.Stuck += w.stuck
-		c.Stopped += w.stopped
-		for i := range c.Fired {
-			c.Fired[i] += w.sink.fired[i]
-			c.Within[i] += w.sink.Within[i]
-		}
-		for i := range c.Bits {
-			c.Bits[i] += w.bits[i]
-		}
+		c.add(&totals{w.generated, w.projected, w.stuck, w.stopped, w.sink.fired, w.sink.Within, w.bits})
 	}
 	return c
+}
+
+func (c *totals) add(d *totals) {
+	c.Generated, c.Projected, c.Stuck, c.Stopped = c.Generated+d.Generated, c.Projected+d.Projected, c.Stuck+d.Stuck, c.Stopped+d.Stopped
+	for i := range c.Fired {
+		c.Fired[i] += d.Fired[i]
+		c.Within[i] += d.Within[i]
+	}
+	for i := range c.Bits {
+		c.Bits[i] += d.Bits[i]
+	}
+}
+
+// rankSummary is what one rank contributes to the result.
+type rankSummary struct {
+	totals
+	Distinct, Unreduced, Sent uint64
+	Workers                   int
+	Memory                    report.Memory
+	DeadEnd                   deadEnd
 }
 
 // fill completes a result that says how many states were seen, and what limited the search.
@@ -69,16 +79,33 @@ func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
 
 // result puts together what the workers counted, and rebuilds counterexamples.
 func (s *search[S]) result() (*report.Result, error) {
-	r := &report.Result{
-		LimitedBy: s.limitedBy, Partial: s.partial, Exact: s.opt.Exact, Memory: s.memory, TableBytes: s.memory.Tables,
-		Distinct: s.distinct(), Initial: s.levels[0], Depth: s.depth, Widest: slices.Max(s.levels), Levels: s.levels, Workers: len(s.workers),
+	r := &report.Result{LimitedBy: s.limitedBy, Partial: s.partial, Exact: s.opt.Exact, Depth: s.depth, Levels: s.levels}
+	mine := rankSummary{totals: s.totals(), Distinct: s.distinct(), Workers: len(s.active(len(s.workers))), Memory: s.memory, DeadEnd: s.deadEnd()}
+	r.Symmetry, mine.Unreduced = s.orbits()
+	if s.peers != nil {
+		r.Ranks, mine.Sent = s.peers.Size(), s.peers.sent
 	}
-	if s.serial {
-		r.Workers = 1
+	var all totals
+	var stuck deadEnd
+	for _, part := range gather(s.peers, mine) {
+		all.add(&part.totals)
+		stuck.take(part.DeadEnd)
+		r.Distinct, r.Unreduced, r.BytesSent, r.Workers = r.Distinct+part.Distinct, r.Unreduced+part.Unreduced, r.BytesSent+part.Sent, r.Workers+part.Workers
+		m, p := &r.Memory, part.Memory
+		m.Tables, m.Filter, m.Suspects, m.Frontier = m.Tables+p.Tables, m.Filter+p.Filter, m.Suspects+p.Suspects, m.Frontier+p.Frontier
+		m.Parents, m.States, m.Disk = m.Parents+p.Parents, m.States+p.States, m.Disk+p.Disk
 	}
-	totals := s.totals()
-	totals.fill(r, s.info, s.began)
-	r.Symmetry, r.Unreduced = s.orbits()
+	all.fill(r, s.info, s.began)
+	if s.opt.Unreduced {
+		r.Orbits, r.Distinct, r.Levels = r.Distinct, r.Unreduced, s.fullLevels
+		if !r.Exact {
+			r.Omission = Omissions(r.Orbits, uint64(float64(r.Generated)/float64(r.Distinct)*float64(r.Orbits)))
+		}
+	}
+	if s.wide {
+		r.FingerprintBits, r.Omission = 96, r.Omission/(1<<32)
+	}
+	r.TableBytes, r.Initial, r.Widest = r.Memory.Tables, r.Levels[0], slices.Max(r.Levels)
 	if s.limitedBy != "" {
 		r.Checkpoint = s.last
 	}
@@ -90,7 +117,7 @@ func (s *search[S]) result() (*report.Result, error) {
 	}
 	if len(r.Violations) == 0 {
 		var err error
-		if r.StuckTrace, err = s.wayToStuck(); err != nil {
+		if r.StuckTrace, err = s.wayToStuck(stuck); err != nil {
 			return r, err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 // Attempter is implemented by specifications that can say what keeps processes from
 // an action in a state: those of a System that is an Explainer.
 type Attempter[S any] interface {
-	// explains says whether attempts works.
+	// CanExplain reports whether Attempts works.
 	CanExplain() bool
 	// Unoffered is Explainer.Unoffered.
 	Unoffered(a contract.ActionID) string
@@ -28,20 +28,21 @@ const (
 	refusedConnection = "connection in use"
 )
 
-func (s *interned[R, M, G]) CanExplain() bool {
-	_, ok := s.sys.(contract.Explainer[R, M])
-	return ok
+func (s *interned) CanExplain() bool {
+	return s.sys.attempts != nil
 }
 
-func (s *interned[R, M, G]) Unoffered(a contract.ActionID) string {
-	return s.sys.(contract.Explainer[R, M]).Unoffered(a)
+func (s *interned) Unoffered(a contract.ActionID) string {
+	return s.sys.original.(interface {
+		Unoffered(contract.ActionID) string
+	}).Unoffered(a)
 }
 
-func (s *interned[R, M, G]) Attempts(t *Tuple, a contract.ActionID, yield func(process int, message string, at *contract.Attempt)) {
+func (s *interned) Attempts(t *Tuple, a contract.ActionID, yield func(process int, message string, at *contract.Attempt)) {
 	s.offers(t, func(process int, message uint32) {
 		list, text := s.attemptsOf(a, t[process], message), ""
 		if message != 0 && len(list) > 0 {
-			text = s.sys.DescribeMessage(s.messages.Values.At(message))
+			text = s.describeMessage(message)
 		}
 		for _, at := range list {
 			yield(process, text, s.limited(t, message, &at))
@@ -52,12 +53,12 @@ func (s *interned[R, M, G]) Attempts(t *Tuple, a contract.ActionID, yield func(p
 // offers calls yield for each process by itself, with message 0, and then with each distinct
 // message that is in flight to it.
 func (e *tuples) offers(t *Tuple, yield func(process int, message uint32)) {
-	for i := range e.processes {
+	for i := range e.size {
 		yield(i, 0)
 	}
-	for x := tupleNet; x < tupleGhost && t[x] != 0; x++ {
-		if x == tupleNet || t[x] != t[x-1] {
-			yield(int(e.ways.At(t[x]).route.Dst), t[x])
+	for x := e.net; x < tupleGhost && t[x] != 0; x++ {
+		if x == e.net || t[x] != t[x-1] {
+			yield(int(e.inFlight.At(t[x]).route.Dst), t[x])
 		}
 	}
 }
@@ -72,11 +73,11 @@ type sending struct {
 // connection in use, or else too many messages in flight.
 func (e *tuples) hinders(t *Tuple, message uint32, step *sending) (busy, full bool) {
 	conns := make([]uint16, 0, contract.MaxMessages+2)
-	for _, m := range t[tupleNet : tupleNet+t.messages()] {
+	for _, m := range e.network(t) {
 		if m == message && !step.keep {
 			message = 0 // a second copy stays
 		} else {
-			conns = append(conns, e.ways.At(m).route.Conn)
+			conns = append(conns, e.inFlight.At(m).route.Conn)
 		}
 	}
 	flying := len(conns)
@@ -104,19 +105,17 @@ type remembered struct {
 }
 
 // attemptsOf asks the System once for each process and message.
-func (s *interned[R, M, G]) attemptsOf(a contract.ActionID, id, message uint32) []remembered {
+func (s *interned) attemptsOf(a contract.ActionID, id, message uint32) []remembered {
 	key := attemptKey{a, id, message}
 	if list, ok := s.tried.Load(key); ok {
 		return list.([]remembered)
 	}
-	r := *s.procs.Values.At(id)
-	var m *M
+	var m value
 	if message != 0 {
-		v := *s.messages.Values.At(message)
-		m = &v
+		m = s.messages.clone(message)
 	}
 	list := []remembered{}
-	s.sys.(contract.Explainer[R, M]).Attempts(a, &r, m, func(at contract.Attempt) { list = append(list, remembered{Attempt: at}) })
+	s.sys.attempts(a, s.procs.clone(id), m, func(at contract.Attempt) { list = append(list, remembered{Attempt: at}) })
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for k := range list {
@@ -124,17 +123,12 @@ func (s *interned[R, M, G]) attemptsOf(a contract.ActionID, id, message uint32) 
 		if len(at.Refused) > 0 {
 			continue
 		}
-		var steps contract.Steps[R, M]
-		if m != nil {
-			s.sys.Deliver(&r, m, &steps)
-		} else {
-			s.sys.Local(&r, at.Budget, &steps)
-		}
-		for j := range steps.List {
-			if e := &steps.List[j]; e.Instance == at.Instance {
-				at.keep = e.Keep
-				for n := range e.SendN {
-					at.sends = append(at.sends, s.sys.Route(&e.Sends[n]))
+		s.call(question{id: id, message: message, budget: at.Budget})
+		for _, e := range s.steps.list {
+			if e.instance == at.Instance {
+				at.keep = e.keep
+				for _, m := range e.sends[:e.sendN] {
+					at.sends = append(at.sends, s.sys.route(m))
 				}
 				break
 			}
@@ -146,7 +140,7 @@ func (s *interned[R, M, G]) attemptsOf(a contract.ActionID, id, message uint32) 
 
 // limited adds what only the whole state shows: a used-up budget, and, of a step that
 // nothing else refuses, a connection in use or too many messages in flight.
-func (s *interned[R, M, G]) limited(t *Tuple, message uint32, r *remembered) *contract.Attempt {
+func (s *interned) limited(t *Tuple, message uint32, r *remembered) *contract.Attempt {
 	at := &r.Attempt
 	at.Refused = slices.Clip(at.Refused) // which the memo keeps
 	if b := at.Budget; b != 0 && t.budget(b) >= s.limits[b] {

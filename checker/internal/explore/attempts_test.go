@@ -11,9 +11,9 @@ import (
 
 // Questions are told what the search would refuse to send.
 func TestWhatHindersSending(t *testing.T) {
-	s := intern(&sample.Relay{Processes: 2, Conn: true, InFlight: 2})
-	ping := s.internMessage(&sample.RelayM{Kind: sample.KindPing, Dst: 1})
-	used, free, other := s.ways.At(ping).route, contract.Route{Conn: 100}, contract.Route{Conn: 101}
+	s := Interned(&sample.Relay{Processes: 2, Conn: true, InFlight: 2}).(*interned)
+	ping := s.intern(s.messages, 0, value(&sample.RelayM{Kind: sample.KindPing, Dst: 1}))
+	used, free, other := s.inFlight.At(ping).route, contract.Route{Conn: 100}, contract.Route{Conn: 101}
 	for name, c := range map[string]struct {
 		takes      uint32
 		sends      []contract.Route

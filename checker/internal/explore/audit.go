@@ -12,7 +12,7 @@ import (
 
 // auditLevel compares the states that were expanded with those that the level had.
 func (s *search[S]) auditLevel() error {
-	had, expanded := s.levels[len(s.levels)-1], uint64(0)
+	had, expanded := s.width, uint64(0)
 	for _, w := range s.workers {
 		expanded += w.expanded
 		w.expanded = 0

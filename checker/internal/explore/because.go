@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -10,14 +9,14 @@ type accuser[S any] interface {
 	explainViolation(v *report.Violation, property int, before, after *S)
 }
 
-func (s *interned[R, M, G]) explainViolation(v *report.Violation, property int, before, after *Tuple) {
+func (s *interned) explainViolation(v *report.Violation, property int, before, after *Tuple) {
 	old, _, oldGhost := s.parts(before)
 	now, _, ghost := s.parts(after)
-	if a, ok := s.sys.(contract.Accuser[R, G]); ok {
-		v.Because = a.Because(property, old, now, oldGhost, ghost)
+	if s.sys.because != nil {
+		v.Because = s.sys.because(property, old, now, oldGhost, ghost)
 	}
-	if n, ok := s.sys.(contract.ClauseNamer[R]); ok {
-		if name, doc := n.ViolatedClause(property, old, now); name != "" {
+	if s.sys.violatedClause != nil {
+		if name, doc := s.sys.violatedClause(property, old, now); name != "" {
 			v.Clause, v.Doc = name, doc
 		}
 	}

@@ -1,106 +1,149 @@
 package explore
 
-import "github.com/quorate/quorate/checker/contract"
+import (
+	"math/bits"
 
-// stateParts is how many components a tuple has at most.
-const stateParts = contract.MaxProcesses + contract.MaxMessages + 1
+	"github.com/quorate/quorate/checker/contract"
+)
 
-// turned says how a state became the representative of its orbit.
-type turned struct {
+// representative describes the state that stands for an orbit.
+type representative struct {
 	fp    uint64
-	perm  int // that made it
-	fixed int // how many permutations leave it as it is
+	perm  int // that makes it of the given state
+	fixed int // how many permutations leave it unchanged
 }
 
-// turn replaces t by the representative of its orbit. Members of a group are put
-// in the order of their marks, which are sums over the parts of the state and the
-// same whatever the names; where marks are equal, all orders are tried, and the one with the
-// least fingerprint is taken. Nothing depends on the numbers of components.
-func (w *tupleWorker) turn(t *Tuple) turned {
+// Under symmetry, a hint has two more fields above its bits for the parts of a state.
+const (
+	fixedShift = 8  // representative.fixed
+	permShift  = 19 // representative.perm, until the state has been permuted
+	fieldMask  = 1<<11 - 1
+)
+
+// orbitsOf is the orbit of each number of a Tuple, at the same index.
+type orbitsOf [16]*orbit
+
+// locate finds the representative of the orbit of t, without building it. The members of each
+// group are sorted by their marks, which are sums over the parts of the state and do not depend on
+// names. Where marks are equal, all orders are tried, and the least fingerprint wins. Nothing
+// depends on the numbers of components.
+func (w *tupleWorker) locate(t *Tuple) representative {
 	y := w.sym
-	var parts [stateParts]*orbit
-	n := 0
-	for i := range w.processes {
-		parts[n] = y.processes.At(t[i])
-		n++
+	if len(y.moved) > 3 {
+		return w.locateAny(t)
 	}
-	for x := tupleNet; x < tupleGhost && t[x] != 0; x++ {
-		parts[n] = y.messages.At(t[x])
-		n++
+	// One group of two or three, whose marks fit registers.
+	var parts orbitsOf
+	g := w.ghosts.orbits.At(t.ghost())
+	parts[tupleGhost] = g
+	a, b, c := g.mark[0], g.mark[1], g.mark[2]
+	for i, orbits := 0, w.procs.orbits; i < w.size; i++ {
+		o := orbits.At(t[i&15])
+		parts[i&15], a, b, c = o, a+o.mark[0], b+o.mark[1], c+o.mark[2]
 	}
-	parts[n] = y.ghosts.At(t.ghost())
-	n++
+	for i, orbits := w.net, w.messages.orbits; i < w.net+w.maxFlight; i++ {
+		o := orbits.At(t[i&15])
+		parts[i&15], a, b, c = o, a+o.mark[0], b+o.mark[1], c+o.mark[2]
+	}
+	byOrder := y.groups[0].byOrder
+	k := int(byOrder[(above(a, b)|above(a, c)<<1|above(b, c)<<2)&(len(byOrder)-1)])
+	if a == b || a == c || b == c {
+		return w.breakTies(t, &parts, &[maxMoved]uint64{a, b, c}, k)
+	}
+	return representative{w.imageSum(t, &parts, k), k, 1}
+}
+
+// above returns 1 if a > b, and 0 otherwise, without a branch.
+func above(a, b uint64) int {
+	_, borrow := bits.Sub64(b, a, 0)
+	return int(borrow)
+}
+
+// locateAny is locate for any groups.
+func (w *tupleWorker) locateAny(t *Tuple) representative {
+	y := w.sym
+	var parts orbitsOf
 	var marks [maxMoved]uint64
-	for _, o := range parts[:n] {
-		for a := range y.moved {
-			marks[a] += o.mark[a]
+	w.findOrbits(t, &parts)
+	for from := 0; from < len(y.moved); from += 6 {
+		m := (*[6]uint64)(parts[tupleGhost].mark[from:])
+		m0, m1, m2, m3, m4, m5 := m[0], m[1], m[2], m[3], m[4], m[5]
+		for _, o := range parts[:w.net+w.maxFlight] {
+			if o != nil {
+				m = (*[6]uint64)(o.mark[from:])
+				m0, m1, m2, m3, m4, m5 = m0+m[0], m1+m[1], m2+m[2], m3+m[3], m4+m[4], m5+m[5]
+			}
 		}
+		m = (*[6]uint64)(marks[from:])
+		m[0], m[1], m[2], m[3], m[4], m[5] = m0, m1, m2, m3, m4, m5
 	}
-	k, tied := 0, false
+	k, closest := 0, ^uint64(0)
 	for i := range y.groups {
 		g := &y.groups[i]
 		order, bit := 0, 0
-		for a := g.from; a < g.to; a++ {
-			for b := a + 1; b < g.to; b++ {
-				if marks[a] > marks[b] {
-					order |= 1 << bit
-				}
-				tied = tied || marks[a] == marks[b]
+		members := marks[g.from:g.to]
+		for a, mark := range members {
+			for _, other := range members[a+1:] {
+				order |= above(mark, other) << (bit & 31)
+				closest = min(closest, mark^other)
 				bit++
 			}
 		}
 		k += int(g.byOrder[order]) * g.stride
 	}
-	var u Tuple
-	if tied {
-		fixed, all := w.twins(t, parts[:n], &marks)
-		if !all {
-			return w.least(t, parts[:n], &marks)
-		}
-		fp := w.image(&u, t, parts[:n], k)
-		*t = u
-		return turned{fp, k, fixed}
+	if closest == 0 {
+		return w.breakTies(t, &parts, &marks, k)
 	}
-	fp := w.image(&u, t, parts[:n], k)
-	*t = u
-	return turned{fp, k, 1}
+	return representative{w.imageSum(t, &parts, k), k, 1}
 }
 
-// image sets u to what permutation k makes of t, and returns its fingerprint.
-func (w *tupleWorker) image(u, t *Tuple, parts []*orbit, k int) uint64 {
-	p := w.sym.perms[k]
-	*u = Tuple{}
-	copy(u[tupleBudgets:], t[tupleBudgets:])
-	h := uint64(0)
-	for _, b := range w.counters {
-		h += w.spent[b][t.budget(b)]
+func (w *tupleWorker) findOrbits(t *Tuple, parts *orbitsOf) {
+	for i, orbits := 0, w.procs.orbits; i < w.size; i++ {
+		parts[i&15] = orbits.At(t[i&15])
 	}
-	for i, o := range parts[:w.processes] {
-		to := &o.image[k]
-		u[p[i]] = to.id
-		h += to.hash
+	for i, orbits := w.net, w.messages.orbits; i < w.net+w.maxFlight; i++ {
+		parts[i&15] = orbits.At(t[i&15])
 	}
-	last := len(parts) - 1
-	for x, o := range parts[w.processes:last] {
-		to := &o.image[k]
-		u.insert(x, to.id)
-		h += to.hash
-	}
-	to := &parts[last].image[k]
-	u[tupleGhost] = to.id
-	return h + to.hash
+	parts[tupleGhost] = w.ghosts.orbits.At(t.ghost())
 }
 
-// twins says whether all members with the same marks may be exchanged without any
-// change of t, which is the usual reason for their being the same, and how many
-// permutations do that.
-func (w *tupleWorker) twins(t *Tuple, parts []*orbit, marks *[maxMoved]uint64) (fixed int, all bool) {
-	y := w.sym
-	fixed = 1
-	var u Tuple
+// imageSum returns the fingerprint of the image of t under permutation k.
+func (w *tupleWorker) imageSum(t *Tuple, parts *orbitsOf, k int) uint64 {
+	h := w.sumOfBudgets(t) + parts[tupleGhost].image(k).hash
+	for _, o := range parts[:w.size] {
+		h += o.image(k).hash
+	}
+	for _, o := range parts[w.net : w.net+w.maxFlight] {
+		h += o.image(k).hash
+	}
+	return h
+}
+
+// image turns t, whose orbits are given, into its image under permutation k.
+func (w *tupleWorker) image(t *Tuple, parts *orbitsOf, k int) {
+	for i, to := range w.sym.perms[k][:w.size] {
+		t[to&15] = parts[i&15].image(k).id
+	}
+	for x := 0; x < w.maxFlight && t[(w.net+x)&15] != 0; x++ {
+		t.insert(w.net, x, parts[(w.net+x)&15].image(k).id)
+	}
+	t[tupleGhost] = parts[tupleGhost].image(k).id
+}
+
+// permute turns t into its image under permutation k.
+func (w *tupleWorker) permute(t *Tuple, k int) {
+	var parts orbitsOf
+	w.findOrbits(t, &parts)
+	w.image(t, &parts, k)
+}
+
+// breakTies is the end of locate if some marks are equal; k sorts the members in one way. Usually
+// members with equal marks can be swapped without changing t, and then any way will do.
+func (w *tupleWorker) breakTies(t *Tuple, parts *orbitsOf, marks *[maxMoved]uint64, k int) representative {
+	y, fixed := w.sym, 1
 	for i := range y.groups {
 		g := &y.groups[i]
-		for b := g.from; b < g.to; b++ {
+		for b := g.from + 1; b < g.to; b++ {
 			before, last := 0, 0
 			for a := g.from; a < b; a++ {
 				if marks[a] == marks[b] {
@@ -108,42 +151,82 @@ func (w *tupleWorker) twins(t *Tuple, parts []*orbit, marks *[maxMoved]uint64) (
 					last = a
 				}
 			}
-			if before == 0 {
-				continue
-			}
-			w.image(&u, t, parts, y.swaps[last][b])
-			if u != *t {
-				return 0, false
+			if before > 0 && !w.unchangedBy(t, parts, y.swaps[last][b]) {
+				return w.leastImage(t, parts, marks)
 			}
 			fixed *= before + 1
 		}
 	}
-	return fixed, true
+	return representative{w.imageSum(t, parts, k), k, fixed}
 }
 
-// least replaces t by the least of all images that have the members in the order
-// of their marks.
-func (w *tupleWorker) least(t *Tuple, parts []*orbit, marks *[maxMoved]uint64) turned {
-	y := w.sym
-	var best, u Tuple
-	var r turned
-	for k, p := range y.perms {
-		if !y.sorts(p, marks) {
-			continue
-		}
-		fp := w.image(&u, t, parts, k)
-		switch {
-		case r.fixed == 0 || fp < r.fp || fp == r.fp && u != best && w.contentLess(&u, &best):
-			best, r = u, turned{fp, k, 1}
-		case u == best:
-			r.fixed++
+// unchangedBy reports whether t is its own image under permutation k.
+func (w *tupleWorker) unchangedBy(t *Tuple, parts *orbitsOf, k int) bool {
+	differs := parts[tupleGhost].image(k).id ^ t.ghost()
+	for i, to := range w.sym.perms[k][:w.size] {
+		differs |= parts[i&15].image(k).id ^ t[to&15]
+	}
+	if differs != 0 {
+		return false
+	}
+	for i := w.net; i < w.net+w.maxFlight; i++ {
+		differs |= parts[i&15].image(k).id ^ t[i&15]
+	}
+	if differs == 0 {
+		return true
+	}
+	u := *t // messages may have changed places
+	w.image(&u, parts, k)
+	return u == *t
+}
+
+// leastImage finds the least of the images that have the members in the order of their marks.
+func (w *tupleWorker) leastImage(t *Tuple, parts *orbitsOf, marks *[maxMoved]uint64) (r representative) {
+	for _, k := range w.sorting(marks) {
+		switch fp := w.imageSum(t, parts, int(k)); {
+		case r.fixed == 0 || fp < r.fp:
+			r = representative{fp, int(k), 1}
+		case fp == r.fp:
+			best, u := *t, *t
+			w.image(&best, parts, r.perm)
+			if w.image(&u, parts, int(k)); u == best {
+				r.fixed++
+			} else if w.contentLess(&u, &best) {
+				r = representative{fp, int(k), 1}
+			}
 		}
 	}
-	*t = best
 	return r
 }
 
-// sorts says whether p puts the members of each group in the order of their marks.
+// sorting returns the permutations that put the members of each group in the order of their marks.
+func (w *tupleWorker) sorting(marks *[maxMoved]uint64) []uint16 {
+	y, ranks := w.sym, uint64(0)
+	for i := range y.groups {
+		members := marks[y.groups[i].from:y.groups[i].to]
+		for _, mark := range members {
+			ranks <<= 3
+			for _, other := range members {
+				ranks += uint64(above(mark, other))
+			}
+		}
+	}
+	list, ok := w.sorters[ranks]
+	if !ok {
+		for k, p := range y.perms {
+			if y.sorts(p, marks) {
+				list = append(list, uint16(k))
+			}
+		}
+		if w.sorters == nil {
+			w.sorters = map[uint64][]uint16{}
+		}
+		w.sorters[ranks] = list
+	}
+	return list
+}
+
+// sorts reports whether p puts the members of each group in the order of their marks.
 func (y *symmetry) sorts(p contract.Perm, marks *[maxMoved]uint64) bool {
 	for i := range y.groups {
 		g := &y.groups[i]
@@ -158,36 +241,47 @@ func (y *symmetry) sorts(p contract.Perm, marks *[maxMoved]uint64) bool {
 	return true
 }
 
-// turnHint carries a hint over to the representative. Above the hint goes how many
-// permutations leave that as it is.
-func (w *tupleWorker) turnHint(hint uint32, r turned) uint32 {
-	if hint == everything {
-		return hint
-	}
-	to := hint & ghostHint
-	for i, j := range w.sym.perms[r.perm][:w.processes] {
-		to |= hint >> i & 1 << j
-	}
-	return to | uint32(r.fixed)<<fixedShift
-}
-
-const fixedShift = 8
-
-// commit is Sink.commit, up to symmetry if that is wanted.
+// commit is Sink.commit. Under symmetry it gives the sink the representative's fingerprint, but
+// leaves the state as it is: most successors are known, and only the others need canonicalize.
 func (w *tupleWorker) commit(out *Sink[Tuple], sum uint64, hint uint32, process int, i contract.Instance, violated, reached contract.Props) {
 	if w.sym != nil && out.collect == nil {
-		r := w.turn(out.Slot())
-		sum, hint = r.fp, w.turnHint(hint, r)
+		r := w.locate(&out.ring[out.n%ringSize])
+		sum, hint = r.fp, hint|uint32(r.fixed)<<fixedShift|uint32(r.perm)<<permShift
 	}
-	out.commit(sum, hint, process, i, violated, reached)
+	if out.aside || violated != 0 {
+		out.commit(sum, hint, process, i, violated, reached)
+		return
+	}
+	out.reached |= reached
+	out.fps[out.n%ringSize], out.hints[out.n%ringSize] = max(sum, 1), hint
+	if out.advance(i.Action) {
+		out.w.drain()
+	}
 }
 
-// stands is how many states a representative stands for, whose hint is given.
-func (w *tupleWorker) stands(t *Tuple, hint uint32) int {
-	fixed := int(hint >> fixedShift)
-	if hint == everything {
-		u := *t
-		fixed = w.turn(&u).fixed
+// canonicalize applies the permutation in the hint to each state that mask names, and to its hint.
+func (w *tupleWorker) canonicalize(states []Tuple, hints []uint32, mask uint64) {
+	for ; mask != 0; mask &= mask - 1 {
+		n := bits.TrailingZeros64(mask)
+		hint := hints[n]
+		if hint == everything { // Sink.Commit has called Canonical
+			continue
+		}
+		k := int(hint >> permShift)
+		w.permute(&states[n], k)
+		to := hint & (ghostHint | fieldMask<<fixedShift)
+		for i, j := range w.sym.perms[k][:w.size] {
+			to |= hint >> (i & 7) & 1 << (j & 7)
+		}
+		hints[n] = to
 	}
-	return len(w.sym.perms) / fixed
+}
+
+// orbitSize returns the number of states that a representative stands for.
+func (w *tupleWorker) orbitSize(t *Tuple, hint uint32) uint32 {
+	fixed := hint >> fixedShift & fieldMask
+	if hint == everything {
+		fixed = uint32(w.locate(t).fixed)
+	}
+	return uint32(len(w.sym.perms)) / fixed
 }

@@ -31,8 +31,10 @@ import (
 // checksums. The manifest is written last and put in place by renaming it, so it
 // always names a checkpoint that is whole; only then is the one before removed.
 const (
-	checkpointFormat = 1
+	// Format 2 is for searches with wide fingerprints or several ranks. Others write format 1.
+	checkpointFormat = 2
 	manifestName     = "MANIFEST"
+	preparedName     = manifestName + ".new"
 	claimFile        = "LOCK"
 )
 
@@ -90,12 +92,15 @@ type identity struct {
 	KeepGoing bool                `json:"keep_going"`
 	Selected  contract.Props      `json:"selected"`
 	Machine   string              `json:"machine"` // order and size of numbers
+	Wide      bool                `json:"wide,omitempty"`
+	Ranks     int                 `json:"ranks,omitempty"`
 }
 
 func (s *search[S]) identity() identity {
 	info := s.info
 	var state S
 	return identity{
+		Wide: s.wide, Ranks: len(s.outgoing),
 		Spec: info.Name, Variant: s.opt.Variant, Constants: info.Constants,
 		State: fmt.Sprintf("%s, %d bytes", typeName(reflect.TypeFor[S]()), unsafe.Sizeof(state)), Digest: digest(info, s.newer),
 		Exact: s.opt.Exact, Symmetry: s.opt.Symmetry, Projected: s.opt.Projected, KeepGoing: s.opt.KeepGoing, Selected: s.selected | s.unjudged,
@@ -119,7 +124,7 @@ func typeName(t reflect.Type) string {
 	return t.String()
 }
 
-// differs says in words how a search is not that of a checkpoint.
+// differs describes how a search is not that of a checkpoint.
 func (id identity) differs(of identity) string {
 	if reflect.DeepEqual(id, of) {
 		return ""
@@ -140,6 +145,30 @@ func (id identity) differs(of identity) string {
 		}
 	}
 	return strings.Join(list, ", ")
+}
+
+// openCheckpoints claims the directory for checkpoints, reads the manifest of the one to resume, and
+// chooses the width of fingerprints, which depends on that.
+func (s *search[S]) openCheckpoints() (err error) {
+	if err := s.peers.agree(s.claimCheckpoints()); err != nil {
+		return err
+	}
+	if s.peers != nil {
+		if err := s.peers.recoverCheckpoint(&s.opt); err != nil {
+			return fmt.Errorf("resume: %w", err)
+		}
+	}
+	if s.opt.Resume != "" {
+		s.resumed, err = readManifest(s.opt.Resume)
+		if err = s.peers.agree(err); err != nil {
+			return fmt.Errorf("resume: %w", err)
+		}
+	}
+	if root := s.opt.Checkpoint; root != s.opt.Resume && s.opt.replaces == 0 && HasCheckpoint(root) {
+		err = fmt.Errorf("%s: there is a checkpoint already: resume it, or remove it", filepath.Join(root, manifestName))
+	}
+	s.number = s.opt.replaces
+	return s.peers.agree(cmp.Or(err, s.chooseWidth(s.resumed)))
 }
 
 // claimCheckpoints makes the directory for checkpoints, and keeps other runs from it.
@@ -163,39 +192,51 @@ func (s *search[S]) claimCheckpoints() error {
 		return fmt.Errorf("%s: another run writes its checkpoints there", root)
 	}
 	s.claim = f
-	if root != s.opt.Resume && HasCheckpoint(root) {
-		return fmt.Errorf("%s: there is a checkpoint already: resume it, or remove it", filepath.Join(root, manifestName))
-	}
 	return nil
 }
 
-// HasCheckpoint says whether there is a checkpoint in a directory.
+// HasCheckpoint reports whether there is a checkpoint in a directory.
 func HasCheckpoint(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, manifestName))
-	return dir != "" && err == nil
+	return dir != "" && (err == nil || isDistributed(dir))
 }
 
-// checkpoint writes one if it is time, or if the search ends before its end, and
-// that after a whole level. If that fails, as on a full disk, the search goes on with the one
-// before it.
-func (s *search[S]) checkpoint(more bool) {
-	switch {
-	case s.opt.Checkpoint == "", s.partial, !more && s.limitedBy == "":
-		return
-	case more && time.Since(s.saved) < s.opt.CheckpointEvery:
-		return
+// CheckpointHasSymmetry reports whether the checkpoint in a directory, or that of a rank in it, is
+// of a search with symmetry.
+func CheckpointHasSymmetry(dir string, cluster Cluster) bool {
+	var p *peers
+	if cluster != nil {
+		p, dir = &peers{Cluster: cluster}, rankDir(dir, cluster.Rank())
 	}
-	if err := s.writeCheckpoint(); err != nil {
+	m, err := parseManifest(dir, manifestName)
+	return slices.Contains(gather(p, err == nil && m.Model.Symmetry), true)
+}
+
+// checkpoint writes one if it is time, or if a limit ends the search after a whole level. If that
+// fails, as on a full disk, the search goes on with the one before it.
+func (s *search[S]) checkpoint(more bool) error {
+	if s.opt.Checkpoint == "" || s.partial || !more && s.limitedBy == "" || more && !s.due {
+		return nil
+	}
+	m := s.manifest()
+	err := s.peers.agree(s.prepareCheckpoint(m))
+	if err == nil {
+		if err = s.peers.agree(s.commitCheckpoint(m)); err != nil && s.peers != nil {
+			return fmt.Errorf("checkpoint: %w", err) // ranks may disagree on the last one until they resume
+		}
+	}
+	if err != nil {
 		s.withoutCheckpoint(err)
 	}
 	s.saved = time.Now()
+	return nil
 }
 
 // withoutCheckpoint removes what there is of one that could not be written, unless the directory
 // has come to point to it, and says which one there is.
 func (s *search[S]) withoutCheckpoint(err error) {
 	if m, e := readManifest(s.opt.Checkpoint); e == nil && m.Number == s.number+1 {
-		s.number, s.last = m.Number, &report.SavedAt{Dir: s.opt.Checkpoint, Depth: m.Depth, Distinct: m.Distinct}
+		s.number, s.last = m.Number, s.savedAt(s.opt.Checkpoint, m)
 	} else {
 		_ = durable.remove(filepath.Join(s.opt.Checkpoint, (&manifest{Number: s.number + 1}).dir())) // else the next one does
 	}
@@ -209,9 +250,9 @@ func (s *search[S]) withoutCheckpoint(err error) {
 	fmt.Fprintf(s.opt.Notes, "the checkpoint of depth %d failed, and the search goes on; %s: %v\n", s.depth, kept, err)
 }
 
-func (s *search[S]) writeCheckpoint() error {
+// prepareCheckpoint writes all files, and the manifest under a temporary name.
+func (s *search[S]) prepareCheckpoint(m *manifest) error {
 	root := s.opt.Checkpoint
-	m := s.manifest()
 	dir := filepath.Join(root, m.dir())
 	if err := os.RemoveAll(dir); err != nil { // of a process that was killed
 		return err
@@ -241,10 +282,27 @@ func (s *search[S]) writeCheckpoint() error {
 	if err := syncDir(dir); err != nil {
 		return err
 	}
-	if err := m.write(root); err != nil {
+	if err := m.prepare(root); err != nil || s.peers == nil {
 		return err
 	}
-	s.number, s.last = m.Number, &report.SavedAt{Dir: root, Depth: m.Depth, Distinct: m.Distinct}
+	return syncDir(root) // other ranks rely on it
+}
+
+// savedAt describes the checkpoint in a directory of this rank.
+func (s *search[S]) savedAt(dir string, m *manifest) *report.SavedAt {
+	if s.peers != nil {
+		dir = filepath.Dir(dir)
+	}
+	return &report.SavedAt{Dir: dir, Depth: m.Depth, Distinct: m.Distinct + s.elsewhere.Load()}
+}
+
+// commitCheckpoint puts the manifest in place, and removes older checkpoints.
+func (s *search[S]) commitCheckpoint(m *manifest) error {
+	root := s.opt.Checkpoint
+	if err := commitManifest(root); err != nil {
+		return err
+	}
+	s.number, s.last = m.Number, s.savedAt(root, m)
 	old, _ := filepath.Glob(filepath.Join(root, "checkpoint-*"))
 	for _, path := range old {
 		if filepath.Base(path) != m.dir() {
@@ -261,12 +319,15 @@ func (m *manifest) dir() string { return fmt.Sprintf("checkpoint-%06d", m.Number
 // manifest has what is counted.
 func (s *search[S]) manifest() *manifest {
 	m := &manifest{
-		Format: checkpointFormat, Model: s.identity(), Number: s.number + 1, Workers: len(s.workers) + len(s.others),
+		Format: 1, Model: s.identity(), Number: s.number + 1, Workers: len(s.workers) + len(s.others),
 		Elapsed: time.Since(s.began), Initial: s.levels[0], Widest: slices.Max(s.levels), Depth: s.depth, Levels: s.levels,
 		Known: s.known, Reached: s.reached, Chunks: len(s.level), Distinct: s.distinct(),
 		DeadEnd: s.deadEnd(), totals: s.totals(), Found: s.found,
 	}
 	_, m.Unreduced = s.orbits()
+	if s.wide || s.peers != nil {
+		m.Format = checkpointFormat
+	}
 	if s.archive != nil {
 		m.ArchivePages = s.archive.Pages.Load()
 	}
@@ -292,11 +353,17 @@ func (s *search[S]) contents(m *manifest) (list []content) {
 	if p, ok := s.spec.(persistent); ok {
 		list = append(list, content{"components", p.Save, p.Restore})
 	}
+	if s.numbers != nil {
+		list = append(list, content{"shared-numbers", s.numbers.Save, s.numbers.Restore})
+	}
 	for id := range m.Workers {
 		list = append(list, content{fmt.Sprintf("parents-%d", id), s.log(id).Save, s.log(id).Restore})
 	}
 	table := func(file string, t *store.Table, n uint64) content {
 		save := func(w *bufio.Writer) error { return saveKeys(w, ascending(t.Slots)) }
+		if t.Tags != nil {
+			save = t.SaveWide
+		}
 		return content{file, save, func(r *bufio.Reader) error { return t.Restore(r, n) }}
 	}
 	switch {
@@ -385,23 +452,25 @@ func writePart(path string, fill func(w *bufio.Writer) error) (part, error) {
 	return part{filepath.Base(path), size, sum.Sum32()}, cmp.Or(err, durable.sync(f), f.Close())
 }
 
-// write puts the manifest in its place.
-func (m *manifest) write(root string) error {
+// prepare writes the manifest under its temporary name.
+func (m *manifest) prepare(root string) error {
 	body, err := json.MarshalIndent(m, "", " ")
 	if err != nil {
 		return err
 	}
-	temporary := filepath.Join(root, manifestName+".new")
+	temporary := filepath.Join(root, preparedName)
 	if err := os.Remove(temporary); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if _, err := writePart(temporary, func(w *bufio.Writer) error {
+	_, err = writePart(temporary, func(w *bufio.Writer) error {
 		_, err := fmt.Fprintf(w, "%08x\n%s\n", store.SumOf(body), body)
 		return err
-	}); err != nil {
-		return err
-	}
-	if err := durable.rename(temporary, filepath.Join(root, manifestName)); err != nil {
+	})
+	return err
+}
+
+func commitManifest(root string) error {
+	if err := durable.rename(filepath.Join(root, preparedName), filepath.Join(root, manifestName)); err != nil {
 		return err
 	}
 	return syncDir(root)
@@ -409,7 +478,18 @@ func (m *manifest) write(root string) error {
 
 // readManifest reads the manifest of a directory, and checks all files that it names.
 func readManifest(root string) (*manifest, error) {
-	path := filepath.Join(root, manifestName)
+	if isDistributed(root) {
+		return nil, fmt.Errorf("%s has the checkpoint of a distributed search: resume it with mpiexec, on as many ranks as it has", root)
+	}
+	m, err := parseManifest(root, manifestName)
+	for i := 0; err == nil && i < len(m.Files); i++ {
+		err = m.Files[i].check(filepath.Join(root, m.dir()))
+	}
+	return m, err
+}
+
+func parseManifest(root, name string) (*manifest, error) {
+	path := filepath.Join(root, name)
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("no checkpoint in %s: %w", root, err)
@@ -431,13 +511,8 @@ func readManifest(root string) (*manifest, error) {
 	if err := json.Unmarshal([]byte(body), m); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	if m.Format != checkpointFormat {
-		return nil, fmt.Errorf("%s: its format is %d, this program knows %d", path, m.Format, checkpointFormat)
-	}
-	for _, p := range m.Files {
-		if err := p.check(filepath.Join(root, m.dir())); err != nil {
-			return nil, err
-		}
+	if m.Format < 1 || m.Format > checkpointFormat {
+		return nil, fmt.Errorf("%s: its format is %d, this program knows up to %d", path, m.Format, checkpointFormat)
 	}
 	return m, nil
 }

@@ -7,7 +7,10 @@ import (
 
 // ghostHint is the bit of a hint that says that the ghosts changed; those below
 // it are the processes.
-const ghostHint = 1 << contract.MaxProcesses
+const (
+	ghostHint = 1 << contract.MaxProcesses
+	partHints = 2*ghostHint - 1
+)
 
 // clean remembers pairs of components that violate nothing. It forgets when two
 // pairs want the same place, and then asks again.
@@ -19,35 +22,34 @@ type clean struct {
 // check returns the invariants that t violates in the parts that hint names.
 // The others are as in the state before, where they were checked.
 func (w *tupleWorker) check(t *Tuple, hint uint32) (violated contract.Props) {
-	if hint == 0 {
-		return 0
-	}
 	var seen [contract.MaxProcesses]uint32
-	for i := range w.processes {
-		seen[i] = w.persons.At(t[i]).outline[contract.SightChecked]
+	for i := range w.size {
+		seen[i] = w.processes.At(t[i]).outline[contract.SightChecked]
 	}
-	for i := range w.processes {
+	for i := range w.size {
 		if hint&(1<<i|ghostHint) == 0 {
 			continue
 		}
 		key := uint64(seen[i])<<32 | uint64(t.ghost())
 		slot := &w.clean.ones[key*store.Spread>>(64-12)]
 		if *slot != key {
-			p := w.checkOne(seen[i], t.ghost())
+			p := w.sys.checkOne(w.outlines.At(seen[i]), w.ghosts.At(t.ghost()))
+			w.bits.require("CheckOne", p, 0)
 			if violated |= p; p == 0 {
 				*slot = key
 			}
 		}
 	}
-	for i := range w.processes {
-		for j := i + 1; j < w.processes; j++ {
+	for i := range w.size {
+		for j := i + 1; j < w.size; j++ {
 			if hint&(1<<i|1<<j) == 0 {
 				continue
 			}
 			key := uint64(seen[i])<<32 | uint64(seen[j])
 			slot := &w.clean.pairs[key*store.Spread>>(64-14)]
 			if *slot != key {
-				p := w.checkPair(seen[i], seen[j])
+				p := w.sys.checkPair(w.outlines.At(seen[i]), w.outlines.At(seen[j]))
+				w.bits.require("CheckPair", p, 0)
 				if violated |= p; p == 0 {
 					*slot = key
 				}

@@ -2,38 +2,25 @@ package explore
 
 import (
 	"bytes"
+	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"unsafe"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// dictionary is the half of an interned System that knows what the numbers stand
-// for. It asks the System what the memos do not have, under a lock.
-type dictionary[R, M, G comparable] struct {
-	tuples
-	sys       contract.System[R, M, G]
-	layout    layouts[R, M, G]
-	mu        sync.Mutex
-	procs     *store.Interner[R]
-	messages  *store.Interner[M]
-	ghosts    *store.Interner[G]
-	outliner  contract.Outliner[R]        // nil: outlines are whole
-	outlines  *store.Interner[R]          // without an outliner, procs
-	permuter  contract.Symmetric[R, M, G] // nil unless explored up to symmetry
-	steps     contract.Steps[R, M]
-	fateList  contract.Fates[M]
-	scratch   []transition
-	bits      PropertyBits
-	samples   systemSamples
-	propIndex map[judged]uint16
-}
+// The kinds of components of a state.
+const (
+	processKind = iota
+	messageKind
+	ghostKind
+	numKinds
+)
 
-// Seeds of content hashes. A process is hashed with its position above
-// seedProcess, so that two processes may swap their states and be seen to.
+// Seeds of content hashes. A process is hashed with seedProcess plus its position, so that the
+// fingerprint changes when two processes swap their states.
 const (
 	seedMessage uint64 = 1 + iota
 	seedGhost
@@ -42,172 +29,226 @@ const (
 	seedProcess
 )
 
-func (s *dictionary[R, M, G]) processHash(process int, r *R) uint64 {
-	return store.HashBytes(s.layout.process.bytes(r), seedProcess+uint64(process))
+// component numbers the values of one kind.
+type component struct {
+	*store.Interner
+	byteLayout
+	kind    int
+	name    string
+	seed    uint64
+	typ     reflect.Type
+	scratch value               // used under the dictionary's lock
+	tags    store.Pages[uint32] // for wide fingerprints
+	orbits  *store.Pages[orbit] // nil without symmetry
 }
 
-func (s *dictionary[R, M, G]) internProcess(process int, r *R) uint32 {
-	h := s.processHash(process, r)
-	if id := s.procs.Find(h, r); id != 0 {
+func newComponent(kind int, t reflect.Type) *component {
+	c := &component{
+		Interner: store.NewInterner(t.Size()), byteLayout: byteLayoutOf(t), kind: kind, typ: t,
+		name: [...]string{"process state", "message", "ghost"}[kind], seed: [...]uint64{seedProcess, seedMessage, seedGhost}[kind],
+	}
+	c.scratch = c.newValue()
+	return c
+}
+
+func (c *component) newValue() value { return reflect.New(c.typ).UnsafePointer() }
+
+// clone returns a copy of a numbered value, which the System may modify.
+func (c *component) clone(id uint32) value {
+	x := c.newValue()
+	copy(c.raw(x), c.Bytes(id))
+	return x
+}
+
+// hash returns the hash of a value. The position is 0 unless the value is a process state.
+func (c *component) hash(position int, x []byte) uint64 {
+	return store.HashBytes(x, c.seed+uint64(position))
+}
+
+// dictionary is the half of an interned System that knows what the numbers stand for. It calls
+// the System, under a lock, for steps that are not cached yet.
+type dictionary struct {
+	tuples
+	sys                     *system
+	mu                      sync.Mutex
+	procs, messages, ghosts *component
+	outlines                *store.Interner // that of procs if the System has no Outline
+	outline                 value           // scratch
+	steps                   stepList
+	scratch                 []transition
+	bits                    PropertyBits
+	samples                 systemSamples
+	propIndex               map[judged]uint16
+}
+
+func (s *dictionary) kinds() [numKinds]*component {
+	return [...]*component{s.procs, s.messages, s.ghosts}
+}
+
+// intern returns the number of a value. The caller holds the lock.
+func (s *dictionary) intern(c *component, position int, x value) uint32 {
+	b := c.cleared(x)
+	h := c.hash(position, b)
+	if id := c.Find(h, b); id != 0 {
 		return id
 	}
+	c.requireNilPointers(x)
 	if s.sym != nil {
-		return s.processFamily(process).intern(s.sym.symmetry, r)
+		return s.internOrbit(c, position, x)
 	}
-	s.enterProcess(s.procs.N+1, r, h)
-	return s.procs.Put(h, r)
+	s.enter(c, c.N+1, position, x, h)
+	return c.Put(h, b)
 }
 
-// enterProcess writes what the engine must know of process state id.
-func (s *dictionary[R, M, G]) enterProcess(id uint32, r *R, h uint64) {
-	s.layout.process.requireNilPointers(r)
-	p := s.persons.Grow(id)
-	p.hash = h
-	for of := range contract.NumSights {
-		if p.outline[of] = id; s.outliner != nil {
-			seen := s.outliner.Outline(r, of)
-			p.outline[of] = s.outlines.Intern(store.HashBytes(s.layout.process.bytes(&seen), seedOutline), &seen)
+// enter records what the engine needs of a new value, before other workers can find its number.
+func (s *dictionary) enter(c *component, id uint32, position int, x value, h uint64) {
+	*c.tags.Grow(id) = seededTag(store.TagOf(c.raw(x)), c.seed+uint64(position))
+	switch c.kind {
+	case processKind:
+		p := s.processes.Grow(id)
+		p.hash, p.position = h, uint8(position)
+		for of := range contract.NumSights {
+			if p.outline[of] = id; s.sys.outline != nil {
+				s.sys.outline(s.outline, x, of)
+				seen := c.cleared(s.outline)
+				p.outline[of] = s.outlines.Intern(store.HashBytes(seen, seedOutline), seen)
+			}
+		}
+	case messageKind:
+		m := s.inFlight.Grow(id)
+		m.hash, m.route = h, s.sys.route(x)
+		if int(m.route.Dst) >= s.size {
+			panic(Mistake("message %s goes to process %d of %d: Route.Dst counts from 0, in the order of Info.Processes", s.sys.describeMessage(x), m.route.Dst, s.size))
 		}
 	}
 }
 
-func (s *dictionary[R, M, G]) internMessage(m *M) uint32 {
-	h := s.messageHash(m)
-	if id := s.messages.Find(h, m); id != 0 {
-		return id
-	}
-	if s.sym != nil {
-		return s.messageFamily().intern(s.sym.symmetry, m)
-	}
-	s.enterMessage(s.messages.N+1, m, h)
-	return s.messages.Put(h, m)
+func seededTag(tag uint32, seed uint64) uint32 {
+	return uint32(store.Mix((uint64(tag)<<32|seed)^store.HashK2, store.HashK1) >> 16)
 }
 
-// enterMessage writes what the engine must know of message id.
-func (s *dictionary[R, M, G]) enterMessage(id uint32, m *M, h uint64) {
-	s.layout.message.requireNilPointers(m)
-	way := s.ways.Grow(id)
-	way.hash, way.route = h, s.sys.Route(m)
-	if int(way.route.Dst) >= s.processes {
-		panic(Mistake("message %s goes to process %d of %d: Route.Dst counts from 0, in the order of Info.Processes", s.sys.DescribeMessage(m), way.route.Dst, s.processes))
-	}
-}
-
-// fillLocal implements components.
-func (s *dictionary[R, M, G]) fillLocal(process int, id uint32, b contract.Budget) listing {
+// fillLocal caches the local steps of a process state that cost budget b.
+func (s *dictionary) fillLocal(id uint32, b contract.Budget) listing {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	cell := (*uint64)(unsafe.Pointer(&s.persons.At(id).local[b]))
-	if l := *cell; l != 0 {
-		return listing(l)
+	p := s.processes.At(id)
+	if l := p.listing(b); l != 0 {
+		return l
 	}
-	r := *s.procs.Values.At(id)
-	s.reset()
-	s.sys.Local(&r, b, &s.steps)
-	s.unchanged("Local", id, &r)
-	s.record(question{id: id, budget: b})
-	l := s.list(process, id)
-	atomic.StoreUint64(cell, uint64(l))
+	s.ask(question{id: id, budget: b})
+	l := s.list(id)
+	if i := slices.IndexFunc(s.scratch, transition.sendsOne); b == 0 && i >= 0 {
+		p.conn = s.scratch[i].conn[0]
+		p.whenFull = s.lists.store(slices.DeleteFunc(s.scratch, transition.sendsOne), s.steps.bounded)
+	}
+	atomic.StoreUint64((*uint64)(&p.local[b]), uint64(l))
 	return l
 }
 
-// fillDeliver implements components.
-func (s *dictionary[R, M, G]) fillDeliver(process int, id, message uint32) listing {
+// fillDeliver caches the steps in which a process state handles a message.
+func (s *dictionary) fillDeliver(id, message uint32) listing {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := uint64(id)<<32 | uint64(message)
 	if l := s.deliver.get(key); l != 0 {
 		return l
 	}
-	r, m := *s.procs.Values.At(id), *s.messages.Values.At(message)
-	s.reset()
-	s.sys.Deliver(&r, &m, &s.steps)
-	s.unchanged("Deliver", id, &r)
-	s.record(question{id: id, message: message})
-	l := s.list(process, id)
+	s.ask(question{id: id, message: message})
+	l := s.list(id)
 	s.deliver.put(key, l)
 	return l
 }
 
-// fillFates implements components.
-func (s *dictionary[R, M, G]) fillFates(message uint32) {
+// fillFates caches what the environment may do to a message.
+func (s *dictionary) fillFates(id uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	way := s.ways.At(message)
-	if way.asked.Load() {
+	m := s.inFlight.At(id)
+	if m.asked.Load() {
 		return
 	}
-	m := *s.messages.Values.At(message)
-	s.fateList.List = s.fateList.List[:0]
-	s.sys.Network(&m, &s.fateList)
-	for _, f := range s.fateList.List {
-		to := fate{instance: f.Instance, n: int(f.N), budget: f.Budget}
-		s.budgetExists(f.Budget)
-		requireNamedAction(s.info, f.Instance.Action)
-		for k := range to.n {
-			to.becomes[k] = s.internMessage(&f.Becomes[k])
-			to.delta += s.ways.At(to.becomes[k]).hash
+	s.sys.fates(s.messages.At(id), func(i contract.Instance, b contract.Budget, becomes []value) {
+		if b != 0 && int(b) >= s.budgets {
+			panic(Mistake("budget %d is not among Info.Budgets", b))
 		}
-		way.fates = append(way.fates, to)
-	}
-	way.asked.Store(true)
+		requireNamedAction(s.info, i.Action)
+		to := fate{instance: i, n: len(becomes), budget: b}
+		for k, x := range becomes {
+			to.becomes[k] = s.intern(s.messages, 0, x)
+			to.delta += s.inFlight.At(to.becomes[k]).hash
+		}
+		if b == 0 || s.limits[b] > 0 {
+			m.fates = append(m.fates, to)
+		}
+	})
+	m.asked.Store(true)
 }
 
-func (s *dictionary[R, M, G]) reset() { s.steps.List, s.steps.Bounded = s.steps.List[:0], 0 }
+// call sets s.steps to the System's answer, and returns the name of the method that gave it.
+func (s *dictionary) call(q question) (method string) {
+	if q.message == 0 {
+		s.sys.steps(s.procs.At(q.id), nil, q.budget, &s.steps)
+		return "Local"
+	}
+	s.sys.steps(s.procs.At(q.id), s.messages.At(q.message), 0, &s.steps)
+	return "Deliver"
+}
 
-func (s *dictionary[R, M, G]) unchanged(method string, id uint32, r *R) {
-	if !bytes.Equal(s.layout.process.bytes(r), store.BytesOf(s.procs.Values.At(id))) {
-		who := method
-		if n := len(s.steps.List); n > 0 { // the first step that ends in the modified process, or the last
-			k := slices.IndexFunc(s.steps.List, func(e contract.Step[R, M]) bool { return e.Next == *r })
-			who += ", in " + actionName(s.info, s.steps.List[(k+n)%n].Instance.Action) + ","
+// ask is call, and validates the answer.
+func (s *dictionary) ask(q question) {
+	who := s.call(q)
+	if input := s.procs.cleared(s.steps.input); !bytes.Equal(input, s.procs.Bytes(q.id)) {
+		if n := len(s.steps.list); n > 0 { // the first step that ends in the modified process, or the last
+			k := slices.IndexFunc(s.steps.list, func(e listedStep) bool { return bytes.Equal(s.procs.cleared(e.next), input) })
+			who += ", in " + actionName(s.info, s.steps.list[(k+n)%n].instance.Action) + ","
 		}
 		panic(Mistake("%s: %s modifies the process that it was given: change a copy instead (step.Next = *r, then change step.Next)", s.info.Name, who))
 	}
+	s.record(q)
 }
 
-func (s *dictionary[R, M, G]) budgetExists(b contract.Budget) {
-	if b != 0 && int(b) >= s.budgets {
-		panic(Mistake("budget %d is not among Info.Budgets", b))
-	}
-}
-
-// list stores s.steps, which are those of process id.
-func (s *dictionary[R, M, G]) list(process int, id uint32) listing {
+// list stores s.steps, which are those of process state id, and leaves them in s.scratch.
+func (s *dictionary) list(id uint32) listing {
 	s.scratch = s.scratch[:0]
-	before := s.persons.At(id)
-	for k := range s.steps.List {
-		e := &s.steps.List[k]
-		to := transition{action: e.Instance.Action, args: e.Instance.Args, next: s.internProcess(process, &e.Next)}
-		after := s.persons.At(to.next)
+	before := s.processes.At(id)
+	for k := range s.steps.list {
+		e := &s.steps.list[k]
+		to := transition{action: e.instance.Action, args: e.instance.Args, next: id}
+		if !bytes.Equal(s.procs.cleared(e.next), s.procs.Bytes(id)) { // cheaper than its hash
+			to.next = s.intern(s.procs, int(before.position), e.next)
+		}
+		after := s.processes.At(to.next)
 		to.delta = after.hash - before.hash
 		to.acting = after.outline[contract.SightActing]
 		if after.outline[contract.SightChecked] != before.outline[contract.SightChecked] {
 			to.flags |= flagChecked
 		}
-		for j := range e.SendN {
-			to.out[j] = s.internMessage(&e.Sends[j])
-			way := s.ways.At(to.out[j])
-			to.conn[j] = way.route.Conn
-			if way.route.Immediate {
-				to.flags |= flagImmediate << j
+		for j := range e.sendN {
+			to.out[j] = s.intern(s.messages, 0, e.sends[j])
+			m := s.inFlight.At(to.out[j])
+			to.conn[j], to.dst[j] = m.route.Conn, m.route.Dst
+			if m.route.Immediate {
+				to.flags |= flagImmediate<<j | flagSlow
 			} else {
-				to.delta += way.hash
+				to.delta += m.hash
 			}
 		}
-		if e.Observe {
+		if e.sendN > 1 {
+			to.flags |= flagSlow
+		}
+		if e.observe {
 			to.flags |= flagObserve
 		}
-		if e.Keep {
+		if e.keep {
 			to.flags |= flagKeep
 		}
-		to.props = s.internProps(judged{e.Violated, e.Reached})
+		to.props = s.internProps(e.judged)
 		s.scratch = append(s.scratch, to)
 	}
-	return s.lists.store(s.scratch, s.steps.Bounded)
+	return s.lists.store(s.scratch, s.steps.bounded)
 }
 
-func (s *dictionary[R, M, G]) internProps(p judged) uint16 {
+func (s *dictionary) internProps(p judged) uint16 {
 	if p == (judged{}) {
 		return 0
 	}
@@ -220,80 +261,33 @@ func (s *dictionary[R, M, G]) internProps(p judged) uint16 {
 	return id
 }
 
-// workerObserver implements observer, with scratch memory for one worker.
-type workerObserver[R, M, G comparable] struct {
-	*dictionary[R, M, G]
-	view  contract.View[R]
-	ghost G
-	again G   // for inspectObserve
-	calls int // of Observe
-}
-
-func (w *workerObserver[R, M, G]) Observe(t *Tuple, actor int, old uint32) (uint32, contract.Props) {
-	s := w.dictionary
-	for i := range s.processes {
-		w.view.P[i] = s.outlineOf(t[i], contract.SightWatched)
-	}
-	w.view.P[actor] = s.outlineOf(t[actor], contract.SightActing)
-	w.view.N, w.view.Actor, w.view.Old = s.processes, actor, s.outlineOf(old, contract.SightActing)
-	before := s.ghosts.Values.At(t.ghost())
-	w.ghost = *before
-	violated := s.sys.Observe(&w.ghost, &w.view)
-	s.bits.require("Observe", violated, 0)
-	if w.calls++; w.calls <= inspectFirst || w.calls%256 == 0 {
-		w.inspectObserve(t, old, violated)
-	}
-	if bytes.Equal(s.layout.ghost.bytes(&w.ghost), store.BytesOf(before)) {
-		return t.ghost(), violated // the usual case, and cheaper than its hash
-	}
-	return s.internGhost(&w.ghost), violated
-}
-
-func (s *dictionary[R, M, G]) internGhost(g *G) uint32 {
-	if id := s.ghosts.Find(s.ghostHashOf(g), g); id != 0 {
+// internGhost is intern for a caller that does not hold the lock.
+func (s *dictionary) internGhost(g value) uint32 {
+	b := s.ghosts.cleared(g)
+	if id := s.ghosts.Find(s.ghosts.hash(0, b), b); id != 0 {
 		return id
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.internGhostLocked(g)
+	return s.intern(s.ghosts, 0, g)
 }
 
-func (s *dictionary[R, M, G]) internGhostLocked(g *G) uint32 {
-	h := s.ghostHashOf(g)
-	if id := s.ghosts.Find(h, g); id != 0 {
-		return id
+func (s *dictionary) outlineOf(id uint32, of contract.Sight) value {
+	return s.outlines.At(s.processes.At(id).outline[of])
+}
+
+func (s *dictionary) describeMessage(id uint32) string {
+	return s.sys.describeMessage(s.messages.At(id))
+}
+
+// parts returns the values that the numbers of t stand for.
+func (s *dictionary) parts(t *Tuple) (processes, network []value, ghost value) {
+	all := make([]value, 0, s.size+s.maxFlight)
+	for _, id := range t[:s.size] {
+		all = append(all, s.procs.At(id))
 	}
-	s.layout.ghost.requireNilPointers(g)
-	if s.sym != nil {
-		return s.ghostFamily().intern(s.sym.symmetry, g)
+	for _, id := range s.network(t) {
+		all = append(all, s.messages.At(id))
 	}
-	return s.ghosts.Put(h, g)
-}
-
-func (s *dictionary[R, M, G]) ghostHashOf(g *G) uint64 {
-	return store.HashBytes(s.layout.ghost.bytes(g), seedGhost)
-}
-
-func (s *dictionary[R, M, G]) messageHash(m *M) uint64 {
-	return store.HashBytes(s.layout.message.bytes(m), seedMessage)
-}
-
-func (s *dictionary[R, M, G]) outlineOf(id uint32, of contract.Sight) *R {
-	return s.outlines.Values.At(s.persons.At(id).outline[of])
-}
-
-func (w *workerObserver[R, M, G]) checkOne(outline, ghost uint32) contract.Props {
-	violated := w.sys.CheckOne(w.outlines.Values.At(outline), w.ghosts.Values.At(ghost))
-	w.bits.require("CheckOne", violated, 0)
-	return violated
-}
-
-func (w *workerObserver[R, M, G]) checkPair(a, b uint32) contract.Props {
-	violated := w.sys.CheckPair(w.outlines.Values.At(a), w.outlines.Values.At(b))
-	w.bits.require("CheckPair", violated, 0)
-	return violated
-}
-
-func (w *workerObserver[R, M, G]) describeMessage(id uint32) string {
-	return w.sys.DescribeMessage(w.messages.Values.At(id))
+	return all[:s.size:s.size], all[s.size:], s.ghosts.At(t.ghost())
 }

@@ -51,7 +51,7 @@ type cuttable struct {
 // of the network, the message alone.
 type cutKey struct{ process, message uint32 }
 
-func (s *interned[R, M, G]) cuts(t *Tuple, yield func(limit int, a contract.ActionID)) {
+func (s *interned) cuts(t *Tuple, yield func(limit int, a contract.ActionID)) {
 	s.offers(t, func(process int, message uint32) {
 		s.cutSome(t, s.cuttableBy(t[process], message), message, yield)
 		if message != 0 {
@@ -61,7 +61,7 @@ func (s *interned[R, M, G]) cuts(t *Tuple, yield func(limit int, a contract.Acti
 }
 
 // cutSome says which steps of a list, which take a message unless that is 0, are cut in t.
-func (s *interned[R, M, G]) cutSome(t *Tuple, list []cuttable, message uint32, yield func(limit int, a contract.ActionID)) {
+func (s *interned) cutSome(t *Tuple, list []cuttable, message uint32, yield func(limit int, a contract.ActionID)) {
 	for k := range list {
 		c := &list[k]
 		switch spent := c.budget != 0 && t.budget(c.budget) >= s.limits[c.budget]; {
@@ -79,7 +79,7 @@ func (s *interned[R, M, G]) cutSome(t *Tuple, list []cuttable, message uint32, y
 }
 
 // cuttableBy asks the System once for each process and message.
-func (s *interned[R, M, G]) cuttableBy(process, message uint32) []cuttable {
+func (s *interned) cuttableBy(process, message uint32) []cuttable {
 	key := cutKey{process, message}
 	if list, ok := s.cut.Load(key); ok {
 		return list.([]cuttable)
@@ -101,32 +101,29 @@ func (s *interned[R, M, G]) cuttableBy(process, message uint32) []cuttable {
 }
 
 // cuttableFates is the same for what the environment may do to a message.
-func (s *interned[R, M, G]) cuttableFates(message uint32) []cuttable {
+func (s *interned) cuttableFates(message uint32) []cuttable {
 	key := cutKey{message: message}
 	if list, ok := s.cut.Load(key); ok {
 		return list.([]cuttable)
 	}
-	m := *s.messages.Values.At(message)
-	var fates contract.Fates[M]
 	s.mu.Lock()
-	s.sys.Network(&m, &fates)
-	s.mu.Unlock()
+	defer s.mu.Unlock()
 	list := []cuttable{}
-	for _, f := range fates.List {
-		c := cuttable{action: f.Instance.Action, bound: -1, budget: f.Budget}
-		for n := range f.N {
-			way := s.sys.Route(&f.Becomes[n])
-			way.Immediate = false // what the environment makes of a message is in flight
-			c.sends = append(c.sends, way)
+	s.sys.fates(s.messages.At(message), func(i contract.Instance, b contract.Budget, becomes []value) {
+		c := cuttable{action: i.Action, bound: -1, budget: b}
+		for _, m := range becomes {
+			route := s.sys.route(m)
+			route.Immediate = false // what the environment makes of a message is in flight
+			c.sends = append(c.sends, route)
 		}
 		list = s.addCuttable(list, c)
-	}
+	})
 	s.cut.Store(key, list)
 	return list
 }
 
 // addCuttable leaves out what no limit can cut, and what the model has no budget for.
-func (s *interned[R, M, G]) addCuttable(list []cuttable, c cuttable) []cuttable {
+func (s *interned) addCuttable(list []cuttable, c cuttable) []cuttable {
 	if c.budget != 0 && s.limits[c.budget] == 0 || c.budget == 0 && c.bound < 0 && len(c.sends) == 0 {
 		return list
 	}

@@ -11,15 +11,15 @@ import (
 // describe lists the parts of a state of a System. A message is a field of its
 // own, whose path is its text, so that messages do not seem to change when one
 // before them is taken.
-func describe[R, M, G comparable](sys contract.System[R, M, G], processes []*R, network []*M, ghost *G, spent func(contract.Budget) uint8) []contract.Field {
-	info := sys.Info()
+func describe(sys *system, processes, network []value, ghost value, spent func(contract.Budget) uint8) []contract.Field {
+	info := sys.info
 	var list []contract.Field
 	for i, r := range processes {
-		list = append(list, prefixedFields(info.ProcessName(i), sys.DescribeProcess(r))...)
+		list = append(list, prefixedFields(info.ProcessName(i), sys.describeProcess(r))...)
 	}
 	copies := map[string]int{}
 	for _, m := range network {
-		copies[sys.DescribeMessage(m)]++
+		copies[sys.describeMessage(m)]++
 	}
 	for _, text := range slices.Sorted(maps.Keys(copies)) {
 		value := "in flight"
@@ -28,7 +28,7 @@ func describe[R, M, G comparable](sys contract.System[R, M, G], processes []*R, 
 		}
 		list = append(list, contract.Field{Path: "network." + text, Value: value})
 	}
-	list = append(list, prefixedFields("ghost", sys.DescribeGhost(ghost))...)
+	list = append(list, prefixedFields("ghost", sys.describeGhost(ghost))...)
 	for b := 1; b < len(info.Budgets); b++ {
 		if info.Budgets[b].Limit == 0 {
 			continue // the model does not have these steps

@@ -39,7 +39,7 @@ func depthFirst[S any](spec Spec[S], opt Options) (result *report.Result, err er
 	w.Path = d.stack.Path
 	defer w.Recover(&err)
 	d.Begin()
-	if len(d.Kids) == 0 {
+	if len(d.Children) == 0 {
 		return nil, fmt.Errorf("%s has no initial state", d.Info.Name)
 	}
 	stop := d.report()
@@ -138,15 +138,15 @@ func (d *depthSearch[S]) explore() {
 	}
 }
 
-// push judges the kids, and puts those on the stack that are new, the first on top.
+// push judges the children, and puts those on the stack that are new, the first on top.
 func (d *depthSearch[S]) push(depth uint32) (fresh int) {
 	var touched uint64
-	for i := range d.Kids {
-		touched ^= d.seen.Touch(d.Kids[i].Fp)
+	for i := range d.Children {
+		touched ^= d.seen.Touch(d.Children[i].Fp)
 	}
 	d.touched = touched // so that the loads are made
-	for i := len(d.Kids) - 1; i >= 0; i-- {
-		k := &d.Kids[i]
+	for i := len(d.Children) - 1; i >= 0; i-- {
+		k := &d.Children[i]
 		place, isNew := d.seen.Add(k.Fp)
 		violated := k.Violated
 		if isNew {

@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// shelf is where one worker puts the states that it finds.
-type shelf struct {
+// exactBuffer is where one worker puts the states that it finds.
+type exactBuffer struct {
 	number uint64 // of its page; 0: none yet
 	page   *store.StatePage
 	places [ringSize]uint64 // of the new states of a batch
@@ -19,23 +19,23 @@ type shelf struct {
 // whole. A state is written before its slot says where; if another worker was
 // faster, the room is used for the next.
 func (w *worker[S]) insertExact(n int) (fresh uint64) {
-	k, t, shelf := w.sink, w.run.seen, &w.shelf
+	k, t, buffer := w.sink, w.run.seen, &w.buffer
 	t.Enter(w.seen, k.fps[:n])
 	for i, fp := range k.fps[:n] {
 		clear(store.BytesOf(&w.blank))
-		packed := w.codec.Pack(shelf.packed[:0], &w.blank, &k.ring[i])
-		if shelf.page == nil || shelf.page.Used+len(packed) > store.StateRoom {
-			shelf.number = w.run.archive.Add()
-			shelf.page = w.run.archive.Page(shelf.number)
+		packed := w.codec.Pack(buffer.packed[:0], &w.blank, &k.ring[i])
+		if buffer.page == nil || buffer.page.Used+len(packed) > store.StateRoom {
+			buffer.number = w.run.archive.Add()
+			buffer.page = w.run.archive.Page(buffer.number)
 		}
-		copy(shelf.page.Bytes[shelf.page.Used:], packed)
-		place := shelf.number<<store.PageShift | uint64(shelf.page.Used)
+		copy(buffer.page.Bytes[buffer.page.Used:], packed)
+		place := buffer.number<<store.PageShift | uint64(buffer.page.Used)
 		if t.AddExact(store.Scramble(fp), place, func(other uint64) bool {
 			return bytes.HasPrefix(w.run.archive.At(other), packed)
 		}) {
 			fresh |= 1 << uint(i)
-			shelf.places[i] = place
-			shelf.page.Used += len(packed)
+			buffer.places[i] = place
+			buffer.page.Used += len(packed)
 		}
 	}
 	t.Leave(w.seen, fresh)

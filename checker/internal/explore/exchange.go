@@ -30,39 +30,36 @@ type level struct {
 // pending is an immediate message that was sent and not yet delivered.
 type pending struct {
 	message uint32
+	dst     uint8
 	answer  bool // it may be lost
 }
 
 // takeSlowly is take for transitions that need more than a look-up.
 func (w *tupleWorker) takeSlowly(out *Sink[Tuple], f *frame, i int, e *transition, message uint32) {
-	l := &w.stack[0]
-	*l = level{frame: *f, process: i, instance: e.instance(), message: message}
-	l.kept = e.flags&flagKeep != 0
-	if w.step(out, l, i, e, false) {
-		w.settle(out, 0)
+	if !w.fits(out, f, e.conn, e.inFlight()) {
+		return
 	}
+	l := &w.stack[0]
+	l.frame, l.judged, l.hint, l.n = *f, judged{}, 0, 0
+	l.process, l.instance, l.message, l.kept = i, e.instance(), message, e.flags&flagKeep != 0
+	w.step(l, i, e, false)
+	w.settle(out, 0)
 }
 
-// step takes transition e of process i in l. Its immediate messages are pending
-// afterwards.
-func (w *tupleWorker) step(out *Sink[Tuple], l *level, i int, e *transition, inner bool) bool {
-	count := 0
-	for count < len(e.out) && e.out[count] != 0 {
-		count++
-	}
-	sends := e.out[:count]
-	if !w.send(out, &l.frame, sends, e.flags) {
-		return false
-	}
-	for k := len(sends) - 1; k >= 0; k-- {
-		if e.flags&(flagImmediate<<k) == 0 {
-			continue
-		}
-		if l.n == len(l.pending) {
+// step takes transition e of process i in l, where its messages fit. Its immediate messages are
+// pending afterwards.
+func (w *tupleWorker) step(l *level, i int, e *transition, inner bool) {
+	for k := len(e.out) - 1; k >= 0; k-- {
+		switch {
+		case e.out[k] == 0:
+		case e.flags&(flagImmediate<<k) == 0:
+			l.add(w.net, e.out[k], e.conn[k])
+		case l.n == len(l.pending):
 			panic(fmt.Errorf("checker: more than %d immediate messages wait at once", len(l.pending)))
+		default:
+			l.pending[l.n] = pending{e.out[k], e.dst[k], inner}
+			l.n++
 		}
-		l.pending[l.n] = pending{sends[k], inner}
-		l.n++
 	}
 	l.sends = e.out
 	old := l.t[i]
@@ -76,10 +73,10 @@ func (w *tupleWorker) step(out *Sink[Tuple], l *level, i int, e *transition, inn
 	}
 	if e.flags&flagObserve != 0 {
 		var watched [contract.MaxProcesses]uint32
-		for i := range w.processes {
-			watched[i] = w.persons.At(l.t[i]).outline[contract.SightWatched]
+		for i := range w.size {
+			watched[i] = w.processes.At(l.t[i]).outline[contract.SightWatched]
 		}
-		ghost, violated := w.glance(&l.t, i, old, w.persons.At(old).outline[contract.SightActing], e.acting, &watched)
+		ghost, violated := w.observe(&l.t, i, old, w.processes.At(old).outline[contract.SightActing], e.acting, &watched)
 		l.violated |= violated
 		if before := l.t.ghost(); ghost != before {
 			l.sum += *w.ghostHash.At(ghost) - *w.ghostHash.At(before)
@@ -87,7 +84,6 @@ func (w *tupleWorker) step(out *Sink[Tuple], l *level, i int, e *transition, inn
 			l.hint |= ghostHint
 		}
 	}
-	return true
 }
 
 // settle delivers what is pending in level d, in every way, and emits the
@@ -102,28 +98,29 @@ func (w *tupleWorker) settle(out *Sink[Tuple], d int) {
 		panic(fmt.Errorf("checker: one step leads to more than %d immediate messages", maxInner))
 	}
 	p := l.pending[l.n-1]
-	dst := int(w.ways.At(p.message).route.Dst)
+	dst := int(p.dst)
 	next := &w.stack[d+1]
-	begin := func() {
-		*next = *l
-		next.n--
-		next.process, next.message, next.instance, next.lost = dst, p.message, contract.Instance{}, false
-		next.sends = [2]uint32{}
-	}
 	if p.answer {
-		begin()
-		next.lost = true
+		next.follow(l, dst, p.message, contract.Instance{})
+		next.lost, next.sends = true, [2]uint32{}
 		w.settle(out, d+1)
 	}
-	list, bounded := w.deliverList(dst, l.t[dst], p.message)
-	out.Met |= uint64(bounded)
+	listed := w.deliverList(l.t[dst], p.message)
+	out.Met |= w.lists.bounds(listed)
+	list := w.lists.list(listed)
 	for k := range list {
-		begin()
-		next.instance = list[k].instance()
-		if w.step(out, next, dst, &list[k], true) {
+		if e := &list[k]; w.fits(out, &l.frame, e.conn, e.inFlight()) {
+			next.follow(l, dst, p.message, e.instance())
+			w.step(next, dst, e, true)
 			w.settle(out, d+1)
 		}
 	}
+}
+
+// follow makes l the level in which a process takes the last pending message of the one before.
+func (l *level) follow(before *level, process int, message uint32, i contract.Instance) {
+	l.frame, l.judged, l.hint, l.pending, l.n = before.frame, before.judged, before.hint, before.pending, before.n-1
+	l.process, l.message, l.instance, l.lost = process, message, i, false
 }
 
 // emit commits the state of level d.
@@ -133,14 +130,14 @@ func (w *tupleWorker) emit(out *Sink[Tuple], d int) {
 	for k := 1; k <= d; k++ {
 		if w.stack[k].lost {
 			out.lost = true
-		} else if !out.Explains() {
-			out.Within[w.stack[k].instance.Action]++
+		} else if !w.explains {
+			out.Within[w.stack[k].instance.Action] += out.weight
 		}
 	}
-	if out.Explains() {
+	if w.explains {
 		out.Detail = w.details(d)
 	}
-	*out.Slot() = l.t
+	out.ring[out.n%ringSize] = l.t
 	w.commit(out, l.sum, l.hint, first.process, first.instance, l.violated, l.reached)
 }
 
@@ -167,7 +164,7 @@ func (w *tupleWorker) sent(messages []uint32) []report.Sent {
 	var list []report.Sent
 	for _, m := range messages {
 		if m != 0 {
-			list = append(list, report.Sent{Message: w.describeMessage(m), To: int(w.ways.At(m).route.Dst)})
+			list = append(list, report.Sent{Message: w.describeMessage(m), To: int(w.inFlight.At(m).route.Dst)})
 		}
 	}
 	return list

@@ -11,10 +11,13 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
+// flatProcesses is part of the size of a FlatState, which checkpoints depend on.
+const flatProcesses = 6
+
 // FlatState is a state of a System as plain structs. Parts beyond the number of
 // processes and of messages are zero; messages are sorted by their bytes.
 type FlatState[R, M, G comparable] struct {
-	Processes [contract.MaxProcesses]R
+	Processes [flatProcesses]R
 	Network   [contract.MaxMessages]M
 	Ghost     G
 	Spent     [contract.MaxBudgets]uint8
@@ -25,15 +28,20 @@ type FlatState[R, M, G comparable] struct {
 // code with Interned except what describes states, asks the System again for
 // every state, and remembers nothing: it is slow, and there to be compared with.
 func Flat[R, M, G comparable](sys contract.System[R, M, G]) Spec[FlatState[R, M, G]] {
-	info := sys.Info()
-	if err := systemError[R, M, G](info); err != nil {
+	erased := eraseSystem(sys)
+	info := erased.info
+	if err := systemError(info, erased.types); err != nil {
 		panic(err)
 	}
-	return &flat[R, M, G]{sys: sys, info: info, layout: layoutsOf[R, M, G]()}
+	if n := len(info.Processes); n > flatProcesses {
+		panic(fmt.Errorf("%s has %d processes, and Flat has room for %d: use Interned", info.Name, n, flatProcesses))
+	}
+	return &flat[R, M, G]{sys: sys, erased: erased, info: info, layout: layoutsOf[R, M, G]()}
 }
 
 type flat[R, M, G comparable] struct {
 	sys    contract.System[R, M, G]
+	erased *system
 	info   *contract.Info
 	layout layouts[R, M, G]
 	mu     sync.Mutex // a System need not expect two callers at once
@@ -308,7 +316,7 @@ func (f *flat[R, M, G]) Check(s *FlatState[R, M, G]) (violated, reached contract
 
 func (f *flat[R, M, G]) Describe(s *FlatState[R, M, G]) []contract.Field {
 	processes, network, ghost := f.parts(s)
-	return describe(f.sys, processes, network, ghost, func(b contract.Budget) uint8 { return s.Spent[b] })
+	return describe(f.erased, *(*[]value)(value(&processes)), *(*[]value)(value(&network)), value(ghost), func(b contract.Budget) uint8 { return s.Spent[b] })
 }
 
 func (f *flat[R, M, G]) Env(s *FlatState[R, M, G]) map[string]any {

@@ -15,11 +15,11 @@ type flatReduced[R, M, G comparable] struct {
 
 // reduced implements reducible.
 func (f *flat[R, M, G]) reduced() (Spec[FlatState[R, M, G]], error) {
-	permuter, y, err := symmetryOf(f.sys)
+	y, err := symmetryOf(f.erased)
 	if err != nil {
 		return nil, err
 	}
-	return &flatReduced[R, M, G]{f, permuter, y}, nil
+	return &flatReduced[R, M, G]{f, f.sys.(contract.Symmetric[R, M, G]), y}, nil
 }
 
 // Canonical implements SymmetricSpec.

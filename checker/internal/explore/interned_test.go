@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -42,13 +43,13 @@ func TestVerdictsDoNotDependOnWorkers(t *testing.T) {
 // TestFingerprintSeesEveryPart changes each part of a tuple.
 func TestFingerprintSeesEveryPart(t *testing.T) {
 	sys := &sample.Relay{Processes: 3, InFlight: 3, MaxSeq: 2, Budgets: [4]uint8{0, 3, 3, 3}}
-	spec := Interned(sys).(*interned[sample.RelayR, sample.RelayM, sample.RelayG])
+	spec := Interned(sys).(*interned)
 	r, err := Run(Spec[Tuple](spec), Options{MaxDepth: 6, Projected: true, KeepGoing: true})
 	require.NoError(t, err)
 	assert.Less(t, r.Projected, r.Distinct)
 
 	same := sample.RelayR{ID: 1}
-	a, b := spec.internProcess(0, &same), spec.internProcess(1, &same)
+	a, b := spec.intern(spec.procs, 0, value(&same)), spec.intern(spec.procs, 1, value(&same))
 	assert.NotEqual(t, a, b, "one value at two positions is two processes")
 
 	base := Tuple{0: 1, 1: 2, 2: 3, tupleGhost: 1}
@@ -91,12 +92,12 @@ func TestComponentsMustBeTheirBytes(t *testing.T) {
 		A uint8
 		B uint32
 	}
-	assert.NoError(t, systemError[padded, sample.RelayM, sample.RelayG](&contract.Info{Name: "x", Processes: []string{"A"}}))
+	assert.NoError(t, checkTypes[padded, sample.RelayM, sample.RelayG](&contract.Info{Name: "x", Processes: []string{"A"}}))
 	assert.Equal(t, []uintptr{1, 2, 3, 9, 10, 11}, layoutOf[[2]padded]().padding)
-	assert.ErrorContains(t, systemError[struct{ Name string }, sample.RelayM, sample.RelayG](&contract.Info{Name: "x", Processes: []string{"A"}}), "field Name: type string")
-	assert.NoError(t, systemError[struct{ P *int }, sample.RelayM, sample.RelayG](&contract.Info{Name: "x", Processes: []string{"A"}}))
-	assert.ErrorContains(t, systemError[sample.RelayR, sample.RelayM, sample.RelayG](&contract.Info{Name: "x"}), "0 processes")
-	assert.ErrorContains(t, systemError[sample.RelayR, sample.RelayM, sample.RelayG](&contract.Info{
+	assert.ErrorContains(t, checkTypes[struct{ Name string }, sample.RelayM, sample.RelayG](&contract.Info{Name: "x", Processes: []string{"A"}}), "field Name: type string")
+	assert.NoError(t, checkTypes[struct{ P *int }, sample.RelayM, sample.RelayG](&contract.Info{Name: "x", Processes: []string{"A"}}))
+	assert.ErrorContains(t, checkTypes[sample.RelayR, sample.RelayM, sample.RelayG](&contract.Info{Name: "x"}), "0 processes")
+	assert.ErrorContains(t, checkTypes[sample.RelayR, sample.RelayM, sample.RelayG](&contract.Info{
 		Name: "x", Processes: []string{"A"}, MaxInFlight: contract.MaxMessages + 1,
 	}), "in flight")
 }
@@ -104,13 +105,13 @@ func TestComponentsMustBeTheirBytes(t *testing.T) {
 func TestTupleKeepsMessagesSorted(t *testing.T) {
 	var u Tuple
 	for n, m := range []uint32{5, 2, 9, 2, 7, 1} {
-		u.insert(n, m)
+		u.insert(tupleNet, n, m)
 	}
 	assert.Equal(t, []uint32{1, 2, 2, 5, 7, 9}, u[tupleNet:tupleGhost])
-	assert.Equal(t, contract.MaxMessages, u.messages())
-	u.remove(6, 2)
-	u.remove(5, 4)
-	u.remove(4, 0)
+	assert.Equal(t, contract.MaxMessages, len((&tuples{net: tupleNet}).network(&u)))
+	u.remove(tupleNet, 6, 2)
+	u.remove(tupleNet, 5, 4)
+	u.remove(tupleNet, 4, 0)
 	assert.Equal(t, []uint32{2, 5, 7, 0, 0, 0}, u[tupleNet:tupleGhost])
 	for b := contract.Budget(0); b < contract.MaxBudgets; b++ {
 		u.spend(b)
@@ -147,3 +148,7 @@ func TestStepsMustNotChangeWhatTheySee(t *testing.T) {
 }
 
 func last[T any](list []T) T { return list[len(list)-1] }
+
+func checkTypes[R, M, G any](info *contract.Info) error {
+	return systemError(info, [...]reflect.Type{reflect.TypeFor[R](), reflect.TypeFor[M](), reflect.TypeFor[G]()})
+}

@@ -4,28 +4,31 @@ import "github.com/quorate/quorate/checker/contract"
 
 // InternedLive is Interned for a System with liveness properties.
 func InternedLive[R, M, G comparable](sys contract.LiveSystem[R, M, G]) LiveSpec[Tuple] {
+	return internLive(eraseSystem[R, M, G](sys))
+}
+
+func internLive(sys *system) *internedLive {
 	s := intern(sys)
 	if len(s.info.Properties) == 0 { // only liveness is checked
 		s.bits = PropertyBits{}
 	}
-	return &internedLive[R, M, G]{s, sys}
+	return &internedLive{s}
 }
 
-type internedLive[R, M, G comparable] struct {
-	*interned[R, M, G]
-	sys contract.LiveSystem[R, M, G]
-}
+type internedLive struct{ *interned }
 
 // Liveness implements LiveSpec.
-func (s *internedLive[R, M, G]) Liveness() *contract.Liveness { return s.sys.Liveness() }
+func (s *internedLive) Liveness() *contract.Liveness {
+	return s.sys.original.(interface{ Liveness() *contract.Liveness }).Liveness()
+}
 
 // Atoms implements LiveSpec.
-func (s *internedLive[R, M, G]) Atoms(t *Tuple) contract.Atoms {
-	return s.sys.Atoms(s.parts(t))
+func (s *internedLive) Atoms(t *Tuple) contract.Atoms {
+	return s.sys.atoms(s.parts(t))
 }
 
 // SpentOf implements budgeted.
-func (s *internedLive[R, M, G]) SpentOf(t *Tuple, b contract.Budget) uint8 { return t.budget(b) }
+func (s *internedLive) SpentOf(t *Tuple, b contract.Budget) uint8 { return t.budget(b) }
 
 // FlatLive is Flat for a System with liveness properties.
 func FlatLive[R, M, G comparable](sys contract.LiveSystem[R, M, G]) LiveSpec[FlatState[R, M, G]] {
@@ -69,7 +72,6 @@ func LiveOf[S any](spec Spec[S]) (LiveSpec[S], bool) {
 	return nil, false
 }
 
-func (s *interned[R, M, G]) asLive() (LiveSpec[Tuple], bool) {
-	sys, ok := s.sys.(contract.LiveSystem[R, M, G])
-	return &internedLive[R, M, G]{s, sys}, ok
+func (s *interned) asLive() (LiveSpec[Tuple], bool) {
+	return &internedLive{s}, s.sys.atoms != nil
 }

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"fmt"
+	"math/bits"
 	"sync/atomic"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -15,6 +16,7 @@ type transition struct {
 	acting uint32 // number of what SightActing shows of that one
 	out    [2]uint32
 	conn   [2]uint16 // of out
+	dst    [2]uint8  // of out
 	args   uint32
 	props  uint16 // index into tuples.props, 0: none
 	action contract.ActionID
@@ -25,8 +27,16 @@ func (e *transition) instance() contract.Instance {
 	return contract.Instance{Action: e.action, Args: e.args}
 }
 
+// sendsOne reports whether the step puts exactly one message in flight, and sends nothing else.
+func (e transition) sendsOne() bool { return e.out[0] != 0 && e.flags&flagSlow == 0 }
+
+// inFlight returns the number of messages that the step puts in flight.
+func (e *transition) inFlight() int {
+	return int(min(e.out[0], 1)+min(e.out[1], 1)) - bits.OnesCount8(e.flags&(flagImmediate|flagImmediate<<1))
+}
+
 // hint is the part of a state that a step of process i changes for checks.
-func (e *transition) hint(i int) uint32 { return uint32(e.flags&flagChecked/flagChecked) << i }
+func (e *transition) hint(i int) uint32 { return uint32(e.flags&flagChecked/flagChecked) << (i & 7) }
 
 const (
 	flagObserve uint8 = 1 << iota
@@ -36,73 +46,63 @@ const (
 	// flagImmediate+i: out[i] is delivered within the step.
 	flagImmediate
 	_
+	// flagSlow: the step sends two messages, or an immediate one.
+	flagSlow
 )
 
-// listing is a list of transitions that is remembered: where it is, how long
-// it is, and whether a mask of bounds precedes it. 0 is a list not asked for.
+// listing is a cached list of transitions: its place in the arena (low 32 bits), its length (12
+// bits), and the number of the bounds that kept others out of it. 0 is a list not yet computed.
 type listing uint64
 
 const (
-	listedBit  listing = 1 << 63
-	boundedBit listing = 1 << 62
-	// emptyList is a list without transitions and bounds.
-	emptyList = listedBit
+	listedBit listing = 1 << 63
 
 	arenaBits = 12
 	arenaLen  = 1 << arenaBits
 )
 
+func (l listing) len() int { return int(l >> 32 % arenaLen) }
+
 // arena keeps lists of transitions in pages that do not move.
 type arena struct {
-	page [1 << 16]*[arenaLen]transition
-	last int
-	used int
+	last, used int
+	// masks has the distinct masks of bounds.
+	masks     store.Pages[uint32]
+	maskIndex map[uint32]listing
+	page      [1 << 16]*[arenaLen]transition
 }
 
 // store copies a list into the arena. The caller holds the lock.
 func (a *arena) store(list []transition, bounded uint32) listing {
-	l := listedBit
-	need := len(list)
-	if bounded != 0 {
-		l |= boundedBit
-		need++
+	mask, ok := a.maskIndex[bounded]
+	if !ok {
+		if mask = listing(len(a.maskIndex)); mask == 1<<19 {
+			panic(fmt.Errorf("checker: more than %d combinations of bounds", mask))
+		}
+		a.maskIndex[bounded], *a.masks.Grow(uint32(mask)) = mask, bounded
 	}
-	if need == 0 {
-		return l
-	}
-	if need > arenaLen {
+	if len(list) >= arenaLen {
 		panic(fmt.Errorf("checker: a process has %d steps at once, the limit is %d", len(list), arenaLen-1))
 	}
-	if a.page[a.last] == nil || a.used+need > arenaLen {
-		if a.page[a.last] != nil {
-			a.last++
-		}
+	if a.used+len(list) >= arenaLen {
+		a.last, a.used = a.last+1, 0
+	}
+	if a.page[a.last] == nil {
 		a.page[a.last] = new([arenaLen]transition)
-		a.used = 0
 	}
-	p := a.page[a.last][a.used:]
-	if bounded != 0 {
-		p[0].next = bounded
-		p = p[1:]
-	}
-	copy(p, list)
-	l |= listing(a.last)<<32 | listing(a.used)<<16 | listing(need)
-	a.used += need
+	l := listedBit | mask<<44 | listing(len(list))<<32 | listing(a.last)<<16 | listing(a.used)
+	a.used += copy(a.page[a.last][a.used:], list)
 	return l
 }
 
-// list gives the transitions of l and the bounds that kept others out of it.
-func (a *arena) list(l listing) ([]transition, uint32) {
-	if l == emptyList {
-		return nil, 0
-	}
-	from, n := int(l>>16&0xffff), int(l&0xffff)
-	list := a.page[l>>32&0xffff][from : from+n]
-	if l&boundedBit != 0 {
-		return list[1:], list[0].next
-	}
-	return list, 0
+// list returns the transitions of l.
+func (a *arena) list(l listing) []transition {
+	from := int(l % arenaLen)
+	return a.page[uint16(l>>16)][from : from+l.len()]
 }
+
+// bounds returns the bounds that kept steps out of l.
+func (a *arena) bounds(l listing) uint64 { return uint64(*a.masks.At(uint32(l >> 44 % (1 << 19)))) }
 
 // memo remembers lists by key. Look-ups take no lock; put needs one.
 type memo struct {

@@ -27,12 +27,11 @@ type Traffic struct {
 }
 
 // Narrate has the words of the System.
-func (s *interned[R, M, G]) Narrate(before, after *Tuple, step *report.TraceStep, messages []Traffic) string {
-	n, ok := s.sys.(contract.Narrator[R, M])
-	if !ok {
+func (s *interned) Narrate(before, after *Tuple, step *report.TraceStep, messages []Traffic) string {
+	if s.sys.narrate == nil {
 		return ""
 	}
-	parts := make([]contract.Part[M], len(messages))
+	parts := make([]contract.Part[byte], len(messages))
 	for i, t := range messages {
 		if i == 0 {
 			parts[i].Process, parts[i].Instance = step.Process, step.Instance
@@ -41,15 +40,15 @@ func (s *interned[R, M, G]) Narrate(before, after *Tuple, step *report.TraceStep
 			parts[i].Process, parts[i].Instance, parts[i].Lost = in.Process, in.Instance, in.Lost
 		}
 		if t.message != 0 {
-			parts[i].Message = s.messages.Values.At(t.message)
+			parts[i].Message = (*byte)(s.messages.At(t.message))
 		}
 		for _, m := range t.sends {
 			if m != 0 {
-				parts[i].Sends = append(parts[i].Sends, s.messages.Values.At(m))
+				parts[i].Sends = append(parts[i].Sends, (*byte)(s.messages.At(m)))
 			}
 		}
 	}
 	old, _, _ := s.parts(before)
 	now, _, _ := s.parts(after)
-	return n.Narrate(old, now, parts)
+	return s.sys.narrate(old, now, parts)
 }

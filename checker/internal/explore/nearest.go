@@ -96,7 +96,7 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 	var ways [64]store.Ref
 	var order []int
 	missing := wanted
-	s.run(func(k *Kid[S], way store.Ref, _, reached contract.Props) (follow, more bool) {
+	s.run(func(k *Child[S], way store.Ref, _, reached contract.Props) (follow, more bool) {
 		for i := range each((reached | k.Reached) & missing) {
 			ways[i], order, missing = way, append(order, i), missing&^(1<<i)
 		}
@@ -157,7 +157,7 @@ func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Re
 	var list, restated []example
 	var known contract.Props
 	s.actions = []contract.ActionID{}
-	s.run(func(k *Kid[S], way store.Ref, violated, _ contract.Props) (follow, more bool) {
+	s.run(func(k *Child[S], way store.Ref, violated, _ contract.Props) (follow, more bool) {
 		violated |= k.Violated
 		if opt.Properties == nil {
 			for i := range each(violated & s.Restating &^ known) {

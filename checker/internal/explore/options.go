@@ -99,9 +99,26 @@ type Options struct {
 	// so that no checkpoint of another one is resumed.
 	Variant string
 
-	openFile  func(path string) (*os.File, error) // for tests: makes the files
-	impatient bool                                // for tests: finishes no level when Context ends
-	tableBits uint                                // of the first table; small ones in tests, so that they grow
+	// ExpectedStates is about how many states the search will store, if that is known. It sizes the
+	// table and chooses the fingerprints. A wrong number costs time or memory, never a state.
+	ExpectedStates uint64
+	// FingerprintBits is 64 or 96. 0: as in the checkpoint that is resumed, or else 96 for a large
+	// or distributed search. A search that turns out to be large starts again with 96.
+	FingerprintBits int
+	// Unreduced makes a search of an interned System with Symmetry report the counts of the search
+	// without it: each representative counts once for each state of its orbit. Limits still count
+	// representatives.
+	Unreduced bool
+	// Cluster, if not nil, shares the search with other processes. Each has a directory of its own
+	// in Checkpoint, and a checkpoint that is already there is resumed.
+	Cluster Cluster
+
+	replaces   int                                 // the number of a checkpoint with narrow fingerprints, which may be overwritten
+	largeFrom  uint64                              // for tests: in place of largeSearch
+	roundBytes int                                 // for tests: in place of outboxBytes
+	openFile   func(path string) (*os.File, error) // for tests: makes the files
+	impatient  bool                                // for tests: finishes no level when Context ends
+	tableBits  uint                                // of the first table; small ones in tests, so that they grow
 }
 
 // patience is how long a level may take to its end when Context has ended.
@@ -112,7 +129,17 @@ func (o *Options) patience() time.Duration {
 	return 5 * time.Second
 }
 
-// onDisk says that a search is to keep something in files.
+func (o *Options) large() uint64 { return cmp.Or(o.largeFrom, largeSearch) }
+
+// expected is ExpectedStates, or 0 if a limit will probably end the search first.
+func (o *Options) expected() uint64 {
+	if o.MaxDepth > 0 || o.MaxDistinct > 0 && o.MaxDistinct < o.ExpectedStates {
+		return 0
+	}
+	return o.ExpectedStates
+}
+
+// onDisk reports that a search is to keep something in files.
 func (o *Options) onDisk() bool {
 	return o.Mem > 0 || o.Dir != "" || o.ParentsOnDisk || o.Checkpoint != "" || o.Resume != ""
 }

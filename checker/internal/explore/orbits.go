@@ -3,17 +3,22 @@ package explore
 import (
 	"bytes"
 	"fmt"
+	"slices"
+	"unsafe"
 
-	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// orbit is what a search up to symmetry knows of a value of a component: what
-// each permutation makes of it, and how each number that may move occurs in it.
+// orbit is what a search with symmetry needs of a value of a component: its image under each
+// permutation, and a mark for each number that may move.
+//
+// All images of a value share one table, that of the first of them. row maps a permutation of this
+// value to the permutation of the first value that gives the same image.
 type orbit struct {
-	image []image // by number of the permutation
-	// mark[a] tells how moved[a] occurs in the value, in a way that does not
-	// depend on its name: permuting the value permutes the marks.
+	images *image
+	row    *uint16
+	// mark[a] is a hash of how moved[a] occurs in the value. It does not depend on names:
+	// permuting the value permutes the marks.
 	mark [maxMoved]uint64
 }
 
@@ -23,75 +28,69 @@ type image struct {
 	id   uint32
 }
 
-// orbits are those of all values of a System.
-type orbits struct {
-	*symmetry
-	processes, messages, ghosts store.Pages[orbit]
+// image returns the image under permutation k, which must exist.
+func (o *orbit) image(k int) *image {
+	at := *(*uint16)(unsafe.Add(unsafe.Pointer(o.row), 2*k))
+	return (*image)(unsafe.Add(unsafe.Pointer(o.images), uintptr(at)*unsafe.Sizeof(image{})))
 }
 
-// family is how the values of one component are interned under symmetry.
-type family[T any] struct {
-	name    string
-	in      *store.Interner[T]
-	orbits  *store.Pages[orbit]
-	permute func(p contract.Perm, x *T) T
-	hash    func(p contract.Perm, x *T) uint64
-	// enter writes what else the engine must know of a value before its number is
-	// known to others.
-	enter func(id uint32, x *T, h uint64)
-}
-
-// intern numbers x, which is not known, and all its images at once: so that
-// which of them came first is nowhere to be seen. It returns the number of x.
-func (f *family[T]) intern(y *symmetry, x *T) uint32 {
+// internOrbit numbers x, which is new, and all its images at once, so that nothing depends on
+// which of them was found first. It returns the number of x.
+func (s *dictionary) internOrbit(c *component, position int, x value) uint32 {
 	type member struct {
-		value T
-		hash  uint64
-		by    contract.Perm // what makes it of x
+		value    value
+		hash     uint64
+		position int
+		by       int // the permutation that makes it of x
 	}
-	var members []member
-	base := f.in.N + 1
-	ids := make([]image, len(y.perms))
+	y, base := s.sym, c.N+1
+	members, images := make([]member, 0, len(y.perms)), make([]image, len(y.perms))
 	for k, p := range y.perms {
-		v := f.permute(p, x)
-		h := f.hash(p, &v)
-		j := 0
-		for j < len(members) && (members[j].hash != h || !bytes.Equal(store.BytesOf(&members[j].value), store.BytesOf(&v))) {
-			j++
+		v, to := c.newValue(), 0
+		if s.sys.permute[c.kind](v, p, x); c.kind == processKind {
+			to = int(p[position])
 		}
-		if j == len(members) {
-			members = append(members, member{hash: h, by: p})
-			members[j].value = v // in place, so that its padding stays clear
+		h := c.hash(to, c.cleared(v))
+		j := slices.IndexFunc(members, func(m member) bool { return m.hash == h && bytes.Equal(c.raw(m.value), c.raw(v)) })
+		if j < 0 {
+			j, members = len(members), append(members, member{v, h, to, k})
 		}
-		ids[k] = image{h, base + uint32(j)}
+		images[k] = image{h, base + uint32(j)}
 	}
-	if !bytes.Equal(store.BytesOf(&members[0].value), store.BytesOf(x)) {
-		panic(fmt.Errorf("the permutation that moves nothing changes a %s", f.name))
+	if !bytes.Equal(c.raw(members[0].value), c.raw(x)) {
+		panic(fmt.Errorf("the permutation that moves nothing changes a %s", c.name))
 	}
 	var mark [maxMoved]uint64
 	for a, i := range y.moved {
 		for k, p := range y.perms {
-			mark[a] += store.Mix(ids[k].hash^store.HashK1, (uint64(p[i])+1)*store.Spread)
+			mark[a] += store.Mix(images[k].hash^store.HashK1, (uint64(p[i])+1)*store.Spread)
 		}
 	}
-	f.in.Room(len(members))
-	for j := range members {
-		m, id := &members[j], base+uint32(j)
-		o := f.orbits.Grow(id)
-		o.image = make([]image, len(y.perms))
-		for k, q := range y.perms {
-			o.image[k] = ids[y.index(q.After(m.by))]
-		}
+	c.Room(len(members))
+	for j, m := range members {
+		o := c.orbits.Grow(base + uint32(j))
+		o.images, o.row = &images[0], &y.row(m.by)[0]
 		for a, i := range y.moved {
-			o.mark[y.place(m.by[i])] = mark[a]
+			o.mark[bytes.IndexByte(y.moved, y.perms[m.by][i])] = mark[a]
 		}
-		f.enter(id, &m.value, m.hash)
+		s.enter(c, base+uint32(j), m.position, m.value, m.hash)
 	}
-	for j := range members {
-		f.in.Put(members[j].hash, &members[j].value)
+	for _, m := range members {
+		c.Put(m.hash, c.raw(m.value))
 	}
 	return base
 }
 
-// place is where i stands in moved.
-func (y *symmetry) place(i uint8) int { return bytes.IndexByte(y.moved, i) }
+// row returns, for each permutation, the number of the one that applies perms[first] and then it.
+// The caller holds the dictionary's lock.
+func (y *symmetry) row(first int) []uint16 {
+	if y.rows == nil {
+		y.rows = make([][]uint16, len(y.perms))
+	}
+	if y.rows[first] == nil {
+		for _, q := range y.perms {
+			y.rows[first] = append(y.rows[first], uint16(y.index(q.After(y.perms[first]))))
+		}
+	}
+	return y.rows[first]
+}

@@ -2,14 +2,14 @@ package explore
 
 import (
 	"reflect"
-
-	"github.com/quorate/quorate/checker/internal/store"
+	"unsafe"
 )
 
-// layout describes the bytes of a process, message or ghost that are not part of its value.
+// byteLayout describes the bytes of a process, message or ghost that are not part of its value.
 // The compiler leaves arbitrary bytes in padding, so they are cleared before a value is hashed
 // or compared.
-type layout[T any] struct {
+type byteLayout struct {
+	size     uintptr
 	padding  []uintptr // offsets of padding bytes
 	pointers []pointerField
 }
@@ -19,13 +19,13 @@ type pointerField struct {
 	offset, size uintptr
 }
 
-func layoutOf[T any]() (l layout[T]) {
-	t := reflect.TypeFor[T]()
+func byteLayoutOf(t reflect.Type) byteLayout {
+	l := byteLayout{size: t.Size()}
 	l.add(t, 0, t.Name())
 	return l
 }
 
-func (l *layout[T]) add(t reflect.Type, at uintptr, name string) {
+func (l *byteLayout) add(t reflect.Type, at uintptr, name string) {
 	switch t.Kind() {
 	case reflect.Pointer, reflect.UnsafePointer:
 		l.pointers = append(l.pointers, pointerField{name, at, t.Size()})
@@ -51,10 +51,13 @@ func (l *layout[T]) add(t reflect.Type, at uintptr, name string) {
 	}
 }
 
-// bytes clears the padding of x and returns its memory. It does not write to a value that is
+// raw returns the memory of x.
+func (l *byteLayout) raw(x value) []byte { return unsafe.Slice((*byte)(x), l.size) }
+
+// cleared clears the padding of x and returns its memory. It does not write to a value that is
 // already clear, so workers may share one.
-func (l *layout[T]) bytes(x *T) []byte {
-	b := store.BytesOf(x)
+func (l *byteLayout) cleared(x value) []byte {
+	b := l.raw(x)
 	for _, i := range l.padding {
 		if b[i] != 0 {
 			b[i] = 0
@@ -65,15 +68,22 @@ func (l *layout[T]) bytes(x *T) []byte {
 
 // requireNilPointers panics if x holds a pointer. States are compared by their bytes, so a
 // change behind a pointer would go unnoticed.
-func (l *layout[T]) requireNilPointers(x *T) {
+func (l *byteLayout) requireNilPointers(x value) {
 	for _, p := range l.pointers {
-		for _, b := range store.BytesOf(x)[p.offset:][:p.size] {
+		for _, b := range l.raw(x)[p.offset:][:p.size] {
 			if b != 0 {
 				panic(Mistake("field %s holds a pointer, so states would share what it points to: store the value itself", p.name))
 			}
 		}
 	}
 }
+
+// layout is the byteLayout of type T.
+type layout[T any] struct{ byteLayout }
+
+func layoutOf[T any]() layout[T] { return layout[T]{byteLayoutOf(reflect.TypeFor[T]())} }
+
+func (l *layout[T]) bytes(x *T) []byte { return l.cleared(value(x)) }
 
 // layouts are those of the components of a System.
 type layouts[R, M, G any] struct {

@@ -32,7 +32,7 @@ type Reach struct {
 
 // ReachOf explores sys to the end, on through violations.
 func ReachOf[R, M, G comparable](sys contract.System[R, M, G], way int) (r Reach) {
-	w := intern(sys).Fork().(*internedWorker[R, M, G])
+	w := Interned(sys).(*interned).Fork().(*internedWorker)
 	seen := store.NewSeen(16, false)
 	defer seen.Free()
 	var queue, next []Tuple
@@ -45,7 +45,7 @@ func ReachOf[R, M, G comparable](sys contract.System[R, M, G], way int) (r Reach
 		}
 		r.Violated |= a.check(c.State, everything)
 		r.States++
-		if c.State.messages() < a.maxFlight {
+		if len(a.network(c.State)) < a.maxFlight {
 			r.Roomy++
 		}
 		next = append(next, *c.State)
@@ -85,15 +85,13 @@ func (a *early) reach(i int, id uint32) reachable {
 	var r reachable
 	r.ids = []uint32{id}
 	known := map[uint32]bool{id: true}
-	saved := a.now[i]
 	for n := 0; n < len(r.ids); n++ {
 		at := r.ids[n]
-		a.now[i] = a.persons.At(at)
 		for b := 0; b < a.budgets; b++ {
 			if b > 0 && a.limits[b] == 0 {
 				continue
 			}
-			list, _ := a.localList(i, at, contract.Budget(b))
+			list := a.lists.list(a.localList(a.processes.At(at), at, contract.Budget(b)))
 			for k := range list {
 				e := &list[k]
 				if e.flags&(flagImmediate|flagImmediate<<1) != 0 {
@@ -109,7 +107,6 @@ func (a *early) reach(i int, id uint32) reachable {
 			}
 		}
 	}
-	a.now[i] = saved
 	a.local[id] = r
 	return r
 }
@@ -121,7 +118,7 @@ func (a *early) handlesGhostly(i int, id, m uint32) bool {
 	}
 	g := false
 	for _, at := range a.reach(i, id).ids {
-		list, _ := a.deliverList(i, at, m)
+		list := a.lists.list(a.deliverList(at, m))
 		for k := range list {
 			g = g || a.ghostly(at, &list[k]) || list[k].flags&(flagImmediate|flagImmediate<<1) != 0
 		}
@@ -132,15 +129,15 @@ func (a *early) handlesGhostly(i int, id, m uint32) bool {
 
 func (a *early) next(t *Tuple, out *Sink[Tuple]) {
 	w := a.tupleWorker
-	w.begin(t)
+	w.begin(t, out)
 	f := &w.base
-	all := uint32(1)<<w.processes - 1
+	all := uint32(1)<<w.size - 1
 	procs := all
 	if a.way == DropUseless {
 		for x := range f.n {
 			if m := t[tupleNet+x]; a.useless(t, x) {
-				f.without(&w.less, x, w.flying[x].hash)
-				w.suffer(out, m, w.flying[x])
+				w.without(x, w.inFlight.At(t[tupleNet+x]).hash)
+				w.applyFates(out, m, w.inFlight.At(t[tupleNet+x]))
 				return
 			}
 		}
@@ -149,14 +146,14 @@ func (a *early) next(t *Tuple, out *Sink[Tuple]) {
 		procs = 0
 		ghostly := false
 		for x := range f.n {
-			dst := int(w.flying[x].route.Dst)
+			dst := int(w.inFlight.At(t[tupleNet+x]).route.Dst)
 			procs |= 1 << dst
 			if a.way == WithLinks {
 				ghostly = ghostly || a.reach(dst, t[dst]).ghostly || a.handlesGhostly(dst, t[dst], t[tupleNet+x])
 			}
 		}
 		if a.way == WithLinks {
-			for i := range w.processes {
+			for i := range w.size {
 				r := a.reach(i, t[i])
 				if r.immediate {
 					procs = all
@@ -167,13 +164,13 @@ func (a *early) next(t *Tuple, out *Sink[Tuple]) {
 		}
 	}
 	local := func(f *frame, b contract.Budget) {
-		for i := range w.processes {
+		for i := range w.size {
 			if procs>>i&1 == 0 {
 				continue
 			}
-			list, _ := w.localList(i, t[i], b)
+			list := w.lists.list(w.localList(w.now[i], t[i], b))
 			for k := range list {
-				w.take(out, f, i, &list[k], 0)
+				w.takeSlowly(out, f, i, &list[k], 0)
 			}
 		}
 	}
@@ -190,24 +187,24 @@ func (a *early) next(t *Tuple, out *Sink[Tuple]) {
 		if x > 0 && m == t[tupleNet+x-1] {
 			continue
 		}
-		f.without(&w.less, x, w.flying[x].hash)
-		dst := int(w.flying[x].route.Dst)
-		list, _ := w.deliverList(dst, t[dst], m)
+		w.without(x, w.inFlight.At(t[tupleNet+x]).hash)
+		dst := int(w.inFlight.At(t[tupleNet+x]).route.Dst)
+		list := w.lists.list(w.deliverList(t[dst], m))
 		for k := range list {
 			if list[k].flags&flagKeep != 0 {
-				w.take(out, f, dst, &list[k], m)
+				w.takeSlowly(out, f, dst, &list[k], m)
 			} else {
-				w.take(out, &w.less, dst, &list[k], m)
+				w.takeSlowly(out, &w.less, dst, &list[k], m)
 			}
 		}
-		w.suffer(out, m, w.flying[x])
+		w.applyFates(out, m, w.inFlight.At(t[tupleNet+x]))
 	}
 }
 
 // useless says that handling the message changes nothing.
 func (a *early) useless(t *Tuple, x int) bool {
-	dst := int(a.flying[x].route.Dst)
-	list, _ := a.deliverList(dst, t[dst], t[tupleNet+x])
+	dst := int(a.inFlight.At(t[tupleNet+x]).route.Dst)
+	list := a.lists.list(a.deliverList(t[dst], t[tupleNet+x]))
 	for k := range list {
 		e := &list[k]
 		if e.next != t[dst] || e.out[0] != 0 || e.props != 0 || e.flags != 0 {
@@ -219,5 +216,5 @@ func (a *early) useless(t *Tuple, x int) bool {
 
 // ghostly says that ghosts may depend on when the step is taken.
 func (a *early) ghostly(id uint32, e *transition) bool {
-	return e.flags&flagObserve != 0 || a.persons.At(id).outline[contract.SightWatched] != a.persons.At(e.next).outline[contract.SightWatched]
+	return e.flags&flagObserve != 0 || a.processes.At(id).outline[contract.SightWatched] != a.processes.At(e.next).outline[contract.SightWatched]
 }

@@ -19,18 +19,26 @@ import (
 // resume brings back what a checkpoint has, so that the search stands where it
 // stood after nextLevel.
 func (s *search[S]) resume() (more bool, err error) {
-	m, err := readManifest(s.opt.Resume)
-	if err != nil {
+	if err := s.peers.agree(s.restore(s.resumed)); err != nil {
 		return false, fmt.Errorf("resume: %w", err)
 	}
+	all := s.summarize()
+	s.saved, s.last, s.limitedBy = time.Now(), s.savedAt(s.opt.Resume, s.resumed), s.limit(all)
+	if s.peers != nil && s.opt.Notes != nil {
+		fmt.Fprintf(s.opt.Notes, "%s: resuming from depth %d, with %s states\n", s.info.Name, s.depth, report.Thousands(all.Distinct))
+	}
+	return s.limitedBy == "", nil
+}
+
+func (s *search[S]) restore(m *manifest) error {
 	dir := filepath.Join(s.opt.Resume, m.dir())
 	s.insertAddedActions(m)
 	s.leaveOutAdded(m.Model.Digest)
 	if why := s.identity().differs(m.Model); why != "" {
-		return false, fmt.Errorf("resume: %s is of another search: %s", dir, why)
+		return fmt.Errorf("%s is of another search: %s", dir, why)
 	}
 	if len(m.Runs) > 0 && s.disk == nil {
-		return false, fmt.Errorf("resume: %s has states on disk: it needs a memory budget", dir)
+		return fmt.Errorf("%s has states on disk: it needs a memory budget", dir)
 	}
 	if s.opt.Notes != nil {
 		for i := range each(s.unjudged) {
@@ -39,15 +47,9 @@ func (s *search[S]) resume() (more bool, err error) {
 	}
 	s.count(m)
 	if err := s.readParts(m, dir); err != nil {
-		return false, fmt.Errorf("resume: %w", err)
+		return err
 	}
-	if err := s.line(); err != nil {
-		return false, err
-	}
-	s.saved = time.Now()
-	s.last = &report.SavedAt{Dir: s.opt.Resume, Depth: m.Depth, Distinct: m.Distinct}
-	s.limitedBy = s.limit(m.Distinct)
-	return s.limitedBy == "", nil
+	return s.lineUp()
 }
 
 // insertAddedActions updates the manifest of a checkpoint that was written before

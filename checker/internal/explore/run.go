@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -25,6 +26,12 @@ func Run[S any](spec Spec[S], opt Options) (*report.Result, error) {
 	}
 	if opt.Coverage && (opt.Order != report.BreadthFirst || opt.Counterexamples > 1 || opt.Mem > 0 || opt.Resume != "") {
 		return nil, fmt.Errorf("coverage goes with a breadth-first search in memory, for one counterexample, from the beginning")
+	}
+	if err := opt.checkCluster(); err != nil {
+		return nil, err
+	}
+	if opt.FingerprintBits > 64 && (opt.Order != report.BreadthFirst || opt.Counterexamples > 1) {
+		return nil, fmt.Errorf("fingerprints of %d bits need a breadth-first search for one counterexample", opt.FingerprintBits)
 	}
 	run := depthFirst[S]
 	switch {
@@ -84,6 +91,18 @@ type search[S any] struct {
 	partial    bool
 	serial     bool // Next writes to the specification, so only one worker may call it
 
+	wide       bool // fingerprints have tags
+	widens     bool // see chooseWidth
+	resumed    *manifest
+	fullLevels []uint64 // the widths of the levels without symmetry, if Unreduced
+
+	peers     *peers
+	numbers   translator[S] // nil if states mean the same on every rank
+	outgoing  [][]byte      // by rank
+	elsewhere atomic.Uint64 // states of other ranks, after the last level
+	width     uint64        // states of this rank in the current level
+	due       bool          // some rank wants a checkpoint
+
 	level    []*chunk
 	shares   [2][]share // of the chunks in memory, and of those on disk
 	taken    atomic.Int64
@@ -98,7 +117,31 @@ type search[S any] struct {
 	failed  sync.Once
 }
 
-func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (result *report.Result, err error) {
+// Search is the breadth-first search. If goal is not nil, it looks for states that answer a
+// question instead of checking properties.
+func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (*report.Result, error) {
+	began := time.Now()
+	r, err := searchOnce(spec, opt, goal, &opt.replaces)
+	if err != errOutgrown {
+		return r, err
+	}
+	if opt.Notes != nil {
+		fmt.Fprintf(opt.Notes, "%s: %v; starting again with 96 bits (-fingerprint-bits 96 starts with them)\n", spec.Info().Name, err)
+	}
+	lost := time.Since(began)
+	opt.FingerprintBits, opt.Resume = 96, ""
+	if r, err = searchOnce(spec, opt, goal, new(int)); r != nil {
+		r.Seconds += lost.Seconds()
+	}
+	return r, err
+}
+
+// searchOnce is Search with one width of fingerprints. With errOutgrown, it sets saved to the
+// number of its last checkpoint.
+func searchOnce[S any](spec Spec[S], opt Options, goal func(*S) contract.Props, saved *int) (result *report.Result, err error) {
+	if err := opt.checkCluster(); err != nil {
+		return nil, err
+	}
 	selected, err := opt.selected(spec.Info())
 	if err != nil {
 		return nil, err
@@ -112,7 +155,7 @@ func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (res
 		return nil, err
 	}
 	defer s.free()
-	if err := s.claimCheckpoints(); err != nil {
+	if err := s.peers.sameSearch(s.identity(), &opt); err != nil {
 		return nil, err
 	}
 	if opt.Mem > 0 || opt.ParentsOnDisk {
@@ -126,7 +169,7 @@ func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (res
 	defer unhook()
 
 	start := s.begin
-	if opt.Resume != "" {
+	if s.resumed != nil {
 		start = s.resume
 	}
 	more, err := start()
@@ -140,48 +183,60 @@ func Search[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (res
 		if more, err = s.nextLevel(); err != nil {
 			return nil, err
 		}
-		s.checkpoint(more)
+		if more && s.outgrown() {
+			*saved = s.number
+			return nil, errOutgrown
+		}
+		if err := s.checkpoint(more); err != nil {
+			return nil, err
+		}
 	}
-	if err := s.auditTable(); err != nil {
+	if err := s.peers.agree(s.finish()); err != nil {
 		return nil, err
-	}
-	for _, w := range s.workers {
-		w.valid.Finish()
 	}
 	if result, err = s.result(); err != nil {
 		return nil, err
 	}
 	if s.limitedBy == "" && !s.endedByViolation() {
-		if err := validateMerging(s.workers[0].spec, &opt, selected, result.Distinct); err != nil {
+		if err := s.peers.agree(validateMerging(s.workers[0].spec, &opt, selected, s.distinct())); err != nil {
 			return nil, err
 		}
 	}
 	return result, nil
 }
 
-// begin makes the initial states the first level, and says whether to expand it.
-func (s *search[S]) begin() (more bool, err error) {
-	w := s.workers[0]
-	if w.begin(); s.failure != nil {
-		return false, s.locateFailure()
+// finish runs the checks of the search and the specification that follow the last level.
+func (s *search[S]) finish() (err error) {
+	defer Recover(&err)
+	if err := s.auditTable(); err != nil {
+		return err
 	}
-	clear(w.sink.fired[:])
-	if err := s.settleLevel(); err != nil {
-		return false, err
+	for _, w := range s.workers {
+		w.valid.Finish()
 	}
-	if w.log.Used == 0 {
-		return false, fmt.Errorf("%s has no initial state", s.info.Name)
-	}
-	return s.nextLevel()
+	return nil
 }
 
-func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (*search[S], error) {
+// begin makes the initial states the first level, and reports whether to expand it.
+func (s *search[S]) begin() (more bool, err error) {
+	w := s.workers[0]
+	w.begin()
+	clear(w.sink.fired[:])
+	if err := s.endLevel(); err != nil {
+		return false, err
+	}
+	if more, err = s.nextLevel(); err == nil && s.depth == 0 {
+		return false, fmt.Errorf("%s has no initial state", s.info.Name)
+	}
+	return more, err
+}
+
+func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (_ *search[S], err error) {
 	info := spec.Info()
 	if err := CheckSpec(spec); err != nil {
 		return nil, err
 	}
 	s := &search[S]{info: info, opt: opt, goal: goal, began: time.Now(), ended: ContextOf(&opt), spec: spec}
-	var err error
 	if s.selected, err = opt.selected(info); err != nil {
 		return nil, err
 	}
@@ -214,19 +269,58 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 	if err := CheckPlain[S](); opt.Exact && err != nil {
 		return nil, err
 	}
-	s.seen = store.NewTable(first)
+	if _, ok := any(spec).(*interned); opt.Unreduced && (!ok || !opt.Symmetry || opt.Checkpoint != "" || opt.Resume != "") {
+		return nil, fmt.Errorf("%s: unreduced counts need an interned System, symmetry, and no checkpoints", info.Name)
+	}
+	expected := opt.expected()
+	if opt.Cluster != nil {
+		s.peers, s.outgoing = &peers{Cluster: opt.Cluster}, make([][]byte, opt.Cluster.Size())
+		s.opt.Checkpoint, s.opt.Resume = rankDir(opt.Checkpoint, s.peers.Rank()), rankDir(opt.Resume, s.peers.Rank())
+		if t, ok := spec.(interface{ translator(int) translator[S] }); ok {
+			s.numbers = t.translator(s.peers.Size())
+		}
+		expected /= uint64(s.peers.Size())
+	}
+	if err := s.openCheckpoints(); err != nil {
+		if s.claim != nil {
+			s.claim.Close()
+		}
+		return nil, err
+	}
+	if expected > 0 && opt.tableBits == 0 {
+		first = min(first, int(min(expected, 1<<20))*4)
+	}
+	if s.wide {
+		s.seen = store.NewWideTable(first)
+	} else {
+		s.seen = store.NewTable(first)
+	}
+	s.seen.Expected = expected
 	if opt.Exact {
 		s.archive, s.chunks.room, s.seen.Refill = &store.Archive{}, 0, s.refill
 	}
 	if opt.Projected {
 		s.seenToo = store.NewTable(first)
+		s.seenToo.Expected = expected
 	}
 	for id := range opt.workers() {
-		w := &worker[S]{run: s, id: id, spec: Fork(spec), sink: new(Sink[S])}
+		w := &worker[S]{run: s, id: id, spec: Fork(spec), sink: &Sink[S]{weight: 1}}
 		w.finger, _ = w.spec.(contract.Fingerprinter[S])
 		if opt.Symmetry {
 			w.canon, _ = w.spec.(contract.SymmetricSpec[S])
 		}
+		if r, ok := w.spec.(reducer[S]); ok && opt.Symmetry {
+			if order, _ := r.permutations(); order == 1 {
+				w.canon = nil
+			} else if w.reducer = r; opt.Unreduced {
+				r.weighSteps()
+			}
+		}
+		if s.peers != nil {
+			w.outbox = &outbox[S]{to: make([]batch[S], s.peers.Size())}
+			w.outbox.detached, _ = w.spec.(detached[S])
+		}
+		w.tagger, _ = w.spec.(tagger[S])
 		w.hinted, _ = w.spec.(hinted[S])
 		if opt.Explain && goal == nil && opt.Resume == "" {
 			w.cuts = newCutTally(w.spec)
@@ -241,12 +335,12 @@ func newSearch[S any](spec Spec[S], opt Options, goal func(*S) contract.Props) (
 			w.sink.tally, w.sink.aside = w.tally, true
 		}
 		w.seen = s.seen.Handle()
-		w.seen.Ahead = store.CanPrefetch
+		w.sink.lazy = w.finger == nil && w.canon == nil && !w.sink.aside
 		if opt.Projected {
 			w.projector, _ = w.spec.(contract.Projector[S])
 			w.seenToo = s.seenToo.Handle()
 		}
-		w.shelf.packed = make([]byte, s.mostPacked)
+		w.buffer.packed = make([]byte, s.mostPacked)
 		s.workers = append(s.workers, w)
 	}
 	return s, nil
@@ -273,73 +367,109 @@ func (s *search[S]) free() {
 	}
 }
 
-// nextLevel collects what the workers found, and says whether to expand it.
-func (s *search[S]) nextLevel() (bool, error) {
-	s.level = s.level[:0]
-	width := uint64(0)
+// levelSummary is what one rank knows after a level.
+type levelSummary struct {
+	Width, Distinct, Unreduced       uint64
+	Reached                          contract.Props
+	Findings                         map[int]finding // by property, the least of this level
+	Partial, Overfull, Canceled, Due bool
+}
+
+// summarize combines the summaries of all ranks, so that they all decide alike.
+func (s *search[S]) summarize() (all levelSummary) {
+	mine := levelSummary{
+		Width: s.width, Distinct: s.distinct(), Findings: map[int]finding{}, Overfull: s.overfull.Load(), Canceled: s.ended.Err() != nil,
+		Partial: s.halt.Load() && s.taken.Load() < s.sizeNow.Load(), Due: time.Since(s.saved) >= s.opt.CheckpointEvery,
+	}
+	_, mine.Unreduced = s.orbits()
+	for _, w := range s.workers {
+		mine.Reached |= w.sink.reached
+		for p := range each(w.foundNow) {
+			mine.note(p, w.findings[p])
+		}
+		w.foundNow = 0
+	}
+	all.Findings = map[int]finding{}
+	for _, r := range gather(s.peers, mine) {
+		all.Width, all.Distinct, all.Unreduced, all.Reached = all.Width+r.Width, all.Distinct+r.Distinct, all.Unreduced+r.Unreduced, all.Reached|r.Reached
+		all.Partial, all.Overfull, all.Canceled, all.Due = all.Partial || r.Partial, all.Overfull || r.Overfull, all.Canceled || r.Canceled, all.Due || r.Due
+		for p, f := range r.Findings {
+			all.note(p, f)
+		}
+	}
+	s.elsewhere.Store(all.Distinct - mine.Distinct)
+	return all
+}
+
+func (l *levelSummary) note(property int, f finding) {
+	if least, ok := l.Findings[property]; !ok || f.less(least) {
+		l.Findings[property] = f
+	}
+}
+
+// lineUp makes what the workers have found the current level.
+func (s *search[S]) lineUp() error {
+	s.level, s.width = s.level[:0], 0
 	for _, w := range s.workers {
 		w.closeChunk()
 		for _, c := range w.next {
-			width += uint64(c.n)
+			s.width += uint64(c.n)
 		}
-		s.reached |= w.sink.reached
 	}
-	if err := s.line(); err != nil {
+	return s.line()
+}
+
+// nextLevel collects what the workers found, and reports whether to expand it.
+func (s *search[S]) nextLevel() (bool, error) {
+	if err := s.lineUp(); err != nil {
 		return false, err
 	}
 	s.noteMemory()
-	s.collectFindings()
-	if width > 0 {
-		s.depth++
-		s.levels = append(s.levels, width)
-		s.levelsNow.Store(new(s.levels))
+	all := s.summarize()
+	s.reached, s.due = s.reached|all.Reached, all.Due
+	for p, f := range all.Findings {
+		s.found[p] = f
+		s.known |= 1 << p
 	}
-	if s.halt.Load() && s.taken.Load() < s.sizeNow.Load() {
+	if all.Width > 0 {
+		s.depth++
+		s.levels = append(s.levels, all.Width)
+		s.levelsNow.Store(new(s.levels))
+		for _, width := range s.fullLevels {
+			all.Unreduced -= width
+		}
+		s.fullLevels = append(s.fullLevels, all.Unreduced)
+	}
+	if all.Partial {
 		s.partial = true
 		s.limitedBy = "canceled"
-		if s.overfull.Load() {
+		if all.Overfull {
 			s.limitedBy = "states"
 		}
 	}
-	if s.partial || s.endedByViolation() || width == 0 {
+	if s.partial || s.endedByViolation() || all.Width == 0 {
 		return false, nil
 	}
-	s.limitedBy = s.limit(s.distinct())
+	s.limitedBy = s.limit(all)
 	return s.limitedBy == "", nil
 }
 
-// endedByViolation says that a violation ends the search, and leaves other properties open.
+// endedByViolation reports that a violation ends the search, and leaves other properties open.
 func (s *search[S]) endedByViolation() bool {
 	return s.known&^s.restating != 0 && !s.opt.KeepGoing
 }
 
-// limit says what ends the search between two levels, "" if nothing does.
-func (s *search[S]) limit(distinct uint64) string {
+// limit returns what ends the search between two levels, "" if nothing does.
+func (s *search[S]) limit(all levelSummary) string {
 	switch {
-	case s.ended.Err() != nil:
+	case all.Canceled:
 		return "canceled"
-	case s.opt.MaxDistinct > 0 && distinct >= s.opt.MaxDistinct:
+	case s.opt.MaxDistinct > 0 && all.Distinct >= s.opt.MaxDistinct:
 		return "states"
 	case s.opt.MaxDepth > 0 && s.depth >= s.opt.MaxDepth:
 		return "depth"
 	}
 	return ""
-}
-
-// collectFindings keeps, for each property first violated on this level, the
-// least finding of all workers.
-func (s *search[S]) collectFindings() {
-	var now contract.Props
-	for _, w := range s.workers {
-		for p := range each(w.foundNow) {
-			if now>>p&1 == 0 || w.findings[p].less(s.found[p]) {
-				s.found[p] = w.findings[p]
-			}
-			now |= 1 << p
-		}
-		w.foundNow = 0
-	}
-	s.known |= now
 }
 
 // stop ends the search when its context does: at once, unless there are checkpoints
@@ -363,64 +493,43 @@ func (s *search[S]) expandLevel() error {
 		s.stop()
 	}
 	s.share()
-	active := s.workers[:min(len(s.workers), len(s.level))]
-	if s.serial {
-		active = active[:1]
-	} else if len(active) == 1 {
+	if len(s.level) == 1 {
 		defer s.watchSharing()()
 	}
-	var wg sync.WaitGroup
-	for _, w := range active[1:] {
-		wg.Go(func() { s.expandSome(w) })
-	}
-	s.expandSome(active[0])
-	wg.Wait()
-	if s.failure != nil {
-		return s.locateFailure()
-	}
-	if err := s.auditLevel(); err != nil {
-		return err
-	}
-	return s.settleLevel()
-}
-
-// recoverInto makes a panic the failure of the run.
-func (s *search[S]) recoverInto() {
-	if p := recover(); p != nil {
-		s.failed.Do(func() { s.failure = AsError(p) })
-		s.halt.Store(true)
-	}
-}
-
-// recoverWorker is recoverInto for a worker, which knows the state that it was working on.
-func (s *search[S]) recoverWorker(w *worker[S]) {
-	if p := recover(); p != nil {
-		s.failed.Do(func() { s.failure, s.culprit = AsError(p), w })
-		s.halt.Store(true)
-	}
-}
-
-// locateFailure adds the path to the failure of a worker, once all workers have stopped.
-func (s *search[S]) locateFailure() error {
-	w := s.culprit
-	if w == nil {
-		return s.failure
-	}
-	if i := w.checking - 1; i >= 0 {
-		return Locate(s.failure, w.spec, &w.sink.ring[i], func() ([]report.TraceStep, error) { return s.Trace(w.sink.refs[i]) })
-	}
-	return Locate(s.failure, w.spec, w.sink.current, func() ([]report.TraceStep, error) {
-		ref, err := s.refOf(w.sink.parent)
-		if err != nil {
-			return nil, err
+	for more := true; more; more = s.peers != nil && s.exchangeRound() {
+		active := s.active(len(s.level))
+		var wg sync.WaitGroup
+		for _, w := range active[1:] {
+			wg.Go(func() { s.expandSome(w) })
 		}
-		return s.Trace(ref)
-	})
+		s.expandSome(active[0])
+		wg.Wait()
+	}
+	if s.failure == nil {
+		s.failure = s.auditLevel()
+	}
+	return s.endLevel()
+}
+
+// active returns the workers for so many pieces of work, at least one.
+func (s *search[S]) active(pieces int) []*worker[S] {
+	if s.serial {
+		pieces = 1
+	}
+	return s.workers[:max(1, min(len(s.workers), pieces))]
+}
+
+// endLevel resolves the states that may be on disk, and returns the failure of any rank.
+func (s *search[S]) endLevel() error {
+	if s.failure == nil {
+		s.failure = s.settleLevel()
+	}
+	return s.locatedFailure()
 }
 
 func (s *search[S]) expandSome(w *worker[S]) {
 	defer s.recoverWorker(w)
-	for !s.halt.Load() {
+	for !s.halt.Load() && (w.outbox == nil || w.outbox.bytes < cmp.Or(s.opt.roundBytes, outboxBytes)) {
 		i := s.take(w.id)
 		if i < 0 {
 			break
@@ -436,7 +545,8 @@ func (s *search[S]) expandSome(w *worker[S]) {
 	w.drain()
 }
 
-// distinct counts the states between two levels, distinctNow about as many at any time.
+// distinct counts this rank's states between two levels. distinctNow estimates those of all ranks
+// at any time.
 func (s *search[S]) distinct() uint64 {
 	n := s.before
 	for _, w := range s.workers {
@@ -446,14 +556,17 @@ func (s *search[S]) distinct() uint64 {
 }
 
 func (s *search[S]) distinctNow() uint64 {
-	n := s.before
+	n := s.before + s.elsewhere.Load()
 	for _, w := range s.workers {
 		n += w.distinctNow.Load()
 	}
 	return n
 }
 
-// refOf says how a state was reached.
-func (s *search[S]) refOf(o store.Ordinal) (store.Ref, error) {
-	return s.log(o.Worker()).At(o.Index())
+// refOf returns how a state was reached. All ranks call it together.
+func (s *search[S]) refOf(o store.Ordinal) (r store.Ref, err error) {
+	if o.Rank() == s.peers.rank() {
+		r, err = s.log(o.Worker()).At(o.Index())
+	}
+	return gather(s.peers, r)[o.Rank()], s.peers.agree(err)
 }

@@ -51,26 +51,26 @@ func Shrink[S any](spec Spec[S], property int, edges []uint32) (_ []uint32, err 
 	return edges, nil
 }
 
-// violates says whether the step to a kid violates the property, or its state does.
-func (z *shrinker[S]) violates(k *Kid[S]) bool {
+// violates says whether the step to a child violates the property, or its state does.
+func (z *shrinker[S]) violates(k *Child[S]) bool {
 	if k.Violated&z.property != 0 {
 		return true
 	}
 	c := *k
-	c.hint = everything // the kid may be judged apart from its parent
+	c.hint = everything // the child may be judged apart from its parent
 	violated, _ := z.w.Check(&c)
 	return violated&z.property != 0
 }
 
 // along takes the steps of a behaviour.
-func (z *shrinker[S]) along(edges []uint32) ([]Kid[S], error) {
-	var path []Kid[S]
+func (z *shrinker[S]) along(edges []uint32) ([]Child[S], error) {
+	var path []Child[S]
 	z.w.Begin()
 	for i, e := range edges {
-		if int(e) >= len(z.w.Kids) {
+		if int(e) >= len(z.w.Children) {
 			return nil, NotRepeatable(z.w.Info, "a step of a path is missing")
 		}
-		k := z.w.Kids[e]
+		k := z.w.Children[e]
 		path = append(path, k)
 		if i+1 < len(edges) {
 			z.w.Enumerate(&k.State)
@@ -97,8 +97,8 @@ func (z *shrinker[S]) shortcut(edges []uint32) ([]uint32, error) {
 	for i := at[path[0].Fp]; ; {
 		z.w.Enumerate(&path[i].State)
 		best, far := -1, i
-		for j := range z.w.Kids {
-			c := &z.w.Kids[j]
+		for j := range z.w.Children {
+			c := &z.w.Children[j]
 			if z.violates(c) {
 				return append(out, c.Edge), nil
 			}
@@ -109,7 +109,7 @@ func (z *shrinker[S]) shortcut(edges []uint32) ([]uint32, error) {
 		if best < 0 {
 			return nil, NotRepeatable(z.w.Info, "a counterexample violates nothing")
 		}
-		out = append(out, z.w.Kids[best].Edge)
+		out = append(out, z.w.Children[best].Edge)
 		i = far
 	}
 }
@@ -133,7 +133,7 @@ func (z *shrinker[S]) around(edges []uint32) []uint32 {
 	s := newSurvey(z.w, context.Background(), uint64(z.near))
 	defer s.free()
 	var found []uint32
-	s.run(func(k *Kid[S], way store.Ref, violated, _ contract.Props) (follow, more bool) {
+	s.run(func(k *Child[S], way store.Ref, violated, _ contract.Props) (follow, more bool) {
 		if way.Parent() != store.Initial && !allowed[step{k.Process, k.Instance}] {
 			return false, true
 		}
@@ -193,7 +193,7 @@ func (z *shrinker[S]) drop(edges []uint32) ([]uint32, error) {
 
 // replay takes those of the steps that are enabled, and returns them and the
 // behaviour up to where it violates; nil if it does not.
-func (z *shrinker[S]) replay(at Kid[S], labels []stepLabel) (taken []stepLabel, edges []uint32) {
+func (z *shrinker[S]) replay(at Child[S], labels []stepLabel) (taken []stepLabel, edges []uint32) {
 	edges = []uint32{at.Edge}
 	for _, want := range labels {
 		z.steps--
@@ -202,7 +202,7 @@ func (z *shrinker[S]) replay(at Kid[S], labels []stepLabel) (taken []stepLabel, 
 		if i < 0 {
 			continue
 		}
-		at = Kid[S]{State: *list[i].State, Violated: list[i].Violated}
+		at = Child[S]{State: *list[i].State, Violated: list[i].Violated}
 		edges, taken = append(edges, list[i].Edge), append(taken, want)
 		if z.violates(&at) {
 			return taken, edges

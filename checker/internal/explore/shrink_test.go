@@ -52,8 +52,8 @@ func edgesOf(t *testing.T, w *Walker[Tuple], trace []report.TraceStep) []uint32 
 			from := trace[i-1].State.(Tuple)
 			w.Enumerate(&from)
 		}
-		for j := range w.Kids {
-			if k := &w.Kids[j]; k.State == s.State.(Tuple) && (i == 0 || k.Instance == s.Instance) {
+		for j := range w.Children {
+			if k := &w.Children[j]; k.State == s.State.(Tuple) && (i == 0 || k.Instance == s.Instance) {
 				edges = append(edges, k.Edge)
 				break
 			}

@@ -2,16 +2,15 @@ package explore
 
 import (
 	"math"
-	"unsafe"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
-// ringSize is how many successors are collected before the table is asked, so
-// that its cache misses overlap. 32 was measured best; 16 and 64 are close.
-const ringSize = 32
+// ringSize is how many successors are collected before the table is asked, so that its cache
+// misses overlap. A set of them is a mask of 64 bits.
+const ringSize = 64
 
 // Sink takes successors from a specification: build one in the value that Slot
 // returns, then Commit it. The value belongs to the sink again from then on.
@@ -22,7 +21,9 @@ const ringSize = 32
 //	t.Term++
 //	out.Commit(server, Instance{Action: Timeout}, 0, 0)
 type Sink[S any] struct {
-	n       int
+	n       uint
+	weight  uint64 // of a step in the counts: 1, unless it stands for one of each state of an orbit
+	lazy    bool   // the worker computes fingerprints, a ring at a time
 	Edge    uint32 // successors of the current state so far
 	parent  store.Ordinal
 	current *S
@@ -41,10 +42,10 @@ type Sink[S any] struct {
 	novel   bool                     // one of the first steps of some action was committed
 	uses    [math.MaxUint8 + 1]uint8 // steps of each action, up to inspectUses
 	Detail  Detail
-	near    []uint64 // slots to prefetch from: those of a little while ago will do
 	fired   [math.MaxUint8 + 1]uint64
 	Within  [math.MaxUint8 + 1]uint64
 	fps     [ringSize]uint64
+	tags    [ringSize]uint32 // of wide fingerprints
 	refs    [ringSize]store.Ref
 	hints   [ringSize]uint32
 	ring    [ringSize]S
@@ -85,12 +86,36 @@ const everything = math.MaxUint32
 
 // Slot returns the value in which to build the next successor. It holds
 // leftovers of an earlier one.
-func (k *Sink[S]) Slot() *S { return &k.ring[k.n] }
+func (k *Sink[S]) Slot() *S { return &k.ring[k.n%ringSize] }
 
 // Commit adds the successor in the slot, reached by instance i of the process
 // (-1: none, the environment), with the Always properties that the step
 // violates and the Sometimes properties that it reaches.
 func (k *Sink[S]) Commit(process int, i contract.Instance, violated, reached contract.Props) {
+	if !k.lazy || k.uses[i.Action] < inspectUses || violated|reached != 0 {
+		k.commitSlowly(process, i, violated, reached)
+		return
+	}
+	// This is advance, which the compiler does not inline here.
+	n := k.n
+	k.refs[n%ringSize] = store.MakeRef(k.parent, k.Edge)
+	k.fired[i.Action]++
+	k.Edge++
+	if k.n = n + 1; n+1 == ringSize {
+		k.w.drain()
+	}
+}
+
+// advance counts the step whose successor is in the slot, and reports whether the ring is full.
+func (k *Sink[S]) advance(a contract.ActionID) (full bool) {
+	k.refs[k.n%ringSize] = store.MakeRef(k.parent, k.Edge)
+	k.fired[a] += k.weight
+	k.Edge++
+	k.n++
+	return k.n == ringSize
+}
+
+func (k *Sink[S]) commitSlowly(process int, i contract.Instance, violated, reached contract.Props) {
 	if k.uses[i.Action] < inspectUses || violated|reached != 0 {
 		k.notice(i.Action, violated, reached)
 	}
@@ -123,25 +148,15 @@ func (k *Sink[S]) commit(fp uint64, hint uint32, process int, i contract.Instanc
 			k.hand(fp, hint, process, i, violated, reached)
 			return
 		}
-		k.tally.see(k.n, i.Action)
+		k.tally.see(int(k.n), i.Action)
 	}
-	if fp == 0 {
-		fp = 1
-	}
-	if len(k.near) > 0 {
-		store.Prefetch(unsafe.Pointer(&k.near[store.Home(store.Scramble(fp), len(k.near))]))
-	}
-	n := k.n
-	k.fps[n] = fp
-	k.refs[n] = store.MakeRef(k.parent, k.Edge)
-	k.hints[n] = hint
-	k.fired[i.Action]++
+	fp = max(fp, 1)
+	k.fps[k.n], k.hints[k.n] = fp, hint
 	k.reached |= reached
 	if violated != 0 {
 		k.w.stepViolates(violated, fp, process, i)
 	}
-	k.Edge++
-	if k.n = n + 1; k.n == ringSize {
+	if k.advance(i.Action) {
 		k.w.drain()
 	}
 }
@@ -176,5 +191,5 @@ func (k *Sink[S]) Explains() bool { return k.collect != nil && !k.Plain }
 // NewCollector returns a sink that passes each successor on instead of
 // searching with it.
 func NewCollector[S any](collect func(Successor[S])) *Sink[S] {
-	return &Sink[S]{collect: collect, aside: true}
+	return &Sink[S]{collect: collect, aside: true, weight: 1}
 }

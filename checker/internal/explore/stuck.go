@@ -21,9 +21,9 @@ func (d *deadEnd) take(e deadEnd) {
 
 // noteStuck is called for the state being expanded.
 func (w *worker[S]) noteStuck() {
-	w.stuck++
+	w.stuck += w.sink.weight
 	if w.deadEnd.Depth == 0 || w.run.depth <= w.deadEnd.Depth {
-		w.deadEnd.take(deadEnd{w.run.depth, w.fingerprint(&w.state), w.sink.parent})
+		w.deadEnd.take(deadEnd{w.run.depth, w.fingerprint(w.sink.current), w.sink.parent})
 	}
 }
 
@@ -35,8 +35,7 @@ func (s *search[S]) deadEnd() (first deadEnd) {
 }
 
 // wayToStuck is a shortest behaviour that ends without a step, nil if there is none.
-func (s *search[S]) wayToStuck() ([]report.TraceStep, error) {
-	d := s.deadEnd()
+func (s *search[S]) wayToStuck(d deadEnd) ([]report.TraceStep, error) {
 	if d.Depth == 0 {
 		return nil, nil
 	}

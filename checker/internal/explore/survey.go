@@ -29,10 +29,10 @@ type survey[S any] struct {
 	shown     progress
 }
 
-// visit is told of a step to a kid, and by which way, with
+// visit is told of a step to a child, and by which way, with
 // the invariants that a new state violates and the properties that it reaches. It
 // says whether to follow the new state, and whether to go on at all.
-type visit[S any] func(k *Kid[S], way store.Ref, violated, reached contract.Props) (follow, more bool)
+type visit[S any] func(k *Child[S], way store.Ref, violated, reached contract.Props) (follow, more bool)
 
 func newSurvey[S any](w *Walker[S], ctx context.Context, limit uint64) *survey[S] {
 	return &survey[S]{Walker: w, seen: store.NewSeen(12, false), limit: limit, context: ctx}
@@ -83,10 +83,10 @@ func (s *survey[S]) run(see visit[S]) {
 	}
 }
 
-// take shows the kids of a state, and appends those to follow to the next level.
+// take shows the children of a state, and appends those to follow to the next level.
 func (s *survey[S]) take(parent store.Ordinal, next []S, see visit[S]) ([]S, bool) {
-	for i := range s.Kids {
-		k := &s.Kids[i]
+	for i := range s.Children {
+		k := &s.Children[i]
 		_, fresh := s.seen.Add(k.Fp)
 		var violated, reached contract.Props
 		if fresh {
@@ -95,7 +95,7 @@ func (s *survey[S]) take(parent store.Ordinal, next []S, see visit[S]) ([]S, boo
 		way := store.MakeRef(parent, k.Edge)
 		follow, more := see(k, way, violated, reached)
 		if fresh && follow {
-			if s.Size() >= 1<<store.IndexBits-1 {
+			if s.Size() >= store.IndexRun-1 {
 				panic("checker: a search by one goroutine has more states than an ordinal can hold")
 			}
 			s.log = append(s.log, way)

@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"unsafe"
 
 	"github.com/quorate/quorate/checker/internal/store"
 )
@@ -23,7 +24,7 @@ type suspects[S any] struct {
 }
 
 // suspectBytes is what a state takes beside its packing.
-const suspectBytes = 8 + 8 + 4 + 1
+const suspectBytes = 8 + 16 + 4 + 1
 
 func (p *suspects[S]) init(bytes, mostPacked int) {
 	// Packings take some twenty bytes as a rule, and are then what ends a batch as
@@ -162,7 +163,6 @@ func (s *search[S]) settleLevel() error {
 
 // admit adds a state that has proved to be new.
 func (w *worker[S]) admit(s *S, key uint64, r store.Ref, hint uint32) {
-	w.keep(s, 0)
-	w.log.Add(r)
+	w.keep(unsafe.Slice(s, 1), []store.Ref{r}, 1)
 	w.check(s, unscramble(key), r, hint)
 }

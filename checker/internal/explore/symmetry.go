@@ -22,6 +22,7 @@ type symmetry struct {
 	moved  []uint8
 	groups []exchangeable
 	swaps  [maxMoved][maxMoved]int // what exchanges two members of one group
+	rows   [][]uint16              // see row
 }
 
 // exchangeable is one group, as symmetry.moved[from:to]. A permutation is found by
@@ -206,20 +207,35 @@ func realEdges[S any](spec Spec[S], canon contract.SymmetricSpec[S], edges []uin
 	return out, nil
 }
 
-// turner is implemented by specifications that know how many states the
-// representatives stand for that they have checked.
-type turner interface {
+// orbitCounter is implemented by specifications that know how many states the representatives
+// that they have checked stand for.
+type orbitCounter interface {
 	permutations() (order int, stoodFor uint64)
 }
 
-// orbits says up to how many permutations the search goes, and for how many states it has stood.
+// reducer is implemented by the workers of an interned System. It is used if they have symmetry.
+type reducer[S any] interface {
+	orbitCounter
+	// canonicalize replaces the committed states that mask names by their representatives.
+	canonicalize(states []S, hints []uint32, mask uint64)
+	// weighSteps makes Next set the sink's weight to the size of the state's orbit.
+	weighSteps()
+	// orbitWithoutBudgets returns the fingerprint and size of the orbit of s without its budgets.
+	orbitWithoutBudgets(s *S) (fp, size uint64)
+}
+
+// orbits returns the number of permutations, and of the states that this process's representatives
+// stand for. Both are 0 without symmetry, or if the specification does not count them.
 func (s *search[S]) orbits() (order int, unreduced uint64) {
 	unreduced = s.stoodFor
 	for _, w := range s.workers {
-		if t, ok := w.spec.(turner); ok && w.canon != nil {
+		if t, ok := w.spec.(orbitCounter); ok && s.opt.Symmetry {
 			n, stoodFor := t.permutations()
 			order, unreduced = n, unreduced+stoodFor
 		}
+	}
+	if order == 1 {
+		return 1, s.distinct()
 	}
 	return order, unreduced
 }

@@ -138,16 +138,16 @@ func asFlat(t *testing.T, sys contract.System[sample.RelayR, sample.RelayM, samp
 
 func TestContentOrder(t *testing.T) {
 	sys := &twins{groups: [][]uint8{{0, 1}}, Relay: sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2}}
-	reduced, err := Interned(contract.System[sample.RelayR, sample.RelayM, sample.RelayG](sys)).(*interned[sample.RelayR, sample.RelayM, sample.RelayG]).reduced()
+	reduced, err := Interned(contract.System[sample.RelayR, sample.RelayM, sample.RelayG](sys)).(*interned).reduced()
 	require.NoError(t, err)
-	s := reduced.(*interned[sample.RelayR, sample.RelayM, sample.RelayG])
+	s := reduced.(*interned)
 	tuple := func(a, b uint8, network ...sample.RelayM) *Tuple {
 		var u Tuple
-		u[0], u[1] = s.internProcess(0, &sample.RelayR{ID: 0, Seq: a}), s.internProcess(1, &sample.RelayR{ID: 1, Seq: b})
+		u[0], u[1] = s.intern(s.procs, 0, value(&sample.RelayR{ID: 0, Seq: a})), s.intern(s.procs, 1, value(&sample.RelayR{ID: 1, Seq: b}))
 		for x := range network {
-			u.insert(x, s.internMessage(&network[x]))
+			u.insert(tupleNet, x, s.intern(s.messages, 0, value(&network[x])))
 		}
-		u[tupleGhost] = s.internGhostLocked(&sample.RelayG{})
+		u[tupleGhost] = s.intern(s.ghosts, 0, value(&sample.RelayG{}))
 		return &u
 	}
 	late, early := sample.RelayM{Kind: sample.KindPong, Src: 0, Dst: 1, Seq: 2}, sample.RelayM{Kind: sample.KindPing, Src: 0, Dst: 1, Seq: 1}

@@ -16,11 +16,11 @@ import (
 // returns the number of orbits.
 func VerifySymmetry[R, M, G comparable](sys contract.System[R, M, G], limit int) (orbits int, err error) {
 	f := Flat(sys).(*flat[R, M, G])
-	permuter, y, err := symmetryOf(sys)
+	y, err := symmetryOf(f.erased)
 	if err != nil {
 		return 0, err
 	}
-	plain := &flatReduced[R, M, G]{f, permuter, y}
+	plain := &flatReduced[R, M, G]{f, sys.(contract.Symmetric[R, M, G]), y}
 	v := verification[FlatState[R, M, G]]{spec: f, canon: plain, limit: limit, key: plain.key}
 	for _, p := range y.perms {
 		v.images = append(v.images, func(s *FlatState[R, M, G]) FlatState[R, M, G] { return plain.image(p, s) })

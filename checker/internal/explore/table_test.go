@@ -18,7 +18,7 @@ import (
 // table that starts too small: each fingerprint must be new exactly once.
 func TestTableGrowsWhileInserting(t *testing.T) {
 	for _, goroutines := range []int{1, 2, 8} {
-		const each, step = 60_000, 20_000
+		const each, step = 940 * ringSize, 20_000
 		table := store.NewTable(1 << 12)
 		var handles []*store.Handle
 		for range goroutines {

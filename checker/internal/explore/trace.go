@@ -19,19 +19,22 @@ func (s *search[S]) Trace(r store.Ref) ([]report.TraceStep, error) {
 }
 
 // edges returns the successor numbers of the behaviour that ends with the step r.
-func (s *search[S]) edges(r store.Ref) ([]uint32, error) {
-	var edges []uint32
-	for {
-		edges = append(edges, r.Edge())
-		if r.Parent() == store.Initial {
-			break
-		}
-		var err error
+func (s *search[S]) edges(r store.Ref) (edges []uint32, err error) {
+	path := []store.Ref{r}
+	for r.Parent() != store.Initial {
 		if r, err = s.refOf(r.Parent()); err != nil {
 			return nil, err
 		}
+		path = append(path, r)
 	}
-	slices.Reverse(edges)
+	slices.Reverse(path)
+	if s.peers == nil {
+		for _, r := range path {
+			edges = append(edges, r.Edge())
+		}
+	} else if edges, err = s.localEdges(path); err != nil {
+		return nil, err
+	}
 	if w := s.workers[0]; w.canon != nil {
 		return realEdges(w.spec, w.canon, edges)
 	}

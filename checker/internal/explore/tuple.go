@@ -4,11 +4,12 @@ import "github.com/quorate/quorate/checker/contract"
 
 // Tuple is a state of an interned System: numbers of its components, in one
 // cache line. First the processes, then the messages in flight, sorted, 0
-// beyond the last, then the ghosts, then the budget counters.
+// beyond the last, then the ghosts, then the budget counters. A seventh process
+// takes the place of the sixth message.
 type Tuple [16]uint32
 
 const (
-	tupleNet     = contract.MaxProcesses
+	tupleNet     = 6 // the first message, with up to six processes
 	tupleGhost   = tupleNet + contract.MaxMessages
 	tupleBudgets = tupleGhost + 1 // three words of four counters
 )
@@ -24,28 +25,28 @@ func (t *Tuple) spend(b contract.Budget) {
 
 func (t *Tuple) ghost() uint32 { return t[tupleGhost] }
 
-// messages is the number of messages in flight.
-func (t *Tuple) messages() int {
-	n := 0
-	for n < contract.MaxMessages && t[tupleNet+n] != 0 {
-		n++
+// network returns the messages in flight.
+func (e *tuples) network(t *Tuple) []uint32 {
+	x := e.net
+	for x < tupleGhost && t[x] != 0 {
+		x++
 	}
-	return n
+	return t[e.net:x]
 }
 
-// insert puts a message at its place among n others.
-func (t *Tuple) insert(n int, message uint32) {
-	x := tupleNet + n
-	for ; x > tupleNet && t[x-1] > message; x-- {
-		t[x] = t[x-1]
+// insert sorts a message into the n others that begin at t[net].
+func (t *Tuple) insert(net, n int, message uint32) {
+	for x := net; x < net+n; x++ {
+		other := t[x&15]
+		t[x&15], message = min(other, message), max(other, message)
 	}
-	t[x] = message
+	t[(net+n)&15] = message
 }
 
-// remove takes out the message at position x of n.
-func (t *Tuple) remove(n, x int) {
-	for y := x; y+1 < n; y++ {
-		t[tupleNet+y] = t[tupleNet+y+1]
+// remove takes out message x of the n that begin at t[net].
+func (t *Tuple) remove(net, n, x int) {
+	for y := net + x; y+1 < net+n; y++ {
+		t[y&15] = t[(y+1)&15]
 	}
-	t[tupleNet+n-1] = 0
+	t[(net+n-1)&15] = 0
 }

@@ -8,42 +8,48 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// tuples is the half of an interned System that knows only numbers: which steps
-// a state has and what they lead to. It is shared by all workers. What the
-// numbers stand for is known to components, which is asked on misses.
+// tuples is the half of an interned System that knows only numbers: which steps a state has and
+// what they lead to. It is shared by all workers. The dictionary fills it on misses.
 type tuples struct {
 	info      *contract.Info
-	processes int
+	size      int // number of processes
+	net       int // index of the first message in a Tuple
 	maxFlight int
 	budgets   int
 	limits    [contract.MaxBudgets]uint8
+	// counters are the budgets with a limit above 0.
+	counters  []contract.Budget
+	ghostHash *store.Pages[uint64]
+	deliver   *memo
+	sym       *symmetry // nil: states stand for themselves
 
 	// spent[b][n] is the hash of a counter. A counter at 0 adds nothing.
 	spent [contract.MaxBudgets][math.MaxUint8 + 1]uint64
 
-	// counters are the budgets that a state can spend of.
-	counters []contract.Budget
-
-	persons   store.Pages[person]
-	ways      store.Pages[way]
-	ghostHash *store.Pages[uint64]
-	deliver   *memo
-	lists     arena
+	processes store.Pages[processEntry]
+	inFlight  store.Pages[messageEntry]
 	props     store.Pages[judged]
-	sym       *orbits // nil: states stand for themselves
+	lists     arena
 }
 
-// person is what the engine must know of a process state, by number.
-type person struct {
-	hash uint64
-	// outline numbers what there is to see of it.
+// processEntry is what the engine needs of a process state. It fills two cache lines.
+type processEntry struct {
+	hash    uint64
 	outline [contract.NumSights]uint32
-	_       uint32
-	local   [contract.MaxBudgets]listing
+	// whenFull is local[0] without the steps that send one message, for states without room for it.
+	// It is 0 if there is no such step. conn is the connection of the first of them.
+	conn     uint16
+	position uint8
+	whenFull listing
+	local    [contract.MaxBudgets]listing
 }
 
-// way is what the engine must know of a message, by number.
-type way struct {
+func (p *processEntry) listing(b contract.Budget) listing {
+	return listing(atomic.LoadUint64((*uint64)(&p.local[b])))
+}
+
+// messageEntry is what the engine needs of a message.
+type messageEntry struct {
 	hash  uint64
 	route contract.Route
 	asked atomic.Bool // whether fates is filled
@@ -62,41 +68,25 @@ type fate struct {
 // judged are the properties that a step violates and reaches.
 type judged struct{ violated, reached contract.Props }
 
-// components computes what the memos do not have yet.
-type components interface {
-	fillLocal(process int, id uint32, b contract.Budget) listing
-	fillDeliver(process int, id, message uint32) listing
-	fillFates(message uint32)
-}
-
-// observer is the part of components that works on what differs from state to
-// state, with scratch memory for one worker.
-type observer interface {
-	Observe(t *Tuple, actor int, old uint32) (ghost uint32, violated contract.Props)
-	checkOne(outline, ghost uint32) contract.Props
-	checkPair(a, b uint32) contract.Props
-	describeMessage(id uint32) string
-	contentLess(a, b *Tuple) bool
-}
-
 // sum is the hash of a state: the sum of those of its parts, so that a step
 // changes it by a number that is known before. The hash of a process contains
 // its position.
-func (e *tuples) sum(t *Tuple) uint64 {
-	h := e.sumWithoutBudgets(t)
-	for b := 1; b < e.budgets; b++ {
-		h += e.spent[b][t.budget(contract.Budget(b))]
+func (e *tuples) sum(t *Tuple) uint64 { return e.sumWithoutBudgets(t) + e.sumOfBudgets(t) }
+
+func (e *tuples) sumOfBudgets(t *Tuple) (h uint64) {
+	for _, b := range e.counters {
+		h += e.spent[b][t.budget(b)]
 	}
 	return h
 }
 
 func (e *tuples) sumWithoutBudgets(t *Tuple) uint64 {
 	h := *e.ghostHash.At(t.ghost())
-	for _, id := range t[:e.processes] {
-		h += e.persons.At(id).hash
+	for _, id := range t[:e.size] {
+		h += e.processes.At(id).hash
 	}
-	for x := tupleNet; x < tupleGhost && t[x] != 0; x++ {
-		h += e.ways.At(t[x]).hash
+	for _, id := range t[e.net : e.net+e.maxFlight] {
+		h += e.inFlight.At(id).hash // 0 for number 0
 	}
 	return h
 }
@@ -104,19 +94,10 @@ func (e *tuples) sumWithoutBudgets(t *Tuple) uint64 {
 // frame is a state from which steps are taken, with what they all need: the sum
 // of its hashes, and the connections that are in use.
 type frame struct {
-	t    Tuple
-	sum  uint64
-	n    int // messages in flight
-	conn [contract.MaxMessages]uint16
-}
-
-// without sets g to f without its message x, whose hash is h.
-func (f *frame) without(g *frame, x int, h uint64) {
-	*g = *f
-	g.sum -= h
-	g.t.remove(f.n, x)
-	copy(g.conn[x:f.n], f.conn[x+1:f.n])
-	g.n--
+	t     Tuple
+	sum   uint64
+	n     int       // messages in flight
+	conns [2]uint64 // eight of 16 bits
 }
 
 // spend counts a step of budget b.
@@ -126,99 +107,109 @@ func (e *tuples) spend(f *frame, b contract.Budget) {
 	f.sum += e.spent[b][f.t.budget(b)]
 }
 
-// busy says that a message may not be sent: another of its connection is in
-// flight.
+// busy reports whether a message of the connection is in flight, so that no other may be sent.
 func (f *frame) busy(conn uint16) bool {
-	if conn == 0 {
-		return false
-	}
-	for _, c := range f.conn[:f.n] {
-		if c == conn {
-			return true
-		}
-	}
-	return false
+	const ones = 0x0001_0001_0001_0001
+	a, b := f.conns[0]^uint64(conn)*ones, f.conns[1]^uint64(conn)*ones
+	return ((a-ones)&^a|(b-ones)&^b)&(ones<<15) != 0 && conn != 0
 }
 
-// add puts a message in flight. Its hash is the caller's matter.
-func (f *frame) add(message uint32, conn uint16) {
-	f.t.insert(f.n, message)
-	for x := f.n; ; x-- { // keep conn in the order of the messages
-		if f.t[tupleNet+x] == message {
-			copy(f.conn[x+1:], f.conn[x:f.n])
-			f.conn[x] = conn
-			break
-		}
-	}
+// add puts a message in flight. The caller adds its hash.
+func (f *frame) add(net int, message uint32, conn uint16) {
+	f.t.insert(net, f.n, message)
+	f.conns[0], f.conns[1] = f.conns[0]<<16|uint64(conn), f.conns[1]<<16|f.conns[0]>>48
 	f.n++
 }
 
 // tupleWorker takes steps for one worker.
 type tupleWorker struct {
-	*tuples
-	components
-	observer
-	clean   clean
-	glances glances
+	*dictionary
 	// of the state that is expanded
 	base    frame
-	now     [contract.MaxProcesses]*person
+	now     [contract.MaxProcesses]*processEntry
 	watched [contract.MaxProcesses]uint32 // numbers of what SightWatched shows of them
-	flying  [contract.MaxMessages]*way
+	// explains: the sink wants details. direct: it takes fingerprints as they are.
+	explains, direct bool
+	weighted         bool // a step counts once for each state of the orbit
 
-	less  frame
-	paid  frame
+	view         contract.View[byte]
+	ghost, again value // scratch, for Observe
+	calls        int   // of Observe
+	sorters      map[uint64][]uint16
+
+	less  frame // base without one message
+	paid  frame // base with one more step of a budget
 	stack [maxInner + 2]level
+
+	clean        clean
+	observations observations
 }
 
 // begin makes t the state that is expanded.
-func (w *tupleWorker) begin(t *Tuple) {
+func (w *tupleWorker) begin(t *Tuple, out *Sink[Tuple]) {
+	w.explains, w.direct = out.Explains(), w.sym == nil && !out.aside
 	f := &w.base
 	f.t = *t
-	h := *w.ghostHash.At(t.ghost())
-	for i := range w.processes {
-		p := w.persons.At(t[i])
+	h := *w.ghostHash.At(t.ghost()) + w.sumOfBudgets(t)
+	for i, id := range t[:w.size] {
+		p := w.processes.At(id)
 		w.now[i], w.watched[i] = p, p.outline[contract.SightWatched]
 		h += p.hash
 	}
-	n := 0
-	for ; n < contract.MaxMessages && t[tupleNet+n] != 0; n++ {
-		m := w.ways.At(t[tupleNet+n])
-		w.flying[n] = m
+	n, low, high := 0, uint64(0), uint64(0)
+	for x, id := range t[w.net : w.net+w.maxFlight] { // empty places too, which saves a branch
+		m := w.inFlight.At(id)
 		h += m.hash
-		f.conn[n] = m.route.Conn
+		n += int(-uint64(id) >> 63)
+		if x < 4 {
+			low |= uint64(m.route.Conn) << (x & 3 * 16)
+		} else {
+			high |= uint64(m.route.Conn) << (x & 3 * 16)
+		}
 	}
-	for _, b := range w.counters {
-		h += w.spent[b][t.budget(b)]
-	}
-	f.sum, f.n = h, n
+	f.sum, f.n, f.conns[0], f.conns[1] = h, n, low, high
 }
 
-func (w *tupleWorker) localList(process int, id uint32, b contract.Budget) ([]transition, uint32) {
-	l := listing(atomic.LoadUint64((*uint64)(&w.now[process].local[b])))
-	if l == 0 {
-		l = w.fillLocal(process, id, b)
-	}
-	return w.lists.list(l)
+// without sets w.less to the base without its message x, whose hash is h.
+func (w *tupleWorker) without(x int, h uint64) {
+	f, g := &w.base, &w.less
+	g.t, g.sum, g.n, g.conns[0], g.conns[1] = f.t, f.sum-h, f.n-1, f.conns[0], f.conns[1]
+	g.t.remove(w.net, f.n, x)
+	g.conns[x>>2&1] &^= 0xffff << (x & 3 * 16)
 }
 
-func (w *tupleWorker) deliverList(process int, id, message uint32) ([]transition, uint32) {
-	l := w.deliver.get(uint64(id)<<32 | uint64(message))
-	if l == 0 {
-		l = w.fillDeliver(process, id, message)
+func (w *tupleWorker) localList(p *processEntry, id uint32, b contract.Budget) listing {
+	if l := p.listing(b); l != 0 {
+		return l
 	}
-	return w.lists.list(l)
+	return w.fillLocal(id, b)
+}
+
+func (w *tupleWorker) deliverList(id, message uint32) listing {
+	if l := w.deliver.get(uint64(id)<<32 | uint64(message)); l != 0 {
+		return l
+	}
+	return w.fillDeliver(id, message)
 }
 
 // next emits every successor of t.
 func (w *tupleWorker) next(t *Tuple, out *Sink[Tuple]) {
-	w.begin(t)
+	if w.weighted && out.collect == nil {
+		out.weight = uint64(len(w.sym.perms) / w.locate(t).fixed)
+	}
+	w.begin(t, out)
 	f := &w.base
-	for i := range w.processes {
-		list, bounded := w.localList(i, t[i], 0)
-		out.Met |= uint64(bounded)
-		for k := range list {
-			w.take(out, f, i, &list[k], 0)
+	for i, p := range w.now[:w.size] {
+		l := p.listing(0)
+		if l == 0 {
+			l = w.fillLocal(t[i], 0)
+		}
+		if f.n == w.maxFlight && p.whenFull != 0 && (out.Met&(1<<InFlightBit) != 0 || !f.busy(p.conn)) {
+			l = p.whenFull
+			out.Met |= 1 << InFlightBit
+		}
+		if out.Met |= w.lists.bounds(l); l.len() > 0 {
+			w.take(out, f, f, i, l, 0)
 		}
 	}
 	for _, b := range w.counters {
@@ -228,137 +219,155 @@ func (w *tupleWorker) next(t *Tuple, out *Sink[Tuple]) {
 		}
 		w.pay(t, b, out)
 	}
-	for x := range f.n {
-		m := t[tupleNet+x]
-		if x > 0 && m == t[tupleNet+x-1] {
+	previous := uint32(0)
+	for x, id := range t[w.net : w.net+f.n] {
+		if id == previous {
 			continue // a second copy: the same steps
 		}
-		way := w.flying[x]
-		f.without(&w.less, x, way.hash)
-		dst := int(way.route.Dst)
-		list, bounded := w.deliverList(dst, t[dst], m)
-		out.Met |= uint64(bounded)
-		for k := range list {
-			if list[k].flags&flagKeep != 0 {
-				w.take(out, f, dst, &list[k], m)
-			} else {
-				w.take(out, &w.less, dst, &list[k], m)
-			}
+		previous = id
+		m := w.inFlight.At(id)
+		w.without(x, m.hash)
+		dst := int(m.route.Dst)
+		l := w.deliverList(t[dst&15], id)
+		if out.Met |= w.lists.bounds(l); l.len() > 0 {
+			w.take(out, &w.less, f, dst, l, id)
 		}
-		w.suffer(out, m, way)
+		w.applyFates(out, id, m)
 	}
 }
 
 // pay emits the successors that cost budget b, which t has left.
 func (w *tupleWorker) pay(t *Tuple, b contract.Budget, out *Sink[Tuple]) {
-	w.paid = w.base
-	w.spend(&w.paid, b)
-	for i := range w.processes {
-		list, bounded := w.localList(i, t[i], b)
-		out.Met |= uint64(bounded)
-		for k := range list {
-			w.take(out, &w.paid, i, &list[k], 0)
+	paid := false
+	for i, p := range w.now[:w.size] {
+		l := p.listing(b)
+		if l == 0 {
+			l = w.fillLocal(t[i], b)
+		}
+		if out.Met |= w.lists.bounds(l); l.len() == 0 {
+			continue
+		}
+		if !paid {
+			w.paid, paid = w.base, true
+			w.spend(&w.paid, b)
+		}
+		w.take(out, &w.paid, &w.paid, i, l, 0)
+	}
+}
+
+// take emits the states to which the transitions of process i lead from a frame, or from kept if
+// they leave the message in flight. The message, if any, is the one that they handle.
+func (w *tupleWorker) take(out *Sink[Tuple], from, kept *frame, i int, l listing, message uint32) {
+	list := w.lists.list(l)
+	for k := range list {
+		e, f := &list[k], from
+		if e.flags&(flagKeep|flagSlow) != 0 || w.explains {
+			if e.flags&flagKeep != 0 {
+				f = kept
+			}
+			if e.flags&flagSlow != 0 || w.explains {
+				w.takeSlowly(out, f, i, e, message)
+				continue
+			}
+		}
+		t := &out.ring[out.n%ringSize]
+		*t = f.t
+		t[i&15] = e.next
+		if m := e.out[0]; m != 0 {
+			if f.busy(e.conn[0]) {
+				continue
+			}
+			if f.n >= w.maxFlight {
+				out.Met |= 1 << InFlightBit
+				continue
+			}
+			t.insert(w.net, f.n, m)
+		}
+		p := *w.props.At(uint32(e.props))
+		sum, hint := f.sum+e.delta, e.hint(i)
+		if e.flags&flagObserve != 0 {
+			// No other process has changed since begin.
+			ghost, violated := w.observe(t, i, f.t[i&15], w.now[i].outline[contract.SightActing], e.acting, &w.watched)
+			p.violated |= violated
+			if before := t.ghost(); ghost != before {
+				sum += *w.ghostHash.At(ghost) - *w.ghostHash.At(before)
+				t[tupleGhost] = ghost
+				hint |= ghostHint
+			}
+		}
+		if !w.direct || p.violated != 0 {
+			w.commit(out, sum, hint, i, e.instance(), p.violated, p.reached)
+			continue
+		}
+		out.reached |= p.reached
+		out.fps[out.n%ringSize], out.hints[out.n%ringSize] = max(sum, 1), hint
+		if out.advance(e.action) {
+			out.w.drain()
 		}
 	}
 }
 
-// take emits the states to which transition e of process i leads from f. The
-// message, if any, is the one that it takes.
-func (w *tupleWorker) take(out *Sink[Tuple], f *frame, i int, e *transition, message uint32) {
-	if e.flags&(flagImmediate|flagImmediate<<1) != 0 || e.out[1] != 0 || out.Explains() {
-		w.takeSlowly(out, f, i, e, message)
-		return
+// applyFates emits what the environment may do to a message, without which the state is w.less.
+func (w *tupleWorker) applyFates(out *Sink[Tuple], id uint32, m *messageEntry) {
+	if !m.asked.Load() {
+		w.fillFates(id)
 	}
-	m := e.out[0]
-	if m != 0 {
-		if f.busy(e.conn[0]) {
-			return
-		}
-		if f.n >= w.maxFlight {
-			out.Met |= 1 << InFlightBit
-			return
-		}
-	}
-	t := out.Slot()
-	*t = f.t
-	t[i] = e.next
-	if m != 0 {
-		t.insert(f.n, m)
-	}
-	var p judged
-	if e.props != 0 {
-		p = *w.props.At(uint32(e.props))
-	}
-	sum, hint := f.sum+e.delta, e.hint(i)
-	if e.flags&flagObserve != 0 {
-		// No other process has changed since begin.
-		ghost, violated := w.glance(t, i, f.t[i], w.now[i].outline[contract.SightActing], e.acting, &w.watched)
-		p.violated |= violated
-		if before := t.ghost(); ghost != before {
-			sum += *w.ghostHash.At(ghost) - *w.ghostHash.At(before)
-			t[tupleGhost] = ghost
-			hint |= ghostHint
-		}
-	}
-	w.commit(out, sum, hint, i, e.instance(), p.violated, p.reached)
-}
-
-// suffer emits what the environment may do to message m, without which the
-// state is w.less.
-func (w *tupleWorker) suffer(out *Sink[Tuple], m uint32, way *way) {
-	if !way.asked.Load() {
-		w.fillFates(m)
-	}
-	for k := range way.fates {
-		a := &way.fates[k]
+	for k := range m.fates {
+		a := &m.fates[k]
 		if a.budget != 0 && w.less.t.budget(a.budget) >= w.limits[a.budget] {
 			continue
 		}
-		if a.n == 0 && a.budget == 0 && !out.Explains() {
-			*out.Slot() = w.less.t
-			w.commit(out, w.less.sum, 0, -1, a.instance, 0, 0)
+		if a.n == 0 && a.budget == 0 && !w.explains {
+			if out.ring[out.n%ringSize] = w.less.t; !w.direct {
+				w.commit(out, w.less.sum, 0, -1, a.instance, 0, 0)
+				continue
+			}
+			out.fps[out.n%ringSize], out.hints[out.n%ringSize] = max(w.less.sum, 1), 0
+			if out.advance(a.instance.Action) {
+				out.w.drain()
+			}
 			continue
 		}
 		g := w.less
 		if a.budget != 0 {
 			w.spend(&g, a.budget)
 		}
-		if !w.send(out, &g, a.becomes[:a.n], 0) {
+		if !w.send(out, &g, a.becomes[:a.n]) {
 			continue
 		}
 		g.sum += a.delta
-		if out.Explains() {
-			out.Detail.Message, out.Detail.Sends = w.describeMessage(m), w.sent(a.becomes[:a.n])
-			out.Detail.traffic = []Traffic{{message: m}}
+		if w.explains {
+			out.Detail.Message, out.Detail.Sends = w.describeMessage(id), w.sent(a.becomes[:a.n])
+			out.Detail.traffic = []Traffic{{message: id}}
 		}
 		*out.Slot() = g.t
 		w.commit(out, g.sum, 0, -1, a.instance, 0, 0)
 	}
 }
 
-// send puts messages in flight, except those that flags call immediate, if all
-// of their connections are free and there is room. Hashes are the caller's
-// matter.
-func (w *tupleWorker) send(out *Sink[Tuple], f *frame, messages []uint32, flags uint8) bool {
+// send puts messages in flight if they fit. The caller adds their hashes.
+func (w *tupleWorker) send(out *Sink[Tuple], f *frame, messages []uint32) bool {
 	var conns [2]uint16
-	n := f.n
 	for k, m := range messages {
-		conns[k] = w.ways.At(m).route.Conn
-		if f.busy(conns[k]) || k == 1 && conns[0] != 0 && conns[0] == conns[1] {
-			return false
-		}
-		if flags&(flagImmediate<<k) == 0 {
-			n++
-		}
+		conns[k] = w.inFlight.At(m).route.Conn
 	}
-	if n > w.maxFlight {
-		out.Met |= 1 << InFlightBit
+	if !w.fits(out, f, conns, len(messages)) {
 		return false
 	}
 	for k, m := range messages {
-		if flags&(flagImmediate<<k) == 0 {
-			f.add(m, conns[k])
-		}
+		f.add(w.net, m, conns[k])
+	}
+	return true
+}
+
+// fits reports whether both connections are free, and there is room for n more messages.
+func (w *tupleWorker) fits(out *Sink[Tuple], f *frame, conns [2]uint16, n int) bool {
+	if f.busy(conns[0]) || conns[1] != 0 && (conns[0] == conns[1] || f.busy(conns[1])) {
+		return false
+	}
+	if f.n+n > w.maxFlight {
+		out.Met |= 1 << InFlightBit
+		return false
 	}
 	return true
 }

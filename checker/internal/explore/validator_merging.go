@@ -17,6 +17,8 @@ type merging[S any] struct {
 	canon  contract.SymmetricSpec[S] // nil without symmetry
 	props  contract.Props
 	first  map[uint64]S // without symmetry: the first state with each fingerprint
+	sink   *Sink[S]
+	list   []Successor[S]
 }
 
 // validateMerging runs after a search that visited so many states and gave a verdict.
@@ -27,7 +29,7 @@ func validateMerging[S any](spec Spec[S], opt *Options, selected contract.Props,
 	}
 	_, ownFingerprint := spec.(contract.Fingerprinter[S])
 	_, wraps := spec.(SelfValidating[S])
-	if t, ok := spec.(turner); ok && m.canon != nil {
+	if t, ok := spec.(orbitCounter); ok && m.canon != nil {
 		if order, _ := t.permutations(); order == 1 {
 			return nil
 		}
@@ -78,7 +80,7 @@ func validateMerging[S any](spec Spec[S], opt *Options, selected contract.Props,
 // expand returns the successors of s, or the initial states if s is nil. It panics if the state
 // that stands for s behaves differently.
 func (m *merging[S]) expand(s *S) []Successor[S] {
-	list := successors(m.spec, s, true)
+	list := m.successors(s)
 	if s == nil {
 		return list
 	}
@@ -99,7 +101,7 @@ func (m *merging[S]) expand(s *S) []Successor[S] {
 	for i := range each((violated ^ violatedThere | reached ^ reachedThere) & m.props & (1<<len(info.Properties) - 1)) {
 		panic(m.mistake(&other, "property "+info.Properties[i].Name+" tells them apart"))
 	}
-	there := successors(m.spec, &other, true)
+	there := m.successors(&other)
 	ours, theirs := m.outcomes(list), m.outcomes(there)
 	for i, c := range slices.Concat(list, there) {
 		if i < len(ours) && !slices.Contains(theirs, ours[i]) || i >= len(ours) && !slices.Contains(ours, theirs[i-len(ours)]) {
@@ -109,10 +111,30 @@ func (m *merging[S]) expand(s *S) []Successor[S] {
 	return list
 }
 
+// successors is the function of that name with a sink that is allocated once.
+func (m *merging[S]) successors(s *S) []Successor[S] {
+	if m.sink == nil {
+		m.sink = NewCollector(func(c Successor[S]) {
+			c.State = new(*c.State)
+			m.list = append(m.list, c)
+		})
+		m.sink.Plain = true
+	}
+	m.list, m.sink.Edge = make([]Successor[S], 0, len(m.list)+2), 0
+	if s == nil {
+		m.spec.Init(m.sink)
+	} else {
+		m.spec.Next(new(*s), m.sink)
+	}
+	return m.list
+}
+
 // outcomes returns what a search would see of each step.
-func (m *merging[S]) outcomes(list []Successor[S]) (seen []probedStep) {
+func (m *merging[S]) outcomes(list []Successor[S]) []probedStep {
+	seen := make([]probedStep, 0, len(list))
+	var t S
 	for _, c := range list {
-		t := *c.State
+		t = *c.State
 		if m.canon != nil {
 			m.canon.Canonical(&t)
 		}

@@ -35,20 +35,19 @@ type systemSamples struct {
 }
 
 // record validates the steps that the System has just listed, and keeps a sample of them.
-func (s *dictionary[R, M, G]) record(q question) {
-	var none M
-	for k := range s.steps.List {
-		e := &s.steps.List[k]
-		a := e.Instance.Action
+func (s *dictionary) record(q question) {
+	for k := range s.steps.list {
+		e := &s.steps.list[k]
+		a := e.instance.Action
 		requireNamedAction(s.info, a)
-		if s.bits.misplaced(e.Violated, e.Reached) {
-			panic(s.bits.mistake(actionName(s.info, a), e.Violated, e.Reached))
+		if s.bits.misplaced(e.violated, e.reached) {
+			panic(s.bits.mistake(actionName(s.info, a), e.violated, e.reached))
 		}
-		if int(e.SendN) > len(e.Sends) {
-			panic(Mistake("%s: %s sets SendN to %d, but a step sends at most %d messages: split it", s.info.Name, actionName(s.info, a), e.SendN, len(e.Sends)))
+		if int(e.sendN) > len(e.sends) {
+			panic(Mistake("%s: %s sets SendN to %d, but a step sends at most %d messages: split it", s.info.Name, actionName(s.info, a), e.sendN, len(e.sends)))
 		}
-		s.samples.sent[a] = s.samples.sent[a] || e.SendN > 0
-		s.samples.filled[a] = s.samples.filled[a] || !s.samples.sent[a] && e.Sends[0] != none
+		s.samples.sent[a] = s.samples.sent[a] || e.sendN > 0
+		s.samples.filled[a] = s.samples.filled[a] || !s.samples.sent[a] && !isZero(s.messages.cleared(e.sends[0]))
 	}
 	if s.samples.asked++; s.samples.asked <= maxSamples || s.samples.asked%256 == 0 {
 		q.steps = s.stepHashes()
@@ -56,22 +55,24 @@ func (s *dictionary[R, M, G]) record(q question) {
 	}
 }
 
+func isZero(b []byte) bool { return bytes.Count(b, []byte{0}) == len(b) }
+
 // stepHashes summarises s.steps. Their order does not matter, since the first answer is kept.
-func (s *dictionary[R, M, G]) stepHashes() (list []stepHash) {
-	for k := range s.steps.List {
-		e := &s.steps.List[k]
-		words := []uint64{s.processHash(0, &e.Next), uint64(e.Instance.Args), uint64(e.Violated), uint64(e.Reached)}
-		for j := range e.SendN {
-			words = append(words, s.messageHash(&e.Sends[j]))
+func (s *dictionary) stepHashes() (list []stepHash) {
+	for k := range s.steps.list {
+		e := &s.steps.list[k]
+		words := []uint64{s.procs.hash(0, s.procs.cleared(e.next)), uint64(e.instance.Args), uint64(e.violated), uint64(e.reached)}
+		for j := range e.sendN {
+			words = append(words, s.messages.hash(0, s.messages.cleared(e.sends[j])))
 		}
-		list = append(list, stepHash{e.Instance.Action, store.HashWords(words)})
+		list = append(list, stepHash{e.instance.Action, store.HashWords(words)})
 	}
 	slices.SortFunc(list, func(a, b stepHash) int { return cmp.Or(cmp.Compare(a.action, b.action), cmp.Compare(a.hash, b.hash)) })
 	return list
 }
 
 // Finish implements SelfValidating.
-func (s *dictionary[R, M, G]) Finish() {
+func (s *dictionary) Finish() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for a, filled := range s.samples.filled {
@@ -82,19 +83,13 @@ func (s *dictionary[R, M, G]) Finish() {
 	s.requireStoredIntact()
 	before := s.rawGuardCounts()
 	for _, q := range s.samples.questions {
-		r, method := *s.procs.Values.At(q.id), "Local"
-		if s.reset(); q.message == 0 {
-			s.sys.Local(&r, q.budget, &s.steps)
-		} else {
-			method = "Deliver"
-			s.sys.Deliver(&r, new(*s.messages.Values.At(q.message)), &s.steps)
-		}
+		method := s.call(q)
 		if again := s.stepHashes(); !slices.Equal(again, q.steps) {
 			either := slices.Concat(again, q.steps)
 			odd := max(0, slices.IndexFunc(either, func(h stepHash) bool { return slices.Contains(again, h) != slices.Contains(q.steps, h) }))
 			err := Mistake("%s: two calls of %s give different steps for the same process state, at %s: %s",
 				s.info.Name, method, actionName(s.info, either[odd].action), determinismAdvice)
-			err.site.fields = s.sys.DescribeProcess(&r)
+			err.site.fields = s.sys.describeProcess(s.procs.At(q.id))
 			panic(err)
 		}
 	}
@@ -102,8 +97,8 @@ func (s *dictionary[R, M, G]) Finish() {
 	s.samples.repeated = minus(s.rawGuardCounts(), minus(before, s.samples.repeated))
 }
 
-func (s *dictionary[R, M, G]) rawGuardCounts() []contract.GuardCount {
-	if g, ok := s.sys.(contract.GuardCounter); ok {
+func (s *dictionary) rawGuardCounts() []contract.GuardCount {
+	if g, ok := s.sys.original.(contract.GuardCounter); ok {
 		return slices.Clone(g.GuardCounts())
 	}
 	return nil
@@ -118,17 +113,13 @@ func minus(a, b []contract.GuardCount) []contract.GuardCount {
 }
 
 // requireStoredIntact panics if a method wrote to a value that it was only meant to read.
-func (s *dictionary[R, M, G]) requireStoredIntact() {
+func (s *dictionary) requireStoredIntact() {
 	intact := true
-	for id := range min(s.procs.N, inspectFirst) {
-		found := false
-		for p := 0; p < s.processes && !found; p++ {
-			found = s.processHash(p, s.procs.Values.At(id+1)) == *s.procs.Hashes.At(id + 1)
-		}
-		intact = intact && found
+	for id := uint32(1); id <= min(s.procs.N, inspectFirst); id++ {
+		intact = intact && s.procs.hash(int(s.processes.At(id).position), s.procs.Bytes(id)) == *s.procs.Hashes.At(id)
 	}
-	for id := range min(s.ghosts.N, inspectFirst) {
-		intact = intact && s.ghostHashOf(s.ghosts.Values.At(id+1)) == *s.ghosts.Hashes.At(id + 1)
+	for id := uint32(1); id <= min(s.ghosts.N, inspectFirst); id++ {
+		intact = intact && s.ghosts.hash(0, s.ghosts.Bytes(id)) == *s.ghosts.Hashes.At(id)
 	}
 	if !intact {
 		panic(Mistake("%s: CheckOne, CheckPair, Observe or Env modifies a process or ghost that it may only read: "+
@@ -138,34 +129,34 @@ func (s *dictionary[R, M, G]) requireStoredIntact() {
 
 // Inspect implements SelfValidating: the invariants must see the same in outlines as in
 // whole processes.
-func (s *dictionary[R, M, G]) Inspect(t *Tuple) {
-	if s.outliner == nil {
+func (s *dictionary) Inspect(t *Tuple) {
+	if s.sys.outline == nil {
 		return
 	}
-	ghost := s.ghosts.Values.At(t.ghost())
-	for i, id := range t[:s.processes] {
-		whole, outline := s.procs.Values.At(id), s.outlineOf(id, contract.SightChecked)
-		s.requireSameInOutline("CheckOne", s.sys.CheckOne(whole, ghost) == s.sys.CheckOne(outline, ghost))
-		for _, other := range t[i+1 : s.processes] {
-			s.requireSameInOutline("CheckPair", s.sys.CheckPair(whole, s.procs.Values.At(other)) == s.sys.CheckPair(outline, s.outlineOf(other, contract.SightChecked)))
+	ghost := s.ghosts.At(t.ghost())
+	for i, id := range t[:s.size] {
+		whole, outline := s.procs.At(id), s.outlineOf(id, contract.SightChecked)
+		s.requireSameInOutline("CheckOne", s.sys.checkOne(whole, ghost) == s.sys.checkOne(outline, ghost))
+		for _, other := range t[i+1 : s.size] {
+			s.requireSameInOutline("CheckPair", s.sys.checkPair(whole, s.procs.At(other)) == s.sys.checkPair(outline, s.outlineOf(other, contract.SightChecked)))
 		}
 	}
 }
 
 // inspectObserve compares what Observe made of outlines with what it makes of whole processes.
-func (w *workerObserver[R, M, G]) inspectObserve(t *Tuple, old uint32, violated contract.Props) {
-	w.view.Old = w.procs.Values.At(old)
-	for i := range w.processes {
-		w.view.P[i] = w.procs.Values.At(t[i])
+func (w *tupleWorker) inspectObserve(t *Tuple, old uint32, violated contract.Props) {
+	w.view.Old = (*byte)(w.procs.At(old))
+	for i := range w.size {
+		w.view.P[i] = (*byte)(w.procs.At(t[i]))
 	}
-	w.again = *w.ghosts.Values.At(t.ghost())
-	w.requireSameInOutline("Observe", w.sys.Observe(&w.again, &w.view) == violated && bytes.Equal(w.layout.ghost.bytes(&w.again), w.layout.ghost.bytes(&w.ghost)))
+	copy(w.ghosts.raw(w.again), w.ghosts.Bytes(t.ghost()))
+	w.requireSameInOutline("Observe", w.sys.observe(w.again, &w.view) == violated && bytes.Equal(w.ghosts.cleared(w.again), w.ghosts.cleared(w.ghost)))
 }
 
-func (s *dictionary[R, M, G]) requireSameInOutline(method string, same bool) {
+func (s *dictionary) requireSameInOutline(method string, same bool) {
 	switch {
 	case same:
-	case s.outliner == nil:
+	case s.sys.outline == nil:
 		panic(Mistake("%s: two calls of %s give different results: %s", s.info.Name, method, determinismAdvice))
 	default:
 		panic(Mistake("%s: %s reads a field that Outline leaves out, so it would see zero there: copy the field in Outline", s.info.Name, method))

@@ -19,23 +19,23 @@ type Walker[S any] struct {
 	Selected contract.Props
 	// Restating are the properties that restate a guard: they end no search.
 	Restating contract.Props
-	// Kids are the successors of the state that was expanded last.
-	Kids []Kid[S]
+	// Children are the successors of the state that was expanded last.
+	Children []Child[S]
 
 	// Path returns the successor numbers that lead to the state that was expanded last.
 	Path func() []uint32
 
 	valid     *Validator[S]
 	checked   S
-	expanding *S      // nil before the first state
-	checking  *Kid[S] // nil outside Check
+	expanding *S        // nil before the first state
+	checking  *Child[S] // nil outside Check
 
 	totals
 	reached contract.Props
 }
 
-// Kid is a successor: the state, and the step that leads to it.
-type Kid[S any] struct {
+// Child is a successor: the state, and the step that leads to it.
+type Child[S any] struct {
 	State             S
 	Fp                uint64
 	Violated, Reached contract.Props
@@ -68,28 +68,28 @@ func (w *Walker[S]) add(c Successor[S]) {
 	if fp == 0 {
 		fp = fingerprint(w.finger, c.State)
 	}
-	w.Kids = append(w.Kids, Kid[S]{
+	w.Children = append(w.Children, Child[S]{
 		State: *c.State, Fp: fp, Violated: c.Violated & w.Selected, Reached: c.reached,
 		Instance: c.Instance, Process: int32(c.Process), Edge: c.Edge, hint: c.hint,
 	})
 }
 
-// Begin sets kids to the initial states.
+// Begin sets children to the initial states.
 func (w *Walker[S]) Begin() {
-	w.Kids, w.Sink.Edge = w.Kids[:0], 0
+	w.Children, w.Sink.Edge = w.Children[:0], 0
 	w.expanding = nil
 	w.valid.Init(w.Sink)
-	for i := range w.Kids {
-		w.Kids[i].hint = everything
+	for i := range w.Children {
+		w.Children[i].hint = everything
 	}
 }
 
-// expand sets kids to the successors of s, and counts them.
+// expand sets children to the successors of s, and counts them.
 func (w *Walker[S]) expand(s *S) {
 	w.Enumerate(s)
 	k := w.Sink
-	w.Generated += uint64(len(w.Kids))
-	if len(w.Kids) == 0 {
+	w.Generated += uint64(len(w.Children))
+	if len(w.Children) == 0 {
 		if k.Met == 0 {
 			w.Stuck++
 		} else {
@@ -99,16 +99,16 @@ func (w *Walker[S]) expand(s *S) {
 	for b, set := 0, k.Met; set != 0; b, set = b+1, set>>1 {
 		w.Bits[b] += set & 1
 	}
-	for i := range w.Kids {
-		w.Fired[w.Kids[i].Instance.Action]++
-		w.reached |= w.Kids[i].Reached
+	for i := range w.Children {
+		w.Fired[w.Children[i].Instance.Action]++
+		w.reached |= w.Children[i].Reached
 	}
 }
 
 // Enumerate is expand without counting.
 func (w *Walker[S]) Enumerate(s *S) {
 	k := w.Sink
-	w.Kids, k.Edge, k.Met = w.Kids[:0], 0, 0
+	w.Children, k.Edge, k.Met = w.Children[:0], 0, 0
 	w.expanding = s
 	w.valid.Next(s, k)
 	if k.Edge > store.MaxEdge {
@@ -116,8 +116,8 @@ func (w *Walker[S]) Enumerate(s *S) {
 	}
 }
 
-// Check judges the state of a kid, whose parent was judged before.
-func (w *Walker[S]) Check(c *Kid[S]) (violated, reached contract.Props) {
+// Check judges the state of a child, whose parent was judged before.
+func (w *Walker[S]) Check(c *Child[S]) (violated, reached contract.Props) {
 	w.checking = c
 	if w.hinted != nil {
 		violated, reached = w.hinted.checkChanged(&c.State, c.hint)

@@ -15,6 +15,9 @@ type hinted[S any] interface {
 	checkChanged(s *S, hint uint32) (violated, reached contract.Props)
 }
 
+// batchSize is how many states are unpacked at once.
+const batchSize = 16
+
 // worker expands states: it owns a sink, the log of the states that it found,
 // and the chunks of the next level that hold them.
 type worker[S any] struct {
@@ -27,15 +30,19 @@ type worker[S any] struct {
 	hinted    hinted[S]
 	finger    contract.Fingerprinter[S]
 	canon     contract.SymmetricSpec[S] // nil: states stand for themselves
+	reducer   reducer[S]                // nil unless successors are committed before they are canonical
+	tagger    tagger[S]                 // nil: tags are hashes of a state's bytes
+	outbox    *outbox[S]                // nil unless the search is distributed
 	sink      *Sink[S]
 	tally     *actionMeter // nil unless coverage is counted
 	seen      *store.Handle
 	log       store.ParentLog
 	codec     store.Codec[S]
-	state     S      // that is being expanded
-	before    S      // the last one packed into cur
-	blank     S      // zero, for codec
-	cur       *chunk // to which new states go; nil: none yet
+	batch     [batchSize]S // the states that are being expanded
+	unpacked  S            // the last of them
+	before    S            // the last one packed into cur
+	blank     S            // zero, for codec
+	cur       *chunk       // to which new states go; nil: none yet
 	next      []*chunk
 	spare     []*chunk // that it expanded, whose memory its caches still have
 	spilled   int      // of next, from its beginning
@@ -43,7 +50,7 @@ type worker[S any] struct {
 	reading   []byte           // for chunks on disk
 	in, out   *store.SpillFile // chunks of this level and of the next; nil: all in memory
 	suspects  suspects[S]      // used if there is a disk
-	shelf     shelf            // filled if the search is exact
+	buffer    exactBuffer      // filled if the search is exact
 
 	projector    contract.Projector[S]
 	projectedFPs [ringSize]uint64
@@ -105,32 +112,31 @@ func (w *worker[S]) expand(c *chunk) {
 		panic(&store.Fault{Cause: err})
 	}
 	k, start := w.sink, data
-	clear(store.BytesOf(&w.state))
+	clear(store.BytesOf(&w.unpacked))
 	for i := range c.n {
-		if w.run.archive != nil {
-			clear(store.BytesOf(&w.state))
+		if i%batchSize == 0 {
+			if data = w.unpack(data, w.batch[:min(batchSize, c.n-i)]); data == nil {
+				panic(&store.Fault{Cause: fmt.Errorf("a chunk of the frontier is damaged at or after state %d", i)})
+			}
 		}
-		if data = w.codec.Unpack(data, &w.state); data == nil {
-			panic(&store.Fault{Cause: fmt.Errorf("state %d of a chunk of the frontier is damaged", i)})
-		}
-		k.parent, k.Edge, k.Met = c.base+store.Ordinal(i), 0, 0
-		k.current = &w.state
+		state := &w.batch[uint(i)%batchSize]
+		k.parent, k.Edge, k.Met, k.current = c.base+store.Ordinal(i), 0, 0, state
 		if w.unchecked > 0 {
 			w.unchecked--
-			if w.spec.Next(&w.state, k); k.novel {
+			if w.spec.Next(state, k); k.novel {
 				k.novel = false
-				w.reload(start, i)
-				w.valid.inspect(&w.state)
+				w.reload(start, i, state)
+				w.valid.inspect(state)
 			}
 		} else if w.tally == nil {
-			w.valid.Next(&w.state, k)
+			w.valid.Next(state, k)
 			w.unchecked = w.valid.takeWait()
 		} else {
 			w.tally.begin(w.run.depth)
-			w.valid.Next(&w.state, k)
+			w.valid.Next(state, k)
 			w.tally.end()
 		}
-		w.generated += uint64(k.Edge)
+		w.generated += uint64(k.Edge) * k.weight
 		if k.Edge > store.MaxEdge {
 			panic("checker: a state has more successors than an edge number can hold")
 		}
@@ -138,14 +144,14 @@ func (w *worker[S]) expand(c *chunk) {
 			if k.Met == 0 {
 				w.noteStuck()
 			} else {
-				w.stopped++
+				w.stopped += k.weight
 			}
 		}
 		if w.cuts != nil && k.Met != 0 {
-			w.cuts.add(&w.state)
+			w.cuts.add(state)
 		}
 		for b := k.Met; b != 0; b &= b - 1 {
-			w.bits[bits.TrailingZeros64(b)]++
+			w.bits[bits.TrailingZeros64(b)] += k.weight
 		}
 	}
 	w.expanded += uint64(c.n)
@@ -158,20 +164,32 @@ func (w *worker[S]) expand(c *chunk) {
 	}
 }
 
+// unpack fills states from the bytes of a chunk, and returns the rest, or nil if they are damaged.
+func (w *worker[S]) unpack(data []byte, states []S) []byte {
+	if w.run.archive == nil {
+		return w.codec.UnpackAll(data, &w.unpacked, states)
+	}
+	for i := 0; i < len(states) && data != nil; i++ {
+		clear(store.BytesOf(&states[i]))
+		data = w.codec.Unpack(data, &states[i])
+	}
+	return data
+}
+
 // reload unpacks state i of a chunk again, in case Next has modified it.
-func (w *worker[S]) reload(data []byte, i int) {
+func (w *worker[S]) reload(data []byte, i int, state *S) {
 	for n := range i + 1 {
 		if n == 0 || w.run.archive != nil {
-			clear(store.BytesOf(&w.state))
+			clear(store.BytesOf(state))
 		}
-		data = w.codec.Unpack(data, &w.state)
+		data = w.codec.Unpack(data, state)
 	}
 }
 
-// drain empties the ring of the sink: what is new goes to the next level.
+// drain empties the ring of the sink. New states go to the next level, or to the rank that owns them.
 func (w *worker[S]) drain() {
 	k := w.sink
-	n := k.n
+	n := int(k.n)
 	k.n = 0
 	if n == 0 {
 		return
@@ -180,17 +198,53 @@ func (w *worker[S]) drain() {
 		w.tally.beginDrain()
 		defer w.tally.endDrain()
 	}
-	var fresh uint64
-	switch {
-	case w.run.archive != nil:
-		fresh = w.insertExact(n)
-	case w.run.disk != nil:
-		fresh = w.insertSpilling(n)
-	default:
-		fresh = w.run.seen.Insert(w.seen, k.fps[:n])
+	if k.lazy {
+		w.hashRing(n)
 	}
-	if w.seen.Ahead {
-		k.near = w.seen.Slots
+	// Unless only fingerprints decide what is new, all states must be canonical first.
+	s, pending := w.run, w.reducer != nil
+	if pending && (s.wide || s.archive != nil || s.disk != nil || w.outbox != nil) {
+		w.reducer.canonicalize(k.ring[:], k.hints[:], 1<<n-1)
+		pending = false
+	}
+	if s.wide {
+		w.tagRing(n)
+	}
+	if w.outbox != nil {
+		n = w.route(n)
+	}
+	w.insert(n, pending)
+}
+
+// hashRing computes the fingerprints of the first n states of the ring.
+func (w *worker[S]) hashRing(n int) {
+	k := w.sink
+	if w.finger == nil {
+		store.HashStates(k.fps[:n], store.WordsOf(&k.ring), len(store.WordsOf(&w.blank)))
+		return
+	}
+	for i := range n {
+		k.fps[i] = max(w.finger.Fingerprint(&k.ring[i]), 1)
+	}
+}
+
+// insert adds the first n states of the ring to the visited set, and keeps and checks the new ones.
+// If pending, those are not canonical yet.
+func (w *worker[S]) insert(n int, pending bool) {
+	k := w.sink
+	var fresh uint64
+	switch s := w.run; {
+	case s.archive != nil:
+		fresh = w.insertExact(n)
+	case s.disk != nil:
+		fresh = w.insertSpilling(n)
+	case s.wide:
+		fresh = s.seen.InsertWide(w.seen, k.fps[:n], k.tags[:n])
+	default:
+		fresh = s.seen.Insert(w.seen, k.fps[:n])
+	}
+	if pending {
+		w.reducer.canonicalize(k.ring[:], k.hints[:], fresh)
 	}
 	if w.projector != nil {
 		w.project(fresh)
@@ -198,10 +252,9 @@ func (w *worker[S]) drain() {
 	if w.tally != nil {
 		w.tally.inserted(n, fresh)
 	}
+	w.keep(k.ring[:], k.refs[:], fresh)
 	for ; fresh != 0; fresh &= fresh - 1 {
-		i := bits.TrailingZeros64(fresh)
-		w.keep(&k.ring[i], w.shelf.places[i])
-		w.log.Add(k.refs[i])
+		i := bits.TrailingZeros64(fresh) % ringSize
 		w.checking = i + 1
 		w.check(&k.ring[i], k.fps[i], k.refs[i], k.hints[i])
 	}
@@ -210,26 +263,49 @@ func (w *worker[S]) drain() {
 
 const mostSpare = 64
 
-// keep puts a new state into the next level; place is where the archive has it.
-func (w *worker[S]) keep(s *S, place uint64) {
-	if w.log.Used >= 1<<store.IndexBits {
-		panic(&store.Fault{Cause: fmt.Errorf("a worker has more states than the %d that it can number", uint64(1)<<store.IndexBits)})
+// keep adds the states that mask names to the next level, and their refs to the log.
+func (w *worker[S]) keep(states []S, refs []store.Ref, mask uint64) {
+	if w.log.Used >= store.MaxIndex-ringSize {
+		panic(&store.Fault{Cause: fmt.Errorf("a worker has more than the %d states that it can number: use more workers", uint64(store.MaxIndex))})
 	}
-	if w.run.archive != nil {
-		w.point(place)
-		return
+	for mask != 0 {
+		some := mask & -mask
+		if w.run.archive != nil {
+			w.point(w.buffer.places[bits.TrailingZeros64(some)])
+		} else {
+			if w.room() == 0 {
+				w.openChunk()
+				clear(store.BytesOf(&w.before))
+			}
+			some = mask
+			for extra := bits.OnesCount64(some) - w.room(); extra > 0; extra-- {
+				some &^= 1 << (bits.Len64(some) - 1)
+			}
+			w.cur.data = w.codec.PackSome(w.cur.data, &w.before, states, some)
+			w.cur.n += bits.OnesCount64(some)
+		}
+		w.log.AddSome(refs, some)
+		mask &^= some
 	}
-	if w.cur == nil || w.cur.n == chunkStates || cap(w.cur.data)-len(w.cur.data) < w.run.mostPacked {
-		w.openChunk()
-		clear(store.BytesOf(&w.before))
-	}
-	w.cur.data = w.codec.Pack(w.cur.data, &w.before, s)
-	w.cur.n++
 }
 
-// point is keep for a state that is in the archive. A chunk is a part of a page.
+// room returns how many more states are sure to fit the current chunk. Their ordinals must be
+// consecutive too.
+func (w *worker[S]) room() int {
+	c := w.cur
+	if c == nil {
+		return 0
+	}
+	n := int(min(chunkStates, store.IndexRun-c.base.Index()%store.IndexRun)) - c.n
+	if w.run.archive != nil {
+		return n
+	}
+	return min(n, (cap(c.data)-len(c.data))/w.codec.Most())
+}
+
+// point adds a state that is in the archive to the next level. A chunk is a part of a page.
 func (w *worker[S]) point(place uint64) {
-	if w.cur == nil || w.cur.n == chunkStates || w.cur.place>>store.PageShift != place>>store.PageShift {
+	if w.room() == 0 || w.cur.place>>store.PageShift != place>>store.PageShift {
 		w.openChunk()
 		w.cur.place = place
 		w.cur.data = w.run.archive.At(place)
@@ -246,7 +322,7 @@ func (w *worker[S]) openChunk() {
 		w.spillChunks()
 		w.cur = w.run.chunks.get(true)
 	}
-	w.cur.base = store.MakeOrdinal(w.id, uint32(w.log.Used))
+	w.cur.base = store.MakeOrdinal(w.run.peers.rank(), w.id, w.log.Used)
 }
 
 func (w *worker[S]) closeChunk() {
@@ -302,10 +378,18 @@ func (w *worker[S]) note(violated contract.Props, f finding) {
 
 // project counts the new states that are new without their budgets too.
 func (w *worker[S]) project(fresh uint64) {
+	var sizes [ringSize]uint16
 	fps := w.projectedFPs[:0]
 	for ; fresh != 0; fresh &= fresh - 1 {
-		i := bits.TrailingZeros64(fresh)
-		fps = append(fps, max(w.projector.FingerprintWithoutBudgets(&w.sink.ring[i]), 1))
+		s, fp, size := &w.sink.ring[bits.TrailingZeros64(fresh)], uint64(0), uint64(1)
+		if w.run.opt.Unreduced && w.reducer != nil {
+			fp, size = w.reducer.orbitWithoutBudgets(s)
+		} else {
+			fp = w.projector.FingerprintWithoutBudgets(s)
+		}
+		sizes[len(fps)], fps = uint16(size), append(fps, max(fp, 1))
 	}
-	w.projected += uint64(bits.OnesCount64(w.run.seenToo.Insert(w.seenToo, fps)))
+	for fresh = w.run.seenToo.Insert(w.seenToo, fps); fresh != 0; fresh &= fresh - 1 {
+		w.projected += uint64(sizes[bits.TrailingZeros64(fresh)])
+	}
 }

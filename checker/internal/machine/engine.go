@@ -196,6 +196,21 @@ func (s *spec[W]) unpack(w *W) []byte {
 	return unsafe.Slice(unsafe.StringData(state), len(state))
 }
 
+// Attachment returns the encoding of a state that does not fit W, for sending it to another process.
+func (s *spec[W]) Attachment(w *W) []byte {
+	if b := bytesOf(w); b[len(b)-1] == 0 {
+		return nil
+	}
+	return s.unpack(w)
+}
+
+// Attach is the inverse of Attachment.
+func (s *spec[W]) Attach(w *W, state []byte) {
+	if len(state) > 0 {
+		s.pack(w, state)
+	}
+}
+
 func (s *spec[W]) Info() *contract.Info { return s.info }
 
 func (s *spec[W]) Init(out *checker.Sink[W]) {

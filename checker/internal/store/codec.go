@@ -58,6 +58,42 @@ func (c Codec[S]) Unpack(src []byte, s *S) []byte {
 	return rest
 }
 
+// PackSome appends the packings of the states that mask names. dst has room for all of them.
+func (c Codec[S]) PackSome(dst []byte, before *S, states []S, mask uint64) []byte {
+	if size := unsafe.Sizeof(*before); useSIMD && size%8 == 0 && size > 0 && mask != 0 {
+		_ = states[bits.Len64(mask)-1]
+		room := dst[len(dst) : len(dst)+bits.OnesCount64(mask)*c.Most()]
+		return dst[:len(dst)+packSIMD(&room[0], WordsOf(before), (*uint64)(unsafe.Pointer(&states[0])), mask)]
+	}
+	for ; mask != 0; mask &= mask - 1 {
+		dst = c.Pack(dst, before, &states[bits.TrailingZeros64(mask)])
+	}
+	return dst
+}
+
+// UnpackAll fills states from src, sets before to the last of them, and returns the rest of src.
+// It returns nil if src has fewer packings.
+func (c Codec[S]) UnpackAll(src []byte, before *S, states []S) []byte {
+	// The assembly reads past the end of a packing, so it needs room for the longest.
+	if size, limit := unsafe.Sizeof(*before), min(len(src), cap(src)-c.Most()+1); useSIMD && size%8 == 0 && size > 0 && limit > 0 && len(states) > 0 {
+		n, read := unpackSIMD(&src[0], limit, WordsOf(before), (*uint64)(unsafe.Pointer(&states[0])), len(states))
+		if read > len(src) {
+			return nil
+		}
+		if n > 0 {
+			*before = states[n-1]
+		}
+		src, states = src[read:], states[n:]
+	}
+	for i := range states {
+		if src = c.Unpack(src, before); src == nil {
+			return nil
+		}
+		states[i] = *before
+	}
+	return src
+}
+
 func PackWords(dst []byte, before, words []uint64) []byte {
 	n := len(dst)
 	b := dst[:cap(dst)]

@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"unsafe"
 )
 
 // Shares of a table that may be used, in hundredths. A fuller one is slower, since
@@ -26,10 +27,26 @@ func Room(n int) int64 {
 
 func Crowded(n int) int64 { return int64(n) / 100 * crowdedShare }
 
+// slotsFor returns the size of a table that has room for n keys.
+func slotsFor(n uint64) int {
+	if slots := n / fullShare * 100; slots < largeTable {
+		return int(slots)
+	}
+	return max(int(n/crowdedShare*100), largeTable)
+}
+
 // Larger is the size to grow to. Small tables grow fast; large ones by steps that
 // leave little unused, as each step costs a pass over memory in order and no more.
 func (t *Table) Larger() int {
 	n := len(t.Slots)
+	// An edited specification may end early, so the expected size is trusted only once the search
+	// has come near it.
+	if want := slotsFor(t.Expected + t.Expected/32 + uint64(len(t.Handles)+1)*quotaBlock); t.Expected > 0 && want > n+n/16 {
+		if want <= 64*n {
+			return want
+		}
+		return want / 48
+	}
 	switch {
 	case n < 1<<20:
 		return 4 * n
@@ -59,6 +76,13 @@ func (t *Table) extend(n int) {
 	if err != nil {
 		panic(&Fault{err})
 	}
+	if t.wide {
+		words, err := t.tagMemory.Extend((n + 1) / 2)
+		if err != nil {
+			panic(&Fault{err})
+		}
+		t.Tags = unsafe.Slice((*uint32)(unsafe.Pointer(&words[0])), n)
+	}
 	t.limit.Add(Room(n) - Room(len(t.Slots)))
 	t.Slots = slots
 }
@@ -73,9 +97,9 @@ const GrowPart = 1 << 16 // slots that a helper takes at once
 // end of the array lies among smaller ones, and goes to its place with these.
 func (t *Table) spreadOut(old int) {
 	slots, n := t.Slots, len(t.Slots)
-	var aside []uint64 // keys that are not where such a pass expects them
+	var aside []entry // keys that are not where such a pass expects them
 	var mu sync.Mutex
-	put := func(rest []uint64) {
+	put := func(rest []entry) {
 		mu.Lock()
 		aside = append(aside, rest...)
 		mu.Unlock()
@@ -89,19 +113,40 @@ func (t *Table) spreadOut(old int) {
 			if end < old {
 				high = Home(leastAt(end, old), n)
 			}
-			put(moveUp(slots, first, end, low, high))
+			put(t.moveUp(first, end, low, high))
 		})
 		top = from
 	}
 	for i, key := range slots[:top] {
 		if key != 0 {
-			aside = append(aside, key)
-			slots[i] = 0
+			aside = append(aside, t.takeOut(i))
 		}
 	}
-	for _, key := range aside {
-		t.Add(key)
+	for _, e := range aside {
+		t.add(e)
 	}
+}
+
+// entry is a key and, in a wide table, its tag.
+type entry struct {
+	key uint64
+	tag uint32
+}
+
+func (t *Table) add(e entry) bool {
+	if t.wide {
+		return t.AddWide(e.key, e.tag)
+	}
+	return t.Add(e.key)
+}
+
+// takeOut empties slot i and returns what it held.
+func (t *Table) takeOut(i int) (e entry) {
+	e.key, t.Slots[i] = t.Slots[i], 0
+	if t.wide {
+		e.tag, t.Tags[i] = t.Tags[i], 0
+	}
+	return e
 }
 
 // leastAt is the least key that has its home in slot i of n, or later.
@@ -116,24 +161,29 @@ func leastAt(i, n int) uint64 {
 // moveUp moves the keys between first and end to their places, if these are between
 // low and high, where nobody else writes. It returns the keys that have no place
 // there.
-func moveUp(slots []uint64, first, end, low, high int) (rest []uint64) {
+func (t *Table) moveUp(first, end, low, high int) (rest []entry) {
+	slots := t.Slots
 	places := slots[:high]
-next:
-	for i, key := range slots[first:end] {
-		if key == 0 {
-			continue
+	for from := first; from < end; from += 64 {
+		used := uint64(0) // found without a branch, which would be mispredicted
+		for i, key := range slots[from:min(from+64, end)] {
+			used |= (key | -key) >> 63 << (i & 63)
 		}
-		slots[first+i] = 0
-		j := Home(key, len(slots))
-		if j >= low {
-			for ; j < len(places); j++ {
-				if places[j] == 0 {
-					places[j] = key
-					continue next
+	next:
+		for ; used != 0; used &= used - 1 {
+			e := t.takeOut(from + bits.TrailingZeros64(used))
+			if j := Home(e.key, len(slots)); j >= low {
+				for ; j < len(places); j++ {
+					if places[j] == 0 {
+						if places[j] = e.key; t.wide {
+							t.Tags[j] = e.tag
+						}
+						continue next
+					}
 				}
 			}
+			rest = append(rest, e)
 		}
-		rest = append(rest, key)
 	}
 	return rest
 }

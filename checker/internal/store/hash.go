@@ -34,6 +34,37 @@ func HashWords(w []uint64) uint64 {
 	return Mix(h^HashK3, n^HashK1)
 }
 
+// HashStates sets fps[i] to the hash of the i-th state in words, or to 1 where that is 0.
+func HashStates(fps, words []uint64, size int) {
+	if size == 4 { // unrolled, as HashWords is not
+		for i := range fps {
+			w := (*[4]uint64)(words[4*i:])
+			h := Mix(w[0]^HashK1^HashK0, w[1]^HashK2)
+			fps[i] = max(Mix(Mix(w[2]^HashK1^h, w[3]^HashK2)^HashK3, 4^HashK1), 1)
+		}
+		return
+	}
+	for i := range fps {
+		fps[i] = max(HashWords(words[i*size:][:size]), 1)
+	}
+}
+
+// TagOf returns 32 more bits of fingerprint for a state or component. They come from other
+// constants and another order of operands than HashWords and HashBytes, so they are independent.
+func TagOf(b []byte) uint32 {
+	h := uint64(len(b))
+	for len(b) >= 8 {
+		h = Mix(binary.LittleEndian.Uint64(b)^h^0x2d358dccaa6c78a5, 0x8bb84b93962eacc9)
+		b = b[8:]
+	}
+	if len(b) > 0 {
+		var tail [8]byte
+		copy(tail[:], b)
+		h = Mix(binary.LittleEndian.Uint64(tail[:])^h^0x2d358dccaa6c78a5, 0x8bb84b93962eacc9)
+	}
+	return uint32(Mix(h^0x4b33a62ed433d4a3, 0x4d5a2da51de1aa47) >> 16)
+}
+
 // HashBytes hashes the content of one component, whatever its size. The seed is
 // mixed before it meets the content: small seeds would cancel against small
 // numbers in it.

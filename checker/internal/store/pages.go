@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"sync/atomic"
+	"unsafe"
 )
 
 const (
@@ -19,7 +20,7 @@ type Pages[T any] struct {
 	page [maxPages]*[pageLen]T
 }
 
-func (p *Pages[T]) At(id uint32) *T { return &p.page[id>>pageBits][id%pageLen] }
+func (p *Pages[T]) At(id uint32) *T { return &p.page[id>>pageBits%maxPages][id%pageLen] }
 
 // Grow makes room for id. Only the holder of the lock may call it.
 func (p *Pages[T]) Grow(id uint32) *T {
@@ -29,24 +30,34 @@ func (p *Pages[T]) Grow(id uint32) *T {
 	return p.At(id)
 }
 
-// Interner numbers the distinct values of a type, from 1 on. Look-ups take no
-// lock; put needs one.
-type Interner[T any] struct {
-	Values Pages[T]
-	Hashes Pages[uint64]
-	index  atomic.Pointer[[]uint32] // open addressing; 0 is free
-	N      uint32
+// Interner numbers distinct values of one size, from 1 on. Values are bytes, which the garbage
+// collector does not scan. Lookups take no lock; Put needs one.
+type Interner struct {
+	pages        [maxPages]unsafe.Pointer
+	size, stride uintptr
+	Hashes       Pages[uint64]
+	index        atomic.Pointer[[]uint32] // open addressing; 0 is free
+	N            uint32
 }
 
-func NewInterner[T any]() *Interner[T] {
-	t := &Interner[T]{}
+// NewInterner returns an interner for values of size bytes.
+func NewInterner(size uintptr) *Interner {
+	t := &Interner{size: size, stride: max(8, (size+7)&^7)}
 	index := make([]uint32, 1<<8)
 	t.index.Store(&index)
 	return t
 }
 
+// At returns the address of a value. It never changes.
+func (t *Interner) At(id uint32) unsafe.Pointer {
+	return unsafe.Add(t.pages[id>>pageBits%maxPages], uintptr(id%pageLen)*t.stride)
+}
+
+// Bytes returns a value.
+func (t *Interner) Bytes(id uint32) []byte { return unsafe.Slice((*byte)(t.At(id)), t.size) }
+
 // Find returns the id of a value with hash h, or 0.
-func (t *Interner[T]) Find(h uint64, x *T) uint32 {
+func (t *Interner) Find(h uint64, x []byte) uint32 {
 	index := *t.index.Load()
 	mask := uint64(len(index) - 1)
 	for i := h & mask; ; i = (i + 1) & mask {
@@ -54,32 +65,35 @@ func (t *Interner[T]) Find(h uint64, x *T) uint32 {
 		if id == 0 {
 			return 0
 		}
-		if *t.Hashes.At(id) == h && bytes.Equal(BytesOf(t.Values.At(id)), BytesOf(x)) {
+		if *t.Hashes.At(id) == h && bytes.Equal(t.Bytes(id), x) {
 			return id
 		}
 	}
 }
 
 // Intern returns the id of a value with hash h, which may be new.
-func (t *Interner[T]) Intern(h uint64, x *T) uint32 {
+func (t *Interner) Intern(h uint64, x []byte) uint32 {
 	if id := t.Find(h, x); id != 0 {
 		return id
 	}
 	return t.Put(h, x)
 }
 
-// Room makes sure that n more values fit.
-func (t *Interner[T]) Room(n int) {
+// Room panics unless n more values fit.
+func (t *Interner) Room(n int) {
 	if int(t.N)+n > maxIDs {
 		panic(fmt.Errorf("checker: more than %d distinct values of one component", maxIDs))
 	}
 }
 
-// Put numbers a value that find does not know.
-func (t *Interner[T]) Put(h uint64, x *T) uint32 {
+// Put numbers a value that Find does not know.
+func (t *Interner) Put(h uint64, x []byte) uint32 {
 	t.Room(1)
 	id := t.N + 1
-	*t.Values.Grow(id) = *x
+	if page := &t.pages[id>>pageBits]; *page == nil {
+		*page = unsafe.Pointer(&make([]uint64, pageLen*t.stride/8)[0])
+	}
+	copy(t.Bytes(id), x)
 	*t.Hashes.Grow(id) = h
 	t.N = id
 	index := *t.index.Load()

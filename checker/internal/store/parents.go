@@ -6,38 +6,9 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"math/bits"
 	"slices"
 )
-
-// Ref says how a state was first reached: the ordinal of the state before it,
-// and which of that state's successors it is, counted from 0 in the order in
-// which Next emits them. Running Next again then finds the step, so that a ref a
-// state is enough for counterexamples of any length.
-type Ref uint64
-
-// Ordinal numbers a distinct state: the worker that found it and its position
-// in that worker's log.
-type Ordinal uint64
-
-const (
-	edgeBits   = 24
-	IndexBits  = 32
-	MaxWorkers = 1 << (64 - edgeBits - IndexBits)
-	MaxEdge    = 1<<edgeBits - 1
-
-	// Initial stands for the state before an initial state.
-	Initial Ordinal = 1<<(64-edgeBits) - 1
-)
-
-func MakeRef(parent Ordinal, edge uint32) Ref { return Ref(parent)<<edgeBits | Ref(edge) }
-func (r Ref) Parent() Ordinal                 { return Ordinal(r >> edgeBits) }
-func (r Ref) Edge() uint32                    { return uint32(r & MaxEdge) }
-
-func MakeOrdinal(worker int, index uint32) Ordinal {
-	return Ordinal(worker)<<IndexBits | Ordinal(index)
-}
-func (o Ordinal) Worker() int   { return int(o >> IndexBits) }
-func (o Ordinal) Index() uint32 { return uint32(o) }
 
 // ParentLog has the ref of every state that one worker found first. A worker
 // expands states in the order of their ordinals, a chunk at a time, so that most
@@ -87,6 +58,28 @@ func (l *ParentLog) Add(r Ref) {
 	l.size += int64(len(l.page) - n)
 }
 
+// AddSome adds the refs that mask names.
+func (l *ParentLog) AddSome(refs []Ref, mask uint64) {
+	// The usual refs are written here, with the log's fields in registers.
+	for mask != 0 {
+		page, parent, n := l.page[len(l.page):cap(l.page)], l.parent, 0
+		for most := min(len(page)-maxRefBytes, int(-l.Used%logBlock)); mask != 0 && n < most; mask &= mask - 1 {
+			r := refs[bits.TrailingZeros64(mask)]
+			step := uint64(r.parent - parent)
+			if step >= farStep || r.edge >= farEdge {
+				break
+			}
+			page[n], parent = byte(r.edge<<stepBits)|byte(step), r.parent
+			n++
+		}
+		l.page, l.parent, l.size, l.Used = l.page[:len(l.page)+n], parent, l.size+int64(n), l.Used+uint64(n)
+		if mask != 0 {
+			l.Add(refs[bits.TrailingZeros64(mask)])
+			mask &= mask - 1
+		}
+	}
+}
+
 func appendFar(b []byte, step uint64, edge uint32) []byte {
 	head := byte(min(edge, farEdge)<<stepBits) | byte(min(step, farStep))
 	b = append(b, head)
@@ -116,7 +109,7 @@ func (l *ParentLog) turn() {
 }
 
 // At is the ref of the state with this index.
-func (l *ParentLog) At(index uint32) (Ref, error) {
+func (l *ParentLog) At(index uint64) (Ref, error) {
 	block := int(index / logBlock)
 	end := l.size
 	if block+1 < len(l.blocks) {
@@ -124,13 +117,13 @@ func (l *ParentLog) At(index uint32) (Ref, error) {
 	}
 	b, err := l.read(l.blocks[block], end)
 	if err != nil {
-		return 0, err
+		return Ref{}, err
 	}
 	parent := Ordinal(0)
-	for i := uint32(0); ; i++ {
+	for i := uint64(0); ; i++ {
 		step, edge, n := refAt(b)
 		if n == 0 {
-			return 0, fmt.Errorf("the log of parents is damaged at byte %d", end-int64(len(b)))
+			return Ref{}, fmt.Errorf("the log of parents is damaged at byte %d", end-int64(len(b)))
 		}
 		b = b[n:]
 		parent += Ordinal(step)

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -27,7 +28,7 @@ func TestParentLogKeepsRefs(t *testing.T) {
 			parent := want[len(want)-1].Parent()
 			switch r.IntN(20) {
 			case 0:
-				parent = MakeOrdinal(r.IntN(MaxWorkers-1), r.Uint32())
+				parent = MakeOrdinal(r.IntN(3), r.IntN(MaxWorkers-1), r.Uint64N(MaxIndex))
 			case 1:
 				parent += Ordinal(r.IntN(300)) - 150
 			case 2:
@@ -37,14 +38,14 @@ func TestParentLogKeepsRefs(t *testing.T) {
 			if r.IntN(100) == 0 {
 				edge = uint32(r.IntN(MaxEdge + 1))
 			}
-			want = append(want, MakeRef(parent&Initial, edge))
+			want = append(want, MakeRef(parent, edge))
 		}
-		for _, ref := range want {
-			l.Add(ref)
+		for some := range slices.Chunk(want, 50) {
+			l.AddSome(some, 1<<len(some)-1)
 		}
 		for i, ref := range want {
 			if i%97 < 3 || i > len(want)-300 {
-				got, err := l.At(uint32(i))
+				got, err := l.At(uint64(i))
 				require.NoError(t, err)
 				require.Equal(t, ref, got, "ref %d", i)
 			}
@@ -64,5 +65,5 @@ func TestParentLogKeepsRefs(t *testing.T) {
 		}
 	}
 	assert.Equal(t, Initial, MakeRef(Initial, 7).Parent())
-	assert.NotEqual(t, Initial, MakeOrdinal(MaxWorkers-2, 1<<32-1), "no state may have the ordinal of none")
+	assert.NotEqual(t, Initial, MakeOrdinal(0, MaxWorkers-2, 1<<32-1), "no state may have the ordinal of none")
 }

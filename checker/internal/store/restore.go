@@ -31,6 +31,9 @@ func RestoreKeys(r *bufio.Reader, failure *error) iter.Seq[uint64] {
 // grew meanwhile would have them all at its beginning.
 func (t *Table) Restore(r *bufio.Reader, n uint64) error {
 	t.MakeRoom(n)
+	if t.wide {
+		return t.restoreWide(r, n)
+	}
 	var failure error
 	for key := range RestoreKeys(r, &failure) {
 		if n == 0 || key == 0 || !t.Add(key) {
@@ -42,6 +45,35 @@ func (t *Table) Restore(r *bufio.Reader, n uint64) error {
 		return fmt.Errorf("%d keys are missing", n)
 	}
 	return failure
+}
+
+// SaveWide writes each key of a wide table, followed by its tag.
+func (t *Table) SaveWide(w *bufio.Writer) error {
+	var b [12]byte
+	for i, key := range t.Slots {
+		if key == 0 {
+			continue
+		}
+		binary.LittleEndian.PutUint64(b[:], key)
+		binary.LittleEndian.PutUint32(b[8:], t.Tags[i])
+		if _, err := w.Write(b[:]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *Table) restoreWide(r *bufio.Reader, n uint64) error {
+	var b [12]byte
+	for ; n > 0; n-- {
+		if _, err := io.ReadFull(r, b[:]); err != nil {
+			return fmt.Errorf("%d keys are missing: %w", n, err)
+		}
+		if key, tag := binary.LittleEndian.Uint64(b[:]), binary.LittleEndian.Uint32(b[8:]); key == 0 || tag == 0 || !t.AddWide(key, tag) {
+			return fmt.Errorf("key %x is one too many", key)
+		}
+	}
+	return nil
 }
 
 // MakeRoom makes an empty table large enough for n slots, and claims them.

@@ -2,6 +2,7 @@ package store
 
 import (
 	"math/bits"
+	"runtime"
 	"sync"
 	"sync/atomic"
 )
@@ -15,17 +16,25 @@ import (
 // the size of the array, which need be no power of two and can grow in place
 // (grow.go).
 //
+// A wide table has a tag beside each key, 32 more bits of the fingerprint. Equal keys with different
+// tags are different entries.
+//
 // It may grow while workers insert. Each worker inserts in batches, and holds
 // the lock of its own handle meanwhile, which nobody else wants except who
 // grows the table: that one takes all of them. A worker never inserts more than
 // the quota it has claimed from the table, so no schedule can overfill it.
 type Table struct {
-	Slots   []uint64
-	memory  Region
-	Handles []*Handle
-	grow    sync.Mutex
-	Claimed atomic.Int64
-	limit   atomic.Int64
+	Slots []uint64
+	Tags  []uint32 // nil unless the table is wide
+	// Expected is the number of keys that the table will probably get, 0 if unknown.
+	Expected  uint64
+	wide      bool
+	memory    Region
+	tagMemory Region
+	Handles   []*Handle
+	grow      sync.Mutex
+	Claimed   atomic.Int64
+	limit     atomic.Int64
 	// Spill makes room instead of enlarging the table; nil: it is enlarged.
 	Spill func(h *Handle)
 	// Refill inserts everything again into a table that was cleared, for slots
@@ -38,9 +47,7 @@ type Handle struct {
 	mu     sync.Mutex
 	quota  int
 	Worker int
-	Slots  []uint64  // of the table when it was last entered
-	Ahead  bool      // slots are prefetched before, one by one
-	_      [1]uint64 // keeps handles of different workers on different cache lines
+	_      [5]uint64 // keeps handles of different workers on different cache lines
 }
 
 const (
@@ -61,6 +68,13 @@ func NewTable(slots int) *Table {
 	return t
 }
 
+// NewWideTable returns a table for fingerprints of 96 bits.
+func NewWideTable(slots int) *Table {
+	t := &Table{wide: true}
+	t.extend(max(slots, LeastSlots))
+	return t
+}
+
 func (t *Table) Handle() *Handle {
 	h := &Handle{Worker: len(t.Handles)}
 	t.Handles = append(t.Handles, h)
@@ -73,11 +87,17 @@ func Home(key uint64, n int) int {
 	return int(i)
 }
 
-// Insert adds fingerprints, none of them 0, and gives a bit for each that is new.
+// Insert adds up to 64 fingerprints, none of them 0, and returns a bit for each that is new.
 func (t *Table) Insert(h *Handle, fps []uint64) (fresh uint64) {
-	t.Enter(h, fps)
-	for i, fp := range fps {
-		if t.Add(Scramble(fp)) {
+	left := uint64(1)<<len(fps) - 1
+	if useSIMD && 0 < len(fps) && len(fps) <= 64 {
+		t.lock(h, len(fps))
+		fresh, left = insertSIMD(t.Slots, fps)
+	} else {
+		t.Enter(h, fps)
+	}
+	for ; left != 0; left &= left - 1 {
+		if i := bits.TrailingZeros64(left); t.Add(Scramble(fps[i])) {
 			fresh |= 1 << uint(i)
 		}
 	}
@@ -85,20 +105,37 @@ func (t *Table) Insert(h *Handle, fps []uint64) (fresh uint64) {
 	return fresh
 }
 
-// Enter takes the right to insert fps.
-func (t *Table) Enter(h *Handle, fps []uint64) {
+// InsertWide is Insert for a wide table. No tag is 0.
+func (t *Table) InsertWide(h *Handle, fps []uint64, tags []uint32) (fresh uint64) {
+	t.Enter(h, fps)
+	for i, fp := range fps {
+		if t.AddWide(Scramble(fp), tags[i]) {
+			fresh |= 1 << uint(i)
+		}
+	}
+	t.Leave(h, fresh)
+	return fresh
+}
+
+// lock takes the right to insert n keys.
+func (t *Table) lock(h *Handle, n int) {
 	h.mu.Lock()
-	for h.quota < len(fps) {
+	for h.quota < n {
 		h.mu.Unlock()
 		got := t.claim(h)
 		h.mu.Lock()
 		h.quota += got
 	}
-	slots := t.Slots
-	if h.Slots = slots; h.Ahead {
+}
+
+// Enter takes the right to insert fps, and touches their slots so that the cache misses overlap.
+func (t *Table) Enter(h *Handle, fps []uint64) {
+	t.lock(h, len(fps))
+	if useSIMD && t.wide {
+		prefetchSIMD(t.Slots, t.Tags, fps)
 		return
 	}
-	// Touch every slot first: the misses of a batch then overlap.
+	slots := t.Slots
 	for _, fp := range fps {
 		atomic.LoadUint64(&slots[Home(Scramble(fp), len(slots))])
 	}
@@ -123,6 +160,31 @@ func (t *Table) Add(key uint64) bool {
 				return true
 			}
 			continue
+		}
+		if i++; i == len(slots) {
+			i = 0
+		}
+	}
+}
+
+// AddWide inserts a key with its tag, and reports whether the pair is new.
+func (t *Table) AddWide(key uint64, tag uint32) bool {
+	slots := t.Slots
+	for i := Home(key, len(slots)); ; {
+		switch atomic.LoadUint64(&slots[i]) {
+		case 0:
+			if atomic.CompareAndSwapUint64(&slots[i], 0, key) {
+				atomic.StoreUint32(&t.Tags[i], tag)
+				return true
+			}
+			continue
+		case key:
+			for atomic.LoadUint32(&t.Tags[i]) == 0 { // the worker that wrote the key is about to write it
+				runtime.Gosched()
+			}
+			if atomic.LoadUint32(&t.Tags[i]) == tag {
+				return false
+			}
 		}
 		if i++; i == len(slots) {
 			i = 0
@@ -166,19 +228,18 @@ func (t *Table) Alone(do func()) {
 }
 
 // Bytes is the memory that the table takes.
-func (t *Table) Bytes() uint64 { return uint64(len(t.Slots)) * 8 }
+func (t *Table) Bytes() uint64 { return uint64(len(t.Slots))*8 + uint64(len(t.Tags))*4 }
 
 func (t *Table) Free() {
 	t.memory.Free()
-	t.Slots = nil
+	t.tagMemory.Free()
+	t.Slots, t.Tags = nil, nil
 }
 
 // Count is the number of keys. The caller is the only user of the table.
 func (t *Table) Count() (keys uint64) {
 	for _, key := range t.Slots {
-		if key != 0 {
-			keys++
-		}
+		keys += (key | -key) >> 63 // a branch would be mispredicted
 	}
 	return keys
 }

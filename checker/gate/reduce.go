@@ -1,0 +1,43 @@
+package gate
+
+import (
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
+)
+
+// Run explores the model under a variant, and uses its pins to save work. They size the table. And
+// if mayReduce is set, a model with pinned orbits is first explored with symmetry, counting as if
+// without. That result is returned only if it holds with all counts as pinned: an edit can break a
+// symmetry, so anything else is decided by a search without it.
+func (c *Case) Run(v module.Variant, opt checker.Options, mayReduce bool) (*checker.Result, error) {
+	run, err := c.New(v)
+	if err != nil {
+		return nil, err
+	}
+	if c.Under(v) != (module.Variant{}) {
+		return run.Run(opt)
+	}
+	if mayReduce && c.Orbits > 0 && c.Distinct > 0 && isPlainSearch(&opt) {
+		reduced := opt
+		reduced.Symmetry, reduced.Unreduced, reduced.ExpectedStates, reduced.MaxDistinct = true, true, c.Orbits, c.Orbits+1
+		r, err := run.Run(reduced)
+		if err == nil && (r.LimitedBy == "canceled" && len(r.Violations) == 0 || r.Status == checker.Holds && r.Orbits == c.Orbits &&
+			r.Distinct == c.Distinct && r.Depth == c.Depth && (!opt.Projected || r.Projected == c.Projected)) {
+			return r, nil
+		}
+		if run, err = c.New(v); err != nil {
+			return nil, err
+		}
+	}
+	if opt.ExpectedStates = c.Distinct; opt.Symmetry && c.Orbits > 0 {
+		opt.ExpectedStates = c.Orbits
+	}
+	return run.Run(opt)
+}
+
+// isPlainSearch reports whether opt asks for a whole breadth-first search in one process's memory.
+func isPlainSearch(o *checker.Options) bool {
+	return !o.Symmetry && !o.Exact && !o.Explain && !o.Coverage && !o.SkipValidation && o.Counterexamples <= 1 && o.Order == report.BreadthFirst &&
+		o.MaxDistinct == 0 && o.MaxDepth == 0 && o.Mem == 0 && o.Checkpoint == "" && o.Resume == "" && o.Cluster == nil
+}

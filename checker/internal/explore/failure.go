@@ -1,0 +1,65 @@
+package explore
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/internal/store"
+	"github.com/quorate/quorate/checker/report"
+)
+
+// recoverInto makes a panic the failure of the run.
+func (s *search[S]) recoverInto() {
+	if p := recover(); p != nil {
+		s.failed.Do(func() { s.failure = AsError(p) })
+		s.halt.Store(true)
+	}
+}
+
+// recoverWorker is recoverInto for a worker, which knows the state that it was working on.
+func (s *search[S]) recoverWorker(w *worker[S]) {
+	if p := recover(); p != nil {
+		s.failed.Do(func() { s.failure, s.culprit = AsError(p), w })
+		s.halt.Store(true)
+	}
+}
+
+// failureSite reports whether a rank has failed, and how the state was reached in which it did.
+type failureSite struct {
+	Failed bool
+	Ref    *store.Ref
+}
+
+// locatedFailure returns the failure of any rank, with its path. All workers have stopped.
+func (s *search[S]) locatedFailure() error {
+	var state *S
+	mine, w := failureSite{Failed: s.failure != nil}, s.culprit
+	if _, ofModel := s.failure.(*ModelError); ofModel && w != nil {
+		if i := w.checking - 1; i >= 0 {
+			state, mine.Ref = &w.sink.ring[i], &w.sink.refs[i]
+		} else if state = w.sink.current; state != nil {
+			if ref, err := s.log(w.sink.parent.Worker()).At(w.sink.parent.Index()); err == nil {
+				mine.Ref = &ref
+			}
+		}
+	}
+	all := gather(s.peers, mine)
+	first := slices.IndexFunc(all, func(f failureSite) bool { return f.Failed })
+	if first < 0 {
+		return nil
+	}
+	var trace []report.TraceStep
+	missing := NotRepeatable(s.info, "a path is missing")
+	if ref := all[first].Ref; ref != nil {
+		func() {
+			defer Recover(&missing) // the specification may panic again: report the first error
+			trace, missing = s.Trace(*ref)
+		}()
+	}
+	if first != s.peers.rank() {
+		return s.peers.agree(nil)
+	}
+	if w == nil {
+		return s.peers.agree(s.failure)
+	}
+	return s.peers.agree(Locate(s.failure, w.spec, state, func() ([]report.TraceStep, error) { return trace, missing }))
+}

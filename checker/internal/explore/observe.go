@@ -1,0 +1,63 @@
+package explore
+
+import (
+	"bytes"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/store"
+)
+
+// observations caches the results of Observe that violate nothing. An entry replaces whichever was
+// in its place.
+type observations [1 << observationBits]observation
+
+const observationBits = 14
+
+// observation is all that Observe sees, in numbers, and the ghost after it.
+type observation struct {
+	key   [4]uint64
+	after uint32
+}
+
+// observe returns the ghost after the step of process actor from old to t, whose ghost is still
+// the one before. acted and acting number the outlines of the actor before and after, and watched
+// those of all processes.
+func (w *tupleWorker) observe(t *Tuple, actor int, old, acted, acting uint32, watched *[contract.MaxProcesses]uint32) (ghost uint32, violated contract.Props) {
+	own := watched[actor]
+	watched[actor] = acting
+	// Numbers have at most 24 bits.
+	k0 := uint64(t.ghost())<<32 | uint64(actor)<<24 | uint64(acted)
+	k1 := uint64(watched[0])<<24 | uint64(watched[1]) | uint64(watched[6])<<48
+	k2 := uint64(watched[2])<<24 | uint64(watched[3]) | uint64(watched[6]>>16)<<48
+	k3 := uint64(watched[4])<<24 | uint64(watched[5])
+	watched[actor] = own
+	h := store.Mix(k0^store.HashK0, k1^store.HashK1) ^ store.Mix(k2^store.HashK2, k3^store.HashK3)
+	o := &w.observations[h*store.Spread>>(64-observationBits)]
+	if (o.key[0]^k0)|(o.key[1]^k1)|(o.key[2]^k2)|(o.key[3]^k3) == 0 {
+		return o.after, 0
+	}
+	ghost, violated = w.callObserve(t, actor, old)
+	if violated == 0 {
+		o.key, o.after = [4]uint64{k0, k1, k2, k3}, ghost
+	}
+	return ghost, violated
+}
+
+func (w *tupleWorker) callObserve(t *Tuple, actor int, old uint32) (uint32, contract.Props) {
+	for i := range w.size {
+		w.view.P[i] = (*byte)(w.outlineOf(t[i], contract.SightWatched))
+	}
+	w.view.P[actor] = (*byte)(w.outlineOf(t[actor], contract.SightActing))
+	w.view.N, w.view.Actor, w.view.Old = w.size, actor, (*byte)(w.outlineOf(old, contract.SightActing))
+	before := w.ghosts.Bytes(t.ghost())
+	copy(w.ghosts.raw(w.ghost), before)
+	violated := w.sys.observe(w.ghost, &w.view)
+	w.bits.require("Observe", violated, 0)
+	if w.calls++; w.calls <= inspectFirst || w.calls%256 == 0 {
+		w.inspectObserve(t, old, violated)
+	}
+	if bytes.Equal(w.ghosts.cleared(w.ghost), before) {
+		return t.ghost(), violated // the usual case, and cheaper than its hash
+	}
+	return w.internGhost(w.ghost), violated
+}

@@ -1,0 +1,155 @@
+package explore
+
+import (
+	"reflect"
+	"unsafe"
+
+	"github.com/quorate/quorate/checker/contract"
+)
+
+// value is the address of a process state, message or ghost.
+type value = unsafe.Pointer
+
+// system is a contract.System without its types. Generic code is compiled again in each package
+// that instantiates it, after every edit of a specification. So eraseSystem is the only generic
+// part of an interned System, and everything else works on addresses and bytes.
+//
+// Functions of an optional interface are nil if the System does not implement it.
+type system struct {
+	original any
+	info     *contract.Info
+	types    [numKinds]reflect.Type
+
+	// These three share scratch memory, so they need the dictionary's lock.
+	init func(yield func(processes, network []value, ghost value))
+	// steps calls Deliver on copies of r and m, or Local if m is nil.
+	steps func(r, m value, b contract.Budget, out *stepList)
+	fates func(m value, yield func(i contract.Instance, b contract.Budget, becomes []value))
+
+	route           func(m value) contract.Route
+	observe         func(g value, v *contract.View[byte]) contract.Props
+	checkOne        func(r, g value) contract.Props
+	checkPair       func(a, b value) contract.Props
+	describeProcess func(r value) []contract.Field
+	describeMessage func(m value) string
+	describeGhost   func(g value) []contract.Field
+	env             func(processes, network []value, g value) map[string]any
+
+	outline        func(dst, r value, of contract.Sight)
+	permute        [numKinds]func(dst value, p contract.Perm, x value)
+	attempts       func(a contract.ActionID, r, m value, yield func(contract.Attempt))
+	because        func(property int, old, now []value, before, after value) []string
+	violatedClause func(property int, old, now []value) (name, doc string)
+	narrate        func(old, now []value, parts []contract.Part[byte]) string
+	atoms          func(processes, network []value, g value) contract.Atoms
+}
+
+// stepList is a contract.Steps without its types.
+type stepList struct {
+	list    []listedStep
+	bounded uint32
+	input   value // the copy of the process that the System was given
+}
+
+type listedStep struct {
+	instance      contract.Instance
+	next          value
+	sends         [2]value
+	sendN         uint8
+	keep, observe bool
+	judged
+}
+
+func eraseSystem[R, M, G comparable](sys contract.System[R, M, G]) *system {
+	var scratch struct {
+		r     R
+		m     M
+		steps contract.Steps[R, M]
+		fates contract.Fates[M]
+	}
+	// The pointers in slices, views and parts differ only in their types.
+	rs := func(list []value) []*R { return *(*[]*R)(value(&list)) }
+	ms := func(list []value) []*M { return *(*[]*M)(value(&list)) }
+	s := &system{
+		original: sys, info: sys.Info(), types: [...]reflect.Type{reflect.TypeFor[R](), reflect.TypeFor[M](), reflect.TypeFor[G]()},
+		init: func(yield func(processes, network []value, ghost value)) {
+			sys.Init(func(processes []R, network []M, ghost G) {
+				var all []value
+				for i := range processes {
+					all = append(all, value(&processes[i]))
+				}
+				for i := range network {
+					all = append(all, value(&network[i]))
+				}
+				yield(all[:len(processes)], all[len(processes):], value(&ghost))
+			})
+		},
+		steps: func(r, m value, b contract.Budget, out *stepList) {
+			steps := &scratch.steps
+			scratch.r, steps.List, steps.Bounded = *(*R)(r), steps.List[:0], 0
+			if m == nil {
+				sys.Local(&scratch.r, b, steps)
+			} else {
+				scratch.m = *(*M)(m)
+				sys.Deliver(&scratch.r, &scratch.m, steps)
+			}
+			out.list, out.bounded, out.input = out.list[:0], steps.Bounded, value(&scratch.r)
+			for k := range steps.List {
+				e := &steps.List[k]
+				out.list = append(out.list, listedStep{
+					e.Instance, value(&e.Next), [2]value{value(&e.Sends[0]), value(&e.Sends[1])}, e.SendN, e.Keep, e.Observe, judged{e.Violated, e.Reached},
+				})
+			}
+		},
+		fates: func(m value, yield func(contract.Instance, contract.Budget, []value)) {
+			scratch.m, scratch.fates.List = *(*M)(m), scratch.fates.List[:0]
+			sys.Network(&scratch.m, &scratch.fates)
+			for k := range scratch.fates.List {
+				f := &scratch.fates.List[k]
+				yield(f.Instance, f.Budget, []value{value(&f.Becomes[0]), value(&f.Becomes[1])}[:f.N])
+			}
+		},
+		route: func(m value) contract.Route { return sys.Route((*M)(m)) },
+		observe: func(g value, v *contract.View[byte]) contract.Props {
+			return sys.Observe((*G)(g), (*contract.View[R])(value(v)))
+		},
+		checkOne:        func(r, g value) contract.Props { return sys.CheckOne((*R)(r), (*G)(g)) },
+		checkPair:       func(a, b value) contract.Props { return sys.CheckPair((*R)(a), (*R)(b)) },
+		describeProcess: func(r value) []contract.Field { return sys.DescribeProcess((*R)(r)) },
+		describeMessage: func(m value) string { return sys.DescribeMessage((*M)(m)) },
+		describeGhost:   func(g value) []contract.Field { return sys.DescribeGhost((*G)(g)) },
+		env:             func(p, network []value, g value) map[string]any { return sys.Env(rs(p), ms(network), (*G)(g)) },
+	}
+	if o, ok := sys.(contract.Outliner[R]); ok {
+		s.outline = func(dst, r value, of contract.Sight) { *(*R)(dst) = o.Outline((*R)(r), of) }
+	}
+	if y, ok := sys.(contract.Symmetric[R, M, G]); ok {
+		s.permute[processKind] = func(dst value, p contract.Perm, r value) { *(*R)(dst) = y.PermuteProcess(p, (*R)(r)) }
+		s.permute[messageKind] = func(dst value, p contract.Perm, m value) { *(*M)(dst) = y.PermuteMessage(p, (*M)(m)) }
+		s.permute[ghostKind] = func(dst value, p contract.Perm, g value) { *(*G)(dst) = y.PermuteGhost(p, (*G)(g)) }
+	}
+	if x, ok := sys.(contract.Explainer[R, M]); ok {
+		s.attempts = func(a contract.ActionID, r, m value, yield func(contract.Attempt)) {
+			x.Attempts(a, (*R)(r), (*M)(m), yield)
+		}
+	}
+	if a, ok := sys.(contract.Accuser[R, G]); ok {
+		s.because = func(property int, old, now []value, before, after value) []string {
+			return a.Because(property, rs(old), rs(now), (*G)(before), (*G)(after))
+		}
+	}
+	if n, ok := sys.(contract.ClauseNamer[R]); ok {
+		s.violatedClause = func(property int, old, now []value) (string, string) {
+			return n.ViolatedClause(property, rs(old), rs(now))
+		}
+	}
+	if n, ok := sys.(contract.Narrator[R, M]); ok {
+		s.narrate = func(old, now []value, parts []contract.Part[byte]) string {
+			return n.Narrate(rs(old), rs(now), *(*[]contract.Part[M])(value(&parts)))
+		}
+	}
+	if l, ok := sys.(contract.LiveSystem[R, M, G]); ok {
+		s.atoms = func(p, network []value, g value) contract.Atoms { return l.Atoms(rs(p), ms(network), (*G)(g)) }
+	}
+	return s
+}

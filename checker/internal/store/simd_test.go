@@ -1,0 +1,147 @@
+package store
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"math/bits"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// bothWays runs f with the assembly, where there is any, and without.
+func bothWays(f func()) {
+	defer func(was bool) { useSIMD = was }(useSIMD)
+	f()
+	useSIMD = false
+	f()
+}
+
+// Batches are packed byte for byte as single states are, which is what checkpoints hold.
+func TestBatchesPackAsSingleStates(t *testing.T) {
+	bothWays(func() {
+		packsAsSingleStates[[1]uint64](t)
+		packsAsSingleStates[[4]uint64](t)
+		packsAsSingleStates[[8]uint64](t)
+		packsAsSingleStates[[9]uint64](t)
+		packsAsSingleStates[[16]uint64](t)
+		packsAsSingleStates[[13]uint8](t)
+	})
+}
+
+func packsAsSingleStates[S comparable](t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	var c Codec[S]
+	for range 100 {
+		var s, one, batch S
+		var states, kept []S
+		mask, want := r.Uint64()|1, make([]byte, 0, 64*c.Most())
+		for i := range 64 {
+			for b, n := BytesOf(&s), r.IntN(1<<r.IntN(9)); n > 0; n-- {
+				b[r.IntN(len(b))] = byte(r.Uint32())
+			}
+			if states = append(states, s); mask>>i&1 == 1 {
+				kept, want = append(kept, s), c.Pack(want, &one, &s)
+			}
+		}
+		packed := c.PackSome(make([]byte, 0, bits.OnesCount64(mask)*c.Most()), &batch, states, mask)
+		require.Equal(t, want, packed)
+		require.Equal(t, one, batch)
+		for _, src := range [][]byte{packed, slices.Clip(packed)} {
+			got, last := make([]S, len(kept)), new(S)
+			require.Equal(t, []byte{}, c.UnpackAll(src, last, got))
+			require.Equal(t, kept, got)
+			require.Equal(t, one, *last)
+			require.Nil(t, c.UnpackAll(src[:len(src)-1], new(S), got), "cut short")
+		}
+	}
+}
+
+func TestWordBeyondTheStateIsRefused(t *testing.T) {
+	bothWays(func() {
+		states := make([][3]uint64, 2)
+		src := append(make([]byte, 0, 100), 1<<3, 1, 7)
+		require.Nil(t, Codec[[3]uint64]{}.UnpackAll(src, new([3]uint64), states[:1]))
+		require.Zero(t, states[1])
+	})
+}
+
+func TestHashStatesIsHashWords(t *testing.T) {
+	words := make([]uint64, 60)
+	for i := range words {
+		words[i] = Scramble(uint64(i))
+	}
+	for size := 1; size <= 6; size++ {
+		fps := make([]uint64, 10)
+		HashStates(fps, words, size)
+		for i, fp := range fps {
+			require.Equal(t, HashWords(words[i*size:][:size]), fp)
+		}
+	}
+}
+
+// Both kinds of table agree with a map, while they grow, and where probes wrap around.
+func TestInsertAgreesWithMap(t *testing.T) {
+	const inverse = 0xf1de83e19937733d
+	bothWays(func() {
+		for _, table := range []*Table{NewTable(0), NewWideTable(0)} {
+			r, h, seen := rand.New(rand.NewPCG(3, 4)), table.Handle(), map[entry]bool{}
+			for range 1000 {
+				fps, tags, want := make([]uint64, r.IntN(65)), make([]uint32, 64), uint64(0)
+				for i := range fps {
+					e := entry{Scramble(1 + r.Uint64N(20_000)), 1}
+					if r.IntN(20) == 0 {
+						e.key = ^r.Uint64N(100) // in the last slot
+					}
+					if table.wide {
+						e.tag += r.Uint32N(3)
+					}
+					fp := e.key * inverse
+					if fps[i], tags[i] = fp^fp>>32, e.tag; !seen[e] {
+						seen[e], want = true, want|1<<i
+					}
+				}
+				if table.wide {
+					require.Equal(t, want, table.InsertWide(h, fps, tags))
+				} else {
+					require.Equal(t, want, table.Insert(h, fps))
+				}
+			}
+			require.EqualValues(t, len(seen), table.Count())
+			if table.wide {
+				var saved bytes.Buffer
+				w := bufio.NewWriter(&saved)
+				require.NoError(t, table.SaveWide(w))
+				require.NoError(t, w.Flush())
+				restored := NewWideTable(0)
+				require.NoError(t, restored.Restore(bufio.NewReader(&saved), uint64(len(seen))))
+				for e := range seen {
+					require.False(t, restored.add(e))
+				}
+				restored.Free()
+			}
+			table.Free()
+		}
+	})
+}
+
+func TestOrdinals(t *testing.T) {
+	o := MakeOrdinal(MaxRanks-1, 7, MaxIndex-2)
+	require.Equal(t, []uint64{MaxRanks - 1, 7, MaxIndex - 2}, []uint64{uint64(o.Rank()), uint64(o.Worker()), o.Index()})
+	for ref, want := range map[Ref]string{
+		MakeRef(MakeOrdinal(0, 1, 2), 3): "72057594071482371", // as format 1 has it
+		MakeRef(o, MaxEdge):              "",
+	} {
+		text, err := json.Marshal(ref)
+		require.NoError(t, err)
+		if want != "" {
+			require.Equal(t, want, string(text))
+		}
+		var back Ref
+		require.NoError(t, json.Unmarshal(text, &back))
+		require.Equal(t, ref, back)
+	}
+}

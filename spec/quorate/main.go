@@ -1,0 +1,15 @@
+// Command quorate, in this directory, has only the commands about models: check, live, find, bugs
+// and so on. It leaves out the trace validator and the log readers, which also import spec/kraft,
+// so it is rebuilt in half the time after an edit of the specification:
+//
+//	go run ./spec/quorate check -model figure8
+package main
+
+import (
+	"github.com/quorate/quorate/checker/command"
+	"github.com/quorate/quorate/spec/audit"
+)
+
+func main() {
+	(&command.Program{Name: "quorate", Short: "Explore executable specifications", Modules: audit.Modules, Suite: audit.Suite, Nearby: "make nearby"}).Main()
+}
