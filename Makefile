@@ -1,4 +1,4 @@
-# Every verb prints what it does not cover. Only `race` needs a C compiler.
+# Every verb prints what it does not cover. Only `race`, `mpi` and `distributed` need a C compiler.
 
 SMOKE    ?= Fetch|Commit
 SEEDS    ?= 1-20
@@ -11,6 +11,8 @@ SIMTIME  ?= 1h
 RELEASED ?= 2bf5c36
 SINCE    ?= HEAD
 PARALLEL ?= 2
+MPICC    ?= mpicc
+MPIEXEC  ?= mpiexec
 # What starts goroutines.
 RACED    := ./checker/gate ./checker/internal/... ./checker/proof ./checker/simulate ./checker/examples/elect \
             ./impl/controller ./impl/kraftd ./impl/node/... ./impl/replicated
@@ -22,13 +24,19 @@ lint gofmt vet staticcheck govulncheck systems test race check: export GOGC ?= 8
 lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
 
 .DEFAULT_GOAL := help
-.PHONY: help api build check check-deep prove chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
+.PHONY: help api build check check-deep mpi distributed prove chaos upgrade crash test race bench trace simulate demo five soak walk defects edits nearby interop deploy clients tla peers quorums figures pictures systems dist installed lint gofmt vet staticcheck govulncheck fuzz clean
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## Build the commands into bin/
 	go build -o bin/ ./cmd/...
+
+mpi: ## Build bin/mpi/quorate, whose check runs under mpiexec (needs MPICC, default mpicc)
+	CGO_ENABLED=1 CC=$(MPICC) go build -tags mpi -o bin/mpi/ ./cmd/quorate
+
+distributed: ## Test searches on real MPI ranks (needs MPICC and MPIEXEC)
+	CGO_ENABLED=1 CC=$(MPICC) MPIEXEC='$(MPIEXEC)' go test -tags mpi -count=1 $(TESTFLAGS) ./checker/internal/mpi
 
 # brief runs a command and prints one line. It prints the command's output if that fails, or with DETAILS=1.
 brief = $(if $(DETAILS),$(2),@printf '%-48s' '$(1)'; out=$$($(2) 2>&1) && echo ok || { echo FAILED; printf '%s\n' "$$out"; exit 1; })
@@ -73,13 +81,13 @@ walk: ## Run the replica's model-based tests on larger models than make test
 
 soak: build ## Kill and restart three nodes under load for SOAK seconds, with snapshots, and validate the run
 	rm -rf out/soak
-	bin/tracegen -nodes 3 -seconds $(SOAK) -crashes $$(($(SOAK) / 4)) -workers 6 -snapshot-bytes 16000 -out out/soak
+	bin/tracegen run -nodes 3 -seconds $(SOAK) -crashes $$(($(SOAK) / 4)) -workers 6 -snapshot-bytes 16000 -out out/soak
 	bin/quorate trace check -hidden 0 out/soak
 	bin/quorate history check out/soak
 
 chaos: build ## Inject kills, pauses, network faults and full disks for CHAOS seconds, and validate the run
 	rm -rf out/chaos
-	bin/tracegen -nodes 3 -seconds $(CHAOS) -crashes $(CHAOS) -faults all -workers 6 -snapshot-bytes 16000 -seed $(CHAOSSEED) -out out/chaos
+	bin/tracegen run -nodes 3 -seconds $(CHAOS) -crashes $(CHAOS) -faults all -workers 6 -snapshot-bytes 16000 -seed $(CHAOSSEED) -out out/chaos
 	bin/quorate trace check -hidden 0 out/chaos
 	bin/quorate history check out/chaos
 
@@ -87,7 +95,7 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 	rm -rf out/upgrade out/released && mkdir -p out/upgrade out/released
 	git archive $(RELEASED) | tar -x -C out/released
 	cd out/released && go build -o ../upgrade/tracegen ./cmd/tracegen && rm -r ../released
-	bin/tracegen -nodes 3 -seconds 20 -crashes 20 -workers 6 -snapshot-bytes 16000 -other out/upgrade/tracegen -out out/upgrade
+	bin/tracegen run -nodes 3 -seconds 20 -crashes 20 -workers 6 -snapshot-bytes 16000 -other out/upgrade/tracegen -out out/upgrade
 	bin/quorate trace check -hidden 0 out/upgrade
 	bin/quorate history check out/upgrade
 
@@ -108,8 +116,8 @@ bench: ## Run all benchmarks
 
 trace: build ## Record and validate simulated (SEEDS=1-20) and real runs
 	rm -rf out/sim out/real
-	bin/tracegen -sim -quiet -seeds $(SEEDS) -out out/sim
-	bin/tracegen -nodes 3 -crashes 3 -seconds 10 -out out/real
+	bin/tracegen sim -quiet -seeds $(SEEDS) -out out/sim
+	bin/tracegen run -nodes 3 -crashes 3 -seconds 10 -out out/real
 	bin/quorate trace check -hidden 0 out/sim
 	bin/quorate trace check out/real
 	bin/quorate history check out/sim
@@ -117,10 +125,10 @@ trace: build ## Record and validate simulated (SEEDS=1-20) and real runs
 
 simulate: build ## Simulate clusters (SIMSEEDS=1-2000) and validate each run
 	rm -rf out/simulated
-	bin/tracegen -sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
-	bin/tracegen -sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
-	bin/tracegen -sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated
-	bin/tracegen -sim -check -members -begins-static -seeds 1-100 -parallel $(PARALLEL) -out out/simulated
+	bin/tracegen sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
+	bin/tracegen sim -check -members -seeds 1-300 -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated
+	bin/tracegen sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated
+	bin/tracegen sim -check -members -begins-static -seeds 1-100 -parallel $(PARALLEL) -out out/simulated
 
 pictures: build ## Draw the pictures of the manual again
 	-bin/quorate check -model election -drop-guard BecomeLeader.HasMajority -workers 1 -format svg -o docs/images/two-leaders.svg
@@ -175,7 +183,7 @@ figures: build ## Rerun the measurements of docs/benchmarks.md, in half an hour 
 	go run ./bench/peers -jar "$(TLA2TOOLS)" $(PEERFLAGS)
 	if [ -n "$(TLA2TOOLS)" ]; then go run ./bench/tla -jar "$(TLA2TOOLS)" -models prevote-exchanges,flush,reads,upgrade,four; fi
 	rm -rf out/million
-	bin/tracegen -sim -seeds 5 -voters 3 -observers -1 -ticks 100000000 -steps 1010000 -out out/million
+	bin/tracegen sim -seeds 5 -voters 3 -observers -1 -ticks 100000000 -steps 1010000 -out out/million
 	GOMAXPROCS=1 bin/quorate trace check -stats out/million
 	go test -run '^$$' -bench 'Validate|Decode' ./bench
 	bin/quorate trace hard -seeds 1-200

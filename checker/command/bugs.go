@@ -17,7 +17,7 @@ import (
 
 func (p *Program) bugs() *cobra.Command {
 	f := &runFlags{program: p}
-	var only []string
+	var only, ids []string
 	var list bool
 	var known []string
 	for _, m := range p.Modules {
@@ -39,6 +39,9 @@ protocol. Exits with 1 if a bug goes unnoticed. With -list they are only listed.
 			if err != nil {
 				return err
 			}
+			if modules, err = p.withBugs(modules, ids); err != nil {
+				return err
+			}
 			if list {
 				return nameBugs(cmd.OutOrStdout(), bugNames(modules), f.json)
 			}
@@ -54,6 +57,8 @@ protocol. Exits with 1 if a bug goes unnoticed. With -list they are only listed.
 	flags.BoolVar(&f.json, "json", false, "write JSON, one line for each bug")
 	flags.StringSliceVar(&only, "module", nil, "only bugs of this module; known: "+strings.Join(known, ", "))
 	Complete(cmd, "module", Fixed(known...))
+	flags.StringSliceVar(&ids, "id", nil, "only this bug; may be given several times")
+	Complete(cmd, "id", p.completeMutations)
 	flags.BoolVar(&list, "list", false, "list the bugs, with modules and titles, and explore nothing")
 	cmd.AddCommand(p.bugsShow())
 	return cmd
@@ -67,6 +72,28 @@ func (p *Program) modulesNamed(only, known []string) ([]*module.Module, error) {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(p.Modules), func(m *module.Module) bool { return len(only) > 0 && !slices.Contains(only, m.Name) }), nil
+}
+
+// withBugs returns copies of modules that list only the bugs with these ids, or modules if there are none.
+func (p *Program) withBugs(modules []*module.Module, ids []string) (copies []*module.Module, err error) {
+	if len(ids) == 0 {
+		return modules, nil
+	}
+	for _, id := range ids {
+		if !slices.ContainsFunc(bugNames(modules), func(b bugName) bool { return b.ID == id }) {
+			return nil, p.unknownBug(id)
+		}
+	}
+	for _, m := range modules {
+		c := *m
+		c.Mutations = slices.DeleteFunc(slices.Clone(m.Mutations), func(mu module.Mutation) bool { return !slices.Contains(ids, mu.ID) })
+		c.Lives = slices.Clone(m.Lives)
+		for i, l := range c.Lives {
+			c.Lives[i].Mutations = slices.DeleteFunc(slices.Clone(l.Mutations), func(mu module.LiveMutation) bool { return !slices.Contains(ids, mu.ID) })
+		}
+		copies = append(copies, &c)
+	}
+	return copies, nil
 }
 
 func (p *Program) bugsShow() *cobra.Command {

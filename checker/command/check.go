@@ -33,12 +33,15 @@ A run that checks nothing, or a goal that no model reaches, is vacuous (exit cod
 
 A counterexample is text, or a sequence diagram (-format svg or html), or a trace for
 other tools (-format itf, Apalache's format). Several models end with a table;
--report junit and -report json write what a CI system reads.`,
+-report junit and -report json write what a CI system reads.
+
+Under mpiexec, a build with -tags mpi shares each search among the ranks. With -checkpoint,
+the same command then resumes after a failure.`,
 		Example: p.example("check", "-model MODEL"),
 		Args:    cobra.NoArgs,
 		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if (f.mutate != "" || c.explore.oneWorker()) && f.workers == 0 {
+			if (f.mutate != "" || c.explore.oneWorker()) && f.workers == 0 && f.cluster == nil {
 				f.workers = 1 // among equally short counterexamples always the same
 			}
 			if slices.Contains(models.names, "") || cmd.Flags().Changed("model") && len(models.names) == 0 {
@@ -61,6 +64,9 @@ other tools (-format itf, Apalache's format). Several models end with a table;
 			if c.larger != 0 && (c.larger < 0 || !models.named() || f.output.Format != formatText || f.output.report != "" || c.why != "" || c.explore.asked()) {
 				return fmt.Errorf("-larger wants a time, as 5s, and a model. It prints text: -format, -report, -why, %s do not go with it", exploreNames)
 			}
+			if f.cluster != nil && (whole || c.why != "" || c.larger != 0 || len(c.explore.witness) > 0) {
+				return errNotDistributed
+			}
 			if whole {
 				return models.program.suite(cmd, f, c.deep)
 			}
@@ -75,6 +81,7 @@ other tools (-format itf, Apalache's format). Several models end with a table;
 		},
 	}
 	f.register(cmd)
+	f.distributable(cmd)
 	f.registerWithinBounds(cmd)
 	f.output.registerReport(cmd)
 	models.register(cmd, "a model, a pattern as 'NAME*', or all; may be given several times")
@@ -111,7 +118,7 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 	if err := c.explore.set(&opt); err != nil {
 		return err
 	}
-	if err := f.store.checkResume(namesOf(list)); err != nil {
+	if err := f.store.checkResume(namesOf(list)); err != nil && f.cluster == nil {
 		return err
 	}
 	worst, done := Holds, 0
@@ -128,7 +135,7 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 		default:
 			return err
 		}
-		if cmd.Context().Err() != nil {
+		if cmd.Context().Err() != nil && f.cluster == nil { // ranks must agree, so they end in the next search
 			break
 		}
 	}
@@ -189,8 +196,8 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 		opt.Properties = []string{x.Property} // and not what is violated sooner
 	}
 	chosen := cmd.Flags().Changed("symmetry")
-	if !chosen && opt.Resume != "" {
-		opt.Symmetry = checker.CheckpointHasSymmetry(opt.Resume, opt.Cluster)
+	if dir := cmp.Or(opt.Resume, opt.Checkpoint); !chosen && dir != "" {
+		opt.Symmetry = checker.CheckpointHasSymmetry(dir, opt.Cluster)
 	}
 	r, err := e.Run(f.variant(), opt, !chosen)
 	if err != nil {

@@ -29,6 +29,7 @@ type runFlags struct {
 	on        string
 
 	skipValidation, withinBounds bool
+	cluster                      checker.Cluster // nil unless the command runs under MPI
 }
 
 func (f *runFlags) register(cmd *cobra.Command) {
@@ -136,7 +137,7 @@ func (f *runFlags) options(cmd *cobra.Command) checker.Options {
 	o.Context, o.Workers, o.MaxDistinct, o.MaxDepth, o.Exact = Context(cmd), f.workers, f.maxStates, f.maxDepth, f.exact
 	o.Symmetry, o.SkipValidation, o.WithinBounds = f.symmetry, f.skipValidation, f.withinBounds
 	f.store.set(&o)
-	o.Notes = cmd.ErrOrStderr()
+	o.Notes, o.Cluster = cmd.ErrOrStderr(), f.cluster
 	if v := f.variant(); v != (module.Variant{}) {
 		o.Variant = fmt.Sprintf("%+v", v)
 	}

@@ -1,8 +1,10 @@
 package command
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -15,7 +17,9 @@ import (
 )
 
 func (p *Program) models() *cobra.Command {
-	return &cobra.Command{
+	var asJSON bool
+	var files []string
+	cmd := &cobra.Command{
 		Use:   "models [NAME]",
 		Short: "List the models, or the constants of one",
 		Long: `List the models. Those marked (deep) are large, and check runs them only with -deep or
@@ -30,6 +34,11 @@ for -set and for files, the value, and the allowed values.`,
 			return p.completeModels(cmd, args, text)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if asJSON {
+				return p.modelsAsJSON(cmd.OutOrStdout(), &modelFlags{program: p, names: args, files: files})
+			} else if len(files) > 0 {
+				return errors.New("-file goes with -json")
+			}
 			tw := report.NewColumns(cmd.OutOrStdout())
 			if len(args) == 1 {
 				return p.showModel(tw, args[0])
@@ -55,6 +64,50 @@ for -set and for files, the value, and the allowed values.`,
 			return tw.Flush()
 		},
 	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "write JSON, one line for each model")
+	cmd.Flags().StringArrayVar(&files, "file", nil, "with -json: list the models of this TOML file instead")
+	return cmd
+}
+
+// listedModel is a model as JSON. Distinct and Depth are its pins.
+type listedModel struct {
+	Name      string            `json:"name"`
+	Module    string            `json:"module"`
+	Why       string            `json:"why"`
+	Deep      bool              `json:"deep,omitempty"`
+	Family    bool              `json:"family,omitempty"` // no pattern matches it
+	Live      bool              `json:"live,omitempty"`
+	Distinct  uint64            `json:"distinct,omitempty"`
+	Depth     int               `json:"depth,omitempty"`
+	Catches   []string          `json:"catches,omitempty"`
+	Constants map[string]string `json:"constants,omitempty"`
+}
+
+// modelsAsJSON writes the models that are named or in files, or else all.
+func (p *Program) modelsAsJSON(w io.Writer, m *modelFlags) (err error) {
+	var all []listedModel
+	list, families := gate.Cases(p.Modules)
+	for _, l := range p.lives() {
+		if !m.named() || len(m.files) == 0 && l.Name == m.names[0] && l.Model != l.Name {
+			all = append(all, listedModel{Name: l.Name, Module: l.module.Name, Why: l.Why, Live: true, Distinct: l.Pin.Distinct})
+		}
+	}
+	if m.named() {
+		if list, families = nil, nil; all == nil {
+			list, err = m.choose(module.Variant{})
+		}
+	}
+	for i, c := range slices.Backward(append(list, families...)) {
+		constants := map[string]string{}
+		for _, v := range c.Values() {
+			constants[v.Name] = v.Value
+		}
+		all = slices.Insert(all, 0, listedModel{c.Name, c.Module().Name, c.Why, c.Deep, i >= len(list), false, c.Distinct, c.Depth, c.Catches(), constants})
+	}
+	for i := 0; i < len(all) && err == nil; i++ {
+		err = json.NewEncoder(w).Encode(all[i])
+	}
+	return err
 }
 
 // writeModels writes rows of name, module and purpose, wrapped at 100 columns.

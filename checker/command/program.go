@@ -99,20 +99,22 @@ func (p *Program) Run(ctx context.Context, args []string, stdout, stderr io.Writ
 	cmd.SetOut(&pipe{Writer: stdout, cancel: cancel})
 	cmd.SetErr(stderr)
 	strict(cmd)
-	err := cmd.ExecuteContext(ctx)
-	var v Verdict
-	switch {
-	case err == nil:
-		return int(Holds)
-	case errors.As(err, &v):
-		return int(v)
-	case errors.Is(err, syscall.ENOMEM):
-		fmt.Fprintf(stderr, "%s: out of memory: %v\n", p.Name, err)
-		return int(Limit)
-	default:
-		fmt.Fprintf(stderr, "%s: %v\n", p.Name, err)
-		return int(Usage)
+	code, text := exitCode(cmd.ExecuteContext(ctx))
+	if text != "" {
+		fmt.Fprintf(stderr, "%s: %s\n", p.Name, text)
 	}
+	return int(code)
+}
+
+// exitCode returns the exit code for what a command has returned, and the message, if any.
+func exitCode(err error) (v Verdict, text string) {
+	switch {
+	case err == nil || errors.As(err, &v):
+		return v, ""
+	case errors.Is(err, syscall.ENOMEM):
+		return Limit, "out of memory: " + err.Error()
+	}
+	return Usage, err.Error()
 }
 
 var longFlag = regexp.MustCompile(`^-[a-z][a-z-]+(=|$)`)
@@ -153,6 +155,7 @@ Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O e
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
+	cmd.SetUsageTemplate(strings.ReplaceAll(cmd.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 100 "))
 	cmd.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	cmd.AddGroup(&cobra.Group{ID: GroupModels, Title: "Model checking:"})
 	cmd.AddGroup(p.Groups...)

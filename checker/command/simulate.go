@@ -63,6 +63,7 @@ was checked, and 3 if interrupted.`,
 	flags := cmd.Flags()
 	flags.Uint64Var(&f.opt.Seed, "seed", 1, "the seed of all random choices")
 	flags.Uint64Var(&f.opt.Behaviours, "behaviours", 0, "stop after so many behaviours (default: no limit)")
+	flags.Uint64Var(&f.opt.First, "first-behaviour", 0, "the number of the first behaviour, to split a seed's behaviours among runs")
 	flags.Int64Var(&f.behaviour, "behaviour", -1, "take this behaviour alone, and show its steps")
 	flags.IntVar(&f.opt.Depth, "depth", 100, "end each behaviour after so many steps")
 	flags.Float64Var(&f.seconds, "seconds", 10, "stop after so many seconds; 0: no limit")
@@ -91,7 +92,7 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 		return fmt.Errorf("-seconds %v: want a time, or 0 for no limit", f.seconds)
 	case changed("behaviour") && f.behaviour < 0:
 		return fmt.Errorf("-behaviour %d: behaviours are numbered from 0", f.behaviour)
-	case changed("behaviour") && changed("behaviours"):
+	case changed("behaviour") && (changed("behaviours") || changed("first-behaviour")):
 		return fmt.Errorf("-behaviour takes one, -behaviours many: want one of them")
 	case changed("swarm-states") && (!f.swarm || f.states < 1):
 		return fmt.Errorf("-swarm-states %d: goes with -swarm, and wants a number from 1", f.states)

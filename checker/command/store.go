@@ -78,7 +78,9 @@ func checkpointDir(dir, model string, models int) string {
 func (f *storeFlags) forModel(o *checker.Options, model string, models int) {
 	o.Checkpoint = checkpointDir(f.checkpoint, model, models)
 	o.Resume = checkpointDir(f.resume, model, models)
-	if models > 1 && !checker.HasCheckpoint(o.Resume) {
+	if models > 1 && o.Cluster != nil && o.Resume == o.Checkpoint {
+		o.Resume = "" // ranks find out together whether there is one
+	} else if models > 1 && o.Cluster == nil && !checker.HasCheckpoint(o.Resume) {
 		o.Resume = ""
 	}
 }

@@ -46,7 +46,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 		require.NoError(t, err)
 		pages = append(pages, found...)
 	}
-	command := regexp.MustCompile("(?m)(?:^ *|`|=1 )(?:go run \\./cmd/|bin/)?quorate ((?:'[^']*'|[^'`\n])+?)(?:`|  |$)")
+	command := regexp.MustCompile("(?m)(?:^ *|`|=1 )(?:go run \\./(?:cmd|spec)/|bin/)?quorate ((?:'[^']*'|[^'`\n])+?)(?:`|  |$)")
 	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json |^defects |^explore `)
 	const (
 		run      = "traces/recorded/seed-19"

@@ -41,7 +41,7 @@ var program = &command.Program{
 			cmd.GroupID = groupRuns
 			matching(cmd)
 		}
-		return append(all, prove, newExamples())
+		return append(all, prove, newCampaign(), newExamples())
 	},
 }
 

@@ -14,7 +14,7 @@ import (
 
 // TestSimulationsOfTheManual runs each with one short seed, which cannot meet all rare events.
 func TestSimulationsOfTheManual(t *testing.T) {
-	command := regexp.MustCompile("bin/tracegen (-sim [^`\n]+)")
+	command := regexp.MustCompile("bin/tracegen (-?sim [^`\n]+)")
 	for _, page := range []string{"docs/benchmarks.md", "docs/check-a-run.md", "docs/simulation.md", "traces/README.md"} {
 		text, err := os.ReadFile("../../" + page)
 		require.NoError(t, err)

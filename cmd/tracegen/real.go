@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -15,6 +14,9 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/impl/kraftd"
@@ -50,17 +52,20 @@ type realRun struct {
 	faults, other                    string
 }
 
-func newReal(flags *flag.FlagSet) *realRun {
-	r := &realRun{}
-	flags.IntVar(&r.nodes, "nodes", 0, "record a run of so many real processes, 1 to 8")
-	flags.IntVar(&r.crashes, "crashes", 3, "with -nodes: how many faults there are, spread over the run. A kill is of one node, every other time the leader, and one time in six of all")
-	flags.StringVar(&r.faults, "faults", faultKill, "with -nodes: which faults, a list with commas: "+strings.Join(allFaults, ", ")+"; or all of them")
-	flags.StringVar(&r.other, "other", "", "with -nodes: a tracegen of another version, which a node runs first, and then at every other start: upgrades and back, one node at a time")
-	flags.IntVar(&r.seconds, "seconds", 10, "with -nodes: time under load, in seconds")
-	flags.IntVar(&r.workers, "workers", 8, "with -nodes: concurrent clients")
-	flags.Int64Var(&r.snapshots, "snapshot-bytes", 0, "with -nodes: bytes of records between two snapshots, where the log then starts; 0: none. Some processes then stay down for longer")
-	flags.Uint64Var(&r.seed, "seed", 1, "with -nodes: whom to kill and what to ask; names the directory real-SEED")
-	return r
+func (r *realRun) register(cmd *cobra.Command) {
+	addGroup(cmd, "Cluster and load", func(flags *pflag.FlagSet) {
+		flags.IntVar(&r.nodes, "nodes", 3, "number of processes, 1 to 8")
+		flags.IntVar(&r.seconds, "seconds", 10, "time under load")
+		flags.IntVar(&r.workers, "workers", 8, "number of concurrent clients")
+		flags.Int64Var(&r.snapshots, "snapshot-bytes", 0, "take a snapshot and trim the log after so many bytes; some nodes then stay down until they need one (default: no snapshots)")
+		flags.StringVar(&r.other, "other", "", "a tracegen of another version: each node runs it first, and then at every other start")
+		flags.Uint64Var(&r.seed, "seed", 1, "chooses faults and requests, and names the directory real-SEED")
+	})
+	addGroup(cmd, "Faults", func(flags *pflag.FlagSet) {
+		flags.IntVar(&r.crashes, "crashes", 3, "number of faults, spread over the run; every other kill hits the leader, and one in six all nodes")
+		flags.StringVar(&r.faults, "faults", faultKill, "all, or some of: "+strings.Join(allFaults, ", "))
+	})
+	completeFrom(cmd, "faults", append([]string{"all"}, allFaults...)...)
 }
 
 const (

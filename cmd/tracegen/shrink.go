@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"regexp"
@@ -51,18 +50,15 @@ func kindOf(broken error) string {
 
 // line is the command that makes one run again.
 func (s *simulation) line(cfg *sim.Config) string {
-	line := fmt.Sprintf("tracegen -sim -check -seeds %d", cfg.Seed)
+	line := fmt.Sprintf("tracegen sim -check -seeds %d", cfg.Seed)
 	add := func(name string, is bool, value any) {
 		if is {
 			line += fmt.Sprintf(" -%s=%v", name, value)
 		}
 	}
-	s.flags.Visit(func(f *flag.Flag) {
-		switch f.Name {
-		case "ticks", "prevote", "no-faults", "lose-disks", "plain", "no-events", "twice":
-			add(f.Name, true, f.Value)
-		}
-	})
+	for _, name := range []string{"lose-disks", "no-events", "no-faults", "plain", "prevote", "ticks", "twice"} {
+		add(name, s.flags.Changed(name), s.flags.Lookup(name).Value)
+	}
 	add("voters", cfg.Voters > 0, cfg.Voters)
 	add("observers", cfg.Observers != 0, cfg.Observers)
 	add("clients", cfg.Clients > 0, cfg.Clients)

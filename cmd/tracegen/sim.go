@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"iter"
@@ -12,14 +11,16 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/impl/sim"
 )
 
 // simulation is the mode that records simulated runs.
 type simulation struct {
-	on bool
-	// base has what flags say as a configuration does; config adds what the others say.
+	// base has the flags that are fields of a configuration. config adds the others.
 	base                   sim.Config
 	seeds, preVote         string
 	ticks                  int64
@@ -28,36 +29,46 @@ type simulation struct {
 	script                 bool
 	plain, noEvents, quiet bool
 	checking               checking
-	flags                  *flag.FlagSet
+	flags                  *pflag.FlagSet // as parsed
 }
 
-func newSim(flags *flag.FlagSet) *simulation {
-	s := &simulation{flags: flags}
-	s.checking.register(flags)
-	flags.BoolVar(&s.on, "sim", false, "record simulated runs")
-	flags.StringVar(&s.seeds, "seeds", "1", "with -sim: seeds of the runs, as 7 or 1-20 or 1-5,9")
-	flags.IntVar(&s.base.Voters, "voters", 0, "with -sim: number of voters, 1 to 9; 0: by seed")
-	flags.IntVar(&s.base.Observers, "observers", 0, "with -sim: number of observers, up to 9, -1 for none; 0: by seed")
-	flags.IntVar(&s.base.Clients, "clients", 0, "with -sim: number of clients; 0: by seed")
-	flags.StringVar(&s.preVote, "prevote", "", "with -sim: on or off; empty: by seed")
-	flags.Int64Var(&s.ticks, "ticks", 0, "with -sim: virtual milliseconds with faults and clients; 0: by seed")
-	flags.Int64Var(&s.base.Steps, "steps", 0, "with -sim: at most so many steps of replicas with faults and clients; 0: no limit")
-	flags.BoolVar(&s.base.NoFaults, "no-faults", false, "with -sim: no crash, no loss, no delay")
-	flags.BoolVar(&s.base.LoseDisks, "lose-disks", false, "with -sim: crashes may take the disk with them, which can break safety")
-	flags.BoolVar(&s.noSnapshots, "no-snapshots", false, "with -sim: no snapshot is taken, and every log begins at 0")
-	flags.BoolVar(&s.noPauses, "no-pauses", false, "with -sim: no process stops and goes on, and no partition comes and goes quickly")
-	flags.BoolVar(&s.base.Members, "members", false, "with -sim: the voters are in the log, and change (KIP-853)")
-	flags.BoolVar(&s.base.SlowLinks, "slow-links", false, "with -sim: limit the bandwidth of links; replicas must catch up while clients write")
-	flags.BoolVar(&s.base.BeginsStatic, "begins-static", false, "with -members: the voters are static until a leader upgrades kraft.version")
-	flags.IntVar(&s.base.Heals, "heals", 1, "with -sim: how often, in between, all faults stop until the cluster has made progress")
-	flags.StringVar(&s.without, "without", "", "with -sim: kinds of faults to leave out, with commas, as loss,crash")
-	flags.StringVar(&s.only, "only", "", "with -sim: leave out all kinds of faults but these; none: all")
-	flags.BoolVar(&s.script, "script", false, "with -sim: print the faults as they happen, with their numbers")
-	flags.StringVar(&s.skip, "skip", "", "with -sim: faults to leave out, by the numbers that -script prints, as 3,7-9,12-")
-	flags.BoolVar(&s.plain, "plain", false, "with -sim: do not compress")
-	flags.BoolVar(&s.noEvents, "no-events", false, "with -sim: write no files, only run and check")
-	flags.BoolVar(&s.quiet, "quiet", false, "with -sim: print only runs that break a property, and the total")
-	return s
+func (s *simulation) register(cmd *cobra.Command) {
+	addGroup(cmd, "Runs", func(flags *pflag.FlagSet) {
+		flags.StringVar(&s.seeds, "seeds", "1", "seeds of the runs, as 7 or 1-20 or 1-5,9")
+		flags.Int64Var(&s.ticks, "ticks", 0, "virtual milliseconds with faults and clients (default: by seed)")
+		flags.Int64Var(&s.base.Steps, "steps", 0, "limit on steps of replicas with faults and clients (default: none)")
+	})
+	addGroup(cmd, "Cluster", func(flags *pflag.FlagSet) {
+		flags.IntVar(&s.base.Voters, "voters", 0, "number of voters, 1 to 9 (default: by seed)")
+		flags.IntVar(&s.base.Observers, "observers", 0, "number of observers, up to 9, or -1 for none (default: by seed)")
+		flags.IntVar(&s.base.Clients, "clients", 0, "number of clients (default: by seed)")
+		flags.StringVar(&s.preVote, "prevote", "", "on or off (default: by seed)")
+		flags.BoolVar(&s.noSnapshots, "no-snapshots", false, "take no snapshots, so every log starts at 0")
+		flags.BoolVar(&s.base.Members, "members", false, "keep the voter set in the log, and change it (KIP-853)")
+		flags.BoolVar(&s.base.BeginsStatic, "begins-static", false, "with -members: voters are static until a leader upgrades kraft.version")
+	})
+	addGroup(cmd, "Faults", func(flags *pflag.FlagSet) {
+		flags.BoolVar(&s.base.NoFaults, "no-faults", false, "no crashes, losses or delays")
+		flags.BoolVar(&s.noPauses, "no-pauses", false, "no paused processes, and no brief partitions")
+		flags.BoolVar(&s.base.LoseDisks, "lose-disks", false, "let crashes lose the disk, which can break safety")
+		flags.BoolVar(&s.base.SlowLinks, "slow-links", false, "limit bandwidth, so replicas must catch up while clients write")
+		flags.IntVar(&s.base.Heals, "heals", 1, "how often in a run all faults stop until the cluster makes progress")
+		flags.StringVar(&s.without, "without", "", "kinds of faults to leave out, as loss,crash")
+		flags.StringVar(&s.only, "only", "", "the only kinds of faults to inject, or none")
+		flags.BoolVar(&s.script, "script", false, "print each fault with its number")
+		flags.StringVar(&s.skip, "skip", "", "faults to leave out, by the numbers that -script prints, as 3,7-9,12-")
+	})
+	addGroup(cmd, "Validation", s.checking.register)
+	addGroup(cmd, "Output", func(flags *pflag.FlagSet) {
+		flags.BoolVar(&s.plain, "plain", false, "do not compress the files")
+		flags.BoolVar(&s.noEvents, "no-events", false, "write no files")
+		flags.BoolVar(&s.quiet, "quiet", false, "print only failed runs and the totals")
+		flags.BoolVar(&s.checking.json, "json", false, "with -check: print the totals and failures as JSON, also on SIGTERM")
+	})
+	completeFrom(cmd, "prevote", "on", "off")
+	for _, flag := range []string{"only", "without"} {
+		completeFrom(cmd, flag, strings.Split(sim.Knobs(0).Others().String(), ",")...)
+	}
 }
 
 func (s *simulation) config() (sim.Config, error) {
@@ -89,8 +100,8 @@ func (s *simulation) config() (sim.Config, error) {
 	default:
 		return c, fmt.Errorf("-prevote %q: want on or off", s.preVote)
 	}
-	if ch := &s.checking; !ch.on && (ch.workers != 1 || ch.twice != 0 || ch.period != 0 || ch.allMet || ch.pairs) {
-		return c, errors.New("-parallel, -twice, -for, -pairs and -all-met need -check")
+	if ch := &s.checking; !ch.on && (ch.workers != 1 || ch.twice != 0 || ch.period != 0 || ch.allMet || ch.pairs || ch.json) {
+		return c, errors.New("-parallel, -twice, -for, -pairs, -all-met and -json need -check")
 	} else if ch.workers < 1 || ch.period < 0 || ch.shrink < 0 {
 		return c, errors.New("-parallel: want 1 or more, and -for and -shrink cannot be negative")
 	}
@@ -171,7 +182,7 @@ func (s *simulation) record(out string, cfg sim.Config, stdout io.Writer) (stats
 	return stats, broken, nil
 }
 
-// printTotal shows the sums over all runs, and returns what could be met and never was.
+// printTotal prints the sums over all runs, and returns the possible rare events that never happened.
 func printTotal(w io.Writer, t *sim.Stats, cfg sim.Config) (never []string) {
 	fmt.Fprintf(w, "total: steps %d events %d virtual %.0f s; elections %d truncations %d; crashes %d (in a step %d, in a start %d); "+
 		"messages %d dropped %d duplicated %d; appends acked %d unknown %d failed %d; reads %d failed %d\n",
@@ -214,7 +225,7 @@ func parseSeeds(text string) ([][2]uint64, error) {
 	return list, nil
 }
 
-// seedsOf gives the seeds of ranges, and then those behind the last one for as long as more says so.
+// seedsOf yields the seeds of ranges, and then the following ones while more returns true.
 func seedsOf(ranges [][2]uint64, more func() bool) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		for i, r := range ranges {

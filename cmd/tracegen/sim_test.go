@@ -2,9 +2,11 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -117,9 +119,33 @@ func TestSimUsage(t *testing.T) {
 		require.Equal(t, exitUsage, code, c.args)
 		require.Contains(t, stderr, c.want, c.args)
 	}
-	code, _, stderr := tracegen("-help")
-	require.Equal(t, exitOK, code)
-	require.Contains(t, stderr, "-seeds")
+}
+
+func TestHelp(t *testing.T) {
+	for args, want := range map[string]string{"-help": "  sim  ", "-h": "  run  ", "sim -h": "\nFaults:\n", "help run": "--snapshot-bytes"} {
+		code, stdout, stderr := tracegen(strings.Fields(args)...)
+		require.Equal(t, exitOK, code)
+		require.Empty(t, stderr)
+		require.Contains(t, stdout, want)
+		require.NotContains(t, stdout, "--sim")
+		for line := range strings.Lines(stdout) {
+			require.LessOrEqual(t, len(line), 101, line)
+		}
+	}
+	_, stdout, _ := tracegen("__complete", "sim", "--prevote", "")
+	require.Contains(t, stdout, "on\noff\n")
+}
+
+// The command and the released spelling are the same, with one dash or two.
+func TestSpellings(t *testing.T) {
+	var first string
+	for _, args := range []string{"sim -observers -1 -no-events", "-sim -observers -1 -no-events", "--observers=-1 --no-events=true --sim"} {
+		code, stdout, stderr := tracegen(append(strings.Fields(args), "-steps", "200", "-out", t.TempDir())...)
+		require.Equal(t, exitOK, code, stderr)
+		require.Contains(t, stdout, " 0 observers ")
+		first = cmp.Or(first, stdout)
+		require.Equal(t, first, stdout)
+	}
 }
 
 // Why a run does not go on is said if there is no space on a disk.

@@ -1,17 +1,22 @@
 package main
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
-	"flag"
 	"fmt"
 	"hash"
 	"io"
+	"os"
+	"os/signal"
 	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
+
+	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/linear"
@@ -32,16 +37,17 @@ type checking struct {
 	allMet  bool
 	pairs   bool
 	shrink  int
+	json    bool
 }
 
-func (c *checking) register(flags *flag.FlagSet) {
-	flags.BoolVar(&c.on, "check", false, "with -sim: hold every run against the specification too, at once and in memory; only runs that fail are written")
-	flags.IntVar(&c.workers, "parallel", 1, "with -check: how many runs to make at once")
-	flags.Uint64Var(&c.twice, "twice", 0, "with -check: make every Nth run (whose seed N divides) twice, and compare the two; 0: none")
-	flags.DurationVar(&c.period, "for", 0, "with -check: go on with the seeds behind the last one for so long")
-	flags.IntVar(&c.shrink, "shrink", 300, "with -check: make at most so many runs to find a smaller one that fails as the first that failed does")
-	flags.BoolVar(&c.pairs, "pairs", false, "with -check: print how often replicas did what in which condition; it is a failure if a pair that can be never was")
-	flags.BoolVar(&c.allMet, "all-met", false, "with -check: it is a failure if something that should happen sometimes never did")
+func (c *checking) register(flags *pflag.FlagSet) {
+	flags.BoolVar(&c.on, "check", false, "validate each run against the specification, and write only failed runs")
+	flags.IntVar(&c.workers, "parallel", 1, "with -check: number of concurrent runs")
+	flags.Uint64Var(&c.twice, "twice", 0, "with -check: repeat each run whose seed `N` divides, to test determinism")
+	flags.DurationVar(&c.period, "for", 0, "with -check: continue past the last seed until this time has passed")
+	flags.IntVar(&c.shrink, "shrink", 300, "with -check: limit on runs spent reducing the first failure")
+	flags.BoolVar(&c.pairs, "pairs", false, "with -check: print coverage of actions by condition, and fail on a gap")
+	flags.BoolVar(&c.allMet, "all-met", false, "with -check: fail if a possible rare event never happened")
 }
 
 // gcPercent is that of debug.SetGCPercent while runs are checked.
@@ -60,8 +66,8 @@ type judged struct {
 	broken error
 }
 
-// judge makes one run, and holds it against everything that knows how it should be: the
-// properties of the simulator, the specification, the history of the clients.
+// judge makes one run, and checks it against the simulator's properties, the specification and the
+// clients' history.
 func (s *simulation) judge(cfg sim.Config) (j judged, err error) {
 	setup, err := cfg.Setup()
 	if err != nil {
@@ -109,7 +115,7 @@ func (s *simulation) judge(cfg sim.Config) (j judged, err error) {
 	return j, nil
 }
 
-// compare makes a run again, and says whether it was the same run, byte by byte.
+// compare makes a run again, and returns an error unless it is the same, byte for byte.
 func compare(cfg sim.Config) error {
 	var sums [2][]byte
 	for i := range sums {
@@ -120,7 +126,7 @@ func compare(cfg sim.Config) error {
 		sums[i] = h.Sum(nil)
 	}
 	if !slices.Equal(sums[0], sums[1]) {
-		return errors.New("a second run of the seed is another run: something is not a function of the seed")
+		return errors.New("two runs of the seed differ: the simulation is not deterministic")
 	}
 	return nil
 }
@@ -180,7 +186,7 @@ type survey struct {
 	total          sim.Stats
 	validated      int64
 	reached        map[string]int
-	failures       int
+	failures       []failure
 	err            error
 }
 
@@ -190,11 +196,18 @@ func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdo
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	began := time.Now()
 	v := survey{reached: map[string]int{}}
+	ctx, text := context.Background(), stdout
+	if s.checking.json {
+		var stop func()
+		ctx, stop = signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+		defer stop()
+		text = io.Discard
+	}
 	var wg sync.WaitGroup
 	running := make(chan struct{}, s.checking.workers)
 	for seed := range seedsOf(ranges, func() bool { return time.Since(began) < s.checking.period }) {
 		running <- struct{}{}
-		if v.enough() {
+		if v.enough() || ctx.Err() != nil {
 			break
 		}
 		wg.Go(func() {
@@ -202,21 +215,28 @@ func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdo
 			cfg := base
 			cfg.Seed = seed
 			j, err := s.judge(cfg)
-			v.take(&j, err, func(first bool) error { return s.fail(out, cfg, &j, first, stdout, stderr) })
+			v.take(&j, err, failure{Seed: seed, Repeat: s.line(&cfg)}, func(first bool) error { return s.fail(out, cfg, &j, first, text, stderr) })
 		})
 	}
 	wg.Wait()
 	if v.err != nil {
 		return exitUsage, v.err
 	}
-	never := v.print(stdout, base, time.Since(began))
+	if s.checking.json {
+		if err := v.writeJSON(stdout, base); err != nil {
+			return exitUsage, err
+		}
+	}
+	never := v.print(text, base, time.Since(began))
 	var missing []string
 	if s.checking.pairs {
-		fmt.Fprintf(stdout, "\n%s\n", &v.total.Pairs)
+		fmt.Fprintf(text, "\n%s\n", &v.total.Pairs)
 		missing = v.total.Pairs.Missing(base)
 	}
 	switch {
-	case v.failures > 0:
+	case len(v.failures) > 0:
+	case ctx.Err() != nil:
+		return exitInterrupted, nil
 	case len(missing) > 0:
 		fmt.Fprintf(stderr, "tracegen: in %d runs no replica ever: %s\n", v.runs, strings.Join(missing, ", "))
 	case s.checking.allMet && len(never) > 0:
@@ -230,11 +250,11 @@ func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdo
 func (v *survey) enough() bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.err != nil || v.failures >= maxFailures
+	return v.err != nil || len(v.failures) >= maxFailures
 }
 
 // take adds a run; fail is called if it failed.
-func (v *survey) take(j *judged, err error, fail func(first bool) error) {
+func (v *survey) take(j *judged, err error, f failure, fail func(first bool) error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if err != nil {
@@ -251,13 +271,14 @@ func (v *survey) take(j *judged, err error, fail func(first bool) error) {
 		v.compared++
 	}
 	if j.broken != nil {
-		v.failures++
-		v.err = errors.Join(v.err, fail(v.failures == 1))
+		f.Error = j.broken.Error()
+		v.failures = append(v.failures, f)
+		v.err = errors.Join(v.err, fail(len(v.failures) == 1))
 	}
 }
 
-// fail writes the files of a run that failed, and says how to make it again, and of the
-// first one a smaller run that fails in the same way.
+// fail writes the files of a failed run, and prints the command that repeats it. For the first
+// failure it also prints a smaller run that fails in the same way.
 func (s *simulation) fail(out string, cfg sim.Config, j *judged, first bool, stdout, stderr io.Writer) error {
 	fmt.Fprintf(stderr, "tracegen: seed %d: %v\n", cfg.Seed, j.broken)
 	again := *s
@@ -290,7 +311,7 @@ func (v *survey) print(w io.Writer, cfg sim.Config, took time.Duration) (never [
 	}
 	rate := func(n int64, d time.Duration) float64 { return float64(n) / max(d.Seconds(), 1e-9) }
 	fmt.Fprintf(w, "checked: %d runs in %.1f s, %d failed; %d made twice and compared; %.0f core steps/s, %.0f validated events/s\n",
-		v.runs, took.Seconds(), v.failures, v.compared, rate(v.total.Steps, took), rate(v.validated, took))
+		v.runs, took.Seconds(), len(v.failures), v.compared, rate(v.total.Steps, took), rate(v.validated, took))
 	if cpu := cputime.Used(); cpu > 0 {
 		fmt.Fprintf(w, "in a second of one processor: %.0f core steps simulated and %.0f events validated, both of one run\n", rate(v.total.Steps, cpu), rate(v.validated, cpu))
 	}

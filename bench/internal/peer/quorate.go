@@ -14,9 +14,9 @@ type QuorateResult struct {
 	checker.Result
 }
 
-// Quorate runs our checker on a model, as a process like the others.
+// Quorate runs our checker on a model, as a process like the others, and like them without symmetry.
 func Quorate(ctx context.Context, program, model string, args ...string) (*QuorateResult, error) {
-	r, err := Do(ctx, "", program, append([]string{"check", "-json", "-model", model}, args...)...)
+	r, err := Do(ctx, "", program, append([]string{"check", "-json", "-symmetry=false", "-model", model}, args...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,103 @@
+package explore
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/checker/internal/sample"
+	"github.com/quorate/quorate/checker/internal/store"
+)
+
+// colliding has only 16 different fingerprints of 64 bits.
+type colliding struct{ Spec[sample.GridState] }
+
+func (colliding) Fingerprint(s *sample.GridState) uint64 {
+	return store.HashWords(store.WordsOf(s))%16 + 1
+}
+
+func (colliding) tag(states []sample.GridState, tags []uint32) {
+	for i := range states {
+		tags[i] = store.TagOf(store.BytesOf(&states[i]))
+	}
+}
+
+func TestTagsTellCollidingStatesApart(t *testing.T) {
+	grid := NewGrid(sample.Grid{Side: 12})
+	want, err := Run(grid, Options{KeepGoing: true})
+	require.NoError(t, err)
+	for bits, complete := range map[int]bool{64: false, 96: true} {
+		r, err := Run(colliding{grid}, Options{KeepGoing: true, FingerprintBits: bits, SkipValidation: true})
+		require.NoError(t, err)
+		require.Equal(t, complete, r.Distinct == want.Distinct, "%d bits", bits)
+	}
+}
+
+func TestLargeSearchesBecomeWide(t *testing.T) {
+	relay := func() Spec[Tuple] {
+		return Interned(&sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2, Budgets: [4]uint8{0, 1, 0, 1}})
+	}
+	want, err := Run(relay(), Options{KeepGoing: true})
+	require.NoError(t, err)
+	require.Zero(t, want.FingerprintBits)
+	for expected, restarts := range map[uint64]int{0: 1, want.Distinct: 0} {
+		var notes strings.Builder
+		opt := Options{KeepGoing: true, largeFrom: want.Distinct / 2, ExpectedStates: expected, Notes: &notes, tableBits: 12}
+		r, err := Run(relay(), opt)
+		require.NoError(t, err)
+		RequireSameSearch(t, want, r)
+		require.Equal(t, 96, r.FingerprintBits)
+		require.Less(t, r.Omission, want.Omission/1e9)
+		require.Equal(t, restarts, strings.Count(notes.String(), "starting again"))
+	}
+
+	// A narrow checkpoint is resumed, outgrown and replaced by a wide one, which is resumed as such.
+	dir := t.TempDir()
+	for _, opt := range []Options{{MaxDepth: 2}, {Resume: dir, MaxDepth: want.Depth - 2, largeFrom: 100}, {Resume: dir}} {
+		opt.KeepGoing, opt.Checkpoint, opt.CheckpointEvery = true, dir, 1<<62
+		r, err := Run(relay(), opt)
+		require.NoError(t, err)
+		require.Equal(t, opt.Resume != "", r.FingerprintBits == 96)
+		if opt.MaxDepth == 0 {
+			RequireSameSearch(t, want, r)
+		}
+	}
+	_, err = Run(relay(), Options{FingerprintBits: 96, Mem: 1 << 30})
+	require.ErrorContains(t, err, "memory budget")
+}
+
+type zeros struct{}
+
+func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
+
+// A worker whose log is nearly at 2^32 states goes on, and finds its way back.
+func TestWorkerNumbersMoreThan32Bits(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the index of the log takes 128 MB")
+	}
+	const used = 1<<32 - 256
+	s, err := newSearch[sample.GridState](NewGrid(sample.Grid{Side: 40}), Options{Workers: 1, KeepGoing: true}, nil)
+	require.NoError(t, err)
+	defer s.free()
+	head, _ := binary.Append(nil, binary.LittleEndian, []uint64{used, 0, 0, used / 256, 0})
+	require.NoError(t, s.log(0).Restore(bufio.NewReader(io.MultiReader(bytes.NewReader(head), zeros{}))))
+	more, err := s.begin()
+	for more && s.distinct() < used+600 {
+		require.NoError(t, err)
+		require.NoError(t, s.expandLevel())
+		more, err = s.nextLevel()
+	}
+	require.Greater(t, s.distinct(), uint64(1<<32))
+	for index := s.distinct() - s.width; index < s.distinct(); index++ {
+		ref, err := s.refOf(store.MakeOrdinal(0, 0, index))
+		require.NoError(t, err)
+		trace, err := s.Trace(ref)
+		require.NoError(t, err)
+		require.Len(t, trace, s.depth)
+	}
+}

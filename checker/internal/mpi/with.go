@@ -1,0 +1,117 @@
+//go:build mpi
+
+package mpi
+
+/*
+#include <mpi.h>
+#include <time.h>
+
+static MPI_Comm ending;
+
+static int start(int *rank, int *size) {
+	int provided, rc = MPI_Init_thread(NULL, NULL, MPI_THREAD_SERIALIZED, &provided);
+	if (rc != MPI_SUCCESS || provided < MPI_THREAD_SERIALIZED) return 0;
+	MPI_Comm_rank(MPI_COMM_WORLD, rank);
+	MPI_Comm_size(MPI_COMM_WORLD, size);
+	MPI_Comm_dup(MPI_COMM_WORLD, &ending);
+	return 1;
+}
+
+// await polls a request, with pauses that double up to a limit. MPI's blocking calls spin, which
+// takes a core from ranks that are still working on the same machine.
+static int await(MPI_Request *request, long longest_pause, double seconds) {
+	struct timespec pause = {0, 20000};
+	double began = MPI_Wtime();
+	for (;;) {
+		for (int i = 0, done; i < 16; i++) {
+			MPI_Test(request, &done, MPI_STATUS_IGNORE);
+			if (done) return 1;
+		}
+		if (seconds > 0 && MPI_Wtime() - began > seconds) return 0;
+		nanosleep(&pause, NULL);
+		if (pause.tv_nsec < longest_pause) pause.tv_nsec *= 2;
+	}
+}
+
+// Both exchanges complete before they return, so MPI keeps no pointer to Go's memory.
+static void exchange_sizes(int *send, int *receive) {
+	MPI_Request request;
+	MPI_Ialltoall(send, 1, MPI_INT, receive, 1, MPI_INT, MPI_COMM_WORLD, &request);
+	await(&request, 1000000, 0);
+}
+
+static void exchange(void *send, int *send_sizes, int *send_at, void *receive, int *receive_sizes, int *receive_at) {
+	MPI_Request request;
+	MPI_Ialltoallv(send, send_sizes, send_at, MPI_BYTE, receive, receive_sizes, receive_at, MPI_BYTE, MPI_COMM_WORLD, &request);
+	await(&request, 300000, 0);
+}
+
+static int await_all(double seconds) {
+	MPI_Request request;
+	MPI_Ibarrier(ending, &request);
+	return await(&request, 1000000, seconds);
+}
+
+static void abort_all(int code) { MPI_Abort(MPI_COMM_WORLD, code); }
+*/
+import "C"
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+	"unsafe"
+)
+
+type world struct {
+	rank, size     C.int
+	sent, received []byte
+}
+
+// Start initializes MPI. Errors of later calls end all ranks, which is MPI's default.
+func Start() (World, error) {
+	var rank, size C.int
+	if C.start(&rank, &size) == 0 {
+		return nil, errors.New("MPI did not start with MPI_THREAD_SERIALIZED: use a library with thread support")
+	}
+	return &world{rank: rank, size: size}, nil
+}
+
+func (w *world) Rank() int { return int(w.rank) }
+func (w *world) Size() int { return int(w.size) }
+
+func (w *world) Exchange(send [][]byte) ([][]byte, error) {
+	ints := func() []C.int { return make([]C.int, w.size) }
+	sendSizes, sendAt, receiveSizes, receiveAt := ints(), ints(), ints(), ints()
+	w.sent = w.sent[:0]
+	for to, b := range send {
+		sendSizes[to], sendAt[to] = C.int(len(b)), C.int(len(w.sent))
+		if w.sent = append(w.sent, b...); len(w.sent) > math.MaxInt32 {
+			return nil, errTooLarge
+		}
+	}
+	C.exchange_sizes(&sendSizes[0], &receiveSizes[0])
+	total := 0
+	for from, n := range receiveSizes {
+		if receiveAt[from], total = C.int(total), total+int(n); total > math.MaxInt32 {
+			return nil, errTooLarge
+		}
+	}
+	w.sent, w.received = slices.Grow(w.sent, 1), slices.Grow(w.received[:0], total+1)[:total]
+	C.exchange(unsafe.Pointer(unsafe.SliceData(w.sent)), &sendSizes[0], &sendAt[0], unsafe.Pointer(unsafe.SliceData(w.received)), &receiveSizes[0], &receiveAt[0])
+	received := make([][]byte, w.size)
+	for from := range received {
+		received[from] = w.received[receiveAt[from]:][:receiveSizes[from]]
+	}
+	return received, nil
+}
+
+var errTooLarge = fmt.Errorf("a round has more than the %d bytes that MPI can count: use fewer workers in each rank", math.MaxInt32)
+
+func (w *world) AwaitAll(limit time.Duration) bool {
+	return C.await_all(C.double(limit.Seconds())) != 0
+}
+func (w *world) Close()         { C.MPI_Finalize() }
+func (w *world) Abort(code int) { C.abort_all(C.int(code)) }

@@ -1,0 +1,114 @@
+package campaign
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"reflect"
+	"time"
+)
+
+// result is the file that a job writes.
+type result struct {
+	Job Job `json:"job"`
+	// Build has the SHA-256 of each program that ran it.
+	Build   map[string]string `json:"build"`
+	Written time.Time         `json:"written"`
+	// Done counts the seeds or behaviours, from the first, that the findings are of.
+	Done     uint64 `json:"done"`
+	Finished bool   `json:"finished"`
+	Findings
+}
+
+// Findings are the part of results that is merged. They do not depend on timing, nor on how a plan
+// is split.
+type Findings struct {
+	Totals map[string]uint64 `json:"totals"`
+	// Coverage counts how often things happened, by group and name. Those that did not have 0.
+	Coverage map[string]map[string]uint64 `json:"coverage"`
+	Failures []Failure                    `json:"failures"`
+	// Inconclusive are the searches that a limit in the plan has ended.
+	Inconclusive []Failure `json:"inconclusive,omitempty"`
+}
+
+// Failure is something that went wrong, and the command that repeats it.
+type Failure struct {
+	What   string `json:"what"`
+	Repeat string `json:"repeat"`
+}
+
+func newFindings() Findings {
+	return Findings{Totals: map[string]uint64{}, Coverage: map[string]map[string]uint64{}, Failures: []Failure{}}
+}
+
+func (f *Findings) cover(group, name string, n uint64) {
+	if f.Coverage[group] == nil {
+		f.Coverage[group] = map[string]uint64{}
+	}
+	f.Coverage[group][name] += n
+}
+
+func (f *Findings) add(g *Findings) {
+	for name, n := range g.Totals {
+		f.Totals[name] += n
+	}
+	for group, counts := range g.Coverage {
+		for name, n := range counts {
+			f.cover(group, name, n)
+		}
+	}
+	f.Failures, f.Inconclusive = append(f.Failures, g.Failures...), append(f.Inconclusive, g.Inconclusive...)
+}
+
+func resultPath(dir string, j *Job) string {
+	return filepath.Join(dir, fmt.Sprintf("job-%05d.json", j.Index))
+}
+
+// load returns the result of a job, or nil if it has none. A file that is damaged, or of another
+// plan, is none.
+func load(dir string, j *Job) (*result, error) {
+	text, err := os.ReadFile(resultPath(dir, j))
+	if os.IsNotExist(err) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	r := &result{}
+	if json.Unmarshal(text, r) != nil || !reflect.DeepEqual(&r.Job, j) || r.Totals == nil || r.Coverage == nil || r.Done > j.Count {
+		return nil, nil
+	}
+	return r, nil
+}
+
+// save replaces the job's file atomically. A scheduler may run a job twice at once, so each writer
+// has its own temporary file.
+func (r *result) save(dir string) error {
+	r.Written = time.Now().UTC()
+	f, err := os.CreateTemp(dir, ".job-")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name())
+	e := json.NewEncoder(f)
+	e.SetIndent("", " ")
+	if err := cmp.Or(e.Encode(r), f.Chmod(0o644), f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), resultPath(dir, &r.Job))
+}
+
+// Identify returns the identity of a build: the SHA-256 of its executable.
+func Identify(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	sum := sha256.New()
+	_, err = io.Copy(sum, f)
+	return fmt.Sprintf("%x", sum.Sum(nil)), err
+}
