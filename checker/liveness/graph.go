@@ -29,7 +29,13 @@ type liveGraph struct {
 	labels []liveLabel
 	steps  []liveStep // by label
 	ids    map[liveStep]uint16
-	args   uint32 // the bits of parameters that any set looks at
+	// recent caches ids, since hashing a liveStep for the map is slow.
+	recent [1024]struct {
+		step  liveStep
+		id    uint16
+		known bool
+	}
+	args uint32 // the bits of parameters that any set looks at
 
 	weak, strong uint64
 	initials     []uint32 // by number of the initial state
@@ -93,7 +99,12 @@ func (l *liveRun[S]) compile() {
 // labelOf numbers what a step is.
 func (l *liveRun[S]) labelOf(process int, i contract.Instance, lost bool) uint16 {
 	e := liveStep{process, i.Action, lost, i.Args & l.args}
+	recent := &l.recent[(uint32(e.process+1)*31+uint32(e.action)*521+e.args*7)%uint32(len(l.recent))]
+	if recent.known && recent.step == e {
+		return recent.id
+	}
 	if id, ok := l.ids[e]; ok {
+		recent.step, recent.id, recent.known = e, id, true
 		return id
 	}
 	if len(l.labels) == maxLabels {

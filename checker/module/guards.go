@@ -9,6 +9,8 @@ type Drop struct {
 	Guard  Guard
 	// Refused, unless nil, is told of the first guard that refuses an action.
 	Refused *Refusal
+
+	refusals *refusalSet // if not nil, gets every guard that refuses
 }
 
 // Refusal is a guard that has refused an action.
@@ -17,8 +19,14 @@ type Refusal struct {
 	Guard  Guard
 }
 
-// Takes says whether it is this guard.
+// refusalSet has an entry for each action and guard.
+type refusalSet [256][256]bool
+
+// Takes reports whether this is the dropped guard. A specification calls it when a guard is false.
 func (d *Drop) Takes(action uint8, g Guard) bool {
+	if d.refusals != nil {
+		d.refusals[action][g] = true
+	}
 	if d.Refused != nil && d.Refused.Guard == 0 {
 		*d.Refused = Refusal{action, g}
 	}

@@ -48,13 +48,17 @@ func Of[M, R any](l *Listing[M, R]) *Module {
 	for i := range l.Mutations {
 		m.Mutations = append(m.Mutations, l.Mutations[i].Mutation)
 	}
-	if l.GuardsOf != nil {
-		for a, name := range l.Actions {
+	m.guardsIn = func(set *refusalSet) (names []string) { // nil: all
+		for a := 0; a < len(l.Actions) && l.GuardsOf != nil; a++ {
 			for _, g := range l.GuardsOf(uint8(a)) {
-				m.Guards = append(m.Guards, name+"."+l.Guards[g])
+				if set == nil || set[a][g] {
+					names = append(names, l.Actions[a]+"."+l.Guards[g])
+				}
 			}
 		}
+		return names
 	}
+	m.Guards = m.guardsIn(nil)
 	if m.Example = l.Example; m.Example == "" && len(m.Guards) > 0 {
 		m.Example = m.Guards[0]
 	}
@@ -89,6 +93,7 @@ func (b *builder[M, R]) model(m *M) *Model {
 	about := b.About(m)
 	about.module = b.module
 	about.made = func(v Variant) (Subject, error) { return b.make(m, v) }
+	about.watch = func(set *refusalSet) Subject { return b.New(m, b.cleanRules(), Drop{refusals: set}) }
 	about.set = func(list []Setting) (*Model, error) { return b.changed(m, about.Name, list) }
 	about.values = func() (list []Value) {
 		for _, c := range b.Constants {
@@ -143,6 +148,13 @@ func (s *Setting) where() string {
 	return s.Where + ": "
 }
 
+func (b *builder[M, R]) cleanRules() *R {
+	if b.Clean != nil {
+		return b.Clean()
+	}
+	return new(R)
+}
+
 // make is a model under a variant.
 func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
 	defer func() { // as checker.Interned does if a type cannot be a state
@@ -156,10 +168,7 @@ func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
 			panic(p)
 		}
 	}()
-	rules := new(R)
-	if b.Clean != nil {
-		rules = b.Clean()
-	}
+	rules := b.cleanRules()
 	if v.Mutation != "" {
 		mu, ok := Named(b.Mutations, func(mu *Mutated[R]) bool { return mu.ID == v.Mutation })
 		if !ok {

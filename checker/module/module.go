@@ -36,7 +36,8 @@ type Module struct {
 	// Along is what must be set too where a constant cannot be raised by itself.
 	Along map[string]Setting
 
-	blank func(name string) *Model
+	blank    func(name string) *Model
+	guardsIn func(*refusalSet) []string
 }
 
 // Model is a box that is explored to the end.
@@ -58,6 +59,7 @@ type Model struct {
 
 	module *Module
 	made   func(Variant) (Subject, error)
+	watch  func(*refusalSet) Subject
 	set    func([]Setting) (*Model, error)
 	values func() []Value
 }
@@ -140,6 +142,15 @@ func (m *Model) Module() *Module { return m.module }
 func (m *Model) New(v Variant) (checker.Runnable, error) {
 	s, err := m.made(v)
 	return s.Runnable, err
+}
+
+// RefusingGuards explores the model with one worker, and also returns the guards, as Action.Guard,
+// that were passed to [Drop.Takes]. Dropping any other guard cannot change this model.
+func (m *Model) RefusingGuards(opt checker.Options) (*checker.Result, []string, error) {
+	refusals := new(refusalSet)
+	opt.Workers = 1
+	r, err := m.watch(refusals).Run(opt)
+	return r, m.module.guardsIn(refusals), err
 }
 
 // Set is the model with constants set.

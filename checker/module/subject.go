@@ -79,11 +79,22 @@ func (l stepped[S]) Init(out *checker.Sink[S]) {
 	})
 }
 
+// adapter has the functions that pass steps to one sink, so that they are allocated only once.
+type adapter[S any] struct {
+	yield   func(Step[S])
+	bounded func(contract.Bound)
+}
+
 func (l stepped[S]) Next(s *S, out *checker.Sink[S]) {
-	l.Spec.Next(s, func(step Step[S]) {
-		*out.Slot() = *step.Next
-		out.Commit(step.Process, step.Instance, step.Violated, step.Reached)
-	}, out.Bounded)
+	a, _ := out.Adapter.(*adapter[S])
+	if a == nil {
+		a = &adapter[S]{bounded: out.Bounded, yield: func(step Step[S]) {
+			*out.Slot() = *step.Next
+			out.Commit(step.Process, step.Instance, step.Violated, step.Reached)
+		}}
+		out.Adapter = a
+	}
+	l.Spec.Next(s, a.yield, a.bounded)
 }
 
 func (l stepped[S]) Check(s *S) (violated, reached contract.Props) { return l.Spec.Check(s), 0 }

@@ -35,17 +35,16 @@ var DeletionModels = map[string][]string{
 // GuardDeletions takes away each guard of a module that makes a difference in the given
 // models, which are explored one after the other until one notices.
 func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDeletion, error) {
-	clean := map[string]*checker.Result{}
-	run := func(model, guard string, opt checker.Options) (*checker.Result, error) {
-		opt.SkipValidation = guard != "" // the clean model is validated
-		return gate.Explore(c, model, nil, module.Variant{DropGuard: guard}, opt)
-	}
-	for _, m := range models {
-		res, err := run(m, "", checker.Options{Workers: workers})
-		if err != nil {
-			return nil, fmt.Errorf("model %s: %w", m, err)
+	clean, refusing := map[string]*checker.Result{}, map[string][]string{}
+	for _, name := range models {
+		m, ok := c.ModelNamed(name)
+		if !ok {
+			return nil, fmt.Errorf("%s has no model %q", c.Name, name)
 		}
-		clean[m] = res
+		var err error
+		if clean[name], refusing[name], err = m.RefusingGuards(checker.Options{}); err != nil {
+			return nil, fmt.Errorf("model %s: %w", name, err)
+		}
 	}
 	guards := slices.DeleteFunc(slices.Clone(c.Guards), func(g string) bool {
 		action, _, _ := strings.Cut(g, ".")
@@ -54,8 +53,12 @@ func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDele
 	all, err := gate.AtOnce(workers, len(guards), func(i int) (*GuardDeletion, error) {
 		d, differs := &GuardDeletion{Guard: guards[i]}, false
 		for _, m := range models {
+			if !slices.Contains(refusing[m], d.Guard) {
+				continue // the run would be the clean one
+			}
 			was := clean[m]
-			res, err := run(m, d.Guard, checker.Options{Workers: 1, MaxDistinct: 5 * was.Distinct})
+			opt := checker.Options{Workers: 1, MaxDistinct: 5 * was.Distinct, ExpectedStates: was.Distinct, SkipValidation: true} // the clean model is validated
+			res, err := gate.Explore(c, m, nil, module.Variant{DropGuard: d.Guard}, opt)
 			if d.Property, err = caughtBy(was, res, err); err != nil {
 				return nil, fmt.Errorf("model %s without %s: %w", m, d.Guard, err)
 			}

@@ -42,6 +42,7 @@ type Sink[S any] struct {
 	novel   bool                     // one of the first steps of some action was committed
 	uses    [math.MaxUint8 + 1]uint8 // steps of each action, up to inspectUses
 	Detail  Detail
+	Adapter any // for package module, which keeps its callbacks here
 	fired   [math.MaxUint8 + 1]uint64
 	Within  [math.MaxUint8 + 1]uint64
 	fps     [ringSize]uint64

@@ -44,7 +44,24 @@ func HashStates(fps, words []uint64, size int) {
 		}
 		return
 	}
-	for i := range fps {
+	i := 0
+	for ; i+4 <= len(fps); i += 4 { // each hash is one chain of multiplications, so four overlap
+		a, b, c, d := words[i*size:][:size], words[(i+1)*size:][:size], words[(i+2)*size:][:size], words[(i+3)*size:][:size]
+		h, j := [4]uint64{}, 1
+		h0, h1, h2, h3 := uint64(HashK0), uint64(HashK0), uint64(HashK0), uint64(HashK0)
+		for ; j < size; j += 2 {
+			h0, h1 = Mix(a[j-1]^HashK1^h0, a[j]^HashK2), Mix(b[j-1]^HashK1^h1, b[j]^HashK2)
+			h2, h3 = Mix(c[j-1]^HashK1^h2, c[j]^HashK2), Mix(d[j-1]^HashK1^h3, d[j]^HashK2)
+		}
+		h[0], h[1], h[2], h[3] = h0, h1, h2, h3
+		for k, h := range &h {
+			if j == size {
+				h = Mix(words[(i+k+1)*size-1]^HashK1^h, HashK2)
+			}
+			fps[i+k] = max(Mix(h^HashK3, uint64(size)^HashK1), 1)
+		}
+	}
+	for ; i < len(fps); i++ {
 		fps[i] = max(HashWords(words[i*size:][:size]), 1)
 	}
 }
