@@ -15,8 +15,8 @@ type Constant = module.Constant[Model]
 
 // Constants of every model, in the order in which they are told.
 var Constants = []Constant{
-	module.Text("voters", "1 to 6", func(m *Model) string { return strconv.Itoa(m.Voters) }, resized(func(m *Model) *int { return &m.Voters }, 1)),
-	module.Text("observers", "0 to 5", func(m *Model) string { return strconv.Itoa(m.Observers) }, resized(func(m *Model) *int { return &m.Observers }, 0)),
+	module.Text("voters", "1 to 7", func(m *Model) string { return strconv.Itoa(m.Voters) }, resized(func(m *Model) *int { return &m.Voters }, 1)),
+	module.Text("observers", "0 to 6", func(m *Model) string { return strconv.Itoa(m.Observers) }, resized(func(m *Model) *int { return &m.Observers }, 0)),
 	module.Text("pre-vote", "replicas that know pre-votes, as A,B, all or none", func(m *Model) string { return setText(m.PreVote, m.Size()) },
 		func(m *Model, v string) (err error) { m.PreVote, err = parseSet(v, m.Size()); return err }),
 	module.Number("epochs", 1, MaxStarts, func(m *Model) *Epoch { return &m.Epochs }),
@@ -117,6 +117,8 @@ func (m *Model) Check() error {
 		return fmt.Errorf("%d epochs; 1 to %d fit", m.Epochs, MaxStarts)
 	case m.InFlight < 1 || m.InFlight > contract.MaxMessages:
 		return fmt.Errorf("%d messages in flight; 1 to %d fit", m.InFlight, contract.MaxMessages)
+	case m.Size() == contract.MaxProcesses && m.InFlight == contract.MaxMessages:
+		return fmt.Errorf("%d messages in flight; with %d replicas, %d fit", m.InFlight, m.Size(), m.InFlight-1)
 	case m.PreVote&^all != 0:
 		return fmt.Errorf("pre-votes on %s; there are %s", m.PreVote, all)
 	case m.Stand != nil && len(m.Stand) < int(m.Epochs):

@@ -26,8 +26,8 @@ func TestConstantsAreReadAsTheyAreWritten(t *testing.T) {
 func TestConstantsOutOfRange(t *testing.T) {
 	for _, c := range []struct{ name, value, says string }{
 		{"epoch", "2", "no constant \"epoch\"; there are voters, "},
-		{"voters", "7", "voters=7: want a number from 1 to 6"},
-		{"voters", "0", "from 1 to 6"},
+		{"voters", "8", "voters=8: want a number from 1 to 7"},
+		{"voters", "0", "from 1 to 7"},
 		{"epochs", "many", "epochs=many: want a number"},
 		{"epochs", "7", "from 1 to 6"},
 		{"records", "256", "from 0 to 255"},
@@ -48,7 +48,7 @@ func TestConstantsOutOfRange(t *testing.T) {
 func TestConstantsThatDoNotFitEachOther(t *testing.T) {
 	for _, c := range []struct{ model, name, value, says string }{
 		{"commit", "epochs", "2", "who may stand in 1 epochs of 2"},
-		{"commit", "observers", "4", "6 replicas fit"},
+		{"commit", "observers", "5", "7 replicas fit"},
 		{"election", "crashes", "1", "merge-flush hides"},
 		{"figure8", "voters", "2", "{C} may stand in epoch 2; the voters are {AB}"},
 		{"new-directory", "rejoins", "true", "it needs lost-disks=1, removes, adds"},
