@@ -77,7 +77,6 @@ func (p *Program) endTogether(world mpi.World, err error, stderr io.Writer) erro
 		fmt.Fprintf(stderr, "%s: rank %d: %s\n", p.Name, world.Rank(), text)
 		world.Abort(int(code))
 	}
-	defer world.Close()
 	all, err := world.Exchange(slices.Repeat([][]byte{append([]byte{byte(code)}, text...)}, world.Size()))
 	if err != nil {
 		return err
@@ -86,6 +85,7 @@ func (p *Program) endTogether(world mpi.World, err error, stderr io.Writer) erro
 	if world.Rank() == 0 && len(first) > 1 {
 		fmt.Fprintf(stderr, "%s: %s\n", p.Name, first[1:])
 	}
+	world.Close(int(first[0]))
 	return Verdict(first[0]).Err()
 }
 

@@ -60,6 +60,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
+	"runtime"
 	"slices"
 	"time"
 	"unsafe"
@@ -72,6 +74,7 @@ type world struct {
 
 // Start initializes MPI. Errors of later calls end all ranks, which is MPI's default.
 func Start() (World, error) {
+	runtime.LockOSThread() // the thread that starts MPI must end it
 	var rank, size C.int
 	if C.start(&rank, &size) == 0 {
 		return nil, errors.New("MPI did not start with MPI_THREAD_SERIALIZED: use a library with thread support")
@@ -113,5 +116,10 @@ var errTooLarge = fmt.Errorf("a round has more than the %d bytes that MPI can co
 func (w *world) AwaitAll(limit time.Duration) bool {
 	return C.await_all(C.double(limit.Seconds())) != 0
 }
-func (w *world) Close()         { C.MPI_Finalize() }
 func (w *world) Abort(code int) { C.abort_all(C.int(code)) }
+
+// Close has a time limit because MPI_Finalize of MPICH 4.0 can hang for ever over TCP.
+func (w *world) Close(code int) {
+	defer time.AfterFunc(20*time.Second, func() { os.Exit(code) }).Stop()
+	C.MPI_Finalize()
+}
