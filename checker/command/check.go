@@ -265,7 +265,7 @@ func again(cmd *cobra.Command, flags ...string) string {
 func (p *Program) worth(cmd *cobra.Command, model string) {
 	fmt.Fprintf(cmd.OutOrStdout(), "  What larger bounds say, and what they take: %s check -model %s -larger 5s\n", p.Name, model)
 	if p.Nearby != "" {
-		fmt.Fprintf(cmd.OutOrStdout(), "  Which mistakes in the changed lines the models would notice: %s\n", p.Nearby)
+		fmt.Fprintf(cmd.OutOrStdout(), "  To mutation-test the changed lines: %s\n", p.Nearby)
 	}
 }
 

@@ -91,7 +91,7 @@ reached before that could be said.`,
 	flags.StringSliceVar(&opt.On, "fields", nil, "compare only these fields of states, as FIELD,FIELD or PROCESS.FIELD")
 	flags.StringSliceVar(&opt.Actions, "actions", nil, "also compare these actions, and the process that takes them")
 	flags.BoolVar(&opt.First, "first", false, "stop at the first difference, whichever side it is on")
-	flags.BoolVar(&opt.Count, "count", false, "explore both sides to the end and count what states they have in common")
+	flags.BoolVar(&opt.Count, "count", false, "explore both sides to the end and count the states that they share")
 	f.registerLimits(cmd)
 	f.output.Register(cmd)
 	models.register(cmd, "the model")

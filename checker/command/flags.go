@@ -149,7 +149,7 @@ func (f *runFlags) write(e *gate.Case, r *checker.Result) error {
 	return f.output.result(e, e.Under(f.variant()), r)
 }
 
-// Profiled gives a command, which has its RunE, the flag that has it write a profile of itself.
+// Profiled returns a command, which has its RunE, the flag that has it write a profile of itself.
 func Profiled(cmd *cobra.Command) {
 	name := cmd.Flags().String("profile", "", "write a profile of the run to the working directory: cpu, mem, mutex, block, trace")
 	Complete(cmd, "profile", Fixed("cpu", "mem", "mutex", "block", "trace"))

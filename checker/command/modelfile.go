@@ -234,7 +234,7 @@ func (t *modelTable) model(p *Program) (*gate.Case, error) {
 func (t *modelTable) base(p *Program, texts map[string]string) (*module.Model, error) {
 	if like := texts[keyLike]; like != "" {
 		if texts[keyModule] != "" {
-			return nil, fmt.Errorf("%s: module says what like says already", t.at(keyModule))
+			return nil, fmt.Errorf("%s: like already sets the module: remove one of them", t.at(keyModule))
 		}
 		c, err := gate.Find(p.Modules, like)
 		if err != nil {

@@ -130,7 +130,7 @@ func (p *Program) showModel(tw *tabwriter.Writer, name string) error {
 		for _, mu := range l.Mutations {
 			fmt.Fprintf(tw, "  catches\t%s\n", mu.ID)
 		}
-		fmt.Fprintf(tw, "  judge it\t%s live -model %s\n", p.Name, l.Name)
+		fmt.Fprintf(tw, "  check it\t%s live -model %s\n", p.Name, l.Name)
 		return tw.Flush()
 	}
 	c, err := gate.Find(p.Modules, name)
@@ -167,7 +167,7 @@ func (m *modelFlags) register(cmd *cobra.Command, usage string) {
 // named says that models were named or described.
 func (m *modelFlags) named() bool { return len(m.names)+len(m.files) > 0 }
 
-// choose gives the models to run: those named or described, or else those that a
+// choose returns the models to run: those named or described, or else those that a
 // variant is for, or else all.
 func (m *modelFlags) choose(v module.Variant) ([]*gate.Case, error) {
 	settings, err := parseSettings(m.set)
@@ -202,7 +202,7 @@ func (m *modelFlags) choose(v module.Variant) ([]*gate.Case, error) {
 	return list, nil
 }
 
-// one gives the only model that was named or described, or the only one that there is.
+// one returns the only model that was named or described, or the only one that there is.
 func (m *modelFlags) one() (*gate.Case, error) {
 	if !m.named() {
 		models, _ := gate.Cases(m.program.Modules)
@@ -244,7 +244,7 @@ func (m *modelFlags) described() ([]*gate.Case, error) {
 	return gate.Matching(m.names, list, nil)
 }
 
-// chosenFor gives the models that a variant is for, or all if there is none.
+// chosenFor returns the models that a variant is for, or all if there is none.
 func (p *Program) chosenFor(v module.Variant) ([]*gate.Case, error) {
 	all, _ := gate.Cases(p.Modules)
 	if v.Mutation == "" {

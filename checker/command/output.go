@@ -112,7 +112,7 @@ func (o *Output) Check() error {
 	return nil
 }
 
-// writable says whether a file can be written, and leaves no trace of the attempt.
+// writable reports whether a file can be written, and leaves no trace of the attempt.
 func writable(file string) error {
 	f, err := os.OpenFile(file, os.O_WRONLY, 0)
 	if errors.Is(err, os.ErrNotExist) {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker"
 )
 
-// Progress says whether a run tells how far it is. On a terminal it does if it
+// Progress reports whether a run tells how far it is. On a terminal it does if it
 // takes long, elsewhere a line each minute: a log then shows that it is alive.
 type Progress struct{ on bool }
 

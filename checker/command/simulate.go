@@ -72,7 +72,7 @@ was checked, and 3 if interrupted.`,
 	flags.StringArrayVar(&f.weights, "weight", nil, "multiply the chance of an action, as ACTION=0.1; 0 switches it off; may be given several times")
 	flags.BoolVar(&f.opt.Even, "even", false, "draw actions evenly; by default, each behaviour draws its own action weights")
 	flags.StringSliceVar(&f.opt.Properties, "property", nil, "a property to check; may be given several times (default: all)")
-	flags.BoolVar(&f.opt.KeepGoing, "keep-going", false, "go on after a violation")
+	flags.BoolVar(&f.opt.KeepGoing, "keep-going", false, "continue after a violation")
 	flags.BoolVar(&f.opt.Raw, "raw", false, "show counterexamples as they were found, not shortened")
 	flags.IntVar(&f.variant.workers, "workers", 0, "goroutines that take behaviours (default: one for each core)")
 	flags.BoolVar(&f.variant.json, "json", false, "write JSON: as -format json")

@@ -31,10 +31,10 @@ func (f *storeFlags) register(cmd *cobra.Command) {
 	f.cmd = cmd
 	flags := cmd.Flags()
 	flags.Var(&f.mem, "mem", "memory for states, as 500M or 4G; what does not fit goes to disk (default: no limit, no disk)")
-	flags.StringVar(&f.dir, "dir", "", "directory for what goes to disk (default: $TMPDIR, or else /tmp, or /var/tmp where /tmp is memory)")
-	flags.StringVar(&f.parents, "parents", "", "where to keep what counterexamples are rebuilt from: memory or disk (default: memory, with -mem disk)")
+	flags.StringVar(&f.dir, "dir", "", "directory for spill files (default: $TMPDIR, or else /tmp, or /var/tmp where /tmp is memory)")
+	flags.StringVar(&f.parents, "parents", "", "where to keep the parent links for counterexamples: memory or disk (default: memory, with -mem disk)")
 	flags.IntVar(&f.bits, "fingerprint-bits", 0, "64 or 96 (default: 96 from 500 million states on, and under MPI)")
-	flags.StringVar(&f.checkpoint, "checkpoint", "", "directory to write checkpoints to, from which -resume goes on, also after kill -9; of several models each has a directory in it")
+	flags.StringVar(&f.checkpoint, "checkpoint", "", "directory for checkpoints, which -resume reads, also after kill -9; with several models, each gets a subdirectory")
 	flags.DurationVar(&f.every, "checkpoint-every", 10*time.Minute, "time between checkpoints, which are written between two levels")
 	flags.StringVar(&f.resume, "resume", "", "directory with a checkpoint to go on from, with any number of workers")
 }

@@ -178,7 +178,7 @@ func (c *Case) Changed() string {
   and for liveness. If all hold, pin the new numbers.`, c.Module().Name, models, Count(states))
 }
 
-// met says whether a run that came to its end did so as it must.
+// met reports whether a run that came to its end did so as it must.
 func (x Expectation) met(r *checker.Result) bool {
 	switch x.Verdict {
 	case "violates":

@@ -36,7 +36,7 @@ func Find(modules []*module.Module, name string) (*Case, error) {
 	return list[0], nil
 }
 
-// Matching gives the models with these names, or whose names match these patterns,
+// Matching returns the models with these names, or whose names match these patterns,
 // each once, in the order in which they were asked for. Others are known by name only.
 func Matching(names []string, list, others []*Case) ([]*Case, error) {
 	var out []*Case

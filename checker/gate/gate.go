@@ -88,7 +88,7 @@ func (g *Gate) Section(title string, part func(*Gate) error) error {
 	return err
 }
 
-// Outcome says whether all is as it should be.
+// Outcome reports whether all is as it should be.
 func (g *Gate) Outcome() Verdict {
 	switch {
 	case g.Wrong > 0:
@@ -108,7 +108,7 @@ func (g *Gate) Verdict() Verdict {
 			fmt.Fprintf(g.Out, "  Checks outside the tables of models: %d, marked with *, capitals or \"unexplained:\"\n", g.Wrong-g.covered)
 		}
 		if g.changed {
-			fmt.Fprintln(g.Out, "A count with * is another than the one that is pinned: a change reaches other states than before.")
+			fmt.Fprintln(g.Out, "A count with * differs from its pin: a change has altered the reachable states.")
 		}
 		if g.blocked {
 			fmt.Fprintln(g.Out, "Something that should happen is never reached, so properties may hold only because progress is\nblocked. Look for a wrong guard or a bound that is too low. Do not pin these counts.")

@@ -48,7 +48,7 @@ func (g *Gate) runLives(m *module.Module, bugs bool) (all []liveRun, err error) 
 	return slices.DeleteFunc(all, func(r liveRun) bool { return err == nil && r.Status == checker.Limit }), err
 }
 
-// asPinned says whether the numbers are those of the model, or the lasso that of the bug.
+// asPinned reports whether the numbers are those of the model, or the lasso that of the bug.
 func (r *liveRun) asPinned() bool {
 	if r.bug != nil {
 		p := &r.Properties[0]

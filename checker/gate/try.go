@@ -21,7 +21,7 @@ type Attempt struct {
 	Parting string
 }
 
-// AsPinned says whether the mutation was caught in as many steps as it must be, or did
+// AsPinned reports whether the mutation was caught in as many steps as it must be, or did
 // no harm if it should not.
 func (a *Attempt) AsPinned() bool {
 	if a.Mutation.Harmless != "" {
@@ -97,7 +97,7 @@ func TryAll(m *module.Module, opt checker.Options) ([]*Attempt, error) {
 	return AtOnce(at, len(all), func(i int) (*Attempt, error) { return Try(m, all[i], opt) })
 }
 
-// Alone says whether a mutation goes unnoticed in its model without one of the topics
+// Alone reports whether a mutation goes unnoticed in its model without one of the topics
 // that meet there. All properties are asked that do not restate a guard.
 func Alone(m *module.Module, mu *module.Mutation, without string, opt checker.Options) (unnoticed bool, err error) {
 	for _, p := range m.Properties {

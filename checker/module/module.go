@@ -182,7 +182,7 @@ func (m *Module) MutationNamed(id string) (*Mutation, bool) {
 	return Named(m.Mutations, func(x *Mutation) bool { return x.ID == id })
 }
 
-// OnlyInTheEnd says whether a mutation breaks no safety property, but one of liveness.
+// OnlyInTheEnd reports whether a mutation breaks no safety property, but one of liveness.
 func (m *Module) OnlyInTheEnd(mu *Mutation) bool {
 	return (mu.Model == "" || mu.Harmless != "") && slices.ContainsFunc(m.Lives, func(l Live) bool {
 		return slices.ContainsFunc(l.Mutations, func(x LiveMutation) bool { return x.ID == mu.ID })

@@ -86,7 +86,7 @@ many operations it looked at, in which it found nothing wrong.`,
 	f := cmd.Flags()
 	f.BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
 	f.StringVar(&c.pictures, "picture", "", "a directory for porcupine's pages, one for each run that is not linearizable, with its marks beside the operations")
-	f.StringVar(&c.initial, "initial", "", "what each register or key holds at first, for histories of a key-value store (default: nothing)")
+	f.StringVar(&c.initial, "initial", "", "the initial value of each register or key, for histories of a key-value store (default: nothing)")
 	f.IntVar(&c.limits.Ops, "register-ops", 500, "how many operations to search for an order of the register")
 	f.DurationVar(&c.objects.Time, "object-time", 30*time.Second, "how long to search for an order of a history of objects")
 	f.IntVar(&c.objects.Orders, "object-orders", 500_000, "how many beginnings of orders to remember in that search, some 150 bytes each")

@@ -54,7 +54,7 @@ func TestModelFilesThatAreWrong(t *testing.T) {
 		{"[[model]]\nname = 'a'\nmerge_flush = 1", `m.toml:3: merge-flush=1: "1" is neither true nor false`},
 		{"[[model]]\nname = 'a'\nimmediate = ['Vote', 'Ping']", `m.toml:3: immediate=Vote,Ping: no kind of message "Ping"`},
 		{"[[model]]\nname = 'a'\nlike = 'figure9'", `m.toml:3: like: unknown model "figure9", did you mean "figure8"?`},
-		{"[[model]]\nname = 'a'\nlike = 'figure8'\nmodule = 'election'", `m.toml:4: module says what like says already`},
+		{"[[model]]\nname = 'a'\nlike = 'figure8'\nmodule = 'election'", `m.toml:4: like already sets the module: remove one of them`},
 		{"[[model]]\nname = 'a'\nmodule = 'elections'", `m.toml:3: unknown module "elections"`},
 		{"[[model]]\nname = 'a'\nmutation = 'KAFKA-1'", `m.toml:3: unknown mutation "KAFKA-1"`},
 		{"[[model]]\nname = 'a'\ndrop_guard = 'BecomeLeader'", `m.toml:3: a guard is named Action.Guard`},

@@ -97,14 +97,14 @@ read or written, 3 a search budget was used up before an answer.`,
 	f.Lookup("output").Usage = "write the picture of a rejected run to this file; of an accepted run there is none"
 	hiddenFlags(cmd, &opt)
 	f.BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
-	f.BoolVar(&stats, "stats", false, "print what it cost: events a second, memory, hidden steps")
+	f.BoolVar(&stats, "stats", false, "print the cost: events per second, memory, hidden steps")
 	f.BoolVar(&invariants, "invariants", true, "check the properties of the specification too")
 	f.BoolVar(&kafkaLog, "kafka-log", false, "the files are logs of one cluster of Apache Kafka (docs/kafka-logs.md)")
 	f.StringVar(&runFile, "run", "", "a run.json to use for all runs")
 	return cmd
 }
 
-// hiddenFlags gives a command the flags that allow hidden steps.
+// hiddenFlags returns a command the flags that allow hidden steps.
 func hiddenFlags(cmd *cobra.Command, opt *traces.Options) {
 	cmd.Flags().IntVar(&opt.Hidden, "hidden", 0, "how many hidden steps there may be between two events of a node (default 0)")
 	cmd.Flags().Int32SliceVar(&opt.HiddenAt, "hidden-at", nil, "the nodes that may take hidden steps (default all)")

@@ -55,7 +55,7 @@ so; ` + "`quorate trace check -hidden N`" + ` looks for what is not shown.`,
 	}
 	f := cmd.Flags()
 	f.StringVarP(&out, "output", "o", "", "the directory to write, which must not hold a run (required)")
-	f.StringSliceVar(&without, "without", nil, "what no event says")
+	f.StringSliceVar(&without, "without", nil, "fields to remove from every event")
 	f.Int32SliceVar(&nodes, "lose", nil, "nodes whose traces are lost")
 	command.Complete(cmd, "without", command.Fixed(traces.Degradable()...))
 	return cmd

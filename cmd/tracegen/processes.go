@@ -231,7 +231,7 @@ func (c *processes) fullDisks() error {
 	for _, p := range c.all {
 		for line := range strings.Lines(p.stderr.String()) {
 			if strings.Contains(line, noSpace) {
-				errs = append(errs, fmt.Errorf("node %d says: %s", p.id, tail(line)))
+				errs = append(errs, fmt.Errorf("node %d logged: %s", p.id, tail(line)))
 				break
 			}
 		}
@@ -244,7 +244,7 @@ func (c *processes) fullDisks() error {
 	return errors.Join(errs...)
 }
 
-// tryDisk says whether a directory takes another file of some size.
+// tryDisk reports whether a directory takes another file of some size.
 func tryDisk(dir string) error {
 	f, err := os.CreateTemp(dir, ".space-")
 	if err != nil {

@@ -153,5 +153,5 @@ func TestFullDisks(t *testing.T) {
 	c := &processes{dir: t.TempDir(), work: t.TempDir(), all: []*process{{id: 1}, {id: 2}}}
 	require.NoError(t, c.fullDisks())
 	c.all[1].stderr.WriteString("level=INFO msg=started\nlevel=ERROR msg=\"write x: no space left on device\"\n")
-	require.EqualError(t, c.fullDisks(), `node 2 says: level=ERROR msg="write x: no space left on device"`)
+	require.EqualError(t, c.fullDisks(), `node 2 logged: level=ERROR msg="write x: no space left on device"`)
 }

@@ -139,7 +139,7 @@ func (id identity) differs(of identity) string {
 		switch name := a.Type().Field(i).Name; {
 		case reflect.DeepEqual(x, y):
 		case name == "Digest":
-			list = append(list, "actions, properties or limits are others")
+			list = append(list, "actions, properties or limits differ")
 		default:
 			list = append(list, fmt.Sprintf("%s is %v there and %v here", strings.ToLower(name), y, x))
 		}
@@ -175,7 +175,7 @@ func (s *search[S]) openCheckpoints() (err error) {
 func (s *search[S]) claimCheckpoints() error {
 	root := s.opt.Checkpoint
 	if s.goal != nil && (root != "" || s.opt.Resume != "") { // no checkpoint can tell functions apart
-		return fmt.Errorf("only a search that judges properties has checkpoints")
+		return fmt.Errorf("only a search that checks properties has checkpoints")
 	}
 	if root == "" {
 		return nil
@@ -392,7 +392,7 @@ func saveKeys(w *bufio.Writer, keys iter.Seq[uint64]) error {
 	return nil
 }
 
-// merged gives the keys of both, which ascend, in order.
+// merged returns the keys of both, which ascend, in order.
 func merged(a, b iter.Seq[uint64]) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		next, stop := iter.Pull(b)

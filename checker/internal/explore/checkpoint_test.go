@@ -107,7 +107,7 @@ func TestResumeRefusesAnotherSearch(t *testing.T) {
 			return err
 		},
 		"spec is grid there and loops here": func() error { _, err := Run(&loops{size: 10}, Options{Resume: dir}); return err },
-		"actions, properties or limits are others": func() error {
+		"actions, properties or limits differ": func() error {
 			_, err := Run(NewGrid(sample.Grid{Side: 100, Properties: []contract.Property{{Name: "More"}}}), Options{Resume: dir})
 			return err
 		},

@@ -124,7 +124,7 @@ func (s *search[S]) rotate(by *worker[S]) {
 	t.Replace(d.old, &d.old)
 }
 
-// ascending gives the keys of a table in order. Keys are out of order only within
+// ascending returns the keys of a table in order. Keys are out of order only within
 // a row of used slots, or if the row at the end has gone on at the beginning.
 func ascending(slots []uint64) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/sample"
 )
 
-// SmallRelay gives a relay of the same kind with fewer states.
+// SmallRelay returns a relay of the same kind with fewer states.
 func SmallRelay(sys contract.System[sample.RelayR, sample.RelayM, sample.RelayG]) contract.System[sample.RelayR, sample.RelayM, sample.RelayG] {
 	small := *sys.(*sample.Relay)
 	switch {

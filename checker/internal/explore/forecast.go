@@ -25,7 +25,7 @@ var forecastSpread = []struct{ upTo, low, high float64 }{
 	{0.05, 0.12, 1.2}, {0.15, 0.25, 1.2}, {0.4, 0.3, 1.5}, {0.8, 0.4, 2.5}, {1.5, 0.4, 11}, {3, 0.4, 13},
 }
 
-// forecast gives a range for the number of distinct states, from the widths of the
+// forecast returns a range for the number of distinct states, from the widths of the
 // levels so far; false while it cannot be told.
 func forecast(levels []uint64) (low, high float64, ok bool) {
 	n := len(levels)

@@ -34,7 +34,7 @@ const (
 	slabBytes = 1 << 20
 )
 
-// load gives the bytes of c, read into dst if they are on disk.
+// load returns the bytes of c, read into dst if they are on disk.
 func (c *chunk) load(dst []byte) ([]byte, error) {
 	if c.file == nil {
 		return c.data, nil
@@ -186,7 +186,7 @@ func (s *search[S]) share() {
 	}
 }
 
-// take gives the index of a chunk that nobody has taken, or -1.
+// take returns the index of a chunk that nobody has taken, or -1.
 func (s *search[S]) take(worker int) int {
 	for _, shares := range s.shares {
 		for k := range shares {

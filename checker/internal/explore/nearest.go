@@ -19,7 +19,7 @@ func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], fun
 	case opt.Projected:
 		return nil, nil, fmt.Errorf("a search for %s does not count states without budgets", what)
 	case opt.Order != report.BreadthFirst:
-		return nil, nil, fmt.Errorf("a search for %s is breadth first, since they are to be short", what)
+		return nil, nil, fmt.Errorf("a search for %s is breadth first, to find short ones", what)
 	case opt.onDisk():
 		return nil, nil, fmt.Errorf("a search for %s is in memory: it has no use for files", what)
 	case opt.Symmetry:

@@ -186,7 +186,7 @@ func restating(info *contract.Info) (set contract.Props) {
 	return set
 }
 
-// each gives the numbers of the properties of some sets, set by set.
+// each returns the numbers of the properties of some sets, set by set.
 func each(sets ...contract.Props) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for _, set := range sets {

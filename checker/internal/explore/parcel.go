@@ -12,7 +12,7 @@ type Parcel [parcelWords]uint64
 
 const parcelWords = 64
 
-// CheckParcel says whether states of type S fit in parcels.
+// CheckParcel reports whether states of type S fit in parcels.
 func CheckParcel[S any]() error {
 	var s S
 	if size := unsafe.Sizeof(s); size > parcelWords*8 {

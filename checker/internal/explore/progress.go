@@ -58,7 +58,7 @@ func LinesOf(o *Options, began time.Time, line func(now time.Time) string) (stop
 	return func() { close(done); wg.Wait() }
 }
 
-// Meter gives the rate at which a count grows, over the time since it was asked.
+// Meter returns the rate at which a count grows, over the time since it was asked.
 type Meter struct {
 	before uint64
 	At     time.Time

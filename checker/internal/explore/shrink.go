@@ -51,7 +51,7 @@ func Shrink[S any](spec Spec[S], property int, edges []uint32) (_ []uint32, err 
 	return edges, nil
 }
 
-// violates says whether the step to a child violates the property, or its state does.
+// violates reports whether the step to a child violates the property, or its state does.
 func (z *shrinker[S]) violates(k *Child[S]) bool {
 	if k.Violated&z.property != 0 {
 		return true

@@ -34,7 +34,7 @@ type exchangeable struct {
 	byOrder  []uint16
 }
 
-// newSymmetry gives all permutations of n numbers within the groups.
+// newSymmetry returns all permutations of n numbers within the groups.
 func newSymmetry(n int, groups [][]uint8) (*symmetry, error) {
 	for _, g := range groups {
 		for _, i := range g {

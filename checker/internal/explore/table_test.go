@@ -101,7 +101,7 @@ func TestHashSeesEveryByte(t *testing.T) {
 	}
 }
 
-// keysOf gives all keys of a table in ascending order.
+// keysOf returns all keys of a table in ascending order.
 func keysOf(t *store.Table) []uint64 {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(t.Slots)), func(key uint64) bool { return key == 0 })
 }

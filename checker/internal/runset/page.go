@@ -33,7 +33,7 @@ type pageBuilder struct {
 	page  [pageSize]byte
 }
 
-// fits says whether a page has room for key, which is greater than those in it.
+// fits reports whether a page has room for key, which is greater than those in it.
 func (b *pageBuilder) fits(key uint64) bool {
 	n := len(b.keys)
 	if n == 0 {

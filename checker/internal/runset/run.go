@@ -214,7 +214,7 @@ func (s *span) read(from, pages int) error {
 	return named("read", s.r.path, err)
 }
 
-// decode gives the keys of a page of the span.
+// decode returns the keys of a page of the span.
 func (s *span) decode(page int) ([]uint64, error) {
 	at := (page - s.from) * pageSize
 	keys, damage := decodePage(s.buf[at:at+pageSize], s.keys[:0])

@@ -37,7 +37,7 @@ type StatePage struct {
 
 func (a *Archive) Page(number uint64) *StatePage { return a.dir[number>>10][number&(1<<10-1)] }
 
-// At gives the bytes from a place on.
+// At returns the bytes from a place on.
 func (a *Archive) At(place uint64) []byte {
 	return a.Page(place >> PageShift).Bytes[place&(StateRoom-1):]
 }

@@ -72,7 +72,7 @@ func TestScrambleIsABijection(t *testing.T) {
 	assert.Zero(t, Scramble(0))
 }
 
-// keysOf gives all keys of a table in ascending order.
+// keysOf returns all keys of a table in ascending order.
 func keysOf(t *Table) []uint64 {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(t.Slots)), func(key uint64) bool { return key == 0 })
 }

@@ -52,7 +52,7 @@ type Region struct {
 
 const reserveBytes = 1 << 40
 
-// limited says whether what is reserved is taken from somebody else.
+// limited reports whether what is reserved is taken from somebody else.
 var limited = sync.OnceValue(func() bool {
 	var l syscall.Rlimit
 	return syscall.Getrlimit(syscall.RLIMIT_AS, &l) == nil && l.Cur < 64*reserveBytes

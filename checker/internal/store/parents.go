@@ -156,7 +156,7 @@ func refAt(b []byte) (step uint64, edge uint32, n int) {
 	return step, edge, n
 }
 
-// read gives the bytes between two places of the log.
+// read returns the bytes between two places of the log.
 func (l *ParentLog) read(from, to int64) ([]byte, error) {
 	b := make([]byte, 0, to-from)
 	take := func(page []byte, at int64) {
@@ -178,7 +178,7 @@ func (l *ParentLog) read(from, to int64) ([]byte, error) {
 	return b, nil
 }
 
-// endedPage gives a page before the last, read into dst if it is on disk.
+// endedPage returns a page before the last, read into dst if it is on disk.
 func (l *ParentLog) endedPage(i int, dst []byte) ([]byte, error) {
 	if l.File == nil {
 		return l.full[i], nil

@@ -8,7 +8,7 @@ import (
 	"iter"
 )
 
-// RestoreKeys gives the keys of a checkpoint, which ascend.
+// RestoreKeys returns the keys of a checkpoint, which ascend.
 func RestoreKeys(r *bufio.Reader, failure *error) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		var b [8]byte

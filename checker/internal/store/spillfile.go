@@ -35,7 +35,7 @@ func (f *SpillFile) Write(b []byte) error {
 	return err
 }
 
-// Read gives a piece, in dst if that has the room.
+// Read returns a piece, in dst if that has the room.
 func (f *SpillFile) Read(dst []byte, p Piece) ([]byte, error) {
 	if cap(dst) < int(p.Size) {
 		dst = make([]byte, p.Size)

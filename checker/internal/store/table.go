@@ -141,7 +141,7 @@ func (t *Table) Enter(h *Handle, fps []uint64) {
 	}
 }
 
-// Leave gives the right back, after those of fresh were inserted.
+// Leave returns the right back, after those of fresh were inserted.
 func (t *Table) Leave(h *Handle, fresh uint64) {
 	h.quota -= bits.OnesCount64(fresh)
 	h.mu.Unlock()
