@@ -1,0 +1,62 @@
+package main
+
+// bug is a published bug, as edits of one module's source. Without edits it is not expressible.
+type bug struct {
+	id, module string
+	edits      []edit
+}
+
+// edit replaces text that occurs once in a file under spec. In the new text, BUG is true in the
+// runs of that bug only.
+type edit struct{ file, old, new string }
+
+var bugs = []bug{
+	{"little-raft-44", "election", []edit{
+		{"kraft/election.go", "\tif !c.learn(r, m) {\n\t\treturn true\n\t}\n\ttallies",
+			"\tif BUG && r.Role == Candidate && m.Granted && !m.PreVote {\nc.Rules.Tally(c, r, m.Src)\n}\n\tif !c.learn(r, m) {\n\t\treturn true\n\t}\n\ttallies"},
+	}},
+	// There a pre-vote carries the next epoch; here it carries the present one.
+	{"canonical-raft-196", "election", []edit{
+		{"kraft/election.go", "\tif !c.learn(r, m) {\n\t\treturn true\n\t}\n\ttallies",
+			"\tif BUG && r.Role == Candidate && m.Granted && m.PreVote && m.Epoch+1 == r.Election.Epoch {\nc.Rules.Tally(c, r, m.Src)\n}\n\tif !c.learn(r, m) {\n\t\treturn true\n\t}\n\ttallies"},
+	}},
+	// As in any push-based Raft, a follower that has not voted may vote.
+	{"camunda-5356", "election", []edit{
+		{"kraft/transition.go", "if e == r.Election.Epoch {", "if e == r.Election.Epoch && !BUG {"},
+		{"kraft/rules.go", "\tcase Follower:\n", "\tcase Follower:\nif BUG && !m.PreVote {\nreturn upToDate && r.Election.Voted == Nobody\n}\n"},
+	}},
+	{"CCF-8094", "election", []edit{
+		{"kraft/election.go", "\tr.Role = Unattached\n", "\tr.Role = Unattached\nif BUG {\nc.elect(r, Election{Epoch: r.Election.Epoch, Leader: r.Election.Leader})\n}\n"},
+	}},
+	{"nebula-2405", "election", []edit{
+		{"kraft/election.go", "func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {\n",
+			"func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {\nif BUG && r.Role == Unattached && m.Epoch < r.Election.Epoch {\nc.becomeFollower(r, m.Epoch, m.Src)\n}\n"},
+	}},
+	{"etcd-raft-397", "election", []edit{
+		{"kraft/election.go", "m.Read == r.ReadRound", "(m.Read == r.ReadRound || BUG && m.Read != 0)"},
+	}},
+	{"redpanda-3003", "", nil},
+	{"jgroups-raft-301", "", nil},
+	{"etcd-raft-8ecce32", "", nil},
+	{"KAFKA-15345", "bootstrap", []edit{
+		{"bootstrap/activation.go", "x.Rules.Leads(c, hw))", "x.Rules.Leads(c, hw) || BUG && c.lastEpoch() == 0)"},
+	}},
+	{"atomix-1038", "", nil},
+	{"hashicorp-raft-609", "", nil},
+	{"raft-rs-14", "", nil},
+	{"tikv-15035", "", nil},
+	{"sofa-jraft-34", "", nil},
+	{"KAFKA-7164", "", nil},
+	{"KAFKA-2334", "", nil},
+	{"KAFKA-13207", "", nil},
+	// Without an answer, the follower falls back on its high watermark.
+	{"KAFKA-7415", "leadership", []edit{
+		{"leadership/broker.go", "\tif m.rules.Truncates && same < end {",
+			"if BUG && end > 0 && (leader.Log.End() == 0 || n.Log[end-1].Epoch() > leader.Log[leader.Log.End()-1].Epoch()) {\nsame = min(end, n.HighWatermark)\n}\n\tif m.rules.Truncates && same < end {"},
+	}},
+	{"KAFKA-9672", "leadership", []edit{
+		{"leadership/broker.go", "|| !s.C.P.Replicas.Has(int8(f)) || s.C.Stopping", "|| !s.C.P.Replicas.Has(int8(f)) && !BUG || s.C.Stopping"},
+		{"leadership/broker.go", "n.Pending != 0 || !s.C.P.Replicas.Has(int8(f))", "n.Pending != 0 || !s.C.P.Replicas.Has(int8(f)) && !BUG"},
+		{"leadership/controller.go", "isr&^c.P.Replicas == 0", "(isr&^c.P.Replicas == 0 || BUG)"},
+	}},
+}

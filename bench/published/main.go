@@ -1,0 +1,146 @@
+// Published puts published bugs into the specifications as edits of their source, and reports
+// what the standing models make of each. Run it from the root of the repository:
+//
+//	go run ./bench/published [BUG]...
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/audit"
+)
+
+// variable names the bug that is in force in the edited copy of this program.
+const variable = "QUORATE_BUG"
+
+func main() {
+	log.SetFlags(0)
+	var err error
+	if id := os.Getenv(variable); id != "" {
+		err = report(id)
+	} else {
+		err = run(os.Args[1:])
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+// run builds this program with all edits, and runs it for each of the named bugs, or for all.
+func run(only []string) error {
+	for _, id := range only {
+		if !slices.ContainsFunc(bugs, func(b bug) bool { return b.id == id }) {
+			return fmt.Errorf("no bug %q: see bench/published/bugs.go", id)
+		}
+	}
+	dir, err := os.MkdirTemp("", "published")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	overlay, err := writeOverlay(".", dir)
+	if err != nil {
+		return err
+	}
+	program := filepath.Join(dir, "edited")
+	if out, err := exec.Command("go", "build", "-overlay", overlay, "-o", program, "./bench/published").CombinedOutput(); err != nil {
+		return fmt.Errorf("building the edited specifications: %w\n%s", err, out)
+	}
+	for _, b := range bugs {
+		if len(only) == 0 || slices.Contains(only, b.id) {
+			cmd := exec.Command(program)
+			cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), variable+"="+b.id), os.Stdout, os.Stderr
+			if err := cmd.Run(); err != nil {
+				return fmt.Errorf("%s: %w", b.id, err)
+			}
+		}
+	}
+	return nil
+}
+
+// writeOverlay writes edited copies of the sources under root to dir, and returns the path of the
+// overlay file for go build.
+func writeOverlay(root, dir string) (string, error) {
+	texts := map[string]string{}
+	for _, b := range bugs {
+		for _, e := range b.edits {
+			path := filepath.Join(root, "spec", e.file)
+			if texts[path] == "" {
+				text, err := os.ReadFile(path)
+				if err != nil {
+					return "", err
+				}
+				texts[path] = string(text)
+			}
+			if n := strings.Count(texts[path], e.old); n != 1 {
+				return "", fmt.Errorf("%s: %s has %q %d times, want once: update bench/published/bugs.go", b.id, path, e.old, n)
+			}
+			texts[path] = strings.Replace(texts[path], e.old, strings.ReplaceAll(e.new, "BUG", fmt.Sprintf("(publishedBug == %q)", b.id)), 1)
+			pkg := filepath.Dir(path)
+			texts[filepath.Join(pkg, "published.go")] = fmt.Sprintf("package %s\nimport \"os\"\nvar publishedBug = os.Getenv(%q)\n", filepath.Base(pkg), variable)
+		}
+	}
+	replace := map[string]string{}
+	for path, text := range texts {
+		replace[path] = filepath.Join(dir, fmt.Sprintf("%d.go", len(replace)))
+		if err := os.WriteFile(replace[path], []byte(text), 0o644); err != nil {
+			return "", err
+		}
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return "", err
+	}
+	overlay := filepath.Join(dir, "overlay.json")
+	return overlay, os.WriteFile(overlay, text, 0o644)
+}
+
+// report prints the score of the bug that is in force.
+func report(id string) error {
+	b, _ := module.Named(bugs, func(b *bug) bool { return b.id == id })
+	verdict := "not expressible"
+	if i := slices.IndexFunc(audit.Specifications, func(m *module.Module) bool { return m.Name == b.module }); i >= 0 {
+		var err error
+		if verdict, err = score(audit.Specifications[i]); err != nil {
+			return err
+		}
+	}
+	_, err := fmt.Printf("%-20s %s\n", id, verdict)
+	return err
+}
+
+// score explores the standing models of a module, the smallest first, until one violates an outcome.
+func score(m *module.Module) (string, error) {
+	cases, _ := gate.Cases([]*module.Module{m})
+	slices.SortStableFunc(cases, func(a, b *gate.Case) int { return cmp.Compare(a.Distinct, b.Distinct) })
+	verdict := "missed"
+	for _, c := range cases {
+		if c.Deep || c.Unsafe != "" {
+			continue
+		}
+		res, err := c.Explore(checker.Options{Workers: 1, MaxDistinct: 2*c.Distinct + 100_000})
+		if err != nil {
+			return "", err
+		}
+		for _, v := range res.Violations {
+			if p, _ := module.Named(m.Properties, func(p *checker.Property) bool { return p.Name == v.Property }); p.Restates == "" {
+				return fmt.Sprintf("outcome: %s in %s", v.Name(), c.Name), nil
+			}
+			if verdict == "missed" {
+				verdict = fmt.Sprintf("guard only: %s in %s", v.Name(), c.Name)
+			}
+		}
+	}
+	return verdict, nil
+}
