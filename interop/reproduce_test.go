@@ -1,0 +1,151 @@
+//go:build interop
+
+package interop
+
+import (
+	"encoding/binary"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metaprops"
+)
+
+// relay forwards connections to the address in to, and returns its own port.
+func relay(t *testing.T, to *atomic.Pointer[string]) uint16 {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for {
+			in, err := l.Accept()
+			if err != nil {
+				return
+			}
+			go func() {
+				defer in.Close()
+				if out, err := net.Dial("tcp", *to.Load()); err == nil {
+					go func() { io.Copy(out, in); out.Close() }()
+					io.Copy(in, out)
+				}
+			}()
+		}
+	}()
+	return uint16(l.Addr().(*net.TCPAddr).Port)
+}
+
+// TestAddedVoterRefusesPreVotes: A adds C to A and B, and stops for good before C has fetched that. If C is
+// Kafka, there is no leader until C restarts.
+func TestAddedVoterRefusesPreVotes(t *testing.T) {
+	if os.Getenv("CI") != "" {
+		t.Skip("it shows what Kafka does, by waiting in vain")
+	}
+	all := dynamicMembers(t, 3)
+	a, b, c := all[0], all[1], all[2]
+	const id = "interop-membership-00A"
+	for _, m := range all {
+		m.settings["controller.quorum.fetch.timeout.ms"] = "5000"
+		how := map[bool]string{true: "-standalone", false: "-no-initial-controllers"}[m == a]
+		kraftdRun(t, "format", "-config", m.config(t), "-cluster-id", id, how)
+		m.startBusy(t)
+		m.awaitKafka(t)
+	}
+	add := func(m *member, port uint16) {
+		p, err := metaprops.Read(fs.OS{}, m.dir)
+		require.NoError(t, err)
+		q := kmsg.NewPtrAddRaftVoterRequest()
+		q.ClusterID, q.TimeoutMillis, q.VoterID, q.VoterDirectoryID = new(id), 30_000, int32(m.id), p.Directory
+		q.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: "CONTROLLER", Host: "127.0.0.1", Port: port}}
+		eventually(t, "a voter is added", func() bool {
+			r, err := askWithin(patience, a.addr, q)
+			return err == nil && r.(*kmsg.AddRaftVoterResponse).ErrorCode == 0
+		})
+	}
+	var toB, toC atomic.Pointer[string]
+	toB.Store(&b.addr)
+	add(b, relay(t, &toB))
+	c.awaitRegistered(t)
+
+	// C pauses just after it has answered the leader's ApiVersions request. B answers in its place to
+	// get that order. The wait lets the leader answer C's last fetch without records.
+	require.NoError(t, c.process.Process.Signal(syscall.SIGSTOP))
+	time.Sleep(2 * time.Second)
+	toC.Store(&b.addr)
+	add(c, relay(t, &toC))
+	leader, s := awaitLeader(t, all[:2])
+	require.Equal(t, a, leader)
+	require.Len(t, s.ends, 3)
+	a.process.kill()
+	toC.Store(&c.addr)
+	require.NoError(t, c.process.Process.Signal(syscall.SIGCONT))
+
+	require.Never(t, func() bool { _, ok := describe(all); return ok }, time.Minute, time.Second, "two of three voters elected a leader")
+	c.process.kill()
+	c.startBusy(t)
+	leader, _ = awaitLeader(t, all)
+	require.Equal(t, b, leader)
+}
+
+// TestFailoverWhileUnfencing unfences a broker with 12,000 leaderless partitions. It then removes the last batch
+// from the controller's log, which leaves the log of a successor that had fetched all but that one.
+func TestFailoverWhileUnfencing(t *testing.T) {
+	if os.Getenv("CI") != "" {
+		t.Skip("it shows what Kafka does")
+	}
+	m := cluster(t, 1, map[string]string{
+		"broker.session.timeout.ms": "3600000", "auto.leader.rebalance.enable": "false", "metadata.max.idle.interval.ms": "0",
+	})[0]
+	m.formatKraftd(t, stubCluster)
+	m.startBusy(t)
+	f := finding{member: m}
+	broker := &stub{id: 4, addr: m.addr}
+	eventually(t, "a broker is unfenced", func() bool { return broker.register() == nil && broker.beat(false) == nil })
+	const topics, each = 2, 6000
+	for i := range topics {
+		r := f.admin(t, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 60_000, Topics: []kmsg.CreateTopicsRequestTopic{{Topic: strconv.Itoa(i), NumPartitions: each, ReplicationFactor: 1}}})
+		require.NoError(t, kerr.ErrorForCode(r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode))
+	}
+	require.NoError(t, broker.beat(true))
+	require.NoError(t, broker.beat(false))
+	m.process.kill()
+
+	segment := filepath.Join(m.dir, metadataLogDir, fmt.Sprintf("%020d.log", 0))
+	log, err := os.ReadFile(segment)
+	require.NoError(t, err)
+	last := 0
+	for at := 0; at < len(log); at += 12 + int(binary.BigEndian.Uint32(log[at+8:])) {
+		last = at
+	}
+	lost := int(binary.BigEndian.Uint32(log[last+57:]))
+	require.Less(t, lost, topics*each, "the elections are in one batch")
+	require.NoError(t, os.Truncate(segment, int64(last)))
+
+	m.startBusy(t)
+	eventually(t, "the broker's heartbeat succeeds", func() bool { return broker.beat(false) == nil })
+	leaderless := 0
+	for i := range topics {
+		q := &kmsg.ElectLeadersRequest{Version: 2, TimeoutMillis: 60_000, Topics: []kmsg.ElectLeadersRequestTopic{{Topic: strconv.Itoa(i)}}}
+		for p := range int32(each) {
+			q.Topics[0].Partitions = append(q.Topics[0].Partitions, p)
+		}
+		for _, p := range f.admin(t, q).(*kmsg.ElectLeadersResponse).Topics[0].Partitions {
+			if p.ErrorCode == 0 { // with a leader, it is ELECTION_NOT_NEEDED
+				leaderless++
+			}
+		}
+	}
+	t.Logf("%d partitions had no leader", leaderless)
+	require.Equal(t, lost, leaderless)
+}
