@@ -59,6 +59,7 @@ check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME
 	bin/quorate prove -refine -deep
 	go test -count=1 -v -timeout 2h -run TestTriples ./spec/kraft/models -triples
 	go test -count=1 -run 'TestCounts|TestGallery' ./checker/examples/twophase ./checker/examples/elect ./checker/examples/gallery -large
+	go test -count=1 -timeout 2h -run TestCover ./spec/audit -deep-cover
 	cd impl/registry && CI=true go test -count=1 -v -run TestKilledProcesses .
 	$(MAKE) simulate SIMFLAGS='-for $(SIMTIME)'
 	$(MAKE) walk
@@ -81,7 +82,7 @@ walk: ## Run the replica's model-based tests on larger models than make test
 
 soak: build ## Kill and restart three nodes under load for SOAK seconds, with snapshots, and validate the run
 	rm -rf out/soak
-	bin/tracegen run -nodes 3 -seconds $(SOAK) -crashes $$(($(SOAK) / 4)) -workers 6 -snapshot-bytes 16000 -out out/soak
+	bin/tracegen run -nodes 3 -seconds $(SOAK) -crashes $$(($(SOAK) / 4)) -workers 6 -snapshot-bytes 16000 -calls -out out/soak
 	bin/quorate trace check -hidden 0 out/soak
 	bin/quorate history check out/soak
 

@@ -24,8 +24,10 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 		orbits, _ := m.Orbits()
 		return module.Model{Name: m.Name, Why: m.Why, Constants: m.Constants(), Deep: m.Deep, Unsafe: m.Unsafe, Orbits: orbits}
 	},
-	Assumed:   []string{"lost-disks"},
-	Along:     map[string]module.Setting{"epochs": {Name: "stand", Value: "any"}, "crashes": {Name: "merge-flush", Value: "false"}},
+	Assumed: []string{"lost-disks"},
+	Along:   map[string]module.Setting{"epochs": {Name: "stand", Value: "any"}, "crashes": {Name: "merge-flush", Value: "false"}},
+	Wider:   module.Settings("stand=any immediate=none silent=none formed=false pre-vote=all pre-vote=none"), Structural: []string{"RoleFieldsClear"},
+	Derived: models.Pairs, Retitle: func(m *kraft.Model, name string) { m.Name = name },
 	Constants: kraft.Constants, Check: (*kraft.Model).Check, Rename: func(m *kraft.Model, name string) { m.Name = name },
 	Mutations: listedMutations(), Lives: listedLives(), Pins: models.Pins, Pinned: "spec/kraft/models/pins.go", LivePinned: "spec/kraft/live/models.go",
 	On: func(m *kraft.Model, v *kraft.Variant, replicas string) (err error) {

@@ -35,27 +35,50 @@ var bugs = []bug{
 	{"etcd-raft-397", "election", []edit{
 		{"kraft/election.go", "m.Read == r.ReadRound", "(m.Read == r.ReadRound || BUG && m.Read != 0)"},
 	}},
-	{"redpanda-3003", "", nil},
-	{"jgroups-raft-301", "", nil},
-	{"etcd-raft-8ecce32", "", nil},
+	{"redpanda-3003", "users", []edit{
+		{"users/rules.go", "\tcase q.End == 0:\n", "case BUG && q.in(&n.Log):\nreturn Committed\n\tcase q.End == 0:\n"},
+	}},
+	{"jgroups-raft-301", "users", []edit{
+		{"users/node.go", "\tn.State = image.State\n", "if BUG {\nimage.State.Keys |= n.State.Keys\n}\n\tn.State = image.State\n"},
+	}},
+	{"etcd-raft-8ecce32", "users", []edit{
+		{"users/node.go", "\tn.Applied = end\n\treturn true\n}\n\n// load", "if BUG {\nend = below\n}\n\tn.Applied = end\n\treturn true\n}\n\n// load"},
+	}},
 	{"KAFKA-15345", "bootstrap", []edit{
 		{"bootstrap/activation.go", "x.Rules.Leads(c, hw))", "x.Rules.Leads(c, hw) || BUG && c.lastEpoch() == 0)"},
 	}},
-	{"atomix-1038", "", nil},
-	{"hashicorp-raft-609", "", nil},
-	{"raft-rs-14", "", nil},
-	{"tikv-15035", "", nil},
-	{"sofa-jraft-34", "", nil},
-	{"KAFKA-7164", "", nil},
-	{"KAFKA-2334", "", nil},
-	{"KAFKA-13207", "", nil},
+	{"atomix-1038", "users", []edit{
+		{"users/node.go", "\tif image.Damaged == 1 {", "if BUG && image.Damaged == 1 {\nn.Applied = end\nreturn true\n}\n\tif image.Damaged == 1 {"},
+	}},
+	{"hashicorp-raft-609", "timers", []edit{
+		{"kraft/election.go", "\tanswer.Granted = granted\n", "if BUG && granted && m.PreVote {\nc.resetTimer()\n}\n\tanswer.Granted = granted\n"},
+	}},
+	{"raft-rs-14", "timers", []edit{
+		{"kraft/transition.go", "\tif r.Role == Leader {\n\t\tc.resetTimer()", "\tif r.Role == Leader || BUG {\n\t\tc.resetTimer()"},
+	}},
+	{"tikv-15035", "timers", []edit{
+		{"timers/node.go", "kraft.Args{})\n\ts.promise(n)\n", "kraft.Args{})\nif !BUG {\ns.promise(n)\n}\n"},
+	}},
+	{"sofa-jraft-34", "timers", []edit{
+		{"timers/node.go", "return confirmed.Len() > c.Voters.Len()/2", "return confirmed.Len() > c.Voters.Len()/2 || BUG"},
+	}},
+	{"KAFKA-7164", "leadership", []edit{
+		{"leadership/follower.go", "&& m.rules.ChecksLog(n, p) {", "&& m.rules.ChecksLog(n, p) && !(BUG && n.Leader == p.Leader) {"},
+	}},
+	{"KAFKA-2334", "leadership", []edit{
+		{"leadership/follower.go", "n != nil && m.rules.ListsOffsets(n) {", "n != nil && (m.rules.ListsOffsets(n) || BUG) {"},
+	}},
+	{"KAFKA-13207", "leadership", []edit{
+		{"leadership/follower.go", "if !m.rules.Accepts(n, &r) {", "if !m.rules.Accepts(n, &r) && !(BUG && r.Truncate == 1) {"},
+	}},
 	// Without an answer, the follower falls back on its high watermark.
 	{"KAFKA-7415", "leadership", []edit{
 		{"leadership/broker.go", "\tif m.rules.Truncates && same < end {",
 			"if BUG && end > 0 && (leader.Log.End() == 0 || n.Log[end-1].Epoch() > leader.Log[leader.Log.End()-1].Epoch()) {\nsame = min(end, n.HighWatermark)\n}\n\tif m.rules.Truncates && same < end {"},
+		{"leadership/follower.go", "n.Log[end-1].Epoch())\n", "n.Log[end-1].Epoch())\nif last, _ := leader.Log.endOfEpoch(15); BUG && n.Log[end-1].Epoch() > last {\nr.Epoch, r.End = n.Log[end-1].Epoch(), n.HighWatermark\n}\n"},
 	}},
 	{"KAFKA-9672", "leadership", []edit{
-		{"leadership/broker.go", "|| !s.C.P.Replicas.Has(int8(f)) || s.C.Stopping", "|| !s.C.P.Replicas.Has(int8(f)) && !BUG || s.C.Stopping"},
+		{"leadership/broker.go", "s.C.P.Replicas.Has(int8(f)) && s.C.Stopping", "(s.C.P.Replicas.Has(int8(f)) || BUG) && s.C.Stopping"},
 		{"leadership/broker.go", "n.Pending != 0 || !s.C.P.Replicas.Has(int8(f))", "n.Pending != 0 || !s.C.P.Replicas.Has(int8(f)) && !BUG"},
 		{"leadership/controller.go", "isr&^c.P.Replicas == 0", "(isr&^c.P.Replicas == 0 || BUG)"},
 	}},

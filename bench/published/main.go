@@ -124,6 +124,7 @@ func report(id string) error {
 func score(m *module.Module) (string, error) {
 	cases, _ := gate.Cases([]*module.Module{m})
 	slices.SortStableFunc(cases, func(a, b *gate.Case) int { return cmp.Compare(a.Distinct, b.Distinct) })
+	var guardOnly []*gate.Case
 	verdict := "missed"
 	for _, c := range cases {
 		if c.Deep || c.Unsafe != "" {
@@ -133,14 +134,20 @@ func score(m *module.Module) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		for _, v := range res.Violations {
-			if p, _ := module.Named(m.Properties, func(p *checker.Property) bool { return p.Name == v.Property }); p.Restates == "" {
-				return fmt.Sprintf("outcome: %s in %s", v.Name(), c.Name), nil
-			}
-			if verdict == "missed" {
-				verdict = fmt.Sprintf("guard only: %s in %s", v.Name(), c.Name)
-			}
+		if len(res.Violations) == 0 {
+			continue
+		}
+		found := fmt.Sprintf("%s in %s", res.Violations[0].Name(), c.Name)
+		if !gate.GuardOnly(m, res) {
+			return "outcome: " + found, nil
+		}
+		if guardOnly = append(guardOnly, c); len(guardOnly) == 1 {
+			verdict = "guard only: " + found
 		}
 	}
-	return verdict, nil
+	harm, err := gate.FindHarm(guardOnly, module.Variant{}, checker.Options{Workers: 1})
+	if harm != nil {
+		verdict = "outcome, by a further search: " + harm.Flags()
+	}
+	return verdict, err
 }

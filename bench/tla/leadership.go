@@ -9,10 +9,10 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-// leadershipModel is a model of partition leadership, nil if there is none of this name.
+// leadershipModel is a model of partition leadership, nil if the TLA+ version has none of this name.
 func leadershipModel(name string) *leadership.Model {
 	for i := range leadership.Models {
-		if m := &leadership.Models[i]; m.Name == name {
+		if m := &leadership.Models[i]; m.Name == name && !m.Followers && !m.Resizes {
 			return m
 		}
 	}
@@ -40,7 +40,7 @@ func leadershipConfig(m *leadership.Model, property, override string) string {
 			}
 			fmt.Fprintf(&b, "  %s = {%s}\n", name, strings.Join(ids, ", "))
 		default:
-			if !contains(words, name) {
+			if !contains(words, name) && !contains([]string{"Followers", "Delays", "Resizes"}, name) {
 				fmt.Fprintf(&b, "  %s = %s\n", name, value(f))
 			}
 		}

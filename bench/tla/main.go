@@ -161,7 +161,7 @@ func modelNames(s string) []string {
 		}
 	}
 	for _, m := range leadership.Module().Models {
-		if m.Pin.Distinct <= small && m.Unsafe == "" {
+		if m.Pin.Distinct <= small && m.Unsafe == "" && leadershipModel(m.Name) != nil {
 			names = append(names, m.Name)
 		}
 	}

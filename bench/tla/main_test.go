@@ -146,15 +146,15 @@ func TestPropertiesAndMutations(t *testing.T) {
 	assert.Empty(t, mutated, "mutations of the TLA+ version that nothing runs")
 }
 
-// The TLA+ version of partition leadership has every action but those that are there for mutations, and every
-// invariant.
+// The TLA+ version of partition leadership has every action and invariant, except those of mutations and of
+// models with Followers.
 func TestLeadership(t *testing.T) {
 	twin, of := definitions(module(t, "Leadership")), leadership.Module()
 	for _, a := range of.Actions {
-		assert.Equal(t, !slices.Contains(of.Mutants, a), has(twin, a), a)
+		assert.Equal(t, !slices.Contains(of.Mutants, a) && a != leadership.Receive.String(), has(twin, a), a)
 	}
 	for _, p := range leadership.Properties {
-		if p.Kind == checker.Invariant {
+		if p.Kind == checker.Invariant && p.Name != "ConsumedSurvives" {
 			assert.True(t, has(twin, p.Name), p.Name)
 		}
 	}

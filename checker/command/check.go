@@ -240,8 +240,28 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 		}
 		code = cmp.Or(code, larger)
 	}
+	if gate.GuardOnly(e.Module(), r) && opt.Properties == nil && e.Expect.Verdict == "" && f.output.Format == formatText {
+		if err := showHarm(cmd, e, f, opt); err != nil {
+			return 0, err
+		}
+	}
 	f.output.record(e, e.Under(f.variant()), r, code, note)
 	return code, nil
+}
+
+// showHarm prints a violated outcome near a model that violates only restated guards.
+func showHarm(cmd *cobra.Command, e *gate.Case, f *runFlags, opt checker.Options) error {
+	h, err := gate.FindHarm([]*gate.Case{e}, f.variant(), opt)
+	if err != nil {
+		return err
+	}
+	if h == nil {
+		fmt.Fprintf(cmd.OutOrStdout(), "  %s\n", gate.NoHarm)
+		return nil
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "\nOnly restated guards are violated. A further search VIOLATES %s:\n%s -model %s\n\n",
+		h.Result.Violations[0].Name(), again(cmd, "file", "mutate", "drop-guard", "on"), h.Flags())
+	return f.write(h.Case, h.Result)
 }
 
 // again is the command with these of its flags, as they were given.

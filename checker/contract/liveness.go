@@ -82,6 +82,9 @@ type StepLimit struct {
 	Steps StepSet
 }
 
+// SufficientBound is the claim, under the name Property, that a bound is never met.
+type SufficientBound struct{ Bound, Property, Doc string }
+
 // Liveness is what a specification claims to come about, and under which
 // assumptions. What the words mean stands at RunLiveness.
 type Liveness struct {
@@ -94,6 +97,9 @@ type Liveness struct {
 	// assumptions hold must stop only steps of Finally.Never.
 	Limits     []StepLimit
 	Properties []LivenessProperty
+	// Suffices lists bounds of which the model claims that no behaviour meets them once the assumptions
+	// hold. One that does then violates that claim, instead of leaving the run without a verdict.
+	Suffices []SufficientBound
 	// WithinBounds asks for a verdict on the bounded model: a step that a bound or budget blocks
 	// counts as disabled. Without it, a run in which a bound blocks a step has no verdict.
 	WithinBounds bool

@@ -251,6 +251,9 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 	if err := tw.Flush(); err != nil || g.Cut {
 		return err
 	}
+	if err := g.showHarm(m); err != nil {
+		return err
+	}
 	if rows == 0 {
 		return fmt.Errorf("module %s has no model to check (large models need -deep)", m.Name)
 	}

@@ -123,7 +123,7 @@ func (l *liveRun[S]) judgeAll(r *Result, selected []string) error {
 	suffix := region.states(func(uint32) bool { return true })
 	r.Suffix = uint64(len(suffix))
 	if err := l.checkBounds(r, suffix); err != nil {
-		return err
+		return l.refuteBound(r, err)
 	}
 	all := findFair(&l.liveGraph, suffix, nil)
 	r.Components, r.NonTrivial, r.Fair, r.FairEnds = all.all, all.loops, uint64(len(all.list)), all.stutter
@@ -139,6 +139,20 @@ func (l *liveRun[S]) judgeAll(r *Result, selected []string) error {
 		}
 	}
 	return nil
+}
+
+// refuteBound reports a violation instead of err if that is about a bound which the model claims to suffice.
+func (l *liveRun[S]) refuteBound(r *Result, err error) error {
+	limit, ok := err.(*LimitError)
+	for _, claim := range l.live.Suffices {
+		if ok && limit.Bound == claim.Bound {
+			r.Status = report.Violated
+			r.Properties = append(r.Properties, PropertyResult{Name: claim.Property, Form: "within a bound", Doc: claim.Doc, Verdict: "violated", Stem: len(limit.Trace) - 1})
+			r.Violations = append(r.Violations, report.Violation{Property: claim.Property, Kind: "within a bound", Doc: claim.Doc, Trace: limit.Trace})
+			return nil
+		}
+	}
+	return err
 }
 
 // states are those of the judged layer for which keep holds.

@@ -90,6 +90,14 @@ func (r *Result) write(p *report.Printer) error {
 	}
 	p.Line("%s: %s%s", r.Spec, r.Status, reason)
 	for _, v := range r.Violations {
+		if v.Loop == nil {
+			p.Line("")
+			p.Line("  counterexample to %s, %d steps, after which the bound does not suffice", v.Property, len(v.Trace)-1)
+			p.Legend(&v, r.Legend)
+			p.Trace(v.Trace)
+			p.Violates(&v)
+			continue
+		}
 		loop, last := *v.Loop, len(v.Trace)-1
 		what := fmt.Sprintf("%d steps, of which the last %d repeat for ever", last, last-loop)
 		if loop == last {

@@ -32,6 +32,13 @@ type Listing[M, R any] struct {
 	Assumed []string
 	// Along is what must be set too where a constant cannot be raised by itself.
 	Along map[string]Setting
+	// Wider are settings, other than larger numbers, that add behaviours which the protocol must survive.
+	Wider []Setting
+	// Structural are properties of how states are represented. Like restated guards, they show no harm.
+	Structural []string
+	// Derived are further standing models, and Retitle gives one its name.
+	Derived []Derived
+	Retitle func(m *M, name string)
 	// Check, if there is one, refuses constants that do not fit each other, and Rename has
 	// the model itself know that it is called otherwise.
 	Check     func(*M) error

@@ -32,13 +32,16 @@ func unknown(kind, name string, known []string) error {
 func Of[M, R any](l *Listing[M, R]) *Module {
 	b := &builder[M, R]{l, &Module{
 		Name: l.Name, Doc: l.Doc, Actions: l.Actions, Mutants: l.Mutants, Properties: l.Properties, Lives: l.Lives,
-		Pinned: l.Pinned, LivePinned: l.LivePinned, Assumed: l.Assumed, Along: l.Along,
+		Pinned: l.Pinned, LivePinned: l.LivePinned, Assumed: l.Assumed, Along: l.Along, Wider: l.Wider, Structural: l.Structural,
 	}}
 	m := b.module
 	for i := range l.Models {
 		about := b.model(&l.Models[i])
 		about.Pin = l.Pins[about.Name]
 		m.Models = append(m.Models, *about)
+	}
+	for i := range l.Derived {
+		m.Models = append(m.Models, *b.derive(&l.Derived[i]))
 	}
 	for _, f := range l.Families {
 		about := b.model(&f.Model)
@@ -104,10 +107,23 @@ func (b *builder[M, R]) model(m *M) *Model {
 	return &about
 }
 
-// changed is a model with constants set, in the order in which they are listed: what some
-// may be depends on those before.
+// changed returns a model with constants set.
 func (b *builder[M, R]) changed(m *M, name string, list []Setting) (*Model, error) {
 	to := *m
+	name, err := b.apply(&to, name, list)
+	if err != nil {
+		return nil, err
+	}
+	about := b.model(&to)
+	if b.Rename == nil {
+		about.Name = name
+	}
+	return about, nil
+}
+
+// apply sets constants in the order in which they are listed, since the range of one may depend on
+// those before. It returns the name with the settings appended.
+func (b *builder[M, R]) apply(to *M, name string, list []Setting) (string, error) {
 	place := func(s Setting) int {
 		return slices.IndexFunc(b.Constants, func(c Constant[M]) bool { return c.Name == s.Name })
 	}
@@ -118,27 +134,23 @@ func (b *builder[M, R]) changed(m *M, name string, list []Setting) (*Model, erro
 			for _, c := range b.Constants {
 				names = append(names, c.Name)
 			}
-			return nil, fmt.Errorf("%sno constant %q; there are %s", s.where(), s.Name, strings.Join(names, ", "))
+			return "", fmt.Errorf("%sno constant %q; there are %s", s.where(), s.Name, strings.Join(names, ", "))
 		}
-		if err := b.Constants[at].Set(&to, s.Value); err != nil {
+		if err := b.Constants[at].Set(to, s.Value); err != nil {
 			if !strings.HasSuffix(s.Where, s.Value) { // else that says it already
 				err = fmt.Errorf("%s: %w", said, err)
 			}
-			return nil, fmt.Errorf("%s%w", s.where(), err)
+			return "", fmt.Errorf("%s%w", s.where(), err)
 		}
 		name += " " + said
 	}
-	b.rename(&to, name)
+	b.rename(to, name)
 	if b.Check != nil {
-		if err := b.Check(&to); err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
+		if err := b.Check(to); err != nil {
+			return "", fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	about := b.model(&to)
-	if b.Rename == nil {
-		about.Name = name
-	}
-	return about, nil
+	return name, nil
 }
 
 func (s *Setting) where() string {

@@ -35,6 +35,10 @@ type Module struct {
 	Assumed []string
 	// Along is what must be set too where a constant cannot be raised by itself.
 	Along map[string]Setting
+	// Wider are settings, other than larger numbers, that add behaviours which the protocol must survive.
+	Wider []Setting
+	// Structural are properties of how states are represented. Like restated guards, they show no harm.
+	Structural []string
 
 	blank    func(name string) *Model
 	guardsIn func(*refusalSet) []string
@@ -52,6 +56,8 @@ type Model struct {
 	Of []string
 	// Meets is the sometimes property that shows them meeting.
 	Meets string
+	// Base names the model that this one is [Derived] from, if it is.
+	Base string
 	Pin
 	// Orbits is the pinned number of states with symmetry, 0 if there is none. It lets a check use
 	// symmetry by default.

@@ -54,7 +54,7 @@ Deliver(r, m) ==
             \* Any part that is not empty, or an error.
             LET parts == UNION {HandleFetchSnapshotRequest(r, m, count, Parts) : count \in 1..Parts}
             IN IF parts # {} THEN parts ELSE HandleFetchSnapshotRequest(r, m, 0, Parts)
-      [] OTHER -> UNION {HandleFetchRequest(r, m, count, FALSE) : count \in {k \in 0..Len(r.log) : ~CutsBatch(r.log, m.offset + k)}}
+      [] OTHER -> UNION {HandleFetchRequest(r, m, count, FALSE) : count \in {k \in 0..Len(r.log) : k = 0 \/ ~CutsBatch(r.log, m.offset + k)}}
                   \* Parked again: nothing happens.
                   \cup IF Park THEN {o \in HandleFetchRequest(r, m, 0, TRUE) : o.keep => Merged(o.next) # r} ELSE {}
 

@@ -65,8 +65,10 @@ func sizesNow(g *gate.Gate) (map[string]size, map[string]uint64) {
 	}
 	for _, m := range Modules {
 		if of := whole[m.Name]; of != "" {
-			for i := range m.Models {
-				model(of, m.Models[i].Name, m.Models[i].Deep)
+			for _, x := range m.Models {
+				if x.Base == "" { // TestCover accounts for the generated ones
+					model(of, x.Name, x.Deep)
+				}
 			}
 			add(of, size{properties: len(m.Properties), mutations: len(m.Mutations)})
 		}

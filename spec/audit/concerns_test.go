@@ -50,6 +50,9 @@ func TestConcerns(t *testing.T) {
 			reached, fired, all := map[string]bool{}, map[string]bool{}, true
 			for _, m := range c.Models {
 				pins[m.Name] = m.Pin
+				if m.Base != "" {
+					continue // TestCover pins it, and quorate check explores it
+				}
 				if m.Deep || m.Distinct > small && !*updateConcerns {
 					all = all && m.Deep
 					continue
@@ -149,7 +152,9 @@ func writePins(t *testing.T, c *module.Module, pins map[string]module.Pin) {
 	fmt.Fprint(&b, "// pins are the distinct states and the depth of each model. Any change of the\n// specification shows here: go test ./spec/audit -run TestConcerns -update-concerns\n")
 	fmt.Fprint(&b, "var pins = map[string]module.Pin{\n")
 	for _, m := range c.Models {
-		fmt.Fprintf(&b, "%q: {Distinct: %d, Depth: %d},\n", m.Name, pins[m.Name].Distinct, pins[m.Name].Depth)
+		if m.Base == "" {
+			fmt.Fprintf(&b, "%q: {Distinct: %d, Depth: %d},\n", m.Name, pins[m.Name].Distinct, pins[m.Name].Depth)
+		}
 	}
 	fmt.Fprint(&b, "}\n")
 	text, err := format.Source(b.Bytes())

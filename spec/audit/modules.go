@@ -19,6 +19,8 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 	"github.com/quorate/quorate/spec/recovery"
 	"github.com/quorate/quorate/spec/sessions"
+	"github.com/quorate/quorate/spec/timers"
+	"github.com/quorate/quorate/spec/users"
 )
 
 // Specifications are all but examples, in the order of tables. A new one is a line here.
@@ -32,6 +34,8 @@ var Specifications = []*module.Module{
 	leadership.Module(),
 	recovery.Module(),
 	sessions.Module(),
+	users.Module(),
+	timers.Module(),
 }
 
 // Modules are what the commands know: specifications, and the examples of the checker.

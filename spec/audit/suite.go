@@ -51,7 +51,7 @@ func explored(g *gate.Gate) error {
 // abstract explores the models of another module.
 func abstract(g *gate.Gate, m *module.Module) error {
 	log := "over an abstract log"
-	if len(m.Models[0].Of) > 0 {
+	if slices.Contains(m.Actions, kraft.ActionHandleFetchRequest.String()) {
 		log = "over the log of the specification"
 	}
 	fmt.Fprintln(g.Out)

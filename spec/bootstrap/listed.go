@@ -13,6 +13,7 @@ var listing = module.Listing[Model, Rules]{
 	Actions: actionNames, Mutants: []string{InstallZero.String()}, Properties: Properties,
 	Guards: guardNames, GuardsOf: func(a uint8) []module.Guard { return guardsOf[Action(a)] },
 	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/bootstrap/pins.go", Clean: CleanRules, Lives: Lives, LivePinned: "spec/bootstrap/live.go",
+	Derived: pairs, Retitle: func(m *Model, name string) { m.Name = name },
 	About: func(m *Model) module.Model {
 		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Deep: m.Deep, Unsafe: m.Unsafe}
 	},

@@ -13,6 +13,7 @@ var listing = module.Listing[Model, Rules]{
 	Actions: actionNames, Mutants: []string{SecondProcess.String()}, Properties: Properties,
 	Guards: guardNames, GuardsOf: func(a uint8) []module.Guard { return guardsOf[Action(a)] },
 	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/clusterid/pins.go", Clean: CleanRules, Lives: Lives, LivePinned: "spec/clusterid/live.go",
+	Derived: pairs, Retitle: func(m *Model, name string) { m.Name = name },
 	About: func(m *Model) module.Model {
 		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Deep: m.Deep, Unsafe: m.Unsafe}
 	},

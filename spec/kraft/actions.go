@@ -149,7 +149,7 @@ var ActionTable = [NumActions]actionInfo{
 	ActionHandleFetchResponse:            handler("HandleFetchResponse", HandleFetchResponse, Fetch, ofResponse, IsUp, TruncationFlushed, NotStale, NewerEpoch, NoError, NamesLeader, FromLeader, AnswersFetch, NamesSnapshot, SnapshotWanted, FetchDiverges, MovesForward),
 	ActionHandleFetchSnapshotRequest:     handler("HandleFetchSnapshotRequest", HandleFetchSnapshotRequest, FetchSnapshot, ofRequest, IsUp, ServesFetch, SnapshotHeld, PositionInSnapshot, PartInRange),
 	ActionHandleFetchSnapshotResponse:    handler("HandleFetchSnapshotResponse", HandleFetchSnapshotResponse, FetchSnapshot, ofResponse, IsUp, NotStale, NewerEpoch, NoError, NamesLeader, FromLeader, IsReceiving, PartFits),
-	ActionUpgradeKRaftVersion:            local("UpgradeKRaftVersion", UpgradeKRaftVersion, IsLeader, LeaderChangePresent, IsStatic).onlyIf(beginsStatic).with(twicePerLog).reads("upgrades the quorum to kraft.version 1"),
+	ActionUpgradeKRaftVersion:            local("UpgradeKRaftVersion", UpgradeKRaftVersion, IsLeader, LeaderChangePresent, IsStatic).onlyIf(beginsStatic).with(twicePerLog),
 	ActionDrop:                           {name: "Drop"},
 	ActionDuplicate:                      {name: "Duplicate"},
 	ActionCloseConnection:                {name: "CloseConnection"},
@@ -219,7 +219,7 @@ func HandlerOf(m *Msg) ActionID {
 func (c *Ctx) Take(a ActionID, r *Replica, m *Msg, args Args, out *Outbox) bool {
 	out.Reset()
 	c.action = a
-	c.Reached = 0
+	c.Reached, c.Timer = 0, TimerRuns
 	if t := &ActionTable[a]; t.handler != nil {
 		return t.handler(c, r, m, args, out)
 	}

@@ -58,6 +58,8 @@ type Ctx struct {
 	Trial *Trial
 	// Reached collects the sometimes properties that the action reached.
 	Reached contract.Props
+	// Timer is what the action did to the replica's timer.
+	Timer TimerEffect
 
 	action ActionID
 }

@@ -12,6 +12,7 @@ func BecomeProspective(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	}
 	leaveRole(r)
 	r.Role = Prospective
+	c.resetTimer()
 	r.Granted = SetOf(r.ID)
 	return true
 }
@@ -34,6 +35,7 @@ func BecomeCandidate(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	}
 	leaveRole(r)
 	r.Role = Candidate
+	c.resetTimer()
 	c.elect(r, Election{Epoch: r.Election.Epoch + 1, Voted: r.ID})
 	r.Granted = SetOf(r.ID)
 	return true
@@ -48,6 +50,7 @@ func AbandonPreVote(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	}
 	leaveRole(r)
 	r.Role = Unattached
+	c.resetTimer()
 	if r.Election.Leader != Nobody {
 		r.Role = Follower
 	}
@@ -98,6 +101,7 @@ func HandleVoteRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
 			e := r.Election
 			e.Voted, e.VotedNew = m.Src, m.NewDirectory
 			c.elect(r, e)
+			c.resetTimer()
 		}
 	}
 	if !granted && !m.PreVote && r.Role == Unattached && r.Election.Voted == Nobody && r.Election.Leader == Nobody {
@@ -146,6 +150,7 @@ func BecomeLeader(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	}
 	leaveRole(r)
 	r.Role = Leader
+	c.resetTimer()
 	e := r.Election
 	e.Leader = r.ID
 	c.elect(r, e)
@@ -213,6 +218,7 @@ func CheckQuorumResign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	}
 	leaveRole(r)
 	r.Role = Resigned
+	c.resetTimer()
 	return true
 }
 
@@ -224,6 +230,7 @@ func Resign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	}
 	leaveRole(r)
 	r.Role = Resigned
+	c.resetTimer()
 	return true
 }
 
@@ -273,5 +280,6 @@ func LeaveResigned(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 		return false
 	}
 	c.becomeUnattached(r, r.Election.Epoch+1)
+	c.resetTimer()
 	return true
 }

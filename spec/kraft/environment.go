@@ -102,6 +102,7 @@ func Restart(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsDown, r.Role == Down) {
 		return false
 	}
+	c.resetTimer()
 	if last := r.Log.LastEpoch(); r.Stored.Epoch < last {
 		c.becomeUnattached(r, last)
 		return true

@@ -56,6 +56,7 @@ func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 		out.send(answer)
 		return true
 	}
+	c.fetchedBy(r, m)
 	if c.Require(FetchIsValid, c.Rules.CountsAsProgress(r, m, valid) && c.Rules.KnowsDirectory(c, r, m)) {
 		ofVoter := c.Require(OfVoter, c.VoterSet(r).Has(m.Src))
 		if ofVoter || c.Dynamic { // an observer that becomes a voter counts at once
@@ -90,6 +91,7 @@ func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
+	c.heard(r, m)
 	if !c.Rules.TakesLate(r, m) {
 		if !c.learn(r, m) || !c.Require(FromLeader, r.Role == Follower && r.Election.Leader == m.Src) {
 			return true

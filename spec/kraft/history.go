@@ -258,8 +258,12 @@ func flushedByMajority(q Quorum, replicas []*Replica, leader *Replica) bool {
 	}
 	n := 0
 	for _, r := range replicas {
-		if q.counts(r, voters, &leader.Log, leader.Log.End()) && CommonPrefix(&r.Disk, &leader.Log) >= hw {
-			n++
+		if q.counts(r, voters, &leader.Log, leader.Log.End()) {
+			if CommonPrefix(&r.Disk, &leader.Log) >= hw {
+				n++
+			}
+		} else if r.NewDirectory && voters.Has(r.ID) && leader.End[r.ID.Index()] >= hw {
+			n++ // it acknowledged before its disk was lost, and that directory never votes again
 		}
 	}
 	return n >= voters.Len()/2+1

@@ -224,6 +224,19 @@ func CheckStep(a ActionID, old, now *Replica) contract.Props {
 	return bad
 }
 
+// CheckSent returns the properties that the messages of a step violate. A vote that is granted must
+// be the replica's only one in that epoch, and on disk. Since [CheckStep] lets no stored vote change, two
+// grants to different candidates always violate VoteOnce, whatever the replica has recorded.
+func CheckSent(old, now *Replica, sent []Msg) (bad contract.Props) {
+	for i := range sent {
+		if m := &sent[i]; m.Kind == Vote && m.Response && m.Granted && !m.PreVote {
+			second := old.Election.Epoch == m.Epoch && old.Election.Voted != Nobody && old.Election.Voted != m.Dst
+			bad |= VoteOnce.If(second || now.Stored.Epoch != m.Epoch || now.Stored.Voted != m.Dst)
+		}
+	}
+	return bad
+}
+
 // roleFits says whether r may have its role in the election that it knows. Who follows itself,
 // or nobody, waits for a leader that never answers. Nobody ever leads epoch 0.
 func roleFits(r *Replica) bool {

@@ -109,6 +109,9 @@ var sentences = [NumActions]func(t *telling) string{
 	ActionAppendLeaderChange: func(t *telling) string {
 		return fmt.Sprintf("writes %s, which opens its epoch, at offset %d", t.appended(), t.old.Log.End())
 	},
+	ActionUpgradeKRaftVersion: func(t *telling) string {
+		return fmt.Sprintf("upgrades the quorum to kraft.version 1: it writes %s at offset %d", t.appended(), t.old.Log.End())
+	},
 	ActionSendBeginQuorumEpoch: func(t *telling) string {
 		return fmt.Sprintf("tells %s that it leads epoch %d", t.Dst, t.now.Election.Epoch)
 	},

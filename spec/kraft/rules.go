@@ -11,8 +11,7 @@ type Rules struct {
 	MayStand func(r *Replica) bool
 	// Electable: r may come to lead, as a voter or as one that has not left for good.
 	Electable func(c *Ctx, r *Replica) bool
-	// Hears: an answer to a fetch, with an error or with some records, begins the fetch timer of
-	// the follower anew.
+	// Hears reports whether a fetch response, with an error or some records, resets the follower's timer.
 	Hears func(e Error, records Offset) bool
 	// KeepsQuorum: the check-quorum timer of a leader begins anew if these others fetch.
 	KeepsQuorum func(c *Ctx, r *Replica, fetching Set) bool

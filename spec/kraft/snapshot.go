@@ -84,6 +84,9 @@ func HandleFetchSnapshotRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox)
 	if !c.Require(PartInRange, a.Count >= 0 && a.Count <= most) {
 		return false
 	}
+	if e == NoErrorCode {
+		c.fetchedBy(r, m)
+	}
 	answer := respond(r, m, e)
 	answer.Snapshot, answer.Position = m.Snapshot, m.Position
 	if e == NoErrorCode {
@@ -116,6 +119,7 @@ func HandleFetchSnapshotResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) 
 		return true
 	}
 	r.HasFetched = true
+	c.resetTimer()
 	fits := !gone && f.Snapshot.names(m.Snapshot) && m.Position == f.Position && !f.complete() &&
 		(f.Size == 0 || m.Size == f.Size) && m.Bytes <= m.Size-m.Position
 	switch {

@@ -160,7 +160,7 @@ func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool
 	var sends [1]Msg
 	sent := copy(sends[:], s.Scratch.Messages())
 	reached := s.Ctx.Reached
-	violated := CheckStep(a, r, &next)
+	violated := CheckStep(a, r, &next) | CheckSent(r, &next, sends[:sent])
 	reached |= ReachStep(a, r, &next)
 	if a == ActionCrash && !s.model.StaysDown || a == ActionLoseDisk && !s.model.StaysDown {
 		down := next
@@ -290,7 +290,7 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 	switch a {
 	case ActionHandleFetchRequest:
 		for k := range r.Log.End() + 1 {
-			if !r.Log.cutsBatch(m.Offset + k) {
+			if k == 0 || !r.Log.cutsBatch(m.Offset+k) { // a fetch that diverges may name any offset
 				yield(Args{Count: int64(k)})
 			}
 		}
@@ -508,7 +508,13 @@ func (s *System) Observe(g *Ghost, v *contract.View[Replica]) contract.Props {
 }
 
 // Outline implements contract.Outliner.
-func (s *System) Outline(r *Replica, of contract.Sight) Replica { return outline(r, of) }
+func (s *System) Outline(r *Replica, of contract.Sight) Replica {
+	seen := outline(r, of)
+	if s.model.Disks > 0 && of == contract.SightActing {
+		seen.End = r.End // for flushedByMajority
+	}
+	return seen
+}
 
 // CheckOne implements contract.System.
 func (s *System) CheckOne(r *Replica, g *Ghost) contract.Props { return CheckOne(r, g) }

@@ -19,8 +19,12 @@ func (c *Ctx) elect(r *Replica, e Election) {
 	r.Stored = c.Rules.Persist(r, old)
 }
 
-// becomeUnattached: a newer epoch without a known leader.
+// becomeUnattached: a newer epoch without a known leader. The timer keeps running, or a candidate that
+// cannot win would keep everybody else from standing. QuorumState.transitionToUnattached.
 func (c *Ctx) becomeUnattached(r *Replica, e Epoch) {
+	if r.Role == Leader {
+		c.resetTimer()
+	}
 	leaveRole(r)
 	r.Role = Unattached
 	c.elect(r, Election{Epoch: e})
@@ -31,6 +35,7 @@ func (c *Ctx) becomeUnattached(r *Replica, e Epoch) {
 func (c *Ctx) becomeFollower(r *Replica, e Epoch, leader ID) {
 	leaveRole(r)
 	r.Role = Follower
+	c.resetTimer()
 	next := Election{Epoch: e, Leader: leader}
 	if e == r.Election.Epoch {
 		next.Voted, next.VotedNew = r.Election.Voted, r.Election.VotedNew

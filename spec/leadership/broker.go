@@ -10,7 +10,12 @@ func (m *machine) learn(s *State, b int) bool {
 	}
 	if n.LeaderEpoch != uint8(p.LeaderEpoch) {
 		n.Has, n.With, n.Began = [MaxBrokers]uint8{}, [MaxBrokers]Life{}, 0
-		n.HighWatermark = 0 // or more: nobody stores it before it goes on
+		n.Truncating = 0
+		if !m.model.Followers {
+			n.HighWatermark = 0 // a lower bound: followers have none
+		} else if p.Leader != int8(b) {
+			m.becomeFollower(n, p)
+		}
 		if p.Leader == int8(b) {
 			n.Began = n.Log.End()
 		}
@@ -22,8 +27,8 @@ func (m *machine) learn(s *State, b int) bool {
 	return true
 }
 
-// spread has brokers learn at once that do not believe that they lead: a follower that is late
-// is as one that does not fetch, but for models that ask what it fetches meanwhile.
+// spread lets all brokers but leaders learn at once, unless the model is Late. A late follower
+// otherwise behaves like one that does not fetch.
 func (m *machine) spread(s *State) {
 	for b := range m.model.Brokers {
 		if !m.model.Late && !s.B[b].leads(b) {
@@ -45,13 +50,20 @@ func (m *machine) produce(s *State, b int) bool {
 	return true
 }
 
-// fetch is a follower that asks its leader for what comes next, and says by it what it has.
-func (m *machine) fetch(s *State, f, l int) bool {
+// serves reports whether broker l responds to requests of follower f.
+func (m *machine) serves(s *State, f, l int) bool {
 	n, leader := &s.B[f], &s.B[l]
-	if f == l || n.Up == 0 || !leader.leads(l) || n.Leader != int8(l) && !m.rules.AnyEpoch ||
-		n.LeaderEpoch != leader.LeaderEpoch && !m.rules.AnyEpoch || !s.C.P.Replicas.Has(int8(f)) || s.C.Stopping>>f&1 == 1 {
+	return f != l && n.Up == 1 && leader.leads(l) && (n.Leader == int8(l) && n.LeaderEpoch == leader.LeaderEpoch || m.rules.AnyEpoch) &&
+		s.C.P.Replicas.Has(int8(f)) && s.C.Stopping>>f&1 == 0
+}
+
+// fetch truncates a follower's log where it differs from the leader's, copies one message, and
+// acknowledges it, all in one step. Models with Followers use request instead.
+func (m *machine) fetch(s *State, f, l int) bool {
+	if !m.serves(s, f, l) {
 		return false
 	}
+	n, leader := &s.B[f], &s.B[l]
 	old := *n
 	was := *leader
 	end := n.Log.End()

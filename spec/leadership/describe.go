@@ -42,6 +42,9 @@ func (m *machine) formatStep(_ int, i contract.Instance) string {
 	}
 	switch a {
 	case Fetch:
+		if half != "" {
+			return fmt.Sprintf("Fetch(from %s, response delayed)", who)
+		}
 		return fmt.Sprintf("Fetch(from %s)", who)
 	case AskISR:
 		return fmt.Sprintf("AskISR(%s in or out)", who)
@@ -83,17 +86,32 @@ func (m *machine) Describe(s *State) []contract.Field {
 		fields.Add(at+"process", "down", n.Up == 0)
 		fields.Add(at+"knows", fmt.Sprintf("%s leads in epoch %d, ISR %s", name(n.Leader), n.LeaderEpoch, Set(n.ISR)), n.Up == 1 && n.LeaderEpoch != 0)
 		fields.Add(at+"highWatermark", fmt.Sprint(n.HighWatermark), n.Up == 1)
+		fields.Add(at+"truncating", "yes", n.Truncating == 1)
+		fields.Add(at+"delayed", n.Delayed.String(), n.Delayed.LeaderEpoch != 0)
 	}
 	fields.Add("alterPartition", fmt.Sprintf("%s wants ISR %s, in leader epoch %d", name(int8(s.A.From)), Set(s.A.ISR), s.A.LeaderEpoch), s.A.LeaderEpoch != 0)
-	acked := Set(s.Acked)
-	list := []string{}
-	for i := range int8(8) {
-		if acked.Has(i) {
+	fields.Add("acknowledged", numbersText(s.Acked), s.Acked != 0)
+	fields.Add("readable", numbersText(s.Read), s.Read != 0)
+	fields.Add("listedEndOffset", fmt.Sprint(s.Listed), s.Listed != 0)
+	return fields
+}
+
+// numbersText lists the messages in a bit set.
+func numbersText(messages uint8) string {
+	var list []string
+	for i := range 8 {
+		if messages>>i&1 == 1 {
 			list = append(list, fmt.Sprint(i))
 		}
 	}
-	fields.Add("acknowledged", strings.Join(list, " "), s.Acked != 0)
-	return fields
+	return strings.Join(list, " ")
+}
+
+func (r *Response) String() string {
+	if r.Truncate == 1 {
+		return fmt.Sprintf("of leader epoch %d: epoch %d ends at %d", r.LeaderEpoch, r.Epoch, r.End)
+	}
+	return fmt.Sprintf("of leader epoch %d: %s at %d, high watermark %d", r.LeaderEpoch, &Log{r.Message}, r.Offset, r.HighWatermark)
 }
 
 // BrokerView is what a predicate of find sees.

@@ -1,8 +1,11 @@
 package leadership
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
 
-// Model is a box that is explored to the end.
+// Model has the constants and bounds of one exhaustive search.
 type Model struct {
 	Name, Why string
 	Brokers   int
@@ -19,9 +22,15 @@ type Model struct {
 	// NoELR: eligible.leader.replicas.version is 0.
 	NoELR bool
 	// Late: followers too may not have read the metadata to its end.
-	Late   bool
-	Deep   bool
-	Unsafe string
+	Late bool
+	// Followers have their own high watermark and truncate by leader epochs (follower.go). Delays is how
+	// many responses to them may arrive later.
+	Followers bool
+	Delays    uint8
+	// Resizes: a reassignment may change the replication factor by one.
+	Resizes bool
+	Deep    bool
+	Unsafe  string
 }
 
 // Models are all models.
@@ -82,6 +91,22 @@ var Models = []Model{
 		Name: "leadership-late", Why: "followers are late to hear of another leader",
 		Brokers: 3, MinISR: 2, Messages: 2, Epochs: 3, Expired: 1, Alters: 1, Late: true, Prefers: true,
 	},
+	{
+		Name: "leadership-followers", Why: "followers truncate by leader epochs and serve consumers, and one response is delayed",
+		Brokers: 2, MinISR: 1, Messages: 2, Epochs: 4, Expired: 2, Alters: 1, Followers: true, Delays: 1, Prefers: true,
+	},
+	{
+		Name: "leadership-followers-three", Why: "three replicas with their own high watermarks, over two failovers",
+		Brokers: 3, MinISR: 2, Messages: 2, Epochs: 3, Expired: 2, Followers: true,
+	},
+	{
+		Name: "leadership-followers-late", Why: "a follower misses a leader epoch, and the earlier leader returns",
+		Brokers: 3, MinISR: 2, Messages: 2, Epochs: 3, Expired: 1, Alters: 1, Followers: true, Late: true, Prefers: true,
+	},
+	{
+		Name: "leadership-four", Why: "a partition moves twice among four brokers, and its replication factor changes",
+		Brokers: 4, Replicas: 3, MinISR: 2, Messages: 1, Epochs: 4, Moves: 2, Alters: 2, Resizes: true, Prefers: true,
+	},
 }
 
 // replicas of the partition in the beginning.
@@ -93,6 +118,24 @@ func (m *Model) replicas() Set {
 }
 
 func (m *Model) constants() string {
-	return fmt.Sprintf("brokers %d, replicas %s, min.insync.replicas %d, messages %d, leader epochs %d, crashes %d, cut logs %d, ended sessions %d, clean stops %d, reassignments %d, deposed controllers %d, ISR changes %d",
+	text := fmt.Sprintf("brokers %d, replicas %s, min.insync.replicas %d, messages %d, leader epochs %d, crashes %d, cut logs %d, ended sessions %d, clean stops %d, reassignments %d, deposed controllers %d, ISR changes %d",
 		m.Brokers, m.replicas(), m.MinISR, m.Messages, m.Epochs, m.Crashes, m.Cuts, m.Expired, m.Stops, m.Moves, m.Deposed, m.Alters)
+	if m.Followers {
+		text += fmt.Sprintf(", followers with high watermarks, delayed responses %d", m.Delays)
+	}
+	if m.Resizes {
+		text += ", replication factor changes"
+	}
+	return text
+}
+
+// check rejects constants that do not fit each other.
+func (m *Model) check() error {
+	switch {
+	case m.Replicas>>m.Brokers != 0:
+		return fmt.Errorf("the replicas %s need more than %d brokers", m.Replicas, m.Brokers)
+	case m.Delays > 0 && !m.Followers:
+		return errors.New("delays needs followers=1")
+	}
+	return nil
 }

@@ -75,6 +75,9 @@ var Mutations = []module.Mutated[Rules]{
 		"leadership", "AckedSurvives", 10, func(r *Rules) {
 			r.IsLatest = func(p *Partition, a *Alter) bool { return a.LeaderEpoch == uint8(p.LeaderEpoch) }
 		}),
+	bug("fetch-before-truncation", "a follower takes the leader's high watermark before it has compared their logs", "KIP-101, KIP-392",
+		"B has a message of an old leader where the new one has committed another. It skips the comparison, and serves its own message to consumers.",
+		"leadership-followers", "ConsumedSurvives", 5, func(r *Rules) { r.ChecksLog = func(*Broker, *Partition) bool { return false } }),
 	bug("elr-outlives-replica", "who is no replica any more stays an eligible leader replica", "Kafka 4.4, docs/findings.md",
 		"The partition moves from A and B to A and C. A is down when C is in sync, so the ISR is C alone, and the ELR has B, which is none of its replicas. C crashes. It may not lead while there is an eligible leader replica, and B never will.",
 		"leadership-move", "LedIfPossible", 9, func(r *Rules) { r.KeepsELR = releasedELR }),

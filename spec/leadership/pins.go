@@ -19,4 +19,8 @@ var pins = map[string]module.Pin{
 	"leadership-no-rebalance":     {Distinct: 1496, Depth: 11},
 	"leadership-deep":             {Distinct: 1602167, Depth: 24},
 	"leadership-late":             {Distinct: 28986, Depth: 20},
+	"leadership-followers":        {Distinct: 30340, Depth: 21},
+	"leadership-followers-three":  {Distinct: 27778, Depth: 19},
+	"leadership-followers-late":   {Distinct: 103709, Depth: 25},
+	"leadership-four":             {Distinct: 89031, Depth: 20},
 }

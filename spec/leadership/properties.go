@@ -40,6 +40,15 @@ const (
 	AlteredWhileFenced
 	SecondReplicated
 	JoinedIdle
+
+	ConsumedSurvives
+	OffsetsMonotonic
+	ReadFromFollower
+	StaleResponseDropped
+	Resized
+	MovedAgain
+	CutShort
+	FollowerLearned
 )
 
 // Properties lists them, in the order of their bits.
@@ -80,6 +89,15 @@ var Properties = []contract.Property{
 	{Name: "AlteredWhileFenced", Kind: contract.Sometimes, Doc: "the controller grants an ISR while a broker outside of it is fenced"},
 	{Name: "SecondReplicated", Kind: contract.Sometimes, Doc: "a follower gets a message behind one that it has"},
 	{Name: "JoinedIdle", Kind: contract.Sometimes, Doc: "a replica joins the ISR of a partition that nobody writes to"},
+
+	{Name: "ConsumedSurvives", Added: true, Doc: "the leader has every message that a consumer could read from any replica, unless an unclean election has given it up"},
+	{Name: "OffsetsMonotonic", Kind: contract.Always, Added: true, Doc: "the end offset that consumers are told never decreases, except by an unclean election"},
+	{Name: "ReadFromFollower", Kind: contract.Sometimes, Added: true, Doc: "a follower's high watermark makes a message readable there"},
+	{Name: "StaleResponseDropped", Kind: contract.Sometimes, Added: true, Doc: "a response reaches a follower in a later leader epoch"},
+	{Name: "Resized", Kind: contract.Sometimes, Added: true, Doc: "a reassignment ends with another replication factor than the first"},
+	{Name: "MovedAgain", Kind: contract.Sometimes, Added: true, Doc: "a reassignment begins after another one has ended"},
+	{Name: "CutShort", Kind: contract.Sometimes, Added: true, Doc: "the controller is deposed between the batches of an operation"},
+	{Name: "FollowerLearned", Kind: contract.Sometimes, Added: true, Doc: "a follower reads the metadata later than it was written"},
 }
 
 // Check implements module.Spec.
@@ -90,10 +108,9 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 		f &^= NoLeader // the timer elects one
 	}
 	bad = contract.Props(f) * LeaderInISR
-	if l := p.Leader; l != None && p.Recovering == 0 {
-		if n := &s.B[l]; n.leads(int(l)) && n.LeaderEpoch == uint8(p.LeaderEpoch) && s.Acked&^n.Log.numbers(MaxLog) != 0 {
-			bad |= AckedSurvives
-		}
+	if n := s.current(); n != nil {
+		has := n.Log.numbers(MaxLog)
+		bad |= AckedSurvives.If(s.Acked&^has != 0) | ConsumedSurvives.If(s.Read&^has != 0)
 	}
 	for b := range s.B {
 		n := &s.B[b]
@@ -102,8 +119,7 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 	return bad
 }
 
-// judge gives the properties that a step breaks and reaches, and has an unclean election give up
-// what the new leader does not have.
+// judge returns the properties that a step violates and reaches, and updates the ghosts in t.
 func (m *machine) judge(a Action, s, t *State) (bad, reached contract.Props) {
 	was, is := &s.C.P, &t.C.P
 	if is.LeaderEpoch != was.LeaderEpoch && is.Leader != None && is.Leader != was.Leader {
@@ -111,17 +127,28 @@ func (m *machine) judge(a Action, s, t *State) (bad, reached contract.Props) {
 		reached |= ElectedFromELR.If(inELR && !inISR && is.Recovering == 0)
 		if is.Recovering == 1 && !inISR && !inELR {
 			reached |= LastKnownElected.If(is.Leader == was.Last)
-			bad |= giveUp(s, t)
+			bad |= m.giveUp(s, t)
 		}
 		reached |= LedAfterCleanStop.If(a == Unfence && was.Leader == None && s.Failed == 0)
 	}
 	if was.Recovering == 1 && is.Recovering == 0 { // a deposed leader may have acknowledged more meanwhile
-		bad |= giveUp(s, t)
+		bad |= m.giveUp(s, t)
 		reached |= Recovered
 	}
 	bad |= MovedAsAsked.If(a != Reassign && is.Replicas&^is.Removing != was.Replicas&^was.Removing)
 	reached |= Moved.If(is.Adding|is.Removing == 0 && was.Adding|was.Removing != 0)
-	for b := range MaxBrokers {
+	if is.Adding|is.Removing == 0 {
+		reached |= Resized.If(is.Replicas.Len() != m.model.replicas().Len())
+	}
+	reached |= CutShort.If(t.Deposed > s.Deposed)
+	reached |= MovedAgain.If(a == Reassign && was.Adding|was.Removing == 0 && was.Replicas != m.model.replicas())
+	if m.model.Followers {
+		bad |= OffsetsMonotonic.If(m.consume(t))
+	}
+	for b := range m.model.Brokers {
+		reached |= FollowerLearned.If(a == Learn && m.model.Late && !s.B[b].leads(b) && !t.B[b].leads(b) && s.B[b].Current != t.B[b].Current)
+		reached |= ReadFromFollower.If(!t.B[b].leads(b) && t.B[b].HighWatermark > s.B[b].HighWatermark)
+		reached |= StaleResponseDropped.If(a == Receive && s.B[b].Delayed != t.B[b].Delayed && s.B[b].Delayed.LeaderEpoch < s.B[b].LeaderEpoch)
 		bad |= LeadsWhenElected.If(t.B[b].leads(b) && !s.B[b].leads(b) && is.Leader != int8(b) && was.Leader != int8(b))
 		reached |= AckedWhileStopping.If(t.B[b].Up == 1 && s.Failed>>b&1 == 0 && t.C.Stopping>>b&1 == 1 && t.Acked&^s.Acked&^t.B[b].Log.numbers(MaxLog) != 0)
 	}
@@ -146,7 +173,7 @@ func (m *machine) judge(a Action, s, t *State) (bad, reached contract.Props) {
 		reached |= JoinedIdle.If(is.ISR&^was.ISR != 0 && s.Written == 0)
 		reached |= Rejoined.If(s.Failed&^t.Failed != 0)
 		reached |= JoinedNewLeader.If(was.Leader != m.model.replicas().First() && t.held(is.ISR&^was.ISR) != 0)
-	case Fetch:
+	case Fetch, Receive:
 		for b := range MaxBrokers {
 			reached |= SecondReplicated.If(s.B[b].Log.End() == 1 && t.B[b].Log.End() == 2)
 			if gone := s.B[b].Log.numbers(MaxLog) &^ t.B[b].Log.numbers(MaxLog); gone != 0 {
@@ -160,9 +187,12 @@ func (m *machine) judge(a Action, s, t *State) (bad, reached contract.Props) {
 
 // giveUp forgets acknowledged messages that the ISR lacks after an unclean election, and says whether
 // that was promised not to happen.
-func giveUp(s, t *State) contract.Props {
+func (m *machine) giveUp(s, t *State) contract.Props {
 	lost := t.Acked &^ t.held(t.C.P.ISR)
 	t.Acked &^= lost
+	if m.model.Followers {
+		t.Read, t.GivenUp, t.Listed = t.Read&^lost, t.GivenUp|lost, 0
+	}
 	return UncleanAsPromised.If(lost != 0 && Set(s.Failed).Len() < min(int(s.Least), s.C.P.Replicas.Len()))
 }
 

@@ -42,6 +42,13 @@ type Rules struct {
 	AnyEpoch bool
 	// Truncates: a follower gives up what its leader does not have.
 	Truncates bool
+
+	// ChecksLog reports whether a follower compares its log with the leader's when it learns the new epoch in p.
+	ChecksLog func(n *Broker, p *Partition) bool
+	// Accepts reports whether a follower acts on a response.
+	Accepts func(n *Broker, r *Response) bool
+	// ListsOffsets reports whether a leader tells consumers its end offset (KIP-207).
+	ListsOffsets func(n *Broker) bool
 }
 
 // ReleasedRules are those of Kafka 4.0 to 4.4 as they are, with what is wrong in them (docs/findings.md).
@@ -109,5 +116,9 @@ func CleanRules() *Rules {
 		Names:       func(n *Broker, f int) Life { return n.With[f] },
 		CommitsAnew: true,
 		Truncates:   true,
+
+		ChecksLog:    func(*Broker, *Partition) bool { return true },
+		Accepts:      func(n *Broker, r *Response) bool { return r.LeaderEpoch == n.LeaderEpoch && r.Offset == n.Log.End() },
+		ListsOffsets: func(n *Broker) bool { return n.HighWatermark >= n.Began },
 	}
 }

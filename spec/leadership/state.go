@@ -2,7 +2,7 @@ package leadership
 
 // Sizes of a state. Models stay within them.
 const (
-	MaxBrokers = 3
+	MaxBrokers = 4
 	MaxLog     = 3
 )
 
@@ -77,6 +77,10 @@ type Broker struct {
 	Pending uint8
 	Has     [MaxBrokers]uint8
 	With    [MaxBrokers]Life
+
+	// As a follower (follower.go): Truncating is 1 until it has compared its log with this epoch's leader.
+	Truncating uint8
+	Delayed    Response
 }
 
 // Life is a process of a broker, as somebody else knows it.
@@ -106,6 +110,9 @@ type State struct {
 	B [MaxBrokers]Broker
 	A Alter
 
+	// Unused pads a State to a multiple of 8 bytes.
+	Unused [0]uint8
+
 	// Written is how many messages there were; Acked those that were acknowledged, and not given
 	// up by an unclean election, bit by bit.
 	Written, Acked uint8
@@ -114,9 +121,9 @@ type State struct {
 	// Failed have stopped uncleanly and not been in sync since.
 	Failed uint8
 
-	Crashes, Cuts, Expired, Stops, Moves, Deposed, MinISRs, Alters uint8
-	Unused                                                         [pad]uint8
-}
+	// With Followers: Read are the messages that a consumer could read, and GivenUp those that an
+	// unclean election lost. Listed is the highest end offset that a leader has reported.
+	Read, GivenUp, Listed uint8
 
-// pad makes the size of a State a multiple of 8.
-const pad = 7
+	Crashes, Cuts, Expired, Stops, Moves, Deposed, MinISRs, Alters, Delays uint8
+}

@@ -1,6 +1,8 @@
 package leadership
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 )
@@ -27,11 +29,12 @@ const (
 	Depose
 	Crash
 	AssignForeignDirectory
+	Receive
 )
 
 var actionNames = []string{
 	"Produce", "Fetch", "Learn", "AskISR", "AlterPartition", "Register", "Unfence", "Expire", "ExpireTogether", "ShutDown", "Stop",
-	"Reassign", "PreferLeader", "SetMinISR", "Depose", "Crash", "AssignForeignDirectory",
+	"Reassign", "PreferLeader", "SetMinISR", "Depose", "Crash", "AssignForeignDirectory", "Receive",
 }
 
 // String is the name of the action.
@@ -49,6 +52,7 @@ const (
 	boundDeposed
 	boundMinISRs
 	boundAlters
+	boundDelays
 )
 
 var boundNames = []string{
@@ -68,7 +72,10 @@ func newMachine(model *Model, r *Rules) *machine {
 		Name: model.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames,
 		Constants:  []contract.Constant{{Name: "model", Value: model.constants()}},
 		Legend:     "[1e1 2e3] is a log: message 1 of leader epoch 1, message 2 of epoch 3; A, B and C are brokers",
-		FormatStep: m.formatStep, Hides: hides,
+		FormatStep: m.formatStep, Hides: hides, AddedActions: []string{Receive.String()},
+	}
+	if model.Followers {
+		m.info.Bounds = append(slices.Clone(boundNames), "delayed responses")
 	}
 	for b := range model.Brokers {
 		m.info.Processes = append(m.info.Processes, name(int8(b)))
@@ -80,7 +87,7 @@ func newMachine(model *Model, r *Rules) *machine {
 var hides = []string{
 	"the metadata log is abstract: what the controller writes is committed, or the controller is deposed before; package spec has elections and fetches of the quorum",
 	"one partition; a controller that changes many writes several batches, which is where it may be deposed",
-	"a fetch and its answer are one step, and so are a registration and its answer",
+	"a registration and its response are one step, and so are a fetch and its response unless it is one of the delays",
 	"log directories, and partitions that move between them; of an assignment to a foreign directory, only its first effect",
 	"times: a session may end, and a replica be too slow, whenever that can matter",
 }
@@ -161,8 +168,15 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			give(b, Produce, 0, m.produce(&t, b))
 		}
 		for l := range m.model.Brokers {
-			give(b, Fetch, l, m.fetch(&t, b, l))
+			if !m.model.Followers {
+				give(b, Fetch, l, m.fetch(&t, b, l))
+			} else if give(b, Fetch, l, m.request(&t, b, l, false)); m.model.Delays > 0 {
+				budget(b, Fetch, l|1<<4, &t.Delays, m.model.Delays, boundDelays, m.request(&t, b, l, true))
+			}
 			budget(b, AskISR, l, &t.Alters, m.model.Alters, boundAlters, m.ask(&t, b, l))
+		}
+		if m.model.Followers {
+			give(b, Receive, 0, m.receive(&t, b))
 		}
 		give(b, Learn, 0, m.learn(&t, b))
 		give(controller, AssignForeignDirectory, b, m.assignForeignDirectory(&t, b))
@@ -204,7 +218,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	give(controller, PreferLeader, 0, m.model.Prefers && m.prefer(&t))
 	if m.model.Moves > 0 {
 		for to := Set(1); to < 1<<m.model.Brokers; to++ {
-			budget(controller, Reassign, int(to), &t.Moves, m.model.Moves, boundMoves, to.Len() == (s.C.P.Replicas&^s.C.P.Adding).Len() && m.reassign(&t, to))
+			budget(controller, Reassign, int(to), &t.Moves, m.model.Moves, boundMoves, m.mayMoveTo(s, to) && m.reassign(&t, to))
 		}
 	}
 	if m.model.MinISRs > 0 {
@@ -215,4 +229,10 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	if m.model.Deposed > 0 {
 		budget(controller, Depose, 0, &t.Deposed, m.model.Deposed, boundDeposed, m.depose(&t))
 	}
+}
+
+// mayMoveTo reports whether the model offers a reassignment to these replicas.
+func (m *machine) mayMoveTo(s *State, to Set) bool {
+	more := to.Len() - (s.C.P.Replicas &^ s.C.P.Adding).Len()
+	return more == 0 || m.model.Resizes && (more == 1 || more == -1) && to.Len() >= int(s.C.MinISR)
 }

@@ -1,6 +1,8 @@
 package live
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 )
@@ -20,6 +22,8 @@ const (
 	atomNoStale           // nobody does
 	atomAsking            // First asks for pre-votes
 	atomBusy              // the timer of First waits: it hears its leader, has yet to ask, or has won
+	atomReading           // a leader has a read under way
+	atomNoRead            // none has
 	atomOf                // one for each replica, in groups of MaxReplicas, follows
 )
 
@@ -32,7 +36,7 @@ const (
 )
 
 var (
-	atomNames  = []string{"early", "sound", "cutOff", "settled", "unfinished", "finished", "caughtUp", "led", "unled", "stale", "noStale", "asking", "busy"}
+	atomNames  = []string{"early", "sound", "cutOff", "settled", "unfinished", "finished", "caughtUp", "led", "unled", "stale", "noStale", "asking", "busy", "reading", "noRead"}
 	groupNames = []string{"deserted", "keeps", "prospective", "calm"}
 )
 
@@ -98,6 +102,8 @@ func (s *LiveSystem) Atoms(replicas []*LiveReplica, network []*kraft.Msg, _ *uin
 	set |= atom(atomUnfinished).If(unfinished) | atom(atomFinished).If(!unfinished)
 	set |= atom(atomStale).If(stale) | atom(atomNoStale).If(!stale)
 	set |= atom(atomSettled).If(settled)
+	reading := slices.ContainsFunc(replicas, func(r *LiveReplica) bool { return r.Reading })
+	set |= atom(atomReading).If(reading) | atom(atomNoRead).If(!reading)
 	for _, r := range replicas {
 		set |= m.of(groupDeserted, r.ID).If(r.Role == kraft.Follower && !s.hears(replicas, r))
 		if r.Role == kraft.Prospective {
@@ -157,7 +163,7 @@ func follows(r, l *LiveReplica) bool {
 	return r.Role == kraft.Follower && r.Election.Leader == l.ID && r.Election.Epoch == l.Election.Epoch
 }
 
-// hears says whether r follows somebody whose answers begin its fetch timer anew.
+// hears reports whether r follows somebody whose responses reset its timer.
 func (s *LiveSystem) hears(replicas []*LiveReplica, r *LiveReplica) bool {
 	if r.Role != kraft.Follower {
 		return false
@@ -167,9 +173,42 @@ func (s *LiveSystem) hears(replicas []*LiveReplica, r *LiveReplica) bool {
 		return false
 	}
 	if l.Role != kraft.Leader || !follows(r, l) {
-		return s.software(r).Rules.Hears(kraft.NotLeaderOrFollower, 0)
+		return r.resets[byError]
 	}
-	return s.software(r).Rules.Hears(kraft.NoErrorCode, max(0, l.Log.End()-r.Log.End()))
+	if l.Log.End() > r.Log.End() {
+		return r.resets[byRecords]
+	}
+	return r.resets[byNothing]
+}
+
+// Kinds of fetch responses.
+const (
+	byError = iota
+	byNothing
+	byRecords
+)
+
+// probeTimer notes which responses of its leader would reset a follower's timer, by running the handler on each.
+func (s *LiveSystem) probeTimer(r *LiveReplica) {
+	r.resets = [3]bool{}
+	if r.Role != kraft.Follower {
+		return
+	}
+	for kind := range r.resets {
+		e := r.Election
+		m := kraft.Msg{
+			Kind: kraft.Fetch, Response: true, Src: e.Leader, Dst: r.ID, Epoch: e.Epoch, Leader: e.Leader,
+			Offset: r.Log.End(), LastEpoch: r.Log.LastEpoch(), HighWatermark: kraft.Unknown,
+		}
+		switch kind {
+		case byError:
+			m.Error = kraft.NotLeaderOrFollower
+		case byRecords:
+			m.Records.Append(kraft.Run{Count: 1, Epoch: e.Epoch, Origin: e.Leader, Kind: kraft.Data})
+		}
+		c, probe := *s.software(r), r.Replica
+		r.resets[kind] = c.Take(kraft.ActionHandleFetchResponse, &probe, &m, kraft.Args{}, new(kraft.Outbox)) && c.Timer == kraft.TimerReset
+	}
 }
 
 // caughtUp says whether everybody who is up follows l, with the same log and high

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -35,7 +36,14 @@ var LiveProperties = []contract.LivenessProperty{
 		Name: "PreVoteEnds", Form: contract.LeadsTo, P: atom(atomAsking), Q: atom(atomSettled),
 		Doc: "once First asks for pre-votes, a majority follows a leader in the end: pre-votes do not go on for ever",
 	},
+	{
+		Name: "ReadEnds", Form: contract.LeadsTo, P: atom(atomReading), Q: atom(atomNoRead),
+		Doc: "a read that waits for confirmations is served in the end, or the leader gives up",
+	},
 }
+
+// enoughEpochs is how many epochs after Prefix the protocol needs. A model with fewer has no verdict if it runs out of them.
+const enoughEpochs = 3
 
 const notProspective = "NotProspectiveForEver"
 
@@ -57,6 +65,18 @@ func (s *LiveSystem) Liveness() *contract.Liveness {
 	)
 	for _, a := range changes {
 		l.Limits = append(l.Limits, contract.StepLimit{Bound: s.info.Budgets[a.Budget()].Name, Steps: module.Steps(a)})
+	}
+	if m.Reads > 0 {
+		l.Limits = append(l.Limits, contract.StepLimit{Bound: s.info.Budgets[kraft.ActionStartRead.Budget()].Name, Steps: module.Steps(kraft.ActionStartRead)})
+	}
+	if m.Snapshots > 0 {
+		l.Limits = append(l.Limits, contract.StepLimit{Bound: s.info.Budgets[kraft.ActionTakeSnapshot.Budget()].Name, Steps: module.Steps(kraft.ActionTakeSnapshot)})
+	}
+	if room := m.Epochs - m.Prefix; room >= enoughEpochs && !m.CutOff {
+		l.Suffices = []contract.SufficientBound{{
+			Bound: boundOf(m.First.String()), Property: "ElectionsEnd",
+			Doc: fmt.Sprintf("once the faults stop, elections end within %d epochs", room),
+		}}
 	}
 	if m.LostRequests > 0 {
 		l.Limits = append(l.Limits, contract.StepLimit{Bound: s.info.Budgets[budgetLost].Name, Steps: module.Steps(kraft.ActionDrop)})
@@ -92,6 +112,7 @@ func (m *LiveModel) finally() contract.Finally {
 		{Lost: true},
 		module.Steps(kraft.ActionCrash, kraft.ActionAppend, kraft.ActionDrop),
 		module.Steps(changes...),
+		module.Steps(kraft.ActionStartRead, kraft.ActionTakeSnapshot, kraft.ActionAbandonSnapshot),
 	}
 	if m.CutOff {
 		f.Always = atom(atomCutOff)
@@ -138,6 +159,18 @@ func (m *LiveModel) fairness(id kraft.ID) []contract.Fairness {
 	}
 	if m.LostRequests > 0 {
 		actions = append(actions, kraft.ActionCloseConnection)
+	}
+	if m.Reads > 0 {
+		actions = append(actions, kraft.ActionServeRead)
+	}
+	if m.Snapshots > 0 {
+		actions = append(actions, kraft.ActionSendFetchSnapshot, kraft.ActionInstallSnapshot)
+	}
+	if m.BeginsStatic && voters.Has(id) {
+		actions = append(actions, kraft.ActionUpgradeKRaftVersion)
+	}
+	if m.Park {
+		actions = append(actions, kraft.ActionHandleFetchRequest, kraft.ActionHandleFetchResponse)
 	}
 	if !m.MergeFlush {
 		actions = append(actions, kraft.ActionFlush)

@@ -28,8 +28,9 @@ import (
 //     pre-votes, but do not come to stand; a leader gives up by check-quorum if it
 //     has lost a majority, and not otherwise.
 //   - Epochs up to Epochs leave First room to win. The engine sees to it: if in any state
-//     of that suffix an epoch were wanted that the model does not have, the run is
-//     refused ([liveness.LimitError]), and proves nothing.
+//     of that suffix an epoch were wanted that the model does not have, that violates
+//     ElectionsEnd. If the model has too little room for that claim, the run is refused
+//     ([liveness.LimitError]) and proves nothing.
 //
 // Where the suffix begins is not said, so it begins wherever it may. That one replica is
 // First is no loss: replicas are alike, and who crashes, leads or falls behind before
@@ -69,8 +70,10 @@ type LiveReplica struct {
 	Asked kraft.Set
 	// Awaited are those to whom a request was lost that has not timed out.
 	Awaited kraft.Set
+	// resets follows from Replica: see probeTimer.
+	resets [3]bool
 	//lint:ignore U1000 what is interned has no padding
-	spare [6]uint8
+	spare [3]uint8
 }
 
 // LiveSystem is a live model as the checker explores it. There is no history: no
@@ -115,6 +118,7 @@ func (s *LiveSystem) Init(yield func([]LiveReplica, []kraft.Msg, uint64)) {
 		var all []LiveReplica
 		for _, r := range replicas {
 			all = append(all, LiveReplica{Replica: r})
+			s.probeTimer(&all[len(all)-1])
 		}
 		yield(all, network, 0)
 	})
@@ -137,6 +141,7 @@ func (s *LiveSystem) pass(r *LiveReplica, a kraft.ActionID, args kraft.Args, out
 		to := out.Add()
 		to.Instance, to.Sends, to.SendN, to.Keep = from.Instance, from.Sends, from.SendN, from.Keep
 		to.Next.Replica = from.Next
+		s.probeTimer(&to.Next)
 		if a != kraft.ActionCrash {
 			to.Next.Awaited = r.Awaited
 		}
@@ -165,7 +170,7 @@ func (s *LiveSystem) Local(r *LiveReplica, b contract.Budget, out *liveSteps) {
 	case b == budgetLost && early:
 		s.lose(r, out)
 	case early:
-		for _, a := range changes {
+		for _, a := range append([]kraft.ActionID{kraft.ActionStartRead, kraft.ActionTakeSnapshot}, changes...) {
 			if b == a.Budget() {
 				s.list.List = s.list.List[:0]
 				s.inner.Local(&r.Replica, b, &s.list)
@@ -193,6 +198,15 @@ func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
 	if s.inner.Leaves(&r.Replica) {
 		s.try(r, nil, kraft.ActionResign, kraft.Args{}, out)
 	}
+	s.try(r, nil, kraft.ActionServeRead, kraft.Args{}, out)
+	if s.live.BeginsStatic {
+		s.try(r, nil, kraft.ActionUpgradeKRaftVersion, kraft.Args{}, out)
+	}
+	if s.live.Snapshots > 0 {
+		s.try(r, nil, kraft.ActionAdvanceLogStart, kraft.Args{Count: int64(r.Snapshots.Latest().End)}, out)
+		s.try(r, nil, kraft.ActionInstallSnapshot, kraft.Args{}, out)
+		s.try(r, nil, kraft.ActionAbandonSnapshot, kraft.Args{}, out)
+	}
 	s.timeOut(r, out)
 	s.requests(r, out)
 }
@@ -208,7 +222,9 @@ func (s *LiveSystem) requests(r *LiveReplica, out *liveSteps) {
 		s.try(r, nil, kraft.ActionSendBeginQuorumEpoch, kraft.Args{Dst: dst}, out)
 		// A voter that follows asks its leader, one that does not waits to be told; an
 		// observer asks whom it knows.
-		if r.Role == kraft.Follower || s.live.Bootstrap || !s.inner.Ctx.IsVoter(&r.Replica) {
+		if r.Fetching.Snapshot.End > 0 && dst == r.Election.Leader {
+			s.try(r, nil, kraft.ActionSendFetchSnapshot, kraft.Args{Dst: dst}, out)
+		} else if r.Role == kraft.Follower || s.live.Bootstrap || !s.inner.Ctx.IsVoter(&r.Replica) {
 			s.try(r, nil, kraft.ActionSendFetch, kraft.Args{Dst: dst}, out)
 		}
 	}

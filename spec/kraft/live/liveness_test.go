@@ -1,6 +1,7 @@
 package live
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -94,6 +95,18 @@ func TestLiveModelWithTooFewEpochsIsRefused(t *testing.T) {
 	assert.Equal(t, "epochs of A", limit.Bound)
 	assert.NotEmpty(t, limit.Trace)
 	assert.ErrorContains(t, err, `the bound "epochs of A" keeps steps from being taken`)
+}
+
+// If no vote is ever granted, First stands again and again although it could win.
+func TestEndlessElectionsAreAViolation(t *testing.T) {
+	m, _ := LiveModelNamed("live-append")
+	r := runLive(t, m, kraft.Variant{Mutation: &kraft.Mutation{Override: func(r *kraft.Rules) {
+		r.MayGrant = func(*kraft.Ctx, *kraft.Replica, *kraft.Msg) bool { return false }
+	}}})
+	require.Equal(t, checker.Violated, r.Status)
+	var text strings.Builder
+	require.NoError(t, r.WriteText(&text))
+	assert.Contains(t, text.String(), "violates ElectionsEnd")
 }
 
 // Without Pre-Vote a replica that is cut off from a majority raises its epoch for

@@ -1,6 +1,8 @@
 package live
 
 import (
+	"slices"
+
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/kraft"
 )
@@ -9,6 +11,7 @@ import (
 var allKinds = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch)
 
 var claims = []string{"LeaderElectedAndStays", "AppendEnds", "CatchesUp", "StaleLeaderGivesUp"}
+var progress = claims[:3] // for models in which no leader becomes stale
 var preVoteClaims = append(claims[:len(claims):len(claims)], "PreVoteEnds", notProspective)
 
 // LiveModels are all models of liveness.
@@ -100,6 +103,46 @@ var LiveModels = []LiveModel{
 		},
 		Prefix: 1, First: kraft.ReplicaB, Claims: claims,
 		Pin: LivePin{Distinct: 21618, Suffix: 18706, Fair: 20},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-single", Why: "one voter and an observer: nobody fetches for the voter's majority",
+			Voters: 1, Observers: 1, Epochs: 5, PreVote: kraft.All(2), Records: 1, Reads: 1, Crashes: 1, InFlight: 1, Immediate: allKinds,
+		},
+		Prefix: 2, First: kraft.ReplicaA, Claims: slices.Concat(progress, []string{"PreVoteEnds", "ReadEnds"}),
+		Pin: LivePin{Distinct: 3296, Suffix: 3296, Fair: 33},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-snapshot", Why: "a voter that is behind catches up from a snapshot in two parts, across a failover",
+			Voters: 3, Epochs: 4, Stand: kraft.Stand(kraft.JustA), Records: 1, Snapshots: 1, Parts: 2, Formed: true, InFlight: 1, Immediate: allKinds | kraft.Kinds(kraft.FetchSnapshot), MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaB, Claims: progress,
+		Pin: LivePin{Distinct: 10710, Suffix: 10545, Fair: 98},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-read", Why: "a read waits for the responses of a majority",
+			Voters: 3, Epochs: 4, Stand: kraft.Stand(kraft.JustA), Reads: 1, Crashes: 1, StaysDown: true, Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaA, Claims: slices.Concat(progress, []string{"ReadEnds"}),
+		Pin: LivePin{Distinct: 1132, Suffix: 1130, Fair: 24},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-parked", Why: "fetches and their responses are in flight, and a fetch may wait at the leader",
+			Voters: 2, Epochs: 4, Stand: kraft.Stand(kraft.JustA), Records: 1, Park: true, InFlight: 2, Immediate: allKinds &^ kraft.Kinds(kraft.Fetch), MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaA, Claims: progress,
+		Pin: LivePin{Distinct: 832, Suffix: 832, Fair: 5},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-to-dynamic", Why: "a static quorum is upgraded while its leader may be replaced",
+			Voters: 3, Epochs: 4, Stand: kraft.Stand(kraft.JustA), BeginsStatic: true, Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaB, Claims: progress,
+		Pin: LivePin{Distinct: 1383, Suffix: 1368, Fair: 7},
 	},
 }
 

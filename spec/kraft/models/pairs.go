@@ -7,8 +7,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// pairModels are there so that any two conditions meet in some standing model. TestPairs finds
-// them, and writes pairs_found.go.
+// pairModels are small models that combine a few constants. [Pairs] covers the pairs of conditions that they miss.
 func pairModels() (list []kraft.Model) {
 	for _, p := range pairs {
 		m, err := pairModel(strings.Fields(p.with))

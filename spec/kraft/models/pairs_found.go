@@ -1,6 +1,6 @@
 package models
 
-// pairs is written by TestPairs with -update.
+// pairs has the name and the constants of each of pairModels.
 var pairs = []struct{ name, with string }{
 	{"voters-1-with-pre-vote-A", "voters=1 pre-vote=A observers=1 adds=1 in-flight=2 late=1 reads=2"},
 	{"voters-1-with-snapshots-1", "voters=1 snapshots=1 removes=1 snapshot-parts=2 updates=1"},

@@ -22,6 +22,9 @@ const smallModel = 400_000
 
 // Small models give what is pinned; `quorate check` holds all of them to it.
 func TestPins(t *testing.T) {
+	if !*update {
+		assert.Len(t, Pins, len(Models), "pins.go has a line for each model, and no other")
+	}
 	var lines []string
 	for i := range Models {
 		m := &Models[i]

@@ -3,6 +3,7 @@ package models
 import (
 	"flag"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,6 +13,73 @@ import (
 )
 
 var triples = flag.Bool("triples", false, "TestTriples: explore a model for each triple, and not only for the first ten")
+
+type constants struct {
+	constant string
+	values   []string
+}
+
+// domain has, for each constant that brings something about, the values that TestTriples combines.
+// A model with a larger number has all behaviours of one with a smaller, except for voters.
+var domain = []constants{
+	{"voters", []string{"1", "2", "3"}},
+	{"observers", []string{"1"}},
+	{"pre-vote", []string{"none", "A", "all"}},
+	{"epochs", []string{"3"}},
+	{"records", []string{"1"}},
+	{"crashes", []string{"1"}},
+	{"reads", []string{"2"}},
+	{"resignations", []string{"1"}},
+	{"late", []string{"1"}},
+	{"snapshots", []string{"1"}},
+	{"snapshot-parts", []string{"2"}},
+	{"adds", []string{"1"}},
+	{"removes", []string{"1"}},
+	{"updates", []string{"1"}},
+	{"in-flight", []string{"2"}},
+}
+
+// value is one of the domain.
+type value struct{ constant, value string }
+
+func (v value) String() string { return v.constant + "=" + v.value }
+
+func (v value) in(m *kraft.Model) bool {
+	c := kraft.Constants[slices.IndexFunc(kraft.Constants, func(c kraft.Constant) bool { return c.Name == v.constant })]
+	has := c.Get(m)
+	n, err := strconv.Atoi(has)
+	least, _ := strconv.Atoi(v.value)
+	switch {
+	case v.constant == "voters":
+		return min(n, 3) == least
+	case v.constant == "adds":
+		return n >= least && m.Observers > 0
+	case err == nil:
+		return n >= least
+	case v.value == "A":
+		return has != "none" && has != "all"
+	}
+	return has == v.value
+}
+
+// eachPair shows the pairs of values of different constants.
+func eachPair(show func(a, b value)) {
+	for i, one := range domain {
+		for _, other := range domain[i+1:] {
+			for _, x := range one.values {
+				for _, y := range other.values {
+					show(value{one.constant, x}, value{other.constant, y})
+				}
+			}
+		}
+	}
+}
+
+// counts reports whether a model counts for a triple that begins with a value. Where fewer than
+// three vote there is no majority without the old leader: it counts for its voters only.
+func counts(m *kraft.Model, a value) bool {
+	return a.constant == "voters" || m.Voters+min(int(m.Adds), m.Observers) >= 3
+}
 
 // eachTriple shows the triples of values of different constants.
 func eachTriple(show func(a, b, c value)) {

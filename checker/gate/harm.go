@@ -1,0 +1,153 @@
+package gate
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
+)
+
+// Limits of the search for an outcome, in states: of one model, and of all.
+const (
+	harmEach = 400_000
+	harmAll  = 8_000_000
+)
+
+// growth estimates how much larger a model is with one bound raised.
+const growth = 4
+
+// isOutcome reports whether a violation of p is harm that a user would see.
+func isOutcome(m *module.Module, p *checker.Property) bool {
+	return p.Kind != checker.Sometimes && p.Restates == "" && !slices.Contains(m.Structural, p.Name)
+}
+
+// GuardOnly reports whether a run violates properties, all of which restate a guard or are structural.
+func GuardOnly(m *module.Module, r *checker.Result) bool {
+	return len(r.Violations) > 0 && !slices.ContainsFunc(r.Violations, func(v report.Violation) bool {
+		return v.Restates == "" && !slices.Contains(m.Structural, v.Property)
+	})
+}
+
+// Harm is a violated outcome.
+type Harm struct {
+	Case   *Case
+	Result *checker.Result
+}
+
+// Flags returns the value of -model and the flags that show the counterexample.
+func (h *Harm) Flags() string {
+	return cmp.Or(h.Case.listed, h.Case.Name) + strings.Join(h.Case.set, "") + " -property " + h.Result.Violations[0].Property
+}
+
+// FindHarm looks for a violated outcome near models that violate only restated guards. It explores
+// those models and then raises up to three of their bounds, always continuing from the smallest model.
+// It returns nil if it finds none within its limits, which proves nothing.
+func FindHarm(cases []*Case, v module.Variant, opt checker.Options) (*Harm, error) {
+	type candidate struct {
+		*Case
+		raises int
+		size   uint64 // estimated states
+	}
+	var queue []candidate
+	for _, c := range cases {
+		queue = append(queue, candidate{c, 0, c.Distinct})
+	}
+	tried := map[string]bool{}
+	for states := uint64(0); len(queue) > 0 && states < harmAll; queue = queue[1:] {
+		slices.SortStableFunc(queue, func(a, b candidate) int { return cmp.Compare(a.size, b.size) })
+		c := queue[0]
+		run, err := c.New(v)
+		if err != nil {
+			return nil, err
+		}
+		search := checker.Options{Context: opt.Context, Workers: opt.Workers, SkipValidation: true, MaxDistinct: harmEach}
+		for _, p := range run.Info().Properties {
+			if isOutcome(c.Module(), &p) {
+				search.Properties = append(search.Properties, p.Name)
+			}
+		}
+		if search.Properties == nil {
+			continue
+		}
+		res, err := run.Run(search)
+		if _, ok := errors.AsType[*checker.ModelError](err); ok {
+			continue // past a broken guard, a state may not fit the model
+		} else if err != nil {
+			return nil, fmt.Errorf("%s: %w", c.Name, err)
+		}
+		if len(res.Violations) > 0 {
+			return &Harm{c.Case, res}, nil
+		}
+		if opt.Context != nil && opt.Context.Err() != nil {
+			break
+		}
+		if states += max(res.Distinct, 10_000); res.Status == checker.Limit || c.raises == 3 {
+			continue
+		}
+		if c.raises > 0 && res.Distinct == c.size/growth {
+			continue // the last setting changed nothing
+		}
+		for _, wider := range c.wider() {
+			if key := fmt.Sprint(cmp.Or(c.listed, c.Name), wider.Values()); !tried[key] {
+				tried[key] = true
+				queue = append(queue, candidate{wider, c.raises + 1, growth * res.Distinct})
+			}
+		}
+	}
+	return nil, nil
+}
+
+// wider returns the models that differ from c in one setting, and have more behaviours.
+func (c *Case) wider() (list []*Case) {
+	values := c.Values()
+	for _, s := range slices.Concat(c.Module().Wider, c.raised()) {
+		if slices.ContainsFunc(values, func(v module.Value) bool { return v.Name == s.Name && v.Value == s.Value }) {
+			continue
+		}
+		wider, err := c.With([]module.Setting{s})
+		if along, ok := c.Module().Along[s.Name]; ok && err != nil {
+			wider, err = c.With([]module.Setting{s, along})
+		}
+		if err == nil {
+			list = append(list, wider)
+		}
+	}
+	return list
+}
+
+// showHarm searches for an outcome if the models of m that failed violate only restated guards.
+func (g *Gate) showHarm(m *module.Module) error {
+	var cases []*Case
+	for i := range m.Models {
+		c := Of(&m.Models[i])
+		if res := g.Results[c.Name]; res != nil && c.Unsafe == "" && len(res.Violations) > 0 {
+			if !GuardOnly(m, res) {
+				return nil
+			}
+			cases = append(cases, c)
+		}
+	}
+	if len(cases) == 0 {
+		return nil
+	}
+	h, err := FindHarm(cases, module.Variant{}, g.Options)
+	if err != nil {
+		return err
+	}
+	if h == nil {
+		fmt.Fprintf(g.Out, "\n%s\n", NoHarm)
+		return nil
+	}
+	name := h.Result.Violations[0].Name()
+	fmt.Fprintf(g.Out, "\nThese models violate only restated guards. A further search VIOLATES %s: -model %s\n", name, h.Flags())
+	g.broken = slices.Insert(g.broken, 0, broken{"check", h.Flags(), name})
+	return nil
+}
+
+// NoHarm is printed if [FindHarm] finds nothing.
+const NoHarm = "Only restated guards are violated. A limited search of larger models found no violated outcome."

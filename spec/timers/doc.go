@@ -1,0 +1,9 @@
+// Package timers runs the replicas of package kraft in discrete time. It checks what only time can show:
+// that a leader is elected within a deadline, that a healthy leader is left alone, and that a lease read is fresh.
+//
+// The actions of package kraft report which timer they reset ([kraft.TimerEffect]), and this package counts it down.
+// Nodes take turns. In its turn a node does all that is due, and then its clock ticks, so two clocks differ by less than
+// one tick. A model may also delay exchanges by a bounded number of ticks, and let a clock miss ticks.
+//
+// Kafka has no lease reads. They are specified as in the Raft dissertation, 6.4.1, with BeginQuorumEpoch as the heartbeat.
+package timers

@@ -1,0 +1,101 @@
+package timers
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Model has the constants and bounds of one exhaustive search. Times are in ticks.
+type Model struct {
+	Name, Why string
+	Voters    int
+	// Epochs is the highest epoch. Time stops for a node that needs a higher one.
+	Epochs kraft.Epoch
+	// PreVote and Formed are as in [kraft.Model]. StaysDown: a node that crashes never restarts.
+	PreVote, Formed, StaysDown bool
+	// ElectionTimeout is the shortest of the nodes' timeouts, which differ by one tick.
+	FetchTimeout, ElectionTimeout uint8
+	// Lease is how long a confirmed heartbeat lets a leader serve reads. 0: there are no lease reads.
+	Lease uint8
+	// Deadline is how long the quorum may be without a leader.
+	Deadline uint8
+	// MaxDelay is how long one exchange may take, and Delays how many ticks all exchanges may take together.
+	MaxDelay, Delays uint8
+	// Drift is how many ticks the clocks may miss.
+	Drift uint8
+	// Budgets: records of clients, crashes, and links that are cut.
+	Records, Crashes, Cuts uint8
+	// Unsafe names a property that the model is expected to violate.
+	Unsafe string
+}
+
+func (m *Model) constants() string {
+	return fmt.Sprintf("%d voters, pre-vote %t, formed %t, epochs %d, fetch timeout %d, election timeout from %d, lease %d, deadline %d, delays %d of at most %d, missed ticks %d, records %d, crashes %d, stays down %t, cut links %d",
+		m.Voters, m.PreVote, m.Formed, m.Epochs, m.FetchTimeout, m.ElectionTimeout, m.Lease, m.Deadline, m.Delays, m.MaxDelay, m.Drift, m.Records, m.Crashes, m.StaysDown, m.Cuts)
+}
+
+// Models are all models.
+var Models = []Model{
+	{
+		Name: "timers-failover", Why: "without Pre-Vote, the leader stops for good, and a voter with a short timeout lacks its last record",
+		Voters: 3, Formed: true, Epochs: 12, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 12, Records: 1, Crashes: 1, StaysDown: true, MaxDelay: 1, Delays: 1,
+	},
+	{
+		Name: "timers-prevote", Why: "with Pre-Vote, a node restarts and a link fails",
+		Voters: 3, PreVote: true, Formed: true, Epochs: 6, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 16, Records: 1, Crashes: 1, Cuts: 1,
+	},
+	{
+		Name: "timers-partial", Why: "of four voters one is down and one link fails, so only one can win",
+		Voters: 4, PreVote: true, Epochs: 6, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 20, Crashes: 1, StaysDown: true, Cuts: 1,
+	},
+	{
+		Name: "timers-lease", Why: "lease reads while the leader is cut off and a response is late",
+		Voters: 3, PreVote: true, Formed: true, Epochs: 4, FetchTimeout: 5, ElectionTimeout: 2, Lease: 5, Deadline: 20, Cuts: 2, MaxDelay: 2, Delays: 2,
+	},
+	{
+		Name: "timers-lease-slow", Why: "lease reads while the leader is cut off and a clock misses a tick",
+		Voters: 3, PreVote: true, Formed: true, Epochs: 4, FetchTimeout: 5, ElectionTimeout: 2, Lease: 4, Deadline: 20, Cuts: 2, Drift: 1,
+	},
+	{
+		Name: "timers-lease-restart", Why: "lease reads while a link fails and a voter restarts",
+		Voters: 3, PreVote: true, Formed: true, Epochs: 4, FetchTimeout: 5, ElectionTimeout: 2, Lease: 4, Deadline: 20, Cuts: 2, Crashes: 1,
+	},
+	{
+		Name: "timers-lease-drift", Why: "a leader's clock is slower than its lease allows for",
+		Voters: 3, PreVote: true, Formed: true, Epochs: 3, FetchTimeout: 5, ElectionTimeout: 2, Lease: 4, Deadline: 20, Cuts: 2, Drift: 3, Unsafe: "LeaseExclusive",
+	},
+}
+
+// Module lists the models and mutations of time.
+func Module() *module.Module { return module.Of(&listing) }
+
+var listing = module.Listing[Model, Rules]{
+	Name: "timers", Doc: "KRaft in discrete time: election deadlines and lease reads",
+	Actions: actionNames, Mutants: kraft.ActionNames(), Properties: Properties,
+	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/timers/pins.go", Clean: CleanRules,
+	About: func(m *Model) module.Model {
+		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Unsafe: m.Unsafe}
+	},
+	Assumed: []string{"lease", "drift", "delays", "max-delay", "fetch-timeout", "election-timeout", "deadline"},
+	Constants: []module.Constant[Model]{
+		module.Number("voters", 2, 5, func(m *Model) *int { return &m.Voters }),
+		module.Number("epochs", 1, 30, func(m *Model) *kraft.Epoch { return &m.Epochs }),
+		module.Switch("pre-vote", func(m *Model) *bool { return &m.PreVote }),
+		module.Switch("formed", func(m *Model) *bool { return &m.Formed }),
+		module.Switch("stays-down", func(m *Model) *bool { return &m.StaysDown }),
+		module.Number("fetch-timeout", 1, 50, func(m *Model) *uint8 { return &m.FetchTimeout }),
+		module.Number("election-timeout", 1, 50, func(m *Model) *uint8 { return &m.ElectionTimeout }),
+		module.Number("lease", 0, 50, func(m *Model) *uint8 { return &m.Lease }),
+		module.Number("deadline", 1, 200, func(m *Model) *uint8 { return &m.Deadline }),
+		module.Number("max-delay", 0, 50, func(m *Model) *uint8 { return &m.MaxDelay }),
+		module.Number("delays", 0, 50, func(m *Model) *uint8 { return &m.Delays }),
+		module.Number("drift", 0, 50, func(m *Model) *uint8 { return &m.Drift }),
+		module.Number("records", 0, 3, func(m *Model) *uint8 { return &m.Records }),
+		module.Number("crashes", 0, 3, func(m *Model) *uint8 { return &m.Crashes }),
+		module.Number("cuts", 0, 6, func(m *Model) *uint8 { return &m.Cuts }),
+	},
+	Rename: func(m *Model, name string) { m.Name = name },
+	New:    func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },
+}

@@ -1,0 +1,129 @@
+package timers
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Node is a replica with its clocks. Times are in ticks.
+type Node struct {
+	kraft.Replica
+	// Lease has, for each voter, how long the leader may still rely on its last confirmation.
+	Lease [kraft.MaxReplicas]uint8
+	// Timer is the time until the replica's timer fires. Timeout is this node's election timeout.
+	Timer, Timeout uint8
+	// Promise is how long the node still neither votes nor stands, for its leader's lease.
+	Promise uint8
+	// Fetchers count towards check-quorum since the timer was reset.
+	Fetchers kraft.Set
+	// Asked have been sent a request in this round. Awaited has not responded, for Age ticks.
+	Asked   kraft.Set
+	Awaited kraft.ID
+	Age     uint8
+	// Cut are the nodes to which the link is down.
+	Cut kraft.Set
+	// Turn: the node acts, and the others only respond.
+	Turn bool
+	//lint:ignore U1000 what is interned has no padding
+	spare [7]uint8
+}
+
+// Rules are the decisions about time. A mutation overrides one.
+type Rules struct {
+	// Replica has the rules of package kraft.
+	Replica kraft.Rules
+	// LeaseLeft returns how long a confirmation lasts, given the age of the request that it answers.
+	LeaseLeft func(lease, age uint8) uint8
+	// HoldsLease reports whether a leader may serve a read without asking anybody.
+	HoldsLease func(c *kraft.Ctx, n *Node) bool
+}
+
+// CleanRules returns the correct rules.
+func CleanRules() *Rules {
+	return &Rules{
+		Replica:   *kraft.CleanRules(),
+		LeaseLeft: func(lease, age uint8) uint8 { return lease - min(lease, age) },
+		HoldsLease: func(c *kraft.Ctx, n *Node) bool {
+			confirmed := kraft.SetOf(n.ID)
+			for i, left := range n.Lease {
+				if left > 0 {
+					confirmed = confirmed.With(kraft.ID(i + 1))
+				}
+			}
+			return confirmed.Len() > c.Voters.Len()/2
+		},
+	}
+}
+
+// take runs an action of the replica, flushes its log, and applies the effect on its timer.
+func (s *system) take(n *Node, a kraft.ActionID, m *kraft.Msg, args kraft.Args) (sent []kraft.Msg, ok bool) {
+	var out, none kraft.Outbox
+	role, epoch := n.Role, n.Election.Epoch
+	if !s.ctx.Take(a, &n.Replica, m, args, &out) {
+		return nil, false
+	}
+	effect := s.ctx.Timer
+	s.ctx.Take(kraft.ActionFlush, &n.Replica, nil, kraft.Args{Count: int64(n.Log.End())}, &none)
+	if n.Role != role || n.Election.Epoch != epoch {
+		n.Asked, n.Fetchers, n.Lease = 0, 0, [kraft.MaxReplicas]uint8{}
+	}
+	if effect == kraft.TimerFetched {
+		if n.Fetchers = n.Fetchers.With(m.Src); s.ctx.Rules.KeepsQuorum(&s.ctx, &n.Replica, n.Fetchers) {
+			effect = kraft.TimerReset
+		}
+	}
+	if effect == kraft.TimerReset {
+		s.resetTimer(n)
+	}
+	return out.Messages(), true
+}
+
+// resetTimer starts the timer of the node's role. Check-quorum waits one and a half fetch timeouts, as in Kafka.
+func (s *system) resetTimer(n *Node) {
+	n.Fetchers = 0
+	switch n.Role {
+	case kraft.Follower:
+		n.Timer = s.model.FetchTimeout
+	case kraft.Leader:
+		n.Timer = s.model.FetchTimeout * 3 / 2
+	default:
+		n.Timer = n.Timeout
+	}
+}
+
+// promise keeps a node from voting and standing for longer than any lease that it has confirmed.
+func (s *system) promise(n *Node) {
+	if s.model.Lease > 0 {
+		n.Promise = s.model.FetchTimeout
+	}
+}
+
+// restart starts a node that has crashed. It may have made a promise just before.
+func (s *system) restart(n *Node) {
+	s.take(n, kraft.ActionRestart, nil, kraft.Args{})
+	s.promise(n)
+}
+
+// tick advances the node's clock.
+func (n *Node) tick() {
+	down := func(t *uint8) { *t -= min(*t, 1) }
+	down(&n.Timer)
+	down(&n.Promise)
+	for i := range n.Lease {
+		down(&n.Lease[i])
+	}
+}
+
+// DescribeProcess implements contract.System.
+func (s *system) DescribeProcess(n *Node) []contract.Field {
+	fields := contract.Fields(kraft.Describe(&n.Replica))
+	fields.Add("timer", fmt.Sprint(n.Timer), n.Role != kraft.Down)
+	fields.Add("electionTimeout", fmt.Sprint(n.Timeout), true)
+	fields.Add("promise", fmt.Sprint(n.Promise), n.Promise > 0)
+	fields.Add("lease", fmt.Sprint(n.Lease[:s.model.Voters]), n.Lease != [kraft.MaxReplicas]uint8{})
+	fields.Add("awaits", fmt.Sprintf("%s for %d ticks", n.Awaited, n.Age), n.Awaited != kraft.Nobody)
+	fields.Add("cutFrom", n.Cut.String(), n.Cut != 0)
+	return fields
+}

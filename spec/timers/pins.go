@@ -1,0 +1,15 @@
+package timers
+
+import "github.com/quorate/quorate/checker/module"
+
+// pins are the distinct states and the depth of each model. Any change of the
+// specification shows here: go test ./spec/audit -run TestConcerns -update-concerns
+var pins = map[string]module.Pin{
+	"timers-failover":      {Distinct: 14009, Depth: 119},
+	"timers-prevote":       {Distinct: 52212, Depth: 253},
+	"timers-partial":       {Distinct: 333748, Depth: 612},
+	"timers-lease":         {Distinct: 683274, Depth: 265},
+	"timers-lease-slow":    {Distinct: 46927, Depth: 254},
+	"timers-lease-restart": {Distinct: 271783, Depth: 434},
+	"timers-lease-drift":   {Distinct: 257842, Depth: 254},
+}

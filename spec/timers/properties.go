@@ -1,0 +1,120 @@
+package timers
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Properties of time.
+const (
+	LeaderInTime contract.Props = 1 << iota
+	FollowerStays
+	LeaseReadFresh
+	LeaseExclusive
+	FailedOver
+	LeaseHeld
+	LeaseExpired
+)
+
+// Properties lists them, in the order of their bits.
+var Properties = []contract.Property{
+	{Name: "LeaderInTime", Kind: contract.Always, Doc: "while some node can reach a majority, no more than the deadline passes without a leader that has committed its epoch and that a majority follows"},
+	{Name: "FollowerStays", Kind: contract.Always, Doc: "a follower does not time out while it can reach its leader"},
+	{Name: "LeaseReadFresh", Doc: "a leader that holds a lease has every committed record below its high watermark"},
+	{Name: "LeaseExclusive", Doc: "while a leader holds a lease, no later epoch has a leader"},
+	{Name: "FailedOver", Kind: contract.Sometimes, Doc: "a leader of a later epoch than the first commits"},
+	{Name: "LeaseHeld", Kind: contract.Sometimes, Doc: "a leader gains a lease"},
+	{Name: "LeaseExpired", Kind: contract.Sometimes, Doc: "a lease ends while its holder still leads"},
+}
+
+// Ghost is the history that properties need.
+type Ghost struct {
+	// Committed is the highest high watermark of any leader.
+	Committed kraft.Offset
+	// Leaderless counts the rounds since there was a leader, or since the last fault.
+	Leaderless int64
+}
+
+// observed reports whether a step matters to [system.Observe].
+func observed(old, now *Node) bool {
+	return old.Turn && !now.Turn && now.ID == kraft.ReplicaA || old.Role != now.Role || old.Cut != now.Cut || old.HighWatermark != now.HighWatermark
+}
+
+func linked(a, b *Node) bool {
+	return a.Role != kraft.Down && b.Role != kraft.Down && !a.Cut.Has(b.ID) && !b.Cut.Has(a.ID)
+}
+
+// Observe implements contract.System.
+func (s *system) Observe(g *Ghost, v *contract.View[Node]) contract.Props {
+	old, now, nodes := v.Old, v.P[v.Actor], v.P[:v.N]
+	if now.Role == kraft.Leader && s.model.Lease > 0 {
+		g.Committed = max(g.Committed, now.HighWatermark)
+	}
+	switch {
+	case old.Cut != now.Cut || now.Role == kraft.Down && old.Role != kraft.Down:
+		g.Leaderless = 0
+	case old.Role == kraft.Follower && (now.Role == kraft.Prospective || now.Role == kraft.Candidate):
+		l := nodes[old.Election.Leader.Index()]
+		return FollowerStays.If(l.Role == kraft.Leader && l.Election.Epoch == old.Election.Epoch && linked(l, old))
+	case old.Turn && !now.Turn && now.ID == kraft.ReplicaA: // a round ends
+		if g.Leaderless++; !needsLeader(nodes) {
+			g.Leaderless = 0
+		}
+	}
+	return LeaderInTime.If(g.Leaderless > int64(s.model.Deadline))
+}
+
+// needsLeader reports whether the nodes lack a working leader, although one of them can reach a majority.
+func needsLeader(nodes []*Node) bool {
+	possible := false
+	for _, l := range nodes {
+		reached, following := 0, 0
+		for _, n := range nodes {
+			if linked(l, n) {
+				reached++
+				if n.Election.Epoch == l.Election.Epoch && (n == l || n.Role == kraft.Follower) {
+					following++
+				}
+			}
+		}
+		if l.Role == kraft.Leader && l.HighWatermark > l.EpochStart && following > len(nodes)/2 {
+			return false
+		}
+		possible = possible || reached > len(nodes)/2
+	}
+	return possible
+}
+
+// serves reports whether a node would serve a lease read.
+func (s *system) serves(n *Node) bool {
+	return s.model.Lease > 0 && n.Role == kraft.Leader && s.rules.Replica.MayRead(&n.Replica) && s.rules.HoldsLease(&s.constants, n)
+}
+
+// CheckOne implements contract.System.
+func (s *system) CheckOne(n *Node, g *Ghost) contract.Props {
+	return LeaseReadFresh.If(s.serves(n) && n.HighWatermark < g.Committed)
+}
+
+// CheckPair implements contract.System.
+func (s *system) CheckPair(a, b *Node) contract.Props {
+	if a.Election.Epoch > b.Election.Epoch {
+		a, b = b, a
+	}
+	return LeaseExclusive.If(s.serves(a) && b.Role == kraft.Leader)
+}
+
+func (s *system) reached(old, now *Node) contract.Props {
+	leads := now.Role == kraft.Leader
+	return FailedOver.If(leads && now.Election.Epoch > 1 && now.HighWatermark > old.HighWatermark) |
+		LeaseHeld.If(s.serves(now) && !s.serves(old)) | LeaseExpired.If(leads && s.serves(old) && !s.serves(now))
+}
+
+// DescribeGhost implements contract.System.
+func (s *system) DescribeGhost(g *Ghost) []contract.Field {
+	var fields contract.Fields
+	fields.Add("committed", fmt.Sprint(g.Committed), g.Committed > 0)
+	fields.Add("roundsWithoutLeader", fmt.Sprint(g.Leaderless), g.Leaderless > 0)
+	return fields
+}

@@ -1,0 +1,271 @@
+package timers
+
+import (
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Actions besides those of package kraft.
+const (
+	actionTick = kraft.NumActions + iota
+	actionTickWhileWaiting
+	actionMissTick
+	actionTakeTurn
+	actionCutLink
+	actionIgnore
+	actionTimeOut
+)
+
+var actionNames = append(kraft.ActionNames(), "Tick", "TickWhileWaiting", "MissTick", "TakeTurn", "CutLink", "Ignore", "TimeOut")
+
+// Budgets.
+const (
+	budgetRecords contract.Budget = iota + 1
+	budgetCrashes
+	budgetCuts
+	budgetDelays
+	budgetDrift
+)
+
+// A message without a kind is not one of Kafka's. As a request it passes the turn on. As a response it
+// stands for the timeout of a request that was ignored.
+const noKind kraft.Kind = 0
+
+type steps = contract.Steps[Node, kraft.Msg]
+
+// system is a model for the checker.
+type system struct {
+	model *Model
+	rules *Rules
+	inner *kraft.System
+	// ctx runs the actions. constants is a copy that is only read, by concurrent callers.
+	ctx, constants kraft.Ctx
+	info           contract.Info
+}
+
+func newSystem(m *Model, r *Rules) *system {
+	replicas := &kraft.Model{Voters: m.Voters, Epochs: 1, Formed: m.Formed, StaysDown: m.StaysDown}
+	if m.PreVote {
+		replicas.PreVote = kraft.All(m.Voters)
+	}
+	s := &system{model: m, rules: r, inner: kraft.NewSystem(replicas, kraft.Variant{})}
+	s.ctx = kraft.Ctx{Rules: &r.Replica, Voters: replicas.VoterSet()}
+	s.constants, s.info = s.ctx, *s.inner.Info()
+	s.info.Name, s.info.Constants = m.Name, []contract.Constant{{Name: "model", Value: m.constants()}}
+	s.info.Actions, s.info.AddedActions, s.info.Properties = actionNames, nil, Properties
+	s.info.Bounds, s.info.MaxInFlight = []string{"epochs"}, m.Voters
+	s.info.Budgets = []contract.BudgetInfo{
+		{}, {Name: "client records", Limit: m.Records}, {Name: "crashes", Limit: m.Crashes}, {Name: "cut links", Limit: m.Cuts},
+		{Name: "delays", Limit: m.Delays}, {Name: "missed ticks", Limit: m.Drift},
+	}
+	s.info.Hides = []string{
+		"Election timeouts are fixed and distinct, ascending or descending. Hidden are other random draws.",
+		"A node has one request in flight, and a request that is ignored times out within the tick.",
+		"Writes are flushed at once, a cut link stays cut, and the voter set is static.",
+	}
+	s.info.FormatStep = func(who int, i contract.Instance) string {
+		switch a := kraft.ActionID(i.Action); {
+		case a < kraft.NumActions:
+			return kraft.FormatStep(replicas, who, i)
+		case a == actionCutLink:
+			return "CutLink(to " + kraft.UnpackArgs(i).Dst.String() + ")"
+		}
+		return actionNames[i.Action]
+	}
+	return s
+}
+
+// Info implements contract.System.
+func (s *system) Info() *contract.Info { return &s.info }
+
+// Init implements contract.System.
+func (s *system) Init(yield func([]Node, []kraft.Msg, Ghost)) {
+	s.inner.Init(func(replicas []kraft.Replica, _ []kraft.Msg, _ kraft.Ghost) {
+		for _, descending := range []bool{false, true} {
+			var nodes []Node
+			for i, r := range replicas {
+				n := Node{Replica: r, Timeout: s.model.ElectionTimeout + uint8(i), Turn: i == 0}
+				if descending {
+					n.Timeout = s.model.ElectionTimeout + uint8(len(replicas)-1-i)
+				}
+				s.resetTimer(&n)
+				nodes = append(nodes, n)
+			}
+			yield(nodes, nil, Ghost{})
+		}
+	})
+}
+
+func (s *system) add(old, next *Node, a kraft.ActionID, args kraft.Args, sent []kraft.Msg, out *steps) {
+	step := out.Add()
+	step.Instance, step.Next = contract.Instance{Action: contract.ActionID(a), Args: kraft.Pack(args)}, *next
+	step.SendN = uint8(copy(step.Sends[:], sent))
+	step.Observe, step.Reached = observed(old, next), s.reached(old, next)
+}
+
+// try lists an action of the replica, and reports whether it is enabled.
+func (s *system) try(n *Node, a kraft.ActionID, args kraft.Args, out *steps) bool {
+	next := *n
+	sent, ok := s.take(&next, a, nil, args)
+	switch {
+	case !ok:
+		return false
+	case next.Election.Epoch > s.model.Epochs:
+		out.Stopped(0)
+		return true
+	case len(sent) > 0:
+		next.Asked, next.Awaited = next.Asked.With(args.Dst), args.Dst
+	}
+	s.add(n, &next, a, args, sent, out)
+	return true
+}
+
+// expired lists what the timer of each role causes. Its guards leave at most one of them enabled.
+var expired = []kraft.ActionID{
+	kraft.ActionCheckQuorumResign, kraft.ActionAbandonPreVote, kraft.ActionLeaveResigned, kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate,
+}
+
+// due lists the next thing that a node must do in its turn, and reports whether there is one.
+func (s *system) due(n *Node, out *steps) bool {
+	if s.try(n, kraft.ActionBecomeLeader, kraft.Args{}, out) || s.try(n, kraft.ActionAppendLeaderChange, kraft.Args{}, out) ||
+		n.Role == kraft.Prospective && n.Promise == 0 && s.try(n, kraft.ActionBecomeCandidate, kraft.Args{}, out) {
+		return true
+	}
+	if n.Timer == 0 && n.Promise == 0 {
+		for _, a := range expired {
+			if s.try(n, a, kraft.Args{}, out) {
+				return true
+			}
+		}
+	}
+	for i := range s.model.Voters {
+		args := kraft.Args{Dst: kraft.ID(i + 1)}
+		if n.Awaited != kraft.Nobody || (n.Asked | n.Cut).Has(args.Dst) {
+			continue
+		}
+		if s.try(n, kraft.ActionSendVoteRequest, args, out) || s.try(n, kraft.ActionSendFetch, args, out) ||
+			(s.model.Lease > 0 || n.End[i] == kraft.Unknown || !n.Fetchers.Has(args.Dst) && n.Timer < s.model.FetchTimeout) && s.try(n, kraft.ActionSendBeginQuorumEpoch, args, out) {
+			return true
+		}
+	}
+	return false
+}
+
+// Local implements contract.System.
+func (s *system) Local(n *Node, b contract.Budget, out *steps) {
+	if !n.Turn {
+		return
+	}
+	idle := n.Awaited == kraft.Nobody
+	switch b {
+	case 0:
+		if !s.due(n, out) && idle {
+			s.endTurn(n, actionTick, out)
+		}
+	case budgetDelays:
+		if !idle && n.Age < s.model.MaxDelay && !s.due(n, new(steps)) {
+			s.endTurn(n, actionTickWhileWaiting, out)
+		}
+	case budgetDrift:
+		if idle && n.Role != kraft.Down && !s.due(n, new(steps)) {
+			s.endTurn(n, actionMissTick, out)
+		}
+	case budgetRecords:
+		s.try(n, kraft.ActionAppend, kraft.Args{Count: 1}, out)
+	case budgetCrashes:
+		if next := *n; idle && n.Role != kraft.Down {
+			s.take(&next, kraft.ActionCrash, nil, kraft.Args{})
+			if next.Timer, next.Promise = 0, 0; !s.model.StaysDown {
+				s.restart(&next)
+			}
+			s.add(n, &next, kraft.ActionCrash, kraft.Args{}, nil, out)
+		}
+	case budgetCuts:
+		for id := n.ID + 1; int(id) <= s.model.Voters; id++ {
+			if next := *n; !n.Cut.Has(id) {
+				next.Cut = n.Cut.With(id)
+				s.add(n, &next, actionCutLink, kraft.Args{Dst: id}, nil, out)
+			}
+		}
+	}
+}
+
+// endTurn lets time pass at a node, and gives the turn to the next.
+func (s *system) endTurn(n *Node, a kraft.ActionID, out *steps) {
+	next := *n
+	if next.Turn = false; a != actionMissTick {
+		next.tick()
+	}
+	if a == actionTickWhileWaiting {
+		next.Age++
+	} else {
+		next.Asked = 0
+	}
+	s.add(n, &next, a, kraft.Args{}, []kraft.Msg{{Kind: noKind, Src: n.ID, Dst: n.ID%kraft.ID(s.model.Voters) + 1}}, out)
+}
+
+// Deliver implements contract.System.
+func (s *system) Deliver(n *Node, m *kraft.Msg, out *steps) {
+	next := *n
+	if m.Response {
+		next.Awaited, next.Age = kraft.Nobody, 0
+	}
+	switch {
+	case m.Kind == noKind && m.Response:
+		s.add(n, &next, actionTimeOut, kraft.Args{}, nil, out)
+		return
+	case m.Kind == noKind:
+		next.Turn = true
+		s.add(n, &next, actionTakeTurn, kraft.Args{}, nil, out)
+		return
+	case !m.Response && (n.Role == kraft.Down || n.Cut.Has(m.Src) || m.Kind == kraft.Vote && n.Promise > 0):
+		s.add(n, &next, actionIgnore, kraft.Args{}, []kraft.Msg{{Kind: noKind, Response: true, Src: n.ID, Dst: m.Src}}, out)
+		return
+	}
+	a := kraft.HandlerOf(m)
+	for count := int64(n.Log.End()); count >= 0; count-- { // a fetch gets all that there is
+		args := kraft.Args{Count: count}
+		sent, ok := s.take(&next, a, m, args)
+		if !ok {
+			continue
+		}
+		switch current := m.Kind == kraft.BeginQuorumEpoch && m.Epoch == next.Election.Epoch && m.Error == kraft.NoErrorCode; {
+		case current && !m.Response:
+			s.promise(&next)
+		case current && next.Role == kraft.Leader && n.Asked.Has(m.Src):
+			next.Lease[m.Src.Index()] = s.rules.LeaseLeft(s.model.Lease, n.Age)
+		}
+		s.add(n, &next, a, args, sent, out)
+		return
+	}
+}
+
+// Network implements contract.System. Messages are lost only on cut links.
+func (s *system) Network(*kraft.Msg, *contract.Fates[kraft.Msg]) {}
+
+// Route implements contract.System.
+func (s *system) Route(m *kraft.Msg) contract.Route {
+	return contract.Route{Dst: uint8(m.Dst.Index()), Immediate: m.Kind == noKind && !m.Response}
+}
+
+// DescribeMessage implements contract.System.
+func (s *system) DescribeMessage(m *kraft.Msg) string {
+	switch {
+	case m.Kind != noKind:
+		return m.String()
+	case m.Response:
+		return "no response " + m.Src.String() + "->" + m.Dst.String()
+	}
+	return "turn " + m.Src.String() + "->" + m.Dst.String()
+}
+
+// Env implements contract.System.
+func (s *system) Env(nodes []*Node, network []*kraft.Msg, g *Ghost) map[string]any {
+	var replicas []*kraft.Replica
+	for _, n := range nodes {
+		replicas = append(replicas, &n.Replica)
+	}
+	env := s.inner.Env(replicas, network, &kraft.Ghost{})
+	env["roundsWithoutLeader"] = int(g.Leaderless)
+	return env
+}

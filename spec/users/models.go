@@ -1,0 +1,114 @@
+package users
+
+import (
+	"fmt"
+
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Model is a model of package kraft with users. Its Records are requests of clients.
+type Model struct {
+	kraft.Model
+	// Page is how many records one step applies at most.
+	Page uint8
+	// Damage is how many files may become unreadable.
+	Damage uint8
+	// Repeats: all requests are one request that its client repeats.
+	Repeats bool
+	// Shutdowns: a node may be closed instead of a leader resigning.
+	Shutdowns bool
+	// Takeovers: instead of a file being damaged, a node of another cluster takes over an address.
+	Takeovers bool
+	// Repairs: a crash may interrupt the install of a snapshot, and the start that completes it.
+	Repairs bool
+}
+
+func (m *Model) constants() string {
+	return fmt.Sprintf("%s, page %d, damaged files %d, repeats %t, shutdowns %t, repairs %t, takeovers %t",
+		m.Constants(), m.Page, m.Damage, m.Repeats, m.Shutdowns, m.Repairs, m.Takeovers)
+}
+
+// replicas returns a formed quorum whose exchanges are single steps, and whose writes are flushed at once.
+func replicas(m kraft.Model) kraft.Model {
+	m.InFlight, m.MergeFlush, m.Formed, m.StaysDown = 1, true, true, m.Crashes > 0
+	m.Immediate = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch, kraft.FetchSnapshot)
+	if m.Silent = kraft.Kinds(kraft.EndQuorumEpoch); m.Reads == 0 {
+		m.Silent |= kraft.Kinds(kraft.BeginQuorumEpoch)
+	}
+	return m
+}
+
+var aThenC = kraft.Stand(kraft.JustA, kraft.JustC, kraft.JustA)
+
+// Models are all models.
+var Models = []Model{
+	{Page: 2, Model: replicas(kraft.Model{
+		Name: "users-client", Why: "a client waits while its leader is replaced, and leads again",
+		Voters: 3, Epochs: 3, Stand: aThenC, Records: 1,
+	})},
+	{Page: 1, Model: replicas(kraft.Model{
+		Name: "users-read", Why: "a read is served from the state machine of an old or a new leader",
+		Voters: 3, Epochs: 2, Stand: aThenC[:2], Records: 1, Reads: 1,
+	})},
+	{Page: 1, Model: replicas(kraft.Model{
+		Name: "users-snapshot", Why: "an observer applies records, and loads its own or the leader's snapshot, across a crash",
+		Voters: 1, Observers: 1, Epochs: 2, Records: 2, Snapshots: 2, Crashes: 1,
+	})},
+	{Page: 2, Repeats: true, Model: replicas(kraft.Model{
+		Name: "users-repeat", Why: "a client repeats a request across a snapshot and a restart",
+		Voters: 1, Observers: 1, Epochs: 2, Records: 2, Snapshots: 1, Crashes: 1,
+	})},
+	{Page: 2, Shutdowns: true, Model: replicas(kraft.Model{
+		Name: "users-shutdown", Why: "a node is closed, or its leader resigns, while a client waits",
+		Voters: 2, Epochs: 2, Records: 1, Resigns: 1,
+	})},
+	{Page: 2, Damage: 1, Model: replicas(kraft.Model{
+		Name: "users-damaged-snapshot", Why: "a snapshot becomes unreadable, and is loaded or transferred",
+		Voters: 1, Observers: 1, Epochs: 2, Records: 1, Snapshots: 1, Crashes: 1,
+	})},
+	{Page: 2, Damage: 1, Model: replicas(kraft.Model{
+		Name: "users-damaged-vote", Why: "a quorum-state file becomes unreadable during an election",
+		Voters: 3, Epochs: 2, Stand: kraft.Stand(kraft.JustA, kraft.SetOf(kraft.ReplicaB, kraft.ReplicaC)), Crashes: 1,
+	})},
+	{Page: 2, Damage: 1, Takeovers: true, Model: replicas(kraft.Model{
+		Name: "users-takeover", Why: "the leader of another cluster takes over the address of a voter",
+		Voters: 3, Epochs: 2, Stand: aThenC[:2], Records: 1,
+	})},
+	{Page: 2, Repairs: true, Model: replicas(kraft.Model{
+		Name: "users-repair", Why: "a crash interrupts the install of a snapshot, and another one the start that completes it",
+		Voters: 3, Epochs: 2, Stand: aThenC[:2], Records: 0, Snapshots: 1, Crashes: 2,
+	})},
+}
+
+// Module lists the models and mutations of the log's users.
+func Module() *module.Module { return module.Of(&listing) }
+
+var listing = module.Listing[Model, Rules]{
+	Name: "users", Doc: "clients, state machines and listeners on the replicated log",
+	Actions: actionNames, Mutants: kraft.ActionNames(), Properties: Properties,
+	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/users/pins.go", Clean: CleanRules,
+	About: func(m *Model) module.Model {
+		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Deep: m.Deep}
+	},
+	Constants: []module.Constant[Model]{
+		module.Number("voters", 1, 3, func(m *Model) *int { return &m.Voters }),
+		module.Number("records", 0, 4, func(m *Model) *uint8 { return &m.Records }),
+		module.Number("reads", 0, 3, func(m *Model) *uint8 { return &m.Reads }),
+		module.Number("crashes", 0, 3, func(m *Model) *uint8 { return &m.Crashes }),
+		module.Number("resignations", 0, 3, func(m *Model) *uint8 { return &m.Resigns }),
+		module.Number("snapshots", 0, 3, func(m *Model) *uint8 { return &m.Snapshots }),
+		module.Number("page", 1, 9, func(m *Model) *uint8 { return &m.Page }),
+		module.Number("damaged-files", 0, 3, func(m *Model) *uint8 { return &m.Damage }),
+		module.Switch("repeats", func(m *Model) *bool { return &m.Repeats }),
+		module.Switch("shutdowns", func(m *Model) *bool { return &m.Shutdowns }),
+		module.Switch("takeovers", func(m *Model) *bool { return &m.Takeovers }),
+		module.Switch("repairs", func(m *Model) *bool { return &m.Repairs }),
+	},
+	Rename: func(m *Model, name string) { m.Name = name },
+	New: func(m *Model, r *Rules, _ module.Drop) module.Subject {
+		derived := *m
+		derived.Model = replicas(m.Model)
+		return module.Interned(newSystem(&derived, r))
+	},
+}

@@ -1,0 +1,17 @@
+package users
+
+import "github.com/quorate/quorate/checker/module"
+
+// pins are the distinct states and the depth of each model. Any change of the
+// specification shows here: go test ./spec/audit -run TestConcerns -update-concerns
+var pins = map[string]module.Pin{
+	"users-client":           {Distinct: 970639, Depth: 35},
+	"users-read":             {Distinct: 248858, Depth: 27},
+	"users-snapshot":         {Distinct: 56412, Depth: 29},
+	"users-repeat":           {Distinct: 13514, Depth: 27},
+	"users-shutdown":         {Distinct: 3980, Depth: 20},
+	"users-damaged-snapshot": {Distinct: 6889, Depth: 23},
+	"users-damaged-vote":     {Distinct: 22444, Depth: 19},
+	"users-takeover":         {Distinct: 68968, Depth: 24},
+	"users-repair":           {Distinct: 209393, Depth: 24},
+}

@@ -1,0 +1,125 @@
+package users
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// inherited is how many properties of package kraft are checked here too: its first outcomes, up to LinearizableRead.
+const (
+	inherited     = 7
+	inheritedMask = contract.Props(1)<<inherited - 1
+)
+
+// Properties of the users.
+const (
+	CommittedIsTrue contract.Props = 1 << (inherited + iota)
+	FailedIsTrue
+	StateIsReplay
+	AppliedOnce
+	LeaderCaughtUp
+	QuietAfterShutdown
+	ReadSeesWrites
+	StartsContiguous
+
+	ToldCommitted
+	ToldFailed
+	ToldUnknown
+	LoadedOwnSnapshot
+	LoadedOverState
+	RepeatIgnored
+	StoppedOnDamage
+	RepairInterrupted
+	ReadServed
+)
+
+// Properties lists them, in the order of their bits.
+var Properties = slices.Concat(kraft.Properties[:inherited], []contract.Property{
+	{Name: "CommittedIsTrue", Doc: "a record that a client was told is committed is committed"},
+	{Name: "FailedIsTrue", Doc: "a record that a client was told has failed is never committed"},
+	{Name: "StateIsReplay", Doc: "the state of a state machine, and of each intact snapshot, equals a replay of the committed log up to its offset"},
+	{Name: "AppliedOnce", Doc: "a request that a client repeats takes effect once"},
+	{Name: "LeaderCaughtUp", Doc: "a listener that is told that it leads has applied every record that earlier epochs ever commit"},
+	{Name: "QuietAfterShutdown", Kind: contract.Always, Doc: "a closed node calls neither its state machine nor its listener"},
+	{Name: "ReadSeesWrites", Kind: contract.Always, Doc: "a read is served from a state with every record that was committed before it began"},
+	{Name: "StartsContiguous", Kind: contract.Always, Doc: "a replica starts with a log that reaches its latest snapshot"},
+
+	{Name: "ToldCommitted", Kind: contract.Sometimes, Doc: "a client is told that its record is committed"},
+	{Name: "ToldFailed", Kind: contract.Sometimes, Doc: "a client is told that nothing was written"},
+	{Name: "ToldUnknown", Kind: contract.Sometimes, Doc: "a client is told that the outcome is unknown"},
+	{Name: "LoadedOwnSnapshot", Kind: contract.Sometimes, Doc: "a state machine that has applied nothing loads a snapshot with a client's record"},
+	{Name: "LoadedOverState", Kind: contract.Sometimes, Doc: "a snapshot replaces a state that has a client's record"},
+	{Name: "RepeatIgnored", Kind: contract.Sometimes, Doc: "a state machine skips a request that it has seen"},
+	{Name: "StoppedOnDamage", Kind: contract.Sometimes, Doc: "a node stops at a damaged snapshot"},
+	{Name: "RepairInterrupted", Kind: contract.Sometimes, Doc: "a node crashes at start, after deleting its old log and before creating the new one"},
+	{Name: "ReadServed", Kind: contract.Sometimes, Doc: "a read is served"},
+})
+
+// CheckOne implements contract.System.
+func (s *system) CheckOne(n *Node, g *kraft.Ghost) contract.Props {
+	if n.Foreign {
+		return 0
+	}
+	bad := kraft.CheckOne(&n.Replica, g) & inheritedMask
+	committed := n.Answered.in(&g.Exposed)
+	bad |= CommittedIsTrue.If(n.Answered.Answer == Committed && !committed) | FailedIsTrue.If(n.Answered.Answer == Failed && committed)
+	differs := func(state State, end kraft.Offset) bool {
+		return end > g.Exposed.End() || state != replay(&g.Exposed, end)
+	}
+	bad |= StateIsReplay.If(differs(n.State, n.Applied)) | AppliedOnce.If(n.State.Effects > 1)
+	for _, im := range n.Images {
+		bad |= StateIsReplay.If(im.Damaged == 0 && differs(im.State, kraft.Offset(im.End)))
+	}
+	return bad | LeaderCaughtUp.If(n.Applied < g.Exposed.End() && g.Exposed.At(n.Applied).Epoch < n.Leads)
+}
+
+// CheckPair implements contract.System.
+func (s *system) CheckPair(a, b *Node) contract.Props {
+	return kraft.CheckPair(&a.Replica, &b.Replica) & inheritedMask.If(!a.Foreign && !b.Foreign)
+}
+
+// Observe implements contract.System.
+func (s *system) Observe(g *kraft.Ghost, v *contract.View[Node]) contract.Props {
+	var replicas [contract.MaxProcesses]*kraft.Replica
+	for i, n := range v.P[:v.N] {
+		replicas[i] = &n.Replica
+	}
+	now := v.P[v.Actor]
+	served := v.Old.Reading && !now.Reading && now.Role == kraft.Leader
+	bad := ReadSeesWrites.If(served && now.Applied < g.ReadFloor[v.Actor])
+	return bad | g.Observe(s.inner.Ctx.Quorum(), replicas[:v.N], v.Actor, &v.Old.Replica)&inheritedMask
+}
+
+// Outline implements contract.Outliner.
+func (s *system) Outline(n *Node, of contract.Sight) Node {
+	if n.Foreign {
+		return Node{Replica: kraft.NewReplica(n.ID, n.Version)}
+	}
+	seen := Node{Replica: s.inner.Outline(&n.Replica, of)}
+	if of == contract.SightChecked {
+		seen.State, seen.Applied, seen.Images, seen.Answered, seen.Leads = n.State, n.Applied, n.Images, n.Answered, n.Leads
+	} else if of == contract.SightActing && s.model.Reads > 0 {
+		seen.Applied = n.Applied
+	}
+	return seen
+}
+
+// checkStep returns the properties that a step of one node violates and reaches.
+func checkStep(a kraft.ActionID, old, now *Node) (violated, reached contract.Props) {
+	switch a {
+	case actionAnswer:
+		told := now.Answered.Answer
+		reached = ToldCommitted.If(told == Committed) | ToldFailed.If(told == Failed) | ToldUnknown.If(told == Unknown)
+	case actionApply:
+		reached = RepeatIgnored.If(old.State.Session == 1 && old.Log.At(old.Applied).Kind == repeated)
+	case actionLoad:
+		reached = LoadedOwnSnapshot.If(old.Applied == 0 && now.State.Keys != 0) | LoadedOverState.If(old.State.Keys != 0 && !now.Stopped) | StoppedOnDamage.If(now.Stopped)
+	case actionCrashAtStart:
+		reached = RepairInterrupted.If(now.Files == NoLog)
+	case kraft.ActionServeRead:
+		reached = ReadServed
+	}
+	return QuietAfterShutdown.If(old.Closed && (a == actionApply || a == actionLoad || a == actionNotify)), reached
+}
