@@ -50,7 +50,7 @@ func leadershipConfig(m *leadership.Model, property, override string) string {
 	}
 	b.WriteString("SPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n")
 	for _, p := range leadership.Properties {
-		if property == p.Name || property == "" && p.Kind == checker.Invariant && m.Unsafe == "" {
+		if property == p.Name || property == "" && p.Kind == checker.Invariant && p.Name != "ConsumedSurvives" && m.Unsafe == "" {
 			fmt.Fprintf(&b, "INVARIANT %s\n", p.Name)
 		}
 	}

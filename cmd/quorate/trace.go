@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/traces"
+	"github.com/quorate/quorate/traces/calls"
 	recorded "github.com/quorate/quorate/traces/event/setup"
 	"github.com/quorate/quorate/traces/judge"
 	"github.com/quorate/quorate/traces/kafkalog"
@@ -34,6 +35,8 @@ type traceReport struct {
 	*traces.Result
 	// Concerns is about bootstrap and cluster ids, if that was recorded.
 	Concerns *setup.Result `json:"concerns,omitempty"`
+	// Calls is about state machines and the results of appends, if those were recorded.
+	Calls *calls.Result `json:"calls,omitempty"`
 }
 
 func newTraceCheck() *cobra.Command {
@@ -52,8 +55,8 @@ with .zst, and run.json, which says who took part; or it holds such directories.
 by one are one run, with the run.json beside them if they are in one directory.
 Without run.json every node is a voter, with Pre-Vote.
 
-What nodes recorded beside that, of bootstrap and cluster ids, is in files
-concerns-*.ndjson of the same directory, and is judged too.
+Files concerns-*.ndjson (bootstrap and cluster ids) and calls-*.ndjson (state machines
+and the results of appends) in the same directory are checked too.
 
 Exit codes: 0 all accepted, 1 one rejected, 2 malformed input or a file that cannot be
 read or written, 3 a search budget was used up before an answer.`,
@@ -219,7 +222,13 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, opt traces.Options
 		if err != nil {
 			return errors.Join(show(), err)
 		}
-		report, err := judge.Judge(judge.Run{Traces: rec.Inputs, Setup: inputs}, judge.Options{Traces: o})
+		run := judge.Run{Traces: rec.Inputs, Setup: inputs}
+		if info, err := os.Stat(rec.Name); err == nil && info.IsDir() {
+			if run.Calls, err = calls.Find(rec.Name); err != nil {
+				return errors.Join(show(), err)
+			}
+		}
+		report, err := judge.Judge(run, judge.Options{Traces: o})
 		if err != nil {
 			return errors.Join(show(), err)
 		}
@@ -229,7 +238,7 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, opt traces.Options
 			out.Behaviours = append(out.Behaviours, res.Rejection.Behaviour(rec.Name))
 		}
 		if asJSON {
-			if err := json.NewEncoder(w).Encode(traceReport{rec.Name, res, beside}); err != nil {
+			if err := json.NewEncoder(w).Encode(traceReport{rec.Name, res, beside, report.Calls}); err != nil {
 				return err
 			}
 			continue
@@ -256,6 +265,9 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, opt traces.Options
 		}
 		if beside != nil {
 			note(setupText(beside))
+		}
+		if report.Calls != nil {
+			note(report.Calls.Text())
 		}
 	}
 	if out.Draws() && len(out.Behaviours) == 0 {

@@ -22,6 +22,7 @@ type processes struct {
 	dir, work string
 	snapshots int64    // bytes of records between two; 0: none
 	programs  []string // those that nodes run, by turns
+	calls     bool     // nodes record their calls
 	net       *network // nil: nodes call each other directly
 	all       []*process
 	// killed and started count; only the run's own goroutine changes them.
@@ -130,6 +131,9 @@ func (c *processes) start(i int) error {
 		"-election-timeout", "300ms", "-fetch-timeout", "800ms", "-request-timeout", "1s", "-cluster-id", "tracegen",
 		// The log is to start at the latest snapshot.
 		"-snapshot-bytes", fmt.Sprint(c.snapshots), "-retention-bytes", "1")
+	if c.calls {
+		cmd.Args = append(cmd.Args, "-trace-calls")
+	}
 	cmd.Env = append(os.Environ(), nodeVariable+"=1")
 	p.stderr.Reset()
 	cmd.Stderr = &p.stderr

@@ -49,6 +49,7 @@ type realRun struct {
 	nodes, crashes, seconds, workers int
 	seed                             uint64
 	snapshots                        int64
+	calls                            bool
 	faults, other                    string
 }
 
@@ -59,6 +60,7 @@ func (r *realRun) register(cmd *cobra.Command) {
 		flags.IntVar(&r.workers, "workers", 8, "number of concurrent clients")
 		flags.Int64Var(&r.snapshots, "snapshot-bytes", 0, "take a snapshot and trim the log after so many bytes; some nodes then stay down until they need one (default: no snapshots)")
 		flags.StringVar(&r.other, "other", "", "a tracegen of another version: each node runs it first, and then at every other start")
+		flags.BoolVar(&r.calls, "calls", false, "also record state machine calls and append results")
 		flags.Uint64Var(&r.seed, "seed", 1, "chooses faults and requests, and names the directory real-SEED")
 	})
 	addGroup(cmd, "Faults", func(flags *pflag.FlagSet) {
@@ -110,6 +112,7 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 	if err != nil {
 		return exitUsage, err
 	}
+	c.calls = r.calls
 	if c.programs, err = r.programs(); err != nil {
 		return exitUsage, err
 	}

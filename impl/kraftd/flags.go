@@ -116,6 +116,7 @@ func (f *startFlags) defineNode(s *pflag.FlagSet) {
 	s.StringVar(&cfg.ClusterID, "cluster-id", "", "the cluster `ID` to send and check (default: none)")
 	s.StringVar(&f.directory, "directory-id", "", "the directory `ID`: 22 characters of base64url")
 	s.StringVar(&cfg.Trace, "trace", "", "append trace events to this `FILE`")
+	s.BoolVar(&cfg.TraceCalls, "trace-calls", false, "with --trace, also record state machine calls and append results")
 	s.StringVar(&cfg.ClientListen, "client", "", "serve the provisional client protocol at `HOST:PORT`")
 	s.BoolVar(&cfg.DisablePreVote, "no-pre-vote", false, "disable pre-vote (KIP-996), as before Kafka 4.0")
 	s.IntVar(&f.fetch, "fetch-version", 18, "the highest `VERSION` of Fetch: 17 or 18")

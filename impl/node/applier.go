@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/traces/event/calls"
 )
 
 // applyBytes is how much of the log is read for the machine at once.
@@ -159,6 +160,7 @@ func (a *applier) apply() error {
 	it := log.NewBatches(a.span.Bytes)
 	for it.Next() {
 		b := it.Batch()
+		applied := calls.Event{Action: calls.Apply, Base: b.Base, End: b.End, Epoch: b.Epoch}
 		if !b.Control {
 			batch, err := batchOf(b, a.records[:0])
 			if a.records = batch.Records; err != nil {
@@ -167,7 +169,9 @@ func (a *applier) apply() error {
 			if err := recovering(func() error { return a.machine.Apply(batch) }); err != nil {
 				return fmt.Errorf("apply the batch at offset %d: %w", b.Base, err)
 			}
+			applied.Records = digests(a.n, batch.Records, func(r Record) []byte { return r.Value })
 		}
+		a.n.recordCall(applied)
 		a.epoch, a.timestamp = b.Epoch, b.Timestamp
 		a.note(func(f *Applied) { f.Timestamp = b.Timestamp })
 		a.bytes += int64(len(b.Bytes))
@@ -198,6 +202,7 @@ func (a *applier) load(id core.SnapshotID) error {
 	if err := recovering(func() error { return a.machine.Load(r) }); err != nil {
 		return fmt.Errorf("load snapshot %s: %w", r.ID(), err)
 	}
+	a.n.recordCall(calls.Event{Action: calls.Load, End: int64(id.End), Epoch: int32(id.Epoch)})
 	a.epoch, a.timestamp = int32(id.Epoch), r.LastTimestamp()
 	a.note(func(f *Applied) {
 		f.Timestamp, f.Loaded = a.timestamp, f.Loaded+1
@@ -245,7 +250,9 @@ func (a *applier) notifyLeader(s *loop.State) {
 	if l == a.leadership || l.Self && a.applied.Load() <= int64(s.EpochStart) {
 		return
 	}
-	a.leadership = l
+	if a.leadership = l; l.Self {
+		a.n.recordCall(calls.Event{Action: calls.Lead, Epoch: l.Epoch})
+	}
 	// It returns nothing, but it may panic.
 	if err := recovering(func() error { a.machine.LeaderChange(l); return nil }); err != nil {
 		a.n.group.Fail(fmt.Errorf("state machine: leader change in epoch %d: %w", l.Epoch, err))

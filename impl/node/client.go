@@ -46,6 +46,7 @@ func (n *Node) ProposeAll(ctx context.Context, epoch int32, batches iter.Seq[[][
 		if op, failure = loop.NewAppend(epoch, records, sequence); failure != nil {
 			break
 		}
+		n.recordPropose(records) // the caller gets no result for a single batch, so none is recorded
 		if failure = n.loop.Submit(ctx, op); failure != nil {
 			break
 		}
@@ -62,7 +63,9 @@ func (n *Node) propose(ctx context.Context, epoch int32, records [][]byte) (int6
 	if err != nil {
 		return 0, 0, opError(err)
 	}
+	proposed := n.recordPropose(records)
 	r := n.loop.Do(ctx, op)
+	n.recordResult(proposed, r)
 	return r.Offset, r.Epoch, opError(r.Err)
 }
 

@@ -88,6 +88,9 @@ type Config struct {
 	Trace string
 	// TraceOptional: the node starts, and goes on, also if Trace cannot be written.
 	TraceOptional bool
+	// TraceCalls also records the calls of the machine and the results of appends, in calls-ID.ndjson next to
+	// Trace. Each costs a write, and an error stops the node.
+	TraceCalls bool
 	// DisablePreVote: the behaviour before Kafka 4.0, Vote up to version 1.
 	DisablePreVote bool
 	// DisablePipelining keeps to one fetch in flight, as Kafka does. Otherwise voters use several while

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/event/calls"
 )
 
 // Node is a running replica. Its methods are safe for concurrent use.
@@ -39,6 +40,7 @@ type Node struct {
 	loop      *loop.Loop
 	server    *server.Server
 	applier   *applier
+	calls     *calls.Writer // nil: none are recorded
 	addresses peers.AddressBook
 
 	done     chan struct{}         // closed after the last goroutine

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/traces/event/calls"
 )
 
 // Snapshot takes a snapshot of at least the records that are applied now, whatever [Config].Snapshots is.
@@ -66,6 +67,7 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 		return 0, fmt.Errorf("make snapshot %s: %w", stored(id), err)
 	}
 	a.bytes, a.since = 0, time.Now()
+	a.n.recordCall(calls.Event{Action: calls.Snapshot, End: int64(id.End), Epoch: int32(id.Epoch)})
 	a.writing.Store(true)
 	timestamp := a.timestamp
 	a.n.group.Go(func() { a.writeSnapshot(id, timestamp, voters, write) })

@@ -122,6 +122,9 @@ func (n *Node) open() (err error) {
 			return err
 		}
 	}
+	if err := n.openCalls(); err != nil {
+		return err
+	}
 	if n.listener == nil {
 		if n.listener, err = net.Listen("tcp", cmp.Or(n.cfg.Listen, "127.0.0.1:0")); err != nil {
 			return err
@@ -209,6 +212,9 @@ func (n *Node) release() {
 	}
 	for _, l := range n.listeners {
 		l.socket.Close()
+	}
+	if n.calls != nil {
+		n.calls.Close() // an error leaves only the last event out
 	}
 	n.unlock()
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/traces"
+	"github.com/quorate/quorate/traces/calls"
 	"github.com/quorate/quorate/traces/history"
 	"github.com/quorate/quorate/traces/setup"
 )
@@ -16,6 +17,7 @@ import (
 type Run struct {
 	Traces  []traces.Input
 	Setup   []setup.Input
+	Calls   []string // paths
 	Clients *history.History
 	Log     []history.Record // that was committed, if Options.Clients.Whole
 }
@@ -30,6 +32,7 @@ type Options struct {
 type Report struct {
 	Traces  *traces.Result
 	Setup   *setup.Result
+	Calls   *calls.Result
 	Clients *history.Report
 }
 
@@ -46,6 +49,11 @@ func Judge(run Run, opt Options) (*Report, error) {
 	}
 	if len(run.Setup) > 0 {
 		if r.Setup, err = setup.Validate(run.Setup, setup.Options{Hidden: opt.Traces.Hidden}); err != nil {
+			return r, err
+		}
+	}
+	if len(run.Calls) > 0 {
+		if r.Calls, err = calls.Validate(run.Calls); err != nil {
 			return r, err
 		}
 	}
@@ -71,6 +79,9 @@ func (r *Report) Verdict() traces.Verdict {
 	if r.Setup != nil {
 		add(r.Setup.Verdict)
 	}
+	if r.Calls != nil && r.Calls.Violation != nil {
+		add(traces.Rejected)
+	}
 	if r.Clients != nil {
 		add(map[linear.Verdict]traces.Verdict{linear.NotLinearizable: traces.Rejected, linear.Undecided: traces.OutOfBudget}[r.Clients.Verdict])
 	}
@@ -85,6 +96,8 @@ func (r *Report) Broken() error {
 		return fmt.Errorf("trace %s by the specification after %d events\n%s", t.Verdict, t.Stats.Events, t.Rejection.Text())
 	case s != nil && s.Verdict != traces.Accepted:
 		return fmt.Errorf("beginning of the cluster %s by the specification\n%s", s.Verdict, s.Rejection.Text())
+	case r.Calls != nil && r.Calls.Violation != nil:
+		return fmt.Errorf("calls %s", r.Calls.Text())
 	case c != nil && c.Verdict == linear.NotLinearizable:
 		return fmt.Errorf("history is not linearizable: %s", c.Why)
 	}

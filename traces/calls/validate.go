@@ -1,0 +1,248 @@
+// Package calls validates what nodes have told their users against the properties of spec/users.
+//
+// The committed log is taken to be the batches that any node has applied. The contents of snapshots are
+// the state machine's own, so only their positions are checked.
+package calls
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	event "github.com/quorate/quorate/traces/event/calls"
+)
+
+// Result is the verdict on the files of one run.
+type Result struct {
+	Events int `json:"events"`
+	// Violation is the first one found, or nil.
+	Violation *Violation `json:"violation,omitempty"`
+}
+
+// Violation is an event that violates a property of spec/users.
+type Violation struct {
+	Property string `json:"property"`
+	File     string `json:"file"`
+	Line     int    `json:"line"`
+	Reason   string `json:"reason"`
+}
+
+// Text describes the result in one line.
+func (r *Result) Text() string {
+	if v := r.Violation; v != nil {
+		return fmt.Sprintf("rejected: %s:%d violates %s: %s", v.File, v.Line, v.Property, v.Reason)
+	}
+	return fmt.Sprintf("accepted: %d calls of state machines and clients", r.Events)
+}
+
+// Find returns the files of calls in a directory.
+func Find(dir string) (paths []string, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if ok, _ := filepath.Match("calls-*.ndjson", e.Name()); ok {
+			paths = append(paths, filepath.Join(dir, e.Name()))
+		}
+	}
+	return paths, err
+}
+
+// position is the line of an event.
+type position struct {
+	file string
+	line int
+}
+
+// record is a committed record.
+type record struct {
+	epoch   int32
+	control bool
+	digest  uint64
+	applied position // by the first node that did
+}
+
+type validator struct {
+	Result
+	log map[int64]record
+}
+
+func (v *validator) reject(at position, property, format string, args ...any) {
+	if v.Violation == nil {
+		v.Violation = &Violation{property, at.file, at.line, fmt.Sprintf(format, args...)}
+	}
+}
+
+// Validate checks the files of one run. An error means that a file is unreadable or malformed.
+func Validate(paths []string) (*Result, error) {
+	v := &validator{log: map[int64]record{}}
+	for _, check := range []func(string) error{v.checkMachine, v.checkClaims} { // the first collects the log
+		for _, path := range paths {
+			if err := check(path); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return &v.Result, nil
+}
+
+// checkMachine checks the order of one node's calls of its machine, and adds the applied records to the log.
+func (v *validator) checkMachine(path string) error {
+	var applied int64
+	var epoch int32 // of the record before applied
+	closed := false
+	return read(path, func(e *event.Event, at position) {
+		v.Events++
+		if closed && slices.Contains([]event.Action{event.Load, event.Apply, event.Snapshot, event.Lead}, e.Action) {
+			v.reject(at, "QuietAfterShutdown", "%s follows Close", e.Action)
+		}
+		switch e.Action {
+		case event.Start:
+			applied, epoch, closed = 0, 0, false
+		case event.Close:
+			closed = true
+		case event.Load:
+			if e.End < applied {
+				v.reject(at, "StateIsReplay", "the snapshot ends at %d, but the machine has applied up to %d", e.End, applied)
+			}
+			applied, epoch = e.End, e.Epoch
+		case event.Apply:
+			if e.Base != applied {
+				v.reject(at, "StateIsReplay", "the batch starts at %d, but the machine has applied up to %d", e.Base, applied)
+			}
+			applied, epoch = e.End, e.Epoch
+			v.addBatch(e, at)
+		case event.Snapshot:
+			if e.End != applied || e.Epoch != epoch {
+				v.reject(at, "StateIsReplay", "the snapshot is named (%d, epoch %d), but holds the state at (%d, epoch %d)", e.End, e.Epoch, applied, epoch)
+			}
+		case event.Lead:
+			if e.Epoch != epoch {
+				v.reject(at, "LeaderCaughtUp", "the machine is told that it leads epoch %d, but its last record is of epoch %d", e.Epoch, epoch)
+			}
+		}
+	})
+}
+
+func (v *validator) addBatch(e *event.Event, at position) {
+	for offset := e.Base; offset < e.End; offset++ {
+		r := record{epoch: e.Epoch, control: len(e.Records) == 0, applied: at}
+		if !r.control {
+			r.digest = e.Records[offset-e.Base]
+		}
+		if old, ok := v.log[offset]; !ok {
+			v.log[offset] = r
+		} else if r.applied = old.applied; r != old {
+			v.reject(at, "StateIsReplay", "another record was applied at offset %d in %s:%d", offset, old.applied.file, old.applied.line)
+		}
+	}
+}
+
+// checkClaims compares one node's snapshots and answers with the log.
+func (v *validator) checkClaims(path string) error {
+	led := map[int32]bool{}
+	open := map[uint64]int{} // by digest: records that were proposed and have not failed
+	failed := map[uint64]position{}
+	err := read(path, func(e *event.Event, at position) {
+		switch e.Action {
+		case event.Lead:
+			led[e.Epoch] = true
+		case event.Load:
+			if r, ok := v.log[e.End-1]; ok && r.epoch != e.Epoch {
+				v.reject(at, "StateIsReplay", "the snapshot ends in epoch %d, but the committed record at %d is of epoch %d", e.Epoch, e.End-1, r.epoch)
+			}
+		case event.Propose, event.Failed, event.Committed:
+			for i, digest := range e.Records {
+				switch offset := e.Base + int64(i); e.Action {
+				case event.Propose:
+					open[digest]++
+				case event.Failed:
+					open[digest]--
+					failed[digest] = at
+				default:
+					if r, ok := v.log[offset]; !ok || r.control || r.digest != digest || r.epoch != e.Epoch {
+						v.reject(at, "CommittedIsTrue", "no node has applied this record of epoch %d at offset %d", e.Epoch, offset)
+					}
+				}
+			}
+		}
+	})
+	// Equal values cannot be told apart, so a failure is false if more of them were committed than did not fail.
+	first := position{}
+	for _, r := range v.log {
+		if at, ok := failed[r.digest]; ok && !r.control && led[r.epoch] {
+			if open[r.digest]--; open[r.digest] < 0 && (first.line == 0 || at.line < first.line) {
+				first = at
+			}
+		}
+	}
+	if first.line > 0 {
+		v.reject(first, "FailedIsTrue", "a record of this append was committed in an epoch that this node led")
+	}
+	return err
+}
+
+// maxControlRecords bounds the length of a batch without Records.
+const maxControlRecords = 1000
+
+// read calls visit with each event of a file. It skips a torn line at the end of a process.
+func read(path string, visit func(*event.Event, position)) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	var torn error
+	lines := bufio.NewReader(file)
+	for at := (position{path, 1}); ; at.line++ {
+		line, err := lines.ReadBytes('\n')
+		if err != nil && !errors.Is(err, io.EOF) {
+			return err
+		}
+		if line = bytes.TrimSpace(bytes.TrimPrefix(line, []byte("\ufeff"))); len(line) > 0 {
+			var e event.Event
+			malformed := decode(line, &e)
+			switch {
+			case torn != nil && (malformed != nil || e.Action != event.Start):
+				return torn
+			case malformed == nil:
+				torn = nil
+				visit(&e, at)
+			default:
+				if torn = fmt.Errorf("%s:%d: %w", path, at.line, malformed); !errors.Is(malformed, io.ErrUnexpectedEOF) {
+					return torn
+				}
+			}
+		}
+		if err != nil {
+			return nil
+		}
+	}
+}
+
+func decode(line []byte, e *event.Event) error {
+	d := json.NewDecoder(bytes.NewReader(line))
+	d.DisallowUnknownFields()
+	switch err := d.Decode(e); {
+	case err != nil:
+		return err
+	case e.Version != event.Version:
+		return fmt.Errorf("format version %d, want %d", e.Version, event.Version)
+	case e.Base < 0 || e.End < 0:
+		return errors.New("an offset is negative")
+	}
+	switch n := e.End - e.Base; e.Action {
+	case event.Apply:
+		if n <= 0 || n != int64(len(e.Records)) && (len(e.Records) > 0 || n > maxControlRecords) {
+			return fmt.Errorf("the batch from %d to %d has %d records", e.Base, e.End, len(e.Records))
+		}
+	case event.Start, event.Load, event.Snapshot, event.Lead, event.Close, event.Propose, event.Committed, event.Failed:
+	default:
+		return fmt.Errorf("unknown action %q", e.Action)
+	}
+	return nil
+}

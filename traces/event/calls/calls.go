@@ -1,0 +1,93 @@
+// Package calls is the format of calls-N.ndjson, in which a node records what it tells its users: the calls
+// of its state machine, and the results of appends. Package traces/calls validates it.
+package calls
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"sync"
+)
+
+// Version is the version of the format.
+const Version = 1
+
+// Action is the kind of an event.
+type Action string
+
+// Actions.
+const (
+	Start    Action = "Start"    // a process starts, with an empty state machine
+	Load     Action = "Load"     // the machine loads the snapshot that ends at End, in Epoch
+	Apply    Action = "Apply"    // it applies the batch from Base to End, of Epoch; a control batch has no Records
+	Snapshot Action = "Snapshot" // it is captured for a snapshot that ends at End, in Epoch
+	Lead     Action = "Lead"     // it is told that this node leads Epoch
+	Close    Action = "Close"    // the node has stopped
+
+	Propose   Action = "Propose"   // a client appends Records
+	Committed Action = "Committed" // it is told that they are committed from Base on, in Epoch
+	Failed    Action = "Failed"    // it is told that they were not written
+)
+
+// Event is one line. An append with an unknown outcome has a Propose event only.
+type Event struct {
+	Version int    `json:"v"`
+	Action  Action `json:"action"`
+	Base    int64  `json:"base,omitempty"`
+	End     int64  `json:"end,omitempty"`
+	Epoch   int32  `json:"epoch,omitempty"`
+	// Records has the [Digest] of each record.
+	Records []uint64 `json:"records,omitempty"`
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Digest returns 53 bits that identify a record's value, and that any JSON reader keeps exactly: the low
+// 21 bits of its CRC-32, then its CRC-32C.
+func Digest(value []byte) uint64 {
+	return uint64(crc32.ChecksumIEEE(value)&(1<<21-1))<<32 | uint64(crc32.Checksum(value, castagnoli))
+}
+
+// FileName returns the name of a node's file.
+func FileName(node int32) string { return fmt.Sprintf("calls-%d.ndjson", node) }
+
+// Writer appends events to a file. It is safe for concurrent use.
+type Writer struct {
+	mu   sync.Mutex
+	file *os.File
+	err  error // the first
+}
+
+// Open continues a file, and records the start of a process. It first ends a line that a crash may have torn.
+func Open(path string) (*Writer, error) {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	w := &Writer{file: file}
+	_, w.err = file.WriteString("\n")
+	if err := w.Write(Event{Action: Start}); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return w, nil
+}
+
+// Write passes an event to the operating system. After an error, it writes nothing and returns that error.
+func (w *Writer) Write(e Event) error {
+	e.Version = Version
+	line, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.err == nil {
+		_, w.err = w.file.Write(append(line, '\n'))
+	}
+	return w.err
+}
+
+// Close records that the node has stopped, and closes the file.
+func (w *Writer) Close() error { return errors.Join(w.Write(Event{Action: Close}), w.file.Close()) }
