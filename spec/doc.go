@@ -1,5 +1,5 @@
 // Package spec lists KRaft as the commands know it ([Module]). The protocol is package kraft;
-// its models, what comes about in the end, and its proofs are packages below that.
+// its models, liveness and proofs are in packages below that.
 //
 // names.go has the names of those packages, for programs that know them from here.
 package spec

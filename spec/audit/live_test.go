@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// TestLives judges what comes about in the end, and puts bugs back that keep it from
-// coming about.
+// TestLives checks liveness, and that each liveness bug keeps a property from
+// holding.
 func TestLives(t *testing.T) {
 	for _, c := range listed {
 		for i := range c.Lives {

@@ -60,7 +60,7 @@ func Replay(m *kraft.Model, mu *kraft.Mutation, trace []report.TraceStep) (Parti
 	return Parting{}, fmt.Errorf("the clean protocol takes all %d steps", len(trace)-1)
 }
 
-// take advances by one step of the mutated protocol, and says whether the clean
+// take advances by one step of the mutated protocol, and reports whether the clean
 // one does something else there.
 func (w *world) take(mutated, clean *kraft.System, part report.InnerStep) (bool, Parting, error) {
 	var m *kraft.Msg

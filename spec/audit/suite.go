@@ -185,7 +185,7 @@ func sameCounts(a, b *checker.Result) bool {
 		slices.Equal(a.Actions, b.Actions) && slices.Equal(a.Bounds, b.Bounds) && slices.Equal(a.Properties, b.Properties)
 }
 
-// inTheEnd judges what comes about in the end.
+// inTheEnd checks liveness.
 func inTheEnd(g *gate.Gate) error {
 	fmt.Fprintln(g.Out)
 	return g.InTheEnd(Modules, false)

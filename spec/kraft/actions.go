@@ -179,7 +179,7 @@ func ActionNamed(name string) (ActionID, bool) {
 	return 0, false
 }
 
-// AboutSnapshots says whether an action happens only where there are snapshots.
+// AboutSnapshots reports whether an action happens only where there are snapshots.
 func (a ActionID) AboutSnapshots() bool {
 	switch a {
 	case ActionTakeSnapshot, ActionAdvanceLogStart, ActionSendFetchSnapshot, ActionInstallSnapshot, ActionAbandonSnapshot,
@@ -192,12 +192,12 @@ func (a ActionID) AboutSnapshots() bool {
 // Budget returns the budget that an action uses up, 0 if it is free.
 func (a ActionID) Budget() contract.Budget { return ActionTable[a].budget }
 
-// AboutMembership says whether an action happens only where the voter set may change.
+// AboutMembership reports whether an action happens only where the voter set may change.
 func (a ActionID) AboutMembership() bool {
 	return a == ActionAddVoter || a == ActionRemoveVoter || a == ActionUpdateVoter || a == ActionUpgradeKRaftVersion
 }
 
-// Handles says whether the action handles a message.
+// Handles reports whether the action handles a message.
 func (a ActionID) Handles() bool { return ActionTable[a].handler != nil }
 
 // HandlerOf is the action that handles m.

@@ -16,7 +16,7 @@ const (
 	OfElection Concern = "election"
 	OfCommit   Concern = "commit"
 	OfSnapshot Concern = "snapshot"
-	// OfMembership: whoever has a vote changes in the course of it (KIP-853).
+	// OfMembership: the voter set changes (KIP-853).
 	OfMembership Concern = "membership"
 )
 

@@ -26,7 +26,7 @@ var Constants = []Constant{
 	module.Text("changing", "replicas that may be added, removed and updated, as A,B or all", func(m *Model) string { return setText(m.changing(), m.Size()) },
 		func(m *Model, v string) (err error) {
 			if m.Changing, err = parseSet(v, m.Size()); m.Changing == All(m.Size()) {
-				m.Changing = 0 // whoever there is
+				m.Changing = 0 // all replicas
 			}
 			return err
 		}),

@@ -20,7 +20,7 @@ type Args struct {
 	Accepted Epoch
 	// Keep chooses what a crash leaves of the log, see Survivors.
 	Keep int
-	// Voter is who joins or leaves the voter set, or is described anew in it.
+	// Voter is the replica that is added, removed or updated.
 	Voter ID
 	// WithVoters: a leader writes the voter set with its LeaderChange though the log has one.
 	WithVoters bool
@@ -50,7 +50,7 @@ type Ctx struct {
 	Directories bool
 	// Rejoins: a voter is added with its new directory (directories.go).
 	Rejoins bool
-	// Old are replicas whose software does not know pre-votes. Whoever opens a
+	// Old are replicas whose software does not know pre-votes. A replica that opens a
 	// connection to one learns it (ApiVersions), which is not modelled.
 	Old Set
 
@@ -99,7 +99,7 @@ func (c *Ctx) VoterSet(r *Replica) Set {
 // VotersOf is the voter set in force at r.
 func (c *Ctx) VotersOf(r *Replica) Set { return c.VoterSet(r) }
 
-// IsVoter says whether r is in its own voter set, by id and directory.
+// IsVoter reports whether r is in its own voter set, by id and directory.
 func (c *Ctx) IsVoter(r *Replica) bool {
 	return c.VoterSet(r).Has(r.ID) && c.knowsOwnDirectory(r)
 }
@@ -226,7 +226,7 @@ var GuardNames = [NumGuards]string{
 	"NoUncommittedChange", "NotInVoterSet", "InVoterSet", "NotLastVoter", "IsStatic", "IsDynamic",
 }
 
-// AboutSnapshots says whether a guard of another action asks for snapshots.
+// AboutSnapshots reports whether a guard of another action asks for snapshots.
 func (g Guard) AboutSnapshots() bool {
 	return g == NotBelowLog || g == NamesSnapshot || g == SnapshotWanted
 }

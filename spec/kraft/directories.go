@@ -22,12 +22,12 @@ func (q Quorum) rejoined(l *Log, end Offset) (added Set) {
 	return added
 }
 
-// counts says whether r is one of the voters that a log has up to an offset, by id and directory.
+// counts reports whether r is one of the voters that a log has up to an offset, by id and directory.
 func (q Quorum) counts(r *Replica, voters Set, l *Log, end Offset) bool {
 	return voters.Has(r.ID) && r.NewDirectory == q.rejoined(l, end).Has(r.ID)
 }
 
-// knowsAnew says whether r knows a replica by its new directory.
+// knowsAnew reports whether r knows a replica by its new directory.
 func (c *Ctx) knowsAnew(r *Replica, id ID) bool {
 	return c.Rejoins && c.Quorum().rejoined(&r.Log, r.Log.End()).Has(id)
 }

@@ -3,7 +3,7 @@ package kraft
 import "github.com/quorate/quorate/checker/contract"
 
 // lesser are guards that say who a replica is or what a message is for. That they
-// refuse is seldom news: whoever does not lead cannot resign.
+// refuse is rarely interesting: only a leader can resign.
 var lesser = Guards(IsUp, IsDown, IsVoter, SupportsPreVote, MayStand, IsProspective, IsNominee,
 	IsCandidate, IsLeader, IsResigned, IsFetcher, IsReading, ToOtherVoter, ToOther, ToPreVoter,
 	IsFollower, IsReceiving, PartInRange, SomethingToFlush, FlushInRange, PrefixInRange, KeepInRange)

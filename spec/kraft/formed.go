@@ -6,7 +6,7 @@ import "slices"
 // with which it begins, and knows that they are committed. It is reached by the actions, so
 // it is a state of the same model with empty disks, by the protocol as it should be.
 func (s *System) formed(all []Replica) Ghost {
-	f := &former{ctx: Ctx{Rules: s.clean, Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, BeginsStatic: s.Ctx.BeginsStatic, Old: s.Ctx.Old}, all: all}
+	f := &quorumBuilder{ctx: Ctx{Rules: s.clean, Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, BeginsStatic: s.Ctx.BeginsStatic, Old: s.Ctx.Old}, all: all}
 	leader := ID(1)
 	if s.model.PreVote.Has(leader) {
 		f.do(leader, ActionBecomeProspective, Args{})
@@ -35,15 +35,15 @@ func (s *System) formed(all []Replica) Ghost {
 	return f.ghost
 }
 
-// former takes steps one after the other, of which every message arrives.
-type former struct {
+// quorumBuilder takes steps one after the other, of which every message arrives.
+type quorumBuilder struct {
 	ctx   Ctx
 	out   Outbox
 	all   []Replica
 	ghost Ghost
 }
 
-func (f *former) askForVotes(of ID) {
+func (f *quorumBuilder) askForVotes(of ID) {
 	preVote := f.all[of.Index()].Role == Prospective
 	for i := range f.all {
 		if id := ID(i + 1); id != of && f.ctx.IsVoter(&f.all[i]) && !(preVote && f.ctx.Old.Has(id)) {
@@ -53,7 +53,7 @@ func (f *former) askForVotes(of ID) {
 }
 
 // do takes an action and whatever follows from its message.
-func (f *former) do(id ID, a ActionID, args Args) {
+func (f *quorumBuilder) do(id ID, a ActionID, args Args) {
 	m := f.step(id, a, nil, args)
 	for len(m) > 0 {
 		to, args := &f.all[m[0].Dst.Index()], Args{}
@@ -65,7 +65,7 @@ func (f *former) do(id ID, a ActionID, args Args) {
 	}
 }
 
-func (f *former) step(id ID, a ActionID, m *Msg, args Args) []Msg {
+func (f *quorumBuilder) step(id ID, a ActionID, m *Msg, args Args) []Msg {
 	r := &f.all[id.Index()]
 	old := *r
 	if !f.ctx.Take(a, r, m, args, &f.out) {

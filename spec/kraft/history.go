@@ -81,7 +81,7 @@ func (s *Starts) add(e EpochStart) {
 	*s = Starts{large: s.large, more: &grown}
 }
 
-// Concerns says whether a step of a replica from old to new may change the
+// Concerns reports whether a step of a replica from old to new may change the
 // history.
 func Concerns(old, now *Replica) bool {
 	return now.Role == Leader && (old.Role != Leader || now.HighWatermark != old.HighWatermark) ||
@@ -141,7 +141,7 @@ func (g *Ghost) noteLeader(now *Replica) contract.Props {
 	return bad
 }
 
-// follows says whether each epoch in a log begins where its leader began it, behind
+// follows reports whether each epoch in a log begins where its leader began it, behind
 // a record of the same epoch as there: then each record has the one past that it
 // had when it was written.
 func (g *Ghost) follows(l *Log) bool {
@@ -269,7 +269,7 @@ func flushedByMajority(q Quorum, replicas []*Replica, leader *Replica) bool {
 	return n >= voters.Len()/2+1
 }
 
-// missing says whether a leader of the given epoch lacks a record of history that
+// missing reports whether a leader of the given epoch lacks a record of history that
 // was established in an earlier epoch, or in its own.
 func missing(l *Log, epoch Epoch, history, in *Log) bool {
 	have := CommonPrefix(l, history)

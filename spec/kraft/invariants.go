@@ -237,7 +237,7 @@ func CheckSent(old, now *Replica, sent []Msg) (bad contract.Props) {
 	return bad
 }
 
-// roleFits says whether r may have its role in the election that it knows. Who follows itself,
+// roleFits reports whether r may have its role in the election that it knows. Who follows itself,
 // or nobody, waits for a leader that never answers. Nobody ever leads epoch 0.
 func roleFits(r *Replica) bool {
 	e := r.Election
@@ -257,7 +257,7 @@ func roleFits(r *Replica) bool {
 	return r.Role == Prospective || r.Role == Down
 }
 
-// roleFieldsClear says whether the fields of roles that r does not have are zero.
+// roleFieldsClear reports whether the fields of roles that r does not have are zero.
 func roleFieldsClear(r *Replica) bool {
 	var blank Replica
 	if r.Role != Leader && (r.EpochStart != 0 || r.End != blank.End || r.ReadRound != 0 || r.LeaderChangeWritten) {

@@ -19,7 +19,7 @@ const (
 	Data                           // written for a client
 	KRaftVersion                   // written by the first leader of a quorum that can change, or by an upgrade
 	KRaftVoters                    // the voter set from here on (KIP-853)
-	// OwnKinds and above are of whoever puts the specification together with another. To
+	// OwnKinds and above belong to specifications that build on this one. To
 	// a replica they are records of a client.
 	OwnKinds
 )
@@ -204,7 +204,7 @@ func CommonPrefix(a, b *Log) Offset {
 	return at
 }
 
-// SameAs says whether two logs hold the same records.
+// SameAs reports whether two logs hold the same records.
 func (l *Log) SameAs(other *Log) bool {
 	return l.end == other.end && CommonPrefix(l, other) == l.end
 }
@@ -237,7 +237,7 @@ func (l *Log) runAt(o Offset) (Run, Offset) {
 	panic(modelError("no record at offset %d, log end offset %d", o, l.end))
 }
 
-// ascending says whether epochs never decrease along the log.
+// ascending reports whether epochs never decrease along the log.
 func (l *Log) ascending() bool {
 	runs := l.Runs()
 	for i := 1; i < len(runs); i++ {

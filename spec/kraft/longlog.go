@@ -162,7 +162,7 @@ func apart(a, b *Log) (Offset, []Run, []Run) {
 	return p.end, a.more.above(p), b.more.above(p)
 }
 
-// hasPast says whether a log begins with a past.
+// hasPast reports whether a log begins with a past.
 func (l *Log) hasPast(p *past) bool {
 	if l.more == nil {
 		return false

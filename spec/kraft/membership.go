@@ -38,7 +38,7 @@ func RemoveVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// UpdateVoter: a leader writes anew how a voter is reached and which versions it knows. The
+// UpdateVoter: a leader rewrites how a voter is reached and which versions it knows. The
 // set stays as it is, and so does every majority; it is a change like others nevertheless,
 // so that there is one at a time. KIP-853 "UpdateRaftVoter"; UpdateVoterHandler.
 func UpdateVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
@@ -151,7 +151,7 @@ func (l *Log) VotersBelow(o Offset) (Set, Offset) {
 	}
 }
 
-// cutsBatch says whether an offset lies within the batch in which a leader writes the voter
+// cutsBatch reports whether an offset lies within the batch in which a leader writes the voter
 // set, behind its LeaderChange or as an upgrade: nobody ever has a part of a batch.
 func (l *Log) cutsBatch(o Offset) bool {
 	if l.more != nil || o <= 0 || o >= l.end {

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Overlap says whether any majority of one voter set meets any of another.
+// Overlap reports whether any majority of one voter set meets any of another.
 func Overlap(a, b Set) bool {
 	return a.Len()/2+1+b.Len()/2+1 > (a | b).Len()
 }
@@ -51,7 +51,7 @@ func (l *Log) firstVoters() (first Set) {
 	return first
 }
 
-// commitsData says whether a client's record is committed from an offset on, and not only
+// commitsData reports whether a client's record is committed from an offset on, and not only
 // those of the protocol.
 func (r *Replica) commitsData(from Offset) bool {
 	news := r.Log.Slice(max(from, r.EpochStart), r.HighWatermark)

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Model is a box in which the protocol is explored to the end: constants, what
+// Model describes one exhaustive search: its constants, what
 // the environment may do, and how often.
 type Model struct {
 	Name string
@@ -25,7 +25,7 @@ type Model struct {
 	Records, Crashes, Disks, Reads, Resigns, Late uint8
 	// OldDisks: in place of a lost disk there may be an old copy of it.
 	OldDisks bool
-	// Rejoins: the disk that is lost is one of Changing, and who is added is added with its new directory.
+	// Rejoins: the disk that is lost is one of Changing, and a voter is added with its new directory.
 	Rejoins bool
 	// Snapshots is how many are taken, 0: none, and nothing that goes with them; Parts in
 	// how many parts one is transferred (1 if 0).
@@ -68,7 +68,7 @@ type Model struct {
 	Unsafe string
 }
 
-// HasBudgets says whether states differ in budget counters at all.
+// HasBudgets reports whether states differ in budget counters at all.
 func (m *Model) HasBudgets() bool {
 	return m.Records+m.Crashes+m.Disks+m.Reads+m.Resigns+m.Late+m.Snapshots+m.Adds+m.Removes+m.Updates > 0
 }
@@ -91,7 +91,7 @@ var listed struct {
 // List says which models there are, and what they must give. Package models calls it.
 func List(models []Model, pins map[string]Pin) { listed.models, listed.pins = models, pins }
 
-// Dynamic says whether the voter set may change (kraft.version 1).
+// Dynamic reports whether the voter set may change (kraft.version 1).
 func (m *Model) Dynamic() bool { return m.Adds+m.Removes+m.Updates > 0 || m.BeginsStatic }
 
 // KindSet is a set of kinds of messages.

@@ -21,7 +21,7 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 		}
 	}
 	p := &parts[main]
-	t := telling{Args: UnpackArgs(p.Instance), m: p.Message, who: "the network"}
+	t := narration{Args: UnpackArgs(p.Instance), m: p.Message, who: "the network"}
 	if len(p.Sends) > 0 {
 		t.answer = p.Sends[0]
 	}
@@ -45,7 +45,7 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 }
 
 // sentence describes a part of a step. It falls back on the name of the action.
-func (s *System) sentence(p *contract.Part[Msg], t *telling) string {
+func (s *System) sentence(p *contract.Part[Msg], t *narration) string {
 	a := ActionID(p.Instance.Action)
 	if describe := sentences[a]; describe != nil {
 		return describe(t)
@@ -83,8 +83,8 @@ func stepsDown(old, now *Replica) []string {
 	return nil
 }
 
-// telling is what a sentence may speak of.
-type telling struct {
+// narration is what a sentence may speak of.
+type narration struct {
 	Args
 	who      string
 	old, now *Replica // of who acts; nil if the network does
@@ -93,29 +93,29 @@ type telling struct {
 }
 
 // sentences describe what an action did, after the name of the actor. Entries are optional.
-var sentences = [NumActions]func(t *telling) string{
-	ActionBecomeCandidate: func(t *telling) string {
+var sentences = [NumActions]func(t *narration) string{
+	ActionBecomeCandidate: func(t *narration) string {
 		return fmt.Sprintf("stands for election in epoch %d", t.now.Election.Epoch)
 	},
-	ActionSendVoteRequest: func(t *telling) string {
+	ActionSendVoteRequest: func(t *narration) string {
 		if t.now.Role == Prospective {
 			return fmt.Sprintf("asks %s whether it would vote for it", t.Dst)
 		}
 		return fmt.Sprintf("asks %s for its vote in epoch %d", t.Dst, t.now.Election.Epoch)
 	},
-	ActionBecomeLeader: func(t *telling) string {
+	ActionBecomeLeader: func(t *narration) string {
 		return fmt.Sprintf("leads epoch %d with the votes of %s", t.now.Election.Epoch, names(t.old.Granted))
 	},
-	ActionAppendLeaderChange: func(t *telling) string {
+	ActionAppendLeaderChange: func(t *narration) string {
 		return fmt.Sprintf("writes %s, which opens its epoch, at offset %d", t.appended(), t.old.Log.End())
 	},
-	ActionUpgradeKRaftVersion: func(t *telling) string {
+	ActionUpgradeKRaftVersion: func(t *narration) string {
 		return fmt.Sprintf("upgrades the quorum to kraft.version 1: it writes %s at offset %d", t.appended(), t.old.Log.End())
 	},
-	ActionSendBeginQuorumEpoch: func(t *telling) string {
+	ActionSendBeginQuorumEpoch: func(t *narration) string {
 		return fmt.Sprintf("tells %s that it leads epoch %d", t.Dst, t.now.Election.Epoch)
 	},
-	ActionAppend: func(t *telling) string {
+	ActionAppend: func(t *narration) string {
 		switch {
 		case t.Park:
 			return fmt.Sprintf("takes a client's record into its queue, in epoch %d", t.now.Election.Epoch)
@@ -126,7 +126,7 @@ var sentences = [NumActions]func(t *telling) string{
 		}
 		return fmt.Sprintf("writes %s for a client at offset %d", t.appended(), t.old.Log.End())
 	},
-	ActionFlush: func(t *telling) string {
+	ActionFlush: func(t *narration) string {
 		if from, to := t.old.FlushedEnd(), t.now.FlushedEnd(); from < to {
 			return fmt.Sprintf("has %s on disk", piece(&t.now.Log, from, to))
 		}
@@ -135,45 +135,45 @@ var sentences = [NumActions]func(t *telling) string{
 		}
 		return "has its log on disk as it is"
 	},
-	ActionSendFetch: func(t *telling) string {
+	ActionSendFetch: func(t *narration) string {
 		return fmt.Sprintf("asks %s for records from offset %d on", t.Dst, t.now.Log.End())
 	},
-	ActionCheckQuorumResign: func(t *telling) string {
+	ActionCheckQuorumResign: func(t *narration) string {
 		return fmt.Sprintf("hears from no majority and resigns as leader of epoch %d", t.now.Election.Epoch)
 	},
-	ActionResign: func(t *telling) string {
+	ActionResign: func(t *narration) string {
 		return fmt.Sprintf("resigns as leader of epoch %d", t.now.Election.Epoch)
 	},
-	ActionSendEndQuorumEpoch: func(t *telling) string { return fmt.Sprintf("tells %s that it has resigned", t.Dst) },
-	ActionLeaveResigned: func(t *telling) string {
+	ActionSendEndQuorumEpoch: func(t *narration) string { return fmt.Sprintf("tells %s that it has resigned", t.Dst) },
+	ActionLeaveResigned: func(t *narration) string {
 		return fmt.Sprintf("waits for another leader, in epoch %d", t.now.Election.Epoch)
 	},
-	ActionStartRead: func(t *telling) string {
+	ActionStartRead: func(t *narration) string {
 		return fmt.Sprintf("begins a read of what is below offset %d", t.now.ReadOffset)
 	},
-	ActionServeRead: func(t *telling) string {
+	ActionServeRead: func(t *narration) string {
 		return fmt.Sprintf("answers the read with what is below offset %d", t.old.ReadOffset)
 	},
-	ActionTakeSnapshot:      func(t *telling) string { return fmt.Sprintf("takes a snapshot of all below offset %d", t.Count) },
-	ActionAdvanceLogStart:   func(t *telling) string { return fmt.Sprintf("deletes its log below offset %d", t.Count) },
-	ActionSendFetchSnapshot: func(t *telling) string { return fmt.Sprintf("asks %s for a part of its snapshot", t.Dst) },
-	ActionInstallSnapshot: func(t *telling) string {
+	ActionTakeSnapshot:      func(t *narration) string { return fmt.Sprintf("takes a snapshot of all below offset %d", t.Count) },
+	ActionAdvanceLogStart:   func(t *narration) string { return fmt.Sprintf("deletes its log below offset %d", t.Count) },
+	ActionSendFetchSnapshot: func(t *narration) string { return fmt.Sprintf("asks %s for a part of its snapshot", t.Dst) },
+	ActionInstallSnapshot: func(t *narration) string {
 		return fmt.Sprintf("replaces its log by the snapshot of all below offset %d", t.now.LogStart)
 	},
-	ActionAddVoter:    func(t *telling) string { return fmt.Sprintf("adds %s to the voters", t.Voter) },
-	ActionRemoveVoter: func(t *telling) string { return fmt.Sprintf("removes %s from the voters", t.Voter) },
-	ActionUpdateVoter: func(t *telling) string { return fmt.Sprintf("writes anew how %s is reached", t.Voter) },
-	ActionCrash:       func(t *telling) string { return "crashes" + t.restarted() + t.lost() },
-	ActionLoseDisk: func(t *telling) string {
+	ActionAddVoter:    func(t *narration) string { return fmt.Sprintf("adds %s to the voters", t.Voter) },
+	ActionRemoveVoter: func(t *narration) string { return fmt.Sprintf("removes %s from the voters", t.Voter) },
+	ActionUpdateVoter: func(t *narration) string { return fmt.Sprintf("writes anew how %s is reached", t.Voter) },
+	ActionCrash:       func(t *narration) string { return "crashes" + t.restarted() + t.lost() },
+	ActionLoseDisk: func(t *narration) string {
 		if t.Count > 0 {
 			return "is given an old copy of its disk" + t.restarted() + t.lost()
 		}
 		return "loses its disk" + t.restarted() + t.lost()
 	},
-	ActionRestart: func(t *telling) string {
+	ActionRestart: func(t *narration) string {
 		return fmt.Sprintf("starts again, %s in epoch %d", strings.ToLower(t.now.Role.String()), t.now.Election.Epoch)
 	},
-	ActionHandleVoteRequest: func(t *telling) string {
+	ActionHandleVoteRequest: func(t *narration) string {
 		granted := t.now.Election.Voted == t.m.Src && t.now.Election.Epoch == t.m.Epoch
 		if t.answer != nil {
 			granted = t.answer.Granted
@@ -188,24 +188,24 @@ var sentences = [NumActions]func(t *telling) string{
 		}
 		return fmt.Sprintf("does not vote for %s in epoch %d", t.m.Src, t.m.Epoch)
 	},
-	ActionHandleVoteResponse: func(t *telling) string {
+	ActionHandleVoteResponse: func(t *narration) string {
 		if t.m.Granted {
 			return fmt.Sprintf("hears that it has the vote of %s in epoch %d", t.m.Src, t.m.Epoch)
 		}
 		return fmt.Sprintf("hears that it has no vote of %s", t.m.Src)
 	},
-	ActionHandleBeginQuorumEpochRequest: func(t *telling) string {
+	ActionHandleBeginQuorumEpochRequest: func(t *narration) string {
 		if t.now.Election.Leader == t.m.Src && t.now.Election.Epoch == t.m.Epoch {
 			return fmt.Sprintf("follows %s, the leader of epoch %d", t.m.Src, t.m.Epoch)
 		}
 		return fmt.Sprintf("does not follow %s, the leader of epoch %d", t.m.Src, t.m.Epoch)
 	},
-	ActionHandleBeginQuorumEpochResponse: (*telling).heard,
-	ActionHandleEndQuorumEpochRequest: func(t *telling) string {
+	ActionHandleBeginQuorumEpochResponse: (*narration).heard,
+	ActionHandleEndQuorumEpochRequest: func(t *narration) string {
 		return fmt.Sprintf("hears that %s has resigned as leader of epoch %d", t.m.Src, t.m.Epoch)
 	},
-	ActionHandleEndQuorumEpochResponse: (*telling).heard,
-	ActionHandleFetchRequest: func(t *telling) string {
+	ActionHandleEndQuorumEpochResponse: (*narration).heard,
+	ActionHandleFetchRequest: func(t *narration) string {
 		switch a := t.answer; {
 		case a == nil:
 			return fmt.Sprintf("hears that %s has all below offset %d", t.m.Src, t.m.Offset)
@@ -220,7 +220,7 @@ var sentences = [NumActions]func(t *telling) string{
 		}
 		return fmt.Sprintf("hears that %s has all below offset %d", t.m.Src, t.m.Offset)
 	},
-	ActionHandleFetchResponse: func(t *telling) string {
+	ActionHandleFetchResponse: func(t *narration) string {
 		same := CommonPrefix(&t.old.Log, &t.now.Log)
 		switch {
 		case t.m.Error != NoErrorCode:
@@ -236,32 +236,32 @@ var sentences = [NumActions]func(t *telling) string{
 		}
 		return fmt.Sprintf("fetches from %s, which has nothing new for it", t.m.Src)
 	},
-	ActionHandleFetchSnapshotRequest: func(t *telling) string {
+	ActionHandleFetchSnapshotRequest: func(t *narration) string {
 		if t.answer != nil && t.answer.Error != NoErrorCode {
 			return fmt.Sprintf("gives %s no part of a snapshot: %s", t.m.Src, t.answer.Error)
 		}
 		return fmt.Sprintf("sends %s a part of its snapshot", t.m.Src)
 	},
-	ActionHandleFetchSnapshotResponse: func(t *telling) string {
+	ActionHandleFetchSnapshotResponse: func(t *narration) string {
 		if t.m.Error != NoErrorCode {
 			return t.heard()
 		}
 		return fmt.Sprintf("receives a part of the snapshot of %s", t.m.Src)
 	},
-	ActionDrop:            func(t *telling) string { return "loses the " + t.message() },
-	ActionDuplicate:       func(t *telling) string { return "doubles the " + t.message() },
-	ActionCloseConnection: func(t *telling) string { return "closes the connection, and delays the " + t.message() },
+	ActionDrop:            func(t *narration) string { return "loses the " + t.message() },
+	ActionDuplicate:       func(t *narration) string { return "doubles the " + t.message() },
+	ActionCloseConnection: func(t *narration) string { return "closes the connection, and delays the " + t.message() },
 }
 
 // heard is what a response without records says.
-func (t *telling) heard() string {
+func (t *narration) heard() string {
 	if t.m.Error != NoErrorCode {
 		return fmt.Sprintf("is turned down by %s, in epoch %d: %s", t.m.Src, t.m.Epoch, t.m.Error)
 	}
 	return fmt.Sprintf("has the answer of %s, in epoch %d", t.m.Src, t.m.Epoch)
 }
 
-func (t *telling) message() string {
+func (t *narration) message() string {
 	what := "request"
 	if t.m.Response {
 		what = "response"
@@ -269,10 +269,10 @@ func (t *telling) message() string {
 	return fmt.Sprintf("%s %s from %s to %s", t.m.Kind, what, t.m.Src, t.m.Dst)
 }
 
-func (t *telling) appended() string { return piece(&t.now.Log, t.old.Log.End(), t.now.Log.End()) }
+func (t *narration) appended() string { return piece(&t.now.Log, t.old.Log.End(), t.now.Log.End()) }
 
 // restarted says that the model has a replica start again at once.
-func (t *telling) restarted() string {
+func (t *narration) restarted() string {
 	if t.now.Role == Down {
 		return ""
 	}
@@ -280,7 +280,7 @@ func (t *telling) restarted() string {
 }
 
 // lost says which records a replica has no more.
-func (t *telling) lost() string {
+func (t *narration) lost() string {
 	if same := CommonPrefix(&t.old.Log, &t.now.Log); same < t.old.Log.End() {
 		return ", without " + piece(&t.old.Log, same, t.old.Log.End())
 	}

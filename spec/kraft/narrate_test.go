@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// A bug of Kafka, as somebody reads it who has never seen the specification.
+// A bug of Kafka, as told to a reader who does not know the specification.
 func TestCounterexampleAtAGlance(t *testing.T) {
 	mu, ok := models.MutationNamed("KAFKA-12619")
 	require.True(t, ok)

@@ -95,7 +95,7 @@ func TestPropertiesCanBeViolated(t *testing.T) {
 	write(abc, ab, abc)
 	one(OneChange, knows(abc), history(exposed, 1))
 	one(0, knows(abc), history(voters.Slice(0, 3), 1))
-	write(abc, ab, ab) // described anew
+	write(abc, ab, ab) // updated
 	one(0, knows(ab), history(exposed, 1))
 	write(abc, justC)
 	one(QuorumOverlap, knows(justC), history(exposed, 1))

@@ -13,7 +13,7 @@ type Rules struct {
 	Electable func(c *Ctx, r *Replica) bool
 	// Hears reports whether a fetch response, with an error or some records, resets the follower's timer.
 	Hears func(e Error, records Offset) bool
-	// KeepsQuorum: the check-quorum timer of a leader begins anew if these others fetch.
+	// KeepsQuorum: a leader's check-quorum timer is reset if these replicas fetch.
 	KeepsQuorum func(c *Ctx, r *Replica, fetching Set) bool
 	// TimesOut: r stops waiting for an answer that does not come, and may use the connection again.
 	TimesOut func(r *Replica) bool
@@ -103,7 +103,7 @@ type Rules struct {
 	Snapshot func(r *Replica, end Offset) Snapshot
 	// MayStartAt: the log may begin at an offset.
 	MayStartAt func(r *Replica, to Offset) bool
-	// BelowLog: only a snapshot helps who fetches with m.
+	// BelowLog: the fetch m can only be served by a snapshot.
 	BelowLog func(r *Replica, m *Msg) bool
 	// Wants: a follower goes for a snapshot, and installs it.
 	Wants func(r *Replica, s Snapshot) bool

@@ -1,7 +1,7 @@
 package kraft
 
 // Snapshots (KIP-630). The state machine of a replica writes one of what is committed;
-// then the log may begin where a snapshot ends, and whoever asks for what the log no
+// then the log may begin where a snapshot ends, and a follower that asks for what the log no
 // longer has is sent to the snapshot, and fetches it in parts.
 //
 // [Replica.Log] keeps the records below the log start, so that properties go on to judge
@@ -103,7 +103,7 @@ func HandleFetchSnapshotRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox)
 }
 
 // HandleFetchSnapshotResponse: a follower adds the part to those it has. What does not fit
-// ends the transfer, and the next fetch asks anew where to go; so does a leader that has
+// ends the transfer, and the next fetch asks again where to go; so does a leader that has
 // the snapshot no more. KafkaRaftClient.handleFetchSnapshotResponse.
 func HandleFetchSnapshotResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
@@ -178,7 +178,7 @@ func AbandonSnapshot(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// BelowLog says whether a fetch asks for what only a snapshot can tell: from before the
+// BelowLog reports whether a fetch asks for what only a snapshot can tell: from before the
 // log start, at it behind another record, or behind an epoch before the first snapshot.
 // Who has nothing is sent to the latest snapshot even if the log begins at 0. KIP-630
 // "Fetch"; ReplicatedLog.validateOffsetAndEpoch.
@@ -206,12 +206,12 @@ func (r *Replica) epochBefore(o Offset) Epoch {
 	return r.Log.At(o - 1).Epoch
 }
 
-// contains says whether the log has, or begins after, the last record of a snapshot.
+// contains reports whether the log has, or begins after, the last record of a snapshot.
 func (r *Replica) contains(s Snapshot) bool {
 	return s.End >= r.LogStart && s.End <= r.Log.End() && r.epochBefore(s.End) == s.Epoch
 }
 
-// wants says whether a follower needs a snapshot that its leader names: it ends above what
+// wants reports whether a follower needs a snapshot that its leader names: it ends above what
 // is known to be committed, and the log does not have its last record. That log may be
 // longer and even end in a later epoch, where Kafka stops (docs/divergence.md).
 func wants(r *Replica, s Snapshot) bool {

@@ -87,7 +87,7 @@ func (s *Snapshots) find(name Snapshot) Snapshot {
 	return Snapshot{}
 }
 
-// endsAt says whether a snapshot ends there.
+// endsAt reports whether a snapshot ends there.
 func (s *Snapshots) endsAt(o Offset) bool {
 	return slices.ContainsFunc(s.All(), func(held Snapshot) bool { return held.End == o })
 }
@@ -139,7 +139,7 @@ func (s *Snapshots) losePower() {
 	}
 }
 
-// Same says whether the same snapshots are held.
+// Same reports whether the same snapshots are held.
 func (s *Snapshots) Same(other *Snapshots) bool { return slices.Equal(s.All(), other.All()) }
 
 // Fetching is a snapshot on its way from the leader of an epoch: it is forgotten with the

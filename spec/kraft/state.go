@@ -40,7 +40,7 @@ func SetOf(ids ...ID) Set {
 // With is the set and i.
 func (s Set) With(i ID) Set { return s | 1<<i.Index() }
 
-// Has says whether i is in the set.
+// Has reports whether i is in the set.
 func (s Set) Has(i ID) bool { return i != Nobody && s>>i.Index()&1 == 1 }
 
 // Len is how many are in the set.
@@ -168,13 +168,13 @@ func NewLargeReplica(id ID, v Version) Replica {
 // could do brings anything else back there.
 func (r *Replica) FlushedEnd() Offset { return CommonPrefix(&r.Log, &r.Disk) }
 
-// TruncationPending says whether a truncation has not been flushed.
+// TruncationPending reports whether a truncation has not been flushed.
 func (r *Replica) TruncationPending() bool { return r.FlushedEnd() < r.Disk.End() }
 
-// In says whether a replica is one of a voter set that names first directories.
+// In reports whether a replica is one of a voter set that names first directories.
 func (r *Replica) In(voters Set) bool { return voters.Has(r.ID) && !r.NewDirectory }
 
-// Flushed says whether log and disk are the same.
+// Flushed reports whether log and disk are the same.
 func (r *Replica) Flushed() bool { return r.Log.SameAs(&r.Disk) }
 
 type modelErr struct{ msg string }

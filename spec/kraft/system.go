@@ -196,7 +196,7 @@ func (s *System) Offer(r *Replica, a ActionID, args Args, out *contract.Steps[Re
 	return s.Try(r, nil, a, args, out)
 }
 
-// Mixed says whether some replicas run other software than the rest, so that they
+// Mixed reports whether some replicas run other software than the rest, so that they
 // cannot take each other's place.
 func (s *System) Mixed() bool {
 	all := All(s.model.Size())
@@ -358,7 +358,7 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 	}
 }
 
-// Leaves says whether a leader has to give up: it is no voter, and that is committed.
+// Leaves reports whether a leader has to give up: it is no voter, and that is committed.
 func (s *System) Leaves(r *Replica) bool {
 	return s.Ctx.Dynamic && r.Role == Leader && !s.Ctx.IsVoter(r) && r.HighWatermark != Unknown && s.clean.ChangeCommitted(r)
 }
@@ -406,7 +406,7 @@ func (s *System) snapshots(r *Replica, out *Steps) {
 	}
 }
 
-// announces bounds to whom a leader says that it leads: whoever has not fetched yet,
+// announces limits BeginQuorumEpoch to a voter that has not fetched yet,
 // or has not confirmed the read under way.
 func (s *System) announces(r *Replica, dst ID) bool {
 	return r.End[dst.Index()] == Unknown || r.Reading && !r.Confirmed.Has(dst)

@@ -22,7 +22,7 @@ func modelOf(t *testing.T, name string) *Model {
 	return m
 }
 
-// Interning and memory must not change what is found: the flat engine asks anew for
+// Interning and memory must not change what is found: the flat engine asks again for
 // every state, and counts the same.
 func TestEnginesAgree(t *testing.T) {
 	for _, name := range []string{"single", "truncation", "commit", "observer"} {

@@ -3,8 +3,8 @@ package leadership
 // Election says which leader a change looks for (PartitionChangeBuilder.Election).
 type Election uint8
 
-// Elections: whoever keeps the partition online, the preferred replica if it may lead, or
-// anybody who is there.
+// Elections choose any replica that keeps the partition online, the preferred replica if it may lead, or
+// any active replica.
 const (
 	Online Election = iota
 	Preferred
@@ -79,7 +79,7 @@ func (r *Rules) Change(p Partition, t Target) Partition {
 	case elected && leader != None:
 		n.Last = None
 	}
-	if elected || p.Replicas&^n.Replicas != 0 || t.ShrinkElects && p.ISR&^n.ISR != 0 { // who is no replica any more must notice
+	if elected || p.Replicas&^n.Replicas != 0 || t.ShrinkElects && p.ISR&^n.ISR != 0 { // a removed replica must notice
 		n.LeaderEpoch++
 	}
 	if n != p {

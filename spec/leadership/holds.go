@@ -14,7 +14,7 @@ const (
 	ISRFenced
 	// NoLeader: a replica may lead, and does not.
 	NoLeader
-	// Outside: ISR or ELR have who is no replica, or one replica is in both.
+	// Outside: the ISR or ELR has a broker that is not a replica, or one replica is in both.
 	Outside
 	// Endless: a reassignment waits for a replica that it removes, or for nobody.
 	Endless
@@ -45,8 +45,8 @@ func (p *Partition) Judge(unfenced, active Set) (f Fault) {
 	return f
 }
 
-// CouldLead are those to whom a partition without a leader falls as soon as they are there: whoever
-// has everything, and where nobody is left who has, the last known leader.
+// CouldLead returns the brokers that may lead a leaderless partition once they are active: the in-sync
+// replicas or, if there are none, the last known leader.
 func (p *Partition) CouldLead() Set {
 	if s := p.InSync() & p.Replicas; s != 0 {
 		return s

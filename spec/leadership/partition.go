@@ -14,7 +14,7 @@ func Of(b int8) Set {
 	return 1 << b
 }
 
-// Has says whether a broker is in it.
+// Has reports whether a broker is in it.
 func (s Set) Has(b int8) bool { return s&Of(b) != 0 }
 
 // Len is how many there are.

@@ -185,7 +185,7 @@ func (m *machine) judge(a Action, s, t *State) (bad, reached contract.Props) {
 	return bad, reached
 }
 
-// giveUp forgets acknowledged messages that the ISR lacks after an unclean election, and says whether
+// giveUp forgets acknowledged messages that the ISR lacks after an unclean election, and reports whether
 // that was promised not to happen.
 func (m *machine) giveUp(s, t *State) contract.Props {
 	lost := t.Acked &^ t.held(t.C.P.ISR)

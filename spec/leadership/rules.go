@@ -2,7 +2,7 @@ package leadership
 
 // Rules are the decisions that somebody may get wrong, and a mutation does.
 type Rules struct {
-	// Completes says whether a reassignment can end (PartitionReassignmentReplicas).
+	// Completes reports whether a reassignment can end (PartitionReassignmentReplicas).
 	Completes func(t *Target) bool
 	// Moves are whom a reassignment adds and removes, which may take the place of another one.
 	Moves func(p *Partition, to Set) (adding, removing Set)
@@ -17,7 +17,7 @@ type Rules struct {
 	IsLatest func(p *Partition, a *Alter) bool
 	// WasClean: a broker that registers has lost nothing when it stopped.
 	WasClean func(n *Broker) bool
-	// Removes is who leaves ISR and leadership when a broker registers anew.
+	// Removes reports whether a broker that registers again leaves the ISR and its leadership.
 	Removes func(c *Controller, b int) bool
 	// Watches: a controller that has just become active counts the sessions of all brokers.
 	Watches bool

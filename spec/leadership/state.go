@@ -93,7 +93,7 @@ const (
 	PresentLife
 )
 
-// leads says whether a broker believes that it leads.
+// leads reports whether a broker believes that it leads.
 func (n *Broker) leads(b int) bool { return n.Up == 1 && n.Leader == int8(b) }
 
 // Alter is an AlterPartition that is on its way; none if LeaderEpoch is 0.

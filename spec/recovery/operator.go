@@ -150,8 +150,8 @@ func (m *machine) start(s *State, i int) bool {
 	return true
 }
 
-// comeBack starts an old voter on its old disk, against the plan.
-func comeBack(s *State, i int) bool {
+// restartOldVoter starts an old voter on its old disk, against the plan.
+func restartOldVoter(s *State, i int) bool {
 	if s.Nodes[i].Phase != Gone {
 		return false
 	}

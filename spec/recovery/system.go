@@ -118,7 +118,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			step(follower, actionFetch, 1<<i, enabled)
 		}
 		step(numNodes, actionInstall, 1<<i, m.install(&t, i))
-		step(i, actionReturn, 0, within(comeBack(&t, i), &t.Returns, m.model.Returns, boundReturns))
+		step(i, actionReturn, 0, within(restartOldVoter(&t, i), &t.Returns, m.model.Returns, boundReturns))
 	}
 	for i := range numNodes {
 		step(i, actionStart, 0, m.start(&t, i))

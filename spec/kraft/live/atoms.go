@@ -115,7 +115,7 @@ func (s *LiveSystem) Atoms(replicas []*LiveReplica, network []*kraft.Msg, _ *uin
 	return set | s.first(replicas, network)
 }
 
-// majority says whether some replicas are a majority of the voter set of r.
+// majority reports whether some replicas are a majority of the voter set of r.
 func (s *LiveSystem) majority(r *LiveReplica, some kraft.Set) bool {
 	voters := s.inner.Ctx.VoterSet(&r.Replica)
 	return (some & voters).Len() > voters.Len()/2
@@ -158,7 +158,7 @@ func (s *LiveSystem) first(replicas []*LiveReplica, network []*kraft.Msg) contra
 	return set
 }
 
-// follows says whether r is a follower of l, in its epoch.
+// follows reports whether r is a follower of l, in its epoch.
 func follows(r, l *LiveReplica) bool {
 	return r.Role == kraft.Follower && r.Election.Leader == l.ID && r.Election.Epoch == l.Election.Epoch
 }
@@ -211,7 +211,7 @@ func (s *LiveSystem) probeTimer(r *LiveReplica) {
 	}
 }
 
-// caughtUp says whether everybody who is up follows l, with the same log and high
+// caughtUp reports whether every running replica follows l, with the same log and high
 // watermark, and all of it is committed.
 func caughtUp(replicas []*LiveReplica, l *LiveReplica) bool {
 	if !l.LeaderChangeWritten || l.HighWatermark != l.Log.End() {

@@ -1,3 +1,3 @@
-// Package live says what comes about in the end: that a leader is elected and stays, that what
+// Package live specifies liveness: that a leader is elected and stays, that what
 // is appended is committed. Each model says what it assumes (claims.go).
 package live

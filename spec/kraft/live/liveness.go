@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// LiveModel is a model in which it is asked what comes about in the end.
+// LiveModel is a model whose liveness is checked.
 //
 // # How a finite model says something of endless elections
 //
@@ -16,7 +16,7 @@ import (
 // somebody's election timer fires first, is first again and again, and nothing is lost
 // from some time on. These assumptions make the model finite:
 //
-//   - Until some state, anything may happen that the model offers: whoever it is
+//   - Until some state, anything may happen that the model offers: any replica
 //     stands in epochs up to Prefix, messages are lost, replicas crash, leaders resign or
 //     change the voter set, timers fire too early.
 //   - From then on, what [contract.Finally] says: no message is lost, nobody crashes, and
@@ -65,7 +65,7 @@ type LivePin = module.LivePin
 type LiveReplica struct {
 	kraft.Replica
 	// Asked are those whom a nominee has asked since it became one, and whom a
-	// resigned leader has told. Nobody is asked or told twice: in Kafka too, whoever
+	// resigned leader has told. Nobody is asked or told twice: in Kafka too, a voter that
 	// has answered is not (unrecordedVoters, unackedVoters).
 	Asked kraft.Set
 	// Awaited are those to whom a request was lost that has not timed out.

@@ -15,7 +15,7 @@ import (
 // budgetLost follows the budgets of package kraft.
 const budgetLost contract.Budget = contract.MaxBudgets - 1
 
-// isOwn says whether a step is one of the network that a replica takes.
+// isOwn reports whether a step is one of the network that a replica takes.
 func isOwn(a kraft.ActionID, process int, i contract.Instance) bool {
 	return process >= 0 && kraft.ActionID(i.Action) == a
 }
