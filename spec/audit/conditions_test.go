@@ -195,6 +195,7 @@ var kraftConditions = []condition{
 	{name: "parked fetch", set: "park=true", effect: "fetch parked"},
 	{name: "queued append", set: "queue=true records=1", effect: "queue drained"},
 	{name: "slow flush", set: "slow-flush=true records=1", effect: "flush misses a write"},
+	{name: "pipelined fetch", set: "pipeline=true in-flight=2", effect: "fetch pipelined"},
 }
 
 // countsInKRaft: with fewer than three voters there is no majority without the old leader, so such a
@@ -231,7 +232,7 @@ func buildKRaft(with []*condition) (list []module.Derived) {
 		for k := kraft.Vote; k <= kraft.FetchSnapshot; k++ {
 			if needs("late " + k.String()) {
 				m.Late++
-			} else if k != kraft.Fetch || !m.Park {
+			} else if k != kraft.Fetch || !m.Park && !m.Pipeline {
 				m.Immediate |= kraft.Kinds(k)
 			}
 		}
@@ -302,6 +303,9 @@ var kraftEffects = []kraftEffect{
 	{"parts installed", func(s *kraftStep) bool { return s.action == kraft.ActionInstallSnapshot && s.old.Fetching.Size > 1 }},
 	{"voter seeks leader", func(s *kraftStep) bool {
 		return s.voter && s.action == kraft.ActionSendFetch && s.old.Role == kraft.Unattached
+	}},
+	{"fetch pipelined", func(s *kraftStep) bool {
+		return s.action == kraft.ActionHandleFetchRequest && s.SendN > 0 && s.Sends[0].Offset > s.m.Offset
 	}},
 	{"fetch parked", func(s *kraftStep) bool { return s.Keep }},
 	{"queue drained", func(s *kraftStep) bool { return s.action == kraft.ActionAppend && s.m != nil }},
