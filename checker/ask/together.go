@@ -47,8 +47,8 @@ func (e erased[S]) searchEvents(q Events) (err error) {
 		}
 	}
 	w.Begin()
-	for i := range w.Kids {
-		push(&w.Kids[i].State, w.Kids[i].Fp, 0)
+	for i := range w.Children {
+		push(&w.Children[i].State, w.Children[i].Fp, 0)
 	}
 	for range q.Limit {
 		n := len(stacks) - 1
@@ -61,8 +61,8 @@ func (e erased[S]) searchEvents(q Events) (err error) {
 		at := stacks[n][len(stacks[n])-1]
 		stacks[n] = stacks[n][:len(stacks[n])-1]
 		w.Enumerate(&at.state)
-		for i := range w.Kids {
-			k := &w.Kids[i]
+		for i := range w.Children {
+			k := &w.Children[i]
 			events := q.After(at.events, k.Instance.Action, k.Reached)
 			if events != at.events && !visited[events] {
 				if visited[events] = true; !q.Visit(events) {
