@@ -71,7 +71,7 @@ var Pins = map[string]kraft.Pin{
 	"to-dynamic-crash":                  {Distinct: 122267, Projected: 112357, Depth: 25},
 	"to-dynamic-observers":              {Distinct: 6882, Projected: 6816, Depth: 20},
 	"to-dynamic-snapshot":               {Distinct: 33281, Projected: 33281, Depth: 24},
-	"to-dynamic-deep":                   {Distinct: 6468137, Projected: 5034488, Depth: 40},
+	"to-dynamic-deep":                   {Distinct: 6482213, Projected: 5048369, Depth: 40},
 	"to-dynamic-lost-disk":              {Distinct: 5710, Projected: 5710, Depth: 19},
 	"pipeline":                          {Distinct: 507023, Projected: 351218, Depth: 29},
 	"pipeline-epochs":                   {Distinct: 534094, Projected: 527566, Depth: 34},
