@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// namesOf lists what a question may name: of a part that has parts, their names too.
+// namesOf lists the names that a question may use, including the fields of structured values.
 func namesOf(env map[string]any) string {
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(env)) {
@@ -42,7 +42,7 @@ func partsOf(value any) (parts []string) {
 	return parts
 }
 
-// noField is how the language of predicates says that a part has no such field.
+// noField matches the predicate language's error for an unknown field.
 var noField = regexp.MustCompile(`type (\S+) has no field (\w+)`)
 
 // tellNames adds to the error of a question with an unknown name which names there are.
@@ -65,7 +65,7 @@ func tellNames(err error, env map[string]any) error {
 	return err
 }
 
-// elementOf is the type of a value, or of what it is a list of.
+// elementOf returns the type of a value, or its element type if it is a list.
 func elementOf(value any) reflect.Type {
 	t := reflect.TypeOf(value)
 	for t != nil && (t.Kind() == reflect.Slice || t.Kind() == reflect.Pointer) {

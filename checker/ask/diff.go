@@ -23,10 +23,10 @@ const (
 	Differ report.Status = "differ"
 )
 
-// DiffOptions say how to compare.
+// DiffOptions configures Diff.
 type DiffOptions struct {
 	explore.Options
-	// A and B are what a reader knows the sides by.
+	// A and B are the names of the two sides in the report.
 	A, B string
 	// On names the fields to observe: as "role", of every part that has it, or as
 	// "A.role". Steps that change none of them are not seen. Without it whole states
@@ -40,26 +40,26 @@ type DiffOptions struct {
 	Count bool
 }
 
-// Comparison is what Diff found.
+// Comparison is the result of Diff.
 type Comparison struct {
 	A      string        `json:"a"`
 	B      string        `json:"b"`
 	Status report.Status `json:"status"`
-	// LimitedBy says what ended the comparison before its end, if anything did.
+	// LimitedBy names the limit that ended the comparison early, if any.
 	LimitedBy string `json:"limited_by,omitempty"`
 	// On are the observed fields, and Actions the observed steps; without either,
 	// whole states and steps were compared.
 	On      []string `json:"on,omitempty"`
 	Actions []string `json:"actions,omitempty"`
 	Legend  string   `json:"legend,omitempty"`
-	// OnlyA is the shortest behaviour that only A has, nil if none was found. OnlyAOpen
-	// says that there may be one.
+	// OnlyA is the shortest behaviour that only A has, or nil if none was found. OnlyAOpen reports that one may
+	// exist.
 	OnlyA     *Divergence `json:"only_a,omitempty"`
 	OnlyB     *Divergence `json:"only_b,omitempty"`
 	OnlyAOpen bool        `json:"only_a_open,omitempty"`
 	OnlyBOpen bool        `json:"only_b_open,omitempty"`
-	// Compared counts the states that common behaviours lead to; of a comparison on
-	// fields, the pairs of what the sides may be in after one observed behaviour.
+	// Compared counts the states reached by common behaviours. In a comparison on fields, it counts the pairs of
+	// state sets reached by an observed behaviour.
 	Compared uint64 `json:"compared"`
 	// Counts has the reachable states of both sides, if both were exhausted.
 	Counts  *SideCounts `json:"counts,omitempty"`
@@ -78,18 +78,18 @@ type Divergence struct {
 	Trace []report.TraceStep `json:"trace"`
 	// Observed are, of a comparison on fields, the changes that are seen of it.
 	Observed []string `json:"observed,omitempty"`
-	// Refused is what keeps the other side from the last step, where the two parted;
-	// Unoffered says that its model never has it.
+	// Refused lists the guards that disable the last step on the other side. Unoffered reports that the other
+	// side's model never offers that step.
 	Refused   []contract.Refusal `json:"refused,omitempty"`
 	Unoffered string             `json:"unoffered,omitempty"`
-	// Effect is how what the other side makes of the step differs from what this one
-	// does: that of its outcomes which is nearest.
+	// Effect lists the differences between this side's successor and the other side's nearest successor for the
+	// same step.
 	Effect []report.Change `json:"effect,omitempty"`
 	// Among is how many states the other side may be in, if it may be in several.
 	Among int `json:"among,omitempty"`
 }
 
-// status is the verdict on what was found.
+// status returns the verdict of the comparison.
 func (c *Comparison) status() report.Status {
 	switch {
 	case c.OnlyA != nil || c.OnlyB != nil:
@@ -100,8 +100,7 @@ func (c *Comparison) status() report.Status {
 	return Same
 }
 
-// ExitCode is 0 if the sides are the same, 1 if they differ, 3 if a limit was met
-// before that could be said.
+// ExitCode returns 0 if the sides are equivalent, 1 if they differ, and 3 if a limit ended the comparison first.
 func (c *Comparison) ExitCode() int {
 	switch c.Status {
 	case Same:
@@ -191,7 +190,7 @@ func newDiffer[S any](a, b explore.Spec[S], opt *explore.Options) *differ[S] {
 	return &differ[S]{a: a, b: b, fa: explore.FingerprintOf(a), fb: explore.FingerprintOf(b), info: &info, opt: opt}
 }
 
-// beginAlike says whether the sides have an initial state in common.
+// beginAlike reports whether the sides have an initial state in common.
 func (d *differ[S]) beginAlike() bool {
 	known := map[uint64]bool{}
 	d.a.Init(explore.NewCollector(func(c explore.Successor[S]) { known[d.fa(c.State)] = true }))
@@ -283,7 +282,7 @@ func (w *differWorker[S]) begin(out *explore.Sink[pair]) {
 	}
 }
 
-// match emits what both sides do, and, as a violation, what only one does.
+// match emits the steps that both sides take. A step that only one side takes is emitted as a violation.
 func (w *differWorker[S]) match(out *explore.Sink[pair]) {
 	for i := range w.ofA {
 		a := &w.ofA[i]
@@ -334,7 +333,7 @@ func (d *differ[S]) compare(c *Comparison, opt *DiffOptions) error {
 			return err
 		}
 		c.Seconds += r.Seconds
-		// What only one side has was counted with the rest.
+		// Distinct includes the states that only one side reaches.
 		c.Compared = max(c.Compared, r.Distinct)
 		for _, v := range r.Violations {
 			delete(want, v.Property)
@@ -366,8 +365,7 @@ func runPairs(spec explore.Spec[pair], opt explore.Options) (*report.Result, err
 	return explore.Run(spec, opt)
 }
 
-// divergence says of a behaviour of one side why the other does not take its last
-// step.
+// divergence explains why the other side cannot take the last step of a behaviour.
 func (d *differ[S]) divergence(trace []report.TraceStep, side uint64) *Divergence {
 	v := &Divergence{Trace: trace}
 	mine, other := d.a, d.b
@@ -386,7 +384,7 @@ func (d *differ[S]) divergence(trace []report.TraceStep, side uint64) *Divergenc
 			parted = &others
 		}
 		if i > 0 {
-			trace[i].Reword(mine.Info()) // the sides may say the same step differently
+			trace[i].Reword(mine.Info()) // the sides may word the same step differently
 		}
 	}
 	if parted != nil { // else they do not even begin alike
@@ -395,9 +393,9 @@ func (d *differ[S]) divergence(trace []report.TraceStep, side uint64) *Divergenc
 	return v
 }
 
-// blame says what keeps a side from the last step of v, or else what that step does there:
-// of the states that it may be in, and of the ways to take the step, where least is missing.
-// Without a lookout all is compared, the message of the step too.
+// blame records in v the guards that disable its last step on one side, or else that step's effect there. Among the
+// possible states and step instances, it picks the one with the fewest unmet conditions. If l is nil, all fields
+// are compared, including the step's message.
 func blame[S any](v *Divergence, spec explore.Spec[S], l *lookout, states ...*S) {
 	last := &v.Trace[len(v.Trace)-1]
 	same := func(process int, i contract.Instance, message string) bool {

@@ -11,13 +11,11 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// A comparison on fields asks whether every sequence of observed changes of one side
-// is one of the other. Steps that change nothing that is observed are not seen, and
-// the same may be seen of many behaviours. So each side is followed as the set of
-// states that it may be in after what was seen (the subset construction), and the
-// pairs of such sets are searched breadth first: a change that only one of the two
-// can show ends a shortest sequence that only this side has. This is exact, as long
-// as the sets fit.
+// A comparison on fields checks whether both sides have the same sequences of observed changes. Steps that change
+// no observed field are invisible, so many behaviours can have the same observation. Each side is therefore tracked
+// as the set of states consistent with the observation so far (the subset construction), and the pairs of sets are
+// searched breadth first. A change that only one side can produce ends a shortest distinguishing sequence. The
+// result is exact if the sets fit in memory.
 
 // Limits of a comparison on fields if the options have none.
 const (
@@ -79,8 +77,7 @@ type follower struct {
 	only    [2]*Divergence // of each side, if one is found
 }
 
-// followed is what the sides may be in after one sequence of observed changes, and
-// the last of them.
+// followed holds the possible states of both sides after a sequence of observed changes, and the last change.
 type followed struct {
 	set    [2]int32
 	parent int32
@@ -100,7 +97,7 @@ func (f *follower) charge(members int) {
 	}
 }
 
-// enough says that all differences are found that were asked for.
+// enough reports whether all requested differences were found.
 func (f *follower) enough() bool {
 	a, b := f.only[0] != nil, f.only[1] != nil
 	return a && b || f.opt.First && (a || b)
@@ -188,7 +185,7 @@ func (f *follower) conclude() {
 	c.Status = c.status()
 }
 
-// told lists what is observed of a behaviour, as a reader would.
+// told formats the observed changes of a behaviour.
 func (l *lookout) told(trace []report.TraceStep) []string {
 	var list []string
 	for i := 1; i < len(trace); i++ {
@@ -258,13 +255,13 @@ type sets struct {
 	stamp  uint32
 }
 
-// set is closed: what unseen steps lead to is in it.
+// set is a set of states that is closed under invisible steps.
 type set struct {
 	members []int32 // ascending
 	next    map[uint64]int32
 }
 
-// begin has the sets of initial states, by what is seen of them.
+// begin returns the sets of initial states, grouped by observation.
 func (s *sets) begin() map[uint64]int32 {
 	groups := map[uint64][]int32{}
 	for _, id := range s.side.Initial() {
@@ -273,7 +270,7 @@ func (s *sets) begin() map[uint64]int32 {
 	return s.closed(groups)
 }
 
-// next has the sets that a set leads to, by what is seen.
+// next returns the successor sets of a set, grouped by observation.
 func (s *sets) next(id int32) map[uint64]int32 {
 	if n := s.list[id].next; n != nil {
 		return n

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Find answers a question with a shortest behaviour, as Result.Witness: a way to a
-// state that satisfies a predicate, or a behaviour in which predicates hold one after
-// another. Status is Found, Absent or Limit; properties are not judged.
+// Find answers a question with a shortest behaviour, in Result.Witness: a path to a state that satisfies a
+// predicate, or a behaviour in which predicates hold one after another. Status is Found, Absent or Limit.
+// Properties are not checked.
 //
 // Predicates are in the language of expr-lang.org, over the names that the
 // specification's Environment gives, and those of the step that led to a state:
@@ -30,10 +30,9 @@ import (
 //	P since Q           Q now or later, and from the next state on, to the end, P
 //	next P, finally P   P in the next state; in the last
 //
-// and, or, not and parentheses join them; then binds loosest, after it until, before
-// and since. A question is asked of a behaviour as a whole, from its first state on,
-// but that a predicate alone may hold anywhere. The behaviour is finite: "always P"
-// says nothing of what could follow its last state.
+// and, or, not and parentheses combine them. then has the lowest precedence, followed by until, before and since. A
+// question applies to the whole behaviour from its first state, except that a bare predicate may hold anywhere. The
+// behaviour is finite: "always P" does not constrain the states after its last one.
 func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (_ *report.Result, err error) {
 	defer explore.Recover(&err)
 	env, ok := spec.(contract.Environment[S])

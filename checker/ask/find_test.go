@@ -38,8 +38,7 @@ func TestFindGivesAShortestWay(t *testing.T) {
 	}
 }
 
-// A question judges no properties: a step that violates one is neither an answer nor
-// an end.
+// Find does not check properties: a step that violates one neither answers the question nor ends the search.
 func TestFindPassesOverViolations(t *testing.T) {
 	sys := &sample.Relay{Processes: 3, CountTwice: true, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 1, 1, 1}}
 	run, err := explore.Run(explore.Interned(sys), explore.Options{KeepGoing: true})
@@ -104,7 +103,7 @@ func TestExchangeIsShown(t *testing.T) {
 	}
 }
 
-// Of a list of parts the fields are told too, in the words of the specification.
+// The error also lists the fields of list elements, by their names in the specification.
 func TestFindTellsFields(t *testing.T) {
 	type part struct {
 		Epoch int    `expr:"epoch"`

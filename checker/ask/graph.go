@@ -38,7 +38,7 @@ type StateNode struct {
 	// Violates names the invariants that do not hold in it.
 	Violates []string `json:"violates,omitempty"`
 
-	changes string // what the step that found it changed
+	changes string // the changes of the step that discovered it
 	leaves  bool   // it has a step
 }
 
@@ -104,7 +104,7 @@ func quote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(s) + `"`
 }
 
-// ErrTooManyStates is what Graph returns for a model beyond its limit.
+// ErrTooManyStates is returned by Graph for a model that exceeds its limit.
 var ErrTooManyStates = errors.New("too many states for a graph")
 
 // Graph builds the graph of the reachable states of spec, which must not be

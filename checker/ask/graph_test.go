@@ -38,7 +38,7 @@ func TestGraphHasEveryStep(t *testing.T) {
 	assert.ErrorIs(t, err, ErrTooManyStates)
 }
 
-// What a state violates shows in a graph, and where it ends.
+// A graph marks violating states and terminal states.
 func TestGraphMarksStates(t *testing.T) {
 	g, err := Graph(newGrid(sample.Grid{Side: 2, Wall: 2}), 100)
 	require.NoError(t, err)

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// lookout says what is observed of states and steps.
+// lookout projects states and steps onto the observed fields.
 type lookout struct {
 	names   []string // of fields: whole paths, or their last parts
 	actions []string
@@ -84,7 +84,7 @@ func (l *lookout) missing(info *contract.Info) error {
 
 // move is a step of a side, from one numbered state to another.
 type move struct {
-	event uint64 // what is seen of it; 0: nothing
+	event uint64 // hash of the observation; 0 if invisible
 	to    int32
 	edge  uint32
 }
@@ -101,8 +101,7 @@ type observable interface {
 	finish()
 	// Trace is the behaviour that begins with a state of initial and takes moves.
 	Trace(start int32, moves []move) ([]report.TraceStep, error)
-	// blame says what keeps the side, in one of the given states, from the last step
-	// of a behaviour.
+	// blame records why the side cannot take the last step of a behaviour from any of the given states.
 	blame(v *Divergence, l *lookout, among []int32)
 }
 
@@ -261,11 +260,10 @@ func (o *observedSide[S]) Trace(start int32, moves []move) ([]report.TraceStep, 
 	return trace, nil
 }
 
-// mostBlamed is how many of the states that a side may be in are looked at for what
-// refuses a step.
+// mostBlamed is the maximum number of states that blame examines.
 const mostBlamed = 2000
 
-// blame tells of the state in which least is missing.
+// blame reports the state with the fewest unmet conditions.
 func (o *observedSide[S]) blame(v *Divergence, l *lookout, among []int32) {
 	v.Among = len(among)
 	var states []*S

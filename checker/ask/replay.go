@@ -14,14 +14,13 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Replayed says whether a behaviour that was read is one of a specification.
+// Replayed reports whether a recorded behaviour is a behaviour of a specification.
 type Replayed struct {
 	Spec      string   `json:"spec"`
 	Processes []string `json:"processes,omitempty"`
 	Legend    string   `json:"legend,omitempty"`
 	Accepted  bool     `json:"accepted"`
-	// Fitting is the number of states of the specification that fit what the
-	// behaviour says of a state, for each of its states.
+	// Fitting has, for each recorded state, the number of specification states that match it.
 	Fitting []int `json:"fitting"`
 	// Trace is one behaviour of the specification that fits, whole or up to where
 	// none does; Loop as in Behaviour.
@@ -32,7 +31,7 @@ type Replayed struct {
 	// UnknownActions are the names of steps in the trace that are no actions of the
 	// specification. They were not compared.
 	UnknownActions []string `json:"unknown_actions,omitempty"`
-	// Rejection says why it is none.
+	// Rejection explains why the behaviour was rejected.
 	Rejection *Rejection `json:"rejection,omitempty"`
 }
 
@@ -45,16 +44,15 @@ type ReplayViolation struct {
 
 // Rejection is the first state of a behaviour that cannot be.
 type Rejection struct {
-	// State cannot be, after those before it. If Loop is set all states can be, and
-	// what cannot is that the last is followed by that one.
+	// State is the first recorded state that cannot follow its predecessors. If Loop is set, all states are
+	// reachable, but the last one cannot be followed by State.
 	State int  `json:"state"`
 	Loop  bool `json:"loop,omitempty"`
-	// Nearest are the steps, or initial states, that differ least from what the
-	// behaviour says.
+	// Nearest lists the steps, or initial states, that differ least from the recorded state.
 	Nearest []NearStep `json:"nearest"`
 }
 
-// NearStep is a step that the specification has, and how what it leads to differs.
+// NearStep is a step of the specification, with the differences between its successor and the recorded state.
 type NearStep struct {
 	Actor   string     `json:"actor,omitempty"`
 	Step    string     `json:"step"`
@@ -62,8 +60,7 @@ type NearStep struct {
 	Differs []Mismatch `json:"differs"`
 }
 
-// Mismatch is a value that a behaviour states, and what the specification has there;
-// empty for nothing.
+// Mismatch pairs a recorded value with the specification's value. An absent value is empty.
 type Mismatch struct {
 	Path string `json:"path"`
 	Want string `json:"want"`
@@ -83,11 +80,10 @@ func (m Mismatch) String() string {
 // nearest is how many near steps a rejection lists.
 const nearest = 3
 
-// Replay looks for a behaviour of spec, step by step, whose states are as f says. What
-// f does not say of a state may be anything. A step that f names by an action of spec must be
-// that action; any other may also be a stuttering step, which changes nothing. Unknown variables
-// are an error, as are a trace with nothing to compare, and more than limit states that fit
-// one state of f.
+// Replay searches, step by step, for a behaviour of spec whose states match f. A variable that f omits may have any
+// value. A step that f labels with an action of spec must be that action; any other step may also be a stuttering
+// step. Replay returns an error for unknown variables, for a trace with nothing to compare, and if more than limit
+// states match one state of f.
 func Replay[S any](ctx context.Context, spec explore.Spec[S], f *report.ITF, limit int) (_ *Replayed, err error) {
 	defer explore.Recover(&err)
 	if err := explore.CheckSpec(spec); err != nil {
@@ -326,7 +322,7 @@ func (r *replay[S]) describesLater(variable string) bool {
 	return r.variables[variable]
 }
 
-// mismatches are what state i of the behaviour says and these fields do not.
+// mismatches returns the values of recorded state i that differ from fields.
 func (r *replay[S]) mismatches(i int, fields []contract.Field) []Mismatch {
 	var list []Mismatch
 	for _, c := range r.f.Differences(i, fields) {
@@ -425,7 +421,7 @@ func (r *replay[S]) close(l int) ([]uint32, bool) {
 	return nil, false
 }
 
-// violated lists what the behaviour that takes these edges violates.
+// violated lists the properties that the behaviour along these edges violates.
 func (r *replay[S]) violated(edges []uint32) []ReplayViolation {
 	var list []ReplayViolation
 	var all contract.Props

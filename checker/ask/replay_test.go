@@ -24,7 +24,7 @@ func replayText[S any](t *testing.T, spec explore.Spec[S], text string) *Replaye
 	return r
 }
 
-// A state that no step leads to is named, with what is nearest.
+// The rejection names the unreachable state and the nearest steps.
 func TestReplayRejects(t *testing.T) {
 	spec := newGrid(sample.Grid{Side: 9})
 	r := replayText(t, spec, `{"vars": ["x", "y"], "states": [
@@ -44,7 +44,7 @@ func TestReplayRejects(t *testing.T) {
 	assert.Equal(t, 0, r.Rejection.State)
 	assert.Contains(t, r.Rejection.why(), "initial")
 
-	// What it does not say may be anything, and it is all told.
+	// Omitted variables may have any value, and the number of matches is reported.
 	r = replayText(t, spec, `{"states": [{"x": 0}, {}, {"x": 1}]}`)
 	assert.True(t, r.Accepted)
 	assert.Equal(t, []int{1, 3, 2}, r.Fitting, "a step may stutter")
@@ -227,7 +227,7 @@ func TestReadTLC(t *testing.T) {
 	}
 }
 
-// Whatever is read: an error, or a behaviour that can be replayed without a panic.
+// Any input gives an error, or a behaviour that can be replayed without a panic.
 func FuzzReadITF(f *testing.F) {
 	f.Add([]byte(`{"#meta": {}, "vars": ["x"], "states": [{"#meta": {"index": 0}, "x": 0}, {"x": {"#bigint": "1"}}], "loop": 0}`))
 	f.Add([]byte(`{"states": [{"network": {"#map": [["ping A->B 7", 1]]}, "A": {"seq": 0}}]}`))

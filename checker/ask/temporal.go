@@ -45,7 +45,7 @@ type inquiry[S any] struct {
 	synonyms  formula.Synonyms
 }
 
-// predicate is a part of a question that is judged in one state.
+// predicate is a part of a question that is evaluated in one state.
 type predicate struct {
 	text    string
 	program *vm.Program
@@ -239,7 +239,7 @@ func (u *stepNames) Visit(node *ast.Node) {
 	}
 }
 
-// asked is a state, and what a behaviour that led to it still needs.
+// asked is a state together with the obligations that remain for the behaviour that led to it.
 type asked struct {
 	S explore.Parcel
 	Q uint64
@@ -301,7 +301,7 @@ type askingWorker[S any] struct {
 	out     *explore.Sink[asked]
 	from    *asked // nil: initial states are taken
 	machine vm.VM
-	// recent has what the predicates of states are in states that were seen lately.
+	// recent caches the predicate values of recently visited states.
 	recent [1 << 12]judgedState
 	// of from, when something asks for them
 	before map[string]any

@@ -17,9 +17,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// meaning is what a phrase says of a behaviour at its state i, by the definitions in
-// the comment of Find and without an automaton. A predicate is a letter, and a state
-// the letters that hold in it.
+// meaning evaluates a phrase at state i of a behaviour, directly from the definitions in the comment of Find.
+// Predicates are letters, and a state is the set of letters that hold in it.
 func meaning(p *formula.Phrase, trace []string, i int) bool {
 	some := func(from int, holds func(j int) bool) bool {
 		for j := from; j < len(trace); j++ {
@@ -93,7 +92,7 @@ func meaning(p *formula.Phrase, trace []string, i int) bool {
 
 var judgedLetters = map[[2]string]bool{}
 
-// letters judges a predicate over the letters that hold in a state.
+// letters evaluates a predicate over the letters that hold in a state.
 func letters(text, state string) bool {
 	key := [2]string{text, state}
 	holds, ok := judgedLetters[key]
@@ -145,7 +144,7 @@ func randomQuestion(rng *rand.Rand, deep int) string {
 	}
 }
 
-// The automaton accepts what the definitions say, whatever the question.
+// For any question, the automaton agrees with the definitions.
 func TestAutomatonIsTheMeaning(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	yes := 0
@@ -259,7 +258,7 @@ func TestFindOverTime(t *testing.T) {
 	}
 }
 
-// What a question still waits for stands in the states of its witness.
+// The states of a witness show the question's pending obligations.
 func TestFindSaysWhatItWaitsFor(t *testing.T) {
 	r, err := Find[uint64](counter(), "state == 1 then state == 3 then state == 2", explore.Options{})
 	require.NoError(t, err)
@@ -335,7 +334,7 @@ func TestWordsAboutTimeAsNames(t *testing.T) {
 	}
 }
 
-// FuzzQuestion: whatever is asked, there is an answer or an error that says where.
+// FuzzQuestion checks that any question gives an answer or an error with a position.
 func FuzzQuestion(f *testing.F) {
 	for _, seed := range []string{
 		"state == 1 then state == 2 while state > 0", "eventually(a and eventually(b))", "never a since b", "a until (b or c) and not next d",

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// WhyResult says what keeps processes from an action.
+// WhyResult lists the guards that disable an action.
 type WhyResult struct {
 	Spec   string `json:"spec"`
 	Action string `json:"action"`
@@ -72,8 +72,8 @@ func (at *WhyAttempt) text() string {
 	return step + ": refused by " + refusalText(at.Refused)
 }
 
-// Why explores a specification and says what keeps its processes from an action. With
-// at, a question as of Find, only the nearest state that answers it is looked at.
+// Why explores a specification and reports the guards that disable an action. If at is a question, as for Find,
+// only the nearest state that answers it is examined.
 func Why[S any](spec explore.Spec[S], action, at string, opt explore.Options) (*WhyResult, error) {
 	return erased[S]{spec: spec}.why(action, at, opt)
 }
@@ -92,9 +92,8 @@ func (x erased[S]) why(action, at string, opt explore.Options) (*WhyResult, erro
 	return w, lookEverywhere(w, spec, e, a, opt)
 }
 
-// WhyStep says what keeps processes from an action in one state of the counterexample
-// that Run finds with these options: the first state has number 0. It is an error if no
-// property is violated.
+// WhyStep reports the guards that disable an action in one state of the counterexample that Run finds with these
+// options. States are numbered from 0. It returns an error if no property is violated.
 func WhyStep[S any](spec explore.Spec[S], action string, step int, opt explore.Options) (*WhyResult, error) {
 	return erased[S]{spec: spec}.whyStep(action, step, opt)
 }
@@ -153,7 +152,7 @@ func (x erased[S]) askWhy(action string) (*WhyResult, attempter[S], contract.Act
 	return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, Unoffered: e.Unoffered(a)}, e, a, nil
 }
 
-// lookAt tells of the nearest state that answers a question.
+// lookAt examines the nearest state that answers a question.
 func lookAt[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID, at string, opt explore.Options) error {
 	r, err := Find(spec, at, opt)
 	if err != nil {
@@ -170,7 +169,7 @@ func lookAt[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contrac
 	return nil
 }
 
-// lookAtLast tells of the state in which w.Trace ends.
+// lookAtLast examines the last state of w.Trace.
 func lookAtLast[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID) {
 	if w.Unoffered != "" {
 		return
@@ -217,7 +216,7 @@ func lookEverywhere[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a
 	return nil
 }
 
-// tally collects what refuses an action, over all states.
+// tally counts the guards that disable an action, over all states.
 type tally struct {
 	sync.Mutex
 	considered, enabled uint64
@@ -225,11 +224,11 @@ type tally struct {
 	conditions          []WhyCondition
 }
 
-// maxConditions is how many are told apart: each has a bit of a search, and one is of
-// the states in which the action is enabled.
+// maxConditions is the number of conditions that are distinguished. Each uses one property bit of the search, and
+// one more bit marks the states in which the action is enabled.
 const maxConditions = 63
 
-// add counts one state, and returns what it is the nearest state of, as bits.
+// add counts one state and returns the bits of the conditions for which it is a witness.
 func (t *tally) add(attempts []*contract.Attempt) contract.Props {
 	if len(attempts) == 0 {
 		return 0

@@ -42,7 +42,7 @@ func (p place) append() bool  { return p.key&1 == 1 }
 type hole struct {
 	from, to int64
 	before   int   // the hole lies before places[before]
-	bound    int64 // earliest return of what follows
+	bound    int64 // earliest return of the later operations
 	later    int32 // whose return that is
 }
 
@@ -132,7 +132,7 @@ func (c *check) locate() *Violation {
 				continue
 			}
 			if _, ok := located[op.Value]; ok || p.offset()-1 < c.opt.logEnd() {
-				continue // values says whether the read agrees with the log
+				continue // values checks the read against the log
 			}
 			if f, ok := first[op.Value]; !ok || p.key < f.key {
 				first[op.Value] = p

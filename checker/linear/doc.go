@@ -1,10 +1,9 @@
 // Package linear decides whether the history of a replicated log, as its clients
 // saw it, is linearizable.
 //
-// Read [Op] and [Check] first. An append that returns its offset, and a read that
-// returns the end offset, give away their place in the order; what is left to
-// test is that the places are taken once, and that no operation returned before
-// one that precedes it in the log was called:
+// Read [Op] and [Check] first. An append that returns its offset, and a read that returns the end offset, determine
+// their own position in the order. It remains to check that each position is used once, and that no operation
+// returned before one that precedes it in the log was called:
 //
 //	sort by offset:   append@0  read→1  append@1  append@2  read→3 …
 //	walk backward:    the earliest return of all that follow ≥ the call of each
@@ -15,8 +14,8 @@
 // remain, and that window goes to porcupine, whose limits make the verdict
 // [Undecided], never wrong.
 //
-// [LogModel] and [RegisterModel] are the same questions asked of porcupine, for
-// small histories, for pictures, and as the judge of Check in the tests.
+// [LogModel] and [RegisterModel] are the same specifications as porcupine models. They are used for small
+// histories, for pictures, and as the oracle for Check in the tests.
 //
 // [CheckObject] decides histories of other objects by search, key by key: [KeyValue],
 // [ClusterID], and [Registry], part by part.

@@ -21,7 +21,7 @@ func WriteHTML(path string, ops []Op, opt Options, v *Violation) error {
 	around := neighbours(ops, v)
 	start := Options{Gaps: true, Name: opt.Name, Start: State{End: math.MaxInt64}}
 	for i := range around {
-		// What is not in the picture is a gap, and of unknown content.
+		// Operations outside the picture become gaps of unknown content.
 		around[i].Saw = 0
 		if around[i].Outcome == Known {
 			start.Start.End = min(start.Start.End, around[i].Offset)

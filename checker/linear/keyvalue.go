@@ -2,7 +2,7 @@ package linear
 
 import "fmt"
 
-// KeyValueKind is what is asked of a key of a key-value store.
+// KeyValueKind is the type of an operation on a key-value store.
 type KeyValueKind uint8
 
 // Operations of a key-value store.

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// run50 is what n operations of 50 clients see of a correct log: half appends,
-// half reads, 1 % of the appends of unknown outcome, half of those in the log.
+// run50 returns a history of n operations by 50 clients on a correct log. Half are appends and half are reads. The
+// outcome of 1 % of the appends is unknown, and half of those are in the log.
 func run50(n int) ([]Op, []Entry) {
 	const clients = 50
 	r := rand.New(rand.NewPCG(7, 7))

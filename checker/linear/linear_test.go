@@ -11,14 +11,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// trial is a random small history with what is known of its log.
+// trial is a small random history with the known part of its log.
 type trial struct {
 	ops []Op
 	opt Options
 }
 
-// newTrial runs clients against a log, keeps what they saw, and in three quarters of
-// the cases spoils it.
+// newTrial runs clients against a log, records their history, and corrupts it in three quarters of the cases.
 func newTrial(r *rand.Rand) trial {
 	type done struct {
 		op  int
@@ -181,7 +180,7 @@ func (t *trial) brute() bool {
 	return try(0, nil)
 }
 
-// porcupine asks the general search; a last read demands that the log is there.
+// porcupine runs the general search. A final read forces the log to match.
 func (t *trial) porcupine() bool {
 	ops := slices.Clone(t.ops)
 	if n := int64(len(t.opt.Log)); n > 0 {
@@ -244,7 +243,7 @@ func TestAgreesWithSearch(t *testing.T) {
 	}
 }
 
-// Cases that chance seldom finds, by name of what they are about.
+// Cases that random trials seldom generate.
 func TestRareCases(t *testing.T) {
 	unknown := func(v uint64, call int64) Op { return Op{Outcome: Unknown, Value: v, Call: call} }
 	sawLast := func(call, ret, end int64, v uint64) Op {

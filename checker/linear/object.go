@@ -13,8 +13,8 @@ import (
 type Object struct {
 	// Init is the state at first.
 	Init any
-	// Step says whether an operation can take effect in a state with the answer that it
-	// had, if its outcome is known, and which state follows. It changes no state.
+	// Step reports whether an operation can take effect in a state and return its recorded response, if there is
+	// one. It returns the next state and must not modify its argument.
 	Step func(state any, op *ObjectOp) (ok bool, next any)
 	// Equal and Hash are of states, and agree. Equal may be nil where == is meant.
 	Equal func(a, b any) bool
@@ -22,7 +22,7 @@ type Object struct {
 	// Parts, if not nil, replaces the keys of a history by finer ones: operations of two
 	// parts touch nothing in common.
 	Parts func(ops []ObjectOp) []string
-	// Describe says what an operation asked and what it was answered, Show what a state is.
+	// Describe formats an operation's request and response. Show formats a state.
 	Describe func(op *ObjectOp) string
 	Show     func(state any) string
 
@@ -36,9 +36,9 @@ type ObjectOp struct {
 	Key          string
 	Outcome      Outcome
 	Call, Return int64
-	// Input is what was asked and, if the outcome is known, answered, as the object has it.
+	// Input is the request and, if the outcome is known, the response. Its type depends on the object.
 	Input any
-	// Reads: it changes nothing, so that without an answer it says nothing.
+	// Reads marks a read-only operation, which is ignored if it has no response.
 	Reads bool
 }
 
@@ -84,8 +84,8 @@ func (o *Object) divided(ops []ObjectOp) []ObjectOp {
 	return ops
 }
 
-// objectOperations are those that were called by a time; what had not returned by then is
-// as if it never did. A beginning of a linearizable history is linearizable.
+// objectOperations returns the operations called up to a time. Those that had not returned by then are treated as
+// pending. Every prefix of a linearizable history is linearizable.
 func objectOperations(ops []ObjectOp, until int64) []porcupine.Operation {
 	var out []porcupine.Operation
 	for i := range ops {
@@ -154,8 +154,8 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 	return res, nil
 }
 
-// WriteObjectHTML draws the neighbourhood of a violation that CheckObject found, with what
-// happened to the system meanwhile beside it.
+// WriteObjectHTML draws the operations around a violation that CheckObject found, next to the system events of that
+// time.
 func WriteObjectHTML(path string, ops []ObjectOp, o Object, v *Violation, notes []Note) error {
 	ops = o.divided(ops)
 	key, until := ops[v.Later].Key, ops[v.Later].Return

@@ -13,8 +13,7 @@ import (
 	"github.com/quorate/quorate/checker/linear"
 )
 
-// history is operations one after the other, each of client 1 and ten long, unless it says
-// otherwise.
+// history makes operations sequential. By default each belongs to client 1 and lasts ten time units.
 func history(ops ...linear.ObjectOp) []linear.ObjectOp {
 	for i := range ops {
 		if ops[i].Return == 0 {

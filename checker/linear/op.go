@@ -28,7 +28,7 @@ const (
 	Failed
 )
 
-// Saw is a set of what a read saw besides the end of the log.
+// Saw is the set of values that a read observed besides the log end offset.
 type Saw uint8
 
 const (
@@ -86,7 +86,7 @@ func (s State) append(value uint64) State {
 	return State{s.End + 1, Chain(s.Digest, value), value}
 }
 
-// shows says whether a read could see this.
+// shows reports whether a read is consistent with this state.
 func (s State) shows(op *Op) bool {
 	return (op.Saw&SawLast == 0 || op.Value == s.Last) && (op.Saw&SawDigest == 0 || op.Digest == s.Digest)
 }
@@ -101,7 +101,7 @@ type Entry struct {
 	Internal bool
 }
 
-// Options say what is known besides the history.
+// Options holds information besides the history.
 type Options struct {
 	// Start is the log before the first operation.
 	Start State
@@ -117,16 +117,16 @@ type Options struct {
 	Limits Limits
 	// Name prints a value in explanations; nil prints the number.
 	Name func(value uint64) string
-	// Notes are what happened to the system, to be shown beside the operations.
+	// Notes are system events to show next to the operations.
 	Notes []Note
 }
 
 // Note is something that happened, by the clock of the operations.
 type Note struct {
-	// Who stands before it: each has a line of its own in a picture.
+	// Who is the subject of the note. Each subject has its own line in a picture.
 	Who      string
 	From, To int64
-	// What in a few words, Details in more.
+	// What is a short description, Details a longer one.
 	What, Details string
 }
 
@@ -135,7 +135,7 @@ func (o *Options) logEnd() int64 { return o.Start.End + int64(len(o.Log)) }
 // entry is the record at an offset that Log covers.
 func (o *Options) entry(offset int64) *Entry { return &o.Log[offset-o.Start.End] }
 
-// skippable says whether [from, to) may hold only records of the system's own.
+// skippable reports whether [from, to) may hold only control records.
 func (o *Options) skippable(from, to int64) bool {
 	for ; from < to && from < o.logEnd(); from++ {
 		if !o.entry(from).Internal {
@@ -152,7 +152,7 @@ func (o *Options) name(value uint64) string {
 	return fmt.Sprint(value)
 }
 
-// describe says in words what an operation was.
+// describe formats an operation.
 func (o *Options) describe(op *Op) string {
 	when := fmt.Sprintf("called at %d, returned at %d", op.Call, op.Return)
 	switch op.Outcome {
@@ -202,12 +202,12 @@ func (v Verdict) String() string {
 	return [...]string{"undecided", "linearizable", "not linearizable"}[v]
 }
 
-// Violation says why there is no order.
+// Violation explains why no linearization exists.
 type Violation struct {
 	// Earlier and Later are the indices of two operations whose order is
 	// impossible; -1 where there is no such operation.
 	Earlier, Later int
-	// Text says it in words.
+	// Text is the explanation.
 	Text string
 }
 
@@ -216,7 +216,7 @@ type Result struct {
 	Verdict Verdict
 	// Violation is set if the verdict is NotLinearizable.
 	Violation *Violation
-	// Reason says why the verdict is Undecided.
+	// Reason explains an Undecided verdict.
 	Reason string
 	// Placed is the number of operations whose place in the log is known, Located
 	// the number of appends of unknown outcome among them.

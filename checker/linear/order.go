@@ -14,10 +14,9 @@ import (
 // it has been, as Lowe does: which operations have taken effect, and the state. An operation that
 // never returned need not take effect.
 //
-// Where nothing is lost by it, there is no choice. A read that fits the state takes effect at
-// once: it could not do so better later. An operation whose effect nobody sees need not be tried
-// where it is: one that never returned is left out, and a write takes effect right before another
-// write that came while it was under way.
+// The search avoids choices that cannot change the result. A read that matches the state takes effect at once,
+// since delaying it gains nothing. An operation whose effect is never observed need not be tried in place: a
+// pending one is omitted, and a write takes effect immediately before another write that overlaps it.
 type order struct {
 	model porcupine.Model
 	ops   []porcupine.Operation
@@ -41,10 +40,10 @@ type order struct {
 	late  bool
 }
 
-// kind is what the search knows of an operation beside its step.
+// kind holds the attributes of an operation that let the search prune.
 type kind struct {
 	reads        bool
-	writes       bool   // whatever the state was
+	writes       bool   // overwrites any state
 	sees, leaves uint32 // ids of states; 0: any, or none that is known
 }
 
@@ -57,9 +56,9 @@ type been struct {
 	state  uint32
 }
 
-// insight is what an object says of its operations beside their steps. Of a register, value is
-// which state an operation needs, and which it leaves; nil: any, or none that is known. Writes says
-// that it does so whatever the state was.
+// insight holds an object's hints about its operations. For a register, value returns the state that an operation
+// requires and the state that it leaves; nil means any state, or an unknown one. Writes reports that the operation
+// overwrites any state.
 type insight struct {
 	reads func(input any) bool
 	value func(input any) (sees, leaves any, writes bool)
@@ -107,8 +106,7 @@ func newOrder(model porcupine.Model, in insight, ops []porcupine.Operation) *ord
 	return o
 }
 
-// may says whether an operation of a chain can be the next: it was called before any that is left
-// had returned.
+// may reports whether an operation of a chain can be next: it was called before any remaining operation returned.
 func (o *order) may(c *chain, i int32) bool {
 	return i != c.end() && o.ops[i].Call <= o.ops[o.ends.first()].Return
 }
@@ -133,7 +131,7 @@ func (o *order) give(i int32) {
 	o.known.give(i)
 }
 
-// mark counts what one operation less, or more, is left to see and to leave.
+// mark adjusts the counts of remaining operations that require and that produce each value.
 func (o *order) mark(i int32, more int) {
 	o.values[o.kinds[i].sees].needs += more
 	o.values[o.kinds[i].leaves].makes += more
@@ -141,8 +139,8 @@ func (o *order) mark(i int32, more int) {
 	o.taken[1] ^= o.place[i][1]
 }
 
-// step says whether an operation can take effect in a state, and which follows. It is false for all
-// when a limit is reached.
+// step reports whether an operation can take effect in a state, and returns the next state. It always fails once a
+// limit is reached.
 func (o *order) step(state uint32, i int32) (bool, uint32) {
 	k := &o.kinds[i]
 	switch {
@@ -161,7 +159,7 @@ func (o *order) step(state uint32, i int32) (bool, uint32) {
 	return true, o.id(next)
 }
 
-// tired counts a step, and says whether a limit is reached.
+// tired counts a step and reports whether a limit is reached.
 func (o *order) tired() bool {
 	if o.steps++; o.steps%(1<<12) == 1 && !o.until.IsZero() && time.Now().After(o.until) {
 		o.late = true
@@ -169,9 +167,9 @@ func (o *order) tired() bool {
 	return o.late || len(o.been) > o.most || o.stalled()
 }
 
-// stalled says that the search has had its steps: 100 for each beginning that it may remember, and
-// 5,000 for each operation that it has put in order. Where hundreds of operations overlap, each
-// beginning takes so long that their number is no limit.
+// stalled reports whether the step budget is used up: 100 steps for each prefix that the search may cache, and
+// 5,000 for each operation that it has ordered. When hundreds of operations overlap, each prefix takes so long that
+// the cache size alone does not bound the time.
 func (o *order) stalled() bool { return (o.steps-5000*o.ahead)/100 > o.most }
 
 // ended is the verdict of a search that has found no order.
@@ -201,10 +199,10 @@ func (o *order) id(state any) uint32 {
 	return id
 }
 
-// matters says whether an operation has to be tried between two states. One that never returned is
-// left out if the next one finds and leaves the same without it, unless a write needs another
-// right after it. A write that returned has to be somewhere: here if the next one may see it, or
-// changes what it leaves as it was. Else it is right before the next write, or later.
+// matters reports whether an operation must be tried between two states. A pending operation is omitted if the next
+// one has the same precondition and result without it, unless a write needs another immediately after it. A
+// completed write must be placed somewhere: here if the next operation may observe it or preserves part of its
+// effect, and otherwise immediately before the next write, or later.
 func (o *order) matters(before, after uint32, by int32) bool {
 	somewhere := o.ops[by].Return != never || o.kinds[by].writes && o.exposed()
 	if before == after && !somewhere {
@@ -230,8 +228,7 @@ func (o *order) matters(before, after uint32, by int32) bool {
 	return false
 }
 
-// exposed says whether a write that returned can be next, and cannot have been right before an
-// earlier one.
+// exposed reports whether a completed write can be next and cannot be placed immediately before an earlier write.
 func (o *order) exposed() bool {
 	for i := o.known.first(); o.may(&o.known, i); i = o.known.next[i] {
 		if o.kinds[i].writes && o.ops[i].Call > o.hidden {
@@ -241,7 +238,7 @@ func (o *order) exposed() bool {
 	return false
 }
 
-// taking is an operation that took effect, and what was before it.
+// taking is an operation that took effect, with the preceding state.
 type taking struct {
 	op     int32
 	how    how
@@ -312,13 +309,13 @@ func (o *order) find(most int) (Verdict, string) {
 	return o.ended()
 }
 
-// lost says that a state is needed, and cannot come about any more.
+// lost reports whether a required value can no longer be produced.
 func (o *order) lost(v, state uint32) bool {
 	return v != state && o.values[v].needs > 0 && o.values[v].makes == 0
 }
 
-// next is an operation that can take effect and leads somewhere new, after one that did not, -1
-// if there is none: a write that nobody saw, then those that returned, then the others.
+// next returns the next candidate after a failed one that can take effect and reaches an unvisited configuration,
+// or -1. It tries an unobserved write first, then completed operations, then pending ones.
 func (o *order) next(state uint32, after int32, was how) (int32, how, uint32) {
 	if after < 0 {
 		i := o.ends.first()
@@ -354,7 +351,7 @@ func (o *order) next(state uint32, after int32, was how) (int32, how, uint32) {
 	}
 }
 
-// isNew says whether an operation leads to where the search has not been, and may end well.
+// isNew reports whether an operation reaches an unvisited configuration that may still succeed.
 func (o *order) isNew(i int32, before, after uint32, hidden int64) bool {
 	o.take(i)
 	hopeless := o.lost(before, after) || o.kinds[i].leaves > 0 && o.lost(o.kinds[i].leaves, after)

@@ -37,7 +37,7 @@ var anyOf = map[string]struct {
 	}, func(input any) bool { return !input.(*ClusterIDOp).Set }},
 }
 
-// The search says what porcupine says, which takes no short cuts.
+// The search agrees with porcupine, which does not prune.
 func TestOrderAgreesWithPorcupine(t *testing.T) {
 	for name, kind := range anyOf {
 		t.Run(name, func(t *testing.T) {

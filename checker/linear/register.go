@@ -19,7 +19,7 @@ type RegisterOp struct {
 	Write        bool
 	Outcome      Outcome
 	Call, Return int64
-	// Value written or read; 0 is what a register holds at first.
+	// Value is the value written or read. A register initially holds 0.
 	Value uint64
 }
 
@@ -73,9 +73,9 @@ func partition[T any](key func(*T) string) func([]porcupine.Operation) [][]porcu
 	}
 }
 
-// RegisterOperations gives to porcupine what was called by a time; what had not
-// returned by then is as if it never did. A beginning of a linearizable history
-// is linearizable. Failed operations and reads without an answer are left out.
+// RegisterOperations converts the operations called up to a time for porcupine. Those that had not returned by then
+// are treated as pending: every prefix of a linearizable history is linearizable. Failed operations and reads
+// without a response are omitted.
 func RegisterOperations(ops []RegisterOp, until int64) []porcupine.Operation {
 	var out []porcupine.Operation
 	for i := range ops {
@@ -93,10 +93,8 @@ func RegisterOperations(ops []RegisterOp, until int64) []porcupine.Operation {
 	return out
 }
 
-// CheckRegister decides by search whether a history of registers is
-// linearizable. Of a history longer than the limit it decides the beginning, and
-// says so in Reason: a violation there is one, but if there is none the verdict
-// is Undecided.
+// CheckRegister decides by search whether a history of registers is linearizable. If the history exceeds the limit,
+// it checks a prefix and sets Reason. A violation in the prefix is reported; otherwise the verdict is Undecided.
 func CheckRegister(ops []RegisterOp, l Limits, name func(uint64) string) Result {
 	var res Result
 	model := RegisterModel(name)

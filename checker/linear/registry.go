@@ -6,13 +6,12 @@ import (
 	"strings"
 )
 
-// RegistryKind is what is asked of a schema registry.
+// RegistryKind is the type of an operation on a schema registry.
 type RegistryKind uint8
 
 // Operations of a schema registry.
 const (
-	// Register a schema under a subject. What is registered there already is not
-	// registered again.
+	// Register registers a schema under a subject. It is idempotent.
 	Register RegistryKind = iota
 	// Latest is the last version of a subject.
 	Latest
@@ -32,13 +31,13 @@ type RegistryOp struct {
 	ID int32
 	// Version of the schema in its subject, from 1.
 	Version int32
-	// Permanent: what is deleted is gone. Else it can still be found by its id, and its number
-	// is not given again.
+	// Permanent marks a hard delete. After a soft delete, the schema can still be found by id, and its version
+	// number is not reused.
 	Permanent bool
 }
 
-// registryState is the schemas with their ids, by schema, and the subjects, by name, with
-// their schemas by version. The id 0 was given by an operation whose answer nobody saw.
+// registryState holds the schemas with their ids, sorted by schema, and the subjects with their versions, sorted by
+// name. Id 0 stands for an id assigned by an operation without a response.
 type registryState struct {
 	schemas  []registered
 	subjects []registrySubject
@@ -60,7 +59,7 @@ type registrySubject struct {
 
 type registryVersion struct {
 	schema  string
-	number  int32 // 0: nobody has seen it
+	number  int32 // 0 if not observed yet
 	deleted bool
 }
 
@@ -74,8 +73,8 @@ func (s *registrySubject) latest() int {
 	return -1
 }
 
-// has says whether a version can have a number: one that nobody has seen may have any that is
-// greater than those before it.
+// has reports whether a version can have a number. An unobserved version may have any number greater than those of
+// earlier versions.
 func (s *registrySubject) has(i int, number int32) bool {
 	if s.versions[i].number != 0 {
 		return s.versions[i].number == number
@@ -98,8 +97,8 @@ func (s *registryState) with(at int, sub registrySubject) *registryState {
 	return next
 }
 
-// is says whether a schema can have an id, and the state in which it has: one that was not
-// seen before may be any that no other schema has.
+// is reports whether a schema can have an id, and returns the resulting state. A schema whose id is unobserved may
+// take any id that no other schema has.
 func (s *registryState) is(at int, id int32) (bool, *registryState) {
 	if have := s.schemas[at].id; have != 0 {
 		return have == id, s
@@ -112,11 +111,10 @@ func (s *registryState) is(at int, id int32) (bool, *registryState) {
 	return true, next
 }
 
-// Registry is a schema registry, as a whole, since ids are those of all subjects: a schema
-// has one id, whatever the subjects that it is registered under, and no other schema has
-// it; versions of a subject count from 1. Which id a new schema gets is not said. It may be
-// looked for by id before it is known to anybody, so that an id of which nobody has been
-// told is of no schema yet, or of one whose registration has no known outcome.
+// Registry returns the model of a whole schema registry, since ids are shared by all subjects. A schema has one id
+// under all subjects, and no other schema has that id. Versions of a subject count from 1. The id of a new schema
+// is unspecified. A client may look up an id before any response has contained it; such an id is either unused or
+// belongs to a registration with an unknown outcome.
 func Registry() Object {
 	return Object{
 		Parts: registryParts,
@@ -196,7 +194,7 @@ func (s *registryState) step(op *ObjectOp) (bool, *registryState) {
 	case ByID:
 		at := slices.IndexFunc(s.schemas, func(r registered) bool { return r.id == in.ID })
 		if in.Schema == "" {
-			return at < 0 || s.schemas[at].gone, s // what has an id that nobody has seen may have another
+			return at < 0 || s.schemas[at].gone, s // a schema with an unobserved id may have a different one
 		}
 		if at >= 0 {
 			return s.schemas[at].schema == in.Schema, s
@@ -207,7 +205,7 @@ func (s *registryState) step(op *ObjectOp) (bool, *registryState) {
 		}
 		return s.is(at, in.ID)
 	case DeleteVersions:
-		return true, s.delete(in) // of what is not there, nothing is left either
+		return true, s.delete(in) // deleting an absent entry leaves it absent
 	default:
 		at, there := s.subject(in.Subject)
 		last := -1

@@ -2,17 +2,15 @@ package linear
 
 import "fmt"
 
-// registryParts divides a history of a registry where that is sound. Two operations are of
-// one part if they name the same subject, schema or id, or are joined by others that do: a
-// schema under two subjects joins these, and so does an id that two schemas were answered
-// with. What is left apart has no subject, schema or id in common, and steps read and write
-// the state of those that they name alone (an id is free if no schema of the state has it,
-// and no other part has that id in any answer). So the state is a product, and orders of the
-// parts can be merged: the history is linearizable if and only if each part is.
+// registryParts partitions a registry history where that is sound. Two operations are in the same part if they name
+// the same subject, schema or id, directly or transitively: a schema under two subjects joins them, and so does an
+// id returned for two schemas. Different parts share no subject, schema or id, and a step reads and writes only the
+// state of those that it names (an id is free if no schema in the state has it, and no other part has that id in
+// any response). The state is therefore a product, and the orders of the parts can be merged: the history is
+// linearizable if and only if each part is.
 //
-// Neither subjects alone nor ids alone would do. By subjects, an id that two schemas of two
-// subjects have would pass. By ids, nothing would be asked of versions, and a registration
-// whose answer nobody saw would be of no part.
+// Partitioning by subject alone would accept one id for two schemas of different subjects. Partitioning by id alone
+// would not check versions, and a registration without a response would belong to no part.
 func registryParts(ops []ObjectOp) []string {
 	parent := make(map[string]string)
 	root := func(x string) string {

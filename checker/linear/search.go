@@ -192,7 +192,7 @@ func (m *logModel) step(s State, op *Op) (State, bool) {
 		case m.opt.Whole:
 			return s, true // it never took effect
 		default:
-			// The lowest offset that it can have leaves most to what follows.
+			// The lowest possible offset leaves the most room for later operations.
 			for offset = max(s.End, m.opt.logEnd()); m.opt.Gaps && m.owned[offset]; offset++ {
 			}
 		}

@@ -19,7 +19,7 @@ type sweep struct {
 	way   []int32
 }
 
-// plain says whether all operations read one value, or write one whatever was there.
+// plain reports whether every operation reads one value or writes one unconditionally.
 func (o *order) plain() bool {
 	return !slices.ContainsFunc(o.kinds, func(k kind) bool { return !k.writes && (!k.reads || k.sees == 0) })
 }
@@ -47,7 +47,7 @@ func newSweep(o *order) *sweep {
 func (s *sweep) read(v uint32) int32  { return s.alike.next[len(s.ops)+2*int(v)] }
 func (s *sweep) write(v uint32) int32 { return s.alike.next[len(s.ops)+2*int(v)+1] }
 
-// called says whether i is an operation, and was called by a time.
+// called reports whether i is a valid operation that was called by the given time.
 func (s *sweep) called(i int32, by int64) bool { return int(i) < len(s.ops) && s.ops[i].Call <= by }
 
 func (s *sweep) done() bool { return s.ends.first() == s.ends.end() }
@@ -68,7 +68,8 @@ func (s *sweep) undo(n int) {
 	s.way = s.way[:n]
 }
 
-// from says whether what is left has an order behind a block of a value that began at a time.
+// from reports whether the remaining operations can be ordered after a block of one value that began at the given
+// time.
 func (s *sweep) from(state uint32, began int64) bool {
 	for !s.done() && s.called(s.read(state), s.now()) {
 		s.do(s.read(state))
@@ -113,8 +114,8 @@ func (s *sweep) block(write int32, v uint32, at int64) bool {
 	return true
 }
 
-// lasts says whether a block may go on until another read of its value is called: all that returns
-// earlier can have been before it. Else it gains nothing by going on.
+// lasts reports whether a block can extend until the next read of its value is called, that is, whether every
+// operation that returns earlier can precede the block. Otherwise extending it gains nothing.
 func (s *sweep) lasts(state uint32, began int64) bool {
 	read := s.read(state)
 	if !s.called(read, never) {
@@ -128,7 +129,7 @@ func (s *sweep) lasts(state uint32, began int64) bool {
 	return true
 }
 
-// returns says whether a value can be written again before any read of it is over.
+// returns reports whether a value can be written again before any read of it returns.
 func (s *sweep) returns(v uint32) bool {
 	write := s.write(v)
 	for i := s.read(v); s.called(i, never) && !s.called(write, s.ops[i].Call); i = s.alike.next[i] {
@@ -139,8 +140,8 @@ func (s *sweep) returns(v uint32) bool {
 	return true
 }
 
-// refuted says whether the writes have no order even with the reads of one stretch of time alone.
-// Then they have none with all, and the choices before that stretch need not be tried.
+// refuted reports whether the writes have no order even with only the reads of one time interval. In that case they
+// have none with all reads, and the choices before that interval need not be tried.
 func (o *order) refuted(in insight) bool {
 	const stretches = 16 // each is tried with the next
 	var reads, writes []porcupine.Operation

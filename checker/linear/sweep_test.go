@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// overlapping is what clients saw of one key, where each operation lasts as long as some width others.
+// overlapping returns a history of one key in which each operation overlaps about width others.
 func overlapping(r *rand.Rand, n, values int, width int64, kinds ...KeyValueKind) (ops []ObjectOp) {
 	key := KeyValue()
 	state := key.Init
@@ -26,7 +26,7 @@ func overlapping(r *rand.Rand, n, values int, width int64, kinds ...KeyValueKind
 	return ops
 }
 
-// Of true histories with one value changed, the sweep says what porcupine says.
+// The sweep agrees with porcupine on valid histories with one value changed.
 func TestSweepAgreesWithPorcupine(t *testing.T) {
 	r, key := rand.New(rand.NewPCG(7, 8)), KeyValue()
 	verdicts := map[Verdict]int{}

@@ -1,18 +1,18 @@
 package linear
 
-// window is the part of the order that must be searched: what its holes hold is
-// not known, and digests depend on it.
+// window is the part of the order that must be searched: the contents of its holes are unknown, and digests depend
+// on them.
 type window struct {
 	start    State // the log at the first hole
 	from, to int   // places[from:to]
-	bound    int64 // earliest return of what follows the window
+	bound    int64 // earliest return of the operations after the window
 }
 
 // values walks forward and demands that every read saw the records below its
 // end. Where a digest follows holes that an append of unknown outcome may fill,
 // it leaves a window to the search.
 func (c *check) values() *Violation {
-	lastView := -1 // the last place whose view of the log depends on what fills holes
+	lastView := -1 // the last position whose view of the log depends on the contents of holes
 	if len(c.holes) > 0 && len(c.free) > 0 && !(c.opt.Gaps && c.byReads) {
 		for n, p := range c.order {
 			if c.sawDigest(p) || c.opt.Gaps && c.ops[p.op].Kind == Read && c.ops[p.op].Saw != 0 {
@@ -69,8 +69,8 @@ func (c *check) values() *Violation {
 	if c.window == nil {
 		return nil
 	}
-	// To the read whose digest ends the last of these holes. Holes behind it can be
-	// filled whatever is chosen here: what fits a hole fits every later one.
+	// The window ends at the read whose digest covers the last of these holes. Later holes can be filled
+	// independently of the choices here, since an append that fits a hole fits every later one.
 	return c.closeWindow(digestAt + 1)
 }
 

@@ -2,7 +2,7 @@ package report
 
 import "strings"
 
-// Legend ends the heading of a counterexample, for those who are shown names of steps and fields.
+// Legend ends the heading of a counterexample with the explanation of step and field names.
 func (p *Printer) Legend(v *Violation, legend string) {
 	if told := p.Brief && len(v.Trace) > 1 && v.Trace[1].Sentence != "" && len(v.Because) > 0; !told && legend != "" {
 		p.paragraph("  ", "("+legend+")")
@@ -19,8 +19,8 @@ func (p *Printer) Way(trace []TraceStep) {
 	}
 }
 
-// Violates says what is wrong at the end of a behaviour: if the specification does not, its
-// last state has to.
+// Violates writes why the last state violates the property. If the specification gives no explanation, it writes
+// the state.
 func (p *Printer) Violates(v *Violation) {
 	if !p.Brief {
 		p.Line("\n  violates %s (%s)%s", v.Name(), v.Kind, Prefixed(": ", v.Doc))

@@ -17,8 +17,7 @@ func (c Change) String() string {
 	}
 }
 
-// Changes lists what differs, in the order of the fields of before; what only
-// after has comes last.
+// Changes lists the fields that differ, in the order of before. Fields that only after has come last.
 func Changes(before, after []contract.Field) []Change {
 	now := make(map[string]string, len(after))
 	for _, f := range after {

@@ -14,8 +14,8 @@ func NewColumns(w io.Writer) *tabwriter.Writer {
 	return tabwriter.NewWriter(&trimmer{w: w}, 0, 0, 2, ' ', 0)
 }
 
-// TextOrJSON is for what is written either as text or as lines of JSON: write both, and the one
-// that is not asked for is thrown away.
+// TextOrJSON returns a text writer and a JSON lines encoder. Callers write to both; the output that was not
+// selected is discarded.
 func TextOrJSON(w io.Writer, asJSON bool) (text io.Writer, lines *json.Encoder) {
 	if asJSON {
 		return io.Discard, json.NewEncoder(w)

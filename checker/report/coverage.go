@@ -6,24 +6,22 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Coverage is what a run did with each action, where its time went, and what the
-// model may have left out without anybody noticing.
+// Coverage reports the use and cost of each action, and behaviour that the model may exclude unintentionally.
 type Coverage struct {
 	Actions []ActionCoverage `json:"actions"`
 	// The rest of the time: Table is the insertion of states, with the judging of new
 	// ones; Idle the search for steps of states, after the last that was found.
 	TableShare float64 `json:"table_share"`
 	IdleShare  float64 `json:"idle_share"`
-	// Sampled says how many states were timed.
+	// Sampled is the number of states that were timed.
 	Sampled uint64 `json:"sampled_states"`
-	// Guards has what the specification counted of its named guards, over the distinct
-	// local states that were reached, once each.
+	// Guards holds the specification's counts for its named guards. Each distinct local state is counted once.
 	Guards []contract.GuardCount `json:"guards,omitempty"`
-	// Warnings are what may make a verdict hold for want of behaviour.
+	// Warnings list reasons why a property may hold vacuously.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// ActionCoverage is what became of one action.
+// ActionCoverage holds the counts of one action.
 type ActionCoverage struct {
 	Name string `json:"name"`
 	// Enabled counts states in which a step of the action was taken, Taken the steps,
@@ -43,7 +41,7 @@ type ActionCoverage struct {
 	TableShare float64 `json:"table_share"`
 }
 
-// coverage writes what a run covered.
+// coverage writes the coverage of a run.
 func (p *Printer) coverage(c *Coverage) {
 	if c == nil {
 		return
@@ -71,7 +69,7 @@ func (p *Printer) coverage(c *Coverage) {
 	}
 }
 
-// Warn says what may be vacuous: only a run that came to its end can.
+// Warn adds warnings about vacuous results. It does so only for a complete run.
 func (c *Coverage) Warn(info *contract.Info, r *Result) {
 	if r.Status == Limit || r.Partial {
 		c.Warnings = append(c.Warnings, "the run did not come to its end: what was not met may be met later")

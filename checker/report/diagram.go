@@ -8,24 +8,24 @@ import (
 	"io"
 )
 
-// Behaviour is what a run found, to be drawn as a sequence diagram: a lifeline for each
-// process, time downwards, an arrow for each message from the step that sends it to
-// the step that takes it, and beside the lifelines what each step changed.
+// Behaviour is a counterexample or witness to draw as a sequence diagram. Each process has a lifeline, and time
+// runs downwards. An arrow leads from the step that sends a message to the step that receives it. The changes of
+// each step appear next to the lifelines.
 type Behaviour struct {
-	// Title says what the behaviour is, Legend explains notation in it.
+	// Title names the behaviour. Legend explains its notation.
 	Title, Legend string
 	// Processes names the lifelines, as Result.Processes.
 	Processes []string
 	Trace     []TraceStep
 	// Loop, if not nil, is the state from which the behaviour repeats for ever.
 	Loop *int
-	// Verdict is what the behaviour shows; Bad says that it should not.
+	// Verdict is the conclusion. Bad marks a violation.
 	Verdict []string
 	Bad     bool
 }
 
-// Behaviours has one for each counterexample, or for the witness. The title says which
-// model and variant the result is of; it may be empty.
+// Behaviours returns one Behaviour for each counterexample, or one for the witness. The title names the model and
+// variant; it may be empty.
 func (r *Result) Behaviours(title string) []Behaviour {
 	title = cmp.Or(title, r.Spec)
 	list := Counterexamples(title, r.Legend, r.Processes, r.Violations)

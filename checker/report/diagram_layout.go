@@ -49,8 +49,8 @@ type drawing struct {
 	VerdictY      int
 	VerdictHeight int
 	End           []drawnArrow // messages that are still in flight
-	States        []drawnState // for the page, as is what follows
-	About         []string     // what the behaviour shows
+	States        []drawnState // this field and the following are for the HTML page
+	About         []string     // the verdict
 	Notation      string
 }
 
@@ -58,7 +58,7 @@ type drawnLine struct {
 	Name      string
 	X, Y1, Y2 int
 	Width     int
-	Notes     bool // the column of what belongs to no process
+	Notes     bool // whether there is a column for global fields
 }
 
 // drawnStep is a state and the step that led to it.
@@ -78,7 +78,7 @@ type DrawnCard struct {
 	Class               string
 }
 
-// drawnText is a line of text; Full is what it stands for, if it was cut.
+// drawnText is a line of text. Full is the complete text if the line was truncated.
 type drawnText struct {
 	X, Y int
 	Runs []drawnRun
@@ -135,11 +135,11 @@ type artist struct {
 	d        *Behaviour
 	out      *drawing
 	card     int // width of a card
-	notes    int // width of the column of what belongs to no process, 0: none
+	notes    int // width of the column for global fields; 0 if there is none
 	columns  int
 	y        int
 	flight   []*inFlight
-	messages bool // steps say which messages they take and send
+	messages bool // steps report the messages that they receive and send
 }
 
 func draw(behaviour *Behaviour) *drawing {
@@ -204,7 +204,7 @@ func (a *artist) owner(path string) (process int, name string) {
 	return process, name
 }
 
-// changeText is what became of a field, as a line.
+// changeText formats the change of a field as one line.
 func changeText(name string, c Change) drawnText {
 	switch {
 	case c.Old == "":
@@ -225,7 +225,7 @@ func (t drawnText) String() string {
 	return b.String()
 }
 
-// fields of state n, by process; those of nobody under -1.
+// fields returns the fields of state n by process. Global fields have the key -1.
 func (a *artist) fields(n int) map[int][]drawnText {
 	by := map[int][]drawnText{}
 	for _, f := range a.d.Trace[n].Fields {
@@ -238,7 +238,8 @@ func (a *artist) fields(n int) map[int][]drawnText {
 	return by
 }
 
-// changes of step n, by process; those of nobody under -1. Of the first state, all.
+// changes returns the changes of step n by process, or all fields for the first state. Global fields have the key
+// -1.
 func (a *artist) changes(n int) map[int][]drawnText {
 	if n == 0 {
 		return a.fields(0)
@@ -254,7 +255,7 @@ func (a *artist) changes(n int) map[int][]drawnText {
 	return by
 }
 
-// measure chooses the widths of cards and notes by what they hold.
+// measure chooses the widths of cards and notes from their contents.
 func (a *artist) measure() {
 	card, notes := 0, 0
 	for n, s := range a.d.Trace {
@@ -352,7 +353,7 @@ func (a *artist) whole(n int) {
 	})
 }
 
-// step places state n and what led to it.
+// step lays out state n and the step that led to it.
 func (a *artist) step(n int) {
 	s, changes := &a.d.Trace[n], a.changes(n)
 	a.row(n, changes, func(row *drawnStep) {
@@ -417,8 +418,7 @@ func (a *artist) placeNotes(row *drawnStep, lines []drawnText, y int) int {
 	return y + c.Height
 }
 
-// broken puts what became of a field on a second line if it does not fit the first,
-// and cuts what does not fit then.
+// broken wraps a field's new value onto a second line if it does not fit, and truncates it if necessary.
 func broken(lines []drawnText, room int) []drawnText {
 	var out []drawnText
 	for _, t := range lines {
@@ -475,7 +475,7 @@ func (a *artist) state(n int) drawnState {
 	for _, f := range s.Fields {
 		out.Fields = append(out.Fields, field(f.Path, f.Value))
 	}
-	for _, c := range gone { // after what is left of its part
+	for _, c := range gone { // after the remaining fields of its part
 		f := field(c.Path, "")
 		at := len(out.Fields)
 		for at > 0 && out.Fields[at-1].Part != f.Part {
@@ -489,7 +489,7 @@ func (a *artist) state(n int) drawnState {
 	return out
 }
 
-// end draws what stands below the last step.
+// end draws the area below the last step.
 func (a *artist) end() {
 	for i := range a.out.Lifelines {
 		a.out.Lifelines[i].Y2 = a.y - drawGap
@@ -526,7 +526,7 @@ func (a *artist) loop() {
 	}
 }
 
-// What the template would have to compute.
+// Helpers for the template.
 
 func (o *drawing) LegendY(i int) int { return drawMargin + 2*drawLine + 2 + i*drawLine }
 func (o *drawing) NumberX() int      { return drawMargin + drawNumbers - 14 }

@@ -31,8 +31,8 @@ func (a *artist) enter(f *inFlight) {
 	a.flight = append(a.flight, f)
 }
 
-// receive draws the way of a message that a step takes or, if fate is set, what
-// became of it. It stays in flight if it is kept.
+// receive draws the arrow of a message that a step receives or, if fate is set, its loss or duplication. A kept
+// message stays in flight.
 func (a *artist) receive(row *drawnStep, part *InnerStep, fate, kept bool) {
 	y := a.y + drawBand - 6
 	var f *inFlight // of several with this text the one that was sent first
@@ -48,7 +48,7 @@ func (a *artist) receive(row *drawnStep, part *InnerStep, fate, kept bool) {
 	}
 	arrow := drawnArrow{Label: part.Message, LabelY: y - 6, Mark: "head", MarkY: y}
 	switch {
-	case f == nil && fate: // sent before the behaviour begins, and nobody knows where
+	case f == nil && fate: // sent before the first state, by an unknown process
 		x := drawMargin + drawNumbers
 		arrow.Path, arrow.MarkX = fmt.Sprintf("M%d %dh40", x, y), x+40
 		arrow.label(a, x, x+40)
@@ -114,7 +114,7 @@ func (r *drawnArrow) label(a *artist, x1, x2 int) {
 	r.LabelX = max(drawMargin+drawNumbers, min((x1+x2-width)/2, a.out.Width-drawMargin-width))
 }
 
-// stillInFlight draws the messages that nobody has taken in the end.
+// stillInFlight draws the messages that are still in flight in the last state.
 func (a *artist) stillInFlight() {
 	for _, f := range a.flight {
 		y := a.y + 16

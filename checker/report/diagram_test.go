@@ -121,8 +121,8 @@ func TestDiagramGolden(t *testing.T) {
 	golden(t, "grid.svg", svg.Bytes())
 }
 
-// Whatever the behaviour: cards do not cover each other, every message is drawn from
-// where it was sent, everything is inside the picture, and the picture is XML.
+// For any behaviour, cards do not overlap, every arrow starts at its sender, everything is inside the picture, and
+// the picture is valid XML.
 func TestDiagramsAreLaidOut(t *testing.T) {
 	systems := []*sample.Relay{
 		busyRelay(),
@@ -157,7 +157,7 @@ func TestDiagramsAreLaidOut(t *testing.T) {
 				arrows += len(s.Arrows)
 				for _, a := range append(s.Arrows, out.End...) {
 					if strings.HasSuffix(a.Label, " 7") {
-						continue // in flight from the first, and nobody knows who sent it
+						continue // in flight initially, with an unknown sender
 					}
 					assert.Contains(t, a.Path, "V", "system %d, seed %d, step %d: nobody sent %s", i, seed, n, a.Label)
 					assert.GreaterOrEqual(t, a.LabelX, 0)

@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// Explanation says what a verdict rests on: what was not covered, and why.
+// Explanation describes the scope of a verdict: the behaviour that was not covered, and why.
 type Explanation struct {
-	// Complete says that every reachable state was looked at.
+	// Complete reports that every reachable state was visited.
 	Complete bool `json:"complete"`
-	// Cuts has every limit of the model, and what it kept from being taken.
+	// Cuts lists every bound of the model, with the actions that it disabled.
 	Cuts []Cut `json:"cuts"`
-	// Counted says that Cut.Actions was counted: in a breadth-first run of a
-	// specification that says why steps are refused.
+	// Counted reports that Cut.Actions is valid. That needs a breadth-first run of a specification that names its
+	// failing guards.
 	Counted bool `json:"counted"`
 	// Never has the actions that were not taken.
 	Never []NeverTaken `json:"never,omitempty"`
 	// Hides is Info.Hides: behaviours that the model leaves out silently.
 	Hides []string `json:"hides,omitempty"`
-	// Notes say in sentences how far the verdict goes.
+	// Notes describe the limits of the verdict.
 	Notes []string `json:"notes"`
 }
 
@@ -28,8 +28,7 @@ type Cut struct {
 	Actions []ActionCut `json:"actions,omitempty"`
 }
 
-// ActionCut says in how many states a limit, and nothing else, kept an instance of an
-// action from being taken.
+// ActionCut counts the states in which only a bound disabled an instance of an action.
 type ActionCut struct {
 	Name   string `json:"name"`
 	States uint64 `json:"states"`
@@ -49,7 +48,7 @@ type OneShort struct {
 	Guard   string `json:"guard"`
 }
 
-// explanation writes what a verdict rests on.
+// explanation writes the scope of a verdict.
 func (p *Printer) explanation(x *Explanation) {
 	p.Line("")
 	p.Line("  what was covered, and what was not")
@@ -141,7 +140,7 @@ type Witness struct {
 	Trace    []TraceStep `json:"trace"`
 }
 
-// witnesses writes the behaviours that reach what was to be reached.
+// witnesses writes the behaviours that satisfy reachability properties.
 func (p *Printer) witnesses(r *Result) {
 	for _, w := range r.Witnesses {
 		p.Line("")

@@ -22,14 +22,14 @@ import (
 // variables by the part of their path before the first dot, as records of the rest.
 // Messages in flight are a map from their text to the number of copies.
 
-// itfMeta is what the format allows beside variables.
+// itfMeta is the key of metadata in ITF.
 const itfMeta = "#meta"
 
 // NetworkPart begins the paths of messages in flight.
 const NetworkPart = "network"
 
-// WriteITF writes the behaviour in the Informal Trace Format. Each state says in its
-// metadata which step led to it.
+// WriteITF writes the behaviour in the Informal Trace Format. The metadata of each state names the step that led to
+// it.
 func (d *Behaviour) WriteITF(w io.Writer) error {
 	trace := d.Trace
 	if d.Loop != nil && *d.Loop < len(trace)-1 && slices.Equal(trace[len(trace)-1].Fields, trace[*d.Loop].Fields) {
@@ -137,8 +137,7 @@ func MessagesOf(name string, fields []contract.Field) (bag []contract.Field, ok 
 	return bag, true
 }
 
-// itfScalar is a value as ITF has it: numbers and truth values as such, whatever else
-// as text.
+// itfScalar converts a value for ITF: numbers and booleans keep their type, and everything else is a string.
 func itfScalar(text string) any {
 	switch text {
 	case "true", "false":
@@ -150,9 +149,8 @@ func itfScalar(text string) any {
 	return text
 }
 
-// itfVariableName is the name that a variable has in a model, empty for one of the tools: Quint
-// tells of its choices in mbt::, Apalache of loops in names with __ before them. Quint puts the
-// module before a name.
+// itfVariableName returns the name of a variable in the model, or "" for a tool's own variable: Quint's mbt::
+// choices, and Apalache's loop variables with the prefix __. It removes the module prefix that Quint adds.
 func itfVariableName(name string) string {
 	if name == itfMeta || strings.HasPrefix(name, "mbt::") || strings.HasPrefix(name, "__") {
 		return ""
@@ -168,12 +166,12 @@ const (
 	maxITFNumber = 10_000 // bytes of a number, or of a variant without a value
 )
 
-// ITF is a behaviour that was read: what it says of each state.
+// ITF is a parsed behaviour: the recorded values of each state.
 type ITF struct {
 	// States have, for each, the values that it gives, by path and in order.
 	States [][]contract.Field
-	// Network has, for each state that gives all messages in flight, what they are,
-	// with the number of copies; nil for the others.
+	// Network has, for each state that records all messages in flight, the messages and their copy counts. It is
+	// nil for the other states.
 	Network [][]contract.Field
 	// Loop is the state that follows the last one, if any.
 	Loop *int
@@ -300,7 +298,7 @@ func ReadITF(r io.Reader, only ...string) (*ITF, error) {
 	return out, nil
 }
 
-// jsonError says where.
+// jsonError adds the position to a JSON error.
 func jsonError(err error) error {
 	var syntax *json.SyntaxError
 	var typed *json.UnmarshalTypeError
@@ -404,7 +402,7 @@ func itfRecord(raw json.RawMessage) (map[string]json.RawMessage, error) {
 	})
 }
 
-// itfSort is what Apalache puts behind a value of an uninterpreted type, as in A_OF_NODE.
+// itfSort matches the suffix that Apalache adds to a value of an uninterpreted type, as in A_OF_NODE.
 var itfSort = regexp.MustCompile(`^(.+)_OF_[A-Z_][A-Z0-9_]*$`)
 
 // itfText is a scalar as a description has it; ok is false for anything else.
@@ -454,14 +452,14 @@ func itfText(raw json.RawMessage) (text string, ok bool, err error) {
 	return n.String(), true, nil
 }
 
-// isITFUnit says whether the value of a variant stands for none. Quint writes an empty tuple, in
-// earlier versions an empty record, and Apalache a text or a variant of its own.
+// isITFUnit reports whether the value of a variant is the unit value. Quint writes an empty tuple (an empty record
+// in earlier versions), and Apalache a string or a variant of its own.
 func isITFUnit(raw json.RawMessage) bool {
 	if len(raw) > 100 {
 		return false
 	}
 	var value any
-	json.Unmarshal(raw, &value) // it is part of what was read
+	json.Unmarshal(raw, &value) // already parsed once, so valid
 	switch v := value.(type) {
 	case string:
 		return v == "U_OF_UNIT"

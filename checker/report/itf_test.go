@@ -21,7 +21,7 @@ func itfOf(t *testing.T, b report.Behaviour) string {
 	return out.String()
 }
 
-// What is written is read back as the same states, by both engines, and is accepted.
+// A written trace reads back as the same states and is accepted, with both engines.
 func TestITFRoundTrip(t *testing.T) {
 	seeds := uint64(20)
 	if testing.Short() {

@@ -5,19 +5,18 @@ import (
 	"strings"
 )
 
-// Memory is what the store of a search took, in bytes, at the end of that level at
-// which it was most. What the engine remembers of a model's steps, and the
-// collector's slack, come on top.
+// Memory is the size of the state store in bytes, at the end of the level where it was largest. It excludes the
+// engine's step caches and garbage collector overhead.
 type Memory struct {
 	// Tables has the fingerprints, or the places of states that are kept.
 	Tables uint64 `json:"tables"`
-	// Filter is what tells which fingerprints may be on disk, Suspects the states
-	// that wait until they are looked up there.
+	// Filter is the size of the filter for fingerprints on disk. Suspects is the size of the states that await a
+	// lookup on disk.
 	Filter   uint64 `json:"filter,omitempty"`
 	Suspects uint64 `json:"suspects,omitempty"`
 	// Frontier has the states to be expanded.
 	Frontier uint64 `json:"frontier"`
-	// Parents is what counterexamples are rebuilt from.
+	// Parents is the size of the data from which counterexamples are rebuilt.
 	Parents uint64 `json:"parents"`
 	// States has all states, if the search is exact.
 	States uint64 `json:"states,omitempty"`
@@ -30,7 +29,7 @@ func (m *Memory) Total() uint64 {
 	return m.Tables + m.Filter + m.Suspects + m.Frontier + m.Parents + m.States
 }
 
-// text says what was used, and how much of it for each state.
+// text formats the memory use, in total and per state.
 func (m *Memory) text(distinct uint64) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "memory %s", mib(m.Total()))
@@ -53,6 +52,5 @@ func (m *Memory) text(distinct uint64) string {
 
 func mib(n uint64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }
 
-// fewStates is up to where the least tables are most of what is held, and what it
-// comes to for each state says nothing.
+// fewStates is the count below which the minimum table sizes dominate, so that bytes per state are not meaningful.
 const fewStates = 100_000

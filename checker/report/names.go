@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// Unknown is the error for a name that is not among those known: it lists them, and
-// says which is nearest.
+// Unknown returns the error for an unknown name. It lists the known names and suggests the nearest.
 func Unknown(kind, name string, known []string) error {
 	if len(known) == 0 {
 		return fmt.Errorf("unknown %s %q; there are none", kind, name)
@@ -17,8 +16,7 @@ func Unknown(kind, name string, known []string) error {
 	return fmt.Errorf("unknown %s %q%s Known: %s", kind, name, hint, strings.Join(known, ", "))
 }
 
-// Nearest is the known name that is most like a name, whatever the case of its letters;
-// empty if none is near.
+// Nearest returns the known name most similar to name, ignoring case, or "" if none is close.
 func Nearest(name string, known []string) string {
 	best, least := "", max(2, len(name)/3)+1
 	for _, k := range known {

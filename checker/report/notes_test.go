@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/sample"
 )
 
-// A violation says what it leaves open: what else is violated, and whether it does harm.
+// A violation's report states its limits: other properties may be violated, and the violation may be harmless.
 func TestWhatAViolationLeavesOpen(t *testing.T) {
 	const ended, harmless = "-keep-going shows which other properties", "this model shows no harm"
 	for _, c := range []struct {
@@ -35,7 +35,7 @@ func TestWhatAViolationLeavesOpen(t *testing.T) {
 	}
 }
 
-// The legend comes before the steps that it explains, and not between what they violate.
+// The legend comes before the steps that it explains.
 func TestLegendComesFirst(t *testing.T) {
 	r, err := explore.Run(newGrid(sample.Grid{Side: 9, Wall: 5}), explore.Options{})
 	require.NoError(t, err)

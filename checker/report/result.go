@@ -15,7 +15,7 @@ const (
 	Holds Status = "holds"
 	// Violated: at least one property is violated.
 	Violated Status = "violated"
-	// Limit: the run ended before the end, and what it saw violates nothing.
+	// Limit means that a limit ended the run before it found a violation.
 	Limit Status = "limit"
 	// Found and Absent are the answers of Find.
 	Found  Status = "found"
@@ -24,7 +24,7 @@ const (
 	Vacuous Status = "vacuous"
 )
 
-// ExitCode is what a command that did the run returns: 0, 1 or 3.
+// ExitCode returns the exit code for the status: 0, 1 or 3.
 func (s Status) ExitCode() int {
 	switch s {
 	case Holds, Found, NoViolation:
@@ -48,23 +48,23 @@ const (
 	DepthFirst Order = "depth first"
 )
 
-// Result is what a run found. All counts but those of time and memory are the
-// same whatever the number of workers, unless Partial is set.
+// Result is the result of a run. Unless Partial is set, all counts except time and memory are independent of the
+// number of workers.
 type Result struct {
 	Spec string `json:"spec"`
 	// Processes names the processes of the specification.
 	Processes []string `json:"processes,omitempty"`
 	Legend    string   `json:"legend,omitempty"`
 	Status    Status   `json:"status"`
-	// LimitedBy says what ended the run if Status is Limit.
+	// LimitedBy names the limit that ended the run if Status is Limit.
 	LimitedBy string `json:"limited_by,omitempty"`
 	// Vacuity says why nothing was checked if Status is Vacuous.
 	Vacuity string `json:"vacuity,omitempty"`
 	// Checkpoint is the one to go on from, if there is one and the run was ended.
 	Checkpoint *SavedAt `json:"checkpoint,omitempty"`
-	// Question is what Find was asked.
+	// Question is the question passed to Find.
 	Question string `json:"question,omitempty"`
-	// Partial says that the last level was not explored to its end.
+	// Partial reports that the last level was not fully explored.
 	Partial bool `json:"partial,omitempty"`
 
 	// Order is that of the search. Only a breadth-first one has levels, and
@@ -77,9 +77,8 @@ type Result struct {
 	Distinct  uint64 `json:"distinct"`
 	Generated uint64 `json:"generated"`
 	Initial   uint64 `json:"initial"`
-	// Symmetry is the number of permutations that states were explored up to, and
-	// Unreduced the number of states that Distinct stands for; 0 if the
-	// specification cannot tell.
+	// Symmetry is the size of the symmetry group. Unreduced is the number of states that Distinct represents, or 0
+	// if the specification cannot compute it.
 	Symmetry  int    `json:"symmetry,omitempty"`
 	Unreduced uint64 `json:"unreduced,omitempty"`
 	// Projected counts states that differ in more than budget counters.
@@ -105,7 +104,7 @@ type Result struct {
 	// Violations has one counterexample for each violated property, the
 	// shortest; that which counts most comes first.
 	Violations []Violation `json:"violations,omitempty"`
-	// Coverage is what actions and guards did, if that was asked for.
+	// Coverage holds the counts of actions and guards, if requested.
 	Coverage *Coverage `json:"coverage,omitempty"`
 	// Witnesses are shortest ways to Sometimes properties, if they were asked for.
 	Witnesses []Witness `json:"witnesses,omitempty"`
@@ -121,7 +120,7 @@ type Result struct {
 	TableBytes uint64  `json:"table_bytes"`
 	Memory     Memory  `json:"memory"`
 
-	// Explanation says what the verdict rests on, if Options.Explain asks for it.
+	// Explanation describes the scope of the verdict, if Options.Explain is set.
 	Explanation *Explanation `json:"explanation,omitempty"`
 
 	Nearest [64][]TraceStep `json:"-"` // of a question: the way to the nearest state of each answer
@@ -145,8 +144,8 @@ type ActionCount struct {
 	Within uint64 `json:"within,omitempty"`
 }
 
-// BoundCount says in how many states a bound of the model kept a step from
-// being taken. For a budget: in how many states it was used up.
+// BoundCount counts the states in which a bound of the model disabled a step or, for a budget, in which it was used
+// up.
 type BoundCount struct {
 	Name   string `json:"name"`
 	Kind   string `json:"kind"` // "bound", "budget", "in flight"
@@ -159,8 +158,7 @@ type PropertyResult struct {
 	Name     string `json:"name"`
 	Kind     string `json:"kind"` // "invariant", "always", "sometimes"
 	Restates string `json:"restates,omitempty"`
-	// Verdict is "holds", "violated", "reached", "never", or "open" if the run
-	// ended too early to say.
+	// Verdict is "holds", "violated", "reached", "never", or "open" if the run ended before it was decided.
 	Verdict string `json:"verdict"`
 }
 
@@ -172,7 +170,7 @@ type Violation struct {
 	Doc      string      `json:"doc,omitempty"`
 	Restates string      `json:"restates,omitempty"`
 	Trace    []TraceStep `json:"trace"`
-	// Because says which part of the property fails, and of whom.
+	// Because names the part of the property that fails, and the processes involved.
 	Because []string `json:"because,omitempty"`
 	// Loop, of a liveness property, is the state of Trace that the last one equals:
 	// the behaviour repeats from there for ever. If it is the last one itself,
@@ -195,7 +193,7 @@ type TraceStep struct {
 	// Step is the step in words, Message the message that it took.
 	Step    string `json:"step"`
 	Message string `json:"message,omitempty"`
-	// Kept says that the message is still in flight afterwards.
+	// Kept reports that the message is still in flight afterwards.
 	Kept bool `json:"kept,omitempty"`
 	// Sends are the messages that the step puts in flight or, if the environment
 	// took it, those that Message became. Inner parts list their own.
@@ -204,7 +202,7 @@ type TraceStep struct {
 	// OneShort are steps that a single guard refuses in this state; only at the end of
 	// a counterexample, and with Options.Explain.
 	OneShort []OneShort `json:"one_short,omitempty"`
-	// Sentence says the step in plain words, with who took it, if the specification can.
+	// Sentence describes the step and its actor in plain words, if the specification provides that.
 	Sentence string `json:"-"`
 	// State is the value of type S; Fields describe it.
 	State  any              `json:"-"`
@@ -218,7 +216,7 @@ type InnerStep struct {
 	Instance contract.Instance `json:"instance"`
 	Step     string            `json:"step"`
 	Message  string            `json:"message"`
-	// Lost says that the message was lost, and no step taken.
+	// Lost reports that the message was lost and no action was taken.
 	Lost  bool   `json:"lost,omitempty"`
 	Sends []Sent `json:"sends,omitempty"`
 }
@@ -229,7 +227,7 @@ type Sent struct {
 	To      int    `json:"to"`
 }
 
-// Caught says that a property is violated that does not restate a guard.
+// Caught reports whether a property is violated that does not merely restate a guard.
 func (r *Result) Caught() bool {
 	return len(r.Violations) > 0 && r.Violations[0].Restates == ""
 }
@@ -269,11 +267,11 @@ func (r *Result) Rate() float64 {
 // Elapsed is the time that the run took.
 func (r *Result) Elapsed() time.Duration { return time.Duration(r.Seconds * float64(time.Second)) }
 
-// NoViolation is how a simulation ends that did what it was asked to and saw no
-// property violated. It proves nothing about the states that it did not come by.
+// NoViolation is the status of a simulation that completed without a violation. It proves nothing about the states
+// that were not visited.
 const NoViolation Status = "no violation seen"
 
-// SavedAt says where a checkpoint is, and which level is the next to be expanded.
+// SavedAt holds the location of a checkpoint and the next level to expand.
 type SavedAt struct {
 	Dir      string `json:"dir"`
 	Depth    int    `json:"depth"`

@@ -10,18 +10,16 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// WriteText writes the result for a reader: the verdict, counterexamples, what
-// was counted, and what was not covered.
+// WriteText writes the full report: the verdict, counterexamples, counts, and the limits of the coverage.
 func (r *Result) WriteText(w io.Writer) error { return r.write(&Printer{W: w}) }
 
-// WriteBrief writes the result for somebody who sees it for the first time: of a behaviour a
-// line for each step, in plain words if the specification has them, and what came of it.
-// A result without a behaviour is written as by [Result.WriteText].
+// WriteBrief writes a short report: one line for each step of a behaviour, in plain words if the specification
+// provides them, and the verdict. A result without a behaviour is written as by [Result.WriteText].
 func (r *Result) WriteBrief(w io.Writer) error {
 	return r.write(&Printer{W: w, Brief: r.HasBehaviour()})
 }
 
-// HasBehaviour says whether there is a counterexample or a witness.
+// HasBehaviour reports whether there is a counterexample or a witness.
 func (r *Result) HasBehaviour() bool { return len(r.Violations)+len(r.Witness)+len(r.Witnesses) > 0 }
 
 func (r *Result) write(p *Printer) error {
@@ -83,7 +81,7 @@ func Prefixed(prefix, s string) string {
 	return prefix + s
 }
 
-// Taken says a step with who took it and the message that it took, where there are such.
+// Taken formats a step with its actor and the received message, if any.
 func Taken(actor, step, message string) string {
 	if actor != "" {
 		step = actor + ": " + step
@@ -91,15 +89,15 @@ func Taken(actor, step, message string) string {
 	return step + Prefixed("  <- ", message)
 }
 
-// WriteTrace writes a behaviour: a line for each step, then what it changed.
+// WriteTrace writes a behaviour: a line for each step, followed by its changes.
 func WriteTrace(w io.Writer, trace []TraceStep) error {
 	p := &Printer{W: w}
 	p.Trace(trace)
 	return p.Err
 }
 
-// WriteLasso writes a behaviour whose last state is state loop once more, so that what
-// follows that state goes on for ever; if it is the last itself, nothing happens any more.
+// WriteLasso writes a behaviour whose last state equals state loop, so that the steps after that state repeat
+// forever. If loop is the last state, the behaviour stutters there.
 func WriteLasso(w io.Writer, trace []TraceStep, loop int) error {
 	p := &Printer{W: w}
 	p.Behaviour(trace, &loop)
@@ -122,7 +120,7 @@ func (p *Printer) Line(format string, args ...any) {
 
 func (p *Printer) Trace(trace []TraceStep) { p.Behaviour(trace, nil) }
 
-// Behaviour writes the steps, and what happens for ever if there is a loop.
+// Behaviour writes the steps, and the loop if there is one.
 func (p *Printer) Behaviour(trace []TraceStep, loop *int) {
 	for n, s := range trace {
 		if loop != nil && n == *loop+1 {
@@ -232,7 +230,7 @@ func (p *Printer) counts(r *Result) {
 		p.Line("  nothing can happen any more after %s:", StepsText(n-1))
 		p.Trace(r.StuckTrace)
 	}
-	// Beside a behaviour only what bears on it.
+	// With a behaviour, write only the relevant details.
 	brief := r.HasBehaviour()
 	properties := slices.DeleteFunc(slices.Clone(r.Properties), func(c PropertyResult) bool {
 		return brief && c.Verdict != "violated" && (len(r.Witnesses) == 0 || c.Verdict == "reached")
@@ -251,7 +249,7 @@ func (p *Printer) counts(r *Result) {
 	})
 }
 
-// notes say what to know of the run besides its numbers.
+// notes writes the remarks about a run.
 func (p *Printer) notes(r *Result) {
 	if r.Order == DepthFirst && len(r.Violations) > 0 {
 		p.Line("  depth first: a counterexample is the stack, and rarely the shortest; without -order dfs it is")
@@ -304,7 +302,7 @@ func Thousands(n uint64) string {
 	return fmt.Sprintf("%s,%03d", Thousands(n/1000), n%1000)
 }
 
-// Reword says the steps as info has them.
+// Reword rewrites the step's sentences with the wording of info.
 func (t *TraceStep) Reword(info *contract.Info) {
 	t.Step = info.StepText(t.Process, t.Instance)
 	for j := range t.Inner {

@@ -8,11 +8,10 @@ import (
 // Defect is something wrong in the core.
 type Defect struct {
 	Name string
-	// Wrong says what the core does, or no longer does.
+	// Wrong describes the defective behaviour.
 	Wrong string
 	Edits []Edit
-	// Unsimulated says why no simulated run gets to where it matters: then it is for
-	// the tests of the core alone.
+	// Unsimulated explains why no simulated run triggers the defect. Only the core's unit tests can detect it then.
 	Unsimulated string
 	// Bootstrap: it concerns how clusters begin, and simulated controllers are to find it
 	// rather than simulated replicas.
@@ -24,8 +23,8 @@ func (d *Defect) pkg() string { return path.Dir(d.Edits[0].File) }
 
 func in(file, old, new string) Edit { return Edit{"impl/core/" + file, old, new} }
 
-// Core are the defects that are not a flush left out. Where an assertion would stop the replica at
-// once, it is left out too: who overlooks a rule does not assert it.
+// Core lists the defects other than omitted flushes. An assertion that would stop the replica at once is removed
+// too, since a programmer who overlooks a rule does not assert it.
 //
 // One check of the core is not here, since nothing can go wrong without it: that a
 // flush is not older than the latest truncation. A follower truncates only on the

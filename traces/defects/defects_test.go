@@ -20,7 +20,7 @@ func root(t *testing.T) string {
 	return r
 }
 
-// TestTexts: what the tables change is there, once.
+// TestTexts checks that each text that a defect replaces occurs exactly once.
 func TestTexts(t *testing.T) {
 	root := root(t)
 	require.NoError(t, sources{}.apply(root, blind))
@@ -37,7 +37,7 @@ func TestTexts(t *testing.T) {
 	}
 }
 
-// TestSwitches: functions have what defects make of them, and defects are in functions.
+// TestSwitches checks that every defect lies in a function and is compiled into it.
 func TestSwitches(t *testing.T) {
 	dir := t.TempDir()
 	const clean = `package a
@@ -103,7 +103,7 @@ func TestSites(t *testing.T) {
 	require.ErrorContains(t, err, "twice")
 }
 
-// TestApply: a text that is not there, is there twice, or is not changed is an error.
+// TestApply checks that a missing, duplicate or unchanged text is an error.
 func TestApply(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "a.go"), []byte("one two two"), 0o644))
@@ -116,7 +116,7 @@ func TestApply(t *testing.T) {
 	require.Equal(t, "2 two two two", s["a.go"])
 }
 
-// TestTables: what is printed, and what counts as found.
+// TestTables checks the printed tables and which results count as detected.
 func TestTables(t *testing.T) {
 	found := Report{Seeds: 9, Found: []Finding{{Trace, 3, "Append: IsLeader"}, {Simulation, 2, "ElectionSafety"}, {Tests, 0, "TestVote"}, {History, 9, "op 3"}}}
 	require.Equal(t, Simulation, found.First().By)
@@ -146,7 +146,7 @@ func TestTables(t *testing.T) {
 	require.Contains(t, b.String(), "flushes: 1 of 2 noticed when left out; 0 by simulation, 0 by trace, 0 by history, 1 by tests")
 }
 
-// harmless is no defect, and so nobody notices it.
+// harmless changes no behaviour, so no check detects it.
 var harmless = Defect{Name: "harmless", Edits: []Edit{in("quorum.go", "return ends[len(ends)/2]", "return ends[(len(ends)+0)/2]")}}
 
 // TestSample tries a few; all of them take minutes (quorate defects).

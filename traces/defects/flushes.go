@@ -108,8 +108,7 @@ func sitesOf(name, rel string) ([]Site, error) {
 	return list, nil
 }
 
-// without is the file without the call: what it is called with is still there, so
-// that nothing goes unused.
+// without returns the file with the call removed. Its arguments are kept, so that no variable becomes unused.
 func (s *Site) without(root string) (sources, error) {
 	all := sources{}
 	if err := all.read(filepath.Join(root, filepath.FromSlash(s.File)), s.File); err != nil {
@@ -124,17 +123,17 @@ func (s *Site) without(root string) (sources, error) {
 	return all, nil
 }
 
-// Flush says what a site is, and which tests are to notice that it is missing.
+// Flush describes a flush site and the tests that must detect its removal.
 type Flush struct {
 	// Site is the key, see [Site.Key].
 	Site string
-	// What it makes durable.
+	// What names the data that the flush makes durable.
 	What string
 	// Tests of the package to run: a regular expression; empty: none.
 	Tests string
 	// NoSeeds: no simulated run gets here.
 	NoSeeds bool
-	// Machine is a test of the judge that notices it.
+	// Machine names a test in package judge that detects the removal.
 	Machine string
 	// Reason, if it is none that could be missed: why.
 	Reason string
@@ -229,8 +228,7 @@ var Flushes = []Flush{
 	{Site: "impl/driver/unrecorded.go: d.log.Flush()", Reason: "of a simulated machine, on a scratch disk"},
 }
 
-// Match pairs the sites of the source with the table. An error names what is in one
-// and not in the other.
+// Match pairs the flush sites in the source with the table. The error lists the entries that only one of them has.
 func Match(sites []Site) (pairs []FlushResult, err error) {
 	var missing []string
 	used := map[string]bool{}
@@ -257,7 +255,7 @@ func Match(sites []Site) (pairs []FlushResult, err error) {
 	return pairs, nil
 }
 
-// FlushResult is what came of leaving a flush out.
+// FlushResult is the result of removing a flush.
 type FlushResult struct {
 	*Site
 	*Flush

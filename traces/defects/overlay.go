@@ -15,8 +15,7 @@ type Edit struct {
 	Old, New string
 }
 
-// Blind is the environment variable that makes the checks of the simulator silent,
-// in a build of the judge.
+// Blind is the environment variable that disables the simulator's checks in a build of package judge.
 const Blind = "QUORATE_DEFECTS_BLIND"
 
 // blind lets a run go on after it broke a property.
@@ -63,8 +62,7 @@ func (s sources) apply(root string, edits []Edit) error {
 	return nil
 }
 
-// write writes the texts and what the go command wants to know of them into a
-// directory, and returns the name of that file.
+// write writes the changed sources and the overlay file into a directory, and returns the path of the overlay file.
 func (s sources) write(root, dir string) (string, error) {
 	replace := map[string]string{}
 	for file, text := range s {

@@ -8,7 +8,7 @@ import (
 	"text/tabwriter"
 )
 
-// cell is what a check found, and at which seed.
+// cell formats the finding of a check and its seed.
 func (r *Report) cell(c Check) string {
 	f := r.By(c)
 	if f == nil {
@@ -95,7 +95,7 @@ func WriteCore(w io.Writer, list []CoreResult) (missed int, err error) {
 	return missed, err
 }
 
-// counts says how many each check found.
+// counts formats the number of defects that each check detected.
 func counts(n int, report func(int) *Report) string {
 	var parts []string
 	for _, c := range []Check{Simulation, Trace, History, Tests, Walk} {

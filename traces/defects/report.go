@@ -10,28 +10,27 @@ type Check string
 
 // Checks.
 const (
-	// Simulation: properties of the cluster, assertions of the core, and what driver
-	// and disk refuse, while a simulated cluster runs.
+	// Simulation covers cluster properties, core assertions, and driver and disk errors in a simulated cluster.
 	Simulation Check = "simulation"
 	// Trace: the events of a run are no behaviour of the specification.
 	Trace Check = "trace"
-	// History: no log explains what the clients of a run saw.
+	// History is the linearizability check of the client history.
 	History Check = "history"
 	// Walk: a replica goes along the state graphs of small models (traces/modelbased).
 	Walk Check = "walk"
-	// Tests of the package, and of what a process does on its machine.
+	// Tests covers the package's unit tests and the tests with real files.
 	Tests Check = "tests"
 )
 
-// Finding is what a check found first.
+// Finding is the first detection by a check.
 type Finding struct {
 	By   Check  `json:"by"`
 	Seed uint64 `json:"seed,omitempty"`
-	// What is the property, guard or test.
+	// What names the property, guard or test.
 	What string `json:"what"`
 }
 
-// Report is what came of a number of runs.
+// Report holds the results of a number of runs.
 type Report struct {
 	// Seeds is how many were run.
 	Seeds uint64    `json:"seeds"`

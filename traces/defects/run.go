@@ -30,7 +30,7 @@ type Options struct {
 	Walk bool
 	// Timeout bounds each run (3 minutes).
 	Timeout time.Duration
-	// Build has what is to be tried; nil: it is built for the call.
+	// Build holds the test binaries. If nil, they are built for the call.
 	Build *Build
 }
 
@@ -43,7 +43,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// use calls do with what is built, or has it built for the call.
+// use calls do with Options.Build, or with a temporary build.
 func (o Options) use(ctx context.Context, root string, flushes []FlushResult, list []Defect, do func(*Build, Options) error) error {
 	o = o.withDefaults()
 	if o.Build != nil {
@@ -59,7 +59,7 @@ func (o Options) use(ctx context.Context, root string, flushes []FlushResult, li
 
 const module = "github.com/quorate/quorate"
 
-// judge is the package whose test runs seeds.
+// judge is the package whose tests run simulator seeds.
 const judge = "traces/defects/judge"
 
 // Root finds the module, which the working directory must be in.
@@ -81,8 +81,8 @@ type Build struct {
 	packages  []string
 }
 
-// NewBuild builds the tests that may notice the defects: those of the packages that hold them,
-// and the judge. Its end is Close.
+// NewBuild builds the tests that may detect the defects: those of the affected packages and of package judge. The
+// caller must call Close.
 func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []Defect, o Options) (_ *Build, err error) {
 	s, packages := newSwitches(root), map[string]bool{judge: true, walker: o.Walk}
 	for i := range flushes {
@@ -140,14 +140,14 @@ func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []De
 	return b, nil
 }
 
-// Close removes what was built.
+// Close removes the binaries.
 func (b *Build) Close() error { return os.RemoveAll(b.dir) }
 
 // mutant is a build with one of its defects, or with none.
 type mutant struct {
 	*Build
 	defect  string
-	out     string // a directory for what it writes
+	out     string // output directory
 	timeout time.Duration
 }
 
@@ -168,7 +168,7 @@ func (m *mutant) run(ctx context.Context, pkg string, args ...string) (out strin
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(m.dir, path.Base(pkg)+".test"), args...)
 	cmd.Dir = filepath.Join(m.root, filepath.FromSlash(pkg))
-	cmd.Env = append([]string{"GOGC=400"}, os.Environ()...) // a third less time, unless told otherwise
+	cmd.Env = append([]string{"GOGC=400"}, os.Environ()...) // a third less time; the environment can override it
 	cmd.Env = append(cmd.Env, Switch+"="+m.defect)
 	cmd.WaitDelay = time.Second
 	text, err := cmd.CombinedOutput()
@@ -184,13 +184,13 @@ func (m *mutant) run(ctx context.Context, pkg string, args ...string) (out strin
 	return "", false, false, err
 }
 
-// Tests of the judge that run seeds: of replicas, and of controllers.
+// The tests of package judge that run seeds, for replicas and for controllers.
 const (
 	replicaSeeds    = "TestSeeds"
 	controllerSeeds = "TestBootstrapSeeds"
 )
 
-// seeds runs a simulator in a test of the judge.
+// seeds runs a simulator through a test of package judge.
 func (m *mutant) seeds(ctx context.Context, test string, seeds, more int) (*Report, error) {
 	name := filepath.Join(m.out, "report.json")
 	out, passed, ended, err := m.run(ctx, judge, "-test.run", "^"+test+"$", "-judge.seeds", fmt.Sprint(seeds), "-judge.more", fmt.Sprint(more), "-judge.out", name)
@@ -237,7 +237,7 @@ const walker = "traces/modelbased"
 
 var difference = regexp.MustCompile(`model (\S+): (.*)`)
 
-// walk notes what a walk comes upon.
+// walk records the findings of the model-based walk.
 func (m *mutant) walk(ctx context.Context, r *Report) error {
 	out, passed, ended, err := m.run(ctx, walker, "-test.failfast", "-test.run", "^TestWalk$")
 	if err != nil || passed {
@@ -253,7 +253,7 @@ func (m *mutant) walk(ctx context.Context, r *Report) error {
 	return nil
 }
 
-// CoreResult is what came of a defect of the core.
+// CoreResult is the result for one defect of the core.
 type CoreResult struct {
 	*Defect
 	Report
@@ -261,8 +261,8 @@ type CoreResult struct {
 	Error error
 }
 
-// First is the finding with the least seed; a simulated run is judged before its
-// trace, that before the history, and tests have no seed.
+// First returns the finding with the lowest seed. For equal seeds the order is simulation, trace, history. Unit
+// tests have no seed.
 func (r *Report) First() *Finding {
 	var first *Finding
 	for i := range r.Found {
@@ -337,8 +337,7 @@ func each(workers, n int, do, done func(int)) {
 	wg.Wait()
 }
 
-// Clean holds the module as it is against the same checks: whatever they find then is
-// no sign of a defect.
+// Clean runs the same checks without a defect. Any finding is then a false positive.
 func Clean(ctx context.Context, root string, seeds int, o Options) (*Report, error) {
 	var report *Report
 	err := o.use(ctx, root, nil, nil, func(b *Build, o Options) error {
@@ -350,8 +349,7 @@ func Clean(ctx context.Context, root string, seeds int, o Options) (*Report, err
 	return report, err
 }
 
-// CleanTests runs the tests that may notice a defect, without one: those of the packages, and
-// those of the judge.
+// CleanTests runs the tests of the affected packages and of package judge without a defect.
 func CleanTests(ctx context.Context, root string, o Options) (*Report, error) {
 	patterns := map[string]string{judge: "^" + controllerSeeds + "$"}
 	for _, f := range Flushes {

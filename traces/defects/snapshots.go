@@ -2,8 +2,8 @@ package defects
 
 func driver(old, new string) Edit { return Edit{"impl/driver/snapshots.go", old, new} }
 
-// further are defects mostly of how snapshots are taken, named, transferred and installed,
-// and of how a log forgets its beginning: in the core, and in what carries it out.
+// further lists defects in the core and the driver, mostly in taking, naming, transferring and installing
+// snapshots, and in deleting the log prefix.
 var further = []Defect{
 	// Advance of the log start.
 	{Name: "start-keeps-snapshots", Wrong: "a log that starts later still names the snapshots before its start", Edits: []Edit{

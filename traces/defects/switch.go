@@ -50,7 +50,7 @@ func (s *switches) add(name string, changed sources) error {
 	return nil
 }
 
-// compare takes the functions of a file that differ from what they are.
+// compare collects the functions of a file that a defect changes.
 func (s *switches) compare(name string, number int, file, changed string) error {
 	fset, clean := token.NewFileSet(), s.clean[file]
 	was, err := parser.ParseFile(fset, file, clean, parser.SkipObjectResolution)
@@ -84,7 +84,7 @@ func (s *switches) compare(name string, number int, file, changed string) error 
 		if r := to.Type.Results; r != nil {
 			call = "return func() " + changed[place(r.Pos()):place(r.End())] + body + "()"
 		}
-		// What the compiler says of the body it says of a file that is named after the defect.
+		// Compiler errors in the body refer to a file named after the defect.
 		s.bodies[file][place(from.Body.Pos())] += fmt.Sprintf("\n//line %s:%d\nif defect%d { %s }", strings.ReplaceAll(name, ":", "-"), fset.Position(to.Body.Pos()).Line, number, call)
 	}
 	if !differ {

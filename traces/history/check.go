@@ -30,7 +30,7 @@ type Report struct {
 	// Run names the run.
 	Run     string
 	Verdict linear.Verdict
-	// Why says why the history is not linearizable.
+	// Why explains why the history is not linearizable.
 	Why string
 	// Log is the check of offsets and values, by place.
 	Log linear.Result

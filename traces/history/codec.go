@@ -54,7 +54,7 @@ func appendMark(dst []byte, m *Mark) []byte {
 	return append(dst, '}')
 }
 
-// line is any line of a history, of a log or of objects: its type says which part counts.
+// line is one line of a history of a log or of objects. Its type selects the fields that apply.
 type line struct {
 	kind    string
 	of      string // the object that the history is of
@@ -124,8 +124,8 @@ func bitsOf(names ...string) (bits uint32) {
 	return bits
 }
 
-// shape says which fields a type of line has: always, if the outcome is known, possibly if
-// it is, and possibly whatever the outcome.
+// shape lists the fields of a line type: required, required if the outcome is known, optional if it is known, and
+// always optional.
 type shape struct{ always, known, possibly, asked uint32 }
 
 // ofLog is the object of a history that names none.
@@ -177,7 +177,7 @@ func (l *line) decode(s *ndjson.Scanner, text []byte, of string) error {
 	return s.Err()
 }
 
-// complete holds what was read against the shape of its type.
+// complete validates the parsed fields against the shape of the line's type.
 func (l *line) complete(s *ndjson.Scanner, of string) {
 	if s.Need(l.seen, 1, "type"); s.Failed() {
 		return

@@ -1,5 +1,5 @@
-// Package history keeps what the clients of one run saw of the replicated log,
-// and decides whether it is linearizable.
+// Package history records the client operations on the replicated log in one run, and checks them for
+// linearizability.
 //
 // Read [History] first, then [Check]. A history is a file of one JSON object a
 // line, compressed with zstd if its name ends in .zst. The first line is the

@@ -23,8 +23,7 @@ func Open(path string) (*History, error) {
 	return closing(lines, err, read)
 }
 
-// Read reads a history from r; the name is for errors, and says by .zst at its
-// end that r is compressed.
+// Read reads a history from r. The name is used in errors; the suffix .zst means that r is compressed.
 func Read(r io.Reader, name string) (*History, error) {
 	lines, err := ndjson.NewLines(r, name)
 	return closing(lines, err, read)
@@ -155,7 +154,7 @@ func (w *Writer) write(line []byte) error {
 	return w.err
 }
 
-// Close writes what is left, and closes the file if Create made it.
+// Close flushes the writer, and closes the file if Create opened it.
 func (w *Writer) Close() error {
 	if w.err == nil {
 		w.fail(w.buf.Flush())

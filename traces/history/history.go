@@ -8,7 +8,7 @@ import (
 // refuses any other.
 const Version = 1
 
-// History is what the clients of one run saw.
+// History holds the client operations of one run.
 type History struct {
 	Header
 	Ops   []Op
@@ -22,8 +22,8 @@ type Header struct {
 	// Clock is the unit of the times ("tick", "ns"). All of a history are of one
 	// clock; nothing else is asked of it.
 	Clock string
-	// Start is the log end offset before the first operation. What the log held
-	// then is of no concern; no read may have seen it.
+	// Start is the log end offset before the first operation. Earlier records are ignored, and no read may have
+	// returned them.
 	Start int64
 }
 
@@ -46,7 +46,7 @@ type Op struct {
 
 // Mark is an interval in which something happened to the cluster.
 type Mark struct {
-	// What happened, as in LeaderChange.
+	// What names the event, as in LeaderChange.
 	What string
 	// From and To are times of the clock of the history; To is not before From.
 	From, To int64

@@ -252,7 +252,7 @@ func TestWriterRefuses(t *testing.T) {
 	require.Error(t, NewWriter(&bytes.Buffer{}, Header{}).Mark(&Mark{From: 2, To: 1}))
 }
 
-// What is read can be written and read again, and nothing panics.
+// Any accepted input can be written and read again, and no input panics.
 func FuzzRead(f *testing.F) {
 	h, _ := simulate(2, 6)
 	f.Add(encode(f, h))

@@ -13,9 +13,8 @@ import (
 	"github.com/quorate/quorate/traces/internal/edn"
 )
 
-// isJepsen says whether a file begins as history.edn of Jepsen does, with a map that has
-// keywords, a record, a comment, or a list or vector of these, or as history.txt. Lines of JSON
-// do not.
+// isJepsen reports whether a file starts like Jepsen's history.edn (a map with keywords, a record, a comment, or a
+// list or vector of these) or like its history.txt. JSON lines do not.
 func isJepsen(lines *ndjson.Lines) bool {
 	b, _ := lines.Peek(4096) // of a short file, all
 	if beginsJepsenText(lines) {
@@ -30,14 +29,14 @@ func isJepsen(lines *ndjson.Lines) bool {
 // also has an acquire.
 const free, held = "free", "held"
 
-// jepsen reads a history of Jepsen: of a register, of a lock, or of several, each with a key
-// ([k v] of jepsen.independent). The clock is the index of an entry, whose order is that in which
-// they happened. What is no client's is a mark.
+// jepsen reads a Jepsen history of a register or a lock, or of several with a key each ([k v] of
+// jepsen.independent). Entries are in chronological order, so their index serves as the clock. Entries of other
+// processes, such as the nemesis, become marks.
 type jepsen struct {
 	*Objects
 	in     jepsenEntries
 	open   map[int32]int  // the operation that a process is at
-	faults map[string]int // the mark that is open, by what it is
+	faults map[string]int // open marks, by fault name
 
 	// A line that shows that operations have keys, or that they have none; 0: none has.
 	keyed, plain int64
@@ -150,8 +149,7 @@ func (j *jepsen) entry(index int64, entry *edn.Value) error {
 	return nil
 }
 
-// split takes the key off a value. A write of [a b] may be one of a pair, or have a key: what comes
-// later shows that.
+// split separates the key from a value. A write of [a b] may be a pair or a keyed value; later entries decide.
 func (j *jepsen) split(f string, value edn.Value) (string, edn.Value, error) {
 	keyed := value.Kind == edn.Vector && len(value.Items) == 2 && (f != ":cas" || value.Items[1].Kind == edn.Vector)
 	line := j.in.At().Line
@@ -179,7 +177,7 @@ func (j *jepsen) split(f string, value edn.Value) (string, edn.Value, error) {
 	return value.Items[0].String(), value.Items[1], nil
 }
 
-// invoked is what is asked of a key of a store. A register that is nil is a key that is not there.
+// invoked converts an invocation to a key-value operation. A nil register is an absent key.
 func invoked(f string, value edn.Value) (*linear.KeyValueOp, error) {
 	switch {
 	case f == ":read":

@@ -35,7 +35,7 @@ func entries(list ...string) string {
 }
 
 func TestJepsen(t *testing.T) {
-	// A write of 1, and what comes then.
+	// A write of 1, followed by the given entries.
 	after := func(list ...string) string {
 		return entries(append([]string{"invoke write 1", "ok write 1"}, list...)...)
 	}

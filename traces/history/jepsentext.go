@@ -19,9 +19,8 @@ type jepsenEntries interface {
 	Wrap(err error) error
 }
 
-// jepsenLines reads history.txt, or what Jepsen has logged of it: process, type, function, value
-// and perhaps an error, with tabs or spaces between them. A logger may have put something before
-// the process.
+// jepsenLines reads history.txt or Jepsen's log of it: process, type, function, value and an optional error,
+// separated by tabs or spaces. A logger prefix may precede the process.
 type jepsenLines struct{ *ndjson.Lines }
 
 var jepsenLine = regexp.MustCompile(`(?m)(?:^|[ \t])(\d+|:[\w-]+)[ \t]+(:invoke|:ok|:info|:fail)[ \t]+(:.*)$`)

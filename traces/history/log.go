@@ -42,8 +42,8 @@ func WriteLog(path string, log []Record) error {
 	return w.Close()
 }
 
-// ReadLog reads what WriteLog wrote. Errors name file, line and byte. A log without
-// records is not nil.
+// ReadLog reads a file written by WriteLog. Errors name the file, line and byte. An empty log is returned as a
+// non-nil slice.
 func ReadLog(path string) ([]Record, error) {
 	lines, err := ndjson.Open(path)
 	if err != nil {

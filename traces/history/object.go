@@ -13,16 +13,15 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// Objects that a history can be of, as its header names them. A history whose header
-// names none is of a log: [History].
+// Object types that a history's header can name. A header without one denotes a log: see [History].
 const (
 	KeyValue  = "key-value"
 	Registry  = "registry"
 	ClusterID = "cluster-id"
 )
 
-// Objects is what the clients of one run saw of objects of a kind: the keys of a store, a
-// schema registry, the cluster ids that nodes know.
+// Objects holds the client operations of one run on objects of one type: the keys of a store, a schema registry, or
+// the cluster ids of nodes.
 type Objects struct {
 	Header
 	// Object is KeyValue, Registry or ClusterID.
@@ -34,8 +33,8 @@ type Objects struct {
 	Marks []Mark
 }
 
-// ObjectOf is the object that the history file at path is of, empty if of a log, or if its
-// first line cannot be read, of which [Open] says why.
+// ObjectOf returns the object type of the history file at path. It is empty for a log, and if the first line is
+// invalid; [Open] reports that error.
 func ObjectOf(path string) (string, error) {
 	lines, err := ndjson.Open(path)
 	if err != nil {
@@ -182,7 +181,7 @@ func kindOf(op *linear.ObjectOp) string {
 	}
 }
 
-// Model is what the history is held against.
+// Model returns the sequential specification for the history.
 func (h *Objects) Model() linear.Object {
 	switch h.Object {
 	case KeyValue:

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// recorded opens a history of a real run: of three registries over a topic of Kafka that
-// were killed and stopped (impl/registry, TestKilledProcesses), and of three nodes that
-// nobody had formatted and that were asked for their cluster id (scenario 47 of kraftd).
+// recorded opens the history of a real run: three registries on a Kafka topic that were killed and stopped
+// (impl/registry, TestKilledProcesses), or three unformatted nodes that were asked for their cluster id (scenario
+// 47 of kraftd).
 func recorded(t testing.TB, name string) *Objects {
 	h, err := OpenObjects(filepath.Join("testdata", name+".ndjson.zst"))
 	require.NoError(t, err)
@@ -52,7 +52,7 @@ func TestRecordedRegistry(t *testing.T) {
 	for name, change := range map[string]func(t *testing.T, h *Objects) int{
 		"as it was": func(*testing.T, *Objects) int { return -1 },
 		"a stale read": func(t *testing.T, h *Objects) int {
-			// What was latest once is read again after the next version was acknowledged.
+			// A read returns an old latest version after the next version was acknowledged.
 			for i := range h.Ops {
 				in, ok := h.Ops[i].Input.(*linear.RegistryOp), h.Ops[i].Outcome == linear.Known
 				if !ok || !isLatest(in) {
@@ -240,7 +240,7 @@ func TestDeletesInFile(t *testing.T) {
 	}
 }
 
-// What is read can be written and read again, and nothing panics.
+// Any accepted input can be written and read again, and no input panics.
 func FuzzReadObjects(f *testing.F) {
 	for _, text := range samples {
 		f.Add([]byte(text))

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/checker/linear"
 )
 
-// Stats say how hard a history is: one without overlap proves little.
+// Stats describes the concurrency of a history. A history without overlapping operations proves little.
 type Stats struct {
-	// Clients, Appends and Reads are numbers of what their names say.
+	// Clients, Appends and Reads are counts.
 	Clients, Appends, Reads int
 	// Known, Unknown and Failed are numbers of operations by outcome.
 	Known, Unknown, Failed int
@@ -95,7 +95,7 @@ func failovers(h *History) []Mark {
 	return joined
 }
 
-// String is the report in one line, two if there is something to say.
+// String formats the report on one line, with a second line for a violation or remark.
 func (r *Report) String() string {
 	s := &r.Stats
 	text := fmt.Sprintf("%s: %v: %d operations of %d clients (%d appends, %d reads; %d ok, %d unknown, %d failed); "+

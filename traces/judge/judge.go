@@ -1,6 +1,6 @@
-// Package judge asks of a run all that can be asked of it: whether its traces are a behaviour of
-// the specification (package traces), whether what nodes recorded of the beginning of their
-// cluster is (setup), and whether what clients saw is a log (history).
+// Package judge applies all checks to a recorded run: it validates the traces (package traces) and the bootstrap
+// events (package setup) against the specification, and checks the client history for linearizability (package
+// history).
 package judge
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/traces/setup"
 )
 
-// Run is what a run left. What it did not leave is not judged.
+// Run holds the recordings of a run. Absent parts are not checked.
 type Run struct {
 	Traces  []traces.Input
 	Setup   []setup.Input
@@ -28,7 +28,7 @@ type Options struct {
 	Clients history.Options
 }
 
-// Report has what came of each part, nil if it was not judged.
+// Report holds the result for each part, or nil if it was not checked.
 type Report struct {
 	Traces  *traces.Result
 	Setup   *setup.Result
@@ -36,9 +36,8 @@ type Report struct {
 	Clients *history.Report
 }
 
-// Judge judges a run. The error is of what it left: it cannot be read, or is malformed. What
-// clients saw is judged only if the rest is accepted: of a cluster that breaks its rules it may be
-// no history at all.
+// Judge checks a run. It returns an error if a recording is unreadable or malformed. The client history is checked
+// only if the rest is accepted, because a cluster that breaks the protocol may produce a malformed history.
 func Judge(run Run, opt Options) (*Report, error) {
 	r := &Report{}
 	var err error
@@ -88,8 +87,8 @@ func (r *Report) Verdict() traces.Verdict {
 	return all
 }
 
-// Broken is why the run is no good one, nil if it is. That the search behind a history of clients
-// was given up is not held against it.
+// Broken returns the reason why the run failed a check, or nil. An undecided linearizability search is not a
+// failure.
 func (r *Report) Broken() error {
 	switch t, s, c := r.Traces, r.Setup, r.Clients; {
 	case t != nil && t.Verdict != traces.Accepted:

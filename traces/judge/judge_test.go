@@ -24,7 +24,7 @@ func recorded(t *testing.T, dir string) (judge.Run, judge.Options) {
 	return run, judge.Options{Traces: traces.Options{Run: list[0].Run}}
 }
 
-// TestClients: a run is as good as its traces and what its clients saw.
+// TestClients checks that both the traces and the client history decide the result.
 func TestClients(t *testing.T) {
 	const dir = "../recorded/real-1"
 	run, opt := recorded(t, dir)
@@ -61,7 +61,7 @@ func TestClients(t *testing.T) {
 	require.Nil(t, r.Clients)
 }
 
-// TestSetup: and as what its nodes recorded of the beginning of their cluster.
+// TestSetup checks that the bootstrap events also decide the result.
 func TestSetup(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS("../recorded/five-1")))

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// kafkaLog is what a controller of Kafka 4.4.0 wrote while its brokers were killed, started and given
-// other partitions.
+// kafkaLog was written by a Kafka 4.4.0 controller while its brokers were killed and started and partitions were
+// reassigned.
 const kafkaLog = "../../kafka/records/testdata/kafka-4.4.0.log.zst"
 
 // logged is a record of a log in memory, which a test may change.
@@ -117,9 +117,9 @@ func edits(r records.Record, brokers []int32) (all []edit) {
 
 var every = flag.Bool("every", false, "TestEveryChange: make all changes, and not one in ten")
 
-// TestEveryChange changes one leader, ISR or epoch of the log at a time. Each is found, and in its
-// batch, but for two broker epochs: what a registration may begin with is known only up to the changes
-// of partitions before it.
+// TestEveryChange changes one leader, ISR or epoch in the log at a time. Each change is detected in its own batch,
+// except for two broker epochs: the epoch of a registration is known only up to the partition changes that precede
+// it.
 func TestEveryChange(t *testing.T) {
 	all := readLog(t, kafkaLog)
 	require.Empty(t, validateAll(all).Violations)

@@ -82,7 +82,7 @@ func checked(t *testing.T, m *made) *Report {
 	return r
 }
 
-// TestKafka accepts what a controller of Kafka 4.4.0 wrote, and tells of the cluster's life.
+// TestKafka checks that the log of a Kafka 4.4.0 controller is accepted, and checks its summary.
 func TestKafka(t *testing.T) {
 	r, err := Check(kafkaLog)
 	require.NoError(t, err)
@@ -106,8 +106,8 @@ func TestKafka(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestKafkaSnapshots: the snapshots that a controller of Kafka took have what its log gives, and the log
-// can be judged from each of them on.
+// TestKafkaSnapshots checks that Kafka's snapshots match its log, and that the log can be validated from each of
+// them.
 func TestKafkaSnapshots(t *testing.T) {
 	const dir = "testdata/snapshots"
 	r, err := Check(dir)
@@ -167,7 +167,7 @@ func TestSessionsTogether(t *testing.T) {
 	assert.Contains(t, text.String(), "REJECTED")
 }
 
-// TestOffline tells whom a partition without a leader waits for.
+// TestOffline checks that the report names the brokers that a leaderless partition waits for.
 func TestOffline(t *testing.T) {
 	lost := change(-1)
 	lost.Isr, lost.EligibleLeaderReplicas, lost.LastKnownElr = []int32{}, []int32{2, 3}, []int32{3}
@@ -194,7 +194,7 @@ func TestOffline(t *testing.T) {
 	assert.Equal(t, map[string][]int32{"orders": {0}}, r.Offline)
 	assert.Empty(t, r.MayHaveLost)
 
-	// Broker 1 is there again, and a controller with KAFKA-19522 elects 3, which is dead.
+	// Broker 1 is back, and a controller with KAFKA-19522 elects 3, which is down.
 	none := change(noChange)
 	none.EligibleLeaderReplicas = []int32{}
 	dead := change(3, 3)
@@ -245,8 +245,8 @@ func TestFromZooKeeper(t *testing.T) {
 	assert.Contains(t, r.Unknown[0].What, "moved from ZooKeeper")
 }
 
-// TestSnapshots: a log whose beginning was deleted goes on from a snapshot, and later ones say what the
-// log gives.
+// TestSnapshots checks that a log with a deleted prefix continues from a snapshot, and that later snapshots must
+// match the log.
 func TestSnapshots(t *testing.T) {
 	whole := three()
 	cut := len(whole.bytes)

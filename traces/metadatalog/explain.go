@@ -51,7 +51,7 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 	try := func(c cause, b int8, target leadership.Target) bool {
 		for i, rules := range j.rules {
 			if i > 0 && target.Adding|target.Removing|(old.Replicas|old.ELR)&^target.Replicas == 0 {
-				break // they differ in who is a replica only
+				break // they differ only in the replica set
 			}
 			for _, target.MinISR = range limits {
 				want := rules.Change(*old, target)

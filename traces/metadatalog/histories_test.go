@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-// controller writes the log of a cluster in which anything happens, as ReplicationControlManager does. What
-// becomes of a partition is what the specification says, which interop holds against Kafka.
+// controller writes the log of a cluster with random events, as ReplicationControlManager does. Partition changes
+// follow the specification, which package interop tests against Kafka.
 type controller struct {
 	*made
 	dice    *rand.Rand
@@ -47,7 +47,7 @@ func idsOf(s leadership.Set) []int32 {
 	return list
 }
 
-// change writes what differs.
+// change writes a record with the changed fields.
 func (c *controller) change(i int, t leadership.Target) {
 	old := c.parts[i]
 	t.MinISR, t.HasELR, t.ShrinkElects = min(c.minISR, c.parts[0].Replicas.Len()), c.elr, c.old
@@ -195,7 +195,7 @@ func (c *controller) step() {
 	}
 }
 
-// TestHistories: whatever happens to a cluster, its log is accepted.
+// TestHistories checks that the logs of random cluster histories are accepted.
 func TestHistories(t *testing.T) {
 	for seed := range uint64(60) {
 		dice := rand.New(rand.NewPCG(seed, 1))

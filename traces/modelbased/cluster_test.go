@@ -21,7 +21,7 @@ const (
 // partBytes is how many bytes of a snapshot a part of the specification is.
 const partBytes = 1
 
-// replica is a core, or what a test puts in its place.
+// replica is a core, or a test's substitute for one.
 type replica interface {
 	Step(now core.Ticks, in *core.Input, out *core.Effects)
 	State() core.State
@@ -61,13 +61,12 @@ type member struct {
 	verify    *core.Op // a snapshot that is to be verified
 	snapshots []core.Snapshot
 	logStart  core.Offset
-	received  kraft.Log // what the snapshot holds that is being received
-	// life counts its processes, gen what it has been: with each change it forgets what
-	// it has asked.
+	received  kraft.Log // contents of the snapshot being received
+	// life counts process starts. gen counts role changes; each one discards the pending requests.
 	life, gen int
 	was       core.State
-	// appends are those of clients that were not answered, by client: the offset of the
-	// record; read is what the read under way must see. client counts.
+	// appends maps each client with a pending append to the record's offset. read is the lower bound for the
+	// pending read. client is a counter.
 	appends map[core.ClientID]core.Offset
 	read    core.Offset
 	client  core.ClientID
@@ -93,7 +92,7 @@ type wire struct {
 	parked           bool
 }
 
-// action is something that a core did, with what it sent, and whom it answered after that.
+// action is an action of a core, with the messages that it sent and the clients that it answered afterwards.
 type action struct {
 	event    *event.Event
 	send     *core.Op
@@ -120,7 +119,7 @@ func newCluster(g *modelbased.Graph, wrap func(replica) replica, hit func(int32)
 	return c, nil
 }
 
-// emptyFile is a quorum-state file that says nothing.
+// emptyFile is an empty quorum-state file.
 var emptyFile = core.Election{Leader: core.NoReplica, Voted: core.NoKey}
 
 // boot starts a core for the first time, which is no step of a model.
@@ -178,7 +177,7 @@ func (c *cluster) restart(n *member) ([]action, error) {
 	return c.carryOut(n, nil), nil
 }
 
-// note counts what the core has been.
+// note counts the core's role changes.
 func (n *member) note() {
 	s := n.core.State()
 	if s.Role != n.was.Role || s.Epoch != n.was.Epoch || s.Leader != n.was.Leader {
@@ -188,7 +187,7 @@ func (n *member) note() {
 	n.was = s
 }
 
-// step gives a core an input, and returns what it did.
+// step gives a core an input and returns its actions.
 func (c *cluster) step(n *member, in core.Input, incoming *wire) (acts []action, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -200,7 +199,7 @@ func (c *cluster) step(n *member, in core.Input, incoming *wire) (acts []action,
 	return c.carryOut(n, incoming), nil
 }
 
-// carryOut does on the disk what a core asked for, and puts its actions together.
+// carryOut performs a core's disk operations and collects its actions.
 func (c *cluster) carryOut(n *member, incoming *wire) []action {
 	n.note()
 	var acts []action
@@ -254,8 +253,8 @@ func (c *cluster) carryOut(n *member, incoming *wire) []action {
 	return acts
 }
 
-// verify holds one action of a core against the specification: it must be enabled, and
-// lead to what the core says of itself, and to what it sends.
+// verify validates one action of a core against the specification: it must be enabled, and produce the core's
+// reported state and messages.
 func (c *cluster) verify(n *member, a action, incoming *wire, args kraft.Args) error {
 	if a.event != nil {
 		if err := c.act(n, a, incoming, args); err != nil {
@@ -273,8 +272,8 @@ func (c *cluster) verify(n *member, a action, incoming *wire, args kraft.Args) e
 // readClient is the client of reads; others append.
 const readClient core.ClientID = 1
 
-// completed: an append is acknowledged when it is committed, with its offset; it has not
-// failed for certain if it was written. A read sees what was committed when it began.
+// completed checks a client result. An append is acknowledged with its offset once it is committed, and must not be
+// reported as definitely failed if it was written. A read sees everything committed before it began.
 func (n *member) completed(client core.ClientID, r core.Result) error {
 	if client == readClient {
 		if r.Error == core.None && r.Offset != n.read {
@@ -297,7 +296,7 @@ func (n *member) completed(client core.ClientID, r core.Result) error {
 	return nil
 }
 
-// answeredAll demands that only those wait for whom there is no answer yet.
+// answeredAll checks that every client whose result is decided has received it.
 func (n *member) answeredAll() error {
 	for _, offset := range n.appends {
 		if n.spec.Role != kraft.Leader || core.Offset(n.spec.HighWatermark) > offset {
@@ -307,7 +306,7 @@ func (n *member) answeredAll() error {
 	return nil
 }
 
-// act holds what a core did to its state and sent.
+// act validates a core's state change and messages.
 func (c *cluster) act(n *member, a action, incoming *wire, args kraft.Args) error {
 	id, ok := kraft.ActionNamed(a.event.Action)
 	if !ok {
@@ -350,8 +349,8 @@ func (c *cluster) act(n *member, a action, incoming *wire, args kraft.Args) erro
 	return c.sent(n, a, incoming)
 }
 
-// sent holds what an action sends against what the specification sends. A request is held
-// back, a response goes on its way.
+// sent compares the messages of an action with the specification's. Requests are held back; responses are
+// delivered.
 func (c *cluster) sent(n *member, a action, incoming *wire) error {
 	want := c.out.Messages()
 	if (a.send != nil) != (len(want) > 0) {
@@ -378,7 +377,7 @@ func (c *cluster) sent(n *member, a action, incoming *wire) error {
 	return nil
 }
 
-// wire is what a core sends, on its way.
+// wire builds the in-flight form of a core's message.
 func (c *cluster) wire(n *member, op *core.Op, incoming *wire, want *kraft.Msg) *wire {
 	if op.Kind == core.OpSendRequest {
 		c.conn++
@@ -417,7 +416,7 @@ func batches(w *wire) ([]core.BatchInfo, []byte) {
 	return list, make([]byte, len(list))
 }
 
-// compare holds a core between two steps, and its disk, against the specification.
+// compare checks a core and its disk against the specification between two steps.
 func (c *cluster) compare(n *member) error {
 	r := &n.spec
 	if n.core == nil {

@@ -11,14 +11,12 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// What is compared, and the same differences that a trace is allowed to have
-// ([traces.Differences]):
+// The comparison allows the same differences as trace validation ([traces.Differences]):
 //
 //	LeaderForgetsVote, OldFollowerNoVote   a vote that can no longer matter is not compared
 //
-// The others cannot come up here: nothing dies before it sends, all cores write the
-// quorum-state file when the specification says so or at a start, and the number of a
-// read is handed on with its message.
+// The other differences cannot occur here: no process crashes before it sends, all cores write the quorum-state
+// file when the specification does or at a start, and a read's number travels with its message.
 var _ = [...]string{traces.Differences[traces.LeaderForgetsVote], traces.Differences[traces.OldFollowerNoVote]}
 
 var errorCodes = map[kraft.Error]core.ErrorCode{
@@ -95,7 +93,7 @@ func (d *differences) stored(r *kraft.Replica, n *member) {
 	d.voted("stored vote", r, r.Stored.Voted, n.stored.Voted.ID)
 }
 
-// differ compares a replica of the specification with what an event says.
+// differ compares a replica of the specification with the state in an event.
 func differ(r *kraft.Replica, s *event.State) string {
 	var d differences
 	is(&d, "role", r.Role.String(), s.Role)
@@ -110,8 +108,8 @@ func differ(r *kraft.Replica, s *event.State) string {
 	return strings.Join(d, "; ")
 }
 
-// differMessages compares a message of the specification with what a core sends: with
-// what has the records, which the driver reads.
+// differMessages compares a message of the specification with a core's message, including the records that the
+// driver adds.
 func differMessages(m *kraft.Msg, w *wire) string {
 	var d differences
 	e := &w.message
@@ -179,7 +177,7 @@ func text(r *kraft.Replica) string {
 		r.Role, r.Election.Epoch, r.Election.Leader, r.Election.Voted, show(&r.Log), r.FlushedEnd(), r.HighWatermark, r.Granted)
 }
 
-// apart says in which fields two replicas of the specification differ.
+// apart lists the fields in which two replicas of the specification differ.
 func apart(want, have *kraft.Replica) string {
 	var list []string
 	a, b := reflect.ValueOf(want).Elem(), reflect.ValueOf(have).Elem()

@@ -13,11 +13,10 @@
 //	Flush, Append, StartRead, Resign   the end of a flush, what a client asks for
 //	Crash, Restart, LoseDisk           a new core, from what the disk keeps
 //
-// After each step the core must be in the state that the graph says, and have sent what
-// the specification sends. A message that a core sends before the graph has it is held
-// back until then, so that all orders of sends are tried. What one step of the code does
-// in several actions is walked as one; steps that come between two of those are counted,
-// as are others that the code does not take, each with its reason.
+// After each step, the core must be in the graph's state and must have sent the specification's messages. A message
+// that a core sends earlier than the graph is held back, so that all send orders are tried. Several actions that
+// the code performs in one step are walked as one. Edges between two such actions, and other edges that the code
+// does not take, are counted by reason.
 //
 // Models in which the voter set changes are not walked through.
 //

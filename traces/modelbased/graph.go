@@ -22,7 +22,7 @@ type State struct {
 	ghost    int32
 }
 
-// Step is what one action of a replica does.
+// Step is one action of a replica.
 type Step struct {
 	Action kraft.ActionID
 	Args   kraft.Args
@@ -46,8 +46,8 @@ type Link struct {
 // Edge is a step from one state to another.
 type Edge struct {
 	From, To int32
-	// Replica that acts, -1: the environment. Message is what it handles, or what the
-	// environment does something to; -1: none.
+	// Replica is the acting replica, or -1 for the environment. Message is the message that it handles or that the
+	// environment affects, or -1.
 	Replica int8
 	Message int32
 	Step    *Step
@@ -278,7 +278,7 @@ type waiting struct {
 	answer  bool
 }
 
-// start carries out a step, and delivers what must be at once, in every way.
+// start performs a step and enumerates all orders of the deliveries that must follow immediately.
 func (g *Graph) start(e Edge, s State) {
 	if more, ok := g.apply(&s, int(e.Replica), e.Step, false); ok {
 		g.finish(e, s, more)
@@ -340,7 +340,7 @@ func (g *Graph) finish(e Edge, s State, at []waiting) {
 	}
 }
 
-// Text says what an edge does.
+// Text describes an edge.
 func (g *Graph) Text(e *Edge) string {
 	instance := func(s *Step) checker.Instance {
 		return checker.Instance{Action: checker.ActionID(s.Action), Args: kraft.Pack(s.Args)}

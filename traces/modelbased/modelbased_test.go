@@ -15,8 +15,8 @@ import (
 
 var large = flag.Bool("modelbased.large", false, "walk through larger models too, for some minutes")
 
-// walked is a model to walk through, and how many of its edges the code takes, at least: a
-// few may depend on what is drawn.
+// walked is a model to walk, with a lower bound on the edges that the code takes. A few edges depend on random
+// choices.
 type walked struct {
 	model   kraft.Model
 	covered int
@@ -24,7 +24,7 @@ type walked struct {
 
 var silent = kraft.Kinds(kraft.BeginQuorumEpoch)
 
-// small are boxes of our own: what the models of the specification have, for fewer replicas.
+// small lists reduced versions of the specification's models, with fewer replicas.
 var small = []walked{
 	{kraft.Model{Name: "two", Voters: 2, PreVote: kraft.All(2), Epochs: 2, Resigns: 1, InFlight: 1, MergeFlush: true}, 7640},
 	{kraft.Model{Name: "two-upgrade", Voters: 2, PreVote: kraft.SetOf(1), Epochs: 2, Resigns: 1, InFlight: 1, Silent: silent, MergeFlush: true}, 5340},

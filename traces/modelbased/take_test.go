@@ -12,7 +12,7 @@ import (
 // reason is why the code does not take a step of a graph, in the state that it is in.
 type reason uint8
 
-// Reasons. Each is checked where it is given: by what the core does when it is asked.
+// Reasons why an edge is not taken. Each is verified against the core's actual response.
 const (
 	taken reason = iota
 	passedThrough
@@ -109,13 +109,13 @@ func (c *cluster) take(k int32) (reason, error) {
 	return taken, c.goOn(n, acts, touched)
 }
 
-// deferred is what a core did in a step of an exchange that goes on elsewhere.
+// deferred is a core's action in an exchange that continues on another replica.
 type deferred struct {
 	member *member
 	acts   []done
 }
 
-// goOn finds the edges of what a core has done in the same step.
+// goOn finds the edges for the further actions of a core in the same step.
 func (c *cluster) goOn(n *member, acts []done, touched []*member) error {
 	for i, a := range acts {
 		if c.merged(a.action) {
@@ -134,13 +134,12 @@ func (c *cluster) goOn(n *member, acts []done, touched []*member) error {
 	return c.settle(touched)
 }
 
-// merged says whether the model has an action in the same step as the one before.
+// merged reports whether the model merges an action with the preceding one.
 func (c *cluster) merged(a kraft.ActionID) bool {
 	return a == kraft.ActionFlush && c.g.Model.MergeFlush || a == kraft.ActionRestart && !c.g.Model.StaysDown
 }
 
-// edge is the one with which a replica does from here what a core has done, -1 if there
-// is none.
+// edge returns the edge from the current state that matches a core's action, or -1.
 func (c *cluster) edge(replica int8, a *done) int32 {
 	first, end := c.g.From(c.at)
 	for k := first; k < end; k++ {
@@ -205,7 +204,7 @@ func (c *cluster) remove(w *wire) {
 	c.network = slices.DeleteFunc(c.network, func(o *wire) bool { return o == w })
 }
 
-// change does what the environment does to a message.
+// change applies an environment step to a message.
 func (c *cluster) change(e *modelbased.Edge) {
 	w := c.find(e.Message)
 	switch e.Step.Action {
@@ -222,7 +221,7 @@ func (c *cluster) change(e *modelbased.Edge) {
 	}
 }
 
-// perform has a core do what a step begins with.
+// perform triggers the first action of a step on a core.
 func (c *cluster) perform(n *member, s *modelbased.Step, message int32) ([]done, reason, error) {
 	if s.Action.Handles() {
 		return c.deliver(n, s, c.find(message))
@@ -253,10 +252,10 @@ func (c *cluster) perform(n *member, s *modelbased.Step, message int32) ([]done,
 	case kraft.ActionTakeSnapshot, kraft.ActionAdvanceLogStart, kraft.ActionInstallSnapshot, kraft.ActionAbandonSnapshot:
 		return c.snapshot(n, s)
 	}
-	return nil, passedThrough, nil // what a core has to do, it has done
+	return nil, passedThrough, nil // the core has already taken its mandatory actions
 }
 
-// input gives a core an input, and holds all that it does against the specification.
+// input gives a core an input and validates all resulting actions.
 func (c *cluster) input(n *member, in core.Input, incoming *wire, args kraft.Args) ([]done, reason, error) {
 	acts, err := c.step(n, in, incoming)
 	if err != nil {
@@ -266,7 +265,7 @@ func (c *cluster) input(n *member, in core.Input, incoming *wire, args kraft.Arg
 	return list, taken, err
 }
 
-// follow holds actions against the specification. Sends are not listed.
+// follow validates actions against the specification. The result omits sends.
 func (c *cluster) follow(n *member, acts []action, incoming *wire, args kraft.Args) ([]done, error) {
 	var list []done
 	for _, a := range acts {
@@ -320,7 +319,7 @@ func (c *cluster) release(n *member, a kraft.ActionID, want *kraft.Msg) ([]done,
 	var all []done
 	most := 3
 	if a == kraft.ActionSendFetch {
-		most = 24 // whom it asks is drawn
+		most = 24 // the destination is random
 	}
 	for try := range most {
 		if w := n.held[dst]; w != nil && w.msg == *want && w.gen == n.gen {
@@ -370,8 +369,7 @@ func (c *cluster) release(n *member, a kraft.ActionID, want *kraft.Msg) ([]done,
 	return nil, otherwise, fmt.Errorf("%v does not take %s to %v, which it may", n.id, a, want.Dst)
 }
 
-// underway says whether a request that a member still waits for is in flight, or its
-// answer.
+// underway reports whether a member's pending request, or its response, is in flight.
 func (c *cluster) underway(n *member, dst kraft.ID) bool {
 	return slices.ContainsFunc(c.network, func(w *wire) bool {
 		return w.opener == n.id && w.acceptor == dst && w.gen == n.gen && w.correlation == n.waits[dst-1] && !w.msg.Late
@@ -465,8 +463,7 @@ func (n *member) answered(w *wire) {
 	}
 }
 
-// request gives a request to a core. How long a fetch may wait, and how much is read for
-// it, is the driver's to say.
+// request delivers a request to a core. The driver decides how long a fetch waits and how much it reads.
 func (c *cluster) request(n *member, s *modelbased.Step, w *wire) ([]done, reason, error) {
 	if w.parked && !s.Args.Park {
 		return c.unpark(n, s, w)
@@ -496,7 +493,7 @@ func (c *cluster) request(n *member, s *modelbased.Step, w *wire) ([]done, reaso
 	return list, why, err
 }
 
-// idle says whether there is nothing to tell a fetch.
+// idle reports whether the leader has nothing new for a fetch.
 func (c *cluster) idle(n *member, w *wire) bool {
 	r := n.spec
 	if r.Role != kraft.Leader || w.msg.Epoch != r.Election.Epoch || !c.ctx.Take(kraft.ActionHandleFetchRequest, &r, &w.msg, kraft.Args{Park: true}, &c.out) {
@@ -527,7 +524,7 @@ func (c *cluster) silence() {
 	})
 }
 
-// crash ends a process, and with it what the disk had not yet.
+// crash ends a process and discards its unflushed writes.
 func (c *cluster) crash(n *member, s *modelbased.Step) ([]done, reason, error) {
 	next := n.spec
 	if !c.ctx.Take(s.Action, &next, nil, s.Args, &c.out) {
@@ -557,7 +554,7 @@ func (c *cluster) start(n *member) ([]done, reason, error) {
 	return list, taken, err
 }
 
-// snapshot does what has to do with snapshots.
+// snapshot performs the snapshot actions.
 func (c *cluster) snapshot(n *member, s *modelbased.Step) ([]done, reason, error) {
 	switch s.Action {
 	case kraft.ActionTakeSnapshot:
@@ -583,7 +580,7 @@ func (c *cluster) snapshot(n *member, s *modelbased.Step) ([]done, reason, error
 		return c.input(n, in, nil, s.Args)
 	}
 	in.Error = core.InvalidRequest
-	// Nothing tells of it: what it sends comes from where it has forgotten the snapshot.
+	// The core reports no action for this, but its next message shows that it has dropped the snapshot.
 	if !c.ctx.Take(s.Action, &n.spec, nil, s.Args, &c.out) {
 		return nil, otherwise, fmt.Errorf("%v may not take %s", n.id, s.Action)
 	}

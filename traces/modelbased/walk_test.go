@@ -18,8 +18,7 @@ type walk struct {
 	covered []bool
 	why     []reason // of edges that were tried and not taken
 	tries   []uint8
-	// come says how a state was reached by cores between two steps, in some ways: from
-	// which one, by which edge.
+	// come lists some of the ways in which the cores reached each state: the predecessor and the edge.
 	come  [][]came
 	queue []int32 // states with edges that were not tried, in the order in which they were reached
 	paths int
@@ -132,7 +131,7 @@ func (w *walk) reach(s, from, edge int32, route []int32) {
 	}
 }
 
-// open says whether an edge is still to be tried.
+// open reports whether an edge is still to be tried.
 func (w *walk) open(k int32) bool { return !w.covered[k] && w.tries[k] == 0 }
 
 func (w *walk) anyOpen(s int32) bool {
@@ -168,7 +167,7 @@ func (w *walk) next() (s, way int32, again bool) {
 	return -1, 0, false
 }
 
-// anyRefused says whether there is an edge that was tried and not taken.
+// anyRefused reports whether an edge was tried and not taken.
 func (w *walk) anyRefused(s int32) bool {
 	first, end := w.g.From(s)
 	for k := first; k < end; k++ {
@@ -183,7 +182,7 @@ func (w *walk) refused(k int32) bool {
 	return !w.covered[k] && w.tries[k] > 0 && w.tries[k] < maxTries && w.why[k] != passedThrough
 }
 
-// again tries what was not taken here before.
+// again retries the edges from this state that were not taken.
 func (w *walk) again(c *cluster) error {
 	first, end := w.g.From(c.at)
 	for k := first; k < end; k++ {
@@ -295,7 +294,7 @@ func (w *walk) pick(c *cluster) int32 {
 	return -1
 }
 
-// tally counts the edges by what became of them.
+// tally counts the edges by outcome.
 func (w *walk) tally() (counts [numReasons]int) {
 	between, inside := w.reachable()
 	for k := range w.g.Edges {
@@ -321,8 +320,8 @@ type place struct {
 	within int8 // its number from 1, 0: between two
 }
 
-// reachable are the states to which the edges lead that the code takes, as far as rules say
-// which: a replica that has something to do does it at once.
+// reachable returns the states that the code can reach, under the rule that a replica takes its mandatory actions
+// immediately.
 func (w *walk) reachable() (between, inside []bool) {
 	between, inside = make([]bool, len(w.g.States)), make([]bool, len(w.g.States))
 	seen := map[place]bool{}
@@ -345,7 +344,7 @@ func (w *walk) reachable() (between, inside []bool) {
 	}
 	start := int8(0)
 	if w.g.Model.Voters == 1 {
-		start = 1 // it stands as soon as it is there
+		start = 1 // it becomes a candidate immediately
 	}
 	visit(0, start)
 	for len(list) > 0 {
@@ -371,7 +370,7 @@ func (w *walk) reachable() (between, inside []bool) {
 	return between, inside
 }
 
-// goesOn says whether it is an action that a replica takes within a step, after another.
+// goesOn reports whether a replica takes the action directly after another, in the same step.
 func goesOn(r *kraft.Replica, a kraft.ActionID) bool {
 	switch r.Role {
 	case kraft.Candidate:
@@ -386,9 +385,8 @@ func goesOn(r *kraft.Replica, a kraft.ActionID) bool {
 	return a == kraft.ActionBecomeProspective || a == kraft.ActionBecomeCandidate
 }
 
-// goingOn is the replica that goes on after a step, whatever state it is in: the timer that
-// let it leave its epoch lets it stand as well, and so does the one that ends a pre-vote; and
-// a quorum of one waits for nobody.
+// goingOn returns the replica that continues after a step regardless of its state. The timer that ends its epoch or
+// its pre-vote also starts an election, and a single voter does not wait.
 func (w *walk) goingOn(e *modelbased.Edge, within bool) int8 {
 	switch e.Step.Action {
 	case kraft.ActionAbandonPreVote:

@@ -7,8 +7,8 @@ import (
 
 // The ends of processes.
 
-// end are the states that an end of the process can leave, by a loss of power or without one,
-// after as many steps on disk that nobody recorded as there may be.
+// end returns the states possible after the process ends, with or without a power loss, after the allowed number of
+// unrecorded disk steps.
 func (v *validator) end(states []*state) (list []*state) {
 	for range v.opt.Hidden {
 		for _, s := range states {
@@ -45,7 +45,7 @@ func (v *validator) unrecorded(s *state) (list []*state) {
 			a, ok := v.boot.FormatStep(&s.c)
 			switch d := &s.dirs[0]; a {
 			case bootstrap.RenameZero:
-				s.zeroKnown = false // what is in it is not known
+				s.zeroKnown = false // its contents are unknown
 			case bootstrap.RenameMeta:
 				d.known = false
 			case bootstrap.FlushMetaDirectory:
@@ -78,8 +78,8 @@ func (v *validator) unrecorded(s *state) (list []*state) {
 	return list
 }
 
-// crash are the states that a crash can leave: of files what the one specification says, of
-// directories what the other says.
+// crash returns the states possible after a crash. spec/bootstrap decides for the files, and spec/clusterid for the
+// directories.
 func (v *validator) crash(s *state) (list []*state) {
 	formats := s.c.FormatStep > 0
 	for way := range bootstrap.Survivors {
@@ -118,8 +118,8 @@ func (v *validator) crash(s *state) (list []*state) {
 // maxUnflushed bounds the directories that a crash may leave in two ways.
 const maxUnflushed = 6
 
-// lost takes what is left for what is on disk; false if the two specifications do not agree
-// on the file of the metadata directory, which they have each.
+// lost makes the surviving state the disk state. It returns false if the two specifications disagree on the file in
+// the metadata directory, which both model.
 func (s *state) lost(formats bool) bool {
 	for i := range s.dirs {
 		d := &s.dirs[i]

@@ -9,7 +9,7 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// Directories: format, starts, and what is written when an id is adopted.
+// This file handles the events of directories: format, starts, and the writes that adopt a cluster id.
 
 // maxDirs bounds the number of log directories.
 const maxDirs = 16
@@ -23,14 +23,14 @@ func (s *state) dir(d int) *directory {
 	return &s.dirs[d]
 }
 
-// meta is a file as the specification has it. What has no number yet gets one.
+// meta converts a meta.properties file for the specification, numbering any new ids.
 func (v *validator) meta(s *state, m event.Meta) (out clusterid.Meta) {
 	switch m.Form {
 	case event.Missing:
 		return clusterid.Meta{}
 	case event.Unreadable:
 		return clusterid.Meta{Form: clusterid.Broken}
-	case event.V0: // with an id it says what version 1 says
+	case event.V0: // with an id, it is equivalent to version 1
 		if out.Form = clusterid.V1; m.Cluster == "" {
 			out.Form = clusterid.VersionZero
 		}
@@ -46,8 +46,8 @@ func (v *validator) meta(s *state, m event.Meta) (out clusterid.Meta) {
 	return out
 }
 
-// number is that of a directory id, 0 of none. One that nobody has seen before is, if the
-// specification has drawn one that nobody has seen, that one.
+// number returns the number of a directory id, or 0 for none. A new id takes the number of an id that the
+// specification has generated but that was not observed yet, if there is one.
 func (s *state) number(id string) uint8 {
 	if id == "" {
 		return 0
@@ -87,7 +87,7 @@ func (v *validator) metaText(s *state, m clusterid.Meta) string {
 // formatted keeps the controller's side of the metadata directory up to date.
 func (s *state) formatted() {
 	if s.c.FormatStep > 0 {
-		return // a run of format says so itself
+		return // format records its own event for this
 	}
 	usable := func(m clusterid.Meta) uint8 {
 		if m.Form == clusterid.V1 || m.Form == clusterid.V2 {
@@ -155,7 +155,7 @@ func (v *validator) writeMeta(_ *node, s *state, e *event.Event) {
 	d := s.dir(e.Dir)
 	need(e.Meta != nil, "the event does not say what is in meta.properties")
 	if d.now.ID != clusterid.NoID && d.now.Dir == 0 && d.now.Form != clusterid.Missing {
-		// A file without a directory id is completed, which says nothing of cluster ids.
+		// Adding a missing directory id does not involve cluster ids.
 		meta := v.meta(s, *e.Meta)
 		d.now, s.idle = meta, true
 		return
@@ -186,8 +186,7 @@ func (v *validator) flushMeta(_ *node, s *state, e *event.Event) {
 	s.formatted()
 }
 
-// failMeta: to the specification a flush that fails is a file that could not be written. What
-// a start finds may be the one or the other.
+// failMeta treats a failed flush as a failed write. The next start may find the old file or the new one.
 func (v *validator) failMeta(_ *node, s *state, e *event.Event) {
 	d := s.dir(e.Dir)
 	was := d.now

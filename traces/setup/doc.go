@@ -1,6 +1,5 @@
-// Package setup holds what nodes recorded of bootstrap (KIP-1170) and of their cluster ids
-// (KIP-1262) against the specification, as package traces does for elections, commits and
-// snapshots.
+// Package setup validates the recorded events of bootstrap (KIP-1170) and cluster-id discovery (KIP-1262) against
+// the specification, as package traces does for elections, commits and snapshots.
 //
 // Read [Validate], [Result] and [Rejection] first. How it works:
 //
@@ -10,20 +9,17 @@
 //	      ▼                    │          │
 //	  each by itself       node-1.ndjson  all nodes together
 //
-// Actions of both concerns are local, so that each node is held against them by itself: an
-// event is a call of the action of that name, in spec/bootstrap or spec/clusterid, with the
-// rules of spec/composed. What these actions ask of the log is taken from the replica's trace,
-// as far as that had come when the event was written: in which epochs the replica has led, how
-// far it knew the log to be committed, where its log starts. Without such a trace the event is
-// taken at its word. What records say is told by who hands them over and by everybody who
-// applies them, and must be the same for all at an offset: the records that take effect are
-// then held against the properties of spec/bootstrap.
+// The actions of both concerns are local, so each node is validated separately: an event calls the action of that
+// name in spec/bootstrap or spec/clusterid, with the rules of spec/composed. The facts about the log that these
+// actions need come from the replica's trace up to the time of the event: the epochs that the replica led, its high
+// watermark, and its log start offset. Without a trace, the event's own values are used. The leader that submits a
+// record and all nodes that apply it must report the same contents for its offset. The records that take effect are
+// then checked against the properties of spec/bootstrap.
 //
-// To the specification's controllers a log is a list of few records. A view of the real one
-// has the records that matter, one record in the place of those between them, and an effect in
-// the place of what a snapshot holds.
+// The specification's log is a list of a few records. A view of the real log keeps the relevant records, replaces
+// each run of other records by one, and replaces a snapshot by its effect.
 //
-// A process that ends has crashed: what the next one finds must be what the specification
-// says that a crash can leave. What a process did and had no time to record is a hidden step,
-// of which [Options] says how many there may be at each crash.
+// Every process end is treated as a crash: the next process must find a state that the specification allows after a
+// crash. A step that a process took but did not record is a hidden step; [Options] limits their number for each
+// crash.
 package setup

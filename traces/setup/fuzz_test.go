@@ -13,7 +13,7 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// Whatever a file says, there is an answer, and it is the same twice.
+// Any input gives a result, and the result is deterministic.
 func FuzzValidate(f *testing.F) {
 	for node := int32(1); node <= 5; node++ {
 		b, err := os.ReadFile(recorded + "/" + event.FileName(node))
@@ -39,7 +39,7 @@ func FuzzValidate(f *testing.F) {
 	})
 }
 
-// What does not fit into a state of the specification is no verdict.
+// A run that exceeds the specification's capacity gets no verdict.
 func TestOutOfBudget(t *testing.T) {
 	r := open(t)
 	at := r.find(4, "Replay", 0)

@@ -11,10 +11,10 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// What a leader decides to write, and writes.
+// This file handles the events in which a leader decides on records and writes them.
 
 func (v *validator) claim(n *node, s *state, e *event.Event) {
-	hw := s.loaded // without the trace of the replica nobody says where it was
+	hw := s.loaded // without the replica's trace, the high watermark is unknown
 	if n.replica.tied(e.Inc, e.After) {
 		begins, ok := n.replica.led[e.Epoch]
 		if !ok {
@@ -34,7 +34,7 @@ func (v *validator) claim(n *node, s *state, e *event.Event) {
 	v.image(s, w, e)
 }
 
-// activate compares what a leader has decided to write.
+// activate validates the records that a leader has decided to write.
 func (v *validator) activate(_ *node, s *state, e *event.Event) {
 	need(e.Epoch == s.claimed, "the machine was not told that it leads epoch %d", e.Epoch)
 	w := s.controller()
@@ -73,8 +73,8 @@ func (v *validator) activate(_ *node, s *state, e *event.Event) {
 	v.image(s, w, e)
 }
 
-// written holds what is written against its source. To that a leader adds what follows from
-// it: a configuration of eligible leader replicas, and the id that it has drawn.
+// written compares the written records with their source. A leader adds derived records: the configuration for
+// eligible leader replicas, and the cluster id that it generated.
 func (v *validator) written(s *state, w *view, e *event.Event, source event.File) {
 	need(e.Source != nil, "the event does not say where the bootstrap is from")
 	from := event.FromDefault
@@ -85,7 +85,7 @@ func (v *validator) written(s *state, w *view, e *event.Event, source event.File
 		from = event.FromLegacy
 	}
 	if w.Source == bootstrap.Default && e.Source.From == event.FromDefault {
-		source = e.Source.File // the specification does not say what software makes up
+		source = e.Source.File // the specification does not define the software's default records
 		w.Source = v.content(source)
 	}
 	cluster, drawn := source.Cluster, 0
@@ -102,7 +102,7 @@ func (v *validator) written(s *state, w *view, e *event.Event, source event.File
 	}
 }
 
-// mayAppend: who was told that it leads an epoch may write in that.
+// mayAppend checks that the node was notified of its leadership of the epoch.
 func (v *validator) mayAppend(s *state, e *event.Event) (late bool) {
 	if slices.Contains(s.once, e.Epoch) && e.Epoch != s.claimed {
 		return true // too late: its replica refuses an append in that epoch
@@ -159,7 +159,7 @@ func (v *validator) appendChunk(_ *node, s *state, e *event.Event) {
 		if s.resting && s.rest == 0 {
 			s.resting = false
 			take(bootstrap.Rest, record{})
-			s.log = s.log[:len(s.log)-1] // nobody applies it by itself
+			s.log = s.log[:len(s.log)-1] // never applied on its own
 		}
 	}
 	s.take(w.Controller)

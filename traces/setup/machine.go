@@ -10,7 +10,7 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// The state machine: what it begins with, what it applies, and its snapshots.
+// This file handles the events of the state machine: its initial state, applied records and snapshots.
 
 // begin is the start of the state machine.
 func (v *validator) begin(_ *node, s *state, e *event.Event) {
@@ -31,7 +31,7 @@ func (v *validator) begin(_ *node, s *state, e *event.Event) {
 	}
 	v.files(s, e)
 	if len(s.dirs) == 0 || s.c.Meta == 0 {
-		s.c.Meta = 1 // the node would not run; what it found is the business of the other concern
+		s.c.Meta = 1 // the node would not start; spec/clusterid checks that
 	}
 	w := s.controller()
 	loaded := w.Loaded
@@ -47,8 +47,8 @@ func (v *validator) begin(_ *node, s *state, e *event.Event) {
 	v.rightID(s, e)
 }
 
-// load makes what the latest snapshot holds the base of the log: by what all nodes have told, or
-// else by the image that a machine has of it.
+// load makes the latest snapshot the base of the log. Its contents come from the records that the nodes reported,
+// or else from a state machine's image.
 func (v *validator) load(s *state, m event.Image) {
 	if s.base, s.baseIDs = v.snapshotAt(s.snapshot, v.cluster(m.Cluster)); s.base == (bootstrap.Image{}) {
 		s.base.Version = v.ofLevel(m.Level)
@@ -56,7 +56,7 @@ func (v *validator) load(s *state, m event.Image) {
 	}
 }
 
-// files holds the bootstrap files against those that the specification knows.
+// files compares the bootstrap files with those in the specification's state.
 func (v *validator) files(s *state, e *event.Event) {
 	switch {
 	case e.Old && e.Image != nil: // the state machine has it in a snapshot's place
@@ -167,14 +167,14 @@ func (v *validator) batch(s *state, e *event.Event) (list []part) {
 	return list
 }
 
-// tie holds up to where a machine has applied against what the replica knew to be committed.
+// tie checks that the state machine has not applied beyond the replica's high watermark.
 func (v *validator) tie(n *node, e *event.Event, end int64) {
 	if n.replica.tied(e.Inc, e.After) && end > n.replica.committed {
 		because("the machine has applied the log up to %d, and its replica knew it to be committed up to %d", end, n.replica.committed).raise("NoUncommittedReplay")
 	}
 }
 
-// takeSnapshot: there may be records before its end that nobody has told of.
+// takeSnapshot allows unreported records before the snapshot's end offset.
 func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) {
 	v.tie(n, e, e.End)
 	w := s.controller()
@@ -196,7 +196,7 @@ func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) {
 	s.take(w.Controller)
 }
 
-// installSnapshot puts the state of a snapshot of another node in the place of what there was.
+// installSnapshot replaces the state with another node's snapshot.
 func (v *validator) installSnapshot(_ *node, s *state, e *event.Event) {
 	need(e.Snap != nil && e.Image != nil, "the event does not say which snapshot, and what it has")
 	if e.Snap.End <= s.loaded {

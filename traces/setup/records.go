@@ -9,9 +9,9 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// What all nodes together say of the records that are committed.
+// This file merges the committed records that all nodes reported.
 
-// told is a record that a node has applied, and where it says so.
+// told is a record that a node applied, with the event that reports it.
 type told struct {
 	event.Record
 	epoch int32
@@ -19,17 +19,17 @@ type told struct {
 	line  int
 }
 
-// records are those that matter, by offset. Of what is told of an offset that counts which
-// most nodes tell; judge compares the others.
+// records holds the relevant records by offset. If nodes disagree, it keeps the majority's version, and judge
+// reports the others.
 type records struct {
 	at map[int64]told
-	// mentioned are the offsets of which anybody has told.
+	// mentioned holds the offsets that any node reported.
 	mentioned map[int64]bool
 	// handed are those that leaders have handed over, by epoch, in order.
 	handed map[int32][]told
 	// claimed are the epochs of which a leader has recorded that it led.
 	claimed map[int32]bool
-	// applied are what nodes say to have applied: all of an interval.
+	// applied holds the offset ranges that nodes applied.
 	applied []interval
 }
 
@@ -39,8 +39,7 @@ type interval struct {
 	line     int
 }
 
-// collect takes what a node says. Of a log that the node has dropped, as it could not know
-// whose it was, it says nothing of this cluster.
+// collect adds a node's reports. It skips a log that the node discarded because its cluster was unknown.
 func (r *records) collect(n *node) {
 	dropped := 0
 	for i, e := range n.lines {
@@ -80,8 +79,8 @@ func (r *records) collect(n *node) {
 	}
 }
 
-// opinion is what a node says of the record at an offset: nothing, if it has applied it and
-// made no mention of it.
+// opinion is a node's version of the record at an offset. It is empty if the node applied the record without
+// reporting it.
 type opinion struct {
 	told
 	interval
@@ -99,7 +98,7 @@ func (o opinion) text() string {
 	return fmt.Sprintf("%s of epoch %d", text(o.Record), o.epoch)
 }
 
-// opinions are those of an offset, and what most nodes say.
+// opinions returns all versions of the record at an offset, and the most common one.
 func (r *records) opinions(at int64) (all []opinion, most opinion) {
 	for _, i := range r.applied {
 		if at < i.from || at >= i.to {
@@ -129,7 +128,7 @@ func (r *records) opinions(at int64) (all []opinion, most opinion) {
 	return all, most
 }
 
-// settle decides by what most say.
+// settle chooses the most common version of each record.
 func (r *records) settle() {
 	for at := range r.mentioned {
 		if _, most := r.opinions(at); !most.none {
@@ -155,7 +154,7 @@ func offsets(e *event.Event) func(yield func(int64, event.Record) bool) {
 	}
 }
 
-// covered says whether it is known what all records below an offset are.
+// covered reports whether all records below an offset are known.
 func (r *records) covered(end int64) bool {
 	at := int64(0)
 	for moved := true; moved; {
@@ -169,7 +168,7 @@ func (r *records) covered(end int64) bool {
 	return at >= end
 }
 
-// image is what the records below an offset amount to; false if not all are known.
+// image returns the effect of the records below an offset, or false if some are unknown.
 func (r *records) image(end int64) (m event.Image, ok bool) {
 	if !r.covered(end) {
 		return m, false
@@ -201,8 +200,8 @@ func (r *records) image(end int64) (m event.Image, ok bool) {
 	return m, true
 }
 
-// judge holds all that nodes say of committed records together: they say the same, who led
-// has handed them over in this order, and what takes effect is one whole bootstrap.
+// judge checks the committed records across nodes: all nodes report the same records, the leaders submitted them in
+// this order, and exactly one complete bootstrap takes effect.
 func (v *validator) judge() *Rejection {
 	for _, at := range slices.Sorted(maps.Keys(v.records.mentioned)) {
 		all, most := v.records.opinions(at)
@@ -222,14 +221,14 @@ func (v *validator) judge() *Rejection {
 	return v.judgeEffect()
 }
 
-// judgeHanded: what is committed of an epoch its leader has handed over, in this order. Not all
-// that was handed over was appended.
+// judgeHanded checks that each epoch's leader submitted its committed records in this order. Not every submitted
+// record was appended.
 func (v *validator) judgeHanded() *Rejection {
 	next := map[int32]int{}
 	for _, at := range slices.Sorted(maps.Keys(v.records.at)) {
 		one := v.records.at[at]
 		if !v.records.claimed[one.epoch] {
-			continue // nobody has recorded how it led
+			continue // the leader recorded no events
 		}
 		handed, n := v.records.handed[one.epoch], next[one.epoch]
 		for n < len(handed) && handed[n].Record != one.Record {
@@ -245,7 +244,7 @@ func (v *validator) judgeHanded() *Rejection {
 	return nil
 }
 
-// judgeEffect holds the properties of spec/bootstrap of what is committed.
+// judgeEffect checks the properties of spec/bootstrap on the committed records.
 func (v *validator) judgeEffect() *Rejection {
 	if len(v.records.at) == 0 || !v.records.covered(slices.Max(slices.Collect(maps.Keys(v.records.at)))+1) {
 		return nil // not all of it is known
@@ -266,7 +265,7 @@ func (v *validator) judgeEffect() *Rejection {
 			}
 		}
 		if n == bootstrap.MaxLog-1 {
-			return nil // longer than the specification's logs; each node was held to it step by step
+			return nil // longer than the specification's logs; each node's steps were still validated
 		}
 		if n == 0 { // as any log begins; a record before the voters is another matter
 			log[0] = bootstrap.NewRecord(bootstrap.LeaderChangeVoters, 1, bootstrap.NoContent)

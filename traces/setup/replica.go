@@ -72,7 +72,7 @@ func (r *replica) advance(inc int32, seq int64) error {
 	return nil
 }
 
-// tied says whether the trace tells of that event.
+// tied reports whether the trace contains that event.
 func (r *replica) tied(inc int32, seq int64) bool {
 	return r != nil && inc > 0 && r.inc == inc && seq > 0 && r.seq <= seq
 }
@@ -104,7 +104,7 @@ func (r *replica) take(e *event.Event) {
 	}
 	s := &e.State
 	if s.Has&event.HasLogEnd != 0 {
-		r.cut(s.LogEnd) // a crash may have taken what was not flushed
+		r.cut(s.LogEnd) // a crash may have lost unflushed records
 	}
 	if s.Has&event.HasLogStart != 0 {
 		r.logStart = s.LogStart
@@ -141,8 +141,8 @@ func (r *replica) append(base int64, runs []event.Run) {
 	}
 }
 
-// holds says whether the log has records of an epoch from one offset to another. What it does
-// not have, being below its start, it says nothing of.
+// holds reports whether the log has records of an epoch between two offsets. Offsets below the log start are not
+// checked.
 func (r *replica) holds(from, to int64, epoch int32) bool {
 	for _, run := range r.runs {
 		if run.base < to && from < run.base+run.Count && run.Epoch != epoch {

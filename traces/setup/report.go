@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/spec/clusterid"
 )
 
-// Rejection says which event is no step of the specification, and why.
+// Rejection identifies the event that the specification does not allow, and the reason.
 type Rejection struct {
 	File    string `json:"file"`
 	Line    int64  `json:"line"`

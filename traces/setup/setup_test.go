@@ -19,7 +19,7 @@ import (
 // observers that learned their cluster id, the first by Fetch and the second by FetchSnapshot.
 const recorded = "../recorded/five-1"
 
-// run is what the nodes of a run recorded, by node, to be edited.
+// run holds the recorded events of a run by node, for editing.
 type run struct {
 	t      *testing.T
 	events map[int32][]event.Event
@@ -134,7 +134,7 @@ func (r *run) validate(o Options) *Result {
 	return res
 }
 
-// Files are found beside the traces, and held against each other as they lie there.
+// Files are found next to the traces and validated together.
 func TestFind(t *testing.T) {
 	recs, err := traces.Recordings(recorded)
 	require.NoError(t, err)
@@ -171,8 +171,7 @@ func TestRecorded(t *testing.T) {
 	}
 }
 
-// What is edited is no behaviour any more, and the rejection names the event, the action and
-// what is wrong with it.
+// An edited run is rejected, and the rejection names the event, the action and the problem.
 func TestEdited(t *testing.T) {
 	for name, c := range map[string]struct {
 		edit func(r *run) (node int32, at int) // and where it must be rejected
@@ -394,7 +393,7 @@ func TestEdited(t *testing.T) {
 	}
 }
 
-// leader is who has written the bootstrap, and where it handed it over.
+// leader returns the node that wrote the bootstrap, and the index of the event that submitted it.
 func (r *run) leader() (node int32, at int) {
 	for node, events := range r.events {
 		if at := slices.IndexFunc(events, func(e event.Event) bool { return e.Action == "AppendChunk" }); at >= 0 {

@@ -8,15 +8,15 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// Starts: what is found, and what is decided.
+// This file handles the start events: the files found and the decision.
 
 // roles by their names in events.
 var roles = map[string]clusterid.Role{
 	event.Broker: clusterid.Broker, event.Observer: clusterid.Observer, event.StaticVoter: clusterid.StaticVoter, event.DynamicVoter: clusterid.DynamicVoter,
 }
 
-// start holds what a process finds against what a crash can have left, and what it decides
-// against the table of starts.
+// start checks the files that a process found against the possible states after a crash, and its decision against
+// the table of starts.
 func (v *validator) start(_ *node, s *state, e *event.Event) {
 	f := e.Found
 	need(f != nil, "the event does not say what was found")
@@ -32,7 +32,7 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	ids := v.ids
 	ids.Rules = &rules
 	ok := s.nodes(0, func(n *clusterid.Node) bool {
-		n.SnapID = snapID // of the log itself nobody knows what is committed
+		n.SnapID = snapID // the committed part of the log is unknown
 		return ids.Start(n, 1)
 	})
 	v.enabled(e, ok)
@@ -56,8 +56,7 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	s.formatted()
 }
 
-// find compares what a process finds with what the specification has on disk, as far as that
-// is known.
+// find compares the files that a process found with the known part of the specification's disk state.
 func (v *validator) find(s *state, f *event.Found) {
 	need(len(f.Dirs) != 0, "no log directory was found")
 	s.dir(len(f.Dirs) - 1)
@@ -126,14 +125,14 @@ func (v *validator) findSnapshot(s *state, f *event.Found) {
 	default:
 		s.base, s.baseIDs = v.snapshotAt(f.Snapshot, id)
 		if last := all[len(all)-1]; s.base == (bootstrap.Image{}) && last.end > 0 && last.end < f.Snapshot {
-			s.base, s.baseIDs = last.boot, last.ids // nothing that matters was told of since
+			s.base, s.baseIDs = last.boot, last.ids // no relevant record was reported since then
 		}
 	}
 	differ("Start", "snapshot.clusterId", v.clusterName(s.baseIDs.ID), f.SnapID).raise("SnapshotCarriesID")
 }
 
-// snapshotAt is what a snapshot holds: what all nodes have said of the records below its end,
-// or, if they have not told all, what it is said to hold.
+// snapshotAt returns the contents of a snapshot: the effect of the records below its end offset or, if some are
+// unknown, the recorded contents.
 func (v *validator) snapshotAt(end int64, id clusterid.ID) (bootstrap.Image, clusterid.Image) {
 	ids := clusterid.Image{ID: id}
 	if id != clusterid.NoID {

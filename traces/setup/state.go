@@ -20,16 +20,14 @@ const (
 // firstContent is the first bootstrap.Content that stands for records that were recorded.
 const firstContent = bootstrap.Empty + 1
 
-// state is a node as the specification has it: what spec/bootstrap and spec/clusterid know of
-// it but for the log, and what stands for that.
+// state is a node's state in spec/bootstrap and spec/clusterid, with a summary in place of the log.
 type state struct {
 	c bootstrap.Controller
 	n clusterid.Node
-	// dirs are the log directories, that of the metadata log first; none before the first
-	// event that tells of them.
+	// dirs lists the log directories, starting with the metadata log's. It is empty until an event reports them.
 	dirs []directory
-	// names are directory ids by the number that the specification has for them, less one.
-	// An empty one was drawn, and nobody has seen it.
+	// names holds the directory ids, indexed by the specification's number minus one. An empty entry was generated
+	// but not observed yet.
 	names []string
 	// zeroKnown: it is known whether there is a zero checkpoint, and with it legacyKnown.
 	zeroKnown, legacyKnown bool
@@ -38,7 +36,7 @@ type state struct {
 	// behind those, from handed on, those that activation has handed over.
 	log    []record
 	handed int
-	// base is what is below the log: in a snapshot, or folded.
+	// base is the effect of the records below the log, from a snapshot or from fold.
 	base     bootstrap.Image
 	baseIDs  clusterid.Image
 	loaded   int64 // up to where the machine has applied the log
@@ -47,8 +45,8 @@ type state struct {
 	// later one is whole.
 	older []taken
 
-	// claimed is the epoch in which the machine was told that it leads, 0 if it was not.
-	// once are those before in this process.
+	// claimed is the epoch that the state machine currently leads, or 0. once lists the earlier ones in this
+	// process.
 	claimed int32
 	once    []int32
 	// rest is how many records of the bootstrap are still to be handed over behind its
@@ -58,7 +56,7 @@ type state struct {
 	writes  event.File
 	// transactions: the metadata.version that counts for activation has them.
 	transactions bool
-	stopped      bool // the process has said that it ends
+	stopped      bool // the process recorded its shutdown
 
 	hidden int
 	idle   bool // the event changed nothing
@@ -70,7 +68,7 @@ type directory struct {
 	known     bool
 }
 
-// taken is a snapshot with what it holds.
+// taken is a snapshot with its contents.
 type taken struct {
 	end  int64
 	boot bootstrap.Image
@@ -93,18 +91,18 @@ func (s *state) clone() *state {
 	return &c
 }
 
-// key tells states apart, whatever it took to get there.
+// key identifies a state independently of the path to it.
 func (s *state) key() string {
 	c := *s
 	c.hidden, c.idle = 0, false
 	return fmt.Sprintf("%v", c)
 }
 
-// errBounds: a run has more of something than fits into a state of the specification. Whoever
-// takes a step ends it so, and the verdict is that nothing is claimed.
+// errBounds means that a run exceeds a capacity of the specification's state. The step fails with it, and the run
+// gets no verdict.
 var errBounds = errors.New("more than a state of the specification holds")
 
-// maxContents bounds the bootstraps that can be told apart.
+// maxContents is the maximum number of distinct bootstrap contents.
 const maxContents = 200
 
 // content gives records of a bootstrap a number.
@@ -119,7 +117,7 @@ func (v *validator) content(f event.File) bootstrap.Content {
 	return firstContent + bootstrap.Content(i)
 }
 
-// file is what has that number.
+// file returns the bootstrap file with that number.
 func (v *validator) file(c bootstrap.Content) event.File {
 	if c < firstContent {
 		return event.File{}
@@ -135,7 +133,7 @@ func (v *validator) ofLevel(level int16) bootstrap.Content {
 	return v.content(event.File{Level: level})
 }
 
-// numbers says whether a cluster id has a number, or can get one.
+// numbers reports whether a cluster id has a number or can get one.
 func (v *validator) numbers(id string) bool {
 	return id == "" || slices.Contains(v.clusters, id) || len(v.clusters) < int(clusterid.Drawn4)
 }
@@ -159,10 +157,10 @@ func (v *validator) clusterName(id clusterid.ID) string {
 	return v.clusters[id-1]
 }
 
-// most is how many records a view of the log may have, before what is applied is folded.
+// most is the maximum number of records in a view of the log before the applied ones are folded.
 const most = 12
 
-// fold puts what the applied records amount to in their place, outside of a transaction.
+// fold replaces the applied records by their effect, unless a transaction is open.
 func (v *validator) fold(s *state) {
 	if s.handed < most {
 		return
@@ -174,7 +172,7 @@ func (v *validator) fold(s *state) {
 	}
 }
 
-// applied is what all amounts to that the machine has applied.
+// applied returns the effect of all applied records.
 func (s *state) applied() (bootstrap.Image, clusterid.Image) {
 	boot, ids := s.base, s.baseIDs
 	for _, r := range s.log[:s.handed] {
@@ -194,8 +192,8 @@ func (r record) apply(boot bootstrap.Image, ids clusterid.Image) (bootstrap.Imag
 	return boot, ids
 }
 
-// ofIDs is the record as spec/clusterid has it, behind what amounts to an image; 0: it knows
-// none such.
+// ofIDs converts the record for spec/clusterid, given the image before it. It returns 0 for a record that
+// spec/clusterid does not model.
 func (r record) ofIDs(m clusterid.Image) clusterid.Record {
 	kind := clusterid.NoRecord
 	switch {
@@ -219,8 +217,8 @@ func (r record) ofIDs(m clusterid.Image) clusterid.Record {
 	return clusterid.NewRecord(kind, 1, 0, r.id)
 }
 
-// view is a controller with a log that has the records that matter, one in the place of
-// others, and in the place of what is below them a snapshot or what has its effect.
+// view is a controller whose log keeps the relevant records, one placeholder for others, and a snapshot or
+// equivalent records for the prefix.
 type view struct {
 	bootstrap.Controller
 	at uint8 // the end of the log so far
@@ -234,7 +232,7 @@ func (w *view) put(k bootstrap.Kind, epoch uint8, c bootstrap.Content) {
 	w.at++
 }
 
-// reserved is room in a log for what one action appends.
+// reserved is the log space for the records that one action appends.
 const reserved = 5
 
 // others puts one record in the place of those that do not matter.
@@ -274,7 +272,7 @@ func (s *state) controller() *view {
 	return w
 }
 
-// handedOver puts what was handed over behind it.
+// handedOver appends the submitted records to the view.
 func (w *view) handedOver(s *state) {
 	for _, r := range s.log[s.handed:] {
 		if r.kind != bootstrap.NoRecord {
@@ -283,16 +281,15 @@ func (w *view) handedOver(s *state) {
 	}
 }
 
-// take keeps of a view what is not of the log.
+// take copies a view's fields other than the log into the state.
 func (s *state) take(c bootstrap.Controller) {
 	c.Log, c.LogStart, c.Epoch, c.Leading, c.Loaded = bootstrap.Log{}, 0, 0, 0, 0
 	c.Snap, c.SnapVersion, c.SnapRest = 0, bootstrap.NoContent, bootstrap.NoContent
 	s.c = c
 }
 
-// nodes are the views of a node in which the specification sees the directory of the metadata
-// log and one of data: one view for each of those. A node that has none is to it as one whose
-// data directory cannot be read.
+// nodes builds one view of the node for each data directory, since the specification models one metadata directory
+// and one data directory. A node without a data directory is modelled with an unreadable one.
 func (s *state) nodes(only int, step func(n *clusterid.Node) bool) bool {
 	was, dirs := s.n, slices.Clone(s.dirs)
 	for d := 1; d < max(len(dirs), 2); d++ {
@@ -335,7 +332,7 @@ func (s *state) seen(n *clusterid.Node) {
 	n.HighWatermark, n.Leader = at, 1
 }
 
-// keep keeps of a view what is not of the log.
+// keep copies a view's fields other than the log into the state.
 func (s *state) keep(n clusterid.Node, d int) {
 	s.dirs[0].now, s.dirs[0].disk = n.Meta[0], n.Disk[0]
 	if d < len(s.dirs) {

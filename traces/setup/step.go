@@ -8,7 +8,7 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// step takes an event as the action that it names. A refusal says why that cannot be.
+// step applies the action that an event names, or returns the reason why it is not allowed.
 func (v *validator) step(n *node, s *state, e *event.Event) (r *refusal) {
 	defer func() {
 		switch p := recover().(type) {
@@ -29,8 +29,7 @@ func (v *validator) step(n *node, s *state, e *event.Event) (r *refusal) {
 	return nil
 }
 
-// action changes a state as an event says. Where the event cannot be, it ends with a panic of a
-// refusal: by need, enabled and agree.
+// action applies an event to a state. If the event is not allowed, need, enabled or agree panics with a refusal.
 type action func(n *node, s *state, e *event.Event)
 
 func (v *validator) actions() map[string]map[string]action {
@@ -60,7 +59,7 @@ func need(holds bool, format string, args ...any) {
 	}
 }
 
-// enabled refuses the event unless its action was taken, and says by which guard.
+// enabled rejects the event, naming the guard, unless its action was taken.
 func (v *validator) enabled(e *event.Event, taken bool) {
 	if taken {
 		return
@@ -80,8 +79,8 @@ func (v *validator) enabled(e *event.Event, taken bool) {
 // agree refuses the event if fields differ.
 func agree(action string, fields ...any) { differ(action, fields...).raise() }
 
-// differ compares fields, and says which are not the same: each is a name, what the
-// specification has, and what was recorded.
+// differ reports the fields that differ. Each field is three arguments: its name, the specification's value and the
+// recorded value.
 func differ(action string, fields ...any) *refusal {
 	var list []Difference
 	for i := 0; i < len(fields); i += 3 {
@@ -104,14 +103,13 @@ func show(x any) string {
 	return fmt.Sprint(x)
 }
 
-// image compares what the machine has with what was observed of it.
-// What differs violates the properties.
+// image compares the state machine's expected image with the observed one. A difference violates the properties.
 func (v *validator) image(s *state, w *view, e *event.Event, properties ...string) {
 	if e.Image == nil {
 		because("the event does not say what the state machine has").raise(properties...)
 	}
 	if s.c.Old == 1 || w.Old == 1 {
-		return // what software before KIP-1170 loads as committed no log says
+		return // no log records which data software before KIP-1170 loads as committed
 	}
 	m := w.ImageAt(w.Loaded)
 	_, ids := s.applied()
@@ -121,7 +119,7 @@ func (v *validator) image(s *state, w *view, e *event.Event, properties ...strin
 		"image.open", m.Tx != 0, e.Image.Open).raise(properties...)
 }
 
-// rightID: what a node has applied of a cluster is of the cluster whose id it has.
+// rightID checks that the records that a node applied belong to the cluster whose id it has.
 func (v *validator) rightID(s *state, e *event.Event) {
 	if e.Fatal != "" {
 		s.stopped = true

@@ -25,7 +25,7 @@ type Source interface {
 	Line() int64
 }
 
-// Input is what one node recorded.
+// Input holds the recorded events of one node.
 type Input struct {
 	// Name is for reports: a file.
 	Name string
@@ -40,8 +40,7 @@ func Events(name string, events []event.Event) Input {
 	return Input{Name: name, Open: func() (Source, error) { return &traces.Memory[event.Event]{Events: events}, nil }}
 }
 
-// Find is what nodes recorded beside their traces, whose files are the inputs. A node that
-// recorded nothing of this has no file, and is left out.
+// Find returns the setup recordings next to the trace files in inputs. Nodes without such a file are omitted.
 func Find(inputs []traces.Input) (list []Input, err error) {
 	var dirs []string
 	for _, in := range inputs {
@@ -61,7 +60,7 @@ func Find(inputs []traces.Input) (list []Input, err error) {
 			}
 			in := File(name)
 			for i := range inputs {
-				of := filepath.Join(dir, fmt.Sprintf("node-%d.", node)) // in whatever form
+				of := filepath.Join(dir, fmt.Sprintf("node-%d.", node)) // in any encoding
 				if strings.HasPrefix(filepath.Clean(inputs[i].Name), of) {
 					in.Replica = &inputs[i]
 				}
@@ -95,11 +94,11 @@ type Options struct {
 // Result of a validation.
 type Result struct {
 	Verdict traces.Verdict `json:"verdict"`
-	// Events counts those that were held against the specification, by concern and action.
+	// Events counts the validated events by concern and action.
 	Events map[string]map[string]int `json:"events"`
 	// Processes that ran, and how many of their ends a later process has seen.
 	Processes, Ends int
-	// Tied counts the events that were held against the trace of the replica too.
+	// Tied counts the events that were also checked against the replica's trace.
 	Tied int `json:"tied"`
 	// Hidden steps that were needed, and events that change nothing to the specification.
 	Hidden, Idle int
@@ -130,7 +129,7 @@ type line struct {
 	number int64
 }
 
-// node is what one node recorded.
+// node holds the recorded events of one node.
 type node struct {
 	name    string
 	id      int32
@@ -151,8 +150,8 @@ type validator struct {
 	res      Result
 }
 
-// Validate holds what nodes recorded against the specification. The error is of the input: a
-// [*traces.MalformedError], or one of reading.
+// Validate validates the recorded events against the specification. It returns an error only for bad input: a
+// [*traces.MalformedError] or a read error.
 func Validate(inputs []Input, opt Options) (*Result, error) {
 	v := &validator{opt: opt, rules: opt.Rules}
 	v.records = records{at: map[int64]told{}, handed: map[int32][]told{}, claimed: map[int32]bool{}, mentioned: map[int64]bool{}}
@@ -193,7 +192,7 @@ func Validate(inputs []Input, opt Options) (*Result, error) {
 	return &v.res, nil
 }
 
-// load reads what a node recorded.
+// load reads the events of a node.
 func load(in Input) (*node, error) {
 	source, err := in.Open()
 	if err != nil {
@@ -221,7 +220,7 @@ func load(in Input) (*node, error) {
 	}
 }
 
-// run holds the events of a node against the specification.
+// run validates the events of a node.
 func (v *validator) run(n *node) (err error) {
 	defer n.replica.close()
 	at := 0

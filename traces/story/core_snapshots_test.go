@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/traces/story"
 )
 
-// snapshotDisk is what the disk of a machine holds of snapshots. A part is a byte.
+// snapshotDisk holds the snapshots on a machine's disk. Each part is one byte.
 type snapshotDisk struct {
 	held     []core.Snapshot
 	start    kraft.Offset
-	received kraft.Log // what the snapshot holds that is being received
+	received kraft.Log // contents of the snapshot being received
 	verify   *core.Op  // asked for and not answered
 }
 
@@ -28,7 +28,7 @@ func (m *machine) snapshots() story.Snapshots {
 	}
 }
 
-// carryOutSnapshot does what the replica asked for, if it is about snapshots.
+// carryOutSnapshot performs a snapshot operation of the replica.
 func (m *machine) carryOutSnapshot(op *core.Op) {
 	d := &m.disks
 	switch op.Kind {

@@ -40,7 +40,7 @@ type machine struct {
 	served    []kraft.Offset
 	out       core.Effects
 	disks     snapshotDisk
-	checks    bool           // a new voter is to be asked what it can do
+	checks    bool           // the leader must query a new voter's supported versions
 	refused   core.ErrorCode // the last change of the voter set
 }
 
@@ -117,7 +117,7 @@ func (s *coreCast) step(m *machine, in core.Input) {
 	}
 }
 
-// carryOut does what the replica asked for.
+// carryOut performs the operations that the replica requested.
 func (s *coreCast) carryOut(m *machine, before core.State) {
 	now := m.core.State()
 	if before.Role != now.Role || before.Epoch != now.Epoch || before.Leader != now.Leader {
@@ -176,7 +176,7 @@ func (s *coreCast) carryOut(m *machine, before core.State) {
 	}
 }
 
-// respond sends an answer, if whoever asked still waits for it.
+// respond sends a response if the requester is still waiting for it.
 func (s *coreCast) respond(m *machine, op *core.Op) {
 	request := m.incoming
 	if request == nil || request.conn != op.Conn {
@@ -278,7 +278,7 @@ func (s *coreCast) Parked() []kraft.Msg {
 	return out
 }
 
-// calm lets the shortest of times pass, so that whoever backs off goes on.
+// calm advances the clock minimally, so that replicas in a backoff continue.
 func (s *coreCast) calm() {
 	for range 3 {
 		for _, m := range s.machines {

@@ -30,8 +30,8 @@ func setOf(voters []core.Voter) (set kraft.Set) {
 	return set
 }
 
-// voterSets are what the disk of a replica has: the zero checkpoint, if it was one of the first
-// voters, and what is in its log.
+// voterSets returns the voter sets on a replica's disk: the zero checkpoint's, for an initial voter, and those in
+// its log.
 func (s *coreCast) voterSets(m *machine) (sets []core.VoterSet) {
 	if int(m.id) <= s.cluster.Voters {
 		sets = append(sets, core.VoterSet{Offset: core.ZeroCheckpoint, Voters: votersOf(kraft.All(s.cluster.Voters))})

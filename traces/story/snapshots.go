@@ -13,7 +13,7 @@ const SnapshotParts = 2
 type Snapshots struct {
 	LogStart kraft.Offset
 	Latest   kraft.Snapshot
-	// Fetching is the snapshot that is being received, Position how much is there.
+	// Fetching is the snapshot being received, and Position the amount received.
 	Fetching kraft.Snapshot
 	Position int64
 }

@@ -24,7 +24,8 @@ type specCast struct {
 type wants struct {
 	role  kraft.Role
 	epoch kraft.Epoch
-	// asked: nominees have asked these, leaders and resigned ones told them.
+	// asked holds the replicas that a candidate has asked for votes, or that a leader has notified of its epoch or
+	// resignation.
 	asked kraft.Set
 	// confirm: asked to confirm the present read.
 	confirm kraft.Set
@@ -81,7 +82,7 @@ func (s *specCast) Messages() []kraft.Msg {
 // Parked implements Cast.
 func (s *specCast) Parked() []kraft.Msg { return slices.Clone(s.parked) }
 
-// take runs an action and posts what it sends.
+// take runs an action and enqueues its messages.
 func (s *specCast) take(a kraft.ActionID, id kraft.ID, m *kraft.Msg, args kraft.Args) bool {
 	r := s.at(id)
 	before := *r
@@ -177,7 +178,7 @@ func (s *specCast) duty(id kraft.ID) bool {
 	if s.leaves(r) {
 		return s.Resign(id) == nil
 	}
-	if s.cluster.Voters == 1 && id == 1 && s.alone(id) && s.fire(id) { // nobody to wait for
+	if s.cluster.Voters == 1 && id == 1 && s.alone(id) && s.fire(id) { // a single voter does not wait
 		return true
 	}
 	if s.serve(id, w) || s.unpark(id) {
@@ -345,7 +346,7 @@ func (s *specCast) change(a kraft.ActionID, id, voter kraft.ID) error {
 	if !s.take(a, id, nil, kraft.Args{Voter: voter}) {
 		return fmt.Errorf("%s refuses", id)
 	}
-	s.wants[id-1].asked = s.wants[id-1].asked.With(voter) // it fetches, so it knows who leads
+	s.wants[id-1].asked = s.wants[id-1].asked.With(voter) // it fetches, so it knows the leader
 	s.calm()
 	return nil
 }

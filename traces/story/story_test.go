@@ -10,8 +10,7 @@ import (
 	"github.com/quorate/quorate/traces/story"
 )
 
-// Every story is played by the specification and by the implementation, and both
-// must print what stands in the script.
+// Both the specification and the implementation run every story, and both must print the output in the script.
 func TestStories(t *testing.T) {
 	casts := []struct {
 		name string

@@ -26,10 +26,9 @@ import (
 	concerns "github.com/quorate/quorate/traces/setup"
 )
 
-// TestBootstrapSeeds lets controllers bootstrap clusters over a log that is only a list, as
-// spec/bootstrap and spec/clusterid have it: leaders are lost at every point, with what they
-// wrote or without, and processes with their machines. The properties are theirs, too; and
-// what each node has recorded is held against the specification, by itself and together.
+// TestBootstrapSeeds runs controllers that bootstrap clusters over an abstract log, as in spec/bootstrap and
+// spec/clusterid. Leaders fail at every point, with or without losing their writes, and machines crash. It checks
+// the properties of those specifications, and validates the recorded events of each node and of all nodes together.
 func TestBootstrapSeeds(t *testing.T) {
 	slog.SetDefault(slog.New(slog.DiscardHandler))
 	var r defects.Report
@@ -72,8 +71,8 @@ func TestBootstrapSeeds(t *testing.T) {
 	}
 }
 
-// Who is who: voters are formatted, and the others learn the cluster id, but for a
-// stranger, which was formatted for another cluster.
+// Voters are formatted. The other nodes discover the cluster id, except the stranger, which was formatted for
+// another cluster.
 const (
 	voters   = 3
 	learners = 2
@@ -121,8 +120,7 @@ func (c *cluster) record(m *member) *recorder.Recorder {
 	})
 }
 
-// recorded holds what was recorded against the specification, and says what is no behaviour
-// of it.
+// recorded validates the recorded events and returns the rejection, if any.
 func (c *cluster) recorded() (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -145,7 +143,7 @@ func (c *cluster) recorded() (string, error) {
 	return number.ReplaceAllString(text, "n"), nil
 }
 
-// broken is a property that does not hold, unless nobody looks.
+// broken returns the error for a violated property, or nil if checks are disabled.
 func (c *cluster) broken(format string, args ...any) error {
 	if c.blind {
 		return nil
@@ -229,7 +227,7 @@ func (c *cluster) run() error {
 	return nil
 }
 
-// draw chooses what the cluster begins with.
+// draw chooses the initial state of the cluster.
 func (c *cluster) draw() {
 	c.version = []metadata.Version{12, metadata.TransactionVersion, metadata.ClusterIDVersion, metadata.ClusterIDVersion}[c.rng.IntN(4)]
 	bootstrap := [][]byte{metadata.AppendFeatureLevel(nil, metadata.VersionFeature, int16(c.version))}
@@ -324,7 +322,7 @@ func (m *member) start() error {
 		return broken
 	}
 	if m.id > voters {
-		m.known = d.ClusterID // perhaps of an adoption that its process was told had failed
+		m.known = d.ClusterID // possibly from an adoption that was reported as failed
 	}
 	fsys := m.trace.FS(m.disk, m.dirs, false)
 	if err := metaprops.Settle(fsys, set.Dirs, m.dirs[0], m.fails); err != nil {
@@ -353,7 +351,7 @@ func (m *member) start() error {
 	return nil
 }
 
-// recordStart records what a process finds and decides, as the daemon does.
+// recordStart records the findings and decision of a start, as the daemon does.
 func (m *member) recordStart(set metaprops.Set, d metaprops.Decision, err error) {
 	f := &concern.Found{Role: concern.Broker, Legacy: m.c.legacy.Name != ""}
 	if m.id <= voters {
@@ -430,7 +428,7 @@ func (m *member) crash() {
 	m.control = nil
 }
 
-// apply gives a node what is committed up to a place, batch by batch.
+// apply delivers the committed batches up to a position to a node.
 func (m *member) apply(to int) error {
 	for m.applied < to && m.control != nil {
 		end := to
@@ -521,7 +519,7 @@ func (c *cluster) epochOf(at int) int32 {
 	return 0
 }
 
-// cut takes back what is not committed.
+// cut truncates the uncommitted records.
 func (c *cluster) cut() {
 	c.log, c.parsed, c.texts = c.log[:c.hw], c.parsed[:c.hw], c.texts[:c.hw]
 	for len(c.batches) > 0 && c.batches[len(c.batches)-1] > c.hw {
@@ -544,7 +542,7 @@ func (c *cluster) idWithin(below int) (id string) {
 // committedID counts the batch that is being applied, which is committed.
 func (c *cluster) committedID() string { return c.idWithin(c.hw) }
 
-// bootstrapped says whether the bootstrap is committed: once, and nothing else.
+// bootstrapped reports whether exactly one bootstrap, and nothing else, is committed.
 func (c *cluster) bootstrapped() (bool, error) {
 	var have []string
 	for _, i := range c.effective(c.hw) {
@@ -573,7 +571,7 @@ func (c *cluster) lead(m *member, calm bool) error {
 			return err
 		}
 	}
-	// What was written and not committed has survived, or is cut off.
+	// Uncommitted records either survive or are truncated.
 	if keep := c.rng.IntN(2) == 0; keep {
 		c.hw = len(c.log)
 	} else {
@@ -595,7 +593,7 @@ func (c *cluster) lead(m *member, calm bool) error {
 		close(asked)
 	}()
 	early := errors.New("ActiveAfterBootstrap: a controller is active, and the bootstrap is not committed")
-	ended := func() error { // whoever is active early may read rather than answer
+	ended := func() error { // a controller that activates early may read instead of responding
 		select {
 		case <-asked:
 			return nil
@@ -614,7 +612,7 @@ func (c *cluster) lead(m *member, calm bool) error {
 			if done, err := c.bootstrapped(); err != nil {
 				return err
 			} else if !done {
-				// It goes on reading and writing as it likes, and may never answer: the run has to end.
+				// It may keep reading and writing and never respond, so end the run.
 				return early
 			}
 			<-asked

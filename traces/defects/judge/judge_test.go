@@ -1,5 +1,5 @@
-// Package judge has no code: its test is run with each defect, and runs seeds until the
-// checks have spoken. See package defects.
+// Package judge contains only tests. They run with each defect, trying seeds until the checks detect it. See
+// package defects.
 package judge
 
 import (
@@ -25,7 +25,7 @@ var (
 	out  = flag.String("judge.out", "", "file to write the report to, as JSON; then what is found is no failure")
 )
 
-// TestSeeds holds simulated runs against each check by itself.
+// TestSeeds applies each check separately to simulated runs.
 func TestSeeds(t *testing.T) {
 	var r defects.Report
 	first := uint64(0)
@@ -60,8 +60,8 @@ func enough(r *defects.Report, since uint64) bool {
 	return r.By(defects.History) != nil || since >= *more/6
 }
 
-// judge runs a seed. A run that breaks a property ends there, so it is made again
-// with nobody watching, or the other checks would see only what came before.
+// judge runs a seed. A run stops at a violated property, so it is repeated with the simulator's checks disabled to
+// give the other checks the whole run.
 func judge(r *defects.Report, seed uint64) error {
 	if r.By(defects.Simulation) == nil {
 		broken, err := run(r, seed, false)
@@ -114,8 +114,7 @@ var (
 	place    = regexp.MustCompile(`^sim: .*?step \d+(, replica \d+)?: (replica \d+: )?`)
 )
 
-// nameOf says what ended a run: a property of the cluster, an assertion of the core,
-// or what the driver or the disk refused.
+// nameOf names the cause that ended a run: a cluster property, a core assertion, or an error of the driver or disk.
 func nameOf(err error) string {
 	var v *sim.ViolationError
 	if errors.As(err, &v) {
@@ -173,7 +172,7 @@ func reason(j *traces.Rejection) string {
 	return j.Action + ": " + number.ReplaceAllString(j.Why, "n")
 }
 
-// record keeps what a run gives, in memory.
+// record keeps the output of a run in memory.
 type record struct {
 	events    map[int32][]event.Event
 	history   history.History
@@ -217,8 +216,8 @@ func (r *record) commit(offset int64, value []byte) error {
 	return nil
 }
 
-// check holds what clients saw against a log. Without the committed log it is only
-// asked whether there is one that explains it.
+// check checks the client history for linearizability. Without the committed log, it only checks that some log
+// explains the history.
 func (r *record) check(to *defects.Report, seed uint64, stats *sim.Stats) error {
 	for id := range int64(len(r.history.Ops) + len(r.pending) + 1) {
 		if op, ok := r.pending[id]; ok {
@@ -235,7 +234,7 @@ func (r *record) check(to *defects.Report, seed uint64, stats *sim.Stats) error 
 	}
 	report, err := history.Check(&r.history, r.committed, history.Options{Whole: whole})
 	if err != nil {
-		// Not what a client of a correct cluster could have written down.
+		// Clients of a correct cluster cannot record such a history.
 		to.Note(defects.History, seed, "malformed: "+err.Error())
 		return nil
 	}

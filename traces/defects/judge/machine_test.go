@@ -14,9 +14,8 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// TestKernel: a flush of the operating system's files reaches the kernel. It cannot
-// be seen by its effect without cutting the power; but the files of /proc cannot be
-// flushed, and the kernel says so when it is asked to.
+// TestKernel checks that a flush reaches the kernel. Its effect is invisible without a power cut, but the kernel
+// returns an error for a flush of a file in /proc.
 func TestKernel(t *testing.T) {
 	if err := (fs.OS{}).SyncDir("/proc/self"); err == nil {
 		t.Error("the kernel was not asked to flush a directory")
@@ -44,8 +43,7 @@ func TestNodeDirectory(t *testing.T) {
 	}
 }
 
-// TestNodePowerLoss: what a node has acknowledged outlives its machine, and so does
-// the number of its incarnation.
+// TestNodePowerLoss checks that acknowledged records and the incarnation number survive a power loss.
 func TestNodePowerLoss(t *testing.T) {
 	disk := fs.NewDouble()
 	for inc := int32(1); inc <= 3; inc++ {
@@ -79,7 +77,7 @@ func TestNodePowerLoss(t *testing.T) {
 	}
 }
 
-// counter is a state machine that counts what is applied.
+// counter is a state machine that counts applied records.
 type counter struct {
 	node.Values
 	n atomic.Int64
