@@ -12,9 +12,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// BenchmarkStates explores models of the specification to their end, from nothing:
-// what the engine remembers of a model is part of the work. It allocates for each
-// distinct replica, message and step, but not for each state.
+// BenchmarkStates explores models of the specification exhaustively, starting with empty caches. It allocates for
+// each distinct replica, message and step, but not for each state.
 func BenchmarkStates(b *testing.B) {
 	for _, name := range []string{"check-quorum", "late-leader", "resign", "four-epochs"} {
 		m, ok := models.ModelNamed(name)

@@ -62,7 +62,7 @@ type member struct {
 	batches []core.BatchInfo
 	fetches int64
 
-	// What a response does not say, of the request in flight to each replica.
+	// The pending request to each replica, for the fields that a response omits.
 	asked map[core.ReplicaID]core.Message
 
 	flush    bool
@@ -121,14 +121,13 @@ func (c *cluster) open(dir string) *member {
 	return m
 }
 
-// start carries out what a replica does first.
+// start performs a replica's initial operations.
 func (m *member) start() *member {
 	require.NoError(m.c.tb, m.driver.Apply(nil, driver.Link{}, m.out.Ops, m))
 	return m
 }
 
-// discard takes away the replica that was started last, with its files and with what
-// is under way to it.
+// discard removes the most recently started replica, with its files and the messages in flight to it.
 func (c *cluster) discard() {
 	m := c.all[len(c.all)-1]
 	c.all = c.all[:len(c.all)-1]
@@ -223,7 +222,7 @@ func (c *cluster) deliver(p *packet) {
 		p.to.step(&core.Input{Kind: core.InputRequest, Conn: core.ConnID(p.from.id), Correlation: p.correlation, Message: m})
 		return
 	}
-	// What a socket would have between: the receiver checks what it got.
+	// As on a socket, the receiver validates the batches.
 	m.Batches = p.to.batches
 	if err := driver.TakeBatches(m); err != nil {
 		c.tb.Fatal(err)
@@ -288,7 +287,7 @@ func (m *member) Flush(id core.FlushID, end core.Offset) error {
 	return nil
 }
 
-// VerifySnapshot implements driver.Hooks. Nobody takes snapshots here.
+// VerifySnapshot implements driver.Hooks. These benchmarks take no snapshots.
 func (m *member) VerifySnapshot(core.SnapshotID, int64) error {
 	return errors.New("a snapshot was received")
 }

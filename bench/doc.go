@@ -1,8 +1,6 @@
-// Package bench measures what the project claims to be fast: the model checker, the
-// validator, the simulator, and the replica from the core to three nodes over
-// loopback. README.md says what each number means.
+// Package bench benchmarks the model checker, the validator, the simulator, and the replica, from the core alone to
+// three nodes over loopback. README.md explains each number.
 //
-// Everything is in tests. A benchmark checks what it measures: states against the
-// pinned count of the model, verdicts, committed offsets, and logs against each
-// other.
+// The package contains only tests. Each benchmark validates its result: the state count against the model's pinned
+// count, verdicts, committed offsets, and the equality of logs.
 package bench

@@ -43,7 +43,7 @@ func rate(b *testing.B, n int64, unit string) {
 	b.ReportMetric(float64(n)/b.Elapsed().Seconds(), unit+"/s")
 }
 
-// must ends the benchmark if something is not what it measures.
+// must fails the benchmark if its result is wrong.
 func must(b *testing.B, ok bool, format string, args ...any) {
 	if !ok {
 		b.Helper()

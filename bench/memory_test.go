@@ -13,9 +13,8 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// memory is a file system that only keeps bytes, to see what a replica costs without
-// a disk. fs.Double would measure itself: it knows what was flushed, and copies a
-// file that grows. It is for one goroutine, as a cluster is.
+// memory is a file system that only stores bytes, to measure a replica without a disk. fs.Double would distort the
+// result: it tracks flushes and copies growing files. Like a cluster, it is for one goroutine.
 type memory struct {
 	files map[string]*memoryFile
 	spare []*block // of files that were removed: memory that is new costs page faults
@@ -161,7 +160,7 @@ func (f *memoryFile) Sync() error { return nil }
 // Close implements [io.Closer].
 func (f *memoryFile) Close() error { return nil }
 
-// TestMemory holds files against slices of bytes.
+// TestMemory compares files with byte slices.
 func TestMemory(t *testing.T) {
 	m := newMemory()
 	f, err := m.Create("/a")

@@ -139,10 +139,9 @@ func (c *cells) Load(r node.SnapshotReader) error {
 
 func (c *cells) LeaderChange(node.Leadership) {}
 
-// BenchmarkMillionAppends makes a million appends of 100 bytes through the leader of
-// three nodes in this process, with snapshots of a state that does not grow and a log
-// that is cut after them. It prints the resident memory on the way, which must not grow
-// with what was appended, and what is left on the disk of a node.
+// BenchmarkMillionAppends makes a million appends of 100 bytes through the leader of three nodes in this process.
+// The state has constant size, and the log prefix is deleted after each snapshot. It prints the resident memory at
+// intervals, which must not grow with the appends, and a node's final disk usage.
 func BenchmarkMillionAppends(b *testing.B) {
 	const all, parts, clients, size = 1_000_000, 10, 512, 100
 	slog.SetLogLoggerLevel(slog.LevelWarn)

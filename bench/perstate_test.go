@@ -15,9 +15,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// BenchmarkBytesPerState explores models to their end, and reports by how much the
-// peak of the resident set exceeds what it was before, for each distinct state. It
-// has a meaning with -benchtime 1x.
+// BenchmarkBytesPerState explores models exhaustively and reports the growth of the peak resident set per distinct
+// state. Run it with -benchtime 1x.
 func BenchmarkBytesPerState(b *testing.B) {
 	system := func(name string) func() checker.Runnable {
 		return func() checker.Runnable {
@@ -76,7 +75,7 @@ func perState(b *testing.B, model func() checker.Runnable, opt checker.Options, 
 	rate(b, int64(generated), "generated")
 }
 
-// resetPeak makes the peak of the resident set what it is now.
+// resetPeak resets the peak resident set to the current size.
 func resetPeak(b *testing.B) {
 	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil {
 		b.Skipf("the peak of the resident set cannot be had here: %v", err)

@@ -69,7 +69,7 @@ func BenchmarkCommit(b *testing.B) {
 	}
 }
 
-// sameLogs holds the logs of all replicas against each other.
+// sameLogs checks that the logs of all replicas are equal.
 func (c *cluster) sameLogs(b *testing.B) {
 	want := c.leader().driver.Log()
 	for _, m := range c.all {

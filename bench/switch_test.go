@@ -11,9 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// BenchmarkTraceSwitch appends through the leader of three nodes, by turns while nothing
-// is recorded and while all three record, so that what else the machine does weighs on
-// both alike.
+// BenchmarkTraceSwitch appends through the leader of three nodes, alternating between tracing off and tracing on
+// all three, so that background load affects both equally.
 func BenchmarkTraceSwitch(b *testing.B) {
 	for _, clients := range []int{1, 64} {
 		b.Run(fmt.Sprintf("clients=%d", clients), func(b *testing.B) {

@@ -23,13 +23,11 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// BenchmarkTraceCost says what processor time a commit costs more when all three nodes
-// of a quorum record a trace: user and system time of the process of the nodes. Clients
-// are connections of another process, or callers in this one, whose commits cost a third.
-// Of two quorums one records; they work by turns, short ones, so that what else the
-// machine does weighs on both alike, and in the middle they change roles. What is printed
-// is the mean over the pairs of turns of the difference, in percent of the mean cost
-// without a trace, with its confidence interval of 95 %.
+// BenchmarkTraceCost measures the additional CPU time per commit, user and system, when all three nodes of a quorum
+// record a trace. Clients are connections from another process, or callers in this one, whose commits cost a third
+// as much. Two quorums, of which one records, run in short alternating turns, so that background load affects both
+// equally; they swap roles halfway. It prints the mean difference over pairs of turns, in percent of the mean cost
+// without a trace, with its 95 % confidence interval.
 func BenchmarkTraceCost(b *testing.B) {
 	slog.SetLogLoggerLevel(slog.LevelWarn)
 	defer slog.SetLogLoggerLevel(slog.LevelInfo)
@@ -203,7 +201,7 @@ func connections(b *testing.B, leader *node.Node) turn {
 	}
 }
 
-// processorTime is what this process has used.
+// processorTime returns the CPU time of this process.
 func processorTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &u))

@@ -90,8 +90,7 @@ func record(b *testing.B) *recording {
 	return r
 }
 
-// BenchmarkValidate holds the recorded run against the specification, events in
-// memory.
+// BenchmarkValidate validates the recorded run from events in memory.
 func BenchmarkValidate(b *testing.B) {
 	r := record(b)
 	var inputs []traces.Input
@@ -155,8 +154,7 @@ func BenchmarkDecode(b *testing.B) {
 	}
 }
 
-// BenchmarkDecodeJSON reads them with the standard library, which knows nothing of events: how fast
-// it is tells machines apart.
+// BenchmarkDecodeJSON decodes the events with encoding/json, as a baseline for comparing machines.
 func BenchmarkDecodeJSON(b *testing.B) {
 	r := record(b)
 	var text bytes.Buffer
@@ -210,8 +208,8 @@ func BenchmarkEncode(b *testing.B) {
 	must(b, decode(b, buf.Bytes(), "node.ndjson") == int64(len(r.byNode[2])), "a trace that does not say what was written")
 }
 
-// BenchmarkHistory judges what the clients of the run saw: by offsets, given the
-// committed log, and by a search for an order of the register, without it.
+// BenchmarkHistory checks the run's client history: by offsets with the committed log, and by a search for a
+// register order without it.
 func BenchmarkHistory(b *testing.B) {
 	r := record(b)
 	b.Run("log", func(b *testing.B) {

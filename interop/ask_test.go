@@ -46,7 +46,7 @@ func askWithin(limit time.Duration, addr string, q kmsg.Request) (kmsg.Response,
 	return r, r.ReadFrom(frame[5:]) // all versions asked for are flexible
 }
 
-// status is what a leader says of its quorum.
+// status is a leader's description of its quorum.
 type status struct {
 	leader, epoch int
 	highWatermark int64
@@ -65,7 +65,7 @@ func describe(members []*member) (s status, ok bool) {
 		}
 		resp, err := ask(m.addr, q)
 		if err != nil {
-			continue // it starts, say
+			continue // it may be starting
 		}
 		r := resp.(*kmsg.DescribeQuorumResponse)
 		if r.ErrorCode != 0 || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// authorizer has ACLs applied. Nodes and tests do not say who they are, and may do all.
+// authorizer enables ACLs. Nodes and tests are anonymous super users.
 var authorizer = map[string]string{
 	"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
 }
@@ -39,8 +39,8 @@ func (m *member) forward(t *testing.T, user, host string, q kmsg.Request) kmsg.R
 	return inner
 }
 
-// gist is an answer without what two controllers need not agree on: words, drawn ids, the defaults of
-// configurations, and the order in lists.
+// gist removes from a response the parts in which two controllers may differ: messages, random ids, configuration
+// defaults, and list order.
 func gist(t *testing.T, answer any) string {
 	var plain func(any) string
 	plain = func(v any) string {

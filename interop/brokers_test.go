@@ -46,7 +46,7 @@ func TestBrokers(t *testing.T) {
 		brokers[0].startBusy(t)
 		l.write("the broker is back", l.inSync(3))
 		throughBrokers(t, strings.Join([]string{brokers[0].addr, brokers[1].addr}, ","))
-		// Two sessions end in the same half second: what is decided of one must not undo the other.
+		// Two sessions expire within half a second: the changes for one must not undo those for the other.
 		brokers[0].process.kill()
 		brokers[1].process.kill()
 		l.write("two brokers were killed", l.inSync(1))
@@ -58,7 +58,7 @@ func TestBrokers(t *testing.T) {
 	judge(t, next)
 }
 
-// throughBrokers has Kafka's tools do what they do in a cluster of Kafka's.
+// throughBrokers runs the usual commands of Kafka's tools through the brokers.
 func throughBrokers(t *testing.T, addrs string) {
 	move := filepath.Join(t.TempDir(), "move.json")
 	require.NoError(t, os.WriteFile(move, []byte(`{"version": 1, "partitions": [{"topic": "clicks", "partition": 0, "replicas": [6, 5, 4]}]}`), 0o644))

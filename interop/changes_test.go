@@ -16,8 +16,9 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-// TestPartitionChanges has Kafka's PartitionChangeBuilder change partitions at random, and the specification do
-// the same: it is what models and the judge of metadata logs decide by.
+// TestPartitionChanges applies random partition changes with Kafka's PartitionChangeBuilder and with the
+// specification, and compares them. The models and the metadata log validator both use that part of the
+// specification.
 func TestPartitionChanges(t *testing.T) {
 	seed := time.Now().UnixNano()
 	out, err := javaCommand(t.Context(), t, filepath.Join(t.TempDir(), "log"), "testdata/PartitionChanges.java", fmt.Sprint(seed), "10000").Output()

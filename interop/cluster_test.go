@@ -34,13 +34,13 @@ type member struct {
 	id       int
 	addr     string
 	dir      string
-	logs     string // directory for what Kafka logs
+	logs     string // directory for Kafka's logs
 	settings map[string]string
 	voters   string
 	starts   int
 	process  *process
-	java     bool   // what runs, or ran
-	trace    string // where Kafka logs what its raft layer does; empty: nowhere
+	java     bool   // whether the current or last process is Kafka
+	trace    string // the log file of Kafka's raft layer; empty for none
 }
 
 // cluster makes members with directories that are not formatted yet. Times are short,
@@ -103,13 +103,12 @@ func (m *member) startKraftd(t *testing.T) {
 	})
 }
 
-// kafkaLog is what the last Kafka of this node logs.
+// kafkaLog returns the log of this node's latest Kafka process.
 func (m *member) kafkaLog() string {
 	return filepath.Join(m.logs, fmt.Sprintf("kafka%d-%d.log", m.id, m.starts))
 }
 
-// startKafka starts a Kafka controller. What it logs is looked through for errors when
-// the test ends.
+// startKafka starts a Kafka controller. Its log is checked for errors when the test ends.
 func (m *member) startKafka(t *testing.T) {
 	t.Helper()
 	m.launchKafka(t)

@@ -39,8 +39,8 @@ func endOf(t *testing.T, m *member) int64 {
 	return b[len(b)-1].End
 }
 
-// requireSameLogs waits until all have what is committed, and compares that batch by
-// batch, every byte, from where all logs have begun.
+// requireSameLogs waits until all nodes have the committed records, and compares them byte for byte from the
+// greatest log start offset.
 func requireSameLogs(t *testing.T, members []*member, highWatermark int64) {
 	t.Helper()
 	for _, m := range members {

@@ -1,9 +1,7 @@
-// Package interop holds this project against Apache Kafka itself: Kafka's tools read
-// our files and ask our nodes, Kafka's controller goes on in a directory of ours and
-// kraftd in one of Kafka's, both stand in one quorum, and the registry keeps its
-// journal in a topic of Kafka's broker.
+// Package interop tests this project against Apache Kafka. Kafka's tools read our files and query our nodes, each
+// controller resumes from the other's directory, both run in one quorum, and the registry keeps its journal in a
+// Kafka topic.
 //
-// All of it are tests with the build tag interop, which `make interop` runs. They need
-// Java and Maven, which fetches Kafka's jars; docs/interop.md says how, and what is
-// shown. Begin with quorum_test.go.
+// The package contains only tests with the build tag interop, which `make interop` runs. They need Java, and Maven
+// to fetch Kafka's jars; see docs/interop.md. Start with quorum_test.go.
 package interop

@@ -101,8 +101,8 @@ func TestFormat(t *testing.T) {
 
 var comment = regexp.MustCompile(`(?m)^#.*\n`)
 
-// masked is what is in the directories below root, by name. Times are zero, and the ids of
-// directories that were drawn stand as such.
+// masked returns the contents of the files below root by name, with timestamps zeroed and random directory ids
+// masked.
 func masked(t *testing.T, root string) map[string]string {
 	all := map[string]string{}
 	drawn := regexp.MustCompile(`directory\.id=(\S+)`)
@@ -168,8 +168,8 @@ func tryKraftd(args ...string) (string, error) {
 	return string(out), err
 }
 
-// TestDynamicQuorum starts Kafka on what kraftd format -standalone has prepared. The log begins with the voters, then with the bootstrap in a
-// transaction, the records of the zero checkpoint among them.
+// TestDynamicQuorum starts Kafka on a directory from kraftd format -standalone. The log starts with the voters,
+// followed by the bootstrap transaction, which includes the records of the zero checkpoint.
 func TestDynamicQuorum(t *testing.T) {
 	m := cluster(t, 1)[0]
 	m.settings = map[string]string{"controller.quorum.voters": "", "controller.quorum.bootstrap.servers": m.addr}
@@ -189,7 +189,7 @@ func TestDynamicQuorum(t *testing.T) {
 		require.NoError(t, err)
 		want = append(want, r.String())
 	}
-	// Kafka adds what follows from eligible.leader.replicas.version.
+	// Kafka adds the configuration that eligible.leader.replicas.version implies.
 	want = append(want, `{"type":"CONFIG_RECORD","version":0,"data":{"resourceType":4,"resourceName":"","name":"min.insync.replicas","value":"1"}}`,
 		`{"type":"END_TRANSACTION_RECORD","version":0,"data":{}}`)
 	require.Equal(t, want, recordsOf(t, batches[1]))

@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// Environment variables that say where things are; docs/interop.md has them.
+// Environment variables for locations; see docs/interop.md.
 const (
 	cacheVar   = "QUORATE_INTEROP_CACHE"
 	versionVar = "QUORATE_KAFKA_VERSION"
@@ -35,7 +35,7 @@ type distribution struct {
 	javaVersion string
 }
 
-// missingError says what this machine does not have.
+// missingError names a prerequisite that this machine lacks.
 type missingError struct{ what string }
 
 func (e *missingError) Error() string { return e.what }

@@ -18,9 +18,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestLeadership has a Kafka controller choose the leaders of partitions while brokers die,
-// come back and are given other partitions at random, and holds the metadata log that it wrote
-// against the specification of leadership.
+// TestLeadership lets a Kafka controller elect partition leaders while brokers fail, return and are reassigned at
+// random. It validates the metadata log against the leadership specification.
 func TestLeadership(t *testing.T) {
 	const brokers, partitions, moved = 3, 40, 20
 	const lasts = time.Minute
@@ -127,8 +126,8 @@ func TestLeadership(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// takeBack moves a partition, and at once back to where it was. With Kafka 4.4 that may never end
-// (docs/findings.md): the log says whether it did.
+// takeBack reassigns a partition and immediately reassigns it back. With Kafka 4.4 that may never complete
+// (docs/findings.md); the log shows whether it did.
 func takeBack(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	_, err := admin.CreateTopic(ctx, 1, 2, nil, "back")
 	require.NoError(t, err)

@@ -91,7 +91,7 @@ func (l *load) write(what string, until func() bool) {
 	}
 }
 
-// inSync says whether each partition has so many replicas that are in sync, and a leader.
+// inSync reports whether each partition has a leader and n in-sync replicas.
 func (l *load) inSync(n int) func() bool {
 	return func() bool {
 		topics, err := l.admin.ListTopics(l.ctx, "orders")
@@ -112,7 +112,7 @@ func (l *load) allRead() {
 	})
 }
 
-// judge holds the metadata log of a controller against the specification of leadership.
+// judge validates a controller's metadata log against the leadership specification.
 func judge(t *testing.T, m *member) {
 	t.Helper()
 	program, err := quorate()

@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// kafka and kraftd are what the tests hold against each other.
+// kafka and kraftd are the two implementations under test.
 var (
 	kafka  *distribution
 	kraftd string
@@ -34,8 +34,7 @@ func TestMain(m *testing.M) {
 	os.Exit(prepare(m))
 }
 
-// prepare returns an exit code. What is missing on this machine is said, and is no
-// failure.
+// prepare returns an exit code. A missing prerequisite is reported and is not a failure.
 func prepare(m *testing.M) int {
 	var err error
 	if kafka, err = resolve(); err != nil {

@@ -26,7 +26,7 @@ const (
 // stubCluster is the cluster id that stubs have.
 const stubCluster = "interop-measure"
 
-// stub is a broker without messages: it sends what one sends to the controller.
+// stub is a broker without data: it only sends a broker's requests to the controller.
 type stub struct {
 	addr  string
 	id    int32
@@ -77,7 +77,7 @@ func (b *stub) beat(fence bool) error {
 	return nil
 }
 
-// cpu is what a process has taken of the time of processors, in seconds.
+// cpu returns the CPU time of a process in seconds.
 func (p *process) cpu(t *testing.T) float64 {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Process.Pid))
 	require.NoError(t, err)
@@ -116,7 +116,7 @@ func TestMeasure(t *testing.T) {
 	}
 	for _, kind := range kinds {
 		m := cluster(t, 1)[0]
-		m.settings = map[string]string{"broker.session.timeout.ms": "3600000"} // nobody is fenced who is not told to be
+		m.settings = map[string]string{"broker.session.timeout.ms": "3600000"} // no broker is fenced by a session timeout
 		begin := m.startKraftd
 		if m.formatKraftd(t, stubCluster); kind == "kafka" {
 			begin = m.startBusy

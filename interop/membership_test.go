@@ -36,7 +36,7 @@ func (m *member) directory(t *testing.T) string {
 	return p.Directory.String()
 }
 
-// awaitVoters waits until the leader counts these as voters, with what they are by disk.
+// awaitVoters waits until the leader reports these voters with their directory ids.
 func awaitVoters(t *testing.T, running []*member, voters ...*member) (*member, status) {
 	t.Helper()
 	var leader *member
@@ -57,9 +57,9 @@ func awaitVoters(t *testing.T, running []*member, voters ...*member) (*member, s
 	return leader, s
 }
 
-// TestMembership: voters come and go in a quorum of both kinds (KIP-853, KIP-1186). Kafka's
-// tool adds and removes a kraftd; a Kafka controller joins a kraftd that leads by itself, and
-// a kraftd a Kafka controller; and what they leave are the same logs.
+// TestMembership adds and removes voters in a mixed quorum (KIP-853, KIP-1186). Kafka's tool adds and removes a
+// kraftd. A Kafka controller auto-joins a kraftd leader, and a kraftd auto-joins a Kafka leader. All end with the
+// same logs.
 func TestMembership(t *testing.T) {
 	all := dynamicMembers(t, 4)
 	one, two, kafka, four := all[0], all[1], all[2], all[3]
@@ -107,7 +107,7 @@ func TestMembership(t *testing.T) {
 			}
 		}
 		awaitVoters(t, rest, rest...)
-		// Whoever leads now refuses it until the replica has caught up with it.
+		// The current leader refuses until the replica has caught up.
 		eventually(t, "who was removed is added", func() bool {
 			b, err := exec.Command(kraftd, "quorum", "add-controller", "-bootstrap-controller", kafka.addr, "-command-config", leader.config(t)).CombinedOutput()
 			out = string(b)
@@ -118,7 +118,7 @@ func TestMembership(t *testing.T) {
 	}
 	require.True(t, leader.java, "Kafka was never elected")
 
-	// A kraftd with empty directories joins what Kafka leads.
+	// A kraftd with empty directories joins a quorum that Kafka leads.
 	four.settings["controller.quorum.auto.join.enable"] = "true"
 	kraftdRun(t, "format", "-config", four.config(t), "-cluster-id", id, "-no-initial-controllers")
 	four.startKraftd(t)

@@ -22,7 +22,7 @@ kafka_controller_kafkacontroller_eventqueueoperations
 kafka_controller_kafkacontroller_timedoutbrokerheartbeatcount kafka_controller_kafkacontroller_controlledshutdownbrokercount
 kafka_server_metadataloader_avgidleratio`)
 
-// TestMetrics: what an active controller of Kafka tells of KRaft, one of ours tells by the same name.
+// TestMetrics checks that kraftd reports the KRaft metrics of an active Kafka controller under the same names.
 func TestMetrics(t *testing.T) {
 	theirs := cluster(t, 1)[0]
 	theirs.formatKafka(t, "metrics")

@@ -41,7 +41,7 @@ func TestMoveControllers(t *testing.T) {
 		}
 		_, s := awaitLeader(t, controllers)
 		t.Logf("all controllers are %s; %d leads epoch %d", controllers[0].kind(), s.leader, s.epoch)
-		brokers[0].process.kill() // what the controllers notice
+		brokers[0].process.kill() // the controllers must detect this
 		l.write("a broker was killed", l.inSync(1))
 		brokers[0].startBusy(t)
 		l.write("it is back", l.inSync(2))

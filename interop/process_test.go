@@ -73,7 +73,7 @@ func (p *process) kill() {
 	<-p.exited
 }
 
-// stop tells the process to stop, and waits until it has.
+// stop signals the process to stop and waits for it.
 func (p *process) stop(t *testing.T) {
 	t.Helper()
 	require.NoError(t, p.Process.Signal(syscall.SIGTERM), p.name)
@@ -105,8 +105,7 @@ func javaCommand(ctx context.Context, t *testing.T, log, class string, args ...s
 	return exec.CommandContext(ctx, kafka.java, append(all, args...)...)
 }
 
-// tool runs one of Kafka's tools to its end, and returns what it printed. It must
-// succeed, and log no error.
+// tool runs one of Kafka's tools and returns its output. The tool must succeed and log no error.
 func tool(t *testing.T, class string, args ...string) string {
 	t.Helper()
 	out, err := tryTool(t, class, args...)
@@ -137,9 +136,8 @@ func kraftdRun(t *testing.T, args ...string) string {
 // errorLine is a line at ERROR or above, with the exception that the next one names.
 var errorLine = regexp.MustCompile(`(?m)^\S+ (?:ERROR|FATAL) .*(?:\n[\w.$]+Exception: .*)?`)
 
-// notActiveYet says whether an error is that of a Kafka controller which has been elected and
-// is not active yet: whoever asks it to be registered is refused (NotControllerException),
-// which it logs as an error, and asks again. It asks itself too.
+// notActiveYet reports whether an error comes from a Kafka controller that is elected but not yet active. It
+// refuses registrations, including its own, with NotControllerException; the sender logs an error and retries.
 func notActiveYet(text string) bool {
 	return strings.Contains(text, "Unexpected error handling request RequestHeader(apiKey=CONTROLLER_REGISTRATION, ") &&
 		strings.Contains(text, "NotControllerException: The active controller appears to be node")
@@ -167,7 +165,7 @@ func lastLines(s string, n int) string {
 	return strings.Join(lines, "\n")
 }
 
-// eventually waits until a condition holds; what says what was waited for.
+// eventually waits until a condition holds. what describes the condition.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); !ok(); time.Sleep(50 * time.Millisecond) {

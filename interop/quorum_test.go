@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// between says how many bytes of records lead to a snapshot.
+// between is the setting for the number of record bytes between snapshots.
 const between = "metadata.log.max.record.bytes.between.snapshots"
 
 // mixed is two kraftd and a Kafka controller, which are called 1, 2 and 3.

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRecords makes the codecs of metadata records anew from the schemas of the Kafka that is here. Of
-// another version than theirs it says only whether there is something new.
+// TestRecords regenerates the metadata record codecs from the schemas of the installed Kafka. For a different Kafka
+// version, it only reports whether the schemas have additions.
 func TestRecords(t *testing.T) {
 	jar := filepath.Join(kafka.dir, "kafka-metadata-"+kafka.version+".jar")
 	made, err := exec.Command("go", "run", "../kafka/records/generate", jar).Output()

@@ -23,11 +23,10 @@ import (
 // journalTopic is the topic that is the journal.
 const journalTopic = "kafkasql-journal"
 
-// TestRegistry has the registry keep its journal in a topic of a Kafka that is a broker and
-// a controller. Instances are killed, as Kafka is, and each time another begins with nothing
-// but Kafka and the images: it has the rows that were there, by their digest and by those of
-// an instance that never began at an image, and has read the tail alone. What the topic has
-// left after a trim, Kafka's own tool says.
+// TestRegistry keeps the registry's journal in a topic of a Kafka node that is broker and controller. Instances and
+// Kafka are killed. Each new instance starts from Kafka and the images alone; it must read only the tail, and have
+// the same digest as before and as an instance that never used an image. Kafka's own tool reports the topic's
+// offsets after a trim.
 func TestRegistry(t *testing.T) {
 	command := filepath.Join(t.TempDir(), "registry")
 	out, err := exec.Command("go", "build", "-C", "../impl/registry", "-o", command, "./cmd/registry").CombinedOutput()
@@ -72,8 +71,8 @@ func TestRegistry(t *testing.T) {
 	require.Equal(t, first.Offset, broker.offset(t, "earliest"))
 	b.process.kill()
 
-	// Kafka too, after it has written where the log begins (docs/interop.md); so the leader
-	// has another epoch, which images of before are held against.
+	// Kill Kafka too, after it has persisted the log start offset (docs/interop.md). The leader then has a new
+	// epoch, against which earlier images are validated.
 	eventually(t, "Kafka has written where the topic begins", func() bool {
 		written, _ := os.ReadFile(filepath.Join(broker.dir, "log-start-offset-checkpoint"))
 		return strings.Contains(string(written), fmt.Sprintf("%s 0 %d\n", journalTopic, first.Offset))
@@ -97,7 +96,7 @@ func TestRegistry(t *testing.T) {
 	d.requireFrom(t, first, next)
 	require.EqualValues(t, 1, d.metric(t, `images_rejected_total{reason="damaged"}`))
 
-	// Nobody makes up what is gone.
+	// Without the deleted data, an instance must not start.
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	refused := exec.CommandContext(ctx, command, run()...)
@@ -129,8 +128,7 @@ func startBroker(t *testing.T) *broker {
 	return b
 }
 
-// offset is where the journal's topic begins ("earliest") or ends ("latest"), as Kafka's
-// tool says.
+// offset returns the start ("earliest") or end ("latest") offset of the journal's topic, from Kafka's tool.
 func (b *broker) offset(t *testing.T, which string) int64 {
 	t.Helper()
 	out := tool(t, offsetTool, "--bootstrap-server", b.bootstrap, "--topic", journalTopic, "--time", which)
@@ -198,8 +196,8 @@ func (i *instance) ask(t *testing.T, method, path string, body any) []byte {
 	return b
 }
 
-// fill makes so many writes, each of one record: schemas whose number tells their id, and
-// now and then the deletion of the one before.
+// fill makes count writes of one record each: schemas whose number determines their id, and an occasional deletion
+// of the previous one.
 func (i *instance) fill(t *testing.T, from, count int) {
 	t.Helper()
 	id := from - from/4
@@ -210,7 +208,7 @@ func (i *instance) fill(t *testing.T, from, count int) {
 			continue
 		}
 		schema := fmt.Sprintf(`{"type":"fixed","name":"f","size":%d}`, n+1)
-		if n%4 > 0 { // backward compatible with what is there
+		if n%4 > 0 { // backward compatible with the existing schemas
 			schema = fmt.Sprintf(`{"type":"fixed","name":"f","size":%d,"doc":"%d"}`, n/4*4+1, n)
 		}
 		id++
@@ -242,7 +240,7 @@ func (i *instance) epoch(t *testing.T) int32 {
 	return d.Epoch
 }
 
-// awaitDigest waits until an instance has applied what others wrote.
+// awaitDigest waits until an instance has applied the others' writes.
 func (i *instance) awaitDigest(t *testing.T, want digest) {
 	t.Helper()
 	var have digest
@@ -281,8 +279,8 @@ func (i *instance) metric(t *testing.T, name string) float64 {
 	return v
 }
 
-// requireFrom holds an instance to having begun at an image, read the records after it and
-// no others, and to have then what is wanted.
+// requireFrom checks that an instance started from an image, read exactly the records after it, and has the
+// expected digest.
 func (i *instance) requireFrom(t *testing.T, c image, want digest) {
 	t.Helper()
 	require.EqualValues(t, 1, i.metric(t, "restore_used_total"), i.process.name)

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// requests draws what clients ask for through brokers, from so few names that they meet often.
+// requests generates client requests for brokers. It uses few names, so that requests often conflict.
 type requests struct{ *rand.Rand }
 
 func oneOf[T any](r requests, of ...T) T { return of[r.IntN(len(of))] }

@@ -16,8 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTools asks a quorum of three kraftd with Kafka's tools, and has its dump tool read
-// what they leave.
+// TestTools queries a quorum of three kraftd with Kafka's tools, and reads their files with the dump tool.
 func TestTools(t *testing.T) {
 	small := func() map[string]string {
 		return map[string]string{between: "3000", "metadata.max.idle.interval.ms": "0"} // offsets are compared
@@ -83,7 +82,7 @@ func TestTools(t *testing.T) {
 		all := slices.Concat(segments, checkpoints, files(t, m, "*.index"), files(t, m, "*.timeindex"))
 		requireDump(t, m, tool(t, dumpTool, "--cluster-metadata-decoder", "--files", strings.Join(all, ",")))
 	}
-	// What is held against its output shows damage.
+	// The check of the tool's output must detect damage.
 	b, err := os.ReadFile(files(t, members[0], "*.log")[0])
 	require.NoError(t, err)
 	b[len(b)-1] ^= 1
@@ -112,11 +111,10 @@ func files(t *testing.T, m *member, pattern string) []string {
 	return found
 }
 
-// complaints are what kafka-dump-log prints about files that are not right.
+// complaints matches kafka-dump-log's messages about damaged files.
 var complaints = regexp.MustCompile(`(?i)isvalid: false|invalid bytes|mismatch|non-consecutive|corrupt|out of order|exception|could not|error`)
 
-// requireDump holds what kafka-dump-log prints to being of every record of a node, each
-// decoded, without a complaint.
+// requireDump checks that kafka-dump-log decodes every record of a node without a complaint.
 func requireDump(t *testing.T, m *member, out string) {
 	t.Helper()
 	if at := complaints.FindStringIndex(out); at != nil {

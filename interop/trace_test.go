@@ -13,11 +13,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// keepVar names a directory where TestKafkaTrace leaves the log that it judged.
+// keepVar names a directory in which TestKafkaTrace keeps the log that it validated.
 const keepVar = "QUORATE_INTEROP_KEEP"
 
-// TestKafkaTrace has three Kafka controllers log what their raft layer does, kills the
-// leader, starts it again, and holds the log against the specification, with Pre-Vote.
+// TestKafkaTrace runs three Kafka controllers with raft logging, kills and restarts the leader, and validates the
+// log against the specification with Pre-Vote.
 func TestKafkaTrace(t *testing.T) {
 	members := cluster(t, 3)
 	for _, m := range members {

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// changed tries all edits of the lines that differ from a commit, and says what notices each. That the
-// models find no harm in a change means little where they find none in a mistake either.
+// changed tries all edits of the lines that differ from a commit, and reports the check that detects each. A change
+// that passes the models is only tested if the models detect mistakes in the same lines.
 func changed(since, out string, parallel int) error {
 	found := false
 	for _, of := range subjects {
@@ -67,7 +67,7 @@ func linesOf(diff string) map[string]bool {
 	return lines
 }
 
-// nearby judges the edits of some lines of a specification.
+// nearby checks the edits of some lines of a specification.
 func (r *run) nearby(of subject, lines map[string]bool) error {
 	s, all, err := of.edits()
 	if err != nil {

@@ -24,14 +24,14 @@ const path = "github.com/quorate/quorate/"
 // source is a package, and the files of which functions are edited.
 type source struct {
 	dir        string
-	rules, but []string // files with what the protocol decides, and functions in them that do not
+	rules, but []string // the files with protocol decisions, and the functions in them to skip
 	fset       *token.FileSet
 	files      []*ast.File
 	text       map[string]string // by name of the file
 	types      types.Importer
 }
 
-// load reads a package. Of what it imports the go command has what types need.
+// load parses and type-checks a package. The go command supplies the export data of its imports.
 func load(dir string, rules, but []string) (*source, error) {
 	s := &source{dir: dir, rules: rules, but: but, text: map[string]string{}}
 	out, err := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Export,Dir,GoFiles", "./"+dir, "./bench/edits/on").Output()

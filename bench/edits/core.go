@@ -20,17 +20,16 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// replica is the core of the implementation. No model judges it, but its tests, the simulator, and
-// the validator on what the simulator records.
+// replica is the core of the implementation. It is checked by its tests, the simulator, and trace validation of the
+// simulator's runs.
 var replica = subject{"core", "impl/core",
 	[]string{"commit.go", "describe.go", "disk.go", "election.go", "fetch_follower.go", "fetch_leader.go", "leader.go", "log.go",
 		"loss.go", "membership.go", "quorum.go", "reads.go", "replica.go", "requests.go", "roles.go", "snapshot_follower.go",
 		"snapshot_leader.go", "snapshots.go", "times.go", "voters.go"},
 	[]string{"event", "String", "State", "random"}}
 
-// What is asked of the replica, as fixed as what is asked of models: so many short runs as `make
-// simulate` makes, by turns with fixed voters and with voters that change; and so many seconds of
-// CPU time for what takes less than 3 without an edit.
+// The fixed budgets for the replica: the number of short runs of `make simulate`, alternating between static and
+// changing voters, and the CPU seconds for work that takes less than 3 without an edit.
 const (
 	simulated = 30
 	short     = 3_000_000 // microseconds with faults
@@ -48,7 +47,7 @@ const (
 
 var replicaWays = []string{byTest, bySimulation, byTrace, bySteps, byNoRun}
 
-// replica tries the edits, each by what is cheapest first.
+// replica tries the edits, with the cheapest check first.
 func (r *run) replica(s *source) error {
 	if err := r.build(s); err != nil {
 		return err
@@ -101,8 +100,8 @@ func limited(program string, args ...string) *exec.Cmd {
 	return exec.Command("sh", append([]string{"-c", script, program}, args...)...)
 }
 
-// failed says whether a program ended badly by itself, or at its limits. That somebody has ended it
-// says nothing of an edit.
+// failed reports whether a program failed by itself or hit its limits. A program that was killed from outside gives
+// no result for the edit.
 func failed(err error) bool {
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) {
@@ -170,7 +169,7 @@ func runOf(i int) sim.Config {
 	return sim.Config{Seed: uint64(i/2 + 1), Duration: short, Snapshots: true, Pauses: true, Members: i%2 == 1}
 }
 
-// runs makes the runs without an edit, or judges one by them.
+// runs records the runs without an edit, or checks an edit with them.
 func (j *job) runs() (any, error) {
 	on.Edit = j.Edit
 	var sums []string
@@ -202,7 +201,7 @@ func (j *job) runs() (any, error) {
 	return v, nil
 }
 
-// record makes a run, and writes down all that came of it: events, and what clients were told.
+// record performs a run and writes its events and client results.
 func record(cfg sim.Config, w io.Writer, keep func(*event.Event)) error {
 	var buf []byte
 	operation := func(op sim.Operation) error {
@@ -221,7 +220,7 @@ func record(cfg sim.Config, w io.Writer, keep func(*event.Event)) error {
 	return err
 }
 
-// validate holds the trace of a run against the specification, and says why it is none.
+// validate validates the trace of a run and returns the rejection, if any.
 func validate(cfg sim.Config) (string, error) {
 	setup, err := cfg.Setup()
 	if err != nil {

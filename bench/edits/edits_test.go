@@ -52,7 +52,7 @@ func (alone) Import(path string) (*types.Package, error) {
 	if err != nil {
 		return nil, err
 	}
-	conf := types.Config{IgnoreFuncBodies: true, Error: func(error) {}} // what it imports is not looked at
+	conf := types.Config{IgnoreFuncBodies: true, Error: func(error) {}} // imports are not resolved
 	p, _ := conf.Check(path, fset, files, nil)
 	return p, nil
 }
@@ -94,7 +94,7 @@ func TestOperators(t *testing.T) {
 	assert.Empty(t, wrong)
 }
 
-// There is a place for what watches steps in the file that all modules but KRaft hand them to.
+// The file through which all modules except KRaft emit steps has a place for the step observer.
 func TestWatchedSteps(t *testing.T) {
 	was, err := os.ReadFile("../../" + stepsFile)
 	require.NoError(t, err)
@@ -112,7 +112,7 @@ func TestChangedLines(t *testing.T) {
 	assert.Equal(t, []string{"a.go:10", "a.go:11", "a.go:12", "a.go:3", "b.go:4", "b.go:5"}, sorted(linesOf(diff)))
 }
 
-// What is written as unsettled is what is tried again, unless the sample is another by then.
+// Edits listed as unsettled are retried, unless the sample has changed.
 func TestList(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "p.tsv")
 	edits := sample(slices.Repeat([]edit{{Where: "p.go:1", Old: "a\n\tb"}}, 4))

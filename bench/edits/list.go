@@ -30,8 +30,8 @@ func writeList(file string, edits []edit, verdicts []verdict) error {
 	return os.WriteFile(file, text, 0o644)
 }
 
-// listed are the edits of a sample that a list has. Another source gives another sample, of which
-// the list says nothing.
+// listed returns the edits of a sample that appear in a list. The list does not apply to the sample of a different
+// source.
 func listed(file string, sample []edit) (edits []edit, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Command edits makes small mistakes in the specifications by machine, and has the standing
-// models judge them. README.md says what the columns mean.
+// Command edits generates small mistakes in the specifications and checks whether the standing models detect them.
+// README.md explains the columns.
 //
 //	go run ./bench/edits -module election
 //	go run ./bench/edits -again
@@ -29,7 +29,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// What is asked is fixed: a score is worth something only as long as nobody asks less.
+// These budgets are fixed, so that scores are comparable.
 const (
 	seed   = 1
 	number = 300 // edits of a module
@@ -104,8 +104,8 @@ func main() {
 	}
 }
 
-// run tries the edits of one module. What it finds is kept in dir, which has its name from the
-// program: another specification, or other models, begin anew.
+// run tries the edits of one module. Results are cached in dir, whose name is derived from the program, so a
+// changed specification or model starts a new cache.
 type run struct {
 	dir      string
 	program  string
@@ -252,7 +252,7 @@ func (r *run) compile(dir string, how ...string) (program, hash string, err erro
 	return program, fmt.Sprintf("%x", sha256.Sum256(b))[:12], err
 }
 
-// do hands a job to a process with the edits, unless its result is there.
+// do runs a job in a process with the edits, unless its result is cached.
 func do[T any](r *run, name string, j job) (T, error) {
 	return kept(r, name, func() (out T, err error) {
 		in, _ := json.Marshal(j)
@@ -271,7 +271,7 @@ func do[T any](r *run, name string, j job) (T, error) {
 	})
 }
 
-// kept is what was found before, or else is found now.
+// kept returns the cached result, or computes and caches it.
 func kept[T any](r *run, name string, find func() (T, error)) (out T, err error) {
 	file := filepath.Join(r.dir, strings.ReplaceAll(name, " ", "-")+".json")
 	if b, err := os.ReadFile(file); err == nil && json.Valid(b) { // not cut short
@@ -337,8 +337,8 @@ func (r *run) clean() (map[string]*reach, error) {
 	return clean, nil
 }
 
-// judge tries each edit in the models in which it is seen to change a step, the smallest first; if
-// there is none, in those that call its function.
+// judge tries each edit in the models in which it changes a step, smallest first. If there is none, it uses the
+// models that call the edit's function.
 func (r *run) judge(clean map[string]*reach) ([]verdict, error) {
 	verdicts, standing := make([]verdict, len(r.edits)), sorted(clean)
 	slices.SortStableFunc(standing, func(a, b string) int { return cmp.Compare(clean[a].Distinct, clean[b].Distinct) })
@@ -371,7 +371,8 @@ func (r *run) judge(clean map[string]*reach) ([]verdict, error) {
 	return verdicts, r.walk(verdicts)
 }
 
-// walk takes back that an edit of KRaft is equivalent if it changes a step in models that nobody can exhaust.
+// walk reclassifies an apparently equivalent edit of KRaft if it changes a step in models too large to explore
+// exhaustively.
 func (r *run) walk(verdicts []verdict) error {
 	if !slices.ContainsFunc(verdicts, func(v verdict) bool { return v.By == byWalks }) {
 		return nil

@@ -42,11 +42,11 @@ type reader struct {
 	of     types.Type
 }
 
-// ignored are types and calls by which a specification says what it does, not what happens.
+// ignored lists the types and calls that only describe a step and do not affect it.
 var ignored = []string{"Guard", "Props", "ActionID", "Action", "sometimes", "Require",
 	"recordTruncation", "recordReset", "recordAppend", "recordVoters", "recordBatch"}
 
-// asserts says whether a statement only says what must hold. What it says is not edited.
+// asserts reports whether a statement is an assertion. Assertions are not edited.
 func asserts(n ast.Node) bool {
 	if s, ok := n.(*ast.ExprStmt); ok {
 		n = s.X
@@ -220,7 +220,7 @@ func (f *finder) operands(e ast.Expr) {
 	}
 }
 
-// offByOne is for what is counted: integers with a sign.
+// offByOne edits signed integers.
 func (f *finder) offByOne(e ast.Expr) {
 	b, ok := f.info.TypeOf(e).Underlying().(*types.Basic)
 	if !ok || b.Info()&types.IsInteger == 0 || b.Info()&types.IsUnsigned != 0 {
@@ -229,7 +229,7 @@ func (f *finder) offByOne(e ast.Expr) {
 	f.add("off by one", e, "("+f.text(e.Pos(), e.End())+[]string{"+1)", "-1)"}[f.random.IntN(2)])
 }
 
-// values are the operators on what is read.
+// values edits the values that are read.
 func (f *finder) values(e ast.Expr) {
 	if e == nil || !f.isValue(e) {
 		return
@@ -272,7 +272,7 @@ func (f *finder) conditions(e ast.Expr) {
 	f.add("negated", e, "!("+f.text(e.Pos(), e.End())+")")
 }
 
-// silent says whether a call only tells what happens.
+// silent reports whether a call only records an event.
 func (f *finder) silent(call *ast.CallExpr) bool {
 	s, ok := call.Fun.(*ast.SelectorExpr)
 	return ok && slices.Contains(ignored, s.Sel.Name)

@@ -133,7 +133,7 @@ func steps(model *module.Model, after, last int) (*reach, error) {
 	return r, nil
 }
 
-// sameSet says whether two lists have the same steps, in whatever order and however often.
+// sameSet reports whether two lists have the same steps, ignoring order and duplicates.
 func sameSet(a, b []any) bool {
 	within := func(a, b []any) bool {
 		return !slices.ContainsFunc(a, func(x any) bool { return !slices.Contains(b, x) })

@@ -69,7 +69,7 @@ func (b *beside) compare(out *kraft.Steps, take func(*kraft.System, *kraft.Steps
 // often is how many replicas are asked before there are fewer.
 const often = 500
 
-// reach is what a model does without an edit, and which edits change a step of it.
+// reach holds a model's result without an edit, and the edits that change one of its steps.
 type reach struct {
 	Model    string
 	Differ   []int
@@ -152,9 +152,9 @@ func reached(res *checker.Result) (list []string) {
 	return list
 }
 
-// verdict is what the standing models say of an edit.
+// verdict is the result of the standing models for an edit.
 type verdict struct {
-	// By is how it is noticed, and What by which property.
+	// By is the kind of detection, and What the property.
 	By, What, Model string
 	States          uint64
 	Seconds         float64
@@ -181,11 +181,11 @@ func (v verdict) noticed() bool {
 	return !v.unsettled() && v.By != "" && v.By != byWalks && v.By != byNoRun
 }
 
-// judge explores models of a module under an edit, until it is noticed.
+// judge explores the models of a module with an edit until one detects it.
 func judge(m *module.Module, edit int, names []string, clean map[string]*reach) (v verdict) {
 	on.Edit = edit
 	v.By = byNothing
-	left := map[string]int{} // what is reached, and in how many models it may still be
+	left := map[string]int{} // reachability properties, with the number of models that may still reach each
 	for _, c := range clean {
 		for _, p := range c.Reached {
 			left[p]++
@@ -289,7 +289,7 @@ type job struct {
 	Walk  int
 	Edits int
 	After int // so many of them are left out
-	// Edit is to be judged by Models; Clean are all standing ones without it.
+	// Edit is checked with Models. Clean has the results of all standing models without it.
 	Edit   int
 	Models []string
 	Clean  map[string]*reach

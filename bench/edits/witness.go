@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// witness holds a specification against something that was written apart from it: the
-// implementation, its recorded runs, or the logs of Apache Kafka.
-// It is some tests of a package, or else its program with arguments.
+// witness compares a specification with an independent source: the implementation, its recorded runs, or the logs
+// of Apache Kafka. It runs some tests of a package, or its program with arguments.
 type witness struct{ dir, tests, args string }
 
 // witnesses of each module, the quickest first.

@@ -29,7 +29,7 @@ type contender struct {
 	needs []string
 	// module is the only one that it can check; "": any.
 	module string
-	// build makes what run needs, in dir; it is not timed.
+	// build prepares dir for run. It is not timed.
 	build func(ctx context.Context, dir string, m *model) error
 	run   func(ctx context.Context, dir string, m *model) (*outcome, error)
 }

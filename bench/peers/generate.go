@@ -10,7 +10,7 @@ type model struct {
 	name, module string
 	// sizes: resource managers; or servers and terms.
 	n, terms int
-	// What every checker must count: states, and steps between them.
+	// The counts that every checker must report: states and transitions.
 	distinct, steps uint64
 }
 

@@ -8,8 +8,7 @@
 //
 // Stateright has its own example of two-phase commit: cargo install stateright --example 2pc
 //
-// It exits with 1 if counts differ, and 2 if it cannot run. What is not installed is
-// named, and passed over.
+// It exits with 1 if counts differ, and 2 if it cannot run. Checkers that are not installed are listed and skipped.
 package main
 
 import (
@@ -142,7 +141,7 @@ func available(all []contender, only string) []contender {
 	return run
 }
 
-// install installs what is missing with apt-get, where there is one and it is allowed.
+// install installs missing commands with apt-get, if it is available and permitted.
 func install(commands ...string) {
 	var missing []string
 	for _, name := range commands {
@@ -177,11 +176,10 @@ type row struct {
 	base int64
 }
 
-// tiny is a model with hardly a state, for what a checker takes by itself.
+// tiny is a model with very few states, to measure a checker's startup cost.
 var tiny = &model{name: "2pc3", module: "TwoPhase", n: 3, distinct: 288, steps: 1_145}
 
-// measure runs each checker on a model, by turns, so that what else goes on on the
-// machine meets all of them alike.
+// measure runs the checkers on a model in alternation, so that background load affects all equally.
 func measure(run []contender, m *model, dir string, times int, timeout time.Duration, all bool) ([]row, error) {
 	ctx := context.Background()
 	var rows []row

@@ -61,7 +61,7 @@ func TestParseStateright(t *testing.T) {
 	assert.Error(t, err)
 }
 
-// The counts that all are held to are ours too.
+// Our checker also gives the counts that the others must give.
 func TestCounts(t *testing.T) {
 	for i := range models {
 		m := &models[i]
@@ -96,7 +96,7 @@ func TestMedian(t *testing.T) {
 	assert.Equal(t, 5.0, r.median(seconds))
 }
 
-// A count that is not the known one is told, and fails the command.
+// A wrong count is reported and fails the command.
 func TestReport(t *testing.T) {
 	m := &model{name: "x", distinct: 5, steps: 6}
 	rows := []row{{checker: &contender{name: quorate, workers: 1}, outcomes: []*outcome{{distinct: 5, steps: 6, run: peer.Run{Seconds: 1, CPU: 1}}}}}

@@ -110,7 +110,7 @@ func (n *raftNode) run(every time.Duration) error {
 		case <-tick.C:
 			n.raw.Tick()
 		case m := <-n.received:
-			n.raw.Step(m) // what is refused is an old message
+			n.raw.Step(m) // errors only occur for stale messages
 		case w := <-n.writes:
 			batch = append(batch, n.entry(w))
 		}
@@ -193,7 +193,7 @@ func must(v uint64, err error) uint64 {
 	return v
 }
 
-// save writes what is to be durable, with one flush.
+// save writes the durable state with one flush.
 func (n *raftNode) save(r raft.Ready) error {
 	n.buf = n.buf[:0]
 	for _, e := range r.Entries {
@@ -221,7 +221,7 @@ func appendFrame(b []byte, m proto.Message) []byte {
 	return b
 }
 
-// send hands messages over. What has no room is lost, and sent again by the library.
+// send enqueues messages. If a queue is full, the message is dropped and the library resends it.
 func (n *raftNode) send(messages []*pb.Message) {
 	for _, m := range messages {
 		select {

@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// floor is what any log on three disks has to do, and nothing else: no election, no epochs, no
-// checksums. Node 1 leads for ever. A follower has one request under way, as in KRaft: it asks
-// for what comes after an offset, and so says that it has all before that on disk.
+// floor does the minimum work of a log replicated on three disks: no election, no epochs, no checksums. Node 1
+// always leads. As in KRaft, a follower has one pending request: it fetches from an offset, which acknowledges that
+// all earlier data is on its disk.
 type floor struct {
 	mu      sync.Mutex
 	more    sync.Cond
-	log     []byte        // values; guarded by mu, as is what follows
-	start   int64         // of log: all have what was before
+	log     []byte        // values; mu guards this and the following fields
+	start   int64         // offset of log; all nodes have the earlier data
 	flushed [size]int64   // by each node, -1: it was not heard of
 	waiting []floorWriter // ascending
 }
@@ -104,7 +104,7 @@ func (n *floor) after(at int64) []byte {
 	return n.log[at-n.start : len(n.log) : len(n.log)]
 }
 
-// has notes how much a node has on disk. What two of three have is committed.
+// has records a node's durable end offset. Data on two of three nodes is committed.
 func (n *floor) has(node int, end int64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

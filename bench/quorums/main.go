@@ -6,17 +6,16 @@
 //	go run . -delay 25ms -pause 200ms -clients 32 -for 4s
 //	go run . -kill -n 7
 //
-// Each quorum is three processes on loopback, with writers in the process of the leader. Quorums
-// take turns, and medians are printed. On a busy machine many short turns tell more than few long
-// ones, and the last column most: it compares with our turn right beside. With -kill it is how long
-// the quorum is without a leader after kill -9, or with -stop after SIGSTOP. It exits with 1 if a
-// quorum fails, and with 2 if it cannot run.
+// Each quorum is three processes on loopback, with the writers in the leader's process. Quorums run in alternation,
+// and medians are printed. On a busy machine, use many short turns and read the last column, which compares each
+// turn with our adjacent one. With -kill it measures the time without a leader after kill -9, and with -stop after
+// SIGSTOP. It exits with 1 if a quorum fails, and with 2 if it cannot run.
 //
 // With -delay, the nodes reach each other through proxies in this process. With -pause, writes arrive at
 // random times (a Poisson process) whether or not earlier ones have finished, and latency counts from the
 // intended arrival. All quorums get the same arrivals.
 //
-// It is a module of its own, so that nobody else depends on the others.
+// It is a separate module, to keep the other libraries out of the main module's dependencies.
 package main
 
 import (
@@ -33,7 +32,7 @@ import (
 	"time"
 )
 
-// config is what a node is started with.
+// config is the configuration of a node.
 type config struct {
 	ID     int      // from 1
 	Addrs  []string // at which the others reach each node

@@ -24,8 +24,8 @@ type setup struct {
 	Config config
 }
 
-// request is what a process is asked to do: "leads", "usage", "load", or to wait until it leads and
-// has committed ("lead").
+// request is a command for a process: "leads", "usage", "load", or "lead", which waits until it leads and has
+// committed.
 type request struct {
 	Do            string
 	Clients, Size int
@@ -41,13 +41,13 @@ type answer struct {
 	At     time.Time
 }
 
-// usage is what a process has used.
+// usage is the resource use of a process.
 type usage struct {
 	CPU    time.Duration
 	Allocs uint64
 }
 
-// result is what writers saw, in microseconds, with what all nodes used for a commit.
+// result holds the writers' latencies in microseconds, and the resources that all nodes used per commit.
 type result struct {
 	Commits        int // also those before and after the time that counts
 	Rate, P50, P99 float64
@@ -162,7 +162,7 @@ func load(n node, r request) (result, error) {
 				}
 			}
 			if err != nil {
-				counted.Add(1) // nobody waits for more
+				counted.Add(1) // the measurement is over
 			}
 			mu.Lock()
 			defer mu.Unlock()

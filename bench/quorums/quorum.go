@@ -98,7 +98,7 @@ func (q *quorum) add(name string, c config) error {
 	return nil
 }
 
-// end kills what still runs, and deletes its files.
+// end kills the remaining processes and deletes their files.
 func (q *quorum) end() error {
 	for _, p := range q.nodes {
 		p.in.Close()
@@ -140,13 +140,13 @@ func (q *quorum) leader() (int, error) {
 	return 0, errors.New("no leader within 20 s")
 }
 
-// said is what a node wrote before it ended.
+// said returns the output of a node that exited.
 func (q *quorum) said(i int) []byte {
 	text, _ := os.ReadFile(filepath.Join(q.dir, strconv.Itoa(i+1)+".err"))
 	return text[max(0, len(text)-500):]
 }
 
-// measure has writers at work for a while, and counts what all nodes use.
+// measure runs the writers for a while and counts the resource use of all nodes.
 func (q *quorum) measure(load request) (r result, err error) {
 	leader, err := q.leader()
 	if err != nil {

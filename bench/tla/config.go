@@ -14,12 +14,10 @@ func inTLA(p checker.Property) bool {
 	return p.Kind != checker.Sometimes && p.Name != "SnapshotWhole"
 }
 
-// stateful are properties that we judge of steps, since a step is where they can
-// break, and that the TLA+ version can judge of states.
+// stateful lists properties that we check on steps and that the TLA+ version can check on states.
 var stateful = []string{"ElectionSafety", "RoleFieldsClear"}
 
-// config is what TLC is told: the model, what to judge, and the rule that a mutation
-// replaces, if any.
+// config returns TLC's configuration: the model, the properties, and the rule that a mutation replaces, if any.
 func config(model string, properties []string, override string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "CONSTANT Model = %q\n", model)

@@ -19,7 +19,8 @@ func leadershipModel(name string) *leadership.Model {
 	return nil
 }
 
-// leadershipConfig is what TLC is told of one, as by tlcInput: each field of it is a constant of the TLA+ version.
+// leadershipConfig returns TLC's configuration for a leadership model, like tlcInput. Each field is a constant of
+// the TLA+ version.
 func leadershipConfig(m *leadership.Model, property, override string) string {
 	var b strings.Builder
 	b.WriteString("CONSTANTS\n")

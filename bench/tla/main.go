@@ -30,10 +30,10 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-// small is the number of states up to which a model is run when none is named.
+// small is the largest state count of the models that run by default.
 const small = 450_000
 
-// mutations are those that docs/tla/Mutations.tla has, run when none is named.
+// mutations lists the mutations in docs/tla/Mutations.tla, which run by default.
 var mutations = []string{
 	"majority-of-one-less", "KAFKA-10533", "candidate-claims-unflushed", "leader-counts-unflushed",
 	"unconfirmed-read", "read-before-commit", "KAFKA-12619", "figure-8", "majority-of-half", "late-response",

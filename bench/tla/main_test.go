@@ -67,8 +67,8 @@ func has(defs map[string]string, name string) bool {
 	return ok
 }
 
-// guards are the labels of a definition and of what it calls of Learn and Transition,
-// which have guards of their own.
+// guards returns the labels of a definition and of the parts of Learn and Transition that it calls, which have
+// their own guards.
 func guards(defs map[string]string, name string) []string {
 	var found []string
 	for _, m := range label.FindAllStringSubmatch(defs[name], -1) {
@@ -162,7 +162,7 @@ func TestLeadership(t *testing.T) {
 		"  Replicas = {0, 1}\n  MinISR = 2\n  Messages = 1\n")
 }
 
-// A configuration judges a property as what it is.
+// A configuration declares each property with its correct kind.
 func TestConfig(t *testing.T) {
 	assert.Equal(t, `CONSTANT Model = "reads"
 CONSTANT IsConfirmed <- unconfirmed_read_IsConfirmed

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// fields are the fields of a spec.Model that Models.tla has, in its order; words are
-// those that do not change what is explored.
+// fields lists the fields of a spec.Model that Models.tla has, in its order. words lists the fields that do not
+// affect exploration.
 var (
 	fields = []string{
 		"Voters", "Observers", "PreVote", "Epochs", "Stand", "Records", "Crashes", "Disks", "Reads", "Resigns", "Late",

@@ -1,8 +1,7 @@
-// Command witness holds the specification against the public ones of KRaft in TLA+
-// (Vanlightly/kafka-tlaplus, kip_853 and kip_996), which others wrote from Kafka's code.
-// They differ in what a state is, so states are projected to role, epoch, vote and the
-// epochs of the log of each replica; what TLC reaches there and what we reach must be
-// the same, but for differences that have a name and a reason (docs/divergence.md).
+// Command witness compares the specification with the public TLA+ specifications of KRaft
+// (Vanlightly/kafka-tlaplus, kip_853 and kip_996), which were written independently from Kafka's code. Their states
+// differ, so both are projected to each replica's role, epoch, vote and log epochs. TLC and our checker must reach
+// the same projected states, except for the named differences in docs/divergence.md.
 //
 //	go run ./bench/witness -jar tla2tools.jar -community CommunityModules.jar -specs kafka-tlaplus/kraft
 //

@@ -47,11 +47,11 @@ var runs = []run{
 	{name: "996-2-random", spec: "kip_996", servers: 2, inFlight: unbounded, disruptive: 9, behaviours: 5000},
 }
 
-// complete says whether TLC reaches all that the public specification allows.
+// complete reports whether TLC reaches every state that the public specification allows.
 func (r *run) complete() bool { return r.inFlight == unbounded && r.behaviours == 0 }
 
-// model is the same box in ours. The public specifications have no EndQuorumEpoch and no
-// answer to BeginQuorumEpoch, so here nobody learns anything from such answers.
+// model returns our model with the same bounds. The public specifications have no EndQuorumEpoch and no response to
+// BeginQuorumEpoch, so replicas here ignore those responses.
 func (r *run) model() *kraft.Model {
 	m := &kraft.Model{
 		Name: r.name, Voters: r.servers, Epochs: epochs, InFlight: 2, MergeFlush: true,
@@ -69,8 +69,8 @@ var replicas = regexp.MustCompile(`<<(\w+), (\d+), (\w+), <<`)
 // resigned is a replica that resigned, with its epoch and its log.
 var resigned = regexp.MustCompile(`<<Resigned, (\d+), \w+, <<([\d, ]*)>>>>`)
 
-// named are the differences that are known: what is in one specification only, and why.
-// Each is a predicate on a projected state that we reach and they do not.
+// named lists the known differences and their reasons. Each is a predicate on a projected state that only our
+// specification reaches.
 var named = []struct {
 	name string
 	is   func(state string) bool
@@ -151,8 +151,8 @@ func fatal(format string, args ...any) {
 	os.Exit(2)
 }
 
-// compare prints what both reach and what only one does, and returns whether every
-// difference is accounted for.
+// compare prints the states that both reach and that only one reaches, and reports whether every difference is
+// explained.
 func compare(r *run, ours, theirs map[string]bool, list bool) bool {
 	both := 0
 	kinds := make([]int, len(named))

@@ -41,8 +41,8 @@ func (e *established) Init(yield func([]kraft.Replica, []kraft.Msg, kraft.Ghost)
 	})
 }
 
-// Observe implements checker.System: the ghosts know nothing of what was before the
-// first state, so properties are not judged here.
+// Observe implements checker.System. It checks no properties, because the ghost variables lack the history before
+// the first state.
 func (e *established) Observe(*kraft.Ghost, *contract.View[kraft.Replica]) checker.Props { return 0 }
 
 // CheckOne and CheckPair implement checker.System.

@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/bench/internal/peer"
 )
 
-// module is what is added to a public specification: bounds, and a line for each state
-// within them. Their epochs are bounded from outside too, since kip_996 lets the bound of
-// its own stop a replica from giving up.
+// module extends a public specification with bounds and prints a line for each state within them. Epochs are also
+// bounded here, since kip_996's own bound stops a replica from timing out.
 const module = `---- MODULE Witness ----
 EXTENDS kraft_%[1]s
 Bound == Cardinality(net_messages) <= %[2]d /\ \A s \in StartedServers : current_epoch[s] <= %[3]d

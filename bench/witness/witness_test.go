@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// What the public specification of KIP-853 reaches with two servers, two epochs and no
-// bound on messages: 1,952 states, and these of them in the projection.
+// The public specification of KIP-853 reaches 1,952 states with two servers, two epochs and unbounded messages.
+// These are their projections.
 var public853 = []string{
 	"<<<<Candidate, 2, 1, <<1>>>>, <<Candidate, 2, 2, <<1>>>>>>",
 	"<<<<Candidate, 2, 1, <<1>>>>, <<Follower, 1, Nil, <<1>>>>>>",

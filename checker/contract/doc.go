@@ -1,7 +1,7 @@
-// Package contract is what a specification gives the checker: data and interfaces, and
-// nothing that acts.
+// Package contract defines the data types and interfaces that a specification provides to the checker. It contains
+// no logic.
 //
-// info.go has what every specification says of itself, system.go what one of processes
-// that exchange messages gives ([System]). liveness.go and proof.go are for those that say
-// what comes about in the end, or prove an invariant.
+// info.go has the description that every specification provides, and system.go the interface for processes that
+// exchange messages ([System]). liveness.go and proof.go are for specifications with liveness properties or an
+// inductive proof.
 package contract

@@ -23,7 +23,7 @@ func (p Props) If(is bool) Props {
 	return 0
 }
 
-// PropertyKind says how a property is judged.
+// PropertyKind determines how a property is checked.
 type PropertyKind uint8
 
 const (
@@ -31,8 +31,8 @@ const (
 	Invariant PropertyKind = iota
 	// Always holds of every step between reachable states.
 	Always
-	// Sometimes is reached by at least one step or state; a run that ends
-	// without it says so, since the others may then hold for want of behaviour.
+	// Sometimes must be reached by at least one step or state. A run that does not reach it reports that, since the
+	// other properties may then hold vacuously.
 	Sometimes
 )
 
@@ -41,22 +41,21 @@ type Property struct {
 	Name string
 	Kind PropertyKind
 	Doc  string
-	// Restates names the guard that the property mirrors. Such a property is
-	// reported, and does not count as what catches a mutation.
+	// Restates names the guard that the property mirrors. Such a property is reported, but does not count as
+	// detecting a mutation.
 	Restates string
-	// Asymmetric: the verdict may depend on which process is which. It cannot be
-	// judged up to symmetry.
+	// Asymmetric marks a property that depends on process identities. It cannot be checked with symmetry reduction.
 	Asymmetric bool
-	// Subject names an action, or a Sometimes property, without which the property says
-	// nothing. A run in which it does not happen is told so, if coverage is asked for.
+	// Subject names an action or a Sometimes property without which the property is vacuous. Coverage reports a run
+	// in which it does not occur.
 	Subject string
-	// Added: there are checkpoints from before the property. A search may go on from one, and then
-	// does not judge it. Such properties stand behind all others, the newest last.
+	// Added marks a property that is newer than some checkpoints. A search can resume from such a checkpoint, and
+	// then does not check the property. These properties come after all others, the newest last.
 	Added bool `json:",omitempty"`
 }
 
-// Bound is a limit of the model, not of the protocol: what lies beyond it was
-// not explored. Runs report how often each bit.
+// Bound is a limit of the model, not of the protocol: states beyond it are not explored. Runs report how often each
+// bound was hit.
 type Bound uint8
 
 // Budget numbers a counter of steps that a model allows only so often.
@@ -72,7 +71,7 @@ type BudgetInfo struct {
 	Limit uint8
 }
 
-// Info is what the engine must know of a specification to report on it.
+// Info describes a specification for the engine's reports.
 type Info struct {
 	Name string
 	// Constants are the parameters of the model, for a reader.
@@ -91,19 +90,19 @@ type Info struct {
 	Processes []string
 	// MaxInFlight limits the messages of a System, at most MaxMessages.
 	MaxInFlight int
-	// FormatStep prints a step as a reader of the protocol would say it, without
-	// the process; nil prints the name of the action and the packed parameters.
+	// FormatStep formats a step in the protocol's terms, without the process. If nil, the action's name and packed
+	// parameters are printed.
 	FormatStep func(process int, i Instance) string
 	// Legend explains, in a sentence, notation that descriptions use.
 	Legend string
 	// Words has, of fields in predicates that are words of a fixed set, that set, by
 	// the name of the field: a question about another word is an error.
 	Words map[string][]string
-	// Synonyms has, for names that others give to fields of predicates, what they are called
-	// here: a question may use them. No field has such a name.
+	// Synonyms maps alternative names to the names of predicate fields, for use in questions. A synonym must not be
+	// the name of a field.
 	Synonyms map[string]string
-	// Hides says, in a sentence each, which behaviours of the real thing the model
-	// leaves out and no run reports as cut.
+	// Hides describes, in one sentence each, the real behaviours that the model omits and that no run reports as
+	// cut.
 	Hides []string
 }
 
@@ -133,9 +132,8 @@ type Fingerprinter[S any] interface {
 	Fingerprint(s *S) uint64
 }
 
-// Environment is implemented by specifications whose states can be asked about
-// in the predicate language of Find. The result is what names in a predicate
-// refer to.
+// Environment is implemented by specifications whose states support the predicate language of Find. The result maps
+// the names in a predicate to values.
 type Environment[S any] interface {
 	Env(s *S) map[string]any
 }

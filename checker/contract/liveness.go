@@ -38,15 +38,13 @@ type Fairness struct {
 	Steps  []StepSet // their union
 }
 
-// Finally is what a liveness model assumes of behaviours from some state on, for
-// ever: that state has the atoms From and those of Always, all later ones have
-// Always, and no step of Never is taken. Nothing is assumed of what comes before.
+// Finally holds a liveness model's assumptions about a suffix of each behaviour: its first state has the atoms From
+// and Always, all later states have Always, and no step of Never is taken. The prefix is unconstrained.
 type Finally struct {
 	From, Always Atoms
 	Never        []StepSet
-	// FromEnds says that a state without From is never followed by one with it. The
-	// run then leaves out what can be in no suffix, which may be nearly everything,
-	// and fails if it sees a step that contradicts it.
+	// FromEnds declares that a state without From is never followed by one with it. The run then skips states that
+	// cannot be in a suffix, which may be nearly all, and fails if a step contradicts the declaration.
 	FromEnds bool
 }
 
@@ -76,7 +74,7 @@ type LivenessProperty struct {
 	Doc   string
 }
 
-// StepLimit says which steps a bound or budget keeps from being taken, by name.
+// StepLimit lists the steps that a named bound or budget disables.
 type StepLimit struct {
 	Bound string
 	Steps StepSet
@@ -93,8 +91,8 @@ type Liveness struct {
 	// Fair has at most 64 conditions.
 	Fair    []Fairness
 	Finally Finally
-	// Limits says what bounds and budgets stop. One that is met after the
-	// assumptions hold must stop only steps of Finally.Never.
+	// Limits lists the steps that bounds and budgets disable. A limit that is hit in the suffix may disable only
+	// steps of Finally.Never.
 	Limits     []StepLimit
 	Properties []LivenessProperty
 	// Suffices lists bounds of which the model claims that no behaviour meets them once the assumptions
@@ -103,7 +101,7 @@ type Liveness struct {
 	// WithinBounds asks for a verdict on the bounded model: a step that a bound or budget blocks
 	// counts as disabled. Without it, a run in which a bound blocks a step has no verdict.
 	WithinBounds bool
-	// Assumes says in words what Fair and Finally assume.
+	// Assumes describes Fair and Finally in words.
 	Assumes string
 }
 

@@ -13,9 +13,8 @@ type Fact struct{ Name, Doc string }
 type Conjunct[S any] struct {
 	Name, Doc string
 	Holds     func(s *S) bool
-	// Break, if not nil, tries to make of a state in which all conjuncts hold one in
-	// which this one alone does not, and where that tells. [Domain.Perturb] does it
-	// otherwise.
+	// Break, if not nil, tries to change a state that satisfies all conjuncts into one that violates only this one,
+	// in a way that matters. Otherwise [Domain.Perturb] is used.
 	Break func(d Dice, s *S)
 }
 
@@ -25,30 +24,29 @@ type Conjunct[S any] struct {
 type Proof[S any] struct {
 	Name, Doc string
 	Actions   []string
-	// Branches names what steps must reach besides every action, by bit.
+	// Branches names, by bit, the cases that steps must cover in addition to every action.
 	Branches []string
 	// Lemmas are about single steps or values, and know no states of type S.
 	Lemmas []Lemma
-	// Assumed are invariants that earlier proofs have shown. Invariant is what this
-	// one shows: it holds initially, and no step from a state in which Assumed and
-	// Invariant hold breaks it. Theorem follows from both within a state.
+	// Assumed lists invariants from earlier proofs. Invariant is the one to prove: it holds initially, and every
+	// step from a state that satisfies Assumed and Invariant preserves it. Theorem follows from both within a
+	// state.
 	Assumed, Invariant, Theorem []Conjunct[S]
 	// Domain makes states and takes steps, for one worker.
 	Domain func() Domain[S]
 }
 
-// Lemma is facts that are judged together, in every case of a finite domain.
+// Lemma is a set of facts that are checked together in every case of a finite domain.
 type Lemma struct {
 	Facts []Fact
 	// Actions is nil if the cases are not steps.
 	Actions []string
-	// Cases calls f with each case: the action of the step, which facts fail, bit by
-	// bit, and how to tell of it. It ends early when f returns false.
+	// Cases calls f with each case: the step's action, a bit for each failed fact, and a function that describes
+	// the case. It stops when f returns false.
 	Cases func(f func(a ActionID, failed uint64, tell func() string) bool)
 }
 
-// Move is a step from a state of a domain: who does what, with which message in
-// flight, -1 for none.
+// Move is a step from a state of a domain: the process, the action, and the index of the message in flight, or -1.
 type Move struct {
 	Instance
 	Process, Message int8
@@ -56,9 +54,8 @@ type Move struct {
 	Reached Props
 }
 
-// Domain is the states from which a proof's steps are tried. They need not be
-// reachable; what it makes must be a state for any dice, though not one in which
-// the invariant holds.
+// Domain generates the states from which a proof's steps are tried. They need not be reachable or satisfy the
+// invariant, but must be well formed for any dice.
 type Domain[S any] interface {
 	// Init calls f with each initial state.
 	Init(f func(s *S))
@@ -66,12 +63,12 @@ type Domain[S any] interface {
 	Construct(d Dice, s *S)
 	// Perturb changes something in s, so that a part of the invariant may fail.
 	Perturb(d Dice, s *S)
-	// Steps calls f with every step from s that leads to a state with room in S. What
-	// f is given is used again for the next one.
+	// Steps calls f with every step from s whose successor fits in S. The arguments of f are reused for the next
+	// call.
 	Steps(s *S, f func(m Move, next *S))
 	// Size orders states: of two counterexamples the smaller is shown.
 	Size(s *S) int
-	// Describe lists the parts of s, Tell says what a step from s does.
+	// Describe lists the parts of s. Tell describes a step from s.
 	Describe(s *S) []Field
 	Tell(s *S, m Move) string
 }

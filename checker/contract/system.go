@@ -15,11 +15,10 @@ const (
 // of one. A send beyond Info.MaxInFlight is not enabled, which counts as met
 // bound; one on a connection in use is not enabled, which counts as nothing.
 //
-// Steps are local: what a process may do depends on its own state and at most
-// one message, so the engine asks once for each distinct process state, and for
-// each distinct pair of process state and message, and remembers the answer. The
-// engine calls these methods under a lock, except Observe, CheckOne, CheckPair,
-// Route and the describing ones, which must be safe for concurrent use.
+// Steps are local: a process's steps depend only on its own state and at most one message. The engine therefore
+// computes them once for each distinct process state, and for each distinct pair of process state and message, and
+// caches them. It calls these methods under a lock, except Observe, CheckOne, CheckPair, Route and the describing
+// methods, which must be safe for concurrent use.
 type System[R, M, G comparable] interface {
 	Info() *Info
 	// Init calls yield for each initial state; processes in the order of
@@ -30,12 +29,11 @@ type System[R, M, G comparable] interface {
 	Local(r *R, b Budget, out *Steps[R, M])
 	// Deliver gives every enabled way of r to handle m, which is addressed to it.
 	Deliver(r *R, m *M, out *Steps[R, M])
-	// Network gives what the environment may do to a message in flight: loss,
-	// duplication, a closed connection. It is asked once for each message; the
-	// engine leaves out what a used-up budget forbids. Such steps are reported
+	// Network lists the environment's steps for a message in flight: loss, duplication, a closed connection. It is
+	// called once for each message; the engine omits the steps whose budget is used up. Such steps are reported
 	// with process -1.
 	Network(m *M, out *Fates[M])
-	// Route says where m goes.
+	// Route returns the route of m.
 	Route(m *M) Route
 	// Observe brings the ghosts up to date after a step of process v.Actor whose
 	// Step.Observe is set, and returns properties that the step violates.
@@ -48,43 +46,40 @@ type System[R, M, G comparable] interface {
 	DescribeProcess(r *R) []Field
 	DescribeMessage(m *M) string
 	DescribeGhost(g *G) []Field
-	// Env is what a predicate of Find may refer to.
+	// Env returns the names that a predicate of Find may use.
 	Env(processes []*R, network []*M, g *G) map[string]any
 }
 
-// Outliner is implemented by a System whose Observe, CheckOne and CheckPair look
-// only at parts of processes. Outline gives r with everything else zero, and they
-// are shown that. What they find is remembered, the more often the fewer outlines.
+// Outliner is implemented by a System whose Observe, CheckOne and CheckPair read only parts of a process. Outline
+// returns r with all other parts zero, and those methods receive that. Their results are cached by outline, so
+// fewer outlines mean more cache hits.
 type Outliner[R any] interface {
 	Outline(r *R, of Sight) R
 }
 
-// Sight says who looks at a process, and so how much of it must show.
+// Sight identifies the method that reads a process, and so the parts that its outline needs.
 type Sight uint8
 
 const (
-	// SightActing is what Observe sees of the process that acts, before and after.
+	// SightActing is Observe's view of the acting process, before and after the step.
 	SightActing Sight = iota
-	// SightWatched is what Observe sees of the others.
+	// SightWatched is Observe's view of the other processes.
 	SightWatched
-	// SightChecked is what CheckOne and CheckPair see.
+	// SightChecked is the view of CheckOne and CheckPair.
 	SightChecked
 	NumSights
 )
 
-// Perm says where numbers go: p[i] is what i is called afterwards. The numbers are
-// those of processes, and from len(Info.Processes) on of whatever else a
-// specification may exchange, such as values.
+// Perm is a permutation: it renames i to p[i]. The numbers denote processes and, from len(Info.Processes) on, other
+// interchangeable things such as values.
 type Perm []uint8
 
-// Symmetric is implemented by a System in which processes, or values, are
-// interchangeable, so that of states that differ in names only one need be
-// explored. PermuteProcess and the others rename whatever is named in a value; they
-// must be a group action, and commute with every step. package checkertest has
-// the test.
+// Symmetric is implemented by a System with interchangeable processes or values, so that only one of the states
+// that differ by a renaming needs to be explored. PermuteProcess and the other methods rename every identity in a
+// value. They must form a group action and commute with every step; package checkertest tests that.
 type Symmetric[R, M, G any] interface {
-	// Interchangeable gives groups of numbers that may be exchanged in this very
-	// model, no number in two of them. None is an answer: nothing may be.
+	// Interchangeable returns disjoint groups of numbers that are interchangeable in this model. It may return
+	// none.
 	Interchangeable() [][]uint8
 	PermuteProcess(p Perm, r *R) R
 	PermuteMessage(p Perm, m *M) M
@@ -99,7 +94,7 @@ type SymmetricSpec[S any] interface {
 	Canonical(s *S)
 }
 
-// Step is what one enabled instance does: the process after it, what it sends.
+// Step is the effect of one enabled instance: the new process state and the messages sent.
 type Step[R, M any] struct {
 	Instance Instance
 	Next     R
@@ -139,7 +134,7 @@ type Fate[M any] struct {
 	N        uint8
 }
 
-// Fates collects what may happen to a message in flight.
+// Fates collects the environment's steps for a message in flight.
 type Fates[M any] struct{ List []Fate[M] }
 
 // Route is the way of a message. Two messages with the same Conn, unless it is
@@ -154,8 +149,7 @@ type Route struct {
 	Immediate bool
 }
 
-// Attempt is an instance of an action that a process might take, and what keeps it
-// from taking it.
+// Attempt is an instance of an action for a process, with the conditions that disable it.
 type Attempt struct {
 	Instance Instance
 	Budget   Budget
@@ -167,10 +161,10 @@ type Attempt struct {
 // Refusal is a condition that fails.
 type Refusal struct {
 	Name string `json:"name"`
-	// Bound says that it is a limit of the model and not a guard of the protocol.
+	// Bound marks a limit of the model, as opposed to a guard of the protocol.
 	Bound bool `json:"bound,omitempty"`
-	// Lesser says that it is seldom news that it fails: it asks who a process is, or
-	// what a parameter is for.
+	// Lesser marks a guard whose failure is rarely informative, such as a test of a process's identity or of a
+	// parameter's range.
 	Lesser bool `json:"lesser,omitempty"`
 }
 
@@ -181,13 +175,13 @@ type Explainer[R, M any] interface {
 	// it to r, enabled or not: by itself if m is nil, else as the handler of m, which
 	// is addressed to r.
 	Attempts(a ActionID, r *R, m *M, yield func(Attempt))
-	// Unoffered says why the model offers nobody an action; empty if it may.
+	// Unoffered returns the reason why the model never offers an action, or "" if it may.
 	Unoffered(a ActionID) string
 }
 
-// Accuser is implemented by a System that can say which part of a violated property
-// fails, and of whom: after the last step of a counterexample, which led from old and
-// before to now and after, or, for an initial state, with both the same.
+// Accuser is implemented by a System that can name the failing part of a violated property and the processes
+// involved. It is called for the last step of a counterexample, from old and before to now and after. For an
+// initial state, both pairs are equal.
 type Accuser[R, G any] interface {
 	Because(property int, old, now []*R, before, after *G) []string
 }
@@ -199,22 +193,21 @@ type ClauseNamer[R any] interface {
 	ViolatedClause(property int, old, now []*R) (name, doc string)
 }
 
-// Narrator is implemented by a System that can say in plain words what a step did: in one
-// line, for somebody who does not know the specification. The step led from old to now. Its
-// parts are the step itself and then, if it carries out an exchange, what became of each
-// message. Of a step with an empty sentence a reader sees the name. An initial state has no
-// parts; its sentence is empty if it goes without saying.
+// Narrator is implemented by a System that can describe a step from old to now in one plain line, for a reader who
+// does not know the specification. The parts are the step itself and, if it performs an exchange, the handling of
+// each message. If the sentence is empty, the step's name is shown. An initial state has no parts, and may have an
+// empty sentence.
 type Narrator[R, M any] interface {
 	Narrate(old, now []*R, parts []Part[M]) string
 }
 
-// Part is what one process, or the environment (-1), does in a step.
+// Part is the action of one process, or of the environment (-1), within a step.
 type Part[M any] struct {
 	Process  int
 	Instance Instance
 	Message  *M // that it takes; nil if none
 	Sends    []*M
-	// Lost says that the message was lost, and that this is all.
+	// Lost reports that the part consists only of the loss of the message.
 	Lost bool
 }
 

@@ -6,12 +6,10 @@ import "slices"
 // which a fair behaviour may go for ever, visiting all of each. They are strongly
 // connected, or a single state in which stuttering for ever is fair.
 //
-// A component in which a weakly fair condition is always enabled and never taken has
-// no fair behaviour, nor has any part of it. Where a strongly fair one is enabled in
-// some state and never taken, a fair behaviour must keep away from such states in the
-// end: they are taken out, and what is left falls into components again. That is the
-// algorithm of Emerson and Lei for Streett conditions, with a list of work in place
-// of recursion.
+// If a weakly fair condition is always enabled and never taken in a component, neither the component nor any part
+// of it has a fair behaviour. If a strongly fair condition is enabled in some states and never taken, a fair
+// behaviour must eventually avoid those states: they are removed, and the rest is split into components again. This
+// is the Emerson-Lei algorithm for Streett conditions, with a work list instead of recursion.
 type fairComponents struct {
 	scc *sccFinder
 	// list has the states of each fair component; their part in scc is its own.
@@ -22,8 +20,8 @@ type fairComponents struct {
 	// stutter counts the fair components without a step: their behaviour has ended.
 	stutter uint64
 	next    uint32
-	// order has the given states by component, what a component leads to before it;
-	// ends has where each component ends in it.
+	// order lists the states by component, in reverse topological order. ends holds the end index of each
+	// component.
 	order, ends []uint32
 }
 
@@ -106,8 +104,8 @@ func (f *fairComponents) look(c []uint32) (always, ever, taken uint64, loop bool
 	return always, ever, taken, loop
 }
 
-// hopeless counts the states from which no fair component can be reached: whoever
-// comes there has not satisfied the assumptions, or will not be fair.
+// hopeless counts the states from which no fair component is reachable. A behaviour through them violates the
+// assumptions or is unfair.
 func (f *fairComponents) hopeless(suffix func(s, e uint32) bool) uint64 {
 	g := f.scc.g
 	hope := make([]bool, g.n)

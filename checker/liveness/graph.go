@@ -23,8 +23,8 @@ type liveGraph struct {
 	masks   []uint64
 	first   []uint32
 	to      []uint32
-	// label is the number of what the step is, with neverBit. A step of no suffix
-	// that leads to a state that was left out has that bit too, and leads back.
+	// label is the number of the step's label, with neverBit. A step outside every suffix that leads to a skipped
+	// state also has that bit, and is stored as a self-loop.
 	label  []uint16
 	labels []liveLabel
 	steps  []liveStep // by label
@@ -47,7 +47,7 @@ const (
 	maxLive   = math.MaxUint32 / 4 // states: a node of a layered search fits 32 bits
 )
 
-// liveStep is what sets of steps can tell of a step, but for the state before it.
+// liveStep holds the attributes of a step that step sets can test, except its source state.
 type liveStep struct {
 	process int
 	action  contract.ActionID
@@ -55,7 +55,7 @@ type liveStep struct {
 	args    uint32
 }
 
-// liveLabel has what a step of a kind is in, if the atoms of the state allow it.
+// liveLabel lists the step sets that contain a step, subject to the atoms of its source state.
 type liveLabel struct {
 	never []contract.StepSet
 	fair  []liveFair
@@ -96,7 +96,7 @@ func (l *liveRun[S]) compile() {
 	l.ids = map[liveStep]uint16{}
 }
 
-// labelOf numbers what a step is.
+// labelOf returns the number of a step's label.
 func (l *liveRun[S]) labelOf(process int, i contract.Instance, lost bool) uint16 {
 	e := liveStep{process, i.Action, lost, i.Args & l.args}
 	recent := &l.recent[(uint32(e.process+1)*31+uint32(e.action)*521+e.args*7)%uint32(len(l.recent))]
@@ -153,7 +153,7 @@ func (g *liveGraph) conditionsOfLabel(s, e uint32) uint64 {
 	return set
 }
 
-// stepIn says whether edge e from state s is in one of the sets.
+// stepIn reports whether edge e from state s is in one of the sets.
 func (g *liveGraph) stepIn(s, e uint32, sets []contract.StepSet) bool {
 	step := g.steps[g.label[e]&^neverBit]
 	for i := range sets {
@@ -222,7 +222,7 @@ func (t *liveTable[S]) add(place, fp uint64, s *S) uint32 {
 	return id
 }
 
-// past says that no suffix begins in a state with these atoms, or later.
+// past reports that no suffix can begin in or after a state with these atoms.
 func (l *liveRun[S]) past(a contract.Atoms) bool {
 	return l.live.Finally.FromEnds && a&l.live.Finally.From != l.live.Finally.From
 }
@@ -378,7 +378,7 @@ func (l *liveRun[S]) firstPath(s uint32) []uint32 {
 	return append(l.firstPath(uint32(parent-1)), e-l.first[parent-1])
 }
 
-// bytes is what the graph holds.
+// bytes returns the memory size of the graph.
 func (l *liveRun[S]) bytes() uint64 {
 	size := uint64(len(l.states.page)) * livePage * uint64(len(store.BytesOf(new(S))))
 	return size + uint64(l.n)*(8+8+2+4+8+8) + uint64(len(l.to))*6

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// question is a property as the search asks it: is there a behaviour that violates
-// it. All but EventuallyAlways are violated by avoiding something for ever.
+// question asks whether a behaviour violates a property. All forms except EventuallyAlways are violated by avoiding
+// a set of states forever.
 type question struct {
 	*contract.LivenessProperty
 	// constrained: once the premise holds, Q and Steps are avoided, from there on.
@@ -20,15 +20,14 @@ type question struct {
 	constrained bool
 }
 
-// anything is asked to find all behaviours that are judged.
+// anything matches all behaviours that satisfy the assumptions.
 var anything = question{&contract.LivenessProperty{Form: contract.EventuallyAlways}, false}
 
-// satisfied says whether a state is what the property waits for.
+// satisfied reports whether a state satisfies the property's goal.
 func (q question) satisfied(a contract.Atoms) bool { return q.Q != 0 && a&q.Q == q.Q }
 
-// layers is a search through the graph in up to four copies of it: whether the
-// premise has come true with nothing of what it leads to since, and whether the
-// suffix has begun of which the assumptions hold.
+// layers searches up to four copies of the graph, indexed by two bits: whether the premise has held without the
+// goal since, and whether the suffix has begun.
 type layers struct {
 	seen []uint8 // by state, bit of layer
 	// for a way back, if asked for: the node before, and the edge that leads on from
@@ -45,8 +44,8 @@ const (
 	noNode       = ^uint32(0)
 )
 
-// spreadOut searches all layers, or until the first state of layer judged for which
-// goal holds, and returns that state's node. With goal it keeps the way back.
+// spreadOut searches all layers. With a goal, it records parents, stops at the first state of layer judged that
+// satisfies it, and returns that node.
 func (l *liveRun[S]) spreadOut(q question, goal func(s uint32) bool) (*layers, uint32) {
 	y := &layers{seen: make([]uint8, l.n)}
 	if goal != nil {
@@ -117,7 +116,7 @@ func (y *layers) back(node uint32) []uint32 {
 	return edges
 }
 
-// judgeAll judges the properties.
+// judgeAll checks the selected properties.
 func (l *liveRun[S]) judgeAll(r *Result, selected []string) error {
 	region, _ := l.spreadOut(anything, nil)
 	suffix := region.states(func(uint32) bool { return true })
@@ -245,7 +244,7 @@ func (l *liveRun[S]) judge(r *Result, p *contract.LivenessProperty, all *fairCom
 	return nil
 }
 
-// vacuous says that no behaviour is judged, or that the premise is true in none.
+// vacuous reports that no behaviour satisfies the assumptions, or that the premise holds in none that does.
 func (l *liveRun[S]) vacuous(q question, all *fairComponents) bool {
 	if len(all.list) == 0 || q.Form != contract.LeadsTo {
 		return len(all.list) == 0
@@ -255,8 +254,8 @@ func (l *liveRun[S]) vacuous(q question, all *fairComponents) bool {
 	return !slices.ContainsFunc(all.list, func(c []uint32) bool { return reach.seen[c[0]]>>layerJudged&1 == 1 })
 }
 
-// checkBounds refuses a bound that is met in the suffix, unless it stops only what
-// the assumptions rule out, and a budget that a step of the suffix spends.
+// checkBounds returns an error for a bound that is hit in the suffix, unless it disables only steps that the
+// assumptions exclude, and for a budget that a step of the suffix spends.
 func (l *liveRun[S]) checkBounds(r *Result, suffix []uint32) error {
 	var met [explore.BoundBits]uint64
 	for _, s := range suffix {

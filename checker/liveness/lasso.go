@@ -6,8 +6,8 @@ import "slices"
 // if unsatisfied is set, has a state that does not satisfy q. It returns the numbers
 // of successors, none if the behaviour may stutter in entry for ever.
 //
-// It is not always the shortest, which is hard to find: of what the cycle so far
-// lacks, it goes to the nearest, until nothing is lacking, and then back.
+// The cycle is not always the shortest, which is hard to find. It repeatedly goes to the nearest fairness
+// obligation that is still unmet, and then returns to its start.
 func (l *liveRun[S]) cycle(scc *sccFinder, entry uint32, unsatisfied bool, q question) []uint32 {
 	c := &cycleFinder{g: &l.liveGraph, scc: scc, mark: make([]uint32, l.n), parent: make([]uint32, l.n), edge: make([]uint32, l.n)}
 	var path []cycleStep

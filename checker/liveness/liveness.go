@@ -14,9 +14,8 @@ import (
 
 // Run checks the liveness properties of spec on its whole state graph.
 //
-// A behaviour is an endless sequence of states from an initial state on, each of
-// which is reached from the one before it by a step or is the same: a behaviour may
-// stutter. One that ends stutters for ever. It is judged if
+// A behaviour is an infinite sequence of states that starts in an initial state. Each state follows from the
+// previous one by a step, or equals it (stuttering). A finite behaviour stutters forever. A behaviour is checked if
 //
 //   - in the end the assumptions hold: from some state on, its suffix satisfies
 //     [Finally], and
@@ -24,21 +23,18 @@ import (
 //     not count for fairness, neither as enabled nor as taken. As in TLA+, neither does
 //     a step that leaves the state unchanged.
 //
-// A property holds if every behaviour that is judged has it, from the initial state
-// on, not only in the suffix. It is vacuous, and does not hold, if no behaviour is
-// judged, or if the premise of LeadsTo is true in none that is. Otherwise there is a
-// counterexample: a shortest way to a fair component that violates it, and then a
-// cycle that does all that fairness asks for.
+// A property holds if every checked behaviour satisfies it from the initial state on, not only in the suffix. It is
+// vacuous, and does not hold, if no behaviour is checked, or if the premise of LeadsTo holds in none of them.
+// Otherwise there is a counterexample: a shortest path to a fair component that violates the property, followed by
+// a cycle that meets all fairness conditions.
 //
-// What would make an answer unsound is refused with an error: limits on states or
-// depth, symmetry, states taken for equal by less than all of their parts, and a
-// bound or budget that keeps a step from being taken in the suffix, unless that step
-// is one of Finally.Never: the property would hold or fail because of the bound, not
-// because of the protocol. See [LimitError]. Options.WithinBounds or
-// Liveness.WithinBounds asks for the verdict on the bounded model instead.
+// Run returns an error for options that would make the result unsound: limits on states or depth, symmetry, states
+// identified by only some of their parts, and a bound or budget that disables a step in the suffix, unless that
+// step is in Finally.Never. The property would then hold or fail because of the bound instead of the protocol; see
+// [LimitError]. Options.WithinBounds or Liveness.WithinBounds requests the verdict on the bounded model instead.
 //
-// Invariants are not judged. The run takes one goroutine, and keeps the graph in
-// memory: a state of size n with e steps costs about n+30+6e bytes.
+// Invariants are not checked. The run uses one goroutine and keeps the graph in memory: a state of size n with e
+// steps costs about n+30+6e bytes.
 func Run[S any](spec explore.LiveSpec[S], opt explore.Options) (*Result, error) {
 	return RunWith(spec, nil, opt)
 }
@@ -77,8 +73,8 @@ func RunWith[S any](spec explore.LiveSpec[S], live *contract.Liveness, opt explo
 	return r, nil
 }
 
-// LimitError says that a liveness model has no verdict, since a bound of the model
-// keeps a step from being taken that the assumptions do not rule out.
+// LimitError reports that a liveness model has no verdict, because a bound disables a step that the assumptions do
+// not exclude.
 type LimitError struct {
 	Spec, Bound string
 	// States is in how many states of the suffix, Trace the shortest way to one.
@@ -112,7 +108,7 @@ type liveRun[S any] struct {
 	within   bool // bounds count as guards
 }
 
-// refuse returns an error for what cannot be judged.
+// refuse returns an error for options that would make the result unsound.
 func (l *liveRun[S]) refuse(opt *explore.Options) error {
 	if err := explore.CheckInfo(l.info); err != nil {
 		return err
@@ -214,7 +210,7 @@ func (l *liveRun[S]) boundName(bit int) string {
 	return fmt.Sprintf("bound %d", bit)
 }
 
-// excused says that a bound stops only steps that the assumptions rule out.
+// excused reports that a bound disables only steps that the assumptions exclude.
 func (l *liveRun[S]) excused(bit int) bool {
 	declared := false
 	for _, limit := range l.live.Limits {
@@ -229,8 +225,7 @@ func (l *liveRun[S]) excused(bit int) bool {
 	return declared
 }
 
-// ruledOut says that every step of a set is among Finally.Never, whatever the
-// state that it is taken from.
+// ruledOut reports that every step of a set is in Finally.Never, from any state.
 func (l *liveRun[S]) ruledOut(s contract.StepSet) bool {
 	actions, processes := s.Actions, s.Processes
 	if actions == nil {

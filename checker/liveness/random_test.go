@@ -132,8 +132,8 @@ func randomGraph(rnd *rand.Rand, states, edges int) *labelled {
 	return g
 }
 
-// naive judges a labelled graph by looking at every set of edges that a behaviour
-// may take again and again. It shares nothing with RunLiveness.
+// naive checks a labelled graph by enumerating every set of edges that a behaviour can take infinitely often. It
+// shares no code with RunLiveness.
 type naive struct {
 	*labelled
 	out [][]int // edges by state
@@ -163,10 +163,10 @@ func (n *naive) never(e int) bool { return n.in(e, n.live.Finally.Never) }
 // changes is the subscript of TLA+: WF_v(A) and SF_v(A) are about <<A>>_v.
 func (n *naive) changes(e int) bool { return n.edges[e].from != n.edges[e].to }
 
-// recurring is what a behaviour does again and again: edges, and states.
+// recurring holds the edges and states that a behaviour visits infinitely often.
 type recurring struct{ edges, states uint64 }
 
-// fair says whether a behaviour that recurs so is fair.
+// fair reports whether a behaviour with this recurring set is fair.
 func (n *naive) fair(r recurring) bool {
 	for _, f := range n.live.Fair {
 		taken, everywhere, somewhere := false, true, false
@@ -190,7 +190,7 @@ func (n *naive) fair(r recurring) bool {
 	return true
 }
 
-// all lists what fair behaviours may do again and again where the assumptions hold.
+// all lists the recurring sets of fair behaviours that satisfy the assumptions.
 func (n *naive) all() []recurring {
 	var list []recurring
 	good := func(s int) bool { return n.atoms[s]&n.live.Finally.Always == n.live.Finally.Always }
@@ -215,7 +215,7 @@ func (n *naive) all() []recurring {
 	return list
 }
 
-// connected says whether each state can reach each other one by the edges.
+// connected reports whether the edges connect the states strongly.
 func (n *naive) connected(r recurring) bool {
 	for s := range n.states {
 		if r.states>>s&1 == 0 {
@@ -307,7 +307,7 @@ func (n *naive) distances(p *contract.LivenessProperty, ignore bool) []int {
 	return list
 }
 
-// violates says whether what recurs violates a property, whatever came before.
+// violates reports whether the recurring set violates a property after any prefix.
 func (n *naive) violates(p *contract.LivenessProperty, r recurring) bool {
 	bad := p.Form != contract.EventuallyAlways
 	for s := range n.states {
@@ -328,7 +328,7 @@ func (n *naive) violates(p *contract.LivenessProperty, r recurring) bool {
 	return bad
 }
 
-// Leaving out what is in no suffix changes no answer.
+// Skipping the states outside every suffix changes no result.
 func TestLivenessFromEnds(t *testing.T) {
 	rounds := 4000
 	if testing.Short() {
@@ -345,7 +345,7 @@ func TestLivenessFromEnds(t *testing.T) {
 		for _, s := range []int{rnd.IntN(g.states), rnd.IntN(g.states)} {
 			g.atoms[s] &^= 8
 		}
-		for range g.states { // what follows a state without it has not got it either
+		for range g.states { // the successors of a state without the atom lack it too
 			for _, e := range g.edges {
 				g.atoms[e.to] &= g.atoms[e.from] | 7
 			}

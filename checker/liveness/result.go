@@ -8,15 +8,15 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Result is what a liveness run found.
+// Result is the result of a liveness run.
 type Result struct {
 	Spec      string   `json:"spec"`
 	Processes []string `json:"processes,omitempty"`
 	Legend    string   `json:"legend,omitempty"`
-	// Assumes says in words what is assumed of the behaviours that are judged.
+	// Assumes describes the assumptions on the checked behaviours.
 	Assumes string `json:"assumes,omitempty"`
-	// Status is Holds, Violated, Vacuous (some property is, and none is violated), or
-	// Limit if the run was canceled.
+	// Status is Holds, Violated, Vacuous (some property is vacuous and none is violated), or Limit if the run was
+	// canceled.
 	Status    report.Status `json:"status"`
 	LimitedBy string        `json:"limited_by,omitempty"`
 
@@ -25,14 +25,12 @@ type Result struct {
 	Distinct uint64 `json:"distinct"`
 	Edges    uint64 `json:"edges"`
 	Suffix   uint64 `json:"suffix"`
-	// Hopeless counts those of Suffix that are in no behaviour that is judged, since
-	// being fair there breaks an assumption sooner or later: nothing is said of them.
+	// Hopeless counts the states of Suffix that are in no checked behaviour, because every fair continuation breaks
+	// an assumption. The verdict does not cover them.
 	Hopeless uint64 `json:"hopeless"`
-	// Components counts the strongly connected components of the suffix, NonTrivial
-	// those with a step inside. Fair counts the components in which a fair behaviour
-	// may stay for ever, and FairEnds those of them that are one state in which
-	// nothing happens any more. What is left of a component without the states that a
-	// strong fairness forbids may be several.
+	// Components counts the strongly connected components of the suffix, and NonTrivial those that contain a step.
+	// Fair counts the components in which a fair behaviour can stay forever, and FairEnds those that are a single
+	// terminal state. Removing the states that strong fairness forbids may split a component into several.
 	Components uint64 `json:"components"`
 	NonTrivial uint64 `json:"non_trivial"`
 	Fair       uint64 `json:"fair"`
@@ -62,20 +60,19 @@ type PropertyResult struct {
 	Doc  string `json:"doc,omitempty"`
 	// Verdict is "holds", "violated" or "vacuous".
 	Verdict string `json:"verdict"`
-	// Stem and Cycle are the numbers of steps of the counterexample: up to where it
-	// begins to repeat, and of what repeats. A cycle of 0: nothing happens any more.
+	// Stem and Cycle are the lengths of the counterexample's prefix and loop. A cycle of 0 means that the behaviour
+	// stutters forever.
 	Stem  int `json:"stem,omitempty"`
 	Cycle int `json:"cycle,omitempty"`
 	// Unchanging lists the fair steps that remain possible then, but change nothing.
 	Unchanging string `json:"unchanging,omitempty"`
 }
 
-// WriteText writes the result for a reader: counterexamples, verdicts, and what
-// they rest on.
+// WriteText writes the full report: counterexamples, verdicts and assumptions.
 func (r *Result) WriteText(w io.Writer) error { return r.write(&report.Printer{W: w}) }
 
-// WriteBrief writes a line for each step of a counterexample, and what its verdict assumes.
-// A result without one is written as by [Result.WriteText].
+// WriteBrief writes a line for each step of a counterexample, and the assumptions. A result without a
+// counterexample is written as by [Result.WriteText].
 func (r *Result) WriteBrief(w io.Writer) error {
 	return r.write(&report.Printer{W: w, Brief: len(r.Violations) > 0})
 }

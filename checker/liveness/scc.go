@@ -8,7 +8,7 @@ type sccFinder struct {
 	// part has, for each state, the part of the graph that it belongs to; 0: none.
 	// Edges between parts do not count.
 	part []uint32
-	// cut says of an edge from a state that it does not count.
+	// cut reports whether an edge from a state is ignored.
 	cut func(s, e uint32) bool
 
 	index, low []uint32 // 0: not visited; done: in a component
@@ -25,7 +25,7 @@ func newSCCFinder(g *liveGraph) *sccFinder {
 	return &sccFinder{g: g, part: make([]uint32, g.n), index: make([]uint32, g.n), low: make([]uint32, g.n)}
 }
 
-// inside says whether an edge stays in the part of its state.
+// inside reports whether an edge stays in the part of its source state.
 func (f *sccFinder) inside(s, e uint32) bool {
 	return f.part[f.g.to[e]] == f.part[s] && !f.g.never(e) && (f.cut == nil || !f.cut(s, e))
 }

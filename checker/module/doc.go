@@ -1,11 +1,10 @@
-// Package module is what a specification lists of itself, so that commands and tests can
-// work with any: its models with the numbers that they must give, the bugs that can be put
-// back and what catches them, what comes about in the end, and constants that may be set.
+// Package module is the catalogue of a specification, which lets commands and tests work with any specification:
+// its models with their expected counts, its mutations with the properties that detect them, its liveness models,
+// and its constants.
 //
 // Read [Listing], which a specification fills, and [Module], which [Of] makes of it:
 //
 //	var Module = module.Of(&module.Listing[Model, Rules]{…})
 //
-// Nothing here explores by itself. Package gate holds modules to what they list, and
-// package command has the commands.
+// This package does not explore. Package gate verifies the catalogue, and package command has the commands.
 package module

@@ -3,11 +3,11 @@ package module
 // Guard numbers the guards of a module; 0 is none.
 type Guard uint8
 
-// Drop is one guard of one action that is taken as true: to see who notices.
+// Drop names one guard of one action that is treated as true, to test that a property detects it.
 type Drop struct {
 	Action uint8
 	Guard  Guard
-	// Refused, unless nil, is told of the first guard that refuses an action.
+	// Refused, if not nil, receives the first guard that disables an action.
 	Refused *Refusal
 
 	refusals *refusalSet // if not nil, gets every guard that refuses

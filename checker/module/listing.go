@@ -7,8 +7,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Listing is what a specification with models of type M and rules of type R lists of
-// itself.
+// Listing is the catalogue of a specification with models of type M and rules of type R.
 type Listing[M, R any] struct {
 	Name, Doc string
 	Actions   []string
@@ -21,16 +20,16 @@ type Listing[M, R any] struct {
 	Example    string
 	Properties []contract.Property
 	Models     []M
-	// Families are models that are there to be set to any size, and Blank what a model of
-	// a file begins with; nil: the first family, or else the first model.
+	// Families lists models whose size is configurable. Blank is the base of a model defined in a file; if nil, the
+	// first family or else the first model is used.
 	Families []Family[M]
 	Blank    *M
-	// About is what a model says of itself, but for its pin.
+	// About describes a model, except for its pin.
 	About     func(*M) Model
 	Constants []Constant[M]
 	// Assumed are those that the protocol assumes to be no larger than its models have them.
 	Assumed []string
-	// Along is what must be set too where a constant cannot be raised by itself.
+	// Along holds the settings that must accompany a constant that cannot be raised alone.
 	Along map[string]Setting
 	// Wider are settings, other than larger numbers, that add behaviours which the protocol must survive.
 	Wider []Setting
@@ -55,7 +54,7 @@ type Listing[M, R any] struct {
 	New func(*M, *R, Drop) Subject
 }
 
-// Family is a model to be set to any size, and what it is called until then.
+// Family is a model with a configurable size, and its default name.
 type Family[M any] struct {
 	Name, Why string
 	Model     M
@@ -67,8 +66,8 @@ type Mutated[R any] struct {
 	Override func(*R)
 }
 
-// Bug is a mutation that the shortest way to a violated property, or to what is never
-// reached, shows in a model. That way has so many steps, 0 to what is never reached.
+// Bug returns a mutation that a model detects by a violated property, or by a reachability property that is no
+// longer reached. steps is the length of the shortest counterexample, or 0 in the second case.
 func Bug[R any](id, title, source, story, model, property string, steps int, override func(*R)) Mutated[R] {
 	return Mutated[R]{Mutation{ID: id, Title: title, Source: source, Story: story, Model: model, Property: property, Steps: steps}, override}
 }
@@ -76,13 +75,13 @@ func Bug[R any](id, title, source, story, model, property string, steps int, ove
 // Constant is a constant of a model that may be set by its name.
 type Constant[M any] struct {
 	Name string
-	// Values says what it takes.
+	// Values describes the accepted values.
 	Values string
 	Get    func(*M) string
 	Set    func(*M, string) error
 }
 
-// Text is a constant that says itself what it takes.
+// Text returns a constant with its own parser and description of values.
 func Text[M any](name, values string, get func(*M) string, set func(*M, string) error) Constant[M] {
 	return Constant[M]{name, values, get, set}
 }
@@ -129,7 +128,7 @@ type Spec[S any] interface {
 	// Check returns the invariants that s violates.
 	Check(s *S) contract.Props
 	Describe(s *S) []contract.Field
-	// Env is what a predicate of find may ask.
+	// Env returns the names that a predicate of find may use.
 	Env(s *S) map[string]any
 }
 

@@ -8,8 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/liveness"
 )
 
-// Live is a model in which it is asked what comes about in the end, under the assumptions
-// of its Liveness.
+// Live is a model whose liveness properties are checked under the assumptions of its Liveness.
 type Live struct {
 	// Name of the model, which is one of the module's with constants set.
 	Name, Why string
@@ -24,8 +23,7 @@ type Live struct {
 	New func(set []Setting, mutation string) (Subject, error)
 }
 
-// LivePin is what a live model must give: states, those in which its assumptions may
-// hold, and fair components.
+// LivePin holds the expected counts of a live model: states, states in the suffix, and fair components.
 type LivePin struct{ Distinct, Suffix, Fair uint64 }
 
 // LiveMutation is a mutation that keeps something from ever coming about: by Property, in
@@ -57,7 +55,7 @@ func (m *Module) LiveModels() (list []Live) {
 	return list
 }
 
-// RunLive judges a live model, under a mutation unless that is empty.
+// RunLive checks a live model, with a mutation unless that is empty.
 func (m *Module) RunLive(l *Live, mutation string, opt checker.Options) (*liveness.Result, error) {
 	s, err := m.live(l, mutation)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// ErrNoVariant is what a model returns that a variant does not concern. A command that was
-// not told which models to run then passes it over.
+// ErrNoVariant is returned for a model to which a variant does not apply. A command that runs all models skips that
+// model.
 var ErrNoVariant = errors.New("the model has no such variant")
 
 // noVariant is ErrNoVariant with the names that there are.
@@ -20,7 +20,7 @@ type noVariant struct{ error }
 
 func (noVariant) Is(target error) bool { return target == ErrNoVariant }
 
-// unknown says which names there are, if there are any.
+// unknown returns an error that lists the known names, if there are any.
 func unknown(kind, name string, known []string) error {
 	if len(known) == 0 {
 		return ErrNoVariant

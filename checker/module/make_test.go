@@ -12,8 +12,7 @@ import (
 	"github.com/quorate/quorate/spec/bootstrap"
 )
 
-// Constants are set in the order in which they are listed, and errors say where what is wrong
-// was said.
+// Constants are set in listing order, and errors name the source of the bad setting.
 func TestSet(t *testing.T) {
 	set := func(m *module.Module, name string, list ...module.Setting) (string, error) {
 		model, ok := m.ModelNamed(name)
@@ -51,7 +50,7 @@ func TestSet(t *testing.T) {
 	}
 }
 
-// A variant that a model does not have is told from a mistake by ErrNoVariant.
+// ErrNoVariant distinguishes an inapplicable variant from a mistake.
 func TestVariants(t *testing.T) {
 	for _, c := range []struct {
 		of  *module.Module

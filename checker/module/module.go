@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Module is a specification as commands know it, whatever the type of its states.
+// Module is a specification as commands see it, independent of its state type.
 type Module struct {
-	// Name is what -module takes.
+	// Name is the value for -module.
 	Name, Doc string
 	Models    []Model
 	// Families are models that are there to be set to any size: known by name only, and
@@ -26,14 +26,14 @@ type Module struct {
 	// Guards are all guards, as Action.Guard, and Example is one to name where one is wanted.
 	Guards  []string
 	Example string
-	// Parting, if there is one, says where the counterexample to a mutation leaves the
-	// clean protocol, or that it is not where it must be.
+	// Parting, if not nil, describes the step at which a mutation's counterexample leaves the unmutated protocol.
+	// It returns an error if that is not the expected step.
 	Parting func(mu *Mutation, trace []report.TraceStep) (string, error)
 	// Pinned is the file that has the numbers of the models, LivePinned that of live models.
 	Pinned, LivePinned string
 	// Assumed are constants that the protocol assumes to be no larger than its models have them.
 	Assumed []string
-	// Along is what must be set too where a constant cannot be raised by itself.
+	// Along holds the settings that must accompany a constant that cannot be raised alone.
 	Along map[string]Setting
 	// Wider are settings, other than larger numbers, that add behaviours which the protocol must survive.
 	Wider []Setting
@@ -70,7 +70,8 @@ type Model struct {
 	values func() []Value
 }
 
-// Pin is what a model must give; 0 is not held. Any change of the specification shows there.
+// Pin holds the expected counts of a model, which reveal any change of the specification. A count of 0 is not
+// checked.
 type Pin struct {
 	Distinct uint64
 	Depth    int
@@ -78,23 +79,23 @@ type Pin struct {
 	Projected uint64
 }
 
-// Value is a constant that may be set: what it is, and what it may be.
+// Value describes a constant: its current value and the accepted values.
 type Value struct{ Name, Value, Values string }
 
 // switchValues are those of a [Switch].
 const switchValues = "0 to 1"
 
-// IsSwitch says that the constant counts nothing, though it is written as a number.
+// IsSwitch reports that the constant is a boolean written as a number.
 func (v Value) IsSwitch() bool { return v.Values == switchValues }
 
 // Setting is a constant and the value that it is to have.
 type Setting struct {
 	Name, Value string
-	// Where that was said, for errors; empty: its name and value say enough.
+	// Where is the source of the setting, for errors. It may be empty.
 	Where string
 }
 
-// Variant is what a run changes in a model: nothing, one rule, one guard.
+// Variant is the change that a run makes to a model: none, one rule, or one guard.
 type Variant struct {
 	// Mutation is the id of one; DropGuard a guard taken away, named as Action.Guard.
 	Mutation, DropGuard string
@@ -102,7 +103,7 @@ type Variant struct {
 	On string
 }
 
-// String names what is changed.
+// String names the change.
 func (v Variant) String() string {
 	var parts []string
 	if v.Mutation != "" {
@@ -117,8 +118,7 @@ func (v Variant) String() string {
 	return strings.Join(parts, " ")
 }
 
-// Mutation is a bug put back, or, if Harmless says why, a change that turned out not to
-// be one.
+// Mutation is an injected bug or, if Harmless gives a reason, a change that violates no property.
 type Mutation struct {
 	ID, Title, Source, Story string
 	// Model is the smallest model that catches it, by Property. A Sometimes property
@@ -133,7 +133,7 @@ type Mutation struct {
 // AnySteps is the Steps of a mutation whose counterexample may have any length.
 const AnySteps = -1
 
-// Doc is what a model is for, and its constants.
+// Doc returns the purpose of a model and its constants.
 func (m *Model) Doc() string {
 	if m.Constants == "" {
 		return m.Why

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/liveness"
 )
 
-// Subject is a model that can be explored, whatever the type of its states.
+// Subject is a model that can be explored, independent of its state type.
 type Subject struct {
 	checker.Runnable
 	// live checks the given liveness properties, or the subject's own if they are nil.
@@ -110,7 +110,7 @@ func (l lasting[S]) Liveness() *contract.Liveness { return l.asked }
 
 func (l lasting[S]) Atoms(s *S) contract.Atoms { return l.judge.Atoms(s) }
 
-// Lasting is a subject that is asked only what comes about in the end.
+// Lasting returns a subject that is only checked for liveness.
 func Lasting[R, M, G comparable](s contract.LiveSystem[R, M, G]) Subject {
 	return Subject{live: func(_ *contract.Liveness, opt checker.Options) (*liveness.Result, error) {
 		return runTuples(liveness.Interned(s), opt)

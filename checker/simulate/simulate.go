@@ -21,14 +21,13 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// SimulateOptions say how to walk at random.
+// Options configures random simulation.
 type Options struct {
 	// Context ends the run early, with status Limit. nil: context.Background().
 	Context context.Context
 	// Workers is the number of goroutines that walk. 0: GOMAXPROCS.
 	Workers int
-	// Seed and the number of a behaviour determine it: neither the number of workers
-	// nor what other behaviours did matters.
+	// A behaviour depends only on Seed and its number, not on the number of workers or on other behaviours.
 	Seed uint64
 	// First is the number of the first behaviour, Behaviours how many there are at
 	// most. 0: until Duration is over.
@@ -37,12 +36,12 @@ type Options struct {
 	Depth int
 	// Duration ends the run. 0: none.
 	Duration time.Duration
-	// Properties names the properties to judge. nil: all.
+	// Properties names the properties to check; nil means all.
 	Properties []string
 	// Weights multiplies the chance of actions, by name; 0 switches one off.
 	Weights map[string]float64
-	// Even draws actions evenly (but for Weights) in every behaviour. Otherwise each
-	// behaviour has its own likes and dislikes, which reaches more.
+	// Even draws actions uniformly, apart from Weights. Otherwise each behaviour draws its own action weights,
+	// which reaches more states.
 	Even bool
 	// KeepGoing goes on after a violation.
 	KeepGoing bool
@@ -55,15 +54,15 @@ type Options struct {
 	// Swarm makes small searches of behaviours, each of at most so many states, in a
 	// part of the model. 0: walk.
 	Swarm int
-	// Progress and what follows are as in Options.
+	// Progress and the following fields are as in checker.Options.
 	Progress        io.Writer
 	ProgressEvery   time.Duration
 	ProgressAfter   time.Duration
 	ProgressInPlace bool
 }
 
-// Simulation is what random behaviours came by. All numbers but those of time, and
-// but Actions.Within after a violation, follow from Seed, First and Behaviours.
+// Result is the result of a simulation. Seed, First and Behaviours determine all its numbers, except times, and
+// Actions.Within after a violation.
 type Result struct {
 	Spec      string        `json:"spec"`
 	Processes []string      `json:"processes,omitempty"`
@@ -77,13 +76,13 @@ type Result struct {
 	First   uint64 `json:"first"`
 	Depth   int    `json:"depth"`
 
-	// Behaviours counts those that came to their end, Steps what they took. Judged
-	// counts states: every successor of a visited state is judged, taken or not.
+	// Behaviours counts the completed behaviours, and Steps their steps. Judged counts the checked states: every
+	// successor of a visited state is checked, whether taken or not.
 	Behaviours uint64 `json:"behaviours"`
 	Steps      uint64 `json:"steps"`
 	Judged     uint64 `json:"judged"`
-	// Distinct estimates how many different states were judged, with a standard
-	// error of DistinctError, by a HyperLogLog sketch of their fingerprints.
+	// Distinct estimates the number of distinct checked states from a HyperLogLog sketch of their fingerprints. Its
+	// standard error is DistinctError.
 	Distinct      uint64  `json:"distinct_estimate"`
 	DistinctError float64 `json:"distinct_error"`
 	// Lengths has the number of behaviours that ended after so many steps; Stuck
@@ -91,7 +90,7 @@ type Result struct {
 	Lengths []uint64 `json:"lengths"`
 	Stuck   uint64   `json:"stuck"`
 	Stopped uint64   `json:"stopped"`
-	// Swarm has what only a swarm counts.
+	// Swarm holds the counts of a swarm search.
 	Swarm *SwarmCounts `json:"swarm,omitempty"`
 
 	Actions    []report.ActionCount `json:"actions"`
@@ -104,7 +103,7 @@ type Result struct {
 	Seconds float64 `json:"seconds"`
 }
 
-// SimulatedProperty is what behaviours say of a property.
+// Property is the result of a simulation for one property.
 type Property struct {
 	report.PropertyResult
 	// Behaviours counts those that came by it: reached or violated it. First is the
@@ -121,7 +120,7 @@ type Violation struct {
 	Found     int    `json:"found"`
 }
 
-// outcome is what one behaviour came by.
+// outcome is the result of one behaviour.
 type outcome struct {
 	steps, judged     uint64
 	length            int
@@ -130,7 +129,7 @@ type outcome struct {
 	violated, reached contract.Props
 	edges             map[int][]uint32 // of violations
 	swarm             SwarmCounts
-	sketch            *sketch // of what was judged
+	sketch            *sketch // of the checked states
 }
 
 // simulation is a run of behaviours.
@@ -144,7 +143,7 @@ type simulation[S any] struct {
 
 	next     atomic.Uint64 // behaviours handed out
 	last     atomic.Uint64 // those beyond are not wanted: an earlier one violates
-	mu       sync.Mutex    // guards what follows
+	mu       sync.Mutex    // guards the following fields
 	merged   uint64        // all before it are in result
 	early    map[uint64]*outcome
 	result   *Result
@@ -166,11 +165,11 @@ type simulator[S any] struct {
 	swarm     *swarm[S]
 }
 
-// Simulate takes random behaviours of a specification and judges what they come by.
+// Run generates random behaviours of a specification and checks their states and steps.
 //
-// An action is drawn among those that are enabled, then one of its instances, by
-// hashes of what they lead to and not by their order, which for an interned System
-// depends on what was seen before. So behaviour k of a seed is always the same.
+// It draws an enabled action and then one of its instances. The draw uses hashes of the successors instead of their
+// order, which for an interned System depends on earlier states. Behaviour k of a seed is therefore always the
+// same.
 func Run[S any](spec explore.Spec[S], opt Options) (*Result, error) {
 	run, err := newSimulation(spec, opt)
 	if err != nil {
@@ -376,7 +375,7 @@ func (run *simulation[S]) add(k uint64, o *outcome) {
 	}
 }
 
-// finish judges what was counted.
+// finish derives the verdicts from the counts.
 func (run *simulation[S]) finish(walks []*simulator[S]) (_ *Result, err error) {
 	defer explore.Recover(&err)
 	r := run.result
@@ -512,8 +511,8 @@ func (w *simulator[S]) judge(o *outcome, soFar func() []uint32) (end bool) {
 	return o.violated&^w.Restating != 0
 }
 
-// liking is how much the behaviour under way likes an action. Random
-// behaviours that are all alike have the same blind spots.
+// liking returns the current behaviour's weight for an action. Varying the weights keeps the behaviours from all
+// missing the same states.
 func (w *simulator[S]) liking(a contract.ActionID) float64 {
 	if w.off[a] {
 		return 0

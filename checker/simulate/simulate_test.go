@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// numbers is what of a simulation does not depend on time, as text.
+// numbers formats the parts of a result that do not depend on time.
 func numbers(t *testing.T, r *Result) string {
 	c := *r
 	c.Seconds, c.Workers = 0, 0
@@ -26,8 +26,8 @@ func numbers(t *testing.T, r *Result) string {
 	return string(b)
 }
 
-// Interned numbers what it sees in the order in which it sees it, so workers disturb
-// each other's numbers: behaviours must not follow from those.
+// Interned numbers values in order of discovery, which varies with the workers. Behaviours must not depend on those
+// numbers.
 func TestSimulationDoesNotDependOnWorkers(t *testing.T) {
 	quiet := []string{"SeqSeen", "Answered", "Impossible"}
 	for _, opt := range []Options{
@@ -184,7 +184,7 @@ func TestSimulationText(t *testing.T) {
 	assert.Contains(t, b.String(), "actions switched off")
 }
 
-// The space of a swarm is fixed, and what it forgets is counted.
+// A swarm's memory is fixed, and evicted states are counted.
 func TestSwarmForgets(t *testing.T) {
 	r, err := Run(newGrid(sample.Grid{Side: 1000}), Options{Behaviours: 20, Depth: 2000, Swarm: 2000})
 	require.NoError(t, err)

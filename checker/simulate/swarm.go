@@ -12,7 +12,7 @@ import (
 // maxSwarm bounds the states of one search of a swarm, and so the memory of a worker.
 const maxSwarm = 1 << 26
 
-// SwarmCounts are what the searches of a swarm came by, in all.
+// SwarmCounts holds the totals over the searches of a swarm.
 type SwarmCounts struct {
 	// States is how many states a search expands at most.
 	States int `json:"states"`
@@ -27,7 +27,7 @@ type SwarmCounts struct {
 	Forgotten uint64 `json:"forgotten"`
 	// Off counts actions switched off, over all searches.
 	Off uint64 `json:"switched_off"`
-	// Bytes is what each worker remembers fingerprints in.
+	// Bytes is the size of each worker's fingerprint table.
 	Bytes uint64 `json:"bytes"`
 }
 
@@ -99,7 +99,7 @@ func (w *simulator[S]) search(k uint64) *outcome {
 	return o
 }
 
-// switchOff draws the actions that a search does without, and says how many.
+// switchOff draws the actions to disable in a search and returns their number.
 func (w *simulator[S]) switchOff(random uint64) (n uint64) {
 	share := random >> 8 % 4 // of 10
 	for a := range w.Info.Actions {

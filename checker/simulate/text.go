@@ -74,7 +74,7 @@ func (r *Result) counts(p *report.Printer) {
 	if len(r.Violations) == 0 {
 		p.Line("  a simulation proves nothing about the states that it did not visit: use check, if the model is small enough")
 	}
-	// Beside a behaviour only what bears on it.
+	// With a behaviour, write only the relevant details.
 	brief := len(r.Violations)+len(r.Behaviour) > 0
 	properties := slices.DeleteFunc(slices.Clone(r.Properties), func(c Property) bool { return brief && c.Behaviours == 0 })
 	report.Table(p, "properties, and how many "+behaviours+" came by them", properties, func(c Property) string {
@@ -87,7 +87,7 @@ func (r *Result) counts(p *report.Printer) {
 	p.Actions("actions taken", "within steps judged", r.Actions, brief)
 }
 
-// quantiles says how a histogram is spread.
+// quantiles formats the quantiles of a histogram.
 func quantiles(counts []uint64) string {
 	total := uint64(0)
 	for _, n := range counts {

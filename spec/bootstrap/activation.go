@@ -1,6 +1,6 @@
 package bootstrap
 
-// What a leader's state machine does with its bootstrap.
+// This file has the actions in which a leader's state machine writes the bootstrap.
 
 // claim: the leader's LeaderChange is committed and everything before it replayed. Until
 // then the change of leader is held back from the state machine.
@@ -18,8 +18,8 @@ func (x *Ctx) Claim(c *Controller, hw uint8) bool {
 	return true
 }
 
-// activate decides what to write. It stands at the front of the queue, so that nothing
-// is written before. QuorumController.completeActivation, ActivationRecordsGenerator.
+// Activate decides which records to write. It runs first in the event queue, so nothing is written before it. See
+// QuorumController.completeActivation and ActivationRecordsGenerator.
 func (x *Ctx) Activate(c *Controller) bool {
 	if !x.Require(Activate, IsClaimed, c.Phase == Claimed) {
 		return false
@@ -54,8 +54,7 @@ func (x *Ctx) chunks(c *Controller) []Kind {
 
 func (x *Ctx) rest(c *Controller) int { return int(c.Aborts) + len(x.chunks(c)) - int(c.Chunk) }
 
-// appendChunk writes the next batch of what activation decided. What it writes itself, a
-// leader replays at once.
+// AppendChunk writes the next batch of the activation records. A leader replays its own writes immediately.
 func (x *Ctx) AppendChunk(c *Controller) bool {
 	if !x.Require(AppendChunk, IsWriting, c.Phase == Writing) {
 		return false
@@ -88,7 +87,7 @@ func (x *Ctx) AppendOrdinary(c *Controller) bool {
 	return true
 }
 
-// stepDown: somebody else leads. What was written and is not committed may never be.
+// StepDown handles a change of leader. Uncommitted records may be lost.
 func (x *Ctx) StepDown(c *Controller) {
 	if c.Leading == 0 {
 		return

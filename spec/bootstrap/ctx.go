@@ -2,8 +2,8 @@ package bootstrap
 
 import "github.com/quorate/quorate/checker/module"
 
-// Ctx is what the actions of one controller are given besides it: the rules, and what
-// the bootstrap is like. A guard of them may be taken away.
+// Ctx holds the inputs of a controller's actions besides its state: the rules, the shape of the bootstrap, and an
+// optional dropped guard.
 type Ctx struct {
 	Rules *Rules
 	// Transactions: the bootstrap's metadata.version allows them. Dynamic: the voters are

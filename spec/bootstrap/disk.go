@@ -1,9 +1,9 @@
 package bootstrap
 
-// Format, start, and what a loss of power leaves of files. A file is replaced by writing
-// and flushing another one, renaming that, and flushing the directory; each is a step.
+// This file has format, start, and the effect of a power loss on files. Replacing a file takes separate steps:
+// write and flush a temporary file, rename it, and flush the directory.
 
-// What of the files beside the names is written and flushed, in Controller.Temp.
+// The write and flush state of the temporary files, in Controller.Temp.
 const (
 	partWritten = 1 << iota
 	partFlushed
@@ -78,9 +78,8 @@ func unless(b bool) uint8 {
 	return 1
 }
 
-// Survivors is how many ways there are for a loss of power to end, and lose takes one:
-// each change of a name that was not flushed is kept or not, and what was not flushed of
-// a file's bytes is kept or not.
+// Survivors is the number of outcomes of a power loss; lose applies one. Each unflushed rename, and the unflushed
+// contents of a file, may be kept or lost.
 const Survivors = 3 * 3 * 2
 
 func lose(c *Controller, way int) bool {
@@ -199,8 +198,8 @@ func (x *Ctx) DeleteLegacy(c *Controller) bool {
 	return true
 }
 
-// reformat is what an operator does to a controller that is down: remove
-// meta.properties, or everything, and format again, with other records.
+// Reformat models an operator who removes meta.properties, or everything, from a stopped controller and formats it
+// with different records.
 func (x *Ctx) Reformat(c *Controller, everything bool) bool {
 	if !x.Require(Reformat, IsDown, c.Up == 0) ||
 		!x.Require(Reformat, NotFormatting, c.FormatStep == 0) ||

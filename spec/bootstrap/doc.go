@@ -3,8 +3,7 @@
 // bootstrap.checkpoint as sources, activation of the first leader with a transaction or
 // one atomic batch, failover at each point of it, and the deletion of both files.
 //
-// Read [Controller] first, then activation.go. What a controller decides is in rules.go,
-// and sees one controller. The log is abstract (raft.go): elections, replication and
-// commits happen in one step each, and take what they need from everybody. Package spec
-// has them with messages.
+// Read [Controller] first, then activation.go. The decisions of a controller are in rules.go and depend on one
+// controller only. The log is abstract (raft.go): election, replication and commit are each one atomic step over
+// all controllers. Package spec models them with messages.
 package bootstrap

@@ -5,14 +5,14 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// What comes about in the end.
+// This file has the liveness properties.
 
 // Atoms of a state.
 const (
 	bootstrapped contract.Atoms = 1 << iota // a bootstrap has taken effect
-	served                                  // somebody is active, with a metadata.version
-	usable                                  // nobody has a file that cannot be used, and no other
-	led                                     // one leads whom nobody has gone beyond, and all are up
+	served                                  // a controller is active, with a metadata.version
+	usable                                  // no controller has only an unusable file
+	led                                     // all controllers are up, and one leads the latest epoch
 )
 
 var atomNames = []string{"bootstrapped", "served", "usable", "led"}

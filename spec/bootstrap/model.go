@@ -13,21 +13,20 @@ type Model struct {
 	Name, Why   string
 	Controllers int
 	Epochs      int
-	// Stand, if not nil, has for each epoch from 1 who may stand in it, bit by bit.
+	// Stand, if not nil, has a bit set of the possible candidates for each epoch from 1.
 	Stand []uint8
 	// Transactions: the bootstrap's metadata.version allows them. Dynamic: the voters are
 	// in the log.
 	Transactions, Dynamic bool
-	// Files has for each initial state what the controllers have; the last stands for those
-	// after it. All are formatted, unless Runs says how often format may be begun.
+	// Files has the controllers' files for each initial state; the last entry applies to the remaining controllers.
+	// All are formatted, unless Runs gives the number of times that format may start.
 	Files [][]Files
 	Runs  uint8
 	// OldSoftware: everybody begins with software before KIP-1170; Upgrades: and may come
 	// back with software of it.
 	OldSoftware, Upgrades bool
-	// Budgets: losses of power, ordinary records, snapshots and runs of format over a
-	// directory that was in use, which Wipes says are preceded by the removal of all that is
-	// in it.
+	// Budgets for power losses, ordinary records, snapshots, and runs of format on a used directory. With Wipes,
+	// the directory is emptied first.
 	Crashes, Others, Snapshots, Reformats uint8
 	Wipes                                 bool
 	// LazyStandbys replay nothing until they lead.
@@ -84,8 +83,8 @@ const (
 	aOrC = justA | justC
 )
 
-// fresh is what format of KIP-1170 leaves, legacy and mature what software before it does
-// for a static and a dynamic quorum.
+// fresh is the result of format with KIP-1170. legacy and mature are the results of earlier software for a static
+// and a dynamic quorum.
 var (
 	fresh  = Files{Zero: ZeroWith(OfZero)}
 	legacy = Files{Legacy: OfLegacy}

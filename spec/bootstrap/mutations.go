@@ -231,7 +231,7 @@ var Mutations = []Mutation{
 			r.MaySnapshot = func(m Image) bool { return m.Tx == 0 }
 		}),
 
-	// What turned out to do no harm.
+	// These mutations violate no property.
 	{Mutation: module.Mutation{
 		ID: "zero-loaded-with-snapshot", Title: "the zero checkpoint is handed over though there is a newer snapshot", Model: "bootstrap-reformat",
 		Harmless: "it only replaces a source that is not used: the snapshot has a metadata.version, and nothing is written over one. It takes a second mistake (zero-over-snapshot)",

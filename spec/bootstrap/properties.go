@@ -2,8 +2,8 @@ package bootstrap
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Properties. The invariants first. The numbers in their texts tell nothing: the texts stay, since
-// checkpoints of released versions have a digest of them.
+// Properties, invariants first. The numbers in their texts have no meaning. The texts must not change, since
+// checkpoints of released versions contain their digest.
 const (
 	OneBootstrap contract.Props = 1 << iota
 	AllOrNothing
@@ -111,8 +111,8 @@ var Properties = []contract.Property{
 	{Name: "LegacyBackAfterCrash", Kind: contract.Sometimes, Added: true, Doc: "a crash brings a deleted bootstrap.checkpoint back"},
 }
 
-// CaseOf is the table of cases: what an empty log is to be given, by bootstrap.checkpoint
-// and zero checkpoint. It is written out, and shares nothing with Rules.SourceOf.
+// CaseOf returns the content that an empty log must receive, given bootstrap.checkpoint and the zero checkpoint. It
+// is an explicit table, independent of Rules.SourceOf.
 func CaseOf(legacy Content, zero ZeroFile) Content {
 	type files struct {
 		legacy  bool
@@ -197,7 +197,7 @@ func (m *machine) checkOne(s *State, c *Controller, took Image) (bad contract.Pr
 	return bad
 }
 
-// Sets says whether a record below end sets that metadata.version.
+// Sets reports whether a record below end sets that metadata.version.
 func (l *Log) Sets(end uint8, c Content) bool {
 	for _, r := range l[:end] {
 		if k := r.Kind(); (k == Version || k == Whole) && r.Content() == c {
@@ -207,7 +207,7 @@ func (l *Log) Sets(end uint8, c Content) bool {
 	return false
 }
 
-// judge gives the properties that a step breaks and reaches.
+// judge returns the properties that a step violates and reaches.
 func (m *machine) judge(a Action, args, i int, s, t *State) (bad, reached contract.Props) {
 	old, now := &s.C[i], &t.C[i]
 	switch a {

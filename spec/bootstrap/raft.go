@@ -1,8 +1,7 @@
 package bootstrap
 
-// The log, as far as bootstrap depends on it: each of these steps is atomic and takes
-// what it needs from everybody. What must not be used below the log start is not: there
-// the records are ghosts.
+// This file models the log as far as bootstrap depends on it. Each step is atomic and may read all controllers.
+// Records below the log start are ghosts, which no action uses.
 
 // elect makes c leader of a new epoch with the vote of v, or alone.
 func (m *machine) elect(s *State, c, v int) bool {
@@ -43,7 +42,7 @@ func (m *machine) follows(a Action, f, l *Controller) bool {
 	return m.Require(a, IsUp, f.Up != 0) && m.Require(a, LeaderLeads, l.Leading != 0) && m.Require(a, NotStale, f.Epoch <= l.Epoch)
 }
 
-// truncate: f follows l, and cuts what l never had.
+// truncate makes f follow l and remove the records that l never had.
 func (m *machine) truncate(f, l *Controller) bool {
 	n := common(&f.Log, &l.Log)
 	if n == f.Log.end() || !m.follows(Truncate, f, l) || !m.Require(Truncate, NotBelowLog, n >= l.LogStart) {
@@ -70,8 +69,7 @@ func (m *machine) replicate(f, l *Controller) bool {
 	return true
 }
 
-// install: f follows l, whose log begins behind what f has in common with it, and takes
-// its snapshot.
+// install makes f follow l and take its snapshot, because l's log starts after their common prefix.
 func (m *machine) install(f, l *Controller) bool {
 	if l.Snap == 0 || !m.follows(InstallSnapshot, f, l) || !m.Require(InstallSnapshot, BelowLog, common(&f.Log, &l.Log) < l.LogStart) {
 		return false

@@ -6,18 +6,17 @@ type Rules struct {
 	FormatSteps []Action
 	// KeepsZero: a run of format leaves a zero checkpoint alone that it finds.
 	KeepsZero func(c *Controller) bool
-	// LoadsAsCommitted: what the zero checkpoint holds is replayed as committed state.
+	// LoadsAsCommitted replays the contents of the zero checkpoint as committed state.
 	LoadsAsCommitted func(c *Controller) bool
 	// LoadsZero: the zero checkpoint is the latest snapshot, and so is handed over.
 	LoadsZero func(c *Controller) bool
-	// SourceOf chooses between bootstrap.checkpoint and what was loaded of the zero
-	// checkpoint.
+	// SourceOf chooses between bootstrap.checkpoint and the records loaded from the zero checkpoint.
 	SourceOf func(legacy Content, zero ZeroFile) Content
 	// Warns that there are two sources.
 	Warns func(c *Controller) bool
 	// ForgetsSource: a process that ends takes its source with it.
 	ForgetsSource bool
-	// DecodesAtStart: bootstrap.checkpoint must be usable though nobody has asked for it.
+	// DecodesAtStart requires a usable bootstrap.checkpoint even if it is not needed.
 	DecodesAtStart bool
 	// WritesVoters: the first leader writes the voters behind its LeaderChange.
 	WritesVoters func(c *Controller) bool
@@ -25,13 +24,13 @@ type Rules struct {
 	Leads func(c *Controller, hw uint8) bool
 	// MustWrite: no bootstrap has been written yet.
 	MustWrite func(c *Controller) bool
-	// MustAbort: a transaction is open that somebody else began.
+	// MustAbort reports that an earlier leader's transaction is open.
 	MustAbort func(c *Controller) bool
 	// Chunks is how a bootstrap is written: with a transaction, or atomically.
 	Chunks func(transactions bool) []Kind
 	// MayWrite: clients may be served.
 	MayWrite func(c *Controller) bool
-	// Reverts: a leader that is one no more forgets what was not committed.
+	// Reverts makes a former leader discard its uncommitted state.
 	Reverts bool
 	// AnswersZero: a follower without records is sent the zero checkpoint.
 	AnswersZero func(l *Controller) bool
@@ -39,7 +38,7 @@ type Rules struct {
 	MaySnapshot func(m Image) bool
 	// MayDeleteZero and MayDeleteLegacy: the file is not needed any more.
 	MayDeleteZero, MayDeleteLegacy func(c *Controller) bool
-	// Reports is what ApiVersions says is finalized; false: it is not known yet.
+	// Reports returns the finalized version in ApiVersions, or false if it is not known yet.
 	Reports func(c *Controller) (Content, bool)
 }
 

@@ -13,7 +13,7 @@ type Content uint8
 // Contents. NoContent is the absence of a file, or of a value.
 const (
 	NoContent Content = iota
-	// Default is what software without any file makes up: its latest metadata.version.
+	// Default is the bootstrap of software without any file: its latest metadata.version.
 	Default
 	// OfLegacy is in bootstrap.checkpoint, OfZero in the zero checkpoint, OfOther in the
 	// zero checkpoint of another run of format.
@@ -23,7 +23,7 @@ const (
 	// Ancient is in a bootstrap.checkpoint below the minimum of the software: it cannot
 	// be used.
 	Ancient
-	// Both and Empty are what mutations make of two files and of none.
+	// Both and Empty result only from mutations, given two files or none.
 	Both
 	Empty
 )
@@ -32,7 +32,7 @@ var contentNames = [...]string{"-", "default", "legacy", "zero", "other", "ancie
 
 func (c Content) String() string { return contentNames[c] }
 
-// ZeroFile is what a controller finds under the name of the zero checkpoint.
+// ZeroFile is the state of the zero checkpoint file.
 type ZeroFile uint8
 
 // Zero checkpoints. From zeroData on: metadata records of that Content.
@@ -50,7 +50,7 @@ const (
 // ZeroWith is a zero checkpoint with these metadata records.
 func ZeroWith(c Content) ZeroFile { return zeroData + ZeroFile(c) }
 
-// Content is what metadata records the checkpoint holds.
+// Content returns the metadata records in the checkpoint.
 func (z ZeroFile) Content() Content {
 	if z < zeroData {
 		return NoContent
@@ -70,7 +70,7 @@ func (z ZeroFile) String() string {
 	return z.Content().String()
 }
 
-// Kind is what a record is.
+// Kind is the type of a record.
 type Kind uint8
 
 // Kinds of records. Each is a batch of its own, the finest that there is.
@@ -88,7 +88,7 @@ const (
 	Version
 	Rest
 	Whole
-	// Ordinary is what anybody else writes.
+	// Ordinary is any other record.
 	Ordinary
 )
 
@@ -110,8 +110,8 @@ func (r Record) control() bool {
 	return r.Kind() == LeaderChange || r.Kind() == LeaderChangeVoters
 }
 
-// Image is the state of the metadata state machine: which content its metadata.version
-// and the rest of its bootstrap came from. In a transaction Stable has what was before.
+// Image is the state of the metadata state machine: the sources of its metadata.version and of the rest of its
+// bootstrap. During a transaction, Stable holds the state before it.
 type Image struct {
 	Version, Rest             Content
 	Tx                        uint8
@@ -147,7 +147,7 @@ func (m Image) Apply(r Record) Image {
 	return m
 }
 
-// Log is the records of a controller, without gaps; what is beyond the end is zero.
+// Log holds the records of a controller, without gaps. Entries after the end are zero.
 type Log [MaxLog]Record
 
 // end is the offset of the next record.
@@ -176,7 +176,7 @@ const (
 	Standby Phase = iota
 	// Claimed: its LeaderChange is committed and replayed, activation is next in its queue.
 	Claimed
-	// Writing: some of what activation writes is in its log.
+	// Writing means that some activation records are in the log.
 	Writing
 	// Active: it serves.
 	Active
@@ -190,18 +190,16 @@ func (p Phase) String() string { return phaseNames[p] }
 
 // Controller is one controller: its disk, its memory, and two ghosts.
 type Controller struct {
-	// Log is flushed as soon as it is written: see package spec for what is not. Records
-	// below LogStart are ghosts, only snapshots say what they were.
+	// Log is flushed with each write; package spec models unflushed records. Records below LogStart are ghosts,
+	// whose effect is available only through snapshots.
 	Log      Log
 	LogStart uint8
 	Epoch    uint8
-	// Snap is the end offset of the latest committed snapshot, 0 if there is none, with
-	// what it holds.
+	// Snap is the end offset of the latest committed snapshot, or 0. Its contents follow.
 	Snap                  uint8
 	SnapVersion, SnapRest Content
-	// Zero is the zero checkpoint, Legacy the content of bootstrap.checkpoint. Old and
-	// LegacyOld are what a loss of power may bring back, if Pending says so: the change of
-	// the name has not been flushed. Unsynced: the bytes have not.
+	// Zero is the zero checkpoint, and Legacy the content of bootstrap.checkpoint. If Pending marks an unflushed
+	// rename, a power loss may restore ZeroOld or LegacyOld. Unsynced marks unflushed contents.
 	Zero, ZeroOld               ZeroFile
 	Legacy, LegacyOld           Content
 	ZeroPending, LegacyPending  uint8
@@ -214,14 +212,13 @@ type Controller struct {
 	Old     uint8 // software before KIP-1170
 	Leading uint8
 	Phase   Phase
-	// Source is the bootstrap that the process would write, Warned that it has said that
-	// there are two.
+	// Source is the bootstrap that the process would write. Warned records that it has logged finding two.
 	Source Content
 	Warned uint8
 	// Loaded is up to where committed records were handed to the state machine.
 	Loaded uint8
 	Image  Image
-	// Aborts and Writes are what activation decided to write, Chunk how much of it is.
+	// Aborts and Writes are the records that activation decided to write, and Chunk the number written.
 	Aborts, Writes, Chunk uint8
 
 	// HadZero and HadLegacy are ghosts: the file was there.
@@ -244,7 +241,7 @@ type State struct {
 // Torn meta.properties.
 const tornMeta = 0xff
 
-// ImageAt is what replay from the latest snapshot gives at an offset.
+// ImageAt returns the image at an offset, replayed from the latest snapshot.
 func (c *Controller) ImageAt(offset uint8) Image {
 	var m Image
 	from := uint8(0)
@@ -267,7 +264,7 @@ func (c *Controller) lastEpoch() uint8 {
 	return 0
 }
 
-// hasVoters says whether a voter set is in the log, or in a snapshot of it.
+// hasVoters reports whether the log or a snapshot contains a voter set.
 func (c *Controller) hasVoters() bool {
 	if c.Snap > 0 {
 		return true
@@ -280,7 +277,7 @@ func (c *Controller) hasVoters() bool {
 	return false
 }
 
-// Effect is what a log does once it is committed: without what was aborted, or is open.
+// Effect is the result of a committed log, excluding aborted and open transactions.
 type Effect struct {
 	Image
 	// Bootstraps counts the sets of bootstrap records that took effect.

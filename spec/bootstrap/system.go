@@ -129,7 +129,7 @@ func formatStep(_ int, i contract.Instance) string {
 	return a.String()
 }
 
-// lost says what a loss of power took.
+// lost describes the data that a power loss destroyed.
 func lost(way int) string {
 	what := []string{
 		[]string{"", "the change of the zero checkpoint's name", "the bytes of the zero checkpoint"}[way%3],

@@ -1,9 +1,10 @@
 package clusterid
 
-// A cluster: its leader writes what its log lacks. The steps of the log are abstract.
+// This file models a cluster, whose leader writes the records that its log lacks. The steps of the log are
+// abstract.
 
-// next is the record that the leader of k has to write, if any. own is its id: what it
-// was formatted with, or what it has learned or drawn.
+// next returns the record that the leader of k must write, if any. own is the leader's id: formatted, learned or
+// generated.
 func (m *machine) next(c *Cluster, k int, own ID) (Record, bool) {
 	n := c.Log.end()
 	made := func(kind Kind, id ID) (Record, bool) { return NewRecord(kind, c.Epoch, k, id), true }
@@ -49,7 +50,7 @@ func (c *Cluster) began() (e uint8) {
 	return e
 }
 
-// wroteID says whether this leader has written an id.
+// wroteID reports whether this leader has written an id.
 func (c *Cluster) wroteID() bool {
 	for _, r := range c.Log[:c.Log.end()] {
 		if r.Epoch() == c.Epoch && (r.Kind() == ClusterID || r.Kind() == Upgrade) {
@@ -107,7 +108,7 @@ func (m *machine) downgrade(c *Cluster, k int) bool {
 	return true
 }
 
-// advance commits what the leader of this epoch has written.
+// advance commits the records of the current leader.
 func (m *machine) advance(c *Cluster) bool {
 	n := c.Log.end()
 	if n == c.HighWatermark ||
@@ -141,8 +142,8 @@ func (m *machine) takeSnapshot(c *Cluster) bool {
 	return true
 }
 
-// lead makes a node of the model leader of its cluster (R2). Its log has all that is
-// committed; what else is in that of the last leader goes on in that one's own.
+// lead makes a modelled node the leader of its cluster (R2). Its log has all committed records. The previous leader
+// keeps its uncommitted records in its own log.
 func (m *machine) lead(s *State, i, k int) bool {
 	c, n := &s.K[k], &s.N[i]
 	if c.Leader == External || c.Leader == uint8(i+1) ||

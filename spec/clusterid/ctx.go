@@ -2,8 +2,7 @@ package clusterid
 
 import "github.com/quorate/quorate/checker/module"
 
-// Ctx is what the actions of one node are given besides it: the rules. A guard of them
-// may be taken away.
+// Ctx holds the inputs of a node's actions besides its state: the rules, and an optional dropped guard.
 type Ctx struct {
 	Rules *Rules
 	Drop  module.Drop

@@ -82,7 +82,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 	return fields
 }
 
-// NodeView and ClusterView are what a predicate of find sees.
+// NodeView and ClusterView are the values that a predicate of find sees.
 type NodeView struct {
 	ID         string   `expr:"id"`
 	Role       string   `expr:"role"`

@@ -1,10 +1,8 @@
-// Package clusterid specifies how a node that nobody has formatted learns the id of its
-// cluster from the log (KIP-1262): the table of starts, auto-format, discovery by Fetch
-// and by FetchSnapshot, persistence in several directories before memory, endpoints of
-// a wrong cluster, lost disks, and where the id comes from: a bootstrap, an upgrade, or,
-// in the later revision (R2), the first leader.
+// Package clusterid specifies how an unformatted node learns its cluster id from the log (KIP-1262): the table of
+// starts, auto-format, discovery by Fetch and FetchSnapshot, writing the id to several directories before using it,
+// endpoints of a wrong cluster, and lost disks. The id originates in a bootstrap, in an upgrade or, in the later
+// revision (R2), with the first leader.
 //
-// Read [Node] first, then node.go. What a node or a leader decides is in rules.go. The
-// logs of the clusters are abstract (cluster.go): one leader, which may be replaced by
-// one that lacks what was not committed.
+// Read [Node] first, then node.go. The decisions of nodes and leaders are in rules.go. The logs of the clusters are
+// abstract (cluster.go): each has one leader, which may be replaced by one that lacks the uncommitted records.
 package clusterid

@@ -5,7 +5,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// What comes about in the end, for the first node.
+// This file has the liveness properties, which concern the first node.
 
 // Atoms of a state.
 const (
@@ -36,8 +36,8 @@ func (m *machine) Atoms(s *State) (set contract.Atoms) {
 	return set
 }
 
-// steady: what a node and its cluster may go on to do they do, and in the end neither
-// power nor leaders nor snapshots come and go.
+// steady assumes that the node and its cluster act fairly, and that power losses, leader changes and snapshots
+// eventually stop.
 func steady(bounds []contract.Bound, stop []Action, deadlines bool, properties ...contract.LivenessProperty) *contract.Liveness {
 	l := &contract.Liveness{
 		Atoms: atomNames, Properties: properties,

@@ -17,7 +17,7 @@ const (
 	Low
 	// BootingLow has an empty log, and will write no id.
 	BootingLow
-	// Unformatted is Booting without anybody who has an id (R2).
+	// Unformatted is Booting with no node that has an id (R2).
 	Unformatted
 )
 
@@ -169,7 +169,7 @@ func everyStart(s *State, yield func()) {
 				for _, snapshot := range []ID{NoID, OfA, OfB} {
 					n := Node{Role: r}
 					n.set(metadata, data)
-					n.Ever = 0 // some of these directories nobody could have made
+					n.Ever = 0 // some of these directory states are unreachable
 					if r == DynamicVoter {
 						n.Zero, n.ZeroID = 1, OfA
 					}

@@ -1,15 +1,15 @@
 package clusterid
 
-// What a node does. A step sees one node and, of requests, what the leader of a cluster
-// answers.
+// This file has the actions of a node. A step reads one node and, for a request, the response of a cluster's
+// leader.
 
-// verdict is what a start decides.
+// verdict is the decision at a start.
 type verdict struct {
 	fatal  bool
 	target ID // NoID: to be discovered
 }
 
-// decide is the table of starts (docs/kip-1262.md), by what is in the directories.
+// decide applies the table of starts (docs/kip-1262.md) to the directories.
 func (x *Ctx) decide(n *Node) verdict {
 	fatal := verdict{fatal: true}
 	boot := x.Rules.IsBootstrap(n)
@@ -240,7 +240,7 @@ func (x *Ctx) PeerError(n *Node) bool {
 	return x.rejected(n, *n)
 }
 
-// Register tells the leader that the node is there.
+// Register registers the node with the leader.
 func (x *Ctx) Register(n *Node, own ID) bool {
 	if !x.Require(Register, IsReady, n.Stage == Unknown || n.Stage == Known) ||
 		!x.Require(Register, HasLeader, n.Leader != 0) ||
@@ -270,7 +270,7 @@ func (x *Ctx) AutoJoin(n *Node, own ID) bool {
 	return true
 }
 
-// AddVoter is an operator who adds it, whatever it knows.
+// AddVoter models an operator who adds the node as a voter, whether or not it knows its id.
 func (x *Ctx) AddVoter(n *Node) bool {
 	if !x.Require(AddVoter, IsObserver, n.Role == Observer) ||
 		!x.Require(AddVoter, IsReady, n.Stage == Unknown || n.Stage == Known) ||
@@ -283,7 +283,7 @@ func (x *Ctx) AddVoter(n *Node) bool {
 	return true
 }
 
-// votes says whether it is a voter: by its configuration, its zero checkpoint, or since.
+// votes reports whether the node is a voter: by its configuration, by its zero checkpoint, or added later.
 func (n *Node) votes() bool { return n.Voter == 1 || n.Role == StaticVoter || n.Role == DynamicVoter }
 
 // Stand: a voter asks for votes, and may come to lead.
@@ -300,7 +300,7 @@ func (x *Ctx) Stand(n *Node) bool {
 	return true
 }
 
-// Timeout: a node that does not know its id, or that nobody has let in, gives up.
+// Timeout stops a node that does not know its id or has not been admitted.
 func (x *Ctx) Timeout(n *Node) bool {
 	if !x.Require(Timeout, HasDeadline, x.Rules.HasDeadline) ||
 		!x.Require(Timeout, IsWaiting, n.Stage == Unknown || n.Stage == Known && n.In == 0 && n.Role <= Observer) {
@@ -330,7 +330,7 @@ func (x *Ctx) exit(n *Node) {
 	n.Offline, n.Stands, n.Rejected, n.In = 0, 0, 0, 0
 }
 
-// Crash is a loss of power: what was not flushed of a directory's names may be lost.
+// Crash is a power loss. Unflushed renames may be lost.
 func (x *Ctx) Crash(n *Node, keep int) bool {
 	if !x.Require(Crash, NotDown, n.Stage != Down) {
 		return false
@@ -383,7 +383,7 @@ func (x *Ctx) LoseDisks(n *Node) bool {
 	return false
 }
 
-// Format is an operator who formats what is there again, with an id.
+// Format models an operator who formats the existing directories again with an id.
 func (x *Ctx) Format(n *Node, id ID) bool {
 	if !x.Require(Format, IsDown, !n.running()) {
 		return false

@@ -2,8 +2,8 @@ package clusterid
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Properties. The invariants first. The numbers in their texts tell nothing: the texts stay, since
-// checkpoints of released versions have a digest of them.
+// Properties, invariants first. The numbers in their texts have no meaning. The texts must not change, since
+// checkpoints of released versions contain their digest.
 const (
 	PersistFirst contract.Props = 1 << iota
 	SingleID
@@ -224,7 +224,7 @@ func (m *machine) checkNode(n *Node) (bad contract.Props) {
 	return bad
 }
 
-// judge gives the properties that a step breaks and reaches.
+// judge returns the properties that a step violates and reaches.
 func (m *machine) judge(a Action, arg, p int, s, t *State) (bad, reached contract.Props) {
 	if p >= m.model.Nodes {
 		c, was := &t.K[p-m.model.Nodes], &s.K[p-m.model.Nodes]

@@ -17,7 +17,7 @@ type Rules struct {
 	ChecksZero bool
 	// Discards: a node without id drops a log of which it does not know whose it is.
 	Discards bool
-	// Seen is an id that a node without one takes from its log; hw is what is committed.
+	// Seen returns the id that a node without one takes from its log. hw is the high watermark.
 	Seen func(n *Node, l *Log, hw uint8, leader ID) ID
 	// WriteID is the id that goes into a directory.
 	WriteID func(n *Node, d int) ID
@@ -33,9 +33,9 @@ type Rules struct {
 	AcceptsRegistration func(own, asked ID) bool
 	// MayRegister, MayJoin and MayStand: the node knows enough.
 	MayRegister, MayJoin, MayStand func(n *Node) bool
-	// MismatchEnds, MismatchWipes: what INCONSISTENT_CLUSTER_ID does to who is told.
+	// MismatchEnds and MismatchWipes select a node's reaction to INCONSISTENT_CLUSTER_ID.
 	MismatchEnds, MismatchWipes bool
-	// HasDeadline: who does not get on ends.
+	// HasDeadline stops a node that makes no progress.
 	HasDeadline bool
 	// Locks: a directory belongs to one process.
 	Locks bool
@@ -70,7 +70,7 @@ func CleanRules() *Rules {
 			}
 			return ids[0], true
 		},
-		// Only a snapshot is known to be committed: nobody stores the high watermark.
+		// Only a snapshot is known to be committed, since the high watermark is not stored.
 		LocalID:    func(n *Node) ID { return n.SnapID },
 		ChecksZero: true,
 		Discards:   true,
@@ -100,8 +100,7 @@ func CleanRules() *Rules {
 	}
 }
 
-// written says whether a directory has what it is to have. Version 1 with the right id
-// stays as it is.
+// written reports whether a directory has the required file. Version 1 with the right id is left unchanged.
 func (n *Node) written(r *Rules, d int) bool {
 	m := n.Meta[d]
 	return m.usable() && (m.ID == r.WriteID(n, d) || n.Target == NoID)

@@ -29,7 +29,7 @@ func (i ID) String() string { return idNames[i] }
 // idOf is the id that cluster k was formatted with.
 func idOf(k int) ID { return ID(k + 1) }
 
-// Form says how meta.properties of a directory is found.
+// Form is the state of a directory's meta.properties.
 type Form uint8
 
 // Forms. Broken, VersionZero (without an id) and WithoutID (version 1 without the id that
@@ -52,10 +52,10 @@ type Meta struct {
 	Dir  uint8
 }
 
-// usable says whether the file can be read.
+// usable reports whether the file can be read.
 func (m Meta) usable() bool { return m.Form == V1 || m.Form == V2 }
 
-// Kind is what a record is.
+// Kind is the type of a record.
 type Kind uint8
 
 // Kinds of records; each is a batch.
@@ -91,7 +91,7 @@ func (r Record) Epoch() uint8  { return uint8(r >> 4 & 0xf) }
 func (r Record) Origin() uint8 { return uint8(r >> 8 & 3) }
 func (r Record) ID() ID        { return ID(r >> 10) }
 
-// Log is the records from offset 0, what is beyond the end zero.
+// Log holds the records from offset 0. Entries after the end are zero.
 type Log [MaxLog]Record
 
 func (l *Log) end() uint8 {
@@ -117,8 +117,8 @@ func common(a, b *Log) uint8 {
 	return n
 }
 
-// Image is what records amount to: whether the metadata.version is set (1) and knows
-// cluster ids (2), and the id. In a transaction Old has what was before.
+// Image is the effect of records: whether the metadata.version is set (1) and supports cluster ids (2), and the id.
+// During a transaction, Old holds the state before it.
 type Image struct {
 	Version, OldVersion uint8
 	ID, OldID           ID
@@ -174,21 +174,20 @@ type Cluster struct {
 	SnapID        ID
 	// New: its bootstrap has a metadata.version that knows cluster ids.
 	New uint8
-	// Leader is 1 and up for a node of the model that leads (R2), External for any other,
-	// Nobody for none.
+	// Leader is 1 or more for a modelled node (R2), External for any other leader, and Nobody for none.
 	Leader  uint8
 	Drawn   uint8 // how many ids were drawn
 	Unused  uint8
 	Unused2 uint8
 }
 
-// Who leads a cluster.
+// Values of Cluster.Leader.
 const (
 	External uint8 = 0
 	Nobody   uint8 = 0xff
 )
 
-// Role is what a node is configured as.
+// Role is the configured role of a node.
 type Role uint8
 
 // Roles. A Voter of a static quorum is named in the configuration, one of a dynamic quorum
@@ -229,7 +228,7 @@ type Node struct {
 	LogStart    uint8
 	SnapVersion uint8
 	SnapID      ID
-	// Meta is what a process finds, Disk what a loss of power leaves at least.
+	// Meta is the state that a process reads, and Disk the state that survives any power loss.
 	Meta, Disk [MaxDirs]Meta
 	// Zero: there is a zero checkpoint, with ZeroID in it.
 	Zero   uint8
@@ -245,7 +244,7 @@ type Node struct {
 	Mem, Target, Conn ID
 	// Leader is 1 and up for the cluster that it fetches from.
 	Leader uint8
-	// HighWatermark is what the leader said of committed records; nobody stores it.
+	// HighWatermark is the latest value from the leader. It is not stored.
 	HighWatermark uint8
 	Offline       uint8 // directories that failed, bit by bit
 	// Registered: clusters that ever let it in, bit by bit; In: this process.
@@ -261,7 +260,7 @@ type Node struct {
 	Lost uint8
 }
 
-// State is clusters and nodes, and what a model counts.
+// State holds the clusters, the nodes, and the model's counters.
 type State struct {
 	K         [MaxClusters]Cluster
 	N         [MaxNodes]Node
@@ -274,16 +273,15 @@ type State struct {
 	Unused    [pad]uint8
 }
 
-// image is what the node has seen up to an offset.
+// image returns the effect of the node's records up to an offset.
 func (n *Node) image(l *Log, to uint8) Image {
 	return ImageOf(l, n.LogStart, to, Image{Version: n.SnapVersion, ID: n.SnapID})
 }
 
-// committed is what has taken effect in the cluster.
+// committed returns the effect of the cluster's committed records.
 func (c *Cluster) committed() Image { return ImageOf(&c.Log, 0, c.HighWatermark, Image{}).Stable() }
 
-// everCommitted says whether a cluster has ever committed an id, outside of what was
-// aborted or is open.
+// everCommitted reports whether a cluster has ever committed an id, excluding aborted and open transactions.
 func (c *Cluster) everCommitted(id ID) bool {
 	m := Image{}
 	for _, r := range c.Log[:c.HighWatermark] {
@@ -294,10 +292,10 @@ func (c *Cluster) everCommitted(id ID) bool {
 	return false
 }
 
-// online says whether a directory is in use.
+// online reports whether a directory is in use.
 func (n *Node) online(d int) bool {
 	return n.Offline>>d&1 == 0 && (n.Meta[d].usable() || n.Meta[d].Form == Missing)
 }
 
-// running says whether there is a process.
+// running reports whether the node's process is running.
 func (n *Node) running() bool { return n.Stage != Down && n.Stage != Exited }

@@ -143,7 +143,7 @@ func (m *machine) Init(yield func(*State)) {
 	m.model.Init(&s, func() { t := s; yield(&t) })
 }
 
-// own is the id of who leads a cluster.
+// own returns the id of a cluster's leader.
 func (s *State) own(k int) ID {
 	switch l := s.K[k].Leader; l {
 	case External:
@@ -155,7 +155,7 @@ func (s *State) own(k int) ID {
 	}
 }
 
-// leads says which cluster a node leads, -1 for none.
+// leads returns the cluster that a node leads, or -1.
 func (s *State) leads(i int) int {
 	for k := range s.K {
 		if s.K[k].Leader == uint8(i+1) {

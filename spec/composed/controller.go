@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// What a state machine does beside its replica.
+// This file has the actions of the state machine on top of a replica.
 
 // control lists the steps of the controller of a process.
 func (s *System) control(p *Process, out *stepList) {
@@ -39,7 +39,7 @@ func (s *System) control(p *Process, out *stepList) {
 	}
 }
 
-// claim tells the state machine that it leads, once it has caught up.
+// claim notifies the state machine of its leadership once it has caught up.
 func (s *System) claim(p *Process, out *stepList) {
 	next, c := *p, p.controller()
 	if !s.boot.Claim(&c, p.known()) {
@@ -50,8 +50,8 @@ func (s *System) claim(p *Process, out *stepList) {
 	s.add(p, &next, Claim, 0, out)
 }
 
-// activate decides what to write. A bootstrap whose metadata.version knows cluster ids and
-// that has none ends the process.
+// activate decides which records to write. The process exits if the bootstrap's metadata.version supports cluster
+// ids but the bootstrap has none.
 func (s *System) activate(p *Process, out *stepList) {
 	next, c := *p, p.controller()
 	if !s.boot.Activate(&c) {
@@ -73,8 +73,8 @@ func (s *System) end(p *Process) {
 	p.Replica, p.Receiving, p.Claimed = r, Contents{}, 0
 }
 
-// appendChunk hands the next batch of what activation decided to the replica. A replica
-// that does not lead takes nothing.
+// appendChunk submits the next batch of activation records to the replica. A replica that is not the leader rejects
+// it.
 func (s *System) appendChunk(p *Process, out *stepList) {
 	c := p.controller()
 	if !s.rules.MayAppend(p) || !s.boot.AppendChunk(&c) {

@@ -7,16 +7,15 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Model is a box: one of package spec, and what controllers and nodes are given.
+// Model extends a model of package spec with the settings of controllers and nodes.
 type Model struct {
 	kraft.Model
 	// Of are the concerns that it is of, Meets the property that shows them meeting.
 	Of    []string
 	Meets string
-	// Concerns that are left out of it, to see what is not caught then. Without election A
-	// leads epoch 1 from the beginning; without commit it does too, and is the only voter, so
-	// that its records are committed when they are written; without snapshots, bootstrap or
-	// cluster ids there are none.
+	// These flags omit concerns, to show which mutations then go undetected. Without election, A leads epoch 1 from
+	// the start. Without commit, A is also the only voter, so its records are committed when written. The other
+	// flags remove snapshots, bootstrap and cluster ids.
 	NoElection, NoCommit, NoBootstrap, NoSnapshot, NoClusterID bool
 
 	// Controllers are the first replicas. With Bootstraps they have Files, the last of which
@@ -36,7 +35,7 @@ type Model struct {
 	ForeignLog bool
 }
 
-// without is the model without what is left out.
+// without returns the model with the omitted concerns removed.
 func (m *Model) without() *Model {
 	w := *m
 	if m.NoElection {

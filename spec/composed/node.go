@@ -5,10 +5,9 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// What a node does about its cluster id beside its replica.
+// This file has the cluster-id actions on top of a replica.
 
-// ready says whether the replica of a process runs: not before meta.properties is there,
-// and not while it is written.
+// ready reports whether a process's replica runs: meta.properties must exist and not be in the middle of a write.
 func (s *System) ready(p *Process) bool {
 	return !s.model.ClusterID || p.Node.Stage == clusterid.Unknown || p.Node.Stage == clusterid.Known
 }
@@ -28,7 +27,7 @@ func (s *System) discover(p *Process, out *stepList) {
 				return false
 			}
 			if s.model.Crashes == 0 {
-				s.ids.FlushMeta(n, d) // nothing can come between that would tell
+				s.ids.FlushMeta(n, d) // no observable step can occur in between
 			}
 			return true
 		})
@@ -62,8 +61,8 @@ func (s *System) restart(p *Process) {
 	}
 }
 
-// discard: a node without id forgets a log of which it cannot know whose it is, and the
-// snapshots that it begins with. What it knows of elections stays.
+// discard makes a node without an id drop its log and snapshots, whose cluster it cannot know. It keeps its
+// election state.
 func (s *System) discard(p *Process) {
 	start := p.LogStart
 	p.Log, p.Disk, p.LogStart, p.HighWatermark = kraft.Log{}, kraft.Log{}, 0, kraft.Unknown

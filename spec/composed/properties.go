@@ -164,12 +164,12 @@ func (s *System) CheckPair(a, b *Process) (bad contract.Props) {
 	return bad
 }
 
-// follows says whether f follows l, or has voted for it, in the epoch that l leads.
+// follows reports whether f follows l, or has voted for it, in the epoch that l leads.
 func follows(f, l *Process) bool {
 	return l.Role == kraft.Leader && f.Election.Epoch == l.Election.Epoch && (f.Election.Leader == l.ID || f.Election.Voted == l.ID)
 }
 
-// judge gives the properties that a step breaks and reaches.
+// judge returns the properties that a step violates and reaches.
 func (s *System) judge(a Action, old, now *Process) (bad, reached contract.Props) {
 	if now.Role == kraft.Leader && old.Role == kraft.Leader && now.HighWatermark > now.EpochStart && now.EpochStart > max(old.HighWatermark, 0) &&
 		now.Log.At(now.EpochStart-1).Epoch < now.Election.Epoch {
@@ -204,7 +204,7 @@ func (s *System) judge(a Action, old, now *Process) (bad, reached contract.Props
 		fromSnapshot := old.LogStart > 0 && old.latest().ID != clusterid.NoID
 		reached |= LearnedFromSnapshot.If(fromSnapshot && was.Mem == clusterid.NoID)
 		reached |= LearnedFromBootstrap.If(s.model.Bootstraps && old.LogStart == 0)
-		begun, led := kraft.Epoch(0), kraft.Epoch(0) // when the bootstrap was written, and who led behind it
+		begun, led := kraft.Epoch(0), kraft.Epoch(0) // the epoch of the bootstrap, and of the next leader after it
 		for _, r := range old.Log.Runs() {
 			switch r.Kind & 0xf {
 			case versionRecord, wholeRecord:

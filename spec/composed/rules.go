@@ -12,11 +12,11 @@ type Rules struct {
 	Bootstrap *bootstrap.Rules
 	ClusterID *clusterid.Rules
 
-	// MayAppend: a state machine may write what its activation has decided. It hands the
-	// epoch that it was told it leads to the replica (RaftClient.prepareAppend).
+	// MayAppend reports whether a state machine may write its activation records. It passes the epoch of its
+	// leadership to the replica (RaftClient.prepareAppend).
 	MayAppend func(p *Process) bool
-	// LoadedAtStart is how much of its log a state machine takes for committed when its
-	// process starts. Nobody stores the high watermark.
+	// LoadedAtStart returns the log prefix that a state machine treats as committed at a start. The high watermark
+	// is not stored.
 	LoadedAtStart func(p *Process) uint8
 	// SnapshotEnd is the end of the snapshot that a state machine writes of its state.
 	SnapshotEnd func(p *Process) uint8
@@ -26,7 +26,7 @@ type Rules struct {
 	CountsRefused bool
 	// NeedsID: a bootstrap whose metadata.version knows cluster ids must have one.
 	NeedsID bool
-	// DiscardsSnapshots: who drops a log that may be another cluster's drops its snapshots.
+	// DiscardsSnapshots makes a node drop its snapshots when it drops a log that may be another cluster's.
 	DiscardsSnapshots bool
 }
 

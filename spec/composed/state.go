@@ -6,19 +6,19 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Process is one replica, and the controller and the node that it is part of. What these
-// two have of the log is that of the replica, so there it is zero here.
+// Process is one replica with its controller and node. The log fields of those two are zero here, since the replica
+// holds the log.
 type Process struct {
 	kraft.Replica
 	// Controller has the bootstrap files and the state machine.
 	Controller bootstrap.Controller
 	// Node has meta.properties and the cluster id.
 	Node clusterid.Node
-	// Held is what the snapshots hold that the replica has, by their ends; Receiving what
-	// the one holds that it has received all of.
+	// Held has the contents of the replica's snapshots, ordered by end offset. Receiving has the contents of a
+	// fully received snapshot.
 	Held      [maxHeld]Contents
 	Receiving Contents
-	// Claimed is the epoch for which the state machine was told that it leads.
+	// Claimed is the epoch of the leadership that the state machine was notified of.
 	Claimed uint8
 	//lint:ignore U1000 what is interned has no padding
 	spare [3]uint8
@@ -26,7 +26,7 @@ type Process struct {
 
 const maxHeld = 2
 
-// Contents is what a snapshot holds of the metadata.
+// Contents is the metadata in a snapshot.
 type Contents struct {
 	End           uint8
 	Version, Rest bootstrap.Content
@@ -39,8 +39,7 @@ type Contents struct {
 	spare [2]uint8
 }
 
-// Msg is a message, the cluster id that a request carries, and what a snapshot holds that
-// is sent.
+// Msg is a message, with a request's cluster id and a transferred snapshot's contents.
 type Msg struct {
 	kraft.Msg
 	Contents Contents
@@ -49,8 +48,8 @@ type Msg struct {
 	spare [7]uint8
 }
 
-// Records. To a replica those of metadata are kinds of its own: the kind in the lower
-// four bits, and what it says in the upper ones.
+// Records. For a replica, metadata records are additional kinds: the lower four bits hold the kind, and the upper
+// bits the value.
 const (
 	beginRecord = kraft.OwnKinds + iota
 	endRecord
@@ -65,7 +64,7 @@ func recordOf(kind kraft.RecordKind, says uint8) kraft.RecordKind {
 	return kind | kraft.RecordKind(says)<<4
 }
 
-// foreigner is who wrote the records of the other cluster.
+// foreigner is the author of the other cluster's records.
 const foreigner = kraft.ID(kraft.MaxReplicas)
 
 // idIn is the cluster id among the bootstrap records of a source: only format of KIP-1262
@@ -80,11 +79,11 @@ func idIn(c bootstrap.Content) clusterid.ID {
 	return clusterid.NoID
 }
 
-// knowsIDs says whether the metadata.version of a source knows cluster ids: what software
-// before it has written does not.
+// knowsIDs reports whether the metadata.version of a source supports cluster ids. Those written by earlier software
+// do not.
 func knowsIDs(c bootstrap.Content) bool { return c != bootstrap.OfLegacy }
 
-// metadataKinds are what records are to a controller; the others are ordinary ones.
+// metadataKinds maps record kinds to a controller's. All others are ordinary records.
 var metadataKinds = [16]bootstrap.Kind{
 	kraft.LeaderChange: bootstrap.LeaderChange, beginRecord: bootstrap.Begin, endRecord: bootstrap.End, abortRecord: bootstrap.Abort,
 	versionRecord: bootstrap.Version, restRecord: bootstrap.Rest, wholeRecord: bootstrap.Whole,
@@ -151,7 +150,7 @@ func ids(l *kraft.Log) (out clusterid.Log) {
 	return out
 }
 
-// latest is what the latest snapshot holds.
+// latest returns the contents of the latest snapshot.
 func (p *Process) latest() (c Contents) {
 	for _, held := range p.Held {
 		if held.End >= c.End {
@@ -161,7 +160,7 @@ func (p *Process) latest() (c Contents) {
 	return c
 }
 
-// hold adds what a snapshot holds, and drops what belongs to none that the replica has.
+// hold adds a snapshot's contents, and drops those of snapshots that the replica no longer has.
 func (p *Process) hold(more Contents) {
 	var kept [maxHeld]Contents
 	n := 0
@@ -181,12 +180,12 @@ func (p *Process) hold(more Contents) {
 	p.Held = kept
 }
 
-// known is the end of what the process knows to be committed.
+// known returns the end offset that the process knows to be committed.
 func (p *Process) known() uint8 {
 	return uint8(max(0, min(p.HighWatermark, p.Log.End())))
 }
 
-// controls says whether there is a controller.
+// controls reports whether the controller is running.
 func (p *Process) controls() bool { return p.Controller.Up == 1 }
 
 // controller is the controller with the log of the replica.
@@ -200,7 +199,7 @@ func (p *Process) controller() bootstrap.Controller {
 	return c
 }
 
-// takeController keeps what is not of the log.
+// takeController copies a controller's fields other than the log.
 func (p *Process) takeController(c bootstrap.Controller) {
 	c.Log, c.LogStart, c.Epoch, c.Leading = bootstrap.Log{}, 0, 0, 0
 	c.Snap, c.SnapVersion, c.SnapRest = 0, bootstrap.NoContent, bootstrap.NoContent
@@ -216,13 +215,13 @@ func (p *Process) node() clusterid.Node {
 	return n
 }
 
-// takeNode keeps what is not of the log.
+// takeNode copies a node's fields other than the log.
 func (p *Process) takeNode(n clusterid.Node) {
 	n.Log, n.LogStart, n.HighWatermark, n.SnapVersion, n.SnapID, n.Leader = clusterid.Log{}, 0, 0, 0, clusterid.NoID, 0
 	p.Node = n
 }
 
-// contents is what a snapshot of all below end holds, going by the log.
+// contents computes the contents of a snapshot at end from the log.
 func (p *Process) contents(end uint8) Contents {
 	m, id := metadata(&p.Log), ids(&p.Log)
 	took := bootstrap.EffectOf(&m, end)

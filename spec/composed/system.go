@@ -217,7 +217,7 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 		switch a := kraft.ActionID(from.Instance.Action); a {
 		case kraft.ActionAppend:
 			if s.model.Bootstraps && (p.Controller.Phase != bootstrap.Active || !s.rules.MayAppend(p)) {
-				continue // clients are served by who is active
+				continue // only the active controller serves clients
 			}
 		case kraft.ActionCrash:
 			s.crash(p, from, out)
@@ -237,7 +237,7 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 	}
 }
 
-// install puts what was received in the place of what was there.
+// install replaces the state with the received snapshot.
 func (s *System) install(p *Process) {
 	got := p.Receiving
 	p.Held = [maxHeld]Contents{}
@@ -251,8 +251,8 @@ func (s *System) install(p *Process) {
 	p.takeController(c)
 }
 
-// crash is a loss of power of the machine: of each of the three whatever was not flushed
-// may be lost. It ends in a restart, as the replica's does.
+// crash is a power loss: replica, controller and node may each lose unflushed data. Like the replica's crash, it
+// ends in a restart.
 func (s *System) crash(p *Process, from *contract.Step[kraft.Replica, kraft.Msg], out *stepList) {
 	for way := range bootstrap.Survivors {
 		for keep := range 1 << clusterid.MaxDirs {
@@ -301,7 +301,7 @@ func (s *System) Deliver(p *Process, m *Msg, out *stepList) {
 		from := &list.List[i]
 		next := *p
 		next.Replica = from.Next
-		if refused { // what it counts it counts, and then it is refused
+		if refused { // the counters advance before the step is refused
 			from.SendN, from.Keep = 0, false
 			from.Instance = contract.Instance{Action: contract.ActionID(Refuse)}
 			if next.Log != p.Log || next.Election != p.Election {
@@ -388,7 +388,7 @@ func (s *System) Env(processes []*Process, network []*Msg, g *kraft.Ghost) map[s
 	return env
 }
 
-// View is what a process has beside its replica, as a predicate of find sees it.
+// View holds a process's state besides its replica, as a predicate of find sees it.
 type View struct {
 	ID        string `expr:"id"`
 	Phase     string `expr:"phase"`

@@ -19,7 +19,7 @@ func (m *machine) beginCapture(s *State, i int) bool {
 	return m.model.Fine || m.finishCapture(s, i)
 }
 
-// finishCapture notes what the image has applied.
+// finishCapture records the offset that the image has applied.
 func (m *machine) finishCapture(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Att == 0 || !m.Require(FinishCapture, IsCapturing, n.Step == Capturing) {
@@ -38,7 +38,7 @@ func (m *machine) finishCapture(s *State, i int) bool {
 	return true
 }
 
-// uploadChunk writes half of the image. lost: the store says that it has it, and has not.
+// uploadChunk writes half of the image. If lost is set, the store acknowledges the write but does not keep it.
 func (m *machine) uploadChunk(s *State, i int, lost bool) bool {
 	n := &s.I[i]
 	if n.Att == 0 {
@@ -67,7 +67,7 @@ func (m *machine) uploadChunk(s *State, i int, lost bool) bool {
 	return true
 }
 
-// verifyUpload reads size and digest again. What is not as it should be is given up.
+// verifyUpload reads back the size and digest. An upload that does not match is abandoned.
 func (m *machine) verifyUpload(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Att == 0 || !m.rules.VerifiesUpload ||
@@ -79,9 +79,8 @@ func (m *machine) verifyUpload(s *State, i int) bool {
 	return true
 }
 
-// abandonAttempt: the upload is not what it should be, or the attempt fails for a reason of
-// its own: no room, a store that is away, a commit that nobody acknowledges. The next one
-// begins from the beginning.
+// abandonAttempt ends an attempt whose upload is bad or that fails for another reason: no space, an unavailable
+// store, or an unacknowledged commit. The next attempt starts over.
 func (m *machine) abandonAttempt(s *State, i int, fails bool) bool {
 	n := &s.I[i]
 	if n.Att == 0 || !fails && !m.rules.VerifiesUpload ||
@@ -122,7 +121,7 @@ func (m *machine) appendCommit(s *State, i int, lost bool) bool {
 	return true
 }
 
-// idle says whether nobody is making a checkpoint.
+// idle reports whether no instance is making a checkpoint.
 func (s *State) idle() bool {
 	for i := range s.I {
 		if s.I[i].Att != 0 {

@@ -10,12 +10,12 @@ import (
 
 // Recorded is a step of a run of a real thing.
 type Recorded struct {
-	// Process is the number of an instance, or -1 of whoever else it is.
+	// Process is the number of an instance, or -1 for any other actor.
 	Process int
 	Action  string
-	// Offset that the instance stands at after Apply, Install and BecomeReady, that an image
-	// has after FinishCapture, and at which the journal starts after TrimJournal, each that of
-	// the next record. Less than 0: whatever it is.
+	// Offset is the instance's position after Apply, Install and BecomeReady, the image's after FinishCapture, and
+	// the journal's start after TrimJournal. Each is the offset of the next record. A negative value matches any
+	// offset.
 	Offset int
 }
 
@@ -28,9 +28,8 @@ type Run struct {
 	Steps   []Recorded
 }
 
-// Conform says whether a run is one of variant T: how many of its steps are, which is all
-// of them if it is, and otherwise why the next is none. An implementation may leave the
-// record with which the oldest image ends when it trims.
+// Conform checks that a run is a behaviour of variant T. It returns the number of valid steps and, if that is not
+// all of them, why the next is invalid. A trim may keep the record with which the oldest image ends.
 func Conform(run Run) (steps int, why error) {
 	if run.Instances > MaxInstances || run.Records > MaxJournal {
 		return 0, fmt.Errorf("%d instances and %d records: a state has room for %d and %d", run.Instances, run.Records, MaxInstances, MaxJournal)
@@ -79,7 +78,7 @@ func (m *machine) appends(states map[State]bool) {
 	}
 }
 
-// matches says whether a step of the model is the recorded one.
+// matches reports whether a step of the model is the recorded one.
 func matches(r Recorded, instances int, s *State, t module.Step[State]) bool {
 	a := Action(t.Instance.Action)
 	if a.String() != r.Action || (t.Process < 0 || t.Process >= instances) != (r.Process < 0) || r.Process >= 0 && t.Process != r.Process {

@@ -141,7 +141,7 @@ func (s *State) coordination() string {
 	return "[" + strings.Join(list, ", ") + "] not read by all"
 }
 
-// InstanceView is what a predicate of find sees.
+// InstanceView is an instance as a predicate of find sees it.
 type InstanceView struct {
 	ID     string `expr:"id"`
 	Phase  string `expr:"phase"`
@@ -153,7 +153,7 @@ type InstanceView struct {
 	Frozen bool   `expr:"frozen"`
 }
 
-// CommitView is a commit and what its image is.
+// CommitView is a commit with the attributes of its image.
 type CommitView struct {
 	Image  int  `expr:"image"`
 	Offset int  `expr:"offset"`

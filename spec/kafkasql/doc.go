@@ -1,19 +1,17 @@
-// Package kafkasql specifies checkpoints of a SQL store that is fed by a journal: one
-// totally ordered log, to which every write is appended, and instances that each apply it
-// to a private database. A checkpoint is an image of a database and the offset up to which
-// it has applied the journal; with it an instance starts by restoring the image and
-// replaying the tail, and what it covers may be trimmed.
+// Package kafkasql specifies checkpoints of a journal-backed SQL store. Every write is appended to one totally
+// ordered log, and each instance applies the log to a private database. A checkpoint is an image of a database with
+// the offset up to which it has applied the journal. An instance can then start by restoring the image and
+// replaying the tail, and the covered part of the journal can be trimmed.
 //
-// Three protocols over one state: A, two topics and a lock; B, one topic, a shared
-// object store and no lock; T, the recommended one, in which locks save work and safety
-// never depends on them. What they decide differently is in rules.go, what they do alike
-// has one name. docs/kafkasql.md has the properties, mutations and gaps. C, which
-// was shipped, is package kafkasqlc.
+// Three protocols share one state type. A uses two topics and a lock. B uses one topic, a shared object store and
+// no lock. In T, the recommended one, locks save work but safety never depends on them. Their different decisions
+// are in rules.go; shared actions have one name. docs/kafkasql.md lists the properties, mutations and gaps. The
+// shipped variant, C, is in package kafkasqlc.
 //
-// Read [State] first, then instance.go and checkpoint.go; lock.go is A's coordination
-// topic, environment.go what is done to everybody.
+// Read [State] first, then instance.go and checkpoint.go. lock.go has A's coordination topic, and environment.go
+// the clients, cleanup and faults.
 //
-// The actions, by who takes them:
+// The actions, by actor:
 //
 //   - clients: Append, RetryAppend; Apply answers them
 //   - an instance that starts: Start, Choose, FetchImage, RejectImage, Install, ReplayAll,

@@ -1,10 +1,10 @@
 package kafkasql
 
-// What is done to everybody: clients, whoever tidies up, and what goes wrong.
+// This file has the environment's actions: clients, cleanup and faults.
 
 // operation is the next one of the script of a model.
 func (m *machine) operation(s *State) (Record, bool) {
-	if m.model.Endless { // replay keeps up with what is written
+	if m.model.Endless { // replay keeps up with the writes
 		for i := range m.model.Instances {
 			if n := &s.I[i]; n.Phase >= Replaying && n.up() && n.Pos+2 <= s.N {
 				return Record{}, false
@@ -18,7 +18,7 @@ func (m *machine) operation(s *State) (Record, bool) {
 	return Record{Kind: m.model.Script[s.Ops], Number: s.Ops + 1}, true
 }
 
-// write appends an operation that nobody in the model waits for.
+// write appends an operation that no modelled client waits for.
 func (m *machine) write(s *State) bool {
 	r, ok := m.operation(s)
 	if !ok {
@@ -30,8 +30,8 @@ func (m *machine) write(s *State) bool {
 	return s.appendRecord(r)
 }
 
-// slide forgets what all have applied: so a model is finite in which clients write for ever. Only
-// records that change nothing are written, and nobody is down.
+// slide drops the records that all instances have applied, so that a model with endless writes is finite. Such a
+// model writes only records without effect, and no instance is down.
 func (m *machine) slide(s *State) {
 	by := s.N
 	for i := range m.model.Instances {
@@ -94,8 +94,7 @@ func (m *machine) register(s *State, i int) bool {
 	return true
 }
 
-// retryAppend sends again what was not acknowledged. The journal knows it, by producer and
-// sequence number.
+// retryAppend resends an unacknowledged record. The journal recognizes it by producer and sequence number.
 func (m *machine) retryAppend(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Unsure == 0 ||
@@ -124,7 +123,7 @@ func (m *machine) retryAppend(s *State, i int) bool {
 	return true
 }
 
-// trimJournal deletes what enough verified images cover.
+// trimJournal deletes the prefix that enough verified images cover.
 func (m *machine) trimJournal(s *State) bool {
 	to := min(m.rules.TrimTo(s), s.N)
 	if to <= s.LogStart {
@@ -153,8 +152,7 @@ func (m *machine) collectGarbage(s *State, key uint8) bool {
 	return true
 }
 
-// damageObject: what the store gives back is not what was written. Nobody notices before
-// somebody reads it.
+// damageObject corrupts a stored object. The damage is detected only by a read.
 func (m *machine) damageObject(s *State, key uint8) bool {
 	o := &s.Objects[key-1]
 	if o.First == 0 || o.Second == 0 || o.Bad == 1 || o.Gone == 1 {
@@ -250,7 +248,7 @@ func (m *machine) cut(s *State, whom func(n *Instance) bool) {
 		if n := &s.I[i]; n.up() && n.Phase >= Replaying && whom(n) {
 			n.Cut = 1
 		} else if n.up() && n.Phase < Replaying {
-			n.end(Down) // it is told so when it begins to read, and starts again
+			n.end(Down) // it detects this at its first read, and restarts
 			m.forget(n)
 		}
 	}

@@ -16,7 +16,7 @@ type Event struct {
 	Action string
 	// Life is one start of one process; "" of an operator.
 	Life string
-	// Image is the attempt, or the image chosen; Key what an object is stored under.
+	// Image identifies the attempt or the chosen image. Key is the object's key in the store.
 	Image, Key string
 	// Offset that the life stands at afterwards; that an image has; that a trim goes to.
 	Offset int64
@@ -30,15 +30,14 @@ type Event struct {
 	Kept []string
 }
 
-// Follow says whether each step of a run is one of variant T: how many are, which is all
-// of them if it is, and otherwise why the next is none.
+// Follow checks that each step of a run is a step of variant T. It returns the number of valid steps and, if that
+// is not all of them, why the next is invalid.
 //
-// [Conform] asks whether the whole run is one of the whole specification, and has room for
-// few instances and records. A step of T sees one instance, the journal's bounds and the
-// checkpoints; so here the specification takes each step in a state that has just these,
-// with the offsets that matter numbered anew. What processes record may be told a little
-// late, or not at all if one was killed; so a commit may be there from when its upload was
-// verified, and a trim may take effect at any time after it was decided.
+// [Conform] checks a whole run against the whole specification, and supports only a few instances and records. A
+// step of T reads only one instance, the journal's bounds and the checkpoints, so Follow takes each step in a state
+// with just those, with the relevant offsets renumbered. A process may record an event late, or not at all if it is
+// killed. A commit may therefore exist from the time that its upload was verified, and a trim may take effect at
+// any time after its decision.
 func Follow(events []Event, keep int) (steps int, why error) {
 	f := &follower{keep: keep, lives: map[string]*followed{}, images: map[string]*followedImage{}, epochs: map[int64]int32{}}
 	for i, e := range events {
@@ -49,7 +48,7 @@ func Follow(events []Event, keep int) (steps int, why error) {
 	return len(events), nil
 }
 
-// followed is what is known of a life.
+// followed is the known state of one incarnation of an instance.
 type followed struct {
 	began      int // step of its Start
 	start, end int64
@@ -69,14 +68,14 @@ type position struct {
 	epoch int32
 }
 
-// followedImage is what is known of an image.
+// followedImage is the known state of an image.
 type followedImage struct {
 	key                 string
 	off                 int64
 	epoch               int32
 	verified, committed int // steps, 0: not
 	bad, gone           bool
-	relied              bool // somebody has found it in the list
+	relied              bool // an instance has found it in the list
 }
 
 type follower struct {
@@ -92,7 +91,7 @@ func (f *follower) step(i int, e Event) error {
 	f.now = i + 1
 	switch e.Action {
 	case "Crash", "Pause", "Resume":
-		return nil // a life that ends says no more, and one that stands still says nothing
+		return nil // an incarnation that ends or pauses records no event
 	case "DamageObject":
 		id, err := f.under(e.Key)
 		if err == nil {
@@ -121,7 +120,7 @@ func (f *follower) step(i int, e Event) error {
 	return fmt.Errorf("no action of an instance")
 }
 
-// small is a state that has what a step sees, and how offsets are numbered in it.
+// small is the reduced state for one step, with its numbering of offsets.
 type small struct {
 	s       State
 	offsets []int64
@@ -232,8 +231,8 @@ func (x *small) commit(ids ...string) {
 	}
 }
 
-// take has the specification take a step, of the instance or of an operator, which must
-// be possible, break nothing, and lead where want says.
+// take takes a step of the instance or an operator in the specification. The step must be enabled, violate no
+// property, and reach a state that want accepts.
 func (f *follower) take(x *small, action string, want func(t *State) bool) error {
 	const often = 200
 	m := newMachine(&Model{
@@ -248,7 +247,7 @@ func (f *follower) take(x *small, action string, want func(t *State) bool) error
 		case !want(t.Next):
 			why = fmt.Errorf("it leads elsewhere")
 		default:
-			// That the state can be recovered is said of all images, and here are a few.
+			// Recoverable concerns all images, and this state has only a few.
 			if bad := (t.Violated | m.Check(t.Next)) &^ Recoverable; bad != 0 {
 				why = fmt.Errorf("it breaks %s", Properties[bits.TrailingZeros64(uint64(bad))].Name)
 				return
@@ -277,7 +276,7 @@ func (f *follower) start(e Event) error {
 	if l := f.lives[e.Life]; l != nil && l.phase != Choosing {
 		return fmt.Errorf("it has started")
 	}
-	// One that finds what it had listed gone begins anew.
+	// An instance restarts if the image that it listed is gone.
 	l := &followed{began: f.now, start: e.Start, end: e.End, tried: map[string]bool{}}
 	x, err := f.project(l, e.Start, e.End, nil)
 	if err != nil {
@@ -385,7 +384,7 @@ func (f *follower) restores(l *followed, e Event) error {
 	if l.phase != Fetched {
 		return fmt.Errorf("it is %s", l.phase)
 	}
-	// What it has fetched is what is there now: it was told when it began to.
+	// It fetched the object's current contents: the event was recorded when the fetch began.
 	o := x.s.Objects[0]
 	n.Phase, n.Bad = Fetched, o.Bad
 	if o.Gone == 0 {
@@ -462,7 +461,7 @@ func (f *follower) captures(l *followed, e Event) error {
 		}
 		f.images[e.Image] = &followedImage{}
 		l.att, l.step, l.at = e.Image, Capturing, []position{{l.pos, l.epoch}}
-		return nil // the moment that is copied is told by the copy
+		return nil // the copy itself shows which position was copied
 	}
 	if l.att != e.Image || l.att == "" {
 		return fmt.Errorf("its attempt is %q", l.att)
@@ -517,8 +516,8 @@ func (f *follower) captures(l *followed, e Event) error {
 	return nil
 }
 
-// captured is the end of a copy: begun at one of the positions that the life had, or at
-// the next one, of which it has not told yet.
+// captured handles the end of a copy, which began at one of the incarnation's positions or at the next, not yet
+// recorded one.
 func (f *follower) captured(l *followed, e Event, m *followedImage) error {
 	if l.step != Capturing {
 		return fmt.Errorf("its attempt is %s", l.step)
@@ -550,7 +549,7 @@ func (f *follower) captured(l *followed, e Event, m *followedImage) error {
 	return nil
 }
 
-// tidies are trims and collections, judged by the images on which they rely.
+// tidies validates trims and collections against the images on which they rely.
 func (f *follower) tidies(e Event) error {
 	var kept []string
 	for _, id := range e.Kept {
@@ -594,8 +593,7 @@ func (f *follower) tidies(e Event) error {
 	return f.take(x, e.Action, func(t *State) bool { return t.Objects[len(kept)].Gone == 1 })
 }
 
-// better is an image that is there, and none of others, with the offset of another one or
-// a greater one.
+// better returns an existing image, not in others, whose offset is at least that of than.
 func (f *follower) better(than string, others ...[]string) string {
 	for id, m := range f.images {
 		if (m.committed > 0 || m.relied) && !m.gone && !m.bad && m.off >= f.images[than].off && !slices.Contains(slices.Concat(others...), id) {

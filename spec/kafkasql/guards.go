@@ -2,9 +2,8 @@ package kafkasql
 
 import "github.com/quorate/quorate/checker/module"
 
-// Require is a guard: a condition of an action with a name. One may be taken away, to see
-// who notices. What only keeps a step within the sizes of a state, or within what a model
-// allows, has none.
+// Require evaluates a guard, a named condition of an action. One guard may be dropped to test that a property
+// detects it. Conditions that only enforce the capacity of a state or the bounds of a model are not guards.
 func (m *machine) Require(a Action, g module.Guard, cond bool) bool {
 	return cond || m.drop.Takes(uint8(a), g)
 }

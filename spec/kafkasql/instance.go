@@ -3,7 +3,7 @@ package kafkasql
 // How an instance starts: it fixes the ends of both topics, restores an image or nothing,
 // and replays the tail.
 
-// start begins a life. What is on its own disk is used if it is of this journal.
+// start begins an incarnation. It uses the local database if that belongs to this journal.
 func (m *machine) start(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.Require(Start, IsDown, !n.up()) || n.Life == m.model.Lives && m.model.Lives > 0 {
@@ -22,7 +22,7 @@ func (m *machine) start(s *State, i int) bool {
 	n.Seen = 0
 	if m.rules.ReusesLocal(s, &n.DB) && m.model.KeepDisk && n.DB.Schema <= n.Version {
 		n.Phase, n.Pos = Replaying, m.rules.Resume(n.DB.Off)
-		n.CkEnd = 0 // what it knows of images is no reason to trim: it reads from elsewhere
+		n.CkEnd = 0 // its knowledge of images does not justify a trim: it reads from elsewhere
 		n.migrate()
 	} else {
 		n.DB = DB{}
@@ -65,8 +65,7 @@ func (m *machine) candidate(s *State, n *Instance) (best int, ok bool) {
 	return best, ok
 }
 
-// fetchImage reads what the store has under the key of the commit, or the range of A's data
-// topic.
+// fetchImage reads the object under the commit's key, or the range of A's data topic.
 func (m *machine) fetchImage(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.Require(FetchImage, IsChosen, n.Phase == Chosen) {
@@ -77,7 +76,7 @@ func (m *machine) fetchImage(s *State, i int) bool {
 	return true
 }
 
-// bytesOf are the images whose halves a reader of a commit gets, and what is wrong with them.
+// bytesOf returns the images whose halves a reader of a commit gets, and their damage.
 func (m *machine) bytesOf(s *State, c Commit) (first, second, bad uint8) {
 	if m.model.Variant != A {
 		o := &s.Objects[c.Key-1]
@@ -104,7 +103,7 @@ func (s *State) chunks(a *Attempt, att uint8, tags bool) (first, second, bad uin
 	return first, second, 0
 }
 
-// available says whether all of an image can be read, by a reader who knows chunks apart.
+// available reports whether a reader that distinguishes chunks can read all of an image.
 func (s *State) available(c Commit) bool {
 	a := &s.Atts[c.Att-1]
 	if a.To > 0 {
@@ -130,8 +129,8 @@ func (m *machine) rejectImage(s *State, i int) bool {
 	return true
 }
 
-// install puts an image in the place of the database, by a rename. What was fetched is of
-// two halves: the rows, and all else. An image of an older schema is migrated before.
+// install replaces the database with an image, by a rename. The fetched data has two halves: the rows, and
+// everything else. An image with an older schema is migrated first.
 func (m *machine) install(s *State, i int) bool {
 	n := &s.I[i]
 	c := s.Commits[n.Cand-1]
@@ -155,14 +154,13 @@ func (m *machine) install(s *State, i int) bool {
 	return true
 }
 
-// better says whether a commit is further than all that anybody has restored.
+// better reports whether a commit is ahead of every image restored so far.
 func (m *machine) better(s *State, c Commit) bool {
 	best, now := &s.Atts[s.Commits[s.Best-1].Att-1], &s.Atts[c.Att-1]
 	return !s.lineage(best.Journal, best.Off, best.Epoch) || now.Off > best.Off
 }
 
-// assemble makes a database of what was fetched. In A and B the commit says the offset, in
-// T the image does.
+// assemble builds a database from the fetched data. In A and B the commit gives the offset; in T the image does.
 func (m *machine) assemble(s *State, n *Instance, c Commit) DB {
 	var db DB
 	if n.Second != 0 {
@@ -215,8 +213,7 @@ func (m *machine) giveUp(s *State, i int) bool {
 	return true
 }
 
-// outOfRange: what it reads next has been trimmed. It ends, rather than to go on behind the
-// hole.
+// outOfRange stops an instance whose next record has been trimmed, instead of skipping the gap.
 func (m *machine) outOfRange(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.Require(OutOfRange, IsReading, n.reading()) ||
@@ -246,8 +243,8 @@ func (m *machine) becomeReady(s *State, i int) bool {
 	return true
 }
 
-// noticeRewind: the journal has lost what it applied; its consumer says so, and it ends.
-// Its database says of which epoch it is, and will not be used.
+// noticeRewind stops an instance whose consumer reports that the journal lost records that it applied. Its database
+// records its epoch, and will not be reused.
 func (m *machine) noticeRewind(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.Require(NoticeRewind, IsUp, n.up()) || !m.Require(NoticeRewind, IsCut, n.Cut == 1) {

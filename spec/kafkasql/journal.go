@@ -1,9 +1,9 @@
 package kafkasql
 
-// What operations do to a database, and what a journal amounts to.
+// This file defines the effect of operations, and of a journal, on a database.
 
-// effect applies a record to the rows. It says whether that was more than a rejection,
-// which is deterministic: the same on every instance.
+// effect applies a record to the rows and reports whether it was accepted. Rejections are deterministic: the same
+// on every instance.
 func (db *DB) effect(r Record, stamp uint8) bool {
 	switch r.Kind {
 	case Create, CreateV2:
@@ -32,8 +32,7 @@ func (db *DB) highest() uint8 {
 	return id
 }
 
-// replay is F(k): what the first k records of the journal amount to, those that have been
-// trimmed included.
+// replay returns F(k), the effect of the first k records of the journal, including trimmed ones.
 func (s *State) replay(k uint8) DB {
 	db := DB{Journal: s.Journal}
 	for off := range min(k, s.N) {
@@ -44,7 +43,7 @@ func (s *State) replay(k uint8) DB {
 	return db
 }
 
-// sameContent compares what a client can see or will see of two databases.
+// sameContent compares the parts of two databases that a client can observe now or later.
 func sameContent(a, b DB) bool {
 	return a.Rows == b.Rows && a.Counter == b.Counter
 }

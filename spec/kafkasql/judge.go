@@ -2,7 +2,7 @@ package kafkasql
 
 import "github.com/quorate/quorate/checker/contract"
 
-// judge gives the properties that a step breaks and reaches.
+// judge returns the properties that a step violates and reaches.
 func (m *machine) judge(a Action, arg uint32, p int, s, t *State) (bad, reached contract.Props) {
 	if m.model.LockOnly {
 		return 0, 0
@@ -45,7 +45,7 @@ type judgement struct {
 	bad, reached contract.Props
 }
 
-// covers says whether a committed and complete image has everything before an offset.
+// covers reports whether a committed, complete image includes every record before an offset.
 func (s *State) covers(off uint8) bool {
 	for _, c := range s.Commits[:s.NCommits] {
 		if c.Att == 0 {
@@ -99,8 +99,8 @@ func (j *judgement) starts(a Action) {
 	j.bad |= NoNeedlessRefusal.If(refused && old.Lagged == 0 && s.suits(old.Version) && !s.sawNewer(old))
 }
 
-// sawNewer says whether an instance knows of an image that only another version can use:
-// it is right to give up, and finds what has been committed since when it starts again.
+// sawNewer reports whether an instance knows of an image that only another version can use. It may then give up; at
+// its next start it finds any later commits.
 func (s *State) sawNewer(n *Instance) bool {
 	for _, c := range s.Commits[:n.CkEnd] {
 		if c.Att != 0 && s.Atts[c.Att-1].Img.Schema > n.Version {
@@ -110,7 +110,7 @@ func (s *State) sawNewer(n *Instance) bool {
 	return false
 }
 
-// passedOver says why a commit is not eligible.
+// passedOver records why a commit is not eligible.
 func (j *judgement) passedOver(s *State, n *Instance, c Commit) {
 	if c.Att == 0 {
 		return
@@ -169,13 +169,13 @@ func (j *judgement) installed() {
 	j.reached |= ClockAheadOlder.If(stamped.Ahead == 1 && stamped.Off < off)
 }
 
-// newer says whether one commit has a later time than another.
+// newer reports whether one commit has a later time than another.
 func newer(s *State, x, y int) bool {
 	ax, ay := s.Atts[s.Commits[x].Att-1].Ahead, s.Atts[s.Commits[y].Att-1].Ahead
 	return ax > ay || ax == ay && x > y
 }
 
-// alive says whether an author is still the instance that it was.
+// alive reports whether an author's incarnation is still running.
 func (m *machine) alive(s *State, by uint8) bool {
 	i := int(instanceOf(by)) - 1
 	return s.I[i].up() && author(i, &s.I[i]) == by

@@ -8,7 +8,7 @@ func Module() *module.Module { return module.Of(&listing) }
 // Deprecated: use Module.
 func Concern() *module.Module { return Module() }
 
-// Change overrides the rules of a model: what a mutation does.
+// Change is a mutation: it overrides the rules of a model.
 type Change func(*Rules)
 
 var listing = module.Listing[Model, Change]{

@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// What comes about in the end. Until some state anything may happen that the model offers;
-// from then on nothing fails, and whoever can do something does it.
+// This file has the liveness properties. Up to some state, any step of the model may occur. After it nothing fails,
+// and every enabled actor eventually acts.
 
 // Atoms of liveness.
 const (
@@ -17,7 +17,7 @@ const (
 	ServingB
 )
 
-// Behind the atoms of the lock: somebody has applied what the journal has lost, or nobody.
+// After the atoms of the lock: some instance, or none, has applied records that the journal lost.
 const (
 	stale contract.Atoms = UnfrozenA << (1 + iota)
 	fresh
@@ -39,7 +39,7 @@ func (m *machine) Atoms(s *State) contract.Atoms {
 	return stale.If(cut) | fresh.If(!cut) | Covered.If(s.covers(s.N)) | RestoringB.If(b.restoring()) | ServingB.If(b.Phase == Ready || b.Phase == GaveUp)
 }
 
-// inTheEnd: nothing fails any more, and whoever can go on with its own work for ever does.
+// inTheEnd assumes that failures eventually stop and that every continuously enabled actor proceeds.
 func inTheEnd(writes bool, properties ...contract.LivenessProperty) *contract.Liveness {
 	never := []Action{Crash, DamageObject}
 	if !writes {
@@ -75,7 +75,7 @@ func afterRewind() *contract.Liveness {
 	return l
 }
 
-// lockInTheEnd: nobody is killed or paused any more; whoever can go on does.
+// lockInTheEnd assumes that kills and pauses eventually stop and that every enabled actor proceeds.
 func lockInTheEnd(properties ...contract.LivenessProperty) *contract.Liveness {
 	l := &contract.Liveness{
 		Atoms: atomNames, Properties: properties,
@@ -84,7 +84,7 @@ func lockInTheEnd(properties ...contract.LivenessProperty) *contract.Liveness {
 			NoteOffsets, WriteDataChunk, SendCommit, Resume),
 		Assumes: "in the end nobody is killed or paused, and leases are longer than a dump; each step of an instance that is possible again and again is taken, and everybody wants a checkpoint, always",
 	}
-	for i := range l.Fair { // who appends may find the others behind, and who judges a lease finds more to read
+	for i := range l.Fair { // an append may be disabled by lagging readers, and a lease check by unread records
 		l.Fair[i].Strong = true
 	}
 	return l
@@ -143,7 +143,7 @@ var Lives = []module.Live{
 	},
 }
 
-// ifNone: an image is made only if there is none of everything, and nobody is about it.
+// ifNone makes an image only if no image covers the whole journal and no attempt is in progress.
 func ifNone(r *Rules) {
 	r.Wants = func(s *State, i int) bool { return !s.everythingCommitted(&s.I[i]) && s.idle() }
 }

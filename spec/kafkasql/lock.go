@@ -1,7 +1,7 @@
 package kafkasql
 
-// Variant A: a lock on a coordination topic, and images in a data topic that all share.
-// The order of the log is the arbiter; what an instance has read of it may be old.
+// This file has variant A: a lock on a coordination topic, and images in a shared data topic. The log order decides
+// conflicts; an instance's view of the log may be stale.
 
 // author is an instance in one of its lives, as its records name it.
 func author(i int, n *Instance) uint8 { return uint8(i+1) | n.Life<<2 }
@@ -9,8 +9,8 @@ func author(i int, n *Instance) uint8 { return uint8(i+1) | n.Life<<2 }
 // instanceOf is the number, 1 and up, of an author.
 func instanceOf(by uint8) uint8 { return by & 3 }
 
-// say appends to the coordination topic. The last lock in the order of the log holds.
-// Whoever has read all before has read this as well.
+// say appends to the coordination topic. The last lock in log order wins. An instance that had read all earlier
+// records also reads this one.
 func (m *machine) say(s *State, n *Instance, k CoordKind, by uint8) bool {
 	if int(s.NCoord) == m.model.Unread {
 		return false
@@ -33,7 +33,7 @@ func (m *machine) say(s *State, n *Instance, k CoordKind, by uint8) bool {
 	return true
 }
 
-// fold is what a record changes in what its reader knows.
+// fold applies a record to a reader's view of the lock.
 func fold(first, holder uint8, c Coord) (uint8, uint8) {
 	switch c.Kind {
 	case Request:
@@ -50,7 +50,7 @@ func fold(first, holder uint8, c Coord) (uint8, uint8) {
 	return first, holder
 }
 
-// sendRequest: an instance wants to make a checkpoint, and knows of nobody who does.
+// sendRequest requests the lock for a checkpoint if the instance knows of no other request.
 func (m *machine) sendRequest(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.model.LockOnly && int(s.NAtts) == m.model.Attempts ||
@@ -69,7 +69,7 @@ func (m *machine) sendRequest(s *State, i int) bool {
 	return m.say(s, n, Request, author(i, n))
 }
 
-// confirmRequest: its request was the first in the order of the log. It says so again.
+// confirmRequest repeats the instance's request, which was first in log order.
 func (m *machine) confirmRequest(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.Require(ConfirmRequest, IsRequested, n.Step == Requested) ||
@@ -80,8 +80,8 @@ func (m *machine) confirmRequest(s *State, i int) bool {
 	return m.say(s, n, Request, author(i, n))
 }
 
-// sendLock: the quiet period is over. It is longer than it takes to read the topic to its
-// end, and whatever is appended meanwhile begins it again.
+// sendLock takes the lock after the quiet period. That period is longer than reading the topic to its end takes,
+// and any append restarts it.
 func (m *machine) sendLock(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.Require(SendLock, IsConfirming, n.Step == Confirming) ||
@@ -130,7 +130,7 @@ func (m *machine) observeCoord(s *State, i int) bool {
 	return true
 }
 
-// shift forgets coordination records that everybody who is up has read.
+// shift drops the coordination records that all running instances have read.
 func (m *machine) shift(s *State) {
 	read := s.NCoord
 	for i := range m.model.Instances {
@@ -151,7 +151,7 @@ func (m *machine) shift(s *State) {
 	}
 }
 
-// takesPart says whether an instance makes checkpoints.
+// takesPart reports whether an instance makes checkpoints.
 func (m *machine) takesPart(i int) bool { return !m.model.Readers || i < m.model.Up }
 
 // abort ends an attempt.
@@ -162,7 +162,7 @@ func (m *machine) abort(n *Instance) {
 	}
 }
 
-// leaseExpires: nothing was heard of who requested, or holds the lock, for too long.
+// leaseExpires expires a request or lock whose owner has been silent for too long.
 func (m *machine) leaseExpires(s *State, i int) bool {
 	n := &s.I[i]
 	by := max(n.Holder, n.FirstBy)
@@ -185,8 +185,8 @@ func (m *machine) leaseExpires(s *State, i int) bool {
 	return true
 }
 
-// refreshes says whether an author is heard of: it holds the lock, or is about to take it.
-// Who waits for another one's request says nothing.
+// refreshes reports whether an author sends refreshes: it holds the lock or is about to take it. An instance that
+// waits behind another's request sends none.
 func (m *machine) refreshes(s *State, by uint8, lock bool) bool {
 	n := &s.I[instanceOf(by)-1]
 	switch {
@@ -198,8 +198,8 @@ func (m *machine) refreshes(s *State, by uint8, lock bool) bool {
 	return m.rules.WaitersRefresh || n.FirstBy == 0 || n.FirstBy == by
 }
 
-// noteOffsets takes the instance out of traffic, and notes what it has applied and where
-// its range of the data topic begins.
+// noteOffsets takes the instance out of traffic, and records its applied offset and the start of its range in the
+// data topic.
 func (m *machine) noteOffsets(s *State, i int) bool {
 	n := &s.I[i]
 	if int(s.NAtts) == m.model.Attempts || !m.Require(NoteOffsets, IsLocked, n.Step == Locked) {
@@ -214,8 +214,8 @@ func (m *machine) noteOffsets(s *State, i int) bool {
 	return true
 }
 
-// writeDataChunk dumps half of the database: the rows, then all else. twice: the
-// acknowledgement was lost, and the record is there twice.
+// writeDataChunk dumps half of the database: first the rows, then everything else. If twice is set, the
+// acknowledgement was lost and the record is duplicated.
 func (m *machine) writeDataChunk(s *State, i int, twice bool) bool {
 	n := &s.I[i]
 	if n.Att == 0 || n.Step != Capturing && n.Step != HalfUploaded {
@@ -245,8 +245,8 @@ func (m *machine) writeDataChunk(s *State, i int, twice bool) bool {
 	return true
 }
 
-// sendCommit makes the range known, if in the order of the log the lock is still held;
-// whoever reads it sees whether it was. The instance goes back to its clients.
+// sendCommit publishes the range. It is valid if the lock is still held in log order, which every reader can check.
+// The instance then serves clients again.
 func (m *machine) sendCommit(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Att == 0 || s.NCommits == MaxCommits || !m.Require(SendCommit, IsUploaded, n.Step == Uploaded) {
@@ -264,8 +264,8 @@ func (m *machine) sendCommit(s *State, i int) bool {
 	return m.release(s, i)
 }
 
-// release appends that the lock is free. Its holder takes it so when it has read that: what
-// others asked for before is older than that.
+// release appends a release of the lock. The holder treats the lock as free only after reading that record, so that
+// it sees earlier requests first.
 func (m *machine) release(s *State, i int) bool {
 	n := &s.I[i]
 	if n.CoordPos == s.NCoord {
@@ -274,7 +274,7 @@ func (m *machine) release(s *State, i int) bool {
 	return m.say(s, n, Done, author(i, n))
 }
 
-// trimData deletes what lies before the range of the newest commit from A's data topic.
+// trimData deletes the records before the newest commit's range from A's data topic.
 func (m *machine) trimData(s *State) bool {
 	if !m.rules.TrimsData || s.NCommits == 0 {
 		return false

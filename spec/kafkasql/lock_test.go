@@ -9,11 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Whoever reads a whole round of another one, its request, the same again, its lock and its
-// commit, believes afterwards that the lock is free and asks for nothing, whatever it
-// believed before. So who is more than a round behind in the coordination topic is no
-// other than who is one behind, and what comes about in the end is shown for all if it is
-// shown for who is a round, and all but the end of the next one, behind.
+// An instance that reads another's whole round (request, confirmation, lock, commit) considers the lock free and
+// has no request, regardless of its earlier view. An instance more than a round behind in the coordination topic
+// therefore behaves like one that is a round behind. Liveness holds for any lag if it holds for a lag of one round
+// plus all but the last record of the next.
 func TestRoundForgets(t *testing.T) {
 	at := slices.IndexFunc(Models, func(m Model) bool { return m.Name == "kafkasql-a-lock" })
 	model := &Models[at]

@@ -2,10 +2,10 @@ package kafkasql
 
 import "github.com/quorate/quorate/checker/contract"
 
-// A's lock without what it is for: requests, quiet periods, leases, freezes and commits, but
-// no images and no journal. Nothing in it is counted, so that it goes on for ever.
+// This file models A's lock alone: requests, quiet periods, leases, freezes and commits, without images or journal.
+// It has no budgets, so behaviours are infinite.
 
-// lockOnly are the steps of whoever holds the lock.
+// lockOnly emits the steps of the lock's holder.
 func (m *machine) lockOnly(g *give, i int) {
 	g.by(i, NoteOffsets, 0, m.freeze(&g.t, i))
 	g.by(i, WriteDataChunk, 0, m.dump(&g.t, i))
@@ -42,9 +42,8 @@ func (m *machine) endDump(s *State, i int) bool {
 	return m.release(s, i)
 }
 
-// bury renames an author that was killed. Its lives of before are told apart from the one
-// that goes on, and not from each other: nothing that one of them wrote comes after what
-// the next one did.
+// bury renames an author that was killed. Its earlier incarnations are distinguished from the current one but not
+// from each other, since all writes of one precede those of the next.
 func (m *machine) bury(s *State, i int) {
 	live, dead := author(i, &Instance{}), author(i, &Instance{Life: 1})
 	rename := func(by *uint8) {

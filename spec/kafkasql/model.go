@@ -11,31 +11,28 @@ type Model struct {
 	Variant   Variant
 	// Instances, of which the first Up are ready in the beginning.
 	Instances, Up int
-	// Script is what clients append, in this order; the first Written are there, and applied,
-	// in the beginning.
+	// Script lists the client appends in order. The first Written of them are initially in the journal and applied.
 	Script  []Kind
 	Written int
 	// Fine: an image is copied, and uploaded, in two steps each.
 	Fine bool
 	// Attempts at checkpoints, and how many images are kept.
 	Attempts, Keep int
-	// Unread is how many records of A's coordination topic there may be that somebody has not
-	// read, at most MaxCoord.
+	// Unread is the maximum number of records in A's coordination topic that an instance has not read, at most
+	// MaxCoord.
 	Unread int
 	// Budgets.
 	Crashes, Pauses, Trims, Damages, Rewinds, Lost, Moves, Jumps, Collections, Disks, Failures uint8
-	// Recreates: a rewind may be a new topic. KeepDisk: databases survive crashes. Clients:
-	// writes are waited for. LosesUploads: damage is an upload that the store does not keep.
-	// BoundedClocks: a lease expires only if its holder has ended or is paused.
-	// JudgesService, Scheduled: the properties that ask for it are judged.
-	// Readers: instances that are not up in the beginning make no checkpoints.
+	// Recreates: a rewind may recreate the topic. KeepDisk: databases survive crashes. Clients: clients wait for
+	// their writes. LosesUploads: damage takes the form of an upload that the store does not keep. BoundedClocks: a
+	// lease expires only if its holder has ended or is paused. JudgesService, Scheduled: enable the properties that
+	// depend on them. Readers: instances that are initially down make no checkpoints.
 	Readers                                                                             bool
 	Recreates, KeepDisk, Clients, LosesUploads, BoundedClocks, JudgesService, Scheduled bool
-	// Lives is how often an instance starts, where that has to be told apart (A); 0: it need
-	// not.
+	// Lives is the number of starts of an instance, if incarnations must be distinguished (A), and otherwise 0.
 	Lives uint8
-	// LockOnly: A's lock without images and journal. Nothing is counted, and whoever is up has
-	// at most Unread records before it: others append only then.
+	// LockOnly models A's lock without images, journal or budgets. An append waits until every running instance has
+	// fewer than Unread unread records.
 	LockOnly bool
 	// Endless: clients write for ever, as fast as others read.
 	Endless bool

@@ -292,7 +292,7 @@ func withoutCounter(db DB) DB {
 	return db
 }
 
-// acceptAll installs whatever was fetched.
+// acceptAll installs the fetched data without validation.
 func acceptAll(*State, *Instance, Commit) bool { return true }
 
 // acceptFenced tries commits whose author had lost the lock, too.
@@ -304,7 +304,7 @@ func acceptFenced(r *Rules) {
 	}
 }
 
-// eligible is the clean rule with another idea of what an image of this journal is.
+// eligible returns the unmutated rule with a different test of an image's lineage.
 func eligible(lineage func(s *State, a *Attempt) bool) func(s *State, n *Instance, c Commit) bool {
 	return func(s *State, n *Instance, c Commit) bool {
 		a := &s.Atts[c.Att-1]
@@ -316,7 +316,7 @@ func lineageByOffset(s *State, a *Attempt) bool {
 	return a.Off <= s.N && (a.Off == 0 || s.J[a.Off-1].Epoch == a.Epoch)
 }
 
-// eligibleBelowStart does not ask whether what follows an image is there.
+// eligibleBelowStart does not check that the records after an image still exist.
 func eligibleBelowStart(s *State, n *Instance, c Commit) bool {
 	a := &s.Atts[c.Att-1]
 	return s.lineage(a.Journal, a.Off, a.Epoch) && a.Img.Schema <= n.Version
@@ -340,13 +340,13 @@ func trimToLast(s *State) uint8 {
 	return s.Atts[s.Commits[s.NCommits-1].Att-1].Off
 }
 
-// collectsOld deletes an image as soon as there are better ones, whoever restores it.
+// collectsOld deletes an image as soon as better ones exist, even during its restore.
 func collectsOld(s *State, key uint8) bool {
 	list, count := s.kept(1)
 	return count == 1 && list[0].Key != key && s.Atts[list[0].Att-1].Off >= s.Atts[key-1].Off
 }
 
-// abandoned says whether no commit names an object, and nobody who is awake works on it.
+// abandoned reports whether no commit names an object and no unpaused instance works on it.
 func (s *State) abandoned(key uint8) bool {
 	for i := range s.I {
 		if n := &s.I[i]; n.up() && n.Att == key && n.Paused == 0 {

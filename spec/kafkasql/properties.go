@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Properties: what must hold first, then what must be reached.
+// Properties: invariants first, then reachability properties.
 const (
 	RestoredIsReplay contract.Props = 1 << iota
 	ServingIsReplay
@@ -185,7 +185,7 @@ func (m *machine) checkReady(s *State, n *Instance) (bad contract.Props) {
 	return bad
 }
 
-// showsAcked says whether an instance has the rows that it acknowledged since the last delete.
+// showsAcked reports whether an instance has the rows that it acknowledged since the last delete.
 func (s *State) showsAcked(n *Instance) bool {
 	for off := int(min(n.Pos, s.N)) - 1; n.Acked != 0 && off >= 0 && s.J[off].Kind != Delete; off-- {
 		if r := s.J[off]; n.Acked>>off&1 == 1 && r.Kind != Touch && !slices.Contains(n.DB.Rows[:], r.Number) {
@@ -195,7 +195,7 @@ func (s *State) showsAcked(n *Instance) bool {
 	return true
 }
 
-// recoverable says whether some image can be restored, and all behind it is there.
+// recoverable reports whether some image can be restored and all later records exist.
 func (s *State) recoverable() bool {
 	for _, c := range s.Commits[:s.NCommits] {
 		if c.Att != 0 && s.usable(c) {
@@ -214,7 +214,7 @@ func (m *machine) somebodyServes(s *State) bool {
 	return false
 }
 
-// suits says whether an image can be used by a version of the program.
+// suits reports whether a version of the program can use an image.
 func (s *State) suits(version uint8) bool {
 	for _, c := range s.Commits[:s.NCommits] {
 		if c.Att != 0 && s.usable(c) && s.Atts[c.Att-1].Img.Schema <= version {
@@ -224,7 +224,7 @@ func (s *State) suits(version uint8) bool {
 	return false
 }
 
-// everythingCommitted says whether an image that can be had has all that an instance has.
+// everythingCommitted reports whether an available image covers everything that an instance has applied.
 func (s *State) everythingCommitted(n *Instance) bool {
 	for _, c := range s.Commits[:s.NCommits] {
 		if c.Att != 0 && s.usable(c) && s.Atts[c.Att-1].Off >= n.DB.Off {

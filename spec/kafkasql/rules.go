@@ -19,12 +19,12 @@ type Rules struct {
 	// BlocksApply: nothing is applied while an image is copied. CopiesAtEnd: the copy shows
 	// the database as it is when it ends, not as it was when it began.
 	BlocksApply, CopiesAtEnd bool
-	// Noted is the offset that goes with an image: img is the copy, begun and ended are what
-	// the instance had applied when the copy began and ended.
+	// Noted returns the offset to record with an image. img is the copy; begun and ended are the instance's applied
+	// offsets when the copy began and ended.
 	Noted func(img *DB, begun, ended uint8) uint8
-	// Image is what of a database gets into an image.
+	// Image returns the part of a database that an image contains.
 	Image func(db DB) DB
-	// Stamp is what an instance adds to rows that the record does not say.
+	// Stamp returns the value that an instance adds to rows besides the record's data.
 	Stamp func(i int) uint8
 	// Key is where an attempt uploads to, 1 and up.
 	Key func(s *State, att uint8) uint8
@@ -34,7 +34,7 @@ type Rules struct {
 	VerifiesUpload bool
 	// Tags: chunks of A's data topic name their attempt.
 	Tags bool
-	// CommitAfterLoss: whoever has read that it lost the lock commits nevertheless (A).
+	// CommitAfterLoss lets an instance commit after reading that it lost the lock (A).
 	CommitAfterLoss bool
 	// AbortsOnRequest: the holder aborts on any foreign request, not on a foreign lock.
 	AbortsOnRequest bool
@@ -43,39 +43,38 @@ type Rules struct {
 	// KeepsAsking: when the request that was first expires, one that is in the log goes on as
 	// the first, and is not withdrawn (A).
 	KeepsAsking bool
-	// WaitersRefresh: who waits behind another request keeps its own from expiring (A).
+	// WaitersRefresh lets an instance that waits behind another request refresh its own (A).
 	WaitersRefresh bool
 	// Unfreezes: an attempt that is aborted gives the instance back to its clients.
 	Unfreezes bool
 	// FreezeHolds: a frozen instance applies nothing.
 	FreezeHolds bool
-	// JudgesAtEnd: a lease is judged by who has read the coordination topic to its end.
+	// JudgesAtEnd lets an instance expire a lease only after reading the coordination topic to its end.
 	JudgesAtEnd bool
-	// LocksExpire: a lock expires if nothing is heard of its holder. ForgetsOld: one that was
-	// read at a start does not count at all. TrustsSilence: who has not read a refresh takes it that there
-	// is none.
+	// LocksExpire: a lock expires if its holder is silent. ForgetsOld: a lock read at a start is ignored.
+	// TrustsSilence: an instance that has not read a refresh assumes that there is none.
 	LocksExpire, ForgetsOld, TrustsSilence bool
 
-	// Visible is what an instance knows of the commits before the end that it fixed.
+	// Visible reports whether an instance sees a commit before the end that it fixed.
 	Visible func(s *State, n *Instance, c int) bool
 	// Eligible: a commit may be tried. Better: x is tried before y.
 	Eligible func(s *State, n *Instance, c Commit) bool
 	Better   func(s *State, x, y int) bool
-	// Accepts judges what was fetched of an image.
+	// Accepts validates a fetched image.
 	Accepts func(s *State, n *Instance, c Commit) bool
 	// FallsBack: after a commit that was rejected the next one is tried.
 	FallsBack bool
-	// Guesses: without an image whatever is left of the journal is replayed.
+	// Guesses replays the remaining journal if there is no image.
 	Guesses bool
 	// Resume is the offset from which the journal is read after a restore.
 	Resume func(off uint8) uint8
-	// Resets: whoever reads below the start of the journal goes on at its start.
+	// Resets moves a reader below the start of the journal to that start.
 	Resets bool
 	// InPlace: a restore writes into the live database.
 	InPlace bool
-	// ReusesLocal: what is on the disk of an instance counts.
+	// ReusesLocal reports whether an instance may use the database on its disk.
 	ReusesLocal func(s *State, db *DB) bool
-	// End is what an instance has to have applied to be ready.
+	// End returns the offset that an instance must apply to be ready.
 	End func(s *State, n *Instance) uint8
 
 	// CachedEnd: the end of the journal is one from before the start.
@@ -113,7 +112,7 @@ type Rules struct {
 
 	// PublishesNull: a capture that takes too long is published like one that has ended.
 	PublishesNull bool
-	// ProbeKills: whoever is out of traffic is taken for dead (A).
+	// ProbeKills treats an instance that is out of traffic as dead (A).
 	ProbeKills bool
 }
 
@@ -159,21 +158,19 @@ func CleanRules(v Variant, keep int) *Rules {
 	return r
 }
 
-// usable says whether an image can be restored by somebody who starts now, whatever the
-// version of its program.
+// usable reports whether an instance of any version that starts now can restore an image.
 func (s *State) usable(c Commit) bool {
 	a := &s.Atts[c.Att-1]
 	return c.Fenced == 0 && s.available(c) && s.lineage(a.Journal, a.Off, a.Epoch) && a.Off >= s.LogStart
 }
 
-// kept are the images with the greatest offsets, as many as are kept, that were read again
-// just now and are what their commits say.
+// kept returns the keep images with the greatest offsets that were just read back and match their commits.
 func (s *State) kept(keep int) ([MaxCommits]Commit, int) {
 	return s.best(keep, func(int) bool { return true })
 }
 
-// settled are the same of those that everybody knows who is restoring: a grace period is
-// longer than a restore, unless the instance was paused.
+// settled is like kept, for the images that all restoring instances know. A grace period is longer than a restore,
+// unless the instance was paused.
 func (s *State) settled(keep int) ([MaxCommits]Commit, int) { return s.best(keep, s.knownToAll) }
 
 func (s *State) best(keep int, of func(commit int) bool) (list [MaxCommits]Commit, count int) {
@@ -201,8 +198,8 @@ func (s *State) best(keep int, of func(commit int) bool) (list [MaxCommits]Commi
 	return list, min(count, keep)
 }
 
-// knownToAll says whether everybody who is restoring, and was not paused, fixed the end of
-// the checkpoints after a commit.
+// knownToAll reports whether every restoring instance that was not paused fixed the end of the checkpoints after a
+// commit.
 func (s *State) knownToAll(commit int) bool {
 	for i := range s.I {
 		if n := &s.I[i]; n.restoring() && n.Lagged == 0 && int(n.CkEnd) <= commit {
@@ -221,10 +218,9 @@ func (s *State) trimTo(keep int) uint8 {
 	return s.Atts[list[count-1].Att-1].Off
 }
 
-// garbage says whether an object is of no use: it is not one of those that are kept, and
-// as many as are kept have greater offsets, or the same. The key of an object has the
-// offset, so this is known of one that was never committed as well. It says nothing of who
-// uploads it, and needs no clock for that: a commit that comes late is never chosen.
+// garbage reports whether an object can be deleted: it is not kept, and keep images have the same or greater
+// offsets. An object's key contains its offset, so this also applies to objects that were never committed. It needs
+// no knowledge of the uploader and no clock, because a late commit is never chosen.
 func (s *State) garbage(keep int, key uint8) bool {
 	list, count := s.settled(keep)
 	for _, c := range list[:count] {

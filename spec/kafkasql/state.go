@@ -11,7 +11,7 @@ const (
 	MaxData      = 6
 )
 
-// Kind is what a journal record is.
+// Kind is the type of a journal record.
 type Kind uint8
 
 // Kinds of records.
@@ -35,9 +35,8 @@ type Record struct {
 	Number, Epoch, By uint8
 }
 
-// DB is the database of an instance, or an image of one: rows by id, the counter that the
-// next id comes from, and what it says of itself, written in the transaction of every
-// operation.
+// DB is the database of an instance, or an image of one: the rows by id, the counter for the next id, and the
+// metadata that each operation's transaction writes.
 type DB struct {
 	Off, Epoch, Journal uint8
 	Counter             uint8
@@ -103,13 +102,13 @@ type Instance struct {
 	// Pos is the offset that it reads next. Applied is 1 between an operation and its
 	// offset row, or between two records out of order: mutations.
 	Pos, Applied uint8
-	// End and CkEnd are the ends of journal and checkpoints that it fixed when it
-	// started; Tried are commits that it rejected, Cand is 1 and up for the one chosen,
-	// First and Second the images whose halves it has fetched, Bad what is wrong with them.
+	// End and CkEnd are the ends of the journal and the checkpoints, fixed at the start. Tried is the set of
+	// rejected commits, and Cand the chosen one, counted from 1. First and Second are the images whose halves were
+	// fetched, and Bad their damage.
 	End, CkEnd, Tried, Cand, First, Second, Bad uint8
 	// Must is a ghost: the end of the journal when it started.
 	Must uint8
-	// Cut is a ghost: it has applied what the journal has lost.
+	// Cut is a ghost: the instance has applied records that the journal lost.
 	Cut uint8
 
 	// Att is its attempt, 1 and up, Begun its offset when that began.
@@ -126,12 +125,12 @@ type Instance struct {
 	// journal from before a crash: a mutation.
 	Unregistered, Seen uint8
 
-	// What it knows of A's coordination topic: it has read up to CoordPos, the first
-	// request is that of FirstBy, the lock that of Holder.
+	// The instance's view of A's coordination topic: it has read up to CoordPos, FirstBy made the first request,
+	// and Holder holds the lock.
 	CoordPos, FirstBy, Holder uint8
 }
 
-// Attempt is an image as it was captured, and what is noted of it.
+// Attempt is a captured image with its recorded attributes.
 type Attempt struct {
 	By                  uint8 // 1 and up
 	Img                 DB
@@ -147,10 +146,10 @@ type Commit struct {
 	Fenced uint8
 }
 
-// Object is what the store has under a key: the images that its halves are of.
+// Object is the value of a key in the store: the images that its halves come from.
 type Object struct{ First, Second, Bad, Gone uint8 }
 
-// CoordKind is what a record of A's coordination topic says.
+// CoordKind is the type of a record in A's coordination topic.
 type CoordKind uint8
 
 // Kinds of coordination records.
@@ -181,10 +180,10 @@ type State struct {
 	Commits          [MaxCommits]Commit
 	NCommits         uint8
 	Objects          [MaxAttempts]Object
-	Coord            [MaxCoord]Coord // what somebody has not read yet
+	Coord            [MaxCoord]Coord // records that some instance has not read
 	NCoord           uint8
-	CoordHolder      uint8 // who holds the lock, in the order of the log
-	OldFirst         uint8 // what the records that all have read amount to
+	CoordHolder      uint8 // the lock's holder in log order
+	OldFirst         uint8 // the effect of the records that all have read
 	OldHolder        uint8
 	Data             [MaxData]uint8 // A's data topic: image and half, packed
 	NData, DataStart uint8
@@ -198,28 +197,28 @@ type State struct {
 	Unused                                                                                   [pad]uint8
 }
 
-// lineage says whether something that has applied the journal up to an offset, the last
-// record of which is of an epoch, is a prefix of the journal as it is.
+// lineage reports whether a state that applied the journal up to an offset, with a last record of the given epoch,
+// is a prefix of the current journal.
 func (s *State) lineage(journal, off, epoch uint8) bool {
 	return journal == s.Journal && off <= s.N && (off == 0 || s.J[off-1].Epoch == epoch)
 }
 
-// up says whether there is a process.
+// up reports whether the process is running.
 func (n *Instance) up() bool { return n.Phase != Down && n.Phase != GaveUp }
 
-// reading says whether a process follows the journal.
+// reading reports whether the process is reading the journal.
 func (n *Instance) reading() bool { return n.Phase == Replaying || n.Phase == Ready }
 
-// restoring says whether a process is between its start and being ready.
+// restoring reports whether the process has started but is not ready.
 func (n *Instance) restoring() bool { return n.up() && n.Phase != Ready }
 
-// intact says whether the store has all of an image under the key of a commit.
+// intact reports whether the store has the whole image under the key of a commit.
 func (s *State) intact(c Commit) bool {
 	o := s.Objects[c.Key-1]
 	return o.First == c.Att && o.Second == c.Att && o.Bad == 0 && o.Gone == 0
 }
 
-// committed says whether a commit names an image.
+// committed reports whether a commit names an image.
 func (s *State) committed(att uint8) bool {
 	for _, c := range s.Commits[:s.NCommits] {
 		if c.Att == att {

@@ -373,7 +373,7 @@ func (m *machine) others(g *give) {
 	}
 }
 
-// formatStep says what a step does.
+// formatStep describes a step.
 func (m *machine) formatStep(_ int, i contract.Instance) string {
 	a, arg := Action(i.Action), i.Args
 	lost := func(text string) string {

@@ -1,6 +1,6 @@
 package kafkasqlc
 
-// start begins a life. The database is empty; what is on the disk stays.
+// start begins an incarnation. The database is empty; the files on disk remain.
 func (m *machine) start(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Phase != Down {
@@ -46,8 +46,8 @@ func (m *machine) bootstrap(s *State, i int) bool {
 	return true
 }
 
-// reads says whether there is a record for an instance. Its consumer begins at the earliest
-// one there is, and again where that is deleted under it.
+// reads reports whether an instance has a record to read. Its consumer starts at the earliest record, and resets to
+// it if its position is deleted.
 func (s *State) reads(n *Instance) bool {
 	n.Pos = max(n.Pos, s.LogStart)
 	return (n.Phase == Booted || n.Phase == Ready) && n.Pos < s.N
@@ -147,8 +147,7 @@ func (m *machine) appendSnapshotRecord(s *State, i int, id uint8) bool {
 	return true
 }
 
-// waiterTimeout: the request has waited too long, and goes. What it would have made known
-// nobody does.
+// waiterTimeout removes a request that has waited too long. Its snapshot is then never announced.
 func (m *machine) waiterTimeout(s *State, i int, id uint8) bool {
 	n := &s.I[i]
 	if !m.rules.TimesOut || n.Waits>>id&1 == 0 {
@@ -178,8 +177,8 @@ func (m *machine) loseDisk(s *State, i int) bool {
 	return true
 }
 
-// retentionByTime deletes the oldest record that there is; a slow one, what everybody who is up
-// has read.
+// retentionByTime deletes the oldest record. Slow retention deletes only records that all running instances have
+// read.
 func (m *machine) retentionByTime(s *State) bool {
 	if !m.rules.ExpiresByTime || s.LogStart == s.N {
 		return false

@@ -6,7 +6,7 @@ func mutation(id, title, source, story, property string, steps int, override fun
 	return module.Bug(id, title, source, story, "kafkasqlc", property, steps, override)
 }
 
-// Mutations are the gaps of C, and what could be got wrong about its markers.
+// Mutations lists the gaps of C and possible mistakes in its markers.
 var Mutations = []module.Mutated[Rules]{
 	mutation("marker-expired", "the marker of the snapshot that was restored is deleted by age", "",
 		"A restores its file and looks for the file's marker from the beginning of the journal, to throw away what it has. The marker is deleted: A throws away all that there is, its own marker, which would make it ready, and all that will come. Nobody is told.",

@@ -2,7 +2,7 @@ package kafkasqlc
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Properties: what must hold first, then what must be reached.
+// Properties: invariants first, then reachability properties.
 const (
 	RestoredIsReplay contract.Props = 1 << iota
 	NoHole
@@ -55,7 +55,7 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 	return bad
 }
 
-// judge gives the properties that a step breaks and reaches.
+// judge returns the properties that a step violates and reaches.
 func (m *machine) judge(a Action, p int, s, t *State) (bad, reached contract.Props) {
 	if p < 0 || p >= m.model.Instances {
 		return 0, 0

@@ -7,7 +7,7 @@ const (
 	MaxSnapshots = 3
 )
 
-// Kind is what a journal record is.
+// Kind is the type of a journal record.
 type Kind uint8
 
 // Kinds of records.
@@ -17,7 +17,7 @@ const (
 	Operation
 	// Marker asks for a snapshot; Number is the snapshot.
 	Marker
-	// Boot is appended by who starts; Number is its author.
+	// Boot is appended by a starting instance; Number is its author.
 	Boot
 )
 
@@ -51,7 +51,7 @@ func (p Phase) String() string { return phaseNames[p] }
 type Instance struct {
 	Phase Phase
 	Life  uint8
-	// Pos is what it reads next, Skip the snapshot whose marker it looks for, 0 for none.
+	// Pos is the next offset to read. Skip is the snapshot whose marker the instance seeks, or 0.
 	Pos, Skip uint8
 	// Has is the database: the offsets of the operations in it, bit by bit.
 	Has uint8
@@ -67,8 +67,8 @@ type State struct {
 	J           [MaxJournal]Record
 	N, LogStart uint8
 	I           [MaxInstances]Instance
-	// Image is what a snapshot has, Asked how many were asked for, Topic the records of
-	// the snapshots topic.
+	// Image holds the contents of each snapshot, Asked the number requested, and Topic the records of the snapshots
+	// topic.
 	Image   [MaxSnapshots]uint8
 	Asked   uint8
 	Topic   [MaxSnapshots]uint8
@@ -93,7 +93,7 @@ func (s *State) operations(before uint8) (bits uint8) {
 	return bits
 }
 
-// ahead says whether a record is still to be read from an offset on.
+// ahead reports whether a record is at or after an offset.
 func (s *State) ahead(from uint8, r Record) bool {
 	for off := max(from, s.LogStart); off < s.N; off++ {
 		if s.J[off] == r {

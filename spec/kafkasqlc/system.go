@@ -53,12 +53,12 @@ var boundNames = []string{"journal", "snapshots", "crashes", "expired records", 
 
 // Rules are the decisions of C that are gaps, by name, each taken so that it holds.
 type Rules struct {
-	// ExpiresByTime: records of the journal are deleted when they are old.
-	// ExpiresUnread: also such as who is up has not read.
+	// ExpiresByTime: old journal records are deleted. ExpiresUnread: even those that a running instance has not
+	// read.
 	ExpiresByTime, ExpiresUnread bool
 	// TwoAtOnce: an instance may be asked for another snapshot before it has made the one.
 	TwoAtOnce bool
-	// TimesOut: who waits for a snapshot goes when it has taken too long.
+	// TimesOut: a request for a snapshot is removed if it waits too long.
 	TimesOut bool
 	// AnyBoot: the marker of any instance that starts makes one ready.
 	AnyBoot bool
@@ -246,7 +246,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 	return fields
 }
 
-// InstanceView is what a predicate of find sees.
+// InstanceView is an instance as a predicate of find sees it.
 type InstanceView struct {
 	ID    string `expr:"id"`
 	Phase string `expr:"phase"`

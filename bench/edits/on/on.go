@@ -1,5 +1,4 @@
-// Package on says which edit is in force. Only edited copies of sources, as bench/edits
-// builds them, ask for it.
+// Package on selects the active edit. Only the edited copies of sources that bench/edits builds import it.
 package on
 
 import (
@@ -7,15 +6,15 @@ import (
 	"strconv"
 )
 
-// Edit is the number of the edit in force, 0 if none is.
+// Edit is the number of the active edit, or 0.
 var Edit int
 
-// Variable of the environment has the edit for programs that are told it in no other way: tests.
+// Variable is the environment variable that selects the edit in tests.
 const Variable = "QUORATE_EDIT"
 
 func init() { Edit, _ = strconv.Atoi(os.Getenv(Variable)) }
 
-// Met, unless it is nil, is told which edits stand in functions that are called.
+// Met, if not nil, collects the edits in functions that are called.
 var Met map[int]bool
 
 // Spec is the specification of the model that was made last. Beside, unless it is nil, is shown each
@@ -28,7 +27,7 @@ var (
 // turns counts turns of loops since an edited function began.
 var turns int
 
-// Begin says whether one of the edits from lo to hi is in force.
+// Begin reports whether one of the edits from lo to hi is active.
 func Begin(lo, hi int) bool {
 	if Met != nil {
 		for i := lo; i <= hi && !Met[lo]; i++ {

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/checker"
 )
 
-// QuorateResult is what a run of `quorate check -json` found.
+// QuorateResult is the result of `quorate check -json`.
 type QuorateResult struct {
 	Run
 	checker.Result

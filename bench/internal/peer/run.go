@@ -1,5 +1,4 @@
-// Package peer runs other model checkers as processes and reads what they print, so
-// that they can be compared with ours.
+// Package peer runs other model checkers as processes and parses their output, for comparisons.
 package peer
 
 import (
@@ -15,20 +14,19 @@ import (
 
 // Run is a process that has ended.
 type Run struct {
-	// Output is what it wrote, standard error included.
+	// Output is the process's standard output and standard error.
 	Output string
 	// Exit is its exit code.
 	Exit int
 	// Seconds it took by the clock, CPU seconds of all its threads.
 	Seconds, CPU float64
-	// PeakRSS is its largest resident set in bytes, 0 where the system does not tell.
-	// It counts from the moment of the fork, so it is never less than what this
-	// process held then.
+	// PeakRSS is the largest resident set in bytes, or 0 if the system does not report it. It counts from the fork,
+	// so it is at least this process's size at that time.
 	PeakRSS int64
 }
 
-// Do runs a command in a directory and waits for its end. An exit code other than 0
-// is no error: checkers tell their verdict by it.
+// Do runs a command in a directory and waits for it. A non-zero exit code is not an error, because checkers use it
+// for their verdict.
 func Do(ctx context.Context, dir, name string, args ...string) (*Run, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir

@@ -19,7 +19,7 @@ type TLC struct {
 	Workers int
 }
 
-// TLCResult is what a run of TLC found.
+// TLCResult is the result of a run of TLC.
 type TLCResult struct {
 	Run
 	// Distinct and Generated count states; initial states are generated too.
