@@ -57,7 +57,7 @@ reported), with 1 if it is rejected, and with 3 if there is no verdict.`,
 				logs.MaxCandidates = limit
 				return f.validateLogs(cmd, model, files, logs)
 			}
-			if err := refuseFlags(cmd, "an ITF trace", "hidden", "stutter", "skew"); err != nil {
+			if err := refuseFlags(cmd, "an ITF trace", "hidden", "stutter", "ignore", "skew"); err != nil {
 				return err
 			}
 			text, err := readAllText(files[0], args[0], maxITF)
@@ -90,6 +90,7 @@ reported), with 1 if it is rejected, and with 3 if there is no verdict.`,
 	cmd.Flags().StringSliceVar(&variables, "vars", nil, "the variables to compare (default: all that the trace has)")
 	cmd.Flags().BoolVar(&ignoreActions, "ignore-actions", false, "compare only variables, not the actions that the trace names")
 	cmd.Flags().StringSliceVar(&logs.Hidden, "hidden", nil, "for logs: actions that may happen without a line")
+	cmd.Flags().StringSliceVar(&logs.Ignore, "ignore", nil, "for logs: unknown messages and attributes that are not misspellings")
 	cmd.Flags().StringSliceVar(&logs.Stutter, "stutter", nil, "for logs: messages that report the state without a step")
 	cmd.Flags().DurationVar(&logs.Skew, "skew", 0, "for several logs: how far their timestamps may be off")
 	cmd.Flags().IntVar(&limit, "max-states", 100_000, "give up, with exit code 3, if more states of the model fit one of the trace")

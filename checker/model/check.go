@@ -22,8 +22,8 @@ type Result struct {
 }
 
 // Check explores the model and checks all of its properties. It uses a declared symmetry for safety.
-// The error is nil only if every property holds and every goal is reached. The result is nil if
-// the model could not be explored.
+// The error is nil only if every property holds, every goal is reached and every action is taken. The
+// result is nil if the model could not be explored.
 func (m *Model[S]) Check(opt checker.Options) (*Result, error) {
 	d := m.definition()
 	if err := d.Build(); err != nil {
@@ -53,9 +53,25 @@ func check(s module.Subject, symmetric, live bool, opt checker.Options) (_ *Resu
 	case status != checker.Holds:
 		return r, fmt.Errorf("model %s has no verdict: the search ended at a limit", name)
 	case len(never) > 0:
-		return r, fmt.Errorf("model %s never reaches %s", name, strings.Join(never, ", "))
+		r.Safety.Vacuity = "never reaches " + strings.Join(never, ", ")
+	case len(r.Safety.Properties) == 0 && !live:
+		r.Safety.Vacuity = "has no property: add one, for example with Invariant"
+	case len(untaken(r.Safety)) > 0:
+		r.Safety.Vacuity = "never takes " + strings.Join(untaken(r.Safety), ", ") + ": check the guards, or define an action only for the constants that enable it"
+	default:
+		return r, nil
 	}
-	return r, nil
+	r.Safety.Status, r.Safety.Vacuity = report.Vacuous, "model "+name+" "+r.Safety.Vacuity
+	return r, errors.New(r.Safety.Vacuity)
+}
+
+func untaken(r *checker.Result) (names []string) {
+	for _, a := range r.Actions {
+		if a.Fired == 0 {
+			names = append(names, a.Name)
+		}
+	}
+	return names
 }
 
 func (r *Result) String() string {

@@ -45,6 +45,7 @@ func Example() {
 
 func states[S any](t testing.TB, m *model.Model[S]) int {
 	t.Helper()
+	m.Reachable("Any", func(*S) bool { return true })
 	r, err := m.Check(checker.Options{})
 	require.NoError(t, err, "%v", r)
 	return int(r.Safety.Distinct)
@@ -90,7 +91,9 @@ func TestOrdinaryValues(t *testing.T) {
 	m.Action("Grow", func(s *nested) bool { s.text += strings.Repeat("x", 200); return len(s.text) <= 800 })
 	model.Action(m, "Add", []string{"a", "b", "c"}, func(s *nested, x string) bool { return s.sets[0].Add(x) })
 	m.Invariant("Clean", func(s *nested) bool { return len(s.lists) == 0 && !s.sets[0].Has("x") })
-	require.Equal(t, 5*8, states(t, m))
+	r, err := m.Check(checker.Options{})
+	require.ErrorContains(t, err, "never takes Spoil")
+	require.EqualValues(t, 5*8, r.Safety.Distinct)
 }
 
 type ring struct {

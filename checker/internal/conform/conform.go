@@ -63,6 +63,8 @@ type Log struct {
 
 // Options configure a validation.
 type Options struct {
+	// Ignore lists unknown messages and attributes that are not misspellings.
+	Ignore []string
 	// Hidden are actions that may happen at any time without an event.
 	Hidden []string
 	// Stutter are messages that report the state without taking a step.
@@ -148,7 +150,7 @@ func Run(ctx context.Context, s Subject, logs []Log, o Options) (*Result, error)
 		case ended && r.result.Events == 0:
 			return nil, fmt.Errorf("no line of the log is an event: its \"msg\" must be one of %q", s.Actions())
 		case ended:
-			return r.finish(Accepted), nil
+			return r.checkSpelling(r.finish(Accepted), names.used), nil
 		case len(r.next) == 0:
 			r.result.Explanation = r.explain(candidates)
 			return r.finish(Rejected), nil

@@ -35,10 +35,11 @@ type attribute struct {
 type messages struct {
 	exact, folded map[string]int
 	skipped       map[string]int
+	used          []bool // by action
 }
 
 func newMessages(actions, stutter []string, skipped map[string]int) (*messages, error) {
-	m := &messages{map[string]int{}, map[string]int{}, skipped}
+	m := &messages{map[string]int{}, map[string]int{}, skipped, make([]bool, len(actions))}
 	for i, name := range actions {
 		m.exact[name], m.folded[value.Fold(name)] = i, i
 	}
@@ -61,6 +62,8 @@ func (m *messages) action(message string) (int, bool) {
 			message = "(others)"
 		}
 		m.skipped[message]++
+	} else if action != Stutter {
+		m.used[action] = true
 	}
 	return action, ok
 }

@@ -144,10 +144,15 @@ func (l *logSubject[S]) Compare(key string, logged gjson.Result) (known, equal b
 }
 
 func (l *logSubject[S]) Value(key string) string {
-	if v := l.getter(key)(); v.IsValid() {
-		return value.Format(v)
+	v := l.getter(key)()
+	if !v.IsValid() {
+		return "nothing"
 	}
-	return "nothing"
+	text := value.Format(v)
+	if body := l.ofBody(key); body != nil && value.Format(body()) != text {
+		text += " in the state (log the message's field inside the group body)"
+	}
+	return text
 }
 
 func (l *logSubject[S]) getter(key string) func() reflect.Value {
@@ -202,15 +207,42 @@ func (l *logSubject[S]) ofState(key string) func() reflect.Value {
 		if value.IndexedBy(f) != actorType || l.rule == nil || !l.rule.actors {
 			continue
 		}
-		if f.Index[0] == named {
-			return func() reflect.Value { return field.Index(l.step.Actor) }
-		} else if i := value.FieldIndex(f.Type.Elem(), key); i >= 0 {
-			return func() reflect.Value { return value.Field(field.Index(l.step.Actor), i) }
+		i := value.FieldIndex(f.Type.Elem(), key)
+		if f.Index[0] != named && i < 0 {
+			continue
+		}
+		body := l.ofBody(key)
+		return func() reflect.Value {
+			switch has := l.step.Actor < field.Len(); {
+			case has && f.Index[0] == named:
+				return field.Index(l.step.Actor)
+			case has:
+				return value.Field(field.Index(l.step.Actor), i)
+			case body != nil:
+				return body()
+			}
+			return reflect.Value{}
 		}
 	}
 	if named < 0 {
-		return nil
+		return l.ofBody(key)
 	}
 	field := value.Field(state, named)
 	return func() reflect.Value { return field }
+}
+
+// ofBody resolves a key that names a field of the received message.
+func (l *logSubject[S]) ofBody(key string) func() reflect.Value {
+	if l.rule == nil || l.rule.Type() == nil || !l.rule.actors {
+		return nil
+	}
+	body := value.FieldIndex(l.rule.typ, "body")
+	if body < 0 {
+		return nil
+	}
+	i := value.FieldIndex(l.rule.typ.Field(body).Type, key)
+	if i < 0 {
+		return nil
+	}
+	return func() reflect.Value { return value.Field(value.Field(l.argument(), body), i) }
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Check explores a model, and fails the test with a counterexample unless every property holds and
-// every goal is reached. It gives up shortly before the test's deadline.
+// Check explores a model, and fails the test with a counterexample unless every property holds,
+// every goal is reached and every action is taken. It gives up shortly before the test's deadline.
 func Check[S any](t testing.TB, m *model.Model[S]) *model.Result {
 	t.Helper()
 	ctx, cancel := contextOf(t)
@@ -67,9 +67,11 @@ func definition[S any](t testing.TB, m *model.Model[S]) *machine.Definition[S] {
 //   - the step's argument ("arg", or the name of its type), a field of it, or its "actor";
 //   - a view of the state after the step;
 //   - the acting actor's element of a field with the tag by=Actor, or a field of that element;
-//   - a field of the state after the step.
+//   - a field of the state after the step;
+//   - a field of the received message, which the group "body" names unambiguously.
 //
-// What an event leaves out may be anything. The model's bounds do not apply, but its invariants and
+// If an unknown message or attribute is one letter away from a name that the log never uses, there is
+// no verdict. Values that an event omits are unconstrained. The model's bounds do not apply, but its invariants and
 // step invariants do.
 // A single log may instead be a trace in the Informal Trace Format, of at most 64 MiB.
 type Logs struct {
@@ -79,6 +81,8 @@ type Logs struct {
 	Hidden []string
 	// Stutter are messages that report the state without taking a step.
 	Stutter []string
+	// Ignore lists unknown messages and attributes that are not misspellings.
+	Ignore []string
 	// Skew is how far the timestamps of different logs may be off. Events that are closer than that
 	// may have happened in any order.
 	Skew time.Duration
@@ -124,7 +128,7 @@ func Validate[S any](ctx context.Context, m *model.Model[S], logs Logs) (string,
 	for i, r := range logs.Readers {
 		all = append(all, conform.Log{Name: fmt.Sprint("log", i+1), Reader: r})
 	}
-	o := conform.Options{Hidden: logs.Hidden, Stutter: logs.Stutter, Skew: logs.Skew, MaxCandidates: logs.MaxCandidates}
+	o := conform.Options{Hidden: logs.Hidden, Stutter: logs.Stutter, Ignore: logs.Ignore, Skew: logs.Skew, MaxCandidates: logs.MaxCandidates}
 	if len(all) == 1 && conform.IsTrace(&all[0]) {
 		return replay(ctx, d.Subject(0, 0), all[0], o)
 	}

@@ -61,6 +61,16 @@ func TestFailures(t *testing.T) {
 		"panic: boom": func(t testing.TB) {
 			modeltest.Drive(t, m, func(r *modeltest.Run[jobs.State]) { stack(r); r.On("Take", func() { panic("boom") }) })
 		},
+		"never takes Drop": func(t testing.TB) {
+			m := jobs.Model()
+			m.Action("Drop", func(s *jobs.State) bool { return len(s.Queue) > 2 })
+			modeltest.Check(t, m)
+		},
+		"has no property": func(t testing.TB) {
+			m := model.New("bit", false)
+			m.Action("Flip", func(s *bool) bool { *s = !*s; return true })
+			modeltest.Check(t, m)
+		},
 		"Put(a)": func(t testing.TB) {
 			m := jobs.Model()
 			m.Invariant("Empty", func(s *jobs.State) bool { return len(s.Queue) == 0 })
@@ -137,5 +147,31 @@ func TestRejectedSteps(t *testing.T) {
 		report, err := modeltest.Validate(t.Context(), m, modeltest.Logs{Readers: []io.Reader{strings.NewReader(log)}})
 		require.ErrorIs(t, err, modeltest.ErrRejected)
 		require.Contains(t, report, want)
+	}
+}
+
+// The store is an actor without an element in Token, and the message has a field of the same name.
+func TestAttributesOfAMessage(t *testing.T) {
+	type write struct{ Token int }
+	type state struct {
+		Token   [1]int `model:"by=Actor"`
+		Written int
+		Net     model.Network[write]
+	}
+	m := model.New("lease", state{})
+	m.Action("Send", func(s *state) bool { s.Net.Send(0, 1, write{7}); return true })
+	model.Receive(m, "Store", func(s *state) *model.Network[write] { return &s.Net },
+		func(s *state, e model.Envelope[write]) bool { s.Written = e.Body.Token; return true })
+	for line, want := range map[string]error{
+		`{"msg":"Store","token":7,"written":7}`:          nil,
+		`{"msg":"Store","body":{"token":7},"elapsed":1}`: nil,
+		`{"msg":"Store","token":8}`:                      modeltest.ErrRejected,
+		`{"msg":"Store","writen":8}`:                     modeltest.ErrNoVerdict,
+		`{"msg":"Store","writetn":8}`:                    modeltest.ErrNoVerdict,
+		`{"msg":"Stored","written":8}`:                   modeltest.ErrNoVerdict,
+		`{"msg":"Stores"}`:                               nil,
+	} {
+		report, err := modeltest.Validate(t.Context(), m, modeltest.Logs{Readers: logs(`{"msg":"Send"}` + "\n" + line), Ignore: []string{"Stores"}})
+		require.Equal(t, want, err, "%s\n%s", line, report)
 	}
 }
