@@ -49,7 +49,7 @@ func newQuorum(t *testing.T, name string, n int, split bool, settings ...string)
 			own = voters[i]
 		}
 		q.environ = append(q.environ, append([]string{
-			"CLUSTER_ID=alerts", fmt.Sprint("KAFKA_NODE_ID=", i), "KAFKA_PROCESS_ROLES=controller", "KAFKA_LOG_DIRS=" + t.TempDir(), "KAFKA_CONTROLLER_QUORUM_VOTERS=" + own,
+			"CLUSTER_ID=alerts", "KAFKA_QUORATE_FORMAT=bootstrap", fmt.Sprint("KAFKA_NODE_ID=", i), "KAFKA_PROCESS_ROLES=controller", "KAFKA_LOG_DIRS=" + t.TempDir(), "KAFKA_CONTROLLER_QUORUM_VOTERS=" + own,
 			"KAFKA_CONTROLLER_LISTENER_NAMES=SASL_PLAINTEXT", "KAFKA_LISTENERS=SASL_PLAINTEXT://" + q.addrs[i], "KAFKA_QUORATE_METRICS_LISTENER=" + q.metrics[i],
 			"KAFKA_SASL_ENABLED_MECHANISMS=PLAIN", "KAFKA_SASL_MECHANISM_CONTROLLER_PROTOCOL=PLAIN", "KAFKA_QUORATE_FORMAT_RELEASE_VERSION=3.6",
 			`KAFKA_LISTENER_NAME_SASL__PLAINTEXT_PLAIN_SASL_JAAS_CONFIG=org.apache.kafka.common.security.plain.PlainLoginModule required username="u" password="p" user_u="p";`,

@@ -1,6 +1,7 @@
 # Three kraftd controllers and three Kafka brokers. Clients connect to localhost:19092.
 #
 #   CGO_ENABLED=0 make build
+#   FORMAT=bootstrap docker compose -f packaging/compose.yaml up   # the first time
 #   docker compose -f packaging/compose.yaml up
 name: kraftd
 
@@ -20,6 +21,7 @@ x-controller-environment: &controller-environment
   KAFKA_PROCESS_ROLES: controller
   KAFKA_LISTENERS: CONTROLLER://:9093
   KAFKA_QUORATE_METRICS_LISTENER: ":9404"
+  KAFKA_QUORATE_FORMAT: ${FORMAT:-auto}
   # The release of the brokers.
   KAFKA_QUORATE_FORMAT_RELEASE_VERSION: "4.4"
 

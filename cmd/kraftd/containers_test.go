@@ -31,10 +31,11 @@ func newContainers(t *testing.T, n int, dynamic bool) *containers {
 		c.addrs = append(c.addrs, loopback.Addr(t))
 		voters = append(voters, fmt.Sprintf("%d@%s", i+1, c.addrs[i]))
 	}
-	c.shared = []string{"CLUSTER_ID=containers", "KAFKA_PROCESS_ROLES=controller", "KAFKA_CONTROLLER_LISTENER_NAMES=C", "KAFKA_CONTROLLER_QUORUM_VOTERS=" + strings.Join(voters, ",")}
+	c.shared = []string{"CLUSTER_ID=containers", "KAFKA_PROCESS_ROLES=controller", "KAFKA_CONTROLLER_LISTENER_NAMES=C", "KAFKA_QUORATE_FORMAT=bootstrap",
+		"KAFKA_CONTROLLER_QUORUM_VOTERS=" + strings.Join(voters, ",")}
 	if dynamic {
-		c.shared = append(c.shared[:3], "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS="+strings.Join(c.addrs, ","),
-			"KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE=true", "KAFKA_QUORATE_AUTO_JOIN_ONCE=true", "KAFKA_QUORATE_FORMAT=bootstrap")
+		c.shared = append(c.shared[:4], "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS="+strings.Join(c.addrs, ","),
+			"KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE=true", "KAFKA_QUORATE_AUTO_JOIN_ONCE=true")
 	}
 	return c
 }
@@ -110,6 +111,7 @@ func TestSingleContainer(t *testing.T) {
 	c := newContainers(t, 1, false)
 	c.shared = append(c.shared, "CLUSTER_ID=")
 	require.NoError(t, os.MkdirAll(filepath.Join(c.volume(1), "lost+found"), 0o700))
+	c.refuses(1, "as it may replace a lost disk", "KAFKA_QUORATE_FORMAT=")
 	c.start(1)
 	code, out, errs := command("quorum", "describe", "-status", "-timeout", "1m", "-bootstrap-controller", c.addrs[0])
 	require.Zero(t, code, errs)

@@ -207,9 +207,9 @@ type Quorate struct {
 const (
 	// FormatNever leaves formatting to kraftd format.
 	FormatNever = "never"
-	// FormatAuto formats a node that joins a running dynamic quorum, or a static voter if all voters are empty.
+	// FormatAuto formats a node that joins a running quorum as an observer. It never creates a cluster.
 	FormatAuto = "auto"
-	// FormatBootstrap also creates a dynamic quorum if all bootstrap servers are empty.
+	// FormatBootstrap also creates a cluster if all static voters, or all bootstrap servers, are empty.
 	FormatBootstrap = "bootstrap"
 	// FormatAlways also formats a static voter without asking the others, as Kafka's image does. It hides a
 	// lost disk.

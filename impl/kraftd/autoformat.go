@@ -17,8 +17,8 @@ import (
 
 // An empty directory is either new or the replacement of a lost disk. Formatting the latter would let a
 // static voter vote twice, or create a second dynamic quorum. So start formats a controller only in two
-// cases: it will join a running dynamic quorum as an observer, or all controllers report that they are empty
-// too. Until then the node answers as an emptyNode.
+// cases: it will join a running dynamic quorum as an observer, or quorate.format allows a new cluster and all
+// controllers report that they are empty too. Until then the node answers as an emptyNode.
 
 const (
 	// imageClusterID is the default of CLUSTER_ID in the image apache/kafka.
@@ -54,6 +54,10 @@ func (o *options) autoFormat(log *slog.Logger, signals <-chan os.Signal, stdout 
 	}
 	if !c.Controller || c.IsVoter() && o.formatMode == config.FormatAlways {
 		return format(false)
+	}
+	if c.IsVoter() && o.formatMode == config.FormatAuto {
+		return fmt.Errorf("%s is not formatted, as it may replace a lost disk. Check that the right volume is mounted. "+
+			"To create a new cluster, start all voters with --format bootstrap or KAFKA_QUORATE_FORMAT=bootstrap", o.node.Dir)
 	}
 	self, err := o.listenEmpty()
 	if err != nil {

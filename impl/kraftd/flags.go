@@ -90,8 +90,8 @@ Exit codes: 0 stopped by a signal, 1 the node failed, 2 invalid usage or configu
 	cmdline.Group(cmd, "Flags", func(s *pflag.FlagSet) {
 		s.StringVar(&f.config, "config", "", "the configuration `FILE`")
 		s.StringArrayVar(&f.overrides, "override", nil, "replace a setting, as `KEY=VALUE` (repeatable)")
-		s.StringVar(&f.format, "format", "", "`WHEN` to format an empty directory (quorate.format): never; auto, to join a quorum or if all static voters are empty; "+
-			"bootstrap, also if all bootstrap servers are empty; always, which is for tests and hides a lost disk (default: auto with KAFKA_ variables, else never)")
+		s.StringVar(&f.format, "format", "", "`WHEN` to format an empty directory (quorate.format): never; auto, to join a running dynamic quorum; "+
+			"bootstrap, also to create a cluster if all controllers are empty; always, which is for tests and hides a lost disk (default: auto with KAFKA_ variables, else never)")
 		s.StringVar(&f.metrics, "metrics", "", "serve metrics and health over HTTP at `HOST:PORT` (quorate.metrics.listener)")
 		s.StringVar(&f.logFormat, "log-format", "text", "the log `FORMAT`: text or json")
 		s.StringVar(&f.logLevel, "log-level", "info", "the lowest `LEVEL` to log: debug, info, warn or error")
