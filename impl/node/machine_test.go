@@ -360,9 +360,10 @@ func TestPropose(t *testing.T) {
 // that it refuses what is too much, and the rest when it gives up: that has certainly not happened.
 func TestBackpressure(t *testing.T) {
 	c := newCluster(t, 3, false, func(cfg *Config) { cfg.Core.MaxPendingAppends, cfg.Core.FetchTimeout = 3, 1000 })
-	c.append("a")
+	// No append is committed first: after a slow one, the leader would overlap batches.
 	leader := c.leader()
 	n := c.nodes[leader]
+	require.Eventually(t, func() bool { s := n.State(); return s.HighWatermark == s.LogEnd }, time.Minute, time.Millisecond)
 	for i := range c.nodes {
 		if i != leader {
 			c.kill(i)
@@ -393,8 +394,5 @@ func TestBackpressure(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	require.Positive(t, unknown)
-	if unknown == 1 { // otherwise the first commit was slow, and the leader overlaps batches
-		require.Equal(t, []int{17, 2}, []int{busy, refused})
-	}
+	require.Equal(t, []int{17, 2, 1}, []int{busy, refused, unknown})
 }

@@ -71,8 +71,9 @@ func (c *Config) create(ctx context.Context, cfg *node.Config) (p metaprops.Prop
 	case !c.Bootstrap && c.Restore == "":
 		err = fmt.Errorf("%s holds no node: set Config.Bootstrap, Config.Join or Config.Restore", c.Dir)
 	case c.Restore != "":
-		_, err = fsys.List(path.Join(c.Restore, metadata.LogDir))
-		if err != nil {
+		if _, err = fsys.List(c.Restore); err != nil {
+			err = fmt.Errorf("Config.Restore: %w", err)
+		} else if _, err = fsys.List(path.Join(c.Restore, metadata.LogDir)); err != nil {
 			err = fmt.Errorf("%s is neither a backup nor a node's directory: %w", c.Restore, err)
 		}
 	}

@@ -1,9 +1,11 @@
 package replicated
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 
@@ -190,4 +192,10 @@ func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
 }
 
 func (m machine) Load(r node.SnapshotReader) error { return m.n.machine.Load(r.Records) }
-func (m machine) LeaderChange(node.Leadership)     { m.n.leaderChanged() }
+
+func (m machine) LeaderChange(l node.Leadership) {
+	if l.Leader != core.NoReplica {
+		cmp.Or(m.n.cfg.Logger, slog.Default()).Info("new leader", "node", int(m.n.cfg.ID), "leader", int(l.Leader), "epoch", l.Epoch)
+	}
+	m.n.leaderChanged()
+}

@@ -311,6 +311,7 @@ func TestLoggerAndMetrics(t *testing.T) {
 	require.NoError(t, n.Close())
 	require.Empty(t, must(registry.Gather()))
 	require.Contains(t, string(logged.text), "the voters are")
+	require.Contains(t, string(logged.text), "new leader")
 }
 
 func TestOpenErrors(t *testing.T) {
