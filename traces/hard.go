@@ -25,7 +25,7 @@ type HardCase struct {
 }
 
 // ErrNotHard means that a run is too short for a hard case.
-var ErrNotHard = errors.New("too few events of all but one of the nodes, or nothing in them that could be changed")
+var ErrNotHard = errors.New("the run has too few events that can be changed")
 
 // hardWithout lists the fields that a hard case's events omit.
 var hardWithout = []string{"action", UnloggedLog, UnloggedDurable, "leader", "voted", "flushed", "digest", "lastEpoch", "logStart"}

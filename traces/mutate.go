@@ -122,7 +122,7 @@ func MutateFields(inputs []Input, opt Options) (*MutationReport, error) {
 
 // deal walks through the run, and creates a job for each event.
 func (m *mutator) deal(v *validator, jobs chan<- job) error {
-	rejected := errors.New("the run itself is not accepted")
+	rejected := errors.New("the unmodified run is not accepted")
 	for n := v.queue.Choose(); n >= 0; n = v.queue.Choose() {
 		jobs <- job{v.clone(), n}
 		if v.take(n) != nil {

@@ -70,7 +70,7 @@ func (u *Unlogged) check() (step.Unsaid, error) {
 		return set, fmt.Errorf("unlogged.hidden %d: from 0 to %d", u.Hidden, MaxHidden)
 	}
 	if len(u.Actions) > 0 && u.Hidden == 0 {
-		return set, errors.New("unlogged.actions without unlogged.hidden: how many of them may there be between two events of a node?")
+		return set, errors.New("unlogged.actions needs unlogged.hidden, the maximum number of such actions between two events of a node")
 	}
 	for _, name := range u.Actions {
 		a, ok := kraft.ActionNamed(name)
@@ -78,7 +78,7 @@ func (u *Unlogged) check() (step.Unsaid, error) {
 		case !ok:
 			return set, fmt.Errorf("unlogged.actions: unknown action %q", name)
 		case a == kraft.ActionCrash || a == kraft.ActionRestart || a == kraft.ActionLoseDisk:
-			return set, fmt.Errorf("unlogged.actions: %s has to leave an event, or is shown by one", name)
+			return set, fmt.Errorf("unlogged.actions: %s cannot be hidden, because it always appears in an event", name)
 		}
 		set.Actions[a] = true
 	}
@@ -256,7 +256,7 @@ func (r *Run) members() (*step.Members, error) {
 			m.Dirs[n.ID] = n.Dir
 		}
 		if m.Index(n.ID) < 0 {
-			return nil, fmt.Errorf("node %d of nodes is no voter and no observer", n.ID)
+			return nil, fmt.Errorf("node %d in nodes is neither a voter nor an observer", n.ID)
 		}
 		if slices.ContainsFunc(r.Nodes[:i], func(o RunNode) bool { return o.ID == n.ID }) {
 			return nil, fmt.Errorf("node %d is listed twice in nodes", n.ID)
@@ -265,13 +265,13 @@ func (r *Run) members() (*step.Members, error) {
 	if r.Unlogged != nil {
 		for _, id := range r.Unlogged.Nodes {
 			if m.Index(id) < 0 {
-				return nil, fmt.Errorf("node %d of unlogged.nodes is no voter and no observer", id)
+				return nil, fmt.Errorf("node %d in unlogged.nodes is neither a voter nor an observer", id)
 			}
 		}
 	}
 	for _, id := range r.PreVote.Only {
 		if m.Index(id) < 0 {
-			return nil, fmt.Errorf("node %d of preVote is no voter and no observer", id)
+			return nil, fmt.Errorf("node %d in preVote is neither a voter nor an observer", id)
 		}
 	}
 	return m, nil

@@ -54,7 +54,7 @@ func Shrink(inputs []Input, opt Options, hidden, tries int, watch func(tries, le
 		}
 		for i := range list {
 			if list[i].Attach != nil || list[i].Detach != nil {
-				return nil, errors.New("recordings that begin or end in the life of a node are not shrunk")
+				return nil, errors.New("recordings that start or stop while a node is running cannot be shrunk")
 			}
 		}
 		s.all[list[0].Node.ID] = list
@@ -71,7 +71,7 @@ func Shrink(inputs []Input, opt Options, hidden, tries int, watch func(tries, le
 	if ok, err := s.try(); err != nil {
 		return nil, err
 	} else if !ok {
-		return nil, errors.New("the run is not rejected so by what its event depends on alone: it is left as it is")
+		return nil, errors.New("the run cannot be shrunk: the rejection disappears when only the event's dependencies are kept")
 	}
 	if err := s.loseNodes(); err != nil {
 		return nil, err

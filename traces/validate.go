@@ -114,7 +114,7 @@ const (
 )
 
 // errTogether means that the nodes' hidden steps cannot be tracked separately.
-var errTogether = errors.New("only whole worlds can be followed here")
+var errTogether = errors.New("this operation needs validation with global states")
 
 func validate(inputs []Input, opt Options, how way) (*Result, error) {
 	return validateTo(inputs, opt, how, 0)

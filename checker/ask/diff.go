@@ -149,7 +149,7 @@ func (e erased[S]) diff(other Runnable, opt DiffOptions) (c *Comparison, err err
 		opt.On = opt.Default
 	}
 	if len(opt.On) == 0 && len(opt.Actions) == 0 {
-		return nil, errors.New("the two begin in different states: say which fields to compare")
+		return nil, errors.New("the two sides have different initial states: name the fields to compare")
 	}
 	sideA, sideB := e.side(&opt.Options), b.side(&opt.Options)
 	if err := compareOn(sideA, sideB, c, &opt); err != nil {

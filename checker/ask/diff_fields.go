@@ -241,7 +241,7 @@ func behaviourThat(o observable, events []uint64) ([]report.TraceStep, error) {
 			}
 		}
 	}
-	return nil, errors.New("what was seen of a side cannot be seen again")
+	return nil, errors.New("internal error: an observed behaviour cannot be reproduced")
 }
 
 // sets are the sets of states that a side may be in, numbered as they are found.

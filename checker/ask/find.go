@@ -74,7 +74,7 @@ func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (_ *rep
 // find searches the behaviours that may still answer.
 func (q *inquiry[S]) find(opt explore.Options) (*report.Result, error) {
 	if opt.Projected {
-		return nil, fmt.Errorf("states are not counted without budgets where the question is about time")
+		return nil, fmt.Errorf("counting states without budgets is not supported for a temporal question")
 	}
 	if err := explore.CheckParcel[S](); err != nil {
 		return nil, err

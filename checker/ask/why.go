@@ -105,7 +105,7 @@ func (x erased[S]) whyStep(action string, step int, opt explore.Options) (*WhyRe
 		return nil, err
 	}
 	if opt.Symmetry {
-		return nil, fmt.Errorf("%s: a question may tell processes apart, so symmetry is for properties only", w.Spec)
+		return nil, fmt.Errorf("%s: symmetry cannot be used with a question, which may distinguish processes", w.Spec)
 	}
 	r, err := explore.Run(spec, opt)
 	switch {

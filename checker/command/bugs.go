@@ -28,10 +28,10 @@ func (p *Program) bugs() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bugs [-list] [show ID]",
 		Short: "Reintroduce each known bug and show which property catches it",
-		Long: `Put each known bug back into the protocol, one overridden rule at a time, and
-explore the smallest model that catches it: by which property, in how many steps
-of the shortest counterexample, and where the counterexample leaves the clean
-protocol. Exits with 1 if a bug goes unnoticed. With -list they are only listed.`,
+		Long: `Reintroduce each known bug by overriding one rule, and explore the smallest model that
+catches it. Print the violated property, the length of the shortest counterexample, and
+the first step that the unmodified protocol cannot take. Exits with 1 if a bug is not
+caught. -list only lists the bugs.`,
 		Example: p.example("bugs", "-list"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -104,7 +104,7 @@ func (p *Program) bugsShow() *cobra.Command {
 		Example: p.example("bugs show", "ID"),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return fmt.Errorf("bugs show: which bug? One id, of those that `%s bugs -list` prints", p.Name)
+				return fmt.Errorf("bugs show needs one bug id: `%s bugs -list` lists them", p.Name)
 			}
 			return nil
 		},

@@ -59,7 +59,7 @@ the same command then resumes after a failure.`,
 				return fmt.Errorf("-property, -keep-going, -projected, -explain, -why, -symmetry, %s go with -model (or -model all)", exploreNames)
 			}
 			if c.why != "" && (c.explain || f.output.report != "" || len(c.properties) > 0 || c.explore.asked()) {
-				return fmt.Errorf("-why asks about an action and judges nothing: -explain, -report, -property, %s do not go with it", exploreNames)
+				return fmt.Errorf("-why checks no properties, so it cannot be used with -explain, -report, -property, %s", exploreNames)
 			}
 			if c.larger != 0 && (c.larger < 0 || !models.named() || f.output.Format != formatText || f.output.report != "" || c.why != "" || c.explore.asked()) {
 				return fmt.Errorf("-larger wants a time, as 5s, and a model. It prints text: -format, -report, -why, %s do not go with it", exploreNames)

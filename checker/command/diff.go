@@ -24,11 +24,11 @@ func (p *Program) diff() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff [-model NAME] SIDE SIDE",
 		Short: "Find the shortest behaviour that distinguishes two variants",
-		Long: `Compare the behaviours of two variants of a specification, and show for each the
-shortest behaviour that it has and the other lacks: all but the last step both can
-take. What refuses the last step on the other side is said, or what it does instead.
+		Long: `Compare the behaviours of two variants of a specification. For each side, show the
+shortest behaviour that the other side lacks. Both can take all steps but the last; the
+report names the guard that disables it on the other side, or its different effect there.
 
-A side is a model and what is changed in it, joined by +:
+A side is a model and its changes, joined by +:
 
   base                         the model of -model, as it is
   election                     another model
@@ -37,15 +37,15 @@ A side is a model and what is changed in it, joined by +:
   on=A,B                       apply the two above only to these processes
   NAME=VALUE                   a constant: ` + p.Name + ` models NAME
 
-Where both sides begin in the same state, whole states and steps are compared: a bound
-or a budget of one side counts as a difference. Where they do not (as with another
-number of processes), and with -fields or -actions, only those are
-looked at: every sequence of changes of the fields that one side can show, with any
-other steps between them, must be one of the other. That is exact too, but follows
-sets of states, which may need much memory. ` + p.about("diff", "Name the fields with -fields.") + `
+If both sides have the same initial state, whole states and steps are compared, and a
+bound or budget of one side counts as a difference. Otherwise (for example with different
+numbers of processes), and with -fields or -actions, only the selected fields and actions
+are compared: both sides must produce the same sequences of changes, ignoring other steps.
+This is also exact, but tracks sets of states and may need much memory.
+` + p.about("diff", "Name the fields with -fields.") + `
 
 Exits with 0 if the behaviours are the same, 1 if they differ, 3 if a limit was
-reached before that could be said.`,
+reached first.`,
 		Example: p.example("diff", "-model MODEL base NAME=VALUE"),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
@@ -144,7 +144,7 @@ func (p *Program) parseSide(text string, base *gate.Case) (*gate.Case, module.Va
 		return nil, v, errors.New("which model? Name it first, or all sides' with -model")
 	}
 	if v.On != "" && v.Mutation == "" && v.DropGuard == "" {
-		return nil, v, fmt.Errorf("on=%s says which replicas run what mutation= or drop= changes", v.On)
+		return nil, v, fmt.Errorf("on=%s needs mutation= or drop=, whose replicas it selects", v.On)
 	}
 	if len(constants) > 0 {
 		changed, err := e.With(constants)

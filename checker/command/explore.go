@@ -53,7 +53,7 @@ func (x *exploreFlags) set(opt *checker.Options) error {
 	case x.counterexamples < 1:
 		return fmt.Errorf("-counterexamples %d: want a number from 1", x.counterexamples)
 	case x.counterexamples > 1 && len(x.witness) > 0:
-		return fmt.Errorf("-witness and -counterexamples are two questions: want one of them")
+		return fmt.Errorf("-witness and -counterexamples cannot be used together")
 	case len(x.witness) > 0 && opt.Properties != nil:
 		return fmt.Errorf("-witness names its properties: -property does not go with it")
 	}

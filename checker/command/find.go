@@ -11,15 +11,14 @@ func (p *Program) find() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "find -model NAME 'question'",
 		Short: "Find a shortest behaviour that matches a query",
-		Long: `Find a shortest way to a state that satisfies a predicate, which is written in
-the language of expr-lang.org, or a shortest behaviour in which predicates hold one
-after another. Exits with 1 if there is none.
+		Long: `Find a shortest path to a state that satisfies a predicate, or a shortest behaviour in
+which several predicates hold in order. Predicates use the language of expr-lang.org.
+Exits with 1 if there is no match.
 
-` + p.about("find", `Names are those that the specification gives (Env). Of the step that led to a state a
-predicate may ask for action and process, for the same names before it as was.NAME, and
-whether a field changed: changed("FIELD").`) + `
+` + p.about("find", `The specification defines the names (Env). A predicate can also use the last step: its
+action and process, a value before it (was.NAME), and changed("FIELD").`) + `
 
-Words about time, loosest first, and what they say of a behaviour:
+Temporal operators, from lowest to highest precedence:
 
   P then Q while R             P; at a later state Q; in all states between them R
   P until Q                    Q now or later, and P in all states before
@@ -30,8 +29,8 @@ Words about time, loosest first, and what they say of a behaviour:
   never P, next P, finally P   in none; in the next state; in the last one
   not
 
-Parentheses group. The first state is asked, but that a predicate alone may hold
-anywhere. Behaviours are finite: what could follow the last state is not asked.`,
+Parentheses group. A query is evaluated at the first state, except that a bare predicate
+may hold anywhere. Behaviours are finite: states after the last one are not considered.`,
 		Example: p.example("find", "-model MODEL 'QUESTION'"),
 		Args: func(_ *cobra.Command, args []string) error {
 			switch len(args) {
@@ -40,7 +39,7 @@ anywhere. Behaviours are finite: what could follow the last state is not asked.`
 			case 0:
 				return fmt.Errorf("which question? find -model NAME 'question'; %s help find has examples", p.Name)
 			}
-			return fmt.Errorf("one question at a time, in quotes: %q came besides %q", args[1:], args[0])
+			return fmt.Errorf("unexpected arguments %q after %q: put the whole question in quotes", args[1:], args[0])
 		},
 		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -117,7 +117,7 @@ func (f *runFlags) check(*cobra.Command, []string) error {
 	case f.maxDepth < 0:
 		return fmt.Errorf("-max-depth %d: want a number from 1, or 0 for no limit", f.maxDepth)
 	case f.on != "" && f.mutate == "" && f.dropGuard == "":
-		return fmt.Errorf("-on %s: it says which replicas run what -mutate or -drop-guard changes", f.on)
+		return fmt.Errorf("-on %s needs -mutate or -drop-guard, whose replicas it selects", f.on)
 	}
 	if err := f.store.check(); err != nil {
 		return err

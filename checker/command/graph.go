@@ -17,9 +17,9 @@ func (p *Program) graph() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "graph -model NAME -format dot|json",
 		Short: "Export the state graph of a small model",
-		Long: `Write the reachable states of a small model as a graph. A node is a state, named
-by what it changed in the state before it on a shortest way; edges are steps. Models
-of more than -max-states states are refused, with exit code 3.`,
+		Long: `Write the reachable states of a small model as a graph. Nodes are states, and edges are
+steps. Each node is labelled with the changes of the last step on a shortest path to it.
+Models with more than -max-states states are refused, with exit code 3.`,
 		Example: p.example("graph", "-model MODEL"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

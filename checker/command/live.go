@@ -159,7 +159,7 @@ func (p *Program) liveFor(of *module.Module, id string, names []string) (list []
 		list = append(list, l)
 	}
 	if len(list) == 0 {
-		return nil, fmt.Errorf("%s is a bug that safety catches; say in which live model it is to be tried, with -model", id)
+		return nil, fmt.Errorf("%s is a safety bug: name the live model to try it in with -model", id)
 	}
 	return list, nil
 }

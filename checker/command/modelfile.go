@@ -78,7 +78,7 @@ func (p *Program) readModels(file string) ([]*gate.Case, error) {
 			return nil, err
 		}
 		if slices.ContainsFunc(list, func(o *gate.Case) bool { return o.Name == e.Name }) {
-			return nil, fmt.Errorf("%s: there is a model %q above", t.at(keyName), e.Name)
+			return nil, fmt.Errorf("%s: model %q is already defined", t.at(keyName), e.Name)
 		}
 		list = append(list, e)
 	}
@@ -118,7 +118,7 @@ func parseModels(file string, text []byte) ([]*modelTable, error) {
 	for i, v := range list {
 		t := &modelTable{file: file, line: 1, lines: map[string]int{}}
 		if t.values, ok = v.(map[string]any); !ok {
-			return nil, fmt.Errorf("%s: model is a list of something else than tables", file)
+			return nil, fmt.Errorf("%s: model must be a list of tables", file)
 		}
 		if i < len(tables) {
 			t.line, t.lines = tables[i].line, tables[i].lines
@@ -301,7 +301,7 @@ func settingText(value any) (string, error) {
 					text = "none"
 				}
 				if strings.Contains(text, "/") {
-					return "", errors.New("a list of lists of lists")
+					return "", errors.New("lists may be nested at most two deep")
 				}
 			}
 			texts = append(texts, text)
@@ -312,7 +312,7 @@ func settingText(value any) (string, error) {
 		case nested == len(v):
 			return strings.Join(texts, "/"), nil
 		case nested > 0:
-			return "", errors.New("a list of lists and of other things")
+			return "", errors.New("a list must not mix lists and other values")
 		}
 		return strings.Join(texts, ","), nil
 	}

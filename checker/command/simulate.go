@@ -31,14 +31,13 @@ func (p *Program) simulate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "simulate -model NAME [-seed S] [-behaviours N] [-seconds T] [-swarm]",
 		Short: "Sample random behaviours of a model too large to check exhaustively",
-		Long: `Take random behaviours of a model, and check every state that is a step away from
-them. Behaviour K of seed S is always the same, whatever the number of workers; a
-counterexample is made as short as its steps allow, and ends with the command that
-takes it again.
+		Long: `Generate random behaviours of a model, and check every successor of every visited state.
+Behaviour K of seed S is always the same, for any number of workers. A counterexample is
+shortened, and printed with the command that reproduces it.
 
-With -swarm each behaviour is a search instead: depth first, in an order, to a depth
-and without some of the actions that are drawn from its number, and bounded in states
-and memory. Swarms find what needs several rare steps, walks what needs many steps.
+With -swarm, each behaviour is a depth-first search with bounded states and memory. Its
+action order, depth and disabled actions are random. Use swarms for bugs that need several
+rare steps, and plain walks for bugs that need many steps.
 
 Exits with 0 if no violation was seen, which proves nothing, 1 if one was or nothing
 was checked, and 3 if interrupted.`,
@@ -93,7 +92,7 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 	case changed("behaviour") && f.behaviour < 0:
 		return fmt.Errorf("-behaviour %d: behaviours are numbered from 0", f.behaviour)
 	case changed("behaviour") && (changed("behaviours") || changed("first-behaviour")):
-		return fmt.Errorf("-behaviour takes one, -behaviours many: want one of them")
+		return fmt.Errorf("-behaviour and -behaviours cannot be used together")
 	case changed("swarm-states") && (!f.swarm || f.states < 1):
 		return fmt.Errorf("-swarm-states %d: goes with -swarm, and wants a number from 1", f.states)
 	}

@@ -324,7 +324,7 @@ func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 		to := number(&c, func(a contract.Atoms) bool {
 			early := a&final.From == final.From
 			if final.FromEnds && early && atoms&final.From != final.From {
-				panic(fmt.Errorf("checker: liveness: Finally.From ends, and a step leads to it from a state without it: %s by %s",
+				panic(fmt.Errorf("checker: liveness: Finally.FromEnds is set, but a step leads from a state without From to one with it: %s by %s",
 					l.info.StepText(c.Process, c.Instance), l.info.ProcessName(c.Process)))
 			}
 			return !final.FromEnds || early || !never && a&final.Always == final.Always

@@ -346,12 +346,12 @@ func readITFVariable(path string, raw json.RawMessage, array itfKind, network *[
 // eachITFPair takes the entries of a map whose keys are scalars.
 func eachITFPair(path string, entries json.RawMessage, take func(key string, value json.RawMessage) error) error {
 	if entries[0] != '[' {
-		return fmt.Errorf("%s: #map is no list", path)
+		return fmt.Errorf("%s: #map is not a list", path)
 	}
 	return eachITF(entries, func(_ string, entry json.RawMessage) error {
 		var pair []json.RawMessage
 		if json.Unmarshal(entry, &pair) != nil || len(pair) != 2 {
-			return fmt.Errorf("%s: an entry of #map is no pair", path)
+			return fmt.Errorf("%s: an entry of #map is not a pair", path)
 		}
 		key, ok, err := itfText(pair[0])
 		if err != nil {

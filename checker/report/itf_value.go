@@ -77,7 +77,7 @@ func parseITFValue(path string, raw json.RawMessage, array itfKind, depth int) (
 		err = elements(itfMap, "#map", record["#map"], func(entry json.RawMessage) error {
 			var pair []json.RawMessage
 			if json.Unmarshal(entry, &pair) != nil || len(pair) != 2 {
-				return fmt.Errorf("%s: an entry of #map is no pair", path)
+				return fmt.Errorf("%s: an entry of #map is not a pair", path)
 			}
 			if err := add(&v.keys, path, pair[0]); err != nil {
 				return err

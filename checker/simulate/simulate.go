@@ -230,11 +230,11 @@ func newSimulation[S any](spec explore.Spec[S], opt Options) (*simulation[S], er
 	case opt.Swarm < 0 || opt.Swarm > maxSwarm:
 		return nil, fmt.Errorf("a swarm of searches of %d states: want 1 to %d", opt.Swarm, maxSwarm)
 	case opt.Duration < 0:
-		return nil, fmt.Errorf("a simulation of %s: want a time to come", opt.Duration)
+		return nil, fmt.Errorf("simulation time %s must be positive", opt.Duration)
 	case opt.Behaviours == 0 && opt.Duration == 0 && opt.Context.Done() == nil:
 		return nil, fmt.Errorf("a simulation of %s needs an end: a number of behaviours, or a time", info.Name)
 	case opt.First+opt.Behaviours < opt.First:
-		return nil, fmt.Errorf("behaviours from %d on: numbers end before %d more", opt.First, opt.Behaviours)
+		return nil, fmt.Errorf("behaviour numbers overflow: first %d, count %d", opt.First, opt.Behaviours)
 	}
 	weights, err := actionWeights(info, opt.Weights)
 	if err != nil {

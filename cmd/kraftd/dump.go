@@ -113,7 +113,7 @@ func (d *dumper) file(name string) error {
 		return fmt.Errorf("%s: not a file that kraftd dump knows", name)
 	}
 	if info.Size() > maxText {
-		return fmt.Errorf("%s: %d bytes are too many for such a file", name, info.Size())
+		return fmt.Errorf("%s: %d bytes exceeds the size limit for this file type", name, info.Size())
 	}
 	b, err := os.ReadFile(name)
 	if err != nil {
@@ -186,7 +186,7 @@ func (d *dumper) epochs(b []byte) error {
 		return fmt.Errorf("version %q is not 0, or the number of entries is missing", lines[0])
 	}
 	if lines[1] != strconv.Itoa(len(lines)-2) {
-		return fmt.Errorf("%q entries, and %d lines of them", lines[1], len(lines)-2)
+		return fmt.Errorf("the header has %q entries, but the file has %d", lines[1], len(lines)-2)
 	}
 	for i, line := range lines[2:] {
 		epoch, offset, ok := strings.Cut(line, " ")
@@ -247,7 +247,7 @@ func (d *dumper) entries(name string, size int, f func([]byte)) error {
 		return err
 	}
 	if info.Size() > maxText {
-		return fmt.Errorf("%s: %d bytes are too many for an index", name, info.Size())
+		return fmt.Errorf("%s: %d bytes exceeds the size limit for an index", name, info.Size())
 	}
 	b, err := os.ReadFile(name)
 	if err != nil {

@@ -23,8 +23,9 @@ func newExamples() *cobra.Command {
 	return &cobra.Command{
 		Use:   "examples [DIR]",
 		Short: "Write the sample files used in the help examples",
-		Long: `Write the files that the examples in the help name below DIR, or else here: models in
-docs/models, and recorded runs in traces/recorded. What is there already stays as it is.`,
+		Long: `Write the sample files that the help examples use: models in docs/models, and recorded
+runs in traces/recorded. They go below DIR, by default the current directory. Existing
+files are not overwritten.`,
 		Example: `  quorate examples
   quorate trace check traces/recorded`,
 		Args:    cobra.MaximumNArgs(1),

@@ -2,10 +2,10 @@ package main
 
 import "github.com/quorate/quorate/checker/command"
 
-// help is what is said of single commands beside what is true of any specification.
+// help holds the KRaft-specific additions to the help of each command.
 var help = map[string]command.Help{
-	"check": {About: `, and then each guard and effect is
-taken away in turn to see what would go unnoticed.`, Example: `  quorate check
+	"check": {About: `. Then remove each guard and effect
+in turn, to find those that no property depends on.`, Example: `  quorate check
   quorate check -module election,composed -max-states 50000
   quorate check -mutate KAFKA-12619 -format html -o counterexample.html
   quorate check -model flush -drop-guard SendFetch.LogFlushed
@@ -17,20 +17,19 @@ taken away in turn to see what would go unnoticed.`, Example: `  quorate check
   quorate check -model figure8 -mutate KAFKA-12619 -explain
   quorate check -model commit -why LeaveResigned
   quorate check -model four-epochs -workers 2 -progress -profile cpu`},
-	"live": {About: `: that a leader is elected and stays, that an
-append ends, that followers catch up; of a bootstrap, a cluster id and the
-checkpoints of kafkasql, that they come about.`, Example: `  quorate live
+	"live": {About: `: for example, that a leader is
+eventually elected, that followers catch up, and that appends, bootstrap, cluster-id
+discovery and kafkasql checkpoints complete.`, Example: `  quorate live
   quorate live -model live-prevote
   quorate live -mutate etcd-8243
   quorate live -model live-kafkasql-t -mutate damaged-counts-as-recent
   quorate live -mutate KAFKA-15489 -format html -o bug.html`},
-	"find": {About: `Models of the specification give replicas (id, role, epoch, leader, voted, hw, end,
-lastEpoch, flushed, epochStart, reading, log), messages (kind, response, from, to,
-epoch, error, preVote, granted, offset, diverging, records, late), and how many
-records were ever exposed and chosen. Of the step that led to a state a predicate
-may ask for action and process, for the same names before it as was.exposed, and
-whether a field changed: changed("A.role"), or changed("role") of anybody. Of an
-exchange that a model takes at once, action and process are those that begin it.`, Example: `  quorate find -model commit 'any(replicas, .role == "Leader" && .hw > 1)'
+	"find": {About: `KRaft models define replicas (id, role, epoch, leader, voted, hw, end, lastEpoch,
+flushed, epochStart, reading, log), messages (kind, response, from, to, epoch, error,
+preVote, granted, offset, diverging, records, late), and the record counts exposed and
+chosen. A predicate can also use the last step: its action and process, a value before
+it (was.exposed), and changed("A.role"), or changed("role") for any replica. If a model
+performs a whole exchange in one step, action and process are those of its first part.`, Example: `  quorate find -model commit 'any(replicas, .role == "Leader" && .hw > 1)'
   quorate find -model election 'count(replicas, .role == "Candidate") > 1'
   quorate find -model truncation 'any(messages, .diverging)'
   quorate find -model figure8 'action == "BecomeLeader" and process == "A" then action == "BecomeLeader" and process == "C"'

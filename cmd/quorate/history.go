@@ -33,34 +33,32 @@ func newHistoryCheck() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE...",
 		Short: "Check that recorded client operations are linearizable",
-		Long: `Say whether what the clients of runs saw is linearizable.
+		Long: `Check that the recorded client operations of runs are linearizable.
 
-A directory is searched for files named history*.ndjson, history*.edn, and these with .zst.
-The first line of a file may name an object (key-value, registry, cluster-id); else the
-history is of a log.
+A directory is searched for history*.ndjson and history*.edn, with or without .zst. The
+first line of a file may name an object (key-value, registry, cluster-id); otherwise it is
+the history of a log.
 
-The history.edn of Jepsen, or its history.txt, is a history of registers (read, write,
-cas) or locks (acquire, release), one or many with keys. -initial says what a register
-holds at first, if not nil.
+Jepsen's history.edn and history.txt are read as histories of registers (read, write, cas)
+or locks (acquire, release), with or without keys. -initial sets the initial value of a
+register; the default is nil.
 
-A history of an object is held against a model of it by search, each key, node, or part
-of a registry that shares no subject, schema or id with others alone.
+The history of an object is checked by a search for a linearization. Each key, each node,
+and each independent part of a registry is checked separately.
 
-Of the log there are two checks. The first places every operation in the log by its offset; it
-is exact, and the verdict is its. The second knows of no offset, and
-searches for an order of the register that holds the value of the last record; it
-is a second opinion, on the beginning of a history that is longer than its limit.
+The history of a log is checked twice. The first check orders the operations by their
+offsets; it is exact, and decides the verdict. The second ignores offsets, and treats the
+last record as a register. It is a cross-check, and covers only a prefix of a long history.
 
-The committed log at the end of the run is taken from committed.ndjson(.zst) beside
-the history. Without that file an acknowledged append that is lost shows only if a
-client saw the log without it, or another record at its offset.
+The final committed log is read from committed.ndjson(.zst) next to the history. Without
+that file, a lost acknowledged append is detected only if a client read the log without
+it, or read another record at its offset.
 
-Marks in a history are drawn beside the operations in a picture. Events of a trace are
-not: they have no time.
+Pictures show the marks of a history next to its operations. They omit trace events, which
+have no timestamps.
 
-Exit codes: 0 all linearizable, 1 one is not, 2 malformed input, 3 undecided. The
-second opinion alone, if undecided, does not make it 3: its column, register, then says how
-many operations it looked at, in which it found nothing wrong.`,
+Exit codes: 0 all linearizable, 1 one is not, 2 malformed input, 3 undecided. An undecided
+cross-check does not cause 3: the column register then shows how many operations it checked.`,
 		Example: `  quorate history check traces/recorded
   quorate history check -picture out/pictures out/run`,
 		Args: cobra.MinimumNArgs(1),

@@ -48,11 +48,11 @@ func newTraceCheck() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check DIR|FILE...",
 		Short: "Check that the specification allows the recorded runs",
-		Long: `Say whether recorded runs are behaviours of the specification.
+		Long: `Check that recorded runs are behaviours of the specification.
 
-A directory is a run: a file node-*.ndjson or node-*.events for each node, maybe
-with .zst, and run.json, which says who took part; or it holds such directories. Files named one
-by one are one run, with the run.json beside them if they are in one directory.
+A run is a directory with one file node-*.ndjson or node-*.events (optionally .zst) for
+each node, and run.json, which lists the nodes. A directory may also contain several runs.
+Files named as arguments form one run; if they share a directory, its run.json is used.
 Without run.json every node is a voter, with Pre-Vote.
 
 Files concerns-*.ndjson (bootstrap and cluster ids) and calls-*.ndjson (state machines
@@ -107,13 +107,13 @@ read or written, 3 a search budget was used up before an answer.`,
 	return cmd
 }
 
-// hiddenFlags returns a command the flags that allow hidden steps.
+// hiddenFlags adds the flags that allow hidden steps to a command.
 func hiddenFlags(cmd *cobra.Command, opt *traces.Options) {
 	cmd.Flags().IntVar(&opt.Hidden, "hidden", 0, "how many hidden steps there may be between two events of a node (default 0)")
 	cmd.Flags().Int32SliceVar(&opt.HiddenAt, "hidden-at", nil, "the nodes that may take hidden steps (default all)")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if opt.Hidden < 0 {
-			return fmt.Errorf("trace %s: --hidden %d: how many hidden steps there may be, from 0", cmd.Name(), opt.Hidden)
+			return fmt.Errorf("trace %s: --hidden %d: the number of hidden steps cannot be negative", cmd.Name(), opt.Hidden)
 		}
 		return nil
 	}
@@ -158,7 +158,7 @@ func recordings(args []string) ([]traces.Recording, error) {
 		}
 		if !info.IsDir() {
 			if _, ok := recorded.IsFileName(arg); ok {
-				return nil, fmt.Errorf("%s is judged with the run beside it: give the directory, or the trace of a replica", arg)
+				return nil, fmt.Errorf("%s is checked as part of its run: name the directory, or the trace of a replica", arg)
 			}
 			if len(files) == 0 {
 				at = len(list)

@@ -21,16 +21,17 @@ func newTraceDegrade() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "degrade -o DIR [-without NAME,...] [-lose NODE,...] RUN",
 		Short: "Copy a run with some of its recorded data removed",
-		Long: `Take away what a recorder might not have said, to see what can still be decided.
+		Long: `Copy a run without some of its recorded data, to test how much the validator can still
+decide.
 
-What can be left out of all events: ` + strings.Join(traces.Degradable(), ", ") + `.
-The trace of a node can be lost as a whole. The run is written with a run.json that says
-so; ` + "`quorate trace check -hidden N`" + ` looks for what is not shown.`,
+These fields can be removed from all events: ` + strings.Join(traces.Degradable(), ", ") + `.
+The whole trace of a node can also be removed. The new run.json lists the missing data;
+` + "`quorate trace check -hidden N`" + ` searches for the unrecorded steps.`,
 		Example: "  quorate trace degrade -o out/less -without action,log,durable,hw -lose 3 out/run/seed-1",
 		Args:    one("trace degrade: which run? One directory that holds files node-*.ndjson"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
-				return errors.New("trace degrade: to which directory? -o DIR")
+				return errors.New("trace degrade needs an output directory: -o DIR")
 			}
 			rec, err := oneRecording("degrade", args[0])
 			if err != nil {

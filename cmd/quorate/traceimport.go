@@ -29,22 +29,22 @@ func newImportKafkaLog() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "kafka-log -o DIR FILE...",
 		Short: "Convert Kafka controller logs to traces",
-		Long: `Read the logs of Apache Kafka's controllers: what the logger org.apache.kafka.raft
-prints at TRACE, of all nodes in one file or in one for each, from the start of the
-processes. A folder is searched for logs, and several files of a node are one log, in the
-order of their dates. What gzip, bzip2 and zstd have packed is unpacked.
+		Long: `Convert the logs of Apache Kafka's controllers to traces. The logs need the output of the
+logger org.apache.kafka.raft at TRACE, from the start of each process. They may be one file
+for all nodes or separate files. Directories are searched, and the files of a node are
+ordered by date. gzip, bzip2 and zstd files are decompressed.
 
-The directory gets a file node-N.ndjson.zst for each node and a run.json that says what
-the log leaves unsaid; ` + "`quorate trace check DIR`" + ` judges it. The step of an event is the
-line of the log. To judge logs without a copy, and see lines of the log in a rejection:
-` + "`quorate trace check -kafka-log FILE...`" + `. docs/kafka-logs.md says which logger to set.
+The output directory gets node-N.ndjson.zst for each node, and a run.json that lists the
+data that the logs lack. ` + "`quorate trace check DIR`" + ` validates it. Each event's step
+is its line number in the log. To validate logs directly, with log lines in a rejection:
+` + "`quorate trace check -kafka-log FILE...`" + `. See docs/kafka-logs.md for the logger settings.
 
 Exit codes: 0 read, 2 a line that cannot be read.`,
 		Example: "  quorate trace import kafka-log -o out/kafka raft-1.log raft-2.log raft-3.log",
 		Args:    some("trace import kafka-log: which logs?"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
-				return errors.New("trace import kafka-log: to which directory? -o DIR")
+				return errors.New("trace import kafka-log needs an output directory: -o DIR")
 			}
 			log, err := kafkalog.Read(args...)
 			if err != nil {

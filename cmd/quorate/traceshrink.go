@@ -20,14 +20,13 @@ func newTraceShrink() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shrink -o DIR RUN",
 		Short: "Minimize a rejected run",
-		Long: `Look for the fewest events of a rejected run that still cannot be.
+		Long: `Reduce a rejected run to the fewest events that are still rejected.
 
-First only what the rejected event depends on is kept; then whole nodes are left out, then
-single events, as long as the run is rejected at the same event and for the same reason. To
-leave events out says that they are not known: as many hidden steps as -most are allowed
-in their place, so what is left is refused whatever happened there. It is written as a run,
-and the command is printed that rejects it. An interrupt ends the search, and what was found
-so far is written.
+First, only the events that the rejected event depends on are kept. Then whole nodes and
+single events are removed, as long as the run is rejected at the same event for the same
+reason. Removed events count as unknown: up to -most hidden steps may replace them, so the
+result is rejected for any such steps. It is written as a run, and the command that rejects
+it is printed. An interrupt ends the search and writes the best result so far.
 
 Exit codes: 0 written, 1 the run is not rejected, 2 malformed input or a file that cannot
 be read or written, 3 written after an interrupt.`,
@@ -36,11 +35,11 @@ be read or written, 3 written after an interrupt.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case out == "":
-				return errors.New("trace shrink: to which directory? -o DIR")
+				return errors.New("trace shrink needs an output directory: -o DIR")
 			case most < 1 || most > traces.MaxHidden:
-				return fmt.Errorf("trace shrink: --most %d: how many events of a node may be left out in a row, from 1 to %d", most, traces.MaxHidden)
+				return fmt.Errorf("trace shrink: --most %d: want a number from 1 to %d", most, traces.MaxHidden)
 			case tries < 1:
-				return fmt.Errorf("trace shrink: --tries %d: how many runs to validate, from 1", tries)
+				return fmt.Errorf("trace shrink: --tries %d: want a number from 1", tries)
 			}
 			rec, err := oneRecording("shrink", args[0])
 			if err != nil {

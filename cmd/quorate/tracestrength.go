@@ -16,14 +16,13 @@ func newTraceStrength() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "strength DIR|FILE...",
 		Short: "Report a run's coverage and which known bugs it would reveal",
-		Long: `Say what runs exercise of the specification, and which bugs they would show.
+		Long: `Report which parts of the specification a run covers, and which known bugs it would reveal.
 
-Of each run: the actions that were taken, the branches of guards that were seen, and for each
-known bug whether the run would still be accepted if the specification had it. A bug that
-only allows more is not told apart by a run in which nothing went wrong; one that refuses, or
-does something else, is, if the run comes by it and enough of it was recorded. quorate trace
-degrade takes away from a run what a recorder might not have said: so it shows what a field
-is worth.
+For each run, print the actions taken and the guard outcomes seen. For each known bug, print
+whether the specification with that bug would still accept the run. A correct run cannot
+reveal a bug that only allows more behaviours. It reveals a bug that disables or changes a
+step, if it takes that step and records enough of it. Use quorate trace degrade to measure
+the effect of omitting a field.
 
 Exit codes: 0 all accepted, 1 one rejected, 2 malformed input, 3 a search budget was used up
 before an answer.`,

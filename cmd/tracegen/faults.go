@@ -49,7 +49,7 @@ func parseFaults(list string) ([]string, error) {
 }
 
 // errNoFault says that a fault cannot be made here, and why.
-var errNoFault = errors.New("cannot be made on this system")
+var errNoFault = errors.New("not supported on this system")
 
 // chaos makes the faults of a run: those of processes and those of the network each one
 // after the other, both at the same time.

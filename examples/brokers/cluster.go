@@ -17,7 +17,7 @@ type java struct{ program, classpath string }
 func findJava() (*java, error) {
 	program, err := exec.LookPath("java")
 	if err != nil {
-		return nil, errors.New("there is no java")
+		return nil, errors.New("java is not installed")
 	}
 	places := []string{filepath.Join(os.Getenv("KAFKA_HOME"), "libs", "kafka_*.jar")}
 	if cache, err := os.UserCacheDir(); err == nil {
@@ -28,7 +28,7 @@ func findJava() (*java, error) {
 			return &java{program, filepath.Join(filepath.Dir(jars[len(jars)-1]), "*")}, nil
 		}
 	}
-	return nil, errors.New("there are no jars of Kafka: set KAFKA_HOME, or run make interop")
+	return nil, errors.New("Kafka's jars were not found: set KAFKA_HOME, or run make interop")
 }
 
 // cluster are the controllers, and the brokers behind them.

@@ -167,7 +167,7 @@ func (c *Controller) bootstrapRecords() (bootstrap, error) {
 	own := c.knownID()
 	switch {
 	case b.version < metadata.ClusterIDVersion && b.cluster != "":
-		return bootstrap{}, fmt.Errorf("%s has a cluster id at metadata.version %s, which has none", b.source, b.version)
+		return bootstrap{}, fmt.Errorf("%s has a cluster id, which metadata.version %s does not support", b.source, b.version)
 	case b.version < metadata.ClusterIDVersion:
 	case b.cluster == "" && own == "" && c.cfg.DrawsClusterID:
 		// The id must not be used before it is committed. If it never is, this node forgets it.

@@ -99,7 +99,7 @@ func newBootstrap(source string, records [][]byte) (bootstrap, error) {
 		if d, err := metadata.Decode(r); err == nil && slices.Contains([]uint64{
 			metadata.TypeBeginTransaction, metadata.TypeEndTransaction, metadata.TypeAbortTransaction,
 		}, d.Type) {
-			return b, fmt.Errorf("%s: record %d: %s in a bootstrap", source, i, d)
+			return b, fmt.Errorf("%s: record %d: %s is not allowed in a bootstrap", source, i, d)
 		}
 		if err := s.replay(r, -1); err != nil {
 			return b, fmt.Errorf("%s: record %d: %w", source, i, err)
@@ -115,4 +115,4 @@ func newBootstrap(source string, records [][]byte) (bootstrap, error) {
 	return b, nil
 }
 
-var errNoVersion = errors.New("a bootstrap without a metadata.version")
+var errNoVersion = errors.New("the bootstrap does not set a metadata.version")

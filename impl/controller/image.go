@@ -70,7 +70,7 @@ func (s *state) Load(r node.SnapshotReader) error {
 		return nil
 	})
 	if err == nil && loaded.transaction != nil {
-		err = fmt.Errorf("a transaction begins in it, which no snapshot may have")
+		err = fmt.Errorf("a snapshot must not contain the start of a transaction")
 	}
 	if err != nil {
 		return err

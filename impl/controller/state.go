@@ -123,7 +123,7 @@ func (s *state) takeUnknown(b []byte) error {
 		s.image.Keep(slices.Clone(b))
 		return nil
 	case s.image.Version() < metadata.ClusterIDVersion:
-		return fmt.Errorf("%s at metadata.version %s, which has no such record", r, s.image.Version())
+		return fmt.Errorf("%s is not supported at metadata.version %s", r, s.image.Version())
 	case s.cluster != "" && s.cluster != r.ClusterID:
 		return fmt.Errorf("%s, and the cluster id is %q", r, s.cluster)
 	}

@@ -18,7 +18,7 @@ func (d *DiskState) check(c *Config) error {
 			" and ends at " + strconv.FormatInt(int64(d.LogEnd), 10))
 	case d.LogEnd > 0 && !d.HasElection:
 		// The election is durable before anything is appended.
-		return errors.New("core: no quorum-state beside a log that ends at " +
+		return errors.New("core: quorum-state is missing, but the log ends at " +
 			strconv.FormatInt(int64(d.LogEnd), 10) + ": the vote and the epoch are lost")
 	case d.LogEnd > d.LogStart && len(d.Epochs) == 0:
 		return errors.New("core: the log has records and no epochs")

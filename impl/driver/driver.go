@@ -253,7 +253,7 @@ func (d *Driver) apply(ops []core.Op, i int, link Link, h Hooks) error {
 	case core.OpCheckVoter:
 		return h.CheckVoter(op.Client, op.Voter)
 	}
-	return fmt.Errorf("op of unknown kind %d", op.Kind)
+	return fmt.Errorf("unknown operation kind %d", op.Kind)
 }
 
 func (d *Driver) persist(op *core.Op) error {
@@ -396,7 +396,7 @@ func (d *Driver) record(ops []core.Op, i int, link Link, h Hooks) error {
 // of a response.
 func (d *Driver) completeSend(e *event.Event, rest []core.Op, h Hooks) (link Link, err error) {
 	if len(rest) == 0 || len(e.Send) != 1 {
-		return link, fmt.Errorf("%s: event with %d messages, and %d ops after it", e.Action, len(e.Send), len(rest))
+		return link, fmt.Errorf("%s: the event has %d messages, but %d operations follow it", e.Action, len(e.Send), len(rest))
 	}
 	m, op := &e.Send[0], &rest[0]
 	switch op.Kind {

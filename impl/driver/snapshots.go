@@ -192,7 +192,7 @@ func (d *Driver) install(op *core.Op) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.part == nil || s.part.ID() != id {
-		return fmt.Errorf("snapshot %s is to be installed and was not received", id)
+		return fmt.Errorf("cannot install snapshot %s: it was not received", id)
 	}
 	if err := s.part.Freeze(); err != nil {
 		return err

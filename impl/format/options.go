@@ -104,7 +104,7 @@ func (p *Plan) quorum() error {
 		return errors.New("controller.quorum.voters is set, and with it the voters are static: " +
 			"for a dynamic quorum (-standalone, -initial-controllers) set controller.quorum.bootstrap.servers in its place")
 	case o.Controller && !o.StaticVoters && given == 0:
-		return errors.New("controller.quorum.voters is not set, so it has to be said who the first voters are: " +
+		return errors.New("controller.quorum.voters is not set, so the initial voters must be specified: " +
 			"want one of -standalone, -initial-controllers and -no-initial-controllers")
 	}
 	if o.dynamic() {
@@ -155,7 +155,7 @@ func (p *Plan) versions() error {
 		}
 		f, ok := metadata.FeatureOf(name)
 		if !ok {
-			return fmt.Errorf("-feature %s: there is none of this name: want %s", name, strings.Join(metadata.FeatureNames(), ", "))
+			return fmt.Errorf("-feature %s: unknown feature; want %s", name, strings.Join(metadata.FeatureNames(), ", "))
 		}
 		if level := o.Features[name]; level < 0 || level > f.Max() {
 			return fmt.Errorf("-feature %s=%d: want 0 to %d", name, level, f.Max())
@@ -187,7 +187,7 @@ func (p *Plan) clusterID() error {
 	case id == "" && !p.o.MayLackID:
 		return errors.New("-cluster-id is required")
 	case id == "" && p.version < metadata.ClusterIDVersion:
-		return fmt.Errorf("-cluster-id may be left out from %s %s on, and this is %s: no leader could write the id that it draws",
+		return fmt.Errorf("-cluster-id is optional from %s %s on, but this is %s, which cannot store a generated id",
 			metadata.VersionFeature, metadata.ClusterIDVersion, p.version)
 	}
 	return nil
@@ -222,7 +222,7 @@ func (p *Plan) bootstrap() error {
 		return fmt.Errorf("the %d records that the cluster is to begin with have %d bytes, and a batch at most %d: give fewer credentials",
 			len(p.records), batch.Size(), MaxBootstrapBytes)
 	case len(p.records) > maxAtomic && p.version < metadata.TransactionVersion:
-		return fmt.Errorf("the cluster is to begin with %d records, and without transactions (%s %s) at most %d can be written: give fewer credentials",
+		return fmt.Errorf("there are %d bootstrap records, but without transactions (%s %s) at most %d can be written: give fewer credentials",
 			len(p.records), metadata.VersionFeature, metadata.TransactionVersion, maxAtomic)
 	}
 	return nil

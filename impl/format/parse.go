@@ -73,7 +73,7 @@ func ParseEndpoint(name, addr string) (log.VoterEndpoint, error) {
 		return log.VoterEndpoint{}, fmt.Errorf("%q is not host:port", addr)
 	}
 	if !config.Reachable(host) {
-		return log.VoterEndpoint{}, fmt.Errorf("nobody can connect to %q", addr)
+		return log.VoterEndpoint{}, fmt.Errorf("%q is not an address that other nodes can connect to", addr)
 	}
 	return log.VoterEndpoint{Name: name, Host: host, Port: uint16(port)}, nil
 }

@@ -43,7 +43,7 @@ func (p *Plan) todo(fsys fs.FS) ([]metaprops.Dir, error) {
 		return nil, err
 	}
 	if id := set.ClusterID(); p.o.ClusterID == "" && id != "" {
-		return nil, fmt.Errorf("the directories are of cluster %q: -cluster-id is to say so", id)
+		return nil, fmt.Errorf("the directories belong to cluster %q: -cluster-id must match", id)
 	}
 	var todo []metaprops.Dir
 	for i, d := range slices.Backward(set.Dirs) {

@@ -243,5 +243,5 @@ func bit(b bool) int {
 
 // errUnknown returns the error for a record that refers to something missing. No controller writes such a record.
 func errUnknown(r records.Record, of any) error {
-	return fmt.Errorf("%s of %v, which is not there", records.Name(r), of)
+	return fmt.Errorf("%s refers to %v, which does not exist", records.Name(r), of)
 }

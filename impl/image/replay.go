@@ -51,10 +51,10 @@ func (m *Image) Replay(r records.Record, offset int64) error {
 		})
 	case *records.TopicRecord:
 		if t := m.Topic(r.Name); t != nil {
-			return fmt.Errorf("TopicRecord of %s, which is there with id %s", r.Name, t.TopicID)
+			return fmt.Errorf("TopicRecord of %s: the topic already exists with id %s", r.Name, t.TopicID)
 		}
 		if t := m.TopicOf(r.TopicID); t != nil {
-			return fmt.Errorf("TopicRecord of %s with id %s, which %s has", r.Name, r.TopicID, t.Name)
+			return fmt.Errorf("TopicRecord of %s: id %s already belongs to %s", r.Name, r.TopicID, t.Name)
 		}
 		m.names.Set(r.Name, r)
 		m.topics.Set(r)

@@ -71,7 +71,7 @@ const (
 	registerSeldom = 5 * time.Second
 )
 
-var errNoRecord = errors.New("the metadata.version has no record for it")
+var errNoRecord = errors.New("the metadata.version does not support controller registration")
 
 func (d *discovery) registers(q kmsg.Request) (int16, error) {
 	if d.controllers.Version() == 0 {

@@ -42,7 +42,7 @@ func (l *Log) read(span *Span, from int64, maxBytes int, upTo int64) (corrupt, e
 		return nil, l.err
 	}
 	if from < l.start.offset || from > l.end {
-		return nil, fmt.Errorf("read at %d, of a log from %d to %d: %w", from, l.start.offset, l.end, ErrOffset)
+		return nil, fmt.Errorf("read at %d, but the log holds %d to %d: %w", from, l.start.offset, l.end, ErrOffset)
 	}
 	if from == l.end {
 		return nil, nil

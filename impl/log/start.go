@@ -155,10 +155,10 @@ func (l *Log) nextStart(offset int64, epoch int32) (logStart, error) {
 	}
 	digest, ok := l.digestAt(offset)
 	if !ok {
-		return l.start, fmt.Errorf("start at %d, of a log from %d to %d: %w", offset, l.start.offset, l.end, ErrOffset)
+		return l.start, fmt.Errorf("set the log start to %d, but the log holds %d to %d: %w", offset, l.start.offset, l.end, ErrOffset)
 	}
 	if have, _ := l.epochOf(offset - 1); have != epoch {
-		return l.start, fmt.Errorf("start at %d after a record of epoch %d, which is of epoch %d: %w", offset, epoch, have, ErrOffset)
+		return l.start, fmt.Errorf("set the log start to %d with previous epoch %d, but that record has epoch %d: %w", offset, epoch, have, ErrOffset)
 	}
 	if l.start.offset > 0 && l.start.digest == StartDigest(l.start.offset, l.start.epoch) {
 		// The digest of the records before this start is unknown, and so is the next one. That must

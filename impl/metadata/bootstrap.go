@@ -83,7 +83,7 @@ func read(fsys fs.FS, name string) (Bootstrap, error) {
 		case record.Feature == VersionFeature:
 			b.Version = Version(record.Level)
 		case record.ClusterID != "" && b.ClusterID != "" && record.ClusterID != b.ClusterID:
-			return fmt.Errorf("record %d: cluster id %q, and before it %q", len(b.Records), record.ClusterID, b.ClusterID)
+			return fmt.Errorf("record %d: cluster id %q differs from the earlier %q", len(b.Records), record.ClusterID, b.ClusterID)
 		case record.ClusterID != "":
 			b.ClusterID = record.ClusterID
 		}

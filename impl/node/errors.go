@@ -14,7 +14,7 @@ import (
 var ErrStopped = lifecycle.ErrStopped
 
 // ErrNoSnapshot is returned by a [Machine] whose current state must not become a snapshot.
-var ErrNoSnapshot = errors.New("no snapshot of this state")
+var ErrNoSnapshot = errors.New("the state machine has no snapshot of its current state")
 
 // ErrOtherLeader ends a node that does not know its cluster id and was to follow another
 // leader. Its log has to be discarded before it is started again (KIP-1262).

@@ -61,7 +61,7 @@ func (n *Node) EpochOf(offset int64) (epoch int32, ok bool) {
 func (n *Node) TrimTo(ctx context.Context, offset int64, write func(SnapshotWriter) error) (start int64, err error) {
 	s := n.State()
 	if offset > int64(s.HighWatermark) || offset > s.Applied {
-		return int64(s.LogStart), fmt.Errorf("trim to %d, of what is applied up to %d: %w", offset, s.Applied, ErrOffset)
+		return int64(s.LogStart), fmt.Errorf("trim to %d, but records are applied only up to %d: %w", offset, s.Applied, ErrOffset)
 	}
 	l := n.storage.Log()
 	for offset > int64(s.LogStart) && !l.IsBoundary(offset) {

@@ -134,7 +134,7 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 }
 
 // errForeign means that the peer is not a member of any quorum.
-var errForeign = errors.New("it does not serve Vote, as controllers do")
+var errForeign = errors.New("not a controller: it does not serve the Vote API")
 
 // probePeer asks a peer for its identity and its view of the quorum. It waits longer than a request
 // timeout, to distinguish a slow peer from an absent one.

@@ -121,7 +121,7 @@ func Start(cfg Config) (*Instance, error) {
 		cfg.Keep = 2
 	}
 	if cfg.Keep < 2 {
-		return nil, fmt.Errorf("%d images are to be kept: with fewer than 2, one that is damaged after the journal was trimmed is all that there was", cfg.Keep)
+		return nil, fmt.Errorf("cannot keep only %d images: at least 2 are needed, in case one is damaged after the journal was trimmed", cfg.Keep)
 	}
 	if cfg.Grace == 0 {
 		cfg.Grace = time.Hour
@@ -136,7 +136,7 @@ func Start(cfg Config) (*Instance, error) {
 		cfg.CheckpointCPU = DefaultCheckpointCPU
 	}
 	if !(cfg.CheckpointCPU > 0) {
-		return nil, fmt.Errorf("checkpoints are to take %v of a CPU: with nothing none comes to its end", cfg.CheckpointCPU)
+		return nil, fmt.Errorf("the CPU share for checkpoints is %v: it must be positive", cfg.CheckpointCPU)
 	}
 	cfg.Least = max(cfg.Least, 1)
 	i := &Instance{

@@ -85,7 +85,7 @@ func Covering(ids []ID, start int64) (ID, bool, error) {
 		}
 	}
 	if start > 0 {
-		return ID{}, false, fmt.Errorf("the log starts at offset %d, and none of the snapshots %v covers what was before", start, ids)
+		return ID{}, false, fmt.Errorf("the log starts at offset %d, and none of the snapshots %v covers the earlier records", start, ids)
 	}
 	return ID{}, false, nil
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrPosition: a chunk does not start where the file ends. Nothing has changed.
-var ErrPosition = errors.New("not the next position")
+var ErrPosition = errors.New("the chunk does not continue the data received so far")
 
 // Partial is a snapshot that is received in chunks (FetchSnapshot). It is for one
 // goroutine. After an error of the file system every call returns that error, and

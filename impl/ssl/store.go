@@ -214,7 +214,7 @@ const javaTrustedOID = "2.16.840.1.113894.746875.1.1"
 // certificate combines a private key with its chain, which starts with the key's own certificate.
 func certificate(key any, chain []*x509.Certificate) (*tls.Certificate, error) {
 	if len(chain) == 0 || !belongsTo(chain[0], key) {
-		return nil, errors.New("the first certificate is not of the private key")
+		return nil, errors.New("the first certificate does not match the private key")
 	}
 	c := &tls.Certificate{PrivateKey: key, Leaf: chain[0]}
 	for _, cert := range chain {

@@ -82,7 +82,7 @@ func (w *world) take(mutated, clean *kraft.System, part report.InnerStep) (bool,
 	r := &w.replicas[part.Process]
 	want, ok := find(mutated, r, m, part.Instance)
 	if !ok {
-		return false, Parting{}, fmt.Errorf("the mutated protocol does not take it")
+		return false, Parting{}, fmt.Errorf("the mutated protocol cannot take this step")
 	}
 	got, ok := find(clean, r, m, part.Instance)
 	where := Parting{Action: kraft.ActionID(part.Instance.Action)}

@@ -53,7 +53,7 @@ func deletions(g *gate.Gate) error {
 	for _, n := range names {
 		m, ok := models.ModelNamed(n)
 		if !ok {
-			return fmt.Errorf("no model %q to take guards away in", n)
+			return fmt.Errorf("unknown model %q for dropping guards", n)
 		}
 		list = append(list, m)
 	}

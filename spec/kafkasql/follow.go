@@ -105,7 +105,7 @@ func (f *follower) step(i int, e Event) error {
 	}
 	l := f.lives[e.Life]
 	if l == nil {
-		return fmt.Errorf("it has not started")
+		return fmt.Errorf("the instance has not started")
 	}
 	switch e.Action {
 	case "Choose", "FetchImage", "RejectImage", "Install", "ReplayAll", "GiveUp":
@@ -115,9 +115,9 @@ func (f *follower) step(i int, e Event) error {
 	case "BeginCapture", "FinishCapture", "UploadChunk", "VerifyUpload", "AppendCommit", "AbandonAttempt":
 		return f.captures(l, e)
 	case "NoticeRewind":
-		return fmt.Errorf("no journal that is followed here loses its tail")
+		return fmt.Errorf("journals that lose their tail are not supported")
 	}
-	return fmt.Errorf("no action of an instance")
+	return fmt.Errorf("not an action of an instance")
 }
 
 // small is the reduced state for one step, with its numbering of offsets.
@@ -154,7 +154,7 @@ func (f *follower) project(l *followed, start, end int64, images []string, offse
 	slices.Sort(x.offsets)
 	x.offsets = slices.Compact(x.offsets)
 	if len(x.offsets) > MaxJournal+1 || len(images) > min(MaxAttempts, MaxCommits) {
-		return nil, fmt.Errorf("%d offsets and %d images are more than a state has room for", len(x.offsets), len(images))
+		return nil, fmt.Errorf("%d offsets and %d images exceed the capacity of a state", len(x.offsets), len(images))
 	}
 	// Between two offsets that matter there is one record, which stands for all.
 	for _, off := range x.offsets[1:] {
@@ -239,7 +239,7 @@ func (f *follower) take(x *small, action string, want func(t *State) bool) error
 		Name: "followed", Variant: T, Instances: 1, Up: 1, Fine: true, Attempts: MaxAttempts, Keep: f.keep,
 		Crashes: often, Trims: often, Damages: often, Collections: often, Failures: often,
 	}, recordedRules(f.keep), module.Drop{})
-	why := fmt.Errorf("it is not possible here")
+	why := fmt.Errorf("the action is not enabled in this state")
 	ok := false
 	m.Next(&x.s, func(t module.Step[State]) {
 		switch {
@@ -454,7 +454,7 @@ func (f *follower) reads(l *followed, e Event) error {
 func (f *follower) captures(l *followed, e Event) error {
 	if e.Action == "BeginCapture" {
 		if f.images[e.Image] != nil {
-			return fmt.Errorf("there is an image %s", e.Image)
+			return fmt.Errorf("image %s already exists", e.Image)
 		}
 		if l.att != "" || l.phase != Ready {
 			return fmt.Errorf("it is %s, with attempt %q", l.phase, l.att)
@@ -524,7 +524,7 @@ func (f *follower) captured(l *followed, e Event, m *followedImage) error {
 	}
 	at := slices.Index(l.at, position{e.Offset, e.Epoch})
 	if at < 0 && e.Offset <= l.pos {
-		return fmt.Errorf("no transaction ended there since %d", l.at[0].off)
+		return fmt.Errorf("the instance has not been at this offset since %d", l.at[0].off)
 	}
 	if at < 0 {
 		l.owes = e.Offset
@@ -560,7 +560,7 @@ func (f *follower) tidies(e Event) error {
 			m = f.images[id]
 		}
 		if m == nil || m.verified == 0 {
-			return fmt.Errorf("it relies on %q, which is not there", id)
+			return fmt.Errorf("the step relies on image %q, which does not exist", id)
 		}
 		m.relied = true
 		kept = append(kept, id)

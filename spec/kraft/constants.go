@@ -122,21 +122,21 @@ func (m *Model) Check() error {
 	case m.PreVote&^all != 0:
 		return fmt.Errorf("pre-votes on %s; there are %s", m.PreVote, all)
 	case m.Stand != nil && len(m.Stand) < int(m.Epochs):
-		return fmt.Errorf("it says who may stand in %d epochs of %d", len(m.Stand), m.Epochs)
+		return fmt.Errorf("candidates are listed for %d epochs, but the model has %d", len(m.Stand), m.Epochs)
 	case m.Changing&^all != 0:
 		return fmt.Errorf("changes of %s; there are %s", m.Changing, all)
 	case m.Snapshots == 0 && m.Parts > 0:
-		return fmt.Errorf("snapshots in %d parts, and none are taken", m.Parts)
+		return fmt.Errorf("snapshots have %d parts, but the model takes no snapshots", m.Parts)
 	case m.OldDisks && m.Disks == 0:
-		return fmt.Errorf("old-disks puts old copies in the place of lost disks: not with lost-disks=0")
+		return fmt.Errorf("old-disks replaces lost disks with old copies, so it needs lost-disks above 0")
 	case m.Rejoins && (m.Disks != 1 || m.Adds == 0 || m.Removes == 0 || m.Observers > 0):
 		return fmt.Errorf("rejoins replaces the disk of one voter: it needs lost-disks=1, removes, adds and observers=0")
 	case m.Rejoins && m.BeginsStatic:
 		return fmt.Errorf("rejoins needs a quorum that begins dynamic: set begins-static=false")
 	case m.MergeFlush && m.SlowFlush:
-		return fmt.Errorf("merge-flush ends a flush in the step that writes: not with slow-flush")
+		return fmt.Errorf("merge-flush completes a flush in the step that writes, so it cannot be used with slow-flush")
 	case m.MergeFlush && m.Crashes > 0:
-		return fmt.Errorf("merge-flush hides what a crash takes: not with %d crashes", m.Crashes)
+		return fmt.Errorf("merge-flush hides the data that a crash loses, so it cannot be used with %d crashes", m.Crashes)
 	}
 	for i, who := range m.Stand {
 		if who&^m.standing() != 0 {

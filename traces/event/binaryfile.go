@@ -156,7 +156,7 @@ func lastBinary(path string, last *Event) (end int64, node Node, begun bool, err
 	}
 	n := int64(binary.LittleEndian.Uint32(length[:]))
 	if n > ndjson.MaxLine || end-n-frameBytes < mapped.Head {
-		return damaged(fmt.Sprintf("an event of %d bytes", n))
+		return damaged(fmt.Sprintf("invalid event length: %d bytes", n))
 	}
 	b := make([]byte, n+4)
 	if _, err := f.ReadAt(b, end-n-frameBytes); err != nil {
@@ -183,9 +183,9 @@ func parseHead(h []byte) (end int64, node Node, err error) {
 	id, n := binary.LittleEndian.Uint32(h[20:]), int(binary.LittleEndian.Uint16(h[24:]))
 	switch {
 	case at < mapped.Head || at > math.MaxInt64:
-		return 0, node, fmt.Errorf("the head says that events end at byte %d", at)
+		return 0, node, fmt.Errorf("invalid header: events end at byte %d", at)
 	case id > math.MaxInt32:
-		return 0, node, fmt.Errorf("the head says node %d", int32(id))
+		return 0, node, fmt.Errorf("invalid header: node %d", int32(id))
 	case n > maxDir:
 		return 0, node, fmt.Errorf("the head has a directory id of %d bytes", n)
 	}
@@ -197,7 +197,7 @@ func (f *binaryFile) append(e *Event) error {
 	b := AppendBinary(append(f.buf[:0], 0, 0, 0, 0), e)
 	n := uint32(len(b) - 4)
 	if n > ndjson.MaxLine {
-		return fmt.Errorf("an event of %d bytes", n)
+		return fmt.Errorf("invalid event length: %d bytes", n)
 	}
 	binary.LittleEndian.PutUint32(b, n)
 	b = binary.LittleEndian.AppendUint32(b, n)
@@ -261,7 +261,7 @@ func (r *binaryReader) read(e *Event) error {
 	}
 	size := int64(binary.LittleEndian.Uint32(n))
 	if size > ndjson.MaxLine {
-		return r.fault("an event of %d bytes", size)
+		return r.fault("invalid event length: %d bytes", size)
 	}
 	b, err := r.frame(size + 4)
 	if err != nil {
@@ -288,7 +288,7 @@ func (r *binaryReader) frame(n int64) ([]byte, error) {
 	b := r.buf[:n]
 	if _, err := io.ReadFull(r.in, b); err != nil {
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			err = fmt.Errorf("the file ends, where the head says that events go on until byte %d", r.end)
+			err = fmt.Errorf("the file is truncated: its header has events until byte %d", r.end)
 		}
 		return nil, r.fault("%w", err)
 	}

@@ -23,9 +23,9 @@ func (q *sequence) admit(e *Event) error {
 		return fmt.Errorf("node %d (directory %q) in the file of node %d (directory %q)",
 			e.Node.ID, e.Node.Dir, q.node.ID, q.node.Dir)
 	case q.ended:
-		return fmt.Errorf("incarnation %d, event %d: recording had ended with the event before", e.Inc, e.Seq)
+		return fmt.Errorf("incarnation %d, event %d: an event follows the end of the recording", e.Inc, e.Seq)
 	case e.Attach != nil && q.inc > 0:
-		return fmt.Errorf("incarnation %d, event %d: recording begins, in a file that has an event", e.Inc, e.Seq)
+		return fmt.Errorf("incarnation %d, event %d: a recording begins after earlier events", e.Inc, e.Seq)
 	case e.Inc < 1:
 		return fmt.Errorf("incarnation %d, they are numbered from 1", e.Inc)
 	case e.Inc < q.inc:

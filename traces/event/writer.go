@@ -96,7 +96,7 @@ func appendBinary(path string, node Node) (*Writer, error) {
 	return w, nil
 }
 
-var errDetached = errors.New("recording has ended in it")
+var errDetached = errors.New("the trace has already ended")
 
 // resume finds the last event of a file, and terminates a torn line.
 func (w *Writer) resume(f *os.File) error {

@@ -22,9 +22,9 @@ type envelope struct {
 }
 
 // errNotRaft marks a message that is not between replicas of the quorum.
-var errNotRaft = errors.New("not of the raft protocol")
+var errNotRaft = errors.New("not a message of the raft protocol")
 
-var errSnapshot = errors.New("FetchSnapshot: what a node does that fetches snapshots cannot be judged")
+var errSnapshot = errors.New("FetchSnapshot: logs of nodes that fetch snapshots cannot be validated")
 
 // local lists the error codes that a node's network layer makes up when there is no response: BROKER_NOT_AVAILABLE,
 // CLUSTER_AUTHORIZATION_FAILED and UNSUPPORTED_VERSION (KafkaNetworkChannel).
@@ -38,7 +38,7 @@ func payload(text string) (envelope, error) {
 	_, data, found := strings.Cut(text, "data=")
 	class, body, open := strings.Cut(data, "(")
 	if head.err != nil || !found || !open {
-		return e, errors.New("no correlationId, or no data in it")
+		return e, errors.New("the message has no correlationId or no data")
 	}
 	e.class = class
 	f := &fields{text: body}
@@ -92,7 +92,7 @@ func (e *envelope) response(f *fields) error {
 	top := f.int16("errorCode=")
 	if top != 0 {
 		if e.local = local[top]; !e.local {
-			return fmt.Errorf("error %d of the whole response: no replica of the specification answers so", top)
+			return fmt.Errorf("top-level error %d: the specification has no such response", top)
 		}
 		return f.err
 	}
@@ -122,7 +122,7 @@ func (e *envelope) response(f *fields) error {
 	if f.has("Records(size=") {
 		m.Bytes = f.int64("Records(size=")
 	} else if !f.has("records=null") && f.err == nil {
-		f.err = errors.New("no size of the records")
+		f.err = errors.New("the size of the records is missing")
 	}
 	return errors.Join(f.err, current.err, diverging.err, snapshot.err)
 }

@@ -19,7 +19,7 @@ var roles = map[string]string{
 const completed = "Completed transition to "
 
 // errFrom is returned for releases before 3.5, which do not log the previous role.
-var errFrom = errors.New("a transition from nothing: Kafka says what a replica was before since 3.5")
+var errFrom = errors.New("the transition has no previous state, which Kafka logs from 3.5 on")
 
 // transition parses a "Completed transition" line. It returns the new state and the previous role, which is empty
 // at the start of a process.

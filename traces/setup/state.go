@@ -100,7 +100,7 @@ func (s *state) key() string {
 
 // errBounds means that a run exceeds a capacity of the specification's state. The step fails with it, and the run
 // gets no verdict.
-var errBounds = errors.New("more than a state of the specification holds")
+var errBounds = errors.New("the run exceeds the capacity of the specification's state")
 
 // maxContents is the maximum number of distinct bootstrap contents.
 const maxContents = 200

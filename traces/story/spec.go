@@ -383,7 +383,7 @@ func (s *specCast) resign(a kraft.ActionID, id kraft.ID, cannot string) error {
 func (s *specCast) Refused(id kraft.ID) error {
 	if s.at(id).Role != kraft.Follower || !s.take(kraft.ActionBecomeProspective, id, nil, kraft.Args{}) ||
 		!s.take(kraft.ActionAbandonPreVote, id, nil, kraft.Args{}) {
-		return fmt.Errorf("%s follows nobody, or does not stand", id)
+		return fmt.Errorf("%s is neither a follower nor a candidate", id)
 	}
 	s.calm()
 	return nil

@@ -279,7 +279,7 @@ func (p *Play) settle(args []string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("it does not settle")
+	return fmt.Errorf("the cluster does not settle")
 }
 
 func sorted(messages []kraft.Msg) []kraft.Msg {

@@ -15,15 +15,15 @@ import (
 func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], func(), error) {
 	switch {
 	case opt.Exact:
-		return nil, nil, fmt.Errorf("a search for %s keeps fingerprints: it has no exact comparison", what)
+		return nil, nil, fmt.Errorf("a search for %s does not support exact comparison", what)
 	case opt.Projected:
 		return nil, nil, fmt.Errorf("a search for %s does not count states without budgets", what)
 	case opt.Order != report.BreadthFirst:
 		return nil, nil, fmt.Errorf("a search for %s is breadth first, to find short ones", what)
 	case opt.onDisk():
-		return nil, nil, fmt.Errorf("a search for %s is in memory: it has no use for files", what)
+		return nil, nil, fmt.Errorf("a search for %s runs in memory and does not support files", what)
 	case opt.Symmetry:
-		return nil, nil, fmt.Errorf("a search for %s does not go up to symmetry", what)
+		return nil, nil, fmt.Errorf("a search for %s does not support symmetry", what)
 	case opt.Workers > 1:
 		return nil, nil, fmt.Errorf("a search for %s has one worker, not %d", what, opt.Workers)
 	}
@@ -84,7 +84,7 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 			continue
 		}
 		if names != nil && wanted>>i&1 == 1 {
-			return nil, fmt.Errorf("%s of %s is not something that is reached: it is to hold in every %s", p.Name, s.Info.Name,
+			return nil, fmt.Errorf("%s of %s is not a reachability property: it must hold in every %s", p.Name, s.Info.Name,
 				map[contract.PropertyKind]string{contract.Invariant: "state", contract.Always: "step"}[p.Kind])
 		}
 		wanted &^= 1 << i

@@ -99,7 +99,7 @@ func (n *numbering) learn(from int, components []byte) {
 	}
 }
 
-// share returns a value the next shared number, unless it has one.
+// share assigns the next shared number to a value, unless it has one.
 func (n *numbering) share(c *component, id uint32) {
 	shared := &n.shared[c.kind]
 	*shared = append(*shared, make([]uint32, int(c.N)+1-len(*shared))...)

@@ -58,7 +58,7 @@ func (s *dictionary) internOrbit(c *component, position int, x value) uint32 {
 		images[k] = image{h, base + uint32(j)}
 	}
 	if !bytes.Equal(c.raw(members[0].value), c.raw(x)) {
-		panic(fmt.Errorf("the permutation that moves nothing changes a %s", c.name))
+		panic(fmt.Errorf("invalid symmetry: the identity permutation changes a %s", c.name))
 	}
 	var mark [maxMoved]uint64
 	for a, i := range y.moved {

@@ -35,7 +35,7 @@ func (s *search[S]) restore(m *manifest) error {
 	s.insertAddedActions(m)
 	s.leaveOutAdded(m.Model.Digest)
 	if why := s.identity().differs(m.Model); why != "" {
-		return fmt.Errorf("%s is of another search: %s", dir, why)
+		return fmt.Errorf("%s belongs to a different search: %s", dir, why)
 	}
 	if len(m.Runs) > 0 && s.disk == nil {
 		return fmt.Errorf("%s has states on disk: it needs a memory budget", dir)
@@ -142,7 +142,7 @@ func readPart(path string, restore func(*bufio.Reader) error) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	if _, err := r.ReadByte(); err != io.EOF {
-		return fmt.Errorf("%s: there is more in it than was written", path)
+		return fmt.Errorf("%s: unexpected data after the end of the checkpoint", path)
 	}
 	return nil
 }

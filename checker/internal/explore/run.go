@@ -25,7 +25,7 @@ func Run[S any](spec Spec[S], opt Options) (*report.Result, error) {
 		return nil, fmt.Errorf("%d counterexamples: want a number from 1", opt.Counterexamples)
 	}
 	if opt.Coverage && (opt.Order != report.BreadthFirst || opt.Counterexamples > 1 || opt.Mem > 0 || opt.Resume != "") {
-		return nil, fmt.Errorf("coverage goes with a breadth-first search in memory, for one counterexample, from the beginning")
+		return nil, fmt.Errorf("coverage needs a breadth-first search in memory, with one counterexample and without -resume")
 	}
 	if err := opt.checkCluster(); err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func Run[S any](spec Spec[S], opt Options) (*report.Result, error) {
 	case opt.Order != report.DepthFirst:
 		return nil, fmt.Errorf("unknown order of search %q", opt.Order)
 	case opt.Symmetry:
-		return nil, fmt.Errorf("%s: only a breadth-first search goes up to symmetry", spec.Info().Name)
+		return nil, fmt.Errorf("%s: symmetry needs a breadth-first search", spec.Info().Name)
 	}
 	r, err := run(spec, opt)
 	if err != nil || !opt.Explain {

@@ -56,7 +56,7 @@ func newSymmetry(n int, groups [][]uint8) (*symmetry, error) {
 		members := slices.Sorted(slices.Values(g))
 		for k, i := range members {
 			if slices.Contains(y.moved, i) || k > 0 && members[k-1] == i {
-				return nil, fmt.Errorf("number %d is twice among those that may be exchanged", i)
+				return nil, fmt.Errorf("invalid symmetry: number %d appears twice in the interchangeable groups", i)
 			}
 		}
 		y.add(members)
@@ -150,7 +150,7 @@ func reduce[S any](spec Spec[S], opt *Options, selected contract.Props, question
 	}
 	info := spec.Info()
 	if question {
-		return nil, fmt.Errorf("%s: a question may tell processes apart, so symmetry is for properties only", info.Name)
+		return nil, fmt.Errorf("%s: symmetry cannot be used with a question, which may distinguish processes", info.Name)
 	}
 	for i, p := range info.Properties {
 		if p.Asymmetric && selected>>i&1 == 1 {

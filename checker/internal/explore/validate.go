@@ -85,5 +85,5 @@ func plainType(t reflect.Type, component bool) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("type %s: its bytes are not its value: use whole numbers, bool, and arrays and structs of them", t)
+	return fmt.Errorf("type %s cannot be compared by its bytes: use integers, bool, and arrays and structs of them", t)
 }

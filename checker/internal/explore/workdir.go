@@ -187,7 +187,7 @@ func (o *Options) checkDisk() error {
 	case o.Mem > 0 && o.Exact:
 		return fmt.Errorf("an exact search keeps all states in memory: it takes no memory budget")
 	case o.Mem > 0 && o.Projected:
-		return fmt.Errorf("states without budgets are counted in memory: that goes with no memory budget")
+		return fmt.Errorf("counting states without budgets cannot be used with a memory budget")
 	}
 	return nil
 }

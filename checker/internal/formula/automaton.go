@@ -181,7 +181,7 @@ func (m *Automaton) must(node int, strong bool) choice {
 	if !ok {
 		i = len(m.oblige)
 		if i == maxObligations {
-			panic(&PredicateError{fmt.Errorf("the question is too large: it has more than %d things to wait for", maxObligations)})
+			panic(&PredicateError{fmt.Errorf("the question is too large: it has more than %d pending obligations", maxObligations)})
 		}
 		m.number[o] = i
 		m.oblige = append(m.oblige, o)

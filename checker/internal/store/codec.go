@@ -177,7 +177,7 @@ func PackableType(t reflect.Type) error {
 		}
 		return nil
 	case reflect.String, reflect.Slice, reflect.Map, reflect.Chan, reflect.Func, reflect.Interface:
-		return fmt.Errorf("type %s: its bytes are not its value", t)
+		return fmt.Errorf("type %s cannot be compared by its bytes", t)
 	default:
 		return nil
 	}

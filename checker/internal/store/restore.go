@@ -37,7 +37,7 @@ func (t *Table) Restore(r *bufio.Reader, n uint64) error {
 	var failure error
 	for key := range RestoreKeys(r, &failure) {
 		if n == 0 || key == 0 || !t.Add(key) {
-			return fmt.Errorf("key %x is one too many", key)
+			return fmt.Errorf("key %x exceeds the recorded number of keys", key)
 		}
 		n--
 	}
@@ -70,7 +70,7 @@ func (t *Table) restoreWide(r *bufio.Reader, n uint64) error {
 			return fmt.Errorf("%d keys are missing: %w", n, err)
 		}
 		if key, tag := binary.LittleEndian.Uint64(b[:]), binary.LittleEndian.Uint32(b[8:]); key == 0 || tag == 0 || !t.AddWide(key, tag) {
-			return fmt.Errorf("key %x is one too many", key)
+			return fmt.Errorf("key %x exceeds the recorded number of keys", key)
 		}
 	}
 	return nil

@@ -141,7 +141,7 @@ func (m *Manager) capture(ctx context.Context, src Source, dir string, c *Commit
 	c.Journal, c.Offset, c.Epoch = img.Journal, img.Offset, img.Epoch
 	c.Schema, c.Vocabulary, c.State, c.Rows, c.Raw = img.Schema, img.Vocabulary, img.Digest, img.Rows, img.Bytes
 	if c.Offset < 0 {
-		return "", errors.New("nothing was applied yet: there is nothing to keep")
+		return "", errors.New("no records have been applied, so there is nothing to checkpoint")
 	}
 	c.Key = KeyOf(c.Journal, c.Offset, c.ID)
 	m.record(trace.Event{Action: trace.FinishCapture, Checkpoint: c.ID, Key: c.Key, Journal: c.Journal, Offset: c.Offset, Epoch: c.Epoch, Digest: c.State})

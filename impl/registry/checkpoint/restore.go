@@ -25,7 +25,7 @@ import (
 var (
 	// ErrForeign means that all checkpoints belong to another journal, while this one is untrimmed. It may have
 	// been recreated by mistake.
-	ErrForeign = errors.New("all checkpoints are of another journal: it was made anew, or another is meant")
+	ErrForeign = errors.New("all checkpoints belong to another journal: it was recreated, or the wrong one is configured")
 )
 
 // MissingError means that no image is usable, and the journal has been trimmed.
@@ -277,11 +277,11 @@ func (m *Manager) fetch(ctx context.Context, c Commit, to string, r *Restored, t
 	}
 	switch {
 	case img.Bytes != c.Raw:
-		return fmt.Errorf("%s is of %d bytes, and %d were committed", c.Key, img.Bytes, c.Raw)
+		return fmt.Errorf("%s has %d bytes, but its commit records %d", c.Key, img.Bytes, c.Raw)
 	case thorough && img.Rows != c.Rows:
-		return fmt.Errorf("%s has %d rows, and %d were committed", c.Key, img.Rows, c.Rows)
+		return fmt.Errorf("%s has %d rows, but its commit records %d", c.Key, img.Rows, c.Rows)
 	case thorough && img.Digest != c.State:
-		return fmt.Errorf("%s has rows of digest %s, and %s were committed", c.Key, img.Digest, c.State)
+		return fmt.Errorf("%s has the row digest %s, but its commit records %s", c.Key, img.Digest, c.State)
 	}
 	r.Verify = m.Now().Sub(began)
 	if err := m.hook("verified"); err != nil {

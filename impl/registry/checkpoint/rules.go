@@ -104,14 +104,14 @@ func order(commits []Commit) {
 
 func intact(c Commit, size int64, sha256 string) error {
 	if size != c.Size || sha256 != c.SHA256 {
-		return fmt.Errorf("%s has %d bytes of digest %s, and %d of %s were committed", c.Key, size, sha256, c.Size, c.SHA256)
+		return fmt.Errorf("%s has %d bytes with digest %s, but its commit records %d with %s", c.Key, size, sha256, c.Size, c.SHA256)
 	}
 	return nil
 }
 
 func inside(c Commit, journal string, offset int64, epoch int32) error {
 	if journal != c.Journal || offset != c.Offset || epoch != c.Epoch {
-		return fmt.Errorf("%s is of journal %s, offset %d, epoch %d, and %s, %d, %d were committed", c.Key, journal, offset, epoch, c.Journal, c.Offset, c.Epoch)
+		return fmt.Errorf("%s has journal %s, offset %d, epoch %d, but its commit records %s, %d, %d", c.Key, journal, offset, epoch, c.Journal, c.Offset, c.Epoch)
 	}
 	return nil
 }

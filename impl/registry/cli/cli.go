@@ -151,7 +151,7 @@ func (c *command) store(ctx context.Context, where string) (objects.Store, error
 		}
 		open := c.openers[scheme]
 		if open == nil {
-			return nil, usageError{fmt.Errorf("--objects %s: this command opens directories only; impl/registry/cloud has one that opens buckets", where)}
+			return nil, usageError{fmt.Errorf("--objects %s: this command supports only directories; use the one in impl/registry/cloud for buckets", where)}
 		}
 		return open(ctx, u)
 	}

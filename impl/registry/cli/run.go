@@ -108,7 +108,7 @@ func (c *command) serve(ctx context.Context, f *runFlags) error {
 		}
 	}
 	if f.every > 0 && f.objects == "" {
-		return usageError{fmt.Errorf("--every is %v, and --objects says no place for checkpoints: none would be made", f.every)}
+		return usageError{fmt.Errorf("--every %v needs --objects, the location of the checkpoints", f.every)}
 	}
 	if !(f.cpu > 0 && f.cpu <= 1) {
 		return usageError{fmt.Errorf("--checkpoint-cpu is %v, and must be more than 0 and at most 1", f.cpu)}
@@ -214,7 +214,7 @@ func (f *runFlags) journal(ctx context.Context) (j journal.Journal, quorum *jour
 		peers[int32(n)] = strings.TrimSuffix(u, "/")
 	}
 	if !slices.ContainsFunc(cfg.Voters, func(v node.Voter) bool { return v.ID == cfg.ID }) {
-		return nil, nil, usageError{fmt.Errorf("--voters does not name node %d, which --id says this one is", f.id)}
+		return nil, nil, usageError{fmt.Errorf("--voters does not include this node (--id %d)", f.id)}
 	}
 	if len(cfg.Voters) > 1 && len(peers) < len(cfg.Voters) {
 		return nil, nil, usageError{errors.New("--peers must name the registries of all voters: a write goes to the one that leads")}

@@ -84,7 +84,7 @@ func (f *brokerFlags) options() (options []kgo.Opt, err error) {
 	}
 	if f.mechanism == "" {
 		if f.user != "" || f.password != "" {
-			return nil, usageError{errors.New("--sasl-user and --sasl-password-file mean nothing without --sasl-mechanism")}
+			return nil, usageError{errors.New("--sasl-user and --sasl-password-file need --sasl-mechanism")}
 		}
 		return options, nil
 	}

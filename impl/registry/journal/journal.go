@@ -59,7 +59,7 @@ var (
 	// ErrTooLarge means that the record exceeds the journal's limit, and was not appended.
 	ErrTooLarge = errors.New("record is too large")
 	// ErrNoEpoch means that the epoch at an offset is unknown.
-	ErrNoEpoch = errors.New("no epoch is known of this offset")
+	ErrNoEpoch = errors.New("the epoch of this offset is unknown")
 	// ErrClosed means that the journal was closed.
 	ErrClosed = errors.New("journal is closed")
 )

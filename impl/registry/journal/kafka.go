@@ -135,7 +135,7 @@ func (k *Kafka) identify(topics kadm.TopicDetails) error {
 	}
 	id := topics[k.cfg.Topic].ID
 	if id == (kadm.TopicID{}) && !k.cfg.NoImages {
-		return fmt.Errorf("brokers do not tell the id of topic %s, as Kafka does from 2.8 on: if it were deleted and made again, images of the old one would be mixed with it. Use newer brokers, or no images", k.cfg.Topic)
+		return fmt.Errorf("the brokers do not report the id of topic %s (Kafka does from 2.8 on), so images of a deleted topic with the same name could not be rejected. Use newer brokers, or no images", k.cfg.Topic)
 	}
 	k.id = id.String()
 	return nil
@@ -198,7 +198,7 @@ func (k *Kafka) boundsOf(ctx context.Context, topic string) (b Bounds, err error
 	s, _ := starts.Lookup(topic, 0)
 	e, ok := ends.Lookup(topic, 0)
 	if !ok {
-		return b, fmt.Errorf("topic %s: no offsets were told", topic)
+		return b, fmt.Errorf("topic %s: the broker returned no offsets", topic)
 	}
 	return Bounds{s.Offset, e.Offset}, nil
 }

@@ -162,7 +162,7 @@ func (m *kraftMachine) applied(r node.Record) {
 
 // Snapshot implements [node.Machine]; snapshots are made by TrimTo.
 func (m *kraftMachine) Snapshot() (func(node.SnapshotWriter) error, error) {
-	return nil, errors.New("no snapshot is due but where the journal is trimmed")
+	return nil, errors.New("a snapshot is taken only when the journal is trimmed")
 }
 
 // Load implements [node.Machine].
@@ -305,7 +305,7 @@ func (k *KRaft) ProposeAsLeader(ctx context.Context, kind byte, value []byte) (i
 	switch kind {
 	case kindOp, kindCheckpoint, kindTrim:
 	default:
-		return 0, fmt.Errorf("%q is no kind of a record", kind)
+		return 0, fmt.Errorf("unknown record kind %q", kind)
 	}
 	offset, _, err := k.n.Propose(ctx, [][]byte{append([]byte{kind}, value...)})
 	return offset, mapError(err)

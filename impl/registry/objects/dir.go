@@ -38,7 +38,7 @@ func (d *Dir) path(key string) (string, error) {
 		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || strings.ContainsRune("-._/", r))
 	}
 	if !fs.ValidPath(key) || key == "." || strings.HasPrefix(key, ".") || strings.ContainsFunc(key, bad) {
-		return "", fmt.Errorf("%q is no key of an object", key)
+		return "", fmt.Errorf("invalid object key %q", key)
 	}
 	return filepath.Join(d.root, filepath.FromSlash(key)), nil
 }

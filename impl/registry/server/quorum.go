@@ -53,7 +53,7 @@ func (s *Server) quorum() {
 		value, err := io.ReadAll(r.Body)
 		kind := r.PathValue("kind")
 		if err == nil && len(kind) != 1 {
-			err = fmt.Errorf("%q is no kind of a record", kind)
+			err = fmt.Errorf("unknown record kind %q", kind)
 		}
 		offset := int64(0)
 		if err == nil {

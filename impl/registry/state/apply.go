@@ -136,7 +136,7 @@ func (d *DB) ApplyDecoded(ctx context.Context, records []Record, ops []*Op) (res
 			op, err = DecodeOp(r.Value)
 		}
 		if err == nil && op.Vocabulary > 1 && d.version < settingsVersion {
-			err = fmt.Errorf("%w: schema version %d has no place for what it says", ErrUnknownOp, d.version)
+			err = fmt.Errorf("%w: schema version %d cannot store its data", ErrUnknownOp, d.version)
 		}
 		if err != nil {
 			unknown = fmt.Errorf("record at offset %d: %w", r.Offset, err)

@@ -89,7 +89,7 @@ func copyPages(ctx context.Context, c *sql.Conn, path string, p *pace.Pacer) err
 			NewBackup(to string) (*sqlite.Backup, error)
 		})
 		if !ok {
-			return fmt.Errorf("a %T copies no pages", driver)
+			return fmt.Errorf("%T does not support copying pages", driver)
 		}
 		b, err := source.NewBackup(dsn(path, "_pragma=journal_mode(off)", "_pragma=synchronous(off)"))
 		if err != nil {

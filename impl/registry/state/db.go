@@ -185,7 +185,7 @@ func (d *DB) Begin(ctx context.Context, journal string) error {
 		return err
 	}
 	if p.Journal != "" && p.Journal != journal {
-		return fmt.Errorf("%s: made of journal %s, and not of %s", d.path, p.Journal, journal)
+		return fmt.Errorf("%s was built from journal %s, not from %s", d.path, p.Journal, journal)
 	}
 	_, err = d.conn.ExecContext(ctx, `INSERT OR REPLACE INTO meta VALUES ('journal', ?)`, journal)
 	return err

@@ -242,9 +242,9 @@ func (q *Queue) Admit(n int) error {
 	case e.Inc == d.Inc && e.Seq != d.seq+1, e.Inc > d.Inc && e.Seq != 1:
 		err = fmt.Errorf("incarnation %d, event %d after incarnation %d, event %d: a gap", e.Inc, e.Seq, d.Inc, d.seq)
 	case e.Attach != nil && d.Inc != 0:
-		err = errors.New("recording begins, in a trace that has an event")
+		err = errors.New("a recording begins after earlier events")
 	case q.Ends[n] != nil:
-		err = errors.New("recording had ended with the event before")
+		err = errors.New("an event follows the end of the recording")
 	case e.Inc == d.Inc && e.Step < d.step:
 		err = fmt.Errorf("step %d after step %d", e.Step, d.step)
 	default:

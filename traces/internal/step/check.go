@@ -26,9 +26,9 @@ func (m *Members) Check(e *event.Event) error {
 	if e.Action == "" {
 		switch {
 		case e.Args != (event.Args{}):
-			return errors.New("args without an action: they are those of an action that has a name")
+			return errors.New("the event has args but no action")
 		case e.Recv == nil && len(e.Send) == 0 && e.State.Has == 0 && e.Log == nil && e.Durable == nil && e.Detach == nil:
-			return errors.New("an event that says nothing: no action, recv, send, state, log or durable")
+			return errors.New("empty event: it needs action, recv, send, state, log or durable")
 		}
 	}
 	if err := m.checkVoters(e); err != nil {
@@ -110,7 +110,7 @@ func (m *Members) checkEnds(e *event.Event) error {
 	case e.Action != "" && !(e.Attach != nil && e.Action == kraft.ActionRestart.String()):
 		return fmt.Errorf("%s in a %s", what, e.Action)
 	case e.Recv != nil || len(e.Send) > 0 || e.Log != nil || e.Durable != nil && e.Action == "" || e.Args != (event.Args{}):
-		return fmt.Errorf("%s in an event in which something happens", what)
+		return fmt.Errorf("%s must be in an event of its own", what)
 	case e.Attach == nil:
 		return nil
 	}
@@ -157,7 +157,7 @@ func (m *Members) checkNodes(nodes []event.Node) error {
 			continue
 		}
 		if had, ok := m.Dirs[n.ID]; ok && had != n.Dir {
-			return fmt.Errorf("node %d has directory %q, and had %q: with another directory it is another replica, which cannot be held against the specification under one id", n.ID, n.Dir, had)
+			return fmt.Errorf("node %d has directory %q, and had %q: a new directory is a new replica, which needs its own id for validation", n.ID, n.Dir, had)
 		}
 		m.Dirs[n.ID] = n.Dir
 	}

@@ -238,7 +238,7 @@ func restored(ctx context.Context, i *registry.Instance, tail int64, want string
 	}
 	got, err := i.DB().Digest(ctx)
 	if err == nil && got != want {
-		err = errors.New("the rows are others than those of a full replay")
+		err = errors.New("the rows differ from those of a full replay")
 	}
 	return err
 }

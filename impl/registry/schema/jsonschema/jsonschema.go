@@ -150,7 +150,7 @@ func (all references) Load(address string) (any, error) {
 		}
 	}
 	if !found {
-		return nil, fmt.Errorf("the schema has no reference of the name %q", strings.TrimPrefix(address, "registry:///"))
+		return nil, fmt.Errorf("the schema has no reference named %q", strings.TrimPrefix(address, "registry:///"))
 	}
 	doc, err := jsonschema.UnmarshalJSON(strings.NewReader(best.Text))
 	if err != nil {
