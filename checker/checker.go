@@ -7,16 +7,16 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// What a specification gives.
+// The types that a specification provides.
 type (
 	// Spec is a transition system over states of type S: its methods emit the initial
 	// states and the successors of a state into a [Sink], check a state, and describe it.
 	Spec[S any] = explore.Spec[S]
-	// Sink takes successors: build one in what Slot returns, then Commit it, with the number
-	// of the process that took the step (-1: the environment), its action, and the Always
-	// properties that the step violates and the Sometimes properties that it reaches.
+	// Sink collects successors. Build one in the state that Slot returns, then Commit it with the acting process
+	// (-1 for the environment), the action, the Always properties that the step violates and the Sometimes
+	// properties that it reaches.
 	Sink[S any] = explore.Sink[S]
-	// Info names actions and properties, and says what bounds the model.
+	// Info names the actions, properties and bounds of a model.
 	Info = contract.Info
 	// Property is something that a specification claims: an Invariant, Always or Sometimes.
 	Property = contract.Property
@@ -29,8 +29,7 @@ type (
 	// Field is a named part of a state, for a reader.
 	Field = contract.Field
 
-	// System is a specification of processes that exchange messages. What else it may
-	// use and give is in package contract.
+	// System is a specification of processes that exchange messages. Package contract has its optional interfaces.
 	System[R, M, G comparable] = contract.System[R, M, G]
 )
 
@@ -41,9 +40,9 @@ const (
 	Sometimes = contract.Sometimes // is reached at least once
 )
 
-// What a run is asked, and answers.
+// The options and results of a run.
 type (
-	// Options say how to explore. The zero value explores everything.
+	// Options configures a run. The zero value explores all states.
 	Options = explore.Options
 	// Cluster connects the processes of a distributed search. Package command has one on MPI.
 	Cluster = explore.Cluster
@@ -68,7 +67,7 @@ const (
 	Absent   = report.Absent
 )
 
-// Run explores every reachable state, and judges all properties.
+// Run explores every reachable state and checks all properties.
 func Run[S any](spec Spec[S], opt Options) (*Result, error) { return explore.Run(spec, opt) }
 
 // Find looks for a shortest behaviour that answers a question, written in the language of
@@ -94,5 +93,5 @@ func CheckpointHasSymmetry(dir string, cluster Cluster) bool {
 	return explore.CheckpointHasSymmetry(dir, cluster)
 }
 
-// HasCheckpoint says whether a directory has a checkpoint that [Options.Resume] can go on from.
+// HasCheckpoint reports whether a directory has a checkpoint for [Options.Resume].
 func HasCheckpoint(dir string) bool { return explore.HasCheckpoint(dir) }

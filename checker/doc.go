@@ -1,5 +1,5 @@
-// Package checker explores every reachable state of a specification and says
-// which properties hold, with the shortest counterexample where one does not.
+// Package checker explores every reachable state of a specification and reports which properties hold, with a
+// shortest counterexample for each that does not.
 //
 // A specification is Go: a type with the methods of [Spec]. [Run] explores it, and the
 // [Result] writes itself as text. This is all that most programs need:
@@ -11,7 +11,7 @@
 // A specification of processes that exchange messages is better written as a [System],
 // which [Interned] makes a Spec of. The example of this package has one.
 //
-// Other packages hold what fewer programs need:
+// Other packages provide the less common features:
 //
 //	contract   all that a specification may give: messages, budgets, symmetry, liveness, proofs
 //	report     results: their parts, text, pictures, traces for other tools

@@ -111,8 +111,7 @@ func (c *Comparison) ExitCode() int {
 	return 3
 }
 
-// Diff compares the behaviours of two variants of a specification: is there one that
-// A has and B lacks, or the other way round?
+// Diff compares two variants of a specification, and finds behaviours that only one of them has.
 func Diff(a, b Runnable, opt DiffOptions) (*Comparison, error) {
 	d, ok := a.(comparer)
 	if !ok {

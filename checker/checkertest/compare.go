@@ -32,7 +32,7 @@ func CompareEngines[R, M, G comparable](t testing.TB, sys func() checker.System[
 	return want
 }
 
-// judgement leaves out of a result what may differ between engines.
+// judgement returns a result without the fields that may differ between engines.
 func judgement(r *checker.Result) checker.Result {
 	c := *r
 	c.Seconds, c.TableBytes, c.Memory, c.Workers, c.Witness = 0, 0, report.Memory{}, 0, nil

@@ -22,7 +22,7 @@ func CompareOrders[S any](t testing.TB, spec func() checker.Spec[S]) *checker.Re
 	return got
 }
 
-// orderless leaves out of a result what depends on the order of the search.
+// orderless returns a result without the fields that depend on the search order.
 func orderless(r *checker.Result) checker.Result {
 	c := judgement(r)
 	c.Order, c.Depth, c.Widest, c.Levels = "", 0, 0, nil

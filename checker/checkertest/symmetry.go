@@ -5,8 +5,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/explore"
 )
 
-// VerifySymmetry tries in up to limit states of a System whether what it declares
-// interchangeable is: see contract.Symmetric. It returns how many orbits it tried.
+// VerifySymmetry tests a System's declared symmetry (see contract.Symmetric) in up to limit states. It returns the
+// number of orbits tested.
 func VerifySymmetry[R, M, G comparable](sys checker.System[R, M, G], limit int) (orbits int, err error) {
 	return explore.VerifySymmetry(sys, limit)
 }

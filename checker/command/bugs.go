@@ -127,7 +127,7 @@ func (p *Program) bugsShow() *cobra.Command {
 	return cmd
 }
 
-// bugName is a bug that `bugs show` tells the story of.
+// bugName identifies a bug for `bugs show`.
 type bugName struct {
 	ID     string `json:"id"`
 	Module string `json:"module"`
@@ -190,8 +190,8 @@ func (p *Program) tryBugs(cmd *cobra.Command, f *runFlags, modules []*module.Mod
 	return g.Outcome().Err()
 }
 
-// tryModule writes a table. Of a module whose counterexamples are replayed on the clean
-// protocol it says where they leave it, and of others where a bug was reported.
+// tryModule writes the table of a module's bugs. If the module replays counterexamples on the unmutated protocol,
+// it shows the first differing step; otherwise it shows the bug's source.
 func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) error {
 	out, lines := report.TextOrJSON(g.Out, f.json)
 	tw := report.NewColumns(out)
@@ -245,7 +245,7 @@ func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) 
 	return g.LiveBugs(m, f.json)
 }
 
-// showBug tells the story of a bug, whatever the case of its letters.
+// showBug explains a bug. The id is case-insensitive.
 func (p *Program) showBug(cmd *cobra.Command, f *runFlags, id string) error {
 	m, mu, ok := p.mutation(id)
 	if !ok {
@@ -265,7 +265,7 @@ func (p *Program) showBug(cmd *cobra.Command, f *runFlags, id string) error {
 		f.mutate = id
 		err := p.liveSome(cmd, f, nil, propertyInTheEnd(m, id), nil)
 		if v := Holds; errors.As(err, &v) && v == Violated {
-			return nil // that it is caught is what is told
+			return nil // a caught bug is the expected result
 		}
 		return err
 	}
@@ -315,7 +315,7 @@ func propertyInTheEnd(m *module.Module, id string) []string {
 	return nil
 }
 
-// unknownBug says which bug may have been meant, and where all are.
+// unknownBug returns an error that suggests the nearest bug id.
 func (p *Program) unknownBug(id string) error {
 	var known []string
 	for _, b := range bugNames(p.Modules) {
@@ -327,7 +327,7 @@ func (p *Program) unknownBug(id string) error {
 	return fmt.Errorf("unknown bug %q; `%s bugs -list` lists them", id, p.Name)
 }
 
-// sourceOf is the line that says where a bug was reported, if it was.
+// sourceOf formats the source of a bug, if it has one.
 func sourceOf(mu *module.Mutation) string {
 	if mu.Source == "" {
 		return ""

@@ -176,7 +176,7 @@ func unreachedInAll(m *module.Module, runs []*runReport) (goals []string) {
 	return slices.DeleteFunc(slices.Compact(goals), func(goal string) bool { return reached[goal] })
 }
 
-// checkOne explores one model and shows what came of it.
+// checkOne explores one model and prints the result.
 func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt checker.Options) (Verdict, error) {
 	model, err := f.made(e)
 	if err != nil {
@@ -193,7 +193,7 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 		return c.explore.showWitnesses(e, f, model, opt)
 	}
 	if x := e.Expect; x.Property != "" && x.Verdict == "violates" && opt.Properties == nil && f.variant() == (module.Variant{}) {
-		opt.Properties = []string{x.Property} // and not what is violated sooner
+		opt.Properties = []string{x.Property} // ignore properties that are violated earlier
 	}
 	chosen := cmd.Flags().Changed("symmetry")
 	if dir := cmp.Or(opt.Resume, opt.Checkpoint); !chosen && dir != "" {
@@ -281,7 +281,7 @@ func again(cmd *cobra.Command, flags ...string) string {
 	return line
 }
 
-// worth says how to find out what it is worth that a model holds after a change.
+// worth suggests how to test that a model would detect mistakes in a change.
 func (p *Program) worth(cmd *cobra.Command, model string) {
 	fmt.Fprintf(cmd.OutOrStdout(), "  What larger bounds say, and what they take: %s check -model %s -larger 5s\n", p.Name, model)
 	if p.Nearby != "" {
@@ -289,7 +289,7 @@ func (p *Program) worth(cmd *cobra.Command, model string) {
 	}
 }
 
-// suite is check without a model: all modules are held to what they list.
+// suite runs check without a model: it verifies the catalogue of every module.
 func (p *Program) suite(cmd *cobra.Command, f *runFlags, deep bool) error {
 	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: f.options(cmd), Deep: deep, Brief: !f.output.Details, Full: cmd.Flags().Changed("symmetry")}
 	g.Record = func(c *gate.Case, r *checker.Result, v Verdict) { f.output.record(c, module.Variant{}, r, v, "") }

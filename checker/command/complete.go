@@ -9,8 +9,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Complete registers the values of a flag. It cannot fail: the flag is there, and has
-// no values yet.
+// Complete registers the completions of a flag. The flag must exist and have no completions yet.
 func Complete(cmd *cobra.Command, flag string, values cobra.CompletionFunc) {
 	_ = cmd.RegisterFlagCompletionFunc(flag, values)
 }
@@ -20,7 +19,7 @@ func Fixed(values ...string) cobra.CompletionFunc {
 	return cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
 }
 
-// of completes with what there is of the module of -model, or else of the first.
+// of completes with values from the module of -model, or else from the first module.
 func (p *Program) of(values func(*module.Module) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return values(p.asked(cmd)), cobra.ShellCompDirectiveNoFileComp

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// observedByDefault are the fields by which sides are compared that begin in different
-// states: what a replica has and says, and not by which roles it came there.
+// observedByDefault lists the fields to compare if the sides have different initial states. It omits roles, which
+// may differ without a visible effect.
 var observedByDefault = []string{"epoch", "leader", "voted", "log", "highWatermark"}
 
 func (p *Program) diff() *cobra.Command {
@@ -98,7 +98,7 @@ reached first.`,
 	return cmd
 }
 
-// parseSide reads a model and what is changed in it.
+// parseSide parses a model and its changes.
 func (p *Program) parseSide(text string, base *gate.Case) (*gate.Case, module.Variant, error) {
 	e := base
 	var v module.Variant

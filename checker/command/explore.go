@@ -10,8 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// exploreFlags say in which order check explores, and what else it is to find on the
-// way than one counterexample for each property.
+// exploreFlags selects the search order of check, and additional witnesses or counterexamples.
 type exploreFlags struct {
 	order           string
 	counterexamples int
@@ -31,12 +30,12 @@ func (x *exploreFlags) register(cmd *cobra.Command, p *Program) {
 	Complete(cmd, "witness", p.of(propertiesOf))
 }
 
-// asked says that something else is wanted than what check does by itself.
+// asked reports whether any of the flags is set.
 func (x *exploreFlags) asked() bool {
 	return x.order != "bfs" || x.counterexamples != 1 || len(x.witness) > 0 || x.coverage
 }
 
-// oneWorker says that the search has only one.
+// oneWorker reports whether the selected search is single-threaded.
 func (x *exploreFlags) oneWorker() bool {
 	return x.order == "dfs" || x.counterexamples > 1 || len(x.witness) > 0
 }

@@ -109,7 +109,7 @@ func (f *runFlags) variant() module.Variant {
 	return module.Variant{Mutation: f.mutate, DropGuard: f.dropGuard, On: f.on}
 }
 
-// check refuses what no run can mean, before a command runs.
+// check validates the flags before a command runs.
 func (f *runFlags) check(*cobra.Command, []string) error {
 	switch {
 	case f.workers < 0:

@@ -45,7 +45,7 @@ const (
 
 var modelKeys = []string{keyName, keyWhy, keyLike, keyModule, keyMutation, keyDropGuard, keyExpect, keyDistinct, keyDepth}
 
-// modelName is what -model can name: nothing that is a pattern or a list.
+// modelName matches the valid model names, which exclude patterns and lists.
 var modelName = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$`)
 
 // modelTable is a [[model]] of a file.
@@ -56,7 +56,7 @@ type modelTable struct {
 	lines  map[string]int // of keys, as they are written
 }
 
-// at says where a key stands.
+// at returns the file position of a key.
 func (t *modelTable) at(key string) string {
 	return fmt.Sprintf("%s:%d", t.file, cmp.Or(t.lines[key], t.line))
 }
@@ -205,7 +205,7 @@ func (t *modelTable) model(p *Program) (*gate.Case, error) {
 	}
 	m, err := base.Set(settings)
 	if err != nil {
-		if !strings.HasPrefix(err.Error(), t.file) { // what no single line is to blame for
+		if !strings.HasPrefix(err.Error(), t.file) { // an error without a line number
 			err = fmt.Errorf("%s: %w", t.at(""), err)
 		}
 		return nil, err

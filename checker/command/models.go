@@ -147,7 +147,7 @@ func (p *Program) showModel(tw *tabwriter.Writer, name string) error {
 	return tw.Flush()
 }
 
-// modelFlags say which models a command is about.
+// modelFlags selects the models of a command.
 type modelFlags struct {
 	program *Program
 	names   []string // or patterns of names
@@ -164,7 +164,7 @@ func (m *modelFlags) register(cmd *cobra.Command, usage string) {
 	Complete(cmd, "set", m.program.completeSettings)
 }
 
-// named says that models were named or described.
+// named reports whether models were selected by name or file.
 func (m *modelFlags) named() bool { return len(m.names)+len(m.files) > 0 }
 
 // choose returns the models to run: those named or described, or else those that a

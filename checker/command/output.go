@@ -30,7 +30,7 @@ const (
 
 var formats = []string{formatText, formatJSON, formatSVG, formatHTML, formatITF}
 
-// Output is how a command shows what it found, and where.
+// Output holds the format and destination of a command's results.
 type Output struct {
 	Format string
 	File   string // for a picture, or a report
@@ -58,8 +58,8 @@ func (o *Output) registerDetails(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.Details, "details", false, "show the fields that each step changes, its messages, and all tables")
 }
 
-// tell writes a text in brief, unless details are asked for, and says how to see more of a
-// behaviour that is in it.
+// tell writes the brief text, or the full one if details are requested, and a hint on how to see more of a
+// behaviour.
 func (o *Output) tell(w io.Writer, full, brief func(io.Writer) error, behaviour bool) error {
 	if o.Details {
 		return full(w)
@@ -77,17 +77,17 @@ func (o *Output) registerReport(cmd *cobra.Command) {
 	Complete(cmd, "report", Fixed("junit", "json"))
 }
 
-// Draws says that a behaviour is asked for, and not a text.
+// Draws reports whether the format is a picture or trace of a behaviour instead of text.
 func (o *Output) Draws() bool {
 	return o.Format == formatSVG || o.Format == formatHTML || o.Format == formatITF
 }
 
-// quiet says that what goes to standard output is for programs.
+// quiet reports whether standard output is machine-readable.
 func (o *Output) quiet() bool {
 	return o.Format == formatJSON || o.Draws() && o.File == ""
 }
 
-// Check refuses what cannot be written, before anything is explored.
+// Check validates the output options before exploration starts.
 func (o *Output) Check() error {
 	switch {
 	case !slices.Contains(formats, o.Format):
@@ -118,7 +118,7 @@ func writable(file string) error {
 	if errors.Is(err, os.ErrNotExist) {
 		if f, err = os.CreateTemp(filepath.Dir(file), ".quorate-"); err == nil {
 			defer os.Remove(f.Name())
-		} else if why := new(os.PathError); errors.As(err, &why) { // of a file that nobody named
+		} else if why := new(os.PathError); errors.As(err, &why) { // the error names a temporary file
 			return &os.PathError{Op: "create", Path: file, Err: why.Err}
 		}
 	}
@@ -135,7 +135,7 @@ func (o *Output) show(answer any, behaviours []report.Behaviour, text func(io.Wr
 	case o.Format == formatJSON:
 		return json.NewEncoder(o.cmd.OutOrStdout()).Encode(answer)
 	case o.quiet():
-		return nil // the picture is what goes to standard output
+		return nil // standard output carries the picture
 	}
 	return text(o.cmd.OutOrStdout())
 }
@@ -202,8 +202,8 @@ func (o *Output) write(text func(io.Writer) error) error {
 	return nil
 }
 
-// writeWhole writes a file, and leaves no part of it behind if it cannot be written. What
-// stood in it before is then lost only if it is no file that a name can be moved to.
+// writeWhole writes a file and leaves no partial contents on failure. The old contents are lost only if the
+// destination cannot be replaced by a rename.
 func writeWhole(file string, text []byte) error {
 	info, err := os.Lstat(file)
 	if err == nil && !info.Mode().IsRegular() { // a link, a pipe, a terminal
@@ -236,13 +236,13 @@ func writeWhole(file string, text []byte) error {
 	return err
 }
 
-// namedResult is a result as JSON: what was explored, and what came of it.
+// namedResult is the JSON form of a result, with the name of its run.
 type namedResult struct {
 	runName
 	*checker.Result
 }
 
-// runName says in JSON what was explored.
+// runName identifies a run in JSON.
 type runName struct {
 	Model     string `json:"model"`
 	Module    string `json:"module"`

@@ -10,13 +10,12 @@ import (
 	"syscall"
 )
 
-// pipe is standard output whose reader may go away, as that of "quorate check | head".
-// What is written then is dropped, and the run ends as if it had been interrupted,
-// unless it writes a file too.
+// pipe is standard output whose reader may exit, as in "quorate check | head". Later writes are dropped, and the
+// run ends as if interrupted, unless it also writes a file.
 type pipe struct {
 	io.Writer
 	cancel context.CancelFunc
-	// filed says that a file is yet to be written.
+	// filed is set while a file remains to be written.
 	filed, broken atomic.Bool
 }
 
@@ -36,5 +35,5 @@ func (p *pipe) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// survivePipes has writes to a pipe that nobody reads fail, and not end the process.
+// survivePipes makes writes to a closed pipe fail instead of ending the process.
 func survivePipes() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }

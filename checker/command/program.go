@@ -21,27 +21,26 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Program is a command line around modules: check, find, why, diff, live, graph, simulate,
-// replay, models and bugs, and what else it has.
+// Program is a command line for modules: check, find, why, diff, live, graph, simulate, replay, models, bugs, and
+// any additional commands.
 type Program struct {
 	// Interrupted, if not nil, is called before a signal ends the process.
 	Interrupted func()
-	// Name is what it is called by, Short what it does.
+	// Name is the program's name, and Short its one-line description.
 	Name, Short, Example string
 	Modules              []*module.Module
-	// Help has more to say of single commands, by their names.
+	// Help holds additional help by command name.
 	Help map[string]Help
 	// Groups are those of More, which are commands of its own.
 	Groups []*cobra.Group
 	More   func() []*cobra.Command
-	// Suite is what check does without a model; nil: it holds all modules to what they list.
+	// Suite implements check without a model. If nil, check verifies the catalogue of every module.
 	Suite func(*gate.Gate) error
 	// Nearby, if there is one, is the command that tries mistakes in changed lines of the modules.
 	Nearby string
 }
 
-// Help is what a program says of a command beside what is true of any module: a paragraph,
-// and examples.
+// Help is a program's addition to the help of a command: a paragraph and examples.
 type Help struct{ About, Example string }
 
 // Verdict is an answer that is not an error, as an exit code.
@@ -80,11 +79,11 @@ func (p *Program) Main() {
 	os.Exit(p.Run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// awaited says that a command waits to be told to end.
+// awaited is set once a command handles termination signals itself.
 var awaited atomic.Bool
 
-// Context ends when the process is told to end. Until a command asks for it, as one does that only
-// reads, that ends the process at once.
+// Context returns a context that is canceled by a termination signal. Until a command calls it, a signal ends the
+// process immediately.
 func Context(cmd *cobra.Command) context.Context {
 	awaited.Store(true)
 	return cmd.Context()
@@ -183,7 +182,7 @@ func refuseEmpty(cmd *cobra.Command, _ []string) error {
 	return nil
 }
 
-// about is the paragraph that a program has on a command, or else what is true of any.
+// about returns the program's paragraph for a command, or else the general text.
 func (p *Program) about(command, general string) string {
 	return cmp.Or(p.Help[command].About, general)
 }
@@ -197,8 +196,8 @@ func (p *Program) example(command, args string) string {
 	return strings.TrimRight(fmt.Sprintf("  %s %s %s", p.Name, command, strings.ReplaceAll(args, "MODEL", p.Modules[0].Models[0].Name)), " ")
 }
 
-// strict has all commands refuse what is no command. It comes when the outputs are set, since
-// those of cobra that it adds keep theirs.
+// strict makes all commands reject unknown subcommands. Call it after setting the outputs, since the cobra commands
+// that it adds keep theirs.
 func strict(cmd *cobra.Command) {
 	cmd.InitDefaultHelpCmd()
 	cmd.InitDefaultCompletionCmd()
@@ -210,7 +209,7 @@ func strict(cmd *cobra.Command) {
 	}
 }
 
-// flagError says what is wrong with the value of a flag without the words of strconv.
+// flagError rewrites a flag's parse error without strconv's wording.
 func flagError(err error) error {
 	var number *strconv.NumError
 	about, _, ok := strings.Cut(err.Error(), ": strconv.")
@@ -227,7 +226,7 @@ func flagError(err error) error {
 	return fmt.Errorf("%s: want %s", about, want)
 }
 
-// topic refuses to help with what is no command.
+// topic rejects a request for help on an unknown command.
 func topic(cmd *cobra.Command, args []string) error {
 	if _, rest, err := cmd.Root().Find(args); err != nil || len(rest) > 0 {
 		return fmt.Errorf("help: there is no command %q", strings.Join(args, " "))
@@ -235,9 +234,8 @@ func topic(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// refuseOthers has a command that only groups others, and such below it, refuse what is
-// none of them. Of itself such a command prints its help and does nothing, as if it had been
-// asked for that.
+// refuseOthers makes a command that only groups others, and such commands below it, reject unknown subcommands. By
+// default, cobra would print the help and succeed.
 func refuseOthers(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		refuseOthers(sub)
@@ -245,7 +243,7 @@ func refuseOthers(cmd *cobra.Command) {
 	if !cmd.HasSubCommands() || cmd.Runnable() {
 		return
 	}
-	cmd.Args, cmd.FParseErrWhitelist.UnknownFlags = cobra.ArbitraryArgs, true // flags of whatever was meant
+	cmd.Args, cmd.FParseErrWhitelist.UnknownFlags = cobra.ArbitraryArgs, true // they belong to the intended subcommand
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		var known []string
 		for _, sub := range cmd.Commands() {

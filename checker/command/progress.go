@@ -36,7 +36,7 @@ func (p *Progress) Options(cmd *cobra.Command) checker.Options {
 	}
 }
 
-// isTerminal says that somebody may be watching.
+// isTerminal reports whether w is a terminal.
 func isTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	if !ok || os.Getenv("TERM") == "dumb" {

@@ -17,9 +17,9 @@ import (
 // runReport is one run of a command that does several.
 type runReport struct {
 	namedResult
-	// OK says that it ended as it should: as expected, or else without a violation.
+	// OK reports that the run ended as expected or, without an expectation, with no violation.
 	OK bool `json:"ok"`
-	// Cut says that it ended before the end, so that there is no verdict.
+	// Cut reports that the run ended early, without a verdict.
 	Cut  bool   `json:"cut,omitempty"`
 	Note string `json:"note,omitempty"`
 }
@@ -65,7 +65,7 @@ func writeSummary(w io.Writer, runs []*runReport) error {
 	return tw.Flush()
 }
 
-// writeReport writes what other programs read: JUnit's XML, or JSON.
+// writeReport writes a report as JUnit XML or JSON.
 func writeReport(w io.Writer, tool, kind string, runs []*runReport) error {
 	if kind == "junit" {
 		return writeJUnit(w, tool, runs)
@@ -95,7 +95,7 @@ func writeReport(w io.Writer, tool, kind string, runs []*runReport) error {
 	return e.Encode(out)
 }
 
-// JUnit's XML has no standard; this is what readers of it agree on.
+// JUnit XML has no standard; these types are the subset that its readers agree on.
 type (
 	junitSuites struct {
 		XMLName  xml.Name     `xml:"testsuites"`

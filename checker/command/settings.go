@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// parseSettings reads what -set was given: NAME=VALUE each.
+// parseSettings parses the NAME=VALUE arguments of -set.
 func parseSettings(list []string) ([]module.Setting, error) {
 	var out []module.Setting
 	for _, text := range list {

@@ -81,7 +81,7 @@ was checked, and 3 if interrupted.`,
 	return cmd
 }
 
-// options reads the flags, and refuses what no run can mean.
+// options validates the flags and converts them to options.
 func (f *simulateFlags) options(cmd *cobra.Command) error {
 	changed := cmd.Flags().Changed
 	switch {
@@ -102,7 +102,7 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 	if changed("behaviour") {
 		f.opt.First, f.opt.Behaviours, f.opt.Show = uint64(f.behaviour), 1, !f.swarm
 	}
-	// Who says how many behaviours wants all of them.
+	// An explicit number of behaviours disables the default time limit.
 	if f.opt.Behaviours == 0 || changed("seconds") {
 		f.opt.Duration = time.Duration(f.seconds * float64(time.Second))
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/checker"
 )
 
-// storeFlags say where a search keeps what it has seen.
+// storeFlags selects where a search stores visited states.
 type storeFlags struct {
 	cmd *cobra.Command
 

@@ -83,8 +83,7 @@ type StepLimit struct {
 // SufficientBound is the claim, under the name Property, that a bound is never met.
 type SufficientBound struct{ Bound, Property, Doc string }
 
-// Liveness is what a specification claims to come about, and under which
-// assumptions. What the words mean stands at RunLiveness.
+// Liveness holds a specification's liveness properties and their assumptions. RunLiveness defines the terms.
 type Liveness struct {
 	// Atoms names the state predicates, at most 64.
 	Atoms []string

@@ -11,8 +11,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Verdict says how a run ended, as an exit code. It is an error only so that commands can
-// return it.
+// Verdict is the outcome of a run, as an exit code. It implements error so that commands can return it.
 type Verdict int
 
 // Verdicts.
@@ -34,8 +33,7 @@ func (v Verdict) Err() error {
 	return v
 }
 
-// Worse is the one of two verdicts that counts more: a violation more than what was not tried,
-// and that more than a limit.
+// Worse returns the more severe of two verdicts: a violation, then a run that could not be made, then a limit.
 func (v Verdict) Worse(w Verdict) Verdict {
 	if v == Holds || w == Holds {
 		return max(v, w)
@@ -43,10 +41,10 @@ func (v Verdict) Worse(w Verdict) Verdict {
 	return min(v, w)
 }
 
-// Case is a model to be run, and what must come of it.
+// Case is a model to run, with its expected result.
 type Case struct {
 	*module.Model
-	// Variant is what the file that describes the model says of it.
+	// Variant is the variant that the model's file specifies.
 	Variant module.Variant
 	Expect  Expectation
 	// Pinned is the file that has the numbers of the model.
@@ -57,12 +55,11 @@ type Case struct {
 	set    []string
 }
 
-// Expectation is how a run must end. The zero value expects that all holds, and leaves
-// it to the verdict to say so.
+// Expectation is the required outcome of a run. The zero value expects all properties to hold.
 type Expectation struct {
 	// Verdict is "holds", "violates" or "never", of Property where it names one.
 	Verdict, Property string
-	// Why says why a model is there that violates something.
+	// Why explains why the model is expected to violate a property.
 	Why string
 }
 
@@ -71,7 +68,7 @@ func Of(m *module.Model) *Case {
 	c := &Case{Model: m, Pinned: m.Module().Pinned}
 	if m.Unsafe != "" {
 		c.Expect = Expectation{
-			Verdict: "violates", // of what comes first, which need not be m.Unsafe
+			Verdict: "violates", // the first violated property, which need not be m.Unsafe
 			Why:     "the model is there to show an assumption without which " + m.Unsafe + " does not hold",
 		}
 	}
@@ -116,9 +113,9 @@ func (c *Case) Explore(opt checker.Options) (*checker.Result, error) {
 	return r.Run(opt)
 }
 
-// Judge holds a result to what is expected of the model: a mutation may show in what is
-// never reached, a model may be there to show a violation, and the numbers of states are
-// pinned. What flags change is held to nothing but its verdict.
+// Judge compares a result with the model's expectations: a mutation may be caught by an unreached goal, a model may
+// be expected to violate a property, and state counts are pinned. If flags change the model, only the verdict
+// counts.
 func (c *Case) Judge(asked module.Variant, r *checker.Result) (v Verdict, note string) {
 	v = Verdict(r.Status.ExitCode())
 	switch {
@@ -142,8 +139,7 @@ func (c *Case) Judge(asked module.Variant, r *checker.Result) (v Verdict, note s
 	return v, ""
 }
 
-// NeverReached says that a mutation is caught by what it keeps from coming about, in the
-// model that is listed for it; empty if it is not.
+// NeverReached describes how a mutation is caught by an unreached goal in its listed model, or returns "".
 func (c *Case) NeverReached(asked module.Variant, r *checker.Result) string {
 	v := c.Under(asked)
 	mu, ok := c.Module().MutationNamed(v.Mutation)
@@ -153,7 +149,7 @@ func (c *Case) NeverReached(asked module.Variant, r *checker.Result) string {
 	return fmt.Sprintf("caught: %s is never reached", mu.Property)
 }
 
-// lost says what the model reaches no more, if a mutation is known by that.
+// lost names the goal that the model no longer reaches, if that identifies a mutation.
 func (c *Case) lost(r *checker.Result) string {
 	for _, mu := range c.Module().Mutations {
 		if mu.Model == c.Name && mu.Steps == 0 && mu.Harmless == "" && slices.Contains(r.Never(), mu.Property) {
@@ -163,8 +159,8 @@ func (c *Case) lost(r *checker.Result) string {
 	return ""
 }
 
-// Changed says what it means that all properties hold and the numbers are others than those
-// pinned, and what would say more.
+// Changed explains a run in which all properties hold but the counts differ from the pins, and suggests further
+// checks.
 func (c *Case) Changed() string {
 	models, states := 0, uint64(0)
 	for _, m := range c.Module().Models {
@@ -189,11 +185,10 @@ func (x Expectation) met(r *checker.Result) bool {
 	return x.Verdict == "holds" && r.Status == checker.Holds
 }
 
-// Unmoved is said of a run with the numbers that are pinned to somebody who may have edited
-// the specification.
+// Unmoved is the note on a run with the pinned counts, for a user who may have edited the specification.
 const Unmoved = `The numbers are as pinned: if you have edited a rule, this model does not see it.`
 
-// NotPinned begins what is said of a run with other numbers than those that are pinned.
+// NotPinned is the prefix of the report on a run whose counts differ from the pins.
 const NotPinned = "NOT AS PINNED"
 
 // pinned holds the numbers of a run to those that the model must give; 0 is not held.

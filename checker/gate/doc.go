@@ -1,6 +1,6 @@
-// Package gate holds modules to what they list of themselves: models to their numbers and
-// verdicts, bugs to what catches them, live models to what comes about in the end.
+// Package gate verifies the catalogues of modules: the counts and verdicts of models, the detection of bugs, and
+// the properties of live models.
 //
-// A [Case] is one run and what is expected of it. [Gate] runs all that a module lists, and
-// prints a table; [Try] puts one bug back.
+// A [Case] is one run with its expected result. [Gate] runs a module's whole catalogue and prints a table. [Try]
+// checks one bug.
 package gate

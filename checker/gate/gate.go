@@ -13,8 +13,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Gate explores what modules list, prints a line for each run, and counts what is not as
-// it should be.
+// Gate runs the catalogues of modules, prints a line for each run, and counts the failures.
 type Gate struct {
 	Out io.Writer
 	// Options of every run, of which the context ends all.
@@ -25,28 +24,26 @@ type Gate struct {
 	Full bool
 	// Brief makes Section print one line for a part that passes, instead of its tables.
 	Brief bool
-	// Record, if there is one, is told of each run.
+	// Record, if not nil, is called for each run.
 	Record func(*Case, *checker.Result, Verdict)
 
-	// Wrong counts what is not as it should be. Cut: a run ended before its end, so there
-	// is no verdict on the whole.
+	// Wrong counts the failures. Cut reports that a run ended early, so there is no overall verdict.
 	Wrong int
 	Cut   bool
 	// changed: some count is another than the one that is pinned.
 	changed bool
 	// blocked: something that should happen does not, so new counts must not be pinned.
 	blocked bool
-	// summary says where things are wrong, and covers so many of Wrong.
+	// summary lists the failures, and accounts for this many of Wrong.
 	summary []string
 	covered int
-	// broken has what violates a property and should not.
+	// broken lists the unexpected violations.
 	broken []broken
 	// Results has the runs of models by name.
 	Results map[string]*checker.Result
 }
 
-// Modules holds the models of modules to what is pinned, and what comes about in the end.
-// That is left out if a limit has ended a run.
+// Modules checks the models of modules against their pins, and then their liveness, unless a limit has ended a run.
 func (g *Gate) Modules(modules []*module.Module) error {
 	lives := 0
 	for i, m := range modules {
@@ -123,7 +120,7 @@ func (g *Gate) Verdict() Verdict {
 	return v
 }
 
-// sum adds to the summary the names of what has been wrong since Wrong was before.
+// sum adds to the summary the names of the failures since Wrong had the value before.
 func (g *Gate) sum(before int, what string, names []string) {
 	if len(names) > 0 {
 		g.covered += g.Wrong - before
@@ -131,7 +128,7 @@ func (g *Gate) sum(before int, what string, names []string) {
 	}
 }
 
-// OnlyChanged says that counts are not as pinned, no property is violated, and every goal is reached.
+// OnlyChanged reports that counts differ from the pins, but no property is violated and every goal is reached.
 func (g *Gate) OnlyChanged() bool { return g.changed && len(g.broken) == 0 && !g.Cut && !g.blocked }
 
 // broken is a model that violates properties, and the command that shows how.
@@ -140,13 +137,12 @@ type broken struct{ command, model, properties string }
 // breaks notes that a model violates properties.
 func (g *Gate) breaks(command, model string, properties []string) {
 	b := broken{command, model, strings.Join(properties, ", ")}
-	if len(properties) > 0 && !slices.Contains(g.broken, b) { // up to symmetry it is judged again
+	if len(properties) > 0 && !slices.Contains(g.broken, b) { // the run with symmetry reports it again
 		g.broken = append(g.broken, b)
 	}
 }
 
-// Counterexamples lists what violates a property and should not, each with the command of a
-// program that shows how.
+// Counterexamples lists the unexpected violations, each with the command that shows its counterexample.
 func (g *Gate) Counterexamples(program string) error {
 	if len(g.broken) == 0 {
 		return nil
@@ -159,9 +155,8 @@ func (g *Gate) Counterexamples(program string) error {
 	return tw.Flush()
 }
 
-// Models explores each model of a module, compares it with its pin, and asks that every
-// action is taken and every sometimes property is reached in some model. The last line says
-// note.
+// Models explores each model of a module and compares it with its pin. Every action must be taken, and every
+// sometimes property reached, in some model. The last line includes note.
 func (g *Gate) Models(m *module.Module, title, note string) error {
 	pinned := slices.ContainsFunc(m.Models, func(x module.Model) bool { return x.Distinct > 0 })
 	mark := func(res *checker.Result, now, then uint64) string {
@@ -316,7 +311,7 @@ func (g *Gate) record(c *Case, res *checker.Result, before int) {
 	}
 }
 
-// Mark prints a number of a run, and what is pinned if that is another.
+// Mark formats a count of a run, with the pinned count if that differs.
 func (g *Gate) Mark(res *checker.Result, now, then uint64) string {
 	if now == then || res.LimitedBy != "" {
 		return Count(now)
@@ -326,7 +321,7 @@ func (g *Gate) Mark(res *checker.Result, now, then uint64) string {
 	return fmt.Sprintf("%s* (pinned %s)", Count(now), Count(then))
 }
 
-// Judge compares the verdict with what the model is for.
+// Judge compares the verdict with the model's expected one.
 func (g *Gate) Judge(m *module.Model, res *checker.Result) string {
 	violated := judged(res, "violated")
 	g.Cut = g.Cut || res.LimitedBy != ""
@@ -347,7 +342,7 @@ func (g *Gate) Judge(m *module.Model, res *checker.Result) string {
 	return fmt.Sprintf("%d hold", len(judged(res, "holds")))
 }
 
-// judged are the properties with a verdict.
+// judged returns the properties with the given verdict.
 func judged(res *checker.Result, verdict string) (names []string) {
 	for _, p := range res.Properties {
 		if p.Verdict == verdict {

@@ -14,10 +14,9 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Larger explores a model that holds with one more of each number that it has, each for so long at
-// most, and prints what that shows and what it takes. base is the run of the model as it is. A run that
-// does not end in time claims nothing, and changes no verdict. The note names the first violation, and shows
-// it with command, to which it adds the model.
+// Larger explores a model that holds with each of its numbers raised by one, within a time limit each, and prints
+// the results and their cost. base is the run of the unchanged model. A run that times out changes no verdict. The
+// note names the first violation, with the command that shows it.
 func (c *Case) Larger(out io.Writer, command string, v module.Variant, base *checker.Result, opt checker.Options, each time.Duration) (verdict Verdict, note string, err error) {
 	if len(c.raised()) == 0 {
 		return 0, "", fmt.Errorf("-larger: %s has no numeric constant to raise: list its constants in a module.Listing", c.Name)

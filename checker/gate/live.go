@@ -14,14 +14,14 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// liveRun is a live model that was judged, as it is or with a bug that it catches.
+// liveRun is the result of a live model, with or without a bug.
 type liveRun struct {
 	*module.Live
 	bug *module.LiveMutation
 	*liveness.Result
 }
 
-// runLives judges the live models of a module, as they are or with each bug.
+// runLives checks the live models of a module, either unchanged or with each bug.
 func (g *Gate) runLives(m *module.Module, bugs bool) (all []liveRun, err error) {
 	lives := m.LiveModels()
 	for i := range lives {

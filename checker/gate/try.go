@@ -8,16 +8,16 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Attempt is what came of a mutation.
+// Attempt is the result of checking a mutation.
 type Attempt struct {
 	Mutation *module.Mutation
 	Result   *checker.Result
 	// Caught by its property, in Steps, or by never being reached if Steps is 0.
 	Caught bool
 	Steps  int
-	// Harm is what a mutation violates that should do none.
+	// Harm names a property that a supposedly harmless mutation violates.
 	Harm string
-	// Parting is where the counterexample leaves the clean protocol, if the module can say.
+	// Parting describes where the counterexample leaves the unmutated protocol, if the module supports that.
 	Parting string
 }
 
@@ -30,7 +30,7 @@ func (a *Attempt) AsPinned() bool {
 	return a.Caught && (a.Steps == a.Mutation.Steps || a.Mutation.Steps == module.AnySteps)
 }
 
-// By says what became of the mutation.
+// By describes how the mutation was caught.
 func (a *Attempt) By() string {
 	mu := a.Mutation
 	switch {
@@ -77,9 +77,9 @@ func Try(m *module.Module, mu *module.Mutation, opt checker.Options) (*Attempt, 
 	return a, nil
 }
 
-// TryAll tries each mutation of a module that is listed for a model, several at once with one worker
-// each, unless somebody wants more workers or watches. With one worker the counterexample is the same
-// each time, among equally short ones.
+// TryAll checks each mutation of a module that is listed for a model. It runs several at once with one worker each,
+// unless opt asks for more workers or for progress. With one worker, the choice among equally short counterexamples
+// is deterministic.
 func TryAll(m *module.Module, opt checker.Options) ([]*Attempt, error) {
 	var all []*module.Mutation
 	for i := range m.Mutations {

@@ -154,7 +154,7 @@ func (l *liveRun[S]) refuteBound(r *Result, err error) error {
 	return err
 }
 
-// states are those of the judged layer for which keep holds.
+// states returns the states of layer judged for which keep holds.
 func (y *layers) states(keep func(uint32) bool) []uint32 {
 	var list []uint32
 	for s, seen := range y.seen {

@@ -137,7 +137,7 @@ func (b *builder[M, R]) apply(to *M, name string, list []Setting) (string, error
 			return "", fmt.Errorf("%sno constant %q; there are %s", s.where(), s.Name, strings.Join(names, ", "))
 		}
 		if err := b.Constants[at].Set(to, s.Value); err != nil {
-			if !strings.HasSuffix(s.Where, s.Value) { // else that says it already
+			if !strings.HasSuffix(s.Where, s.Value) { // otherwise Where already includes the value
 				err = fmt.Errorf("%s: %w", said, err)
 			}
 			return "", fmt.Errorf("%s%w", s.where(), err)

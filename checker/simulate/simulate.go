@@ -571,7 +571,7 @@ func chance(a, b uint64) uint64 {
 	return store.Mix(store.Mix(a^store.HashK0, b^store.HashK1)^b*store.Spread, store.HashK3) ^ a
 }
 
-// lot is the number that a step has drawn: by what it is, not by where it stands.
+// lot returns a step's random number, derived from its contents instead of its position.
 func (w *simulator[S]) lot(k *explore.Child[S], random uint64) uint64 {
 	step := uint64(k.Instance.Args)<<16 ^ uint64(k.Instance.Action)<<8 ^ uint64(uint8(k.Process))
 	return chance(k.Fp^random, step)

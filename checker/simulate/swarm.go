@@ -115,9 +115,8 @@ func (w *simulator[S]) searchDepth(random uint64) int {
 	return min(w.run.opt.Depth, quarter*int(1+random>>16%4))
 }
 
-// pushKids puts those children on the stack that are not remembered, in a random order in
-// which actions that are liked come first more often. The order is made before the
-// memory is asked, which may forget and so must be asked in the same order each time.
+// pushKids pushes the unvisited successors in a random order that favours actions with higher weights. It fixes
+// the order before querying the visited table, whose evictions depend on the order of queries.
 func (w *simulator[S]) pushKids(c *SwarmCounts, depth uint32, random uint64) {
 	s := w.swarm
 	s.list = s.list[:0]

@@ -114,7 +114,7 @@ func (r *reader) int64() int64 { return int64(binary.BigEndian.Uint64(r.take(8))
 
 func (r *reader) uvarint() int {
 	v, n := binary.Uvarint(r.b)
-	if n <= 0 || v > uint64(len(r.b)) { // nothing is longer than what is left
+	if n <= 0 || v > uint64(len(r.b)) { // a length cannot exceed the remaining bytes
 		r.bad = true
 		return 0
 	}

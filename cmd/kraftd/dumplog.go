@@ -14,8 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 )
 
-// headerSize is the size of the header of a record batch, in bytes, and overhead what
-// its length field does not count.
+// headerSize is the size of a record batch header in bytes, and overhead the part that its length field excludes.
 const (
 	headerSize = log.HeaderSize
 	overhead   = 12

@@ -101,8 +101,8 @@ func isHistoryFile(name string) bool {
 	return strings.HasPrefix(name, "history") && (strings.HasSuffix(name, ".ndjson") || strings.HasSuffix(name, ".edn"))
 }
 
-// historyFiles finds the histories in directories; a file is one whatever its
-// name. They come in the order of the arguments and of their paths.
+// historyFiles returns the histories in the named directories, and the named files regardless of their names. They
+// are ordered by argument and then by path.
 func historyFiles(args []string) ([]historyFile, error) {
 	var list []historyFile
 	for _, arg := range args {
@@ -143,10 +143,10 @@ type historyCheck struct {
 	pictures string // a directory; empty: none
 	limits   linear.Limits
 	objects  linear.Limits
-	initial  string // of keys; empty: as the history says
+	initial  string // the initial value of keys; if empty, the history's own
 }
 
-// judgement is what is said of a history of any kind, as JSON.
+// judgement is the JSON result for any kind of history.
 type judgement struct {
 	Name    string `json:"name"`
 	Run     string `json:"run"`
@@ -274,7 +274,7 @@ func (c *historyCheck) run(list []historyFile) error {
 	return worst.Err()
 }
 
-// picture is the page of the nth history, empty if none is wanted.
+// picture returns the file name for the picture of the nth history, or "" if none is wanted.
 func (c *historyCheck) picture(file historyFile, n int) string {
 	if c.pictures == "" {
 		return ""
@@ -282,7 +282,7 @@ func (c *historyCheck) picture(file historyFile, n int) string {
 	return filepath.Join(c.pictures, fmt.Sprintf("%d-%s.html", n+1, filepath.Base(file.name)))
 }
 
-// check reads and judges one history of a log.
+// check reads and checks one history of a log.
 func (c *historyCheck) check(file historyFile, n int) (*historyReport, linear.Verdict, error) {
 	h, err := history.Open(file.path)
 	if err != nil {
@@ -337,7 +337,7 @@ func (r *historyReport) explanation() string {
 	return text + r.pictureText()
 }
 
-// named puts the file before an error that does not say where it is.
+// named prefixes an error with the file name unless it already has it.
 func named(path string, err error) error {
 	var f *ndjson.FileError
 	var p *fs.PathError

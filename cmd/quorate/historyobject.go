@@ -21,8 +21,8 @@ type objectReport struct {
 	Searched int `json:"searched"`
 }
 
-// object reads and judges a history of objects. What it says of it is printed at once as
-// JSON, or returned to come after the table of logs.
+// object reads and checks a history of objects. It prints the result at once as JSON, or returns text to follow the
+// table of logs.
 func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, error) {
 	h, err := history.OpenObjects(file.path)
 	if err != nil {

@@ -5,8 +5,7 @@
 //	quorate find -model elect3_3 'leaders == 2'
 //	quorate graph -model 2pc3 -format dot
 //
-// It exits with 0 if what was asked for holds, 1 if it is violated, 2 if the
-// question is malformed, and 3 if a limit was reached before the end.
+// It exits with 0 if the properties hold, 1 on a violation, 2 on malformed input, and 3 if a limit ended the run.
 package main
 
 import (

@@ -132,7 +132,7 @@ func kafkaLogs(w io.Writer, args []string) ([]traces.Recording, error) {
 	return []traces.Recording{{Name: nameOf(args), Inputs: log.Inputs(), Run: &log.Run}}, nil
 }
 
-// nameOf is what a run of several files is called: by their directory, if it is one.
+// nameOf names a run of several files by their common directory, if they have one.
 func nameOf(files []string) string {
 	if len(files) == 1 {
 		return files[0]
@@ -184,7 +184,7 @@ func recordings(args []string) ([]traces.Recording, error) {
 	return list, nil
 }
 
-// setupText is what came of what nodes recorded of the beginning of their cluster.
+// setupText formats the result for the bootstrap and cluster-id events.
 func setupText(r *setup.Result) string {
 	if r.Rejection != nil {
 		return r.Verdict.String() + "\n" + r.Rejection.Text()
@@ -195,7 +195,7 @@ func setupText(r *setup.Result) string {
 func checkTraces(cmd *cobra.Command, list []traces.Recording, opt traces.Options, asJSON, stats bool, out *command.Output) error {
 	w := cmd.OutOrStdout()
 	if out.Draws() && out.File == "" {
-		w = io.Discard // the picture is what goes to standard output
+		w = io.Discard // standard output carries the picture
 	}
 	table := report.NewColumns(w)
 	header := "run\tnodes\tevents\tcrashes\tlost\thidden\tverdict\n" // with the first row

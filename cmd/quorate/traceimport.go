@@ -68,7 +68,7 @@ Exit codes: 0 read, 2 a line that cannot be read.`,
 	return cmd
 }
 
-// unknownLines says what was passed over without being known.
+// unknownLines reports the unrecognized lines that were skipped.
 func unknownLines(w io.Writer, log *kafkalog.Log) {
 	for _, why := range log.LeftOut {
 		fmt.Fprintf(w, "left out: %v\n", why)

@@ -82,7 +82,7 @@ be read or written, 3 written after an interrupt.`,
 	return cmd
 }
 
-// shrinking tells how far it is, and goes on until it is interrupted.
+// shrinking returns options that report progress and stop on an interrupt.
 func shrinking(cmd *cobra.Command, p *command.Progress, most int) func(tries, left int) bool {
 	o := p.Options(cmd)
 	every, began := max(o.ProgressEvery, time.Second), time.Now()

@@ -22,7 +22,7 @@ type sample struct {
 	rss    int64
 }
 
-// measure is what a validation cost.
+// measure holds the cost of a validation.
 type measure struct {
 	began   time.Time
 	samples []sample
@@ -40,8 +40,8 @@ func (m *measure) now(events int64) sample {
 	return sample{events, cputime.Used(), residentBytes()}
 }
 
-// text says what a run of so many events cost: the rate after each power of ten, by the
-// CPU time of this process, and the memory at a tenth and at the end.
+// text formats the cost of a run: the rate in CPU time after each power of ten events, and the memory after a tenth
+// and at the end.
 func (m *measure) text(s *traces.Stats) string {
 	w := new(strings.Builder)
 	wall := time.Since(m.began)
@@ -62,8 +62,8 @@ func (m *measure) text(s *traces.Stats) string {
 	return w.String() + "hidden steps: " + s.HiddenText()
 }
 
-// residentBytes is the resident set of this process, where the system tells, and otherwise
-// what the runtime has from it.
+// residentBytes returns the resident set of this process if the system reports it, and otherwise the runtime's own
+// figure.
 func residentBytes() int64 {
 	if text, err := os.ReadFile("/proc/self/statm"); err == nil {
 		if f := strings.Fields(string(text)); len(f) > 1 {

@@ -48,7 +48,7 @@ func parseFaults(list string) ([]string, error) {
 	return faults, nil
 }
 
-// errNoFault says that a fault cannot be made here, and why.
+// errNoFault reports that a fault cannot be injected on this system.
 var errNoFault = errors.New("not supported on this system")
 
 // chaos makes the faults of a run: those of processes and those of the network each one
@@ -60,7 +60,7 @@ type chaos struct {
 	counts map[string]int
 }
 
-// run makes count faults, spread over a time, in an order that the seed says.
+// run injects count faults over a period, in an order determined by the seed.
 func (x *chaos) run(ctx context.Context, seed uint64, faults []string, count int, span time.Duration) error {
 	var process, network []string
 	for _, f := range faults {
@@ -175,7 +175,7 @@ func (x *chaos) kill(ctx context.Context, random *rand.Rand) error {
 	return nil
 }
 
-// disturb has the network be bad in a way, and says how.
+// disturb injects a network fault and returns its description.
 func (x *chaos) disturb(kind string, random *rand.Rand) (note string) {
 	n := len(x.c.all)
 	if kind != faultCut {
@@ -208,9 +208,8 @@ func (x *chaos) disturb(kind string, random *rand.Rand) (note string) {
 	return [...]string{"to", "from", "to and from"}[way] + " nodes " + strings.Join(ids, ", ")
 }
 
-// full leaves no space on the disk of a node for a time. The node ends by it, if it has
-// anything to write, says why, and is started again. One that ends and does not say so
-// is among those that died.
+// full fills a node's disk for a while. If the node writes, it must exit with that reason, and is restarted. An
+// exit without that reason counts as an unexpected death.
 func (x *chaos) full(ctx context.Context, i int, d time.Duration) error {
 	p := x.c.all[i]
 	x.c.mu.Lock()

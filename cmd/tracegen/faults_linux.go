@@ -16,7 +16,7 @@ const (
 // disk is a file system of its own for one node, in memory, small enough to be filled.
 type disk struct{ dir string }
 
-// diskBytes is its size: what a run of some minutes needs, with snapshots, many times over.
+// diskBytes is the disk's size, many times the need of a run of a few minutes with snapshots.
 const diskBytes = 64 << 20
 
 // newDisk mounts a disk on a directory, which it makes. That takes the rights of an

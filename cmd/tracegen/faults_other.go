@@ -15,7 +15,7 @@ const (
 	continueSignal = syscall.Signal(0x13)
 )
 
-// disk is what could be filled, on Linux.
+// disk is a placeholder: only Linux supports filling a disk.
 type disk struct{}
 
 func newDisk(string) (*disk, error) { return nil, fmt.Errorf("%w: only on Linux", errNoFault) }

@@ -21,7 +21,7 @@ const (
 	pause = 20 * time.Millisecond
 )
 
-// load is the clients of a run and what they saw.
+// load holds the clients of a run and their history.
 type load struct {
 	c     *processes
 	seed  uint64
@@ -64,8 +64,7 @@ func (l *load) failovers() {
 	}
 }
 
-// worker is one client: one operation after the other, of whom it takes for the
-// leader.
+// worker is one client. It sends one operation at a time to the presumed leader.
 type worker struct {
 	l       *load
 	client  int32
@@ -130,8 +129,8 @@ func (w *worker) read() {
 	w.l.record(op)
 }
 
-// do sends a request to the target and chooses the next target by the answer. sent
-// says whether the request may have arrived.
+// do sends a request to the target and chooses the next target from the response. sent reports whether the request
+// may have arrived.
 func (w *worker) do(q *node.Request) (p *node.Response, sent bool, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), opTimeout)
 	defer cancel()
@@ -185,7 +184,7 @@ func ask(ctx context.Context, addr string, q *node.Request) (*node.Response, err
 	return p, err
 }
 
-// leader is the node that leads the highest epoch, -1 if none says so.
+// leader returns the node that leads the highest epoch, or -1.
 func (l *load) leader(ctx context.Context) int {
 	leader, epoch := -1, int32(-1)
 	for i, s := range l.states(ctx) {

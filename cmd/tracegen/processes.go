@@ -92,7 +92,7 @@ func (c *processes) newDisks() error {
 	return nil
 }
 
-// close ends what lies between and below the nodes, none of which runs any more.
+// close stops the network and disks. No node may be running.
 func (c *processes) close() error {
 	var errs error
 	if c.net != nil {
@@ -165,10 +165,10 @@ func (c *processes) wait(p *process, cmd *exec.Cmd, ended chan struct{}) {
 	close(ended)
 }
 
-// noSpace is what a node says of a disk that is full.
+// noSpace is a node's error text for a full disk.
 const noSpace = "no space left on device"
 
-// tail is what a process said, without the middle if it is long.
+// tail returns a process's output, without the middle if it is long.
 func tail(s string) string {
 	if limit := 4000; len(s) > limit {
 		s = s[:limit/2] + " … " + s[len(s)-limit/2:]
@@ -206,8 +206,7 @@ func (c *processes) killAll() {
 	}
 }
 
-// stopAll tells all nodes to stop, and returns an error if one had ended before or
-// does not end well.
+// stopAll stops all nodes. It returns an error if one had already exited or exits with a failure.
 func (c *processes) stopAll() error {
 	var errs []error
 	for _, p := range c.all {
@@ -220,15 +219,15 @@ func (c *processes) stopAll() error {
 	return errors.Join(append(errs, c.deaths())...)
 }
 
-// deaths are the ends of processes that nobody asked for.
+// deaths returns the unexpected exits of processes.
 func (c *processes) deaths() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return errors.Join(c.died...)
 }
 
-// fullDisks ends all nodes, and says of which of them, or of the directory of the run, there
-// is no space on the disk: why a run does not go on, where that is so.
+// fullDisks stops all nodes and reports which of their disks, or the run's directory, is full. That explains a
+// stalled run.
 func (c *processes) fullDisks() error {
 	c.killAll()
 	var errs []error

@@ -12,18 +12,17 @@ import (
 	"time"
 )
 
-// network is what lies between the nodes of a run: a proxy on loopback for each node and
-// each other that it may call. What goes through is frames of Kafka's protocol, a length of
-// four bytes and so many bytes, so that a message can be lost and the next one arrive.
+// network connects the nodes of a run through a loopback proxy for each ordered pair. It forwards whole Kafka
+// frames (a four-byte length and the body), so that one message can be lost and the next one delivered.
 type network struct {
 	links [][]link // from, to
 	wg    sync.WaitGroup
 	end   context.CancelFunc // closes listeners and connections
-	// What became of messages.
+	// Message counters.
 	passed, dropped, delayed atomic.Int64
 }
 
-// link is one direction between two nodes, whoever opened the connection.
+// link is one direction between two nodes, regardless of which opened the connection.
 type link struct{ now atomic.Value }
 
 // condition is how a link is: nothing arrives, some of it does not, or all of it late.

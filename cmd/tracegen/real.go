@@ -73,7 +73,7 @@ func (r *realRun) register(cmd *cobra.Command) {
 const (
 	// spare is how much longer than asked a run may take, to start and to converge.
 	spare = 60 * time.Second
-	// maxRealNodes is what the specification has room for.
+	// maxRealNodes is the capacity of the specification.
 	maxRealNodes = 8
 )
 
@@ -191,7 +191,7 @@ func (r *realRun) programs() (list []string, err error) {
 	return append(list, self), err
 }
 
-// aboutSnapshots counts what the traces of a run say of snapshots.
+// aboutSnapshots counts the snapshot events in the traces of a run.
 func aboutSnapshots(dir string, nodes int) (string, error) {
 	counts := map[string]int{}
 	events := 0
@@ -202,7 +202,7 @@ func aboutSnapshots(dir string, nodes int) (string, error) {
 		}
 		for e, err := range r.All() {
 			if err != nil {
-				break // a line that a kill cut off is the judge's business
+				break // the validator handles a line that a kill truncated
 			}
 			counts[e.Action]++
 			events++
@@ -245,8 +245,8 @@ func (r *realRun) writeInfo(dir string) error {
 	return info.write(dir)
 }
 
-// underLoad runs the processes, kills some, and lets them come to rest. broken is
-// what no run may show; an error is that this one could not be made.
+// underLoad runs the processes, kills some, and lets them converge. broken reports a violation; err means that the
+// run could not be performed.
 func (r *realRun) underLoad(ctx context.Context, x *chaos, faults []string) (broken, err error) {
 	c, load := x.c, x.load
 	for i := range c.all {

@@ -44,7 +44,7 @@ type recorder struct {
 	nodes     []*event.Writer // by id - 1; nil: no files
 	written   []int
 	kept      [][]event.Event // by id - 1; nil: events are not kept
-	run       *traces.Run     // who takes part
+	run       *traces.Run     // the participating nodes
 	history   history.History
 	pending   map[int64]sim.Operation
 	committed []history.Record
@@ -52,8 +52,8 @@ type recorder struct {
 	log       string // of the committed log
 
 	now int64
-	// standing is when somebody first stood for election since the last one was
-	// decided, -1 if nobody has; led says that there was a leader before.
+	// standing is the time of the first candidacy since the last election, or -1. led records that there was a
+	// leader before.
 	standing int64
 	led      bool
 }
@@ -133,8 +133,7 @@ func (r *recorder) sinks() sim.Sinks {
 	return s
 }
 
-// election marks the time from when somebody stood for election until it was
-// decided, but for the first one.
+// election marks the period from a candidacy to the election of a leader, except for the first election.
 func (r *recorder) election(e *event.Event) {
 	switch e.Action {
 	case "BecomeProspective", "BecomeCandidate":
@@ -153,7 +152,7 @@ func (r *recorder) election(e *event.Event) {
 	}
 }
 
-// protocol marks what a node did that may explain what clients saw, for pictures.
+// protocol marks the node events that may explain client results, for pictures.
 func (r *recorder) protocol(e *event.Event) {
 	note := ""
 	switch {
@@ -240,8 +239,8 @@ func (r *recorder) close(now int64) error {
 	return errors.Join(append(errs, writeHistory(r.path, &r.history))...)
 }
 
-// judge completes the committed log of a run that went to its end, writes it, and judges what
-// the clients saw, and the events that are kept.
+// judge completes and writes the committed log of a finished run, and checks the client history and the retained
+// events.
 func (r *recorder) judge(stats *sim.Stats, register linear.Limits) (*judge.Report, error) {
 	for int64(len(r.committed)) < stats.Committed {
 		r.committed = append(r.committed, history.Record{Internal: true})

@@ -35,7 +35,7 @@ func (s *simulation) shrink(cfg sim.Config, stats sim.Stats, broken error, w io.
 
 var numbers = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
 
-// kindOf tells failures apart: by the property, or by what is said of them without numbers.
+// kindOf classifies a failure by its property, or by its message without numbers.
 func kindOf(broken error) string {
 	var v *sim.ViolationError
 	if errors.As(broken, &v) {

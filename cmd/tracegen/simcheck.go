@@ -27,8 +27,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// checking is what -check asks for: runs are made and judged in memory, and only
-// those that fail are written.
+// checking implements -check: runs are generated and checked in memory, and only failing ones are written.
 type checking struct {
 	on      bool
 	workers int
@@ -56,7 +55,7 @@ const gcPercent = 500
 // maxFailures is after how many failed runs no more are begun.
 const maxFailures = 5
 
-// judged is what came of one run.
+// judged is the result of one run.
 type judged struct {
 	stats     sim.Stats
 	validated int64 // events
@@ -179,7 +178,7 @@ func (r *recorder) inputs() []traces.Input {
 	return list
 }
 
-// survey is what came of many runs.
+// survey is the result of many runs.
 type survey struct {
 	mu             sync.Mutex
 	runs, compared int
@@ -190,7 +189,7 @@ type survey struct {
 	err            error
 }
 
-// check makes and judges the runs of all seeds.
+// check generates and checks the runs of all seeds.
 func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdout, stderr io.Writer) (int, error) {
 	// A run needs little memory, and leaves much behind: collect it less often.
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
@@ -291,7 +290,7 @@ func (s *simulation) fail(out string, cfg sim.Config, j *judged, first bool, std
 	return err
 }
 
-// print shows what was done and how fast, and returns what was never met.
+// print writes the counts and rates, and returns the cases that never occurred.
 func (v *survey) print(w io.Writer, cfg sim.Config, took time.Duration) (never []string) {
 	never = printTotal(w, &v.total, cfg)
 	var met, not []string

@@ -41,7 +41,7 @@ type Config struct {
 	// ControllerListeners is controller.listener.names, in upper case. The first is the
 	// one by which nodes of the quorum reach each other.
 	ControllerListeners []string
-	// Listeners and Advertised (advertised.listeners, or what follows from Listeners).
+	// Listeners and Advertised (advertised.listeners, or its default from Listeners).
 	Listeners, Advertised []Listener
 	// LogDirs is log.dirs. MetadataLogDir is metadata.log.dir, or the first of LogDirs.
 	LogDirs        []string
@@ -359,7 +359,7 @@ func entriesOf(name string, content []byte) ([]properties.Entry, error) {
 }
 
 func (r *reader) node(c *Config) {
-	// broker.id is what node.id was called before KRaft.
+	// broker.id is the name of node.id before KRaft.
 	key := "node.id"
 	if old, ok := r.values["broker.id"]; ok {
 		r.used["broker.id"] = true

@@ -63,9 +63,8 @@ func (d *Double) Crash(keep Chooser) *Double {
 	return &Double{root: d.root.crash(keep, map[*node]*node{})}
 }
 
-// Restart gives the disk to a new process after the one that used it died (see
-// [Crash]) while the machine lived: everything is still seen, and what was not
-// flushed still is not. Faults are cleared, counters go on.
+// Restart hands the disk to a new process after the previous one died (see [Crash]) without a power loss. All data
+// is still visible, and unflushed data is still unflushed. Faults are cleared; counters continue.
 func (d *Double) Restart() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -73,9 +72,8 @@ func (d *Double) Restart() {
 	d.fault, d.rfault, d.watch = nil, nil, nil
 }
 
-// crash copies what survives. Names first, in the order of their changes, then
-// what they lead to, sorted. Memo, because a name and its successor by an
-// unflushed rename may lead to one file.
+// crash copies the surviving tree: first the names, in the order of their changes, then their targets, sorted. memo
+// is needed because an unflushed rename may leave two names for one file.
 func (n *node) crash(keep Chooser, memo map[*node]*node) *node {
 	if done := memo[n]; done != nil {
 		return done

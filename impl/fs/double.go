@@ -13,14 +13,12 @@ import (
 // SectorSize is the unit in bytes that [Double] writes to disk as a whole.
 const SectorSize = 512
 
-// Double is a disk in memory for tests. It knows which operations were flushed;
-// [Double.Crash] gives the disk as a restarted machine could find it, and
-// [Double.FailAt] makes one operation fail. What it does depends only on how it
-// is called: no clock, no randomness of its own, no order of a map.
+// Double is an in-memory disk for tests. It tracks which operations were flushed. [Double.Crash] returns the disk
+// as a restarted machine could find it, and [Double.FailAt] makes one operation fail. It is deterministic: it uses
+// no clock, randomness or map order.
 //
-// A process that dies while its machine lives is a Double that goes on being
-// used without a Crash: what was not flushed is still there, and still not
-// flushed.
+// To model a process that dies without a power loss, keep using the Double without a Crash. Unflushed data is then
+// still visible and still unflushed.
 //
 // The zero value is not usable; see [NewDouble]. All methods may be called from
 // several goroutines.
@@ -59,7 +57,7 @@ type dataOp struct {
 type nameOp struct {
 	op       Op
 	name, to string // to: of a rename
-	node     *node  // what name (of a rename: to) leads to afterwards, nil if removed
+	node     *node  // the target of name (for a rename, of to) afterwards; nil if removed
 }
 
 func newDir() *node {
@@ -71,8 +69,8 @@ func NewDouble() *Double {
 	return &Double{root: newDir()}
 }
 
-// clean is a path without anything superfluous, relative to the root, which is "". Most
-// are so already: this is what the simulator does most with a disk.
+// clean returns a minimal path relative to the root, which is "". It has a fast path for clean names, since the
+// simulator calls it very often.
 func clean(name string) string {
 	odd := strings.HasPrefix(name, "/") || strings.HasSuffix(name, "/") || strings.HasPrefix(name, ".") ||
 		strings.Contains(name, "//") || strings.Contains(name, "/.")

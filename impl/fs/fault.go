@@ -52,9 +52,8 @@ const (
 	// Crash stops the process in the operation: it may have happened or not (see
 	// [Double.Crash]), and it and all later ones return [ErrCrashed].
 	Crash
-	// Error fails the operation with [ErrInjected]. A failed Sync has lost what
-	// was written since the last one, although it is still read and a later Sync
-	// succeeds; a failed write has written nothing.
+	// Error fails the operation with [ErrInjected]. A failed Sync loses the data written since the last one,
+	// although that data is still readable and a later Sync succeeds. A failed write writes nothing.
 	Error
 	// TornWrite fails a write with [ErrInjected] after half of it.
 	TornWrite
@@ -67,7 +66,7 @@ const (
 	// ReadOnly fails the operation with [ErrReadOnly], as on a file system that was
 	// mounted read-only: give it to all.
 	ReadOnly
-	// BitFlip changes one bit of what is read (see [Double.FailRead]).
+	// BitFlip flips one bit of the data read (see [Double.FailRead]).
 	BitFlip
 )
 

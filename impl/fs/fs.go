@@ -48,7 +48,7 @@ type File interface {
 	io.Closer
 	// Size returns the length in bytes.
 	Size() (int64, error)
-	// Truncate changes the length; what is added reads as zeros.
+	// Truncate changes the length; added bytes read as zeros.
 	Truncate(size int64) error
 	// Sync makes content and length durable, not the name. After a failure, the writes since the last
 	// success are in an unknown state, and another Sync that succeeds does not change that: stop using

@@ -46,7 +46,7 @@ func (d *Double) Dead() bool {
 	return d.dead
 }
 
-// clone copies a tree, with what was removed from it and may come back.
+// clone copies a tree, including removed entries that a crash may restore.
 func (n *node) clone(memo map[*node]*node) *node {
 	if n == nil {
 		return nil
@@ -105,8 +105,7 @@ func (e *images) each(n *node, yield func(image) bool) bool {
 	return true
 }
 
-// product gives each name of a directory one of the images of what it leads to, in every
-// way.
+// product enumerates all combinations of the crash images of a directory's entries.
 type product struct {
 	e     *images
 	names map[string]*node

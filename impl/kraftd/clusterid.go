@@ -97,8 +97,7 @@ func (d *discovery) learn(id string) error {
 	return nil
 }
 
-// deleteLegacy removes bootstrap.checkpoint. A committed snapshot has set metadata.version,
-// so nobody will need it any more.
+// deleteLegacy removes bootstrap.checkpoint, which is obsolete once a committed snapshot sets metadata.version.
 func (o *options) deleteLegacy(log *slog.Logger) error {
 	dir := o.node.Dir
 	name := filepath.Join(dir, metadata.LegacyFile)

@@ -64,11 +64,10 @@ func (l *Log) appendOwn(epoch int32) (Appended, error) {
 	return l.append(l.buf)
 }
 
-// AppendRaw appends batches as a leader sent them. All good batches before the
-// first bad one are appended, and what was appended is returned beside a
-// [*BatchError] for that one (as Kafka does since KAFKA-18838). It is good if it
-// is complete, its checksum is right, its offset is the end of the log and its
-// epoch is not less than the one before. Other errors: ErrNotFlushed, ErrFailed.
+// AppendRaw appends batches as a leader sent them. It appends all valid batches before the first invalid one, and
+// returns them with a [*BatchError] for that one (as Kafka does since KAFKA-18838). A batch is valid if it is
+// complete, its checksum matches, its offset is the log end offset, and its epoch does not decrease. Other errors:
+// ErrNotFlushed, ErrFailed.
 func (l *Log) AppendRaw(raw []byte) (Appended, error) {
 	l.batches = l.batches[:0]
 	it := NewBatchesAt(raw[:min(len(raw), math.MaxInt32)], l.end, l.lastEpoch())
@@ -146,7 +145,7 @@ func (l *Log) add(seg *segment, b Batch) {
 	}
 	l.digest = chain(l.digest, b.Bytes)
 	if b.End == l.start.offset {
-		l.digest = l.start.digest // of what is before, nothing is asked
+		l.digest = l.start.digest // earlier records are not checked
 	}
 	seg.add(b, l.digest, l.cfg.IndexIntervalBytes)
 	l.end = b.End

@@ -39,7 +39,7 @@ func renderEpochs(epochs []EpochStart) []byte {
 type recoveryPoint struct {
 	name    string
 	file    fs.File
-	offset  int64 // what it says, -1 if there is none
+	offset  int64 // the offset in the file, or -1 if there is no file
 	written int64 // Log.written when it was saved
 }
 

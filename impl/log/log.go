@@ -107,8 +107,8 @@ type Log struct {
 	dir  string
 	cfg  Config
 
-	// flushing is held by whatever flushes or removes: Flush, a roll, TruncateTo,
-	// Close. It is taken before mu.
+	// flushing is held by every operation that flushes or removes: Flush, a roll, TruncateTo, Close. It is taken
+	// before mu.
 	flushing sync.Mutex
 	// saving is held by whatever changes the recovery point. It is taken after flushing and before
 	// mu, so that SaveRecoveryPoint does not delay a flush.
@@ -124,7 +124,7 @@ type Log struct {
 	start     logStart
 	adopted   bool // start is that of a log that only Kafka has used
 	foreign   bool // Kafka has used the log since it was last opened
-	startGone bool // what log-start says is not so any more
+	startGone bool // the file log-start is outdated
 	producers []string
 	end       int64
 	digest    uint64
@@ -159,7 +159,7 @@ type segment struct {
 	// padded is where its padding ends; it has none unless that is beyond size.
 	padded int64
 
-	sparse sparse // what Kafka's index files hold
+	sparse sparse // the contents of Kafka's index files
 }
 
 // entry is a batch in a segment. The batch ends where the next one starts.
@@ -336,7 +336,7 @@ func (l *Log) Close() error {
 	l.flushing.Lock()
 	err := l.flushUnpadded()
 	l.saving.Lock()
-	if err == nil && l.point.offset != l.end { // the writer is who closes
+	if err == nil && l.point.offset != l.end { // only the writer closes the log
 		if err = l.point.save(l.end, l.written); err != nil {
 			err = l.fail("write "+l.point.name, err)
 		}

@@ -108,11 +108,9 @@ func appendLeaderChange(dst []byte, c LeaderChange) []byte {
 	return append(dst, 0) // tagged fields
 }
 
-// Records calls yield with each record of the batch, until it returns an error,
-// which Records returns. Key and Value are parts of the batch. Besides malformed
-// bytes it refuses what Kafka's reader refuses (RecordsIterator): a timestamp
-// delta, headers, a data record with a key or without a value, a control record
-// without either.
+// Records calls yield with each record of the batch, and stops at and returns its first error. Key and Value alias
+// the batch. Besides malformed bytes, it rejects the same records as Kafka's RecordsIterator: a timestamp delta,
+// headers, a data record with a key or without a value, and a control record that lacks either.
 func (b Batch) Records(yield func(Record) error) error {
 	rest := b.Bytes[HeaderSize:]
 	for offset := b.Base; offset < b.End; offset++ {

@@ -264,7 +264,7 @@ func (l *Log) ResetTo(end int64, epoch int32, digest uint64) error {
 	l.old = doomed
 	if err := l.finishReset(); err != nil {
 		if len(l.segments) == 0 {
-			l.segments = doomed // nobody will use them
+			l.segments = doomed // they will not be used again
 		}
 		return l.failLocked("reset", err)
 	}
@@ -308,8 +308,7 @@ func (l *Log) finishReset() error {
 		l.point.file.Close()
 		l.point.file = nil
 	}
-	// This flushes the directory too: that the old segments are gone, and that the new
-	// one is there.
+	// This also flushes the directory, making the removal of the old segments and the new segment durable.
 	if err := l.writeDerived(); err != nil {
 		return err
 	}

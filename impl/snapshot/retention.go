@@ -58,11 +58,11 @@ func (r Retention) Keep(stored []Stored, segments []log.SegmentInfo, now int64) 
 
 // Policy determines when a snapshot is due (SnapshotGenerator).
 type Policy struct {
-	// MaxBytes of records after the last one
-	// (metadata.log.max.record.bytes.between.snapshots). 0: whatever the size.
+	// MaxBytes of records since the last snapshot (metadata.log.max.record.bytes.between.snapshots). 0 disables the
+	// limit.
 	MaxBytes int64
-	// MaxIntervalMs after the last one, in milliseconds, if there are new records
-	// (metadata.log.max.snapshot.interval.ms). 0: whatever the time.
+	// MaxIntervalMs since the last snapshot, if there are new records (metadata.log.max.snapshot.interval.ms). 0
+	// disables the limit.
 	MaxIntervalMs int64
 }
 

@@ -29,7 +29,7 @@ type scanner struct {
 	kraftVersion  int16
 	voters        []log.Voter
 	footer        bool
-	unparsed      bool // whoever reads the data batches checks their records
+	unparsed      bool // the reader of the data batches validates their records
 	err           error
 }
 

@@ -22,7 +22,7 @@ func readApiVersionsRequest(body []byte, version int16) (core.ErrorCode, error) 
 	if version >= 3 && (!softwareName.MatchString(r.ClientSoftwareName) || !softwareName.MatchString(r.ClientSoftwareVersion)) {
 		return core.InvalidRequest, nil
 	}
-	if version >= 5 && (r.ClusterID == nil) != (r.NodeID == -1) { // both say whom the client means, or neither (KIP-1242)
+	if version >= 5 && (r.ClusterID == nil) != (r.NodeID == -1) { // the client must set both or neither (KIP-1242)
 		return core.InvalidRequest, nil
 	}
 	return core.None, nil

@@ -211,8 +211,8 @@ func kindOf(api API) core.MessageKind {
 	return 0
 }
 
-// LearnClusterID is for a node that started without an id (KIP-1262): from now on it is
-// that of all requests, also on connections that there are.
+// LearnClusterID sets the cluster id of a node that started without one (KIP-1262). All later requests carry it,
+// including those on existing connections.
 func (c *Codec) LearnClusterID(id string) { c.learned.Store(&id) }
 
 // Cluster is the cluster id that the node knows, empty if it knows none.

@@ -24,7 +24,7 @@ func (h Header) flexible() bool {
 	case BeginQuorumEpoch, EndQuorumEpoch:
 		return h.Version >= 1
 	}
-	r := requestOf(h) // somebody else may serve it
+	r := requestOf(h) // another handler may serve it
 	return r != nil && r.IsFlexible()
 }
 

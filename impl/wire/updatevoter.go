@@ -8,11 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Requests that change the voter set (KIP-853). UpdateRaftVoter tells the leader where a voter
-// can be reached, and what it supports. A voter of Kafka sends it to each leader, also
-// where the voter set is static (kraft.version 0): there the leader keeps it in memory,
-// for when the voter set becomes dynamic. Here nothing is kept: an upgrade takes the
-// directory ids from fetches, and asks the voters what they support.
+// Requests that change the voter set (KIP-853). UpdateRaftVoter gives the leader a voter's endpoints and supported
+// versions. A Kafka voter sends it to each leader, even with a static voter set (kraft.version 0); Kafka's leader
+// then keeps it in memory for a later upgrade. This implementation keeps nothing: an upgrade takes the directory
+// ids from fetches, and queries the voters for their versions.
 const (
 	AddRaftVoter    API = 80
 	RemoveRaftVoter API = 81

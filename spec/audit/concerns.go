@@ -35,8 +35,7 @@ var paired = []string{"election", "commit", "bootstrap", "snapshot", "cluster-id
 // whole are the modules that are of one concern; those of KRaft are several.
 var whole = map[string]string{"bootstrap": "bootstrap", "clusterid": "cluster-id", "sessions": "sessions"}
 
-// sizesNow counts what there is of each concern, and the states of its models that were
-// explored.
+// sizesNow counts the items of each concern, and the explored states of its models.
 func sizesNow(g *gate.Gate) (map[string]size, map[string]uint64) {
 	now, states := map[string]size{}, map[string]uint64{}
 	add := func(of string, n size) {

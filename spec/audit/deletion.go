@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Deletion is one guard or effect taken away, and what came of it.
+// Deletion is the result of removing one guard or effect.
 type Deletion struct {
 	Action kraft.ActionID
 	// Guard, or, if it is NoGuard, Field: a field of spec.Replica, or "send".
@@ -23,8 +23,7 @@ type Deletion struct {
 	Field string
 	// Caught by a property, in a model; empty if nothing noticed.
 	Property, Model string
-	// Reason why it is redundant in the models that were tried; empty if nobody
-	// has given one.
+	// Reason explains why it is redundant in the models tried. It is empty if none is listed.
 	Reason string
 }
 
@@ -36,9 +35,8 @@ func (d Deletion) Name() string {
 	return d.Action.String() + "." + d.Field
 }
 
-// Deletions takes away, in turn, each guard that ever refused and each effect that
-// ever happened in the given models, and explores them, the first that notices
-// being enough. Models should be small, the smallest first. done is told of each.
+// Deletions removes, in turn, each guard that ever failed and each effect that ever occurred in the given models,
+// and explores them until one detects it. Pass small models, smallest first. done is called with each result.
 func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Deletion, error) {
 	used, clean, err := exercised(models, workers)
 	if err != nil {
@@ -91,7 +89,7 @@ func (d Deletion) variant() kraft.Variant {
 	return kraft.Variant{DropEffect: kraft.Effect{Action: d.Action, Field: d.Field}}
 }
 
-// exercised explores the clean models and lists what they use, and in which.
+// exercised explores the unmutated models, and lists the guards and effects that each uses.
 func exercised(models []*kraft.Model, workers int) (map[Deletion][]*kraft.Model, map[*kraft.Model]*checker.Result, error) {
 	used := map[Deletion][]*kraft.Model{}
 	clean := map[*kraft.Model]*checker.Result{}
@@ -119,7 +117,7 @@ func exercised(models []*kraft.Model, workers int) (map[Deletion][]*kraft.Model,
 // watcher notes which fields each action changes.
 type watcher struct {
 	*kraft.System
-	// merged: what the model flushes at once is not an effect of the action.
+	// merged: an immediate flush by the model is not an effect of the action.
 	merged bool
 	used   map[Deletion]bool
 }
@@ -156,8 +154,8 @@ func (w *watcher) note(r *kraft.Replica, steps []contract.Step[kraft.Replica, kr
 	}
 }
 
-// caughtBy compares a run with the clean one, and returns what shows the deletion: a violated
-// property, a sometimes property that is no longer reached, or a value that no longer fits the model.
+// caughtBy compares a run with the unmutated one, and returns the evidence of the deletion: a violated property, a
+// sometimes property that is no longer reached, or a value that exceeds the model's capacity.
 func caughtBy(clean, res *checker.Result, err error) (string, error) {
 	var outside *checker.ModelError
 	if errors.As(err, &outside) {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/spec/concern"
 )
 
-// Old names of what packages module and gate have.
+// Former names of declarations in packages module and gate.
 //
 // Deprecated: use those packages, and Modules.
 var (
@@ -20,7 +20,7 @@ var (
 	RunLive  = (*module.Module).RunLive
 )
 
-// Attempt is what came of a mutation.
+// Attempt is the result of checking a mutation.
 //
 // Deprecated: use gate.Attempt.
 type Attempt = gate.Attempt

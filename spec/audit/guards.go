@@ -11,13 +11,13 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// GuardDeletion is one guard of a module taken away, and what came of it.
+// GuardDeletion is the result of removing one guard of a module.
 type GuardDeletion struct {
 	// Guard is Action.Guard.
 	Guard string
 	// Property that notices, in Model; empty if none does.
 	Property, Model string
-	// Reason why nobody has to; empty if nobody has given one.
+	// Reason explains why no property needs to detect it. It is empty if none is listed.
 	Reason string
 }
 
@@ -84,9 +84,9 @@ func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDele
 	return differ, err
 }
 
-// unmissed says why nobody misses a guard of a module in the models tried.
+// unmissed explains why removing a guard of a module violates no property in the models tried.
 var unmissed = map[string]string{
-	// Who is down, and who does what twice.
+	// Actions while down, and repeated actions.
 	"bootstrap *.IsUp":                          "what a controller does that is down it could do right after its start: log and files are the same",
 	"bootstrap Elect.VoterIsUp":                 "a vote of who is down is one that it could give right after its start",
 	"bootstrap Elect.NotLeading":                "a leader that is elected again only begins another epoch",

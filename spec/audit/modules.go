@@ -38,7 +38,7 @@ var Specifications = []*module.Module{
 	timers.Module(),
 }
 
-// Modules are what the commands know: specifications, and the examples of the checker.
+// Modules lists the modules of the commands: the specifications and the checker's examples.
 var Modules = slices.Concat(Specifications, []*module.Module{elect.Module(), twophase.Module(), lease.Module()})
 
 // election is the module of KRaft, of which counterexamples are replayed on the clean protocol.

@@ -6,8 +6,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// reason says why nobody misses a guard or an effect in the models tried: by its
-// full name, or, for a guard, by *.Guard, for an effect by *.Field or Action.*.
+// reason explains why removing a guard or an effect violates no property in the models tried. It looks up the full
+// name, then *.Guard for a guard, and *.Field or Action.* for an effect.
 func reason(d Deletion) string {
 	name := d.Name()
 	_, part, _ := strings.Cut(name, ".")
@@ -51,13 +51,13 @@ var redundant = map[string]string{
 	"InstallSnapshot.Fetching":                "the log has it by now, so that it is not wanted again, and may be given up",
 	"AbandonSnapshot.Fetching":                "a replica may take its time to give up",
 
-	// Whom a message goes to.
+	// The recipient of a message.
 	"*.ToOtherVoter": "a message to itself or to an observer is one more message, which its handler takes as from anybody",
 	"*.ToOther":      "a fetch from itself is answered as from anybody and moves nothing",
 	"*.ToLeader":     "a fetch from another is refused, and names the leader",
 	"*.NotGranted":   "a vote is granted again to who has it",
 
-	// Who stands.
+	// Candidates.
 	"*.IsVoter":                     "whoever stands is elected only by a majority of the voters, and counts only them; KIP-853 has voters vote for replicas that are not in their set",
 	"BecomeProspective.MayStand":    "asking for pre-votes binds nobody; a leader that asks no longer leads",
 	"BecomeCandidate.MayStand":      "standing begins a new epoch, which is safe from any role",
@@ -75,7 +75,7 @@ var redundant = map[string]string{
 	"CheckQuorumResign.OthersVote":  "a quorum of one that gives up elects itself again",
 	"SendEndQuorumEpoch.send":       "without it followers wait for their timers",
 
-	// What a message of another epoch does.
+	// Messages from another epoch.
 	"HandleVoteRequest.NotStale":              "the answer carries the epoch of the voter, in which the asker is no candidate: the vote is wasted",
 	"HandleVoteResponse.NotStale":             "caught by ElectionSafety in the model upgrade, which takes longer",
 	"HandleFetchResponse.NotStale":            "caught by LeaderCompleteness in the model reads, which takes longer",

@@ -116,7 +116,7 @@ func (w *world) environment(s *kraft.System, at int, i checker.Instance) error {
 	return fmt.Errorf("the environment cannot do that to %s", w.network[at].String())
 }
 
-// find is the step of an instance, whatever budget it costs.
+// find returns the step of an instance, ignoring budgets.
 func find(s *kraft.System, r *kraft.Replica, m *kraft.Msg, i checker.Instance) (contract.Step[kraft.Replica, kraft.Msg], bool) {
 	var steps contract.Steps[kraft.Replica, kraft.Msg]
 	if m != nil {

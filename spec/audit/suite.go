@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Suite is what `quorate check` does without a model: all specifications against what they
-// list, and what nobody would notice in them.
+// Suite implements `quorate check` without a model: it verifies the catalogues of all specifications, and finds the
+// guards and effects that no property depends on.
 func Suite(g *gate.Gate) error {
 	type section struct {
 		title string

@@ -16,9 +16,8 @@ var (
 	deepDeletionModels = append(deletionModels, "reads", "upgrade", "check-quorum", "leader-restart", "late-leader", "figure8", "divergence")
 )
 
-// Pinned: how many deletions a property catches. A reason explains what nobody
-// misses, so without this a property that has become weaker would only make room for
-// more reasons.
+// The pinned numbers of deletions that a property detects. Without them, a weakened property would go unnoticed
+// wherever a listed reason covers the deletion.
 const (
 	deletionsCaught     = 132
 	deepDeletionsCaught = 157
@@ -70,7 +69,7 @@ func deletions(g *gate.Gate) error {
 	return nil
 }
 
-// takenAway counts what became of guards and effects that were taken away.
+// takenAway counts the results of removed guards and effects.
 type takenAway struct {
 	caught, explained int
 	open              []string // noticed by nothing, and no reason is given
@@ -87,7 +86,7 @@ func (t *takenAway) add(name, property, reason string) {
 	}
 }
 
-// judge prints the counts between two texts, and holds them to what is pinned.
+// judge prints the counts between two texts, and compares them with the pin.
 func (t *takenAway) judge(g *gate.Gate, pinned int, before, after string) {
 	fmt.Fprintf(g.Out, "\n%scaught by a property %d, redundant there for a stated reason %d, unexplained %d%s\n", before, t.caught, t.explained, len(t.open), after)
 	if t.caught != pinned {

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// What a specification lists of itself.
+// The catalogue of a specification.
 type (
 	Concern           = module.Module
 	Listing[M, R any] = module.Listing[M, R]
@@ -29,7 +29,7 @@ type (
 	Refusal           = module.Refusal
 )
 
-// Variant is what a run changes: nothing, one rule, one guard, or constants.
+// Variant is the change that a run makes: none, one rule, one guard, or constants.
 type Variant struct {
 	Mutation, Guard string
 	Set             []Setting

@@ -47,7 +47,7 @@ const (
 	ActionUpgradeKRaftVersion
 	NumReplicaActions
 
-	// What the environment does to messages follows.
+	// The environment's actions on messages follow.
 	ActionDrop            = NumReplicaActions + ActionID(Drop)
 	ActionDuplicate       = NumReplicaActions + ActionID(Duplicate)
 	ActionCloseConnection = NumReplicaActions + ActionID(CloseConnection)

@@ -6,9 +6,8 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Because implements contract.Accuser: of whom a property does not hold, and why. It
-// looks at states, so it has nothing to say of a step within an exchange that a later
-// one of the same exchange hides.
+// Because implements contract.Accuser: it names the replicas that violate a property, and why. It examines only
+// states, so it cannot explain a step that a later step of the same exchange hides.
 func (s *System) Because(property int, old, now []*Replica, before, after *Ghost) []string {
 	p := contract.Props(1) << property
 	var list []string

@@ -1,10 +1,9 @@
 package kraft
 
-// AppendLeaderChange: a new leader writes the first record of its epoch; until
-// this very record is committed, nothing is. The first leader of a quorum that can
-// change writes in the same batch who its voters are; a later one may do so again, where
-// its own entry among them is to be another. KIP-595 "LeaderChangeMessage"; KIP-853;
-// KAFKA-12619; LeaderState.appendStartOfEpochControlRecords.
+// AppendLeaderChange writes a new leader's first record of its epoch. Nothing is committed until this record is.
+// The first leader of a dynamic quorum writes its voter set in the same batch; a later leader does so if its own
+// entry must change. KIP-595 "LeaderChangeMessage"; KIP-853; KAFKA-12619;
+// LeaderState.appendStartOfEpochControlRecords.
 func AppendLeaderChange(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(LeaderChangeMissing, c.Rules.WritesLeaderChange(r)) ||

@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Concern is what a model, a property or a mutation is mainly about. Each model has the
-// actions of all of them; bootstrap and cluster ids have packages of their own.
+// Concern is the main subject of a model, property or mutation. Each model has the actions of all concerns.
+// Bootstrap and cluster ids have their own packages.
 type Concern string
 
 // Concerns of this package.
@@ -20,13 +20,13 @@ const (
 	OfMembership Concern = "membership"
 )
 
-// electionModels are those in which it matters who comes to lead.
+// electionModels lists the models that focus on elections.
 var electionModels = []string{
 	"pair", "election", "prevote", "prevote-exchanges", "upgrade", "vote-restart", "resign", "check-quorum", "four", "five", "five-votes",
 	"four-epochs", "prevote-epochs", "four-two-epochs", "five-epochs", "six-epochs", "three-in-flight", "lost-disk",
 }
 
-// Concern of the model: what is not of membership, snapshots or elections is of commits.
+// Concern returns the model's concern: membership, snapshots, elections, or otherwise commits.
 func (m *Model) Concern() Concern {
 	switch {
 	case m.Dynamic():
@@ -39,7 +39,7 @@ func (m *Model) Concern() Concern {
 	return OfCommit
 }
 
-// electionProperties are those of who leads, and of what a replica knows of it.
+// electionProperties holds the properties of leadership and of a replica's election state.
 const electionProperties = ElectionSafety | MonotonicEpoch | VoteOnce | RoleFieldsClear |
 	VoteRefusedForStaleLog | PreVoteRefusedByFollower | PreVoteAbandoned | StoodWithoutPreVotes | LeaderReplaced | EpochLearnedFromVote |
 	EpochLearnedFromFetch | EpochLearnedFromResignation | LeaderLearnedFromAnswer | LeaderResigned | ResignedLeft | CandidateRestarted | FollowerRestarted
@@ -57,8 +57,8 @@ func ConcernOfProperty(p contract.Props) Concern {
 	return OfCommit
 }
 
-// Concern of the mutation: that of its model if the voter set changes or there are snapshots
-// in it, else whether it is caught by who leads or by what is lost.
+// Concern returns the mutation's concern: its model's for membership and snapshots, and otherwise elections or
+// commits, according to the property that catches it.
 func (mu *Mutation) Concern() Concern {
 	if m, ok := module.Named(listed.models, func(m *Model) bool { return m.Name == mu.Model }); ok && (m.Dynamic() || m.Snapshots > 0) {
 		return m.Concern()

@@ -13,7 +13,7 @@ import (
 // Constant is a constant or bound of a model that may be set by its name.
 type Constant = module.Constant[Model]
 
-// Constants of every model, in the order in which they are told.
+// Constants lists the constants of every model, in printing order.
 var Constants = []Constant{
 	module.Text("voters", "1 to 7", func(m *Model) string { return strconv.Itoa(m.Voters) }, resized(func(m *Model) *int { return &m.Voters }, 1)),
 	module.Text("observers", "0 to 6", func(m *Model) string { return strconv.Itoa(m.Observers) }, resized(func(m *Model) *int { return &m.Observers }, 0)),

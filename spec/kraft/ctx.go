@@ -4,7 +4,7 @@ import "github.com/quorate/quorate/checker/contract"
 
 // Args are the parameters of an action.
 type Args struct {
-	// Dst is whom a message is sent to.
+	// Dst is the recipient of a message.
 	Dst ID
 	// Count is how many records are appended or answered, how much of a snapshot is
 	// answered, and the offset up to which Flush flushes, where a snapshot ends that is
@@ -18,7 +18,7 @@ type Args struct {
 	Park bool
 	// Accepted is the epoch in which an append was parked that is to be written now.
 	Accepted Epoch
-	// Keep chooses what a crash leaves of the log, see Survivors.
+	// Keep selects the log that survives a crash; see Survivors.
 	Keep int
 	// Voter is the replica that is added, removed or updated.
 	Voter ID
@@ -32,11 +32,11 @@ type Args struct {
 // the replica as it was, where a guard fails.
 type Action func(c *Ctx, r *Replica, a Args, out *Outbox) bool
 
-// Handler is what one replica does with a message.
+// Handler is a replica's action for a received message.
 type Handler func(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool
 
-// Ctx is what an action is given besides its replica: the constants of the
-// model, the rules, and somewhere to note which guards were tried.
+// Ctx holds the inputs of an action besides its replica: the model's constants, the rules, and a record of the
+// guards evaluated.
 type Ctx struct {
 	Rules *Rules
 	// Voters are those with which the cluster begins: all there ever are, unless the quorum
@@ -54,7 +54,7 @@ type Ctx struct {
 	// connection to one learns it (ApiVersions), which is not modelled.
 	Old Set
 
-	// Trial, if not nil, is told of every guard and may overrule it.
+	// Trial, if not nil, observes every guard and may override it.
 	Trial *Trial
 	// Reached collects the sometimes properties that the action reached.
 	Reached contract.Props
@@ -64,9 +64,8 @@ type Ctx struct {
 	action ActionID
 }
 
-// Require is a guard: a condition with a name. An action asks for its guards before
-// it changes the replica; a handler that first adopts a newer epoch goes on to ask
-// what holds in that one.
+// Require evaluates a guard, a named condition. An action evaluates its guards before it changes the replica,
+// except that a handler may first adopt a newer epoch.
 func (c *Ctx) Require(g Guard, cond bool) bool {
 	if c.Trial != nil {
 		return c.Trial.note(c.action, g, cond)
@@ -77,8 +76,7 @@ func (c *Ctx) Require(g Guard, cond bool) bool {
 // sometimes notes that a branch worth reaching was reached.
 func (c *Ctx) sometimes(p contract.Props) { c.Reached |= p }
 
-// Quorum is what history has to know of the constants: the voters at the beginning, and
-// whether they may change.
+// Quorum holds the constants that the history needs: the initial voters, and whether they may change.
 type Quorum struct {
 	Voters  Set
 	Dynamic bool
@@ -111,7 +109,7 @@ type Trial struct {
 	// Drop, if DropGuard is not NoGuard, is a guard taken as true.
 	DropAction ActionID
 	DropGuard  Guard
-	// Granted are guards taken as true in whatever action asks for them.
+	// Granted holds the guards that are treated as true in every action.
 	Granted GuardSet
 	// Refused is the last guard that failed, by a run of one action.
 	Refused Guard
@@ -251,6 +249,5 @@ func (s *GuardSet) has(g Guard) bool { return s[g/64]>>(g%64)&1 == 1 }
 
 const _ = uint(128 - NumGuards) // all guards fit a set
 
-// GuardsOf are the guards that an action may ask for, its own and those of what it
-// has in common with others, in order.
+// GuardsOf returns the guards that an action may evaluate, including those of shared helpers, in order.
 func GuardsOf(a ActionID) []Guard { return ActionTable[a].guards }

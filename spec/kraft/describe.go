@@ -33,7 +33,7 @@ func UnpackArgs(i contract.Instance) Args {
 	}
 }
 
-// FormatStep prints a step as a reader of the KIPs would say it.
+// FormatStep formats a step in the terms of the KIPs.
 func FormatStep(m *Model, who int, i contract.Instance) string {
 	a, args := ActionID(i.Action), UnpackArgs(i)
 	with := ""
@@ -248,7 +248,7 @@ type MessageView struct {
 	Position  int    `expr:"position"`
 }
 
-// Env implements contract.System: what a predicate of find may ask.
+// Env implements contract.System. It returns the names that a predicate of find may use.
 //
 //	any(replicas, .role == "Leader" && .hw > 1)
 //	count(replicas, .role == "Candidate") > 1

@@ -1,8 +1,8 @@
 package kraft
 
-// Directories (KIP-853 "Replica Key"). A voter set names each voter by id and directory, and a
-// node that has lost its disk has another directory. So it is no voter until its old entry is
-// removed and it is added again, and then what was known of the old directory says nothing of it.
+// Directories (KIP-853 "Replica Key"). A voter set identifies each voter by id and directory, and a node that has
+// lost its disk has a new directory. It is therefore not a voter until its old entry is removed and it is added
+// again. The leader's knowledge of the old directory does not apply to it.
 //
 // A node has two directories at most: its first, and a new one ([Replica.NewDirectory]). Records
 // have no room for them. The first set names first directories, and where voters rejoin
@@ -37,7 +37,7 @@ func (c *Ctx) knowsOwnDirectory(r *Replica) bool {
 	return r.NewDirectory == c.knowsAnew(r, r.ID) || c.awaitsUpgrade(r)
 }
 
-// forgetDirectory: a leader that adds a new directory drops what it knew of the old one.
+// forgetDirectory drops the leader's knowledge of the old directory when it adds a new one.
 func (c *Ctx) forgetDirectory(r *Replica, id ID) {
 	if c.Rejoins && r.Role == Leader {
 		r.End[id.Index()] = Unknown

@@ -8,11 +8,9 @@
 //	                          │
 //	network ──► handler(replica, message) ──► replica', message'
 //
-// An action cannot see other replicas, the network or the ghosts, as a real
-// replica cannot. What a model leaves out (bounds), what the environment does
-// (environment.go) and what properties remember (history.go) wrap the actions
-// from outside. A mutation overrides one named rule (rules.go); no action knows
-// of any.
+// Like a real replica, an action cannot read other replicas, the network or the ghosts. The bounds of a model, the
+// environment (environment.go) and the history for properties (history.go) wrap the actions from outside. A
+// mutation overrides one named rule (rules.go); actions do not know about mutations.
 //
 // The specification follows Apache Kafka 4.x, with Pre-Vote (KIP-996) or, for a
 // replica of an older version, without. Offsets count from 0; log end offset and

@@ -57,11 +57,9 @@ func AbandonPreVote(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// SendVoteRequest: a nominee asks a voter that has not granted it yet. A
-// prospective one asks for a pre-vote. What it claims of its log is durable: a
-// vote is granted for the claim, and the same candidate may come back from a crash
-// and be granted it again without another look at its log (docs/findings.md).
-// KIP-595 "Vote"; KIP-996.
+// SendVoteRequest asks a voter that has not granted its vote yet. A prospective replica asks for a pre-vote. The
+// log that the request claims must be durable: a vote is granted for that claim, and after a crash the same
+// candidate may be granted it again without a new check of its log (docs/findings.md). KIP-595 "Vote"; KIP-996.
 func SendVoteRequest(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsNominee, r.Role == Candidate || r.Role == Prospective) ||
 		!c.Require(ToOtherVoter, a.Dst != r.ID && c.VoterSet(r).Has(a.Dst)) ||
@@ -162,8 +160,8 @@ func BecomeLeader(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// SendBeginQuorumEpoch: a leader tells a voter that it leads; and asks it, while
-// a read is under way, to confirm that it still does. KIP-595 "BeginQuorumEpoch".
+// SendBeginQuorumEpoch announces the leadership to a voter. During a read, it also asks the voter to confirm it.
+// KIP-595 "BeginQuorumEpoch".
 func SendBeginQuorumEpoch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(ToOtherVoter, a.Dst != r.ID && c.VoterSet(r).Has(a.Dst)) {
@@ -177,8 +175,7 @@ func SendBeginQuorumEpoch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	return true
 }
 
-// HandleBeginQuorumEpochRequest: a replica learns who leads.
-// KafkaRaftClient.handleBeginQuorumEpochRequest.
+// HandleBeginQuorumEpochRequest makes a replica learn the leader. KafkaRaftClient.handleBeginQuorumEpochRequest.
 func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -234,8 +231,8 @@ func Resign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// SendEndQuorumEpoch: a resigned leader tells a voter, so that it need not wait
-// for its fetch timer. KIP-595 "EndQuorumEpoch".
+// SendEndQuorumEpoch announces a resignation, so that the voter need not wait for its fetch timer. KIP-595
+// "EndQuorumEpoch".
 func SendEndQuorumEpoch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsResigned, r.Role == Resigned) ||
 		!c.Require(ToOtherVoter, a.Dst != r.ID && c.VoterSet(r).Has(a.Dst)) {
@@ -245,9 +242,8 @@ func SendEndQuorumEpoch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	return true
 }
 
-// HandleEndQuorumEpochRequest: a replica learns that the leader gives up; what it
-// does with its timer is a matter of time.
-// KafkaRaftClient.handleEndQuorumEpochRequest.
+// HandleEndQuorumEpochRequest makes a replica learn that the leader has resigned. The resulting timer value affects
+// only timing. KafkaRaftClient.handleEndQuorumEpochRequest.
 func HandleEndQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false

@@ -1,9 +1,8 @@
 package kraft
 
-// Crash: the process stops, and the machine may lose power: of what was not
-// flushed the file system may keep any part, so the log becomes one of Survivors.
-// The quorum-state file is replaced whole, so it is what was stored last; a snapshot and
-// the log start are durable when they are there.
+// Crash stops the process, possibly with a power loss. The file system may keep any part of the unflushed data, so
+// the log becomes one of Survivors. The quorum-state file is replaced atomically, so it keeps its last stored
+// value. A snapshot and the log start are durable once they exist.
 func Crash(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -20,16 +19,15 @@ func Crash(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	r.Fetching = Fetching{}
 	r.Snapshots.losePower()
 	r.Election = r.Stored
-	c.takeVoters(r, Started) // what the next start reads
+	c.takeVoters(r, Started) // the voter set that the next start reads
 	return true
 }
 
-// Survivors are the logs that a crash may leave, the least first: of an append
-// that was not flushed any prefix of its batches (recovery cuts at the first one
-// that is not whole), of a truncation that was not flushed nothing, all or a part.
-// Where something was appended before a truncation was flushed, batches of the
-// old tail may stand behind those of the new one: nothing tells them apart. A record that was
-// flushed and cannot be read is no trace of a crash: the replica does not start, and is as good as down.
+// Survivors returns the logs that a crash may leave, smallest first. Of an unflushed append, any prefix of its
+// batches may survive (recovery truncates at the first incomplete one). An unflushed truncation may be applied
+// fully, partly or not at all. If records were appended before a truncation was flushed, batches of the old tail
+// may follow the new ones, indistinguishably. A crash cannot make a flushed record unreadable; a replica with such
+// a record does not start, and counts as down.
 func Survivors(r *Replica) []Log {
 	var logs []Log
 	keep := func(l Log) {
@@ -65,9 +63,9 @@ func Survivors(r *Replica) []Log {
 	return logs
 }
 
-// LoseDisk: the process stops and its directory is gone, and the replica comes back under its old
-// id. A voter that does so can break safety; KIP-853 prevents it with directory ids. Or somebody
-// puts an old copy of the directory in its place, which has the id of the directory too.
+// LoseDisk stops the process and loses its directory; the replica returns with its old id. A voter that does so can
+// break safety, which KIP-853 prevents with directory ids. Alternatively, an operator restores an old copy of the
+// directory, which has the same directory id.
 func LoseDisk(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -119,9 +117,8 @@ func Restart(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 // NetworkAction is something that happens to a message in flight.
 type NetworkAction uint8
 
-// What the environment does. A message on a connection that was closed, and a
-// copy, are late: they may arrive at any time, and no longer keep the sender from
-// asking again (Kafka allows one request in flight on a connection).
+// The environment's actions. A message on a closed connection, and a duplicate, are late: they may arrive at any
+// time, and no longer keep the sender from sending again (Kafka allows one request in flight per connection).
 const (
 	Drop NetworkAction = iota
 	Duplicate

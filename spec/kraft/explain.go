@@ -2,8 +2,8 @@ package kraft
 
 import "github.com/quorate/quorate/checker/contract"
 
-// lesser are guards that say who a replica is or what a message is for. That they
-// refuse is rarely interesting: only a leader can resign.
+// lesser lists the guards that test a replica's role or a message's type. Their failure is rarely informative: only
+// a leader can resign, for example.
 var lesser = Guards(IsUp, IsDown, IsVoter, SupportsPreVote, MayStand, IsProspective, IsNominee,
 	IsCandidate, IsLeader, IsResigned, IsFetcher, IsReading, ToOtherVoter, ToOther, ToPreVoter,
 	IsFollower, IsReceiving, PartInRange, SomethingToFlush, FlushInRange, PrefixInRange, KeepInRange)
@@ -60,7 +60,7 @@ func refusals(c *Ctx, a ActionID, r *Replica, m *Msg, args Args) (list []Guard) 
 		}
 		g := c.Trial.Refused
 		if c.Trial.Granted.has(g) {
-			return list // refused by what has no name
+			return list // disabled by an unnamed condition
 		}
 		list = append(list, g)
 		c.Trial.Granted.add(g)

@@ -1,9 +1,8 @@
 package kraft
 
-// SendFetch: a follower asks its leader for what comes after its log, and thereby
-// acknowledges all it has: so all of it is durable (KAFKA-10533). A replica
-// without a leader, and an observer whose leader does not answer, ask whom they
-// know to find it. KIP-595 "Fetch"; KafkaRaftClient.buildFetchRequest.
+// SendFetch asks the leader for the records after the follower's log. That acknowledges the whole log, so all of it
+// must be durable (KAFKA-10533). A replica without a leader, and an observer whose leader does not respond, fetch
+// from any known replica to find the leader. KIP-595 "Fetch"; KafkaRaftClient.buildFetchRequest.
 func SendFetch(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsFetcher, r.Role == Follower || r.Role == Unattached) ||
 		!c.Require(ToOther, a.Dst != r.ID && a.Dst != Nobody) ||
@@ -83,10 +82,9 @@ func HandleFetchRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 	return true
 }
 
-// HandleFetchResponse: a follower cuts its log where it left the leader's, goes for
-// the snapshot that it was sent to if it needs one, or appends what it was sent, and takes the high watermark as far as its own log
-// goes. It must have asked for exactly this, in this epoch. KIP-595;
-// KafkaRaftClient.handleFetchResponse.
+// HandleFetchResponse makes a follower truncate its log at the divergence, start fetching the named snapshot, or
+// append the records. It adopts the high watermark up to its own log end. The response must match its request in
+// this epoch. KIP-595; KafkaRaftClient.handleFetchResponse.
 func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -136,9 +134,9 @@ func HandleFetchResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// Flush: everything up to an offset becomes durable, a truncation as well. What a
-// leader has flushed counts as replicated on itself. A flush that takes time ends with the log
-// as it was when it began: what was written since comes behind that offset. KIP-595 "Log durability".
+// Flush makes the log durable up to an offset, including a truncation. A leader's flushed records count as
+// replicated on itself. A slow flush covers the log as it was when the flush began; later writes lie after that
+// offset. KIP-595 "Log durability".
 func Flush(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) ||
 		!c.Require(SomethingToFlush, !r.Flushed()) ||

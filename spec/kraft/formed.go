@@ -22,12 +22,12 @@ func (s *System) formed(all []Replica) Ghost {
 		if f.ctx.IsVoter(&all[i]) {
 			f.do(leader, ActionSendBeginQuorumEpoch, Args{Dst: id})
 		} else {
-			f.do(id, ActionSendFetch, Args{Dst: leader}) // it learns who leads
+			f.do(id, ActionSendFetch, Args{Dst: leader}) // it learns the leader
 		}
 		f.do(id, ActionSendFetch, Args{Dst: leader})
 		f.do(id, ActionFlush, Args{Count: int64(all[i].Log.End())})
 	}
-	for range 2 { // what is committed by the last of them, the others hear afterwards
+	for range 2 { // the others learn of the last commit in the second round
 		for i := 1; i < len(all); i++ {
 			f.do(ID(i+1), ActionSendFetch, Args{Dst: leader})
 		}
@@ -52,7 +52,7 @@ func (f *quorumBuilder) askForVotes(of ID) {
 	}
 }
 
-// do takes an action and whatever follows from its message.
+// do takes an action and handles the resulting messages.
 func (f *quorumBuilder) do(id ID, a ActionID, args Args) {
 	m := f.step(id, a, nil, args)
 	for len(m) > 0 {

@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// Hides says, in a sentence each, which behaviours the model leaves out by what it is
-// made of, so that no bound reports them.
+// Hides describes, in one sentence each, the behaviours that the model's structure omits and that no bound reports.
 func (m *Model) Hides() []string {
 	var list []string
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }

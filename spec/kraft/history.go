@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Ghost is what properties remember of the past. No action sees it.
+// Ghost holds the history that properties need. No action reads it.
 type Ghost struct {
 	// Exposed are the records below the highest high watermark that any leader
 	// ever had: readable, and acknowledged to clients. ExposedIn has, in place of
@@ -30,9 +30,8 @@ func NewLargeGhost() Ghost {
 	return Ghost{Exposed: l, ExposedIn: l, Chosen: l, ChosenIn: l, Starts: Starts{large: 1}}
 }
 
-// EpochStart is the beginning of an epoch: who led it, behind which offset its
-// records stand, and the epoch of the record before them. So it names the whole
-// past of each of its records.
+// EpochStart records the start of an epoch: its leader, the offset after which its records lie, and the epoch of
+// the preceding record. That identifies the whole prefix before each of its records.
 type EpochStart struct {
 	Offset   Offset
 	Epoch    Epoch
@@ -89,8 +88,8 @@ func Concerns(old, now *Replica) bool {
 		!old.Disk.SameAs(&now.Disk)
 }
 
-// Observe brings the history up to date after a step of replica who from old, and
-// returns the properties of whole states that the step violates.
+// Observe updates the history after a step of replica who from old, and returns the state properties that the step
+// violates.
 func (g *Ghost) Observe(q Quorum, replicas []*Replica, who int, old *Replica) contract.Props {
 	now := replicas[who]
 	var bad contract.Props
@@ -122,7 +121,7 @@ func (g *Ghost) Observe(q Quorum, replicas []*Replica, who int, old *Replica) co
 	return bad
 }
 
-// noteLeader notes who leads an epoch, and where it starts.
+// noteLeader records the leader and start offset of an epoch.
 func (g *Ghost) noteLeader(now *Replica) contract.Props {
 	var bad contract.Props
 	for _, s := range g.Starts.all() {
@@ -215,9 +214,9 @@ func (g *Ghost) choose(l *Log, to Offset, e Epoch) {
 	}
 }
 
-// noteChosenBySets is noteChosen where sets change: a prefix is chosen by a majority of the
-// set that its last KRaftVoters record has. So it may end where somebody's disk does, or
-// before a record that brings another set.
+// noteChosenBySets is noteChosen for changing voter sets: a prefix is chosen by a majority of the set in its last
+// KRaftVoters record. It may therefore end at the end of a replica's durable log, or before a record with a new
+// set.
 func (g *Ghost) noteChosenBySets(q Quorum, replicas []*Replica, now *Replica) {
 	e := now.Election.Epoch
 	holders, n := holdersIn(e, All(MaxReplicas), replicas)
@@ -284,7 +283,7 @@ func missing(l *Log, epoch Epoch, history, in *Log) bool {
 	return lacks
 }
 
-// outline is what history and invariants may see of a replica.
+// outline returns the parts of a replica that the history and invariants read.
 func outline(r *Replica, of contract.Sight) Replica {
 	if of == contract.SightChecked {
 		seen := Replica{Log: r.Log, HighWatermark: r.HighWatermark, LogStart: r.LogStart, Snapshots: r.Snapshots, Voters: r.Voters}

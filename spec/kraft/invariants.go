@@ -70,8 +70,7 @@ const (
 	VotedForOutsider
 )
 
-// SnapshotProperties are those of states and steps that say nothing where there are no
-// snapshots.
+// SnapshotProperties holds the state and step properties that are vacuous without snapshots.
 const SnapshotProperties = SnapshotCovers | LogContiguity | SnapshotWhole | SnapshotCommitted | MonotonicLogStart
 
 // SnapshotBranches are the sometimes properties that need a snapshot.
@@ -79,8 +78,7 @@ const SnapshotBranches = SnapshotTaken | LogStartAdvanced | SnapshotInstalled | 
 	SnapshotInstalledOnDiverged | SnapshotInstalledOverLaterEpoch | LogContinuedSnapshot | TransferResumed | TransferOvertaken |
 	TransferReplaced | SnapshotGone | LedWithSnapshot
 
-// MembershipProperties are those of states that say nothing where the voter set does not
-// change.
+// MembershipProperties holds the state properties that are vacuous with a static voter set.
 const MembershipProperties = VoterSetFromLog | OneChange | QuorumOverlap
 
 // MembershipBranches are the sometimes properties that need a change of the voter set.
@@ -208,13 +206,13 @@ func CheckPair(a, b *Replica) contract.Props {
 // CheckStep returns the properties of steps that a step of one replica violates.
 func CheckStep(a ActionID, old, now *Replica) contract.Props {
 	if a == ActionLoseDisk {
-		return 0 // what is lost with the disk is shown by what comes of it
+		return 0 // a lost disk is checked by its consequences
 	}
 	var bad contract.Props
 	bad |= MonotonicEpoch.If(now.Election.Epoch < old.Election.Epoch)
 	bad |= VoteOnce.If(now.Election.Epoch == old.Election.Epoch && old.Election.Voted != Nobody && now.Election.Voted != old.Election.Voted)
 	bad |= RoleFieldsClear.If(!roleFits(now) || !roleFieldsClear(now))
-	bad |= RoleFieldsClear.If(now.Role == Down && old.Role != Down && a != ActionCrash) // nobody starts it again
+	bad |= RoleFieldsClear.If(now.Role == Down && old.Role != Down && a != ActionCrash) // it is never restarted
 	bad |= MonotonicLogStart.If(now.LogStart < old.LogStart)
 	if old.Role == Down || now.Role == Down {
 		return bad
@@ -272,8 +270,8 @@ func roleFieldsClear(r *Replica) bool {
 	return r.Role == Follower || !r.HasFetched
 }
 
-// ReachStep returns the sometimes properties that a step of one replica reaches. It
-// looks at what came of the step and not at what the action meant to do.
+// ReachStep returns the sometimes properties that a step of one replica reaches. It examines the step's effect, not
+// its intent.
 func ReachStep(a ActionID, old, now *Replica) contract.Props {
 	var reached contract.Props
 	if now.Role == Leader && old.Role == Leader && now.HighWatermark > old.HighWatermark {
@@ -334,7 +332,7 @@ func ReachStep(a ActionID, old, now *Replica) contract.Props {
 	return reached
 }
 
-// reachInstall: onto what a snapshot was installed.
+// reachInstall classifies the log onto which a snapshot was installed.
 func reachInstall(old, now *Replica) contract.Props {
 	s := now.Snapshots.Latest()
 	if now.LogStart <= old.LogStart || now.Log.End() != s.End {

@@ -10,7 +10,7 @@ const Unknown Offset = -1
 // Epoch numbers election rounds; 0 never has a leader or a record.
 type Epoch int32
 
-// RecordKind tells what a record is for.
+// RecordKind is the type of a record.
 type RecordKind uint8
 
 // Kinds of records.

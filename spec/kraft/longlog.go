@@ -1,11 +1,9 @@
 package kraft
 
-// Logs of long traces. What most of them hold for good is held once, as a past: logs that
-// have the same one are equal up to its end, and nobody has to look there again. Models
-// never have one.
+// This file holds the logs of long traces. The stable prefix that most logs share is stored once, as a past. Logs
+// with the same past are equal up to its end, so comparisons skip it. Models never have a past.
 
-// longLog is the runs of a log that has outgrown its array: a past, and what follows it.
-// It is never written again.
+// longLog holds the runs of a log that has outgrown its array: a past and a suffix. It is immutable.
 type longLog struct {
 	past *past
 	runs []Run
@@ -15,7 +13,7 @@ type longLog struct {
 // across its end.
 type past struct {
 	below *past // the beginning of the beginning
-	runs  []Run // what follows that
+	runs  []Run // the runs after the past
 	end   Offset
 	// The last KRaftVoters record of it, see votersBelow.
 	voters   Set
@@ -26,7 +24,7 @@ type past struct {
 
 func (p *past) last() Run { return p.runs[len(p.runs)-1] }
 
-// all are the runs of a log, of which only those of what has no past are there already.
+// all returns all runs of a log. It allocates unless the log has no past.
 func (l *longLog) all() []Run {
 	if l.past == nil {
 		return l.runs
@@ -91,8 +89,7 @@ func (l *Log) from(o Offset) (Offset, []Run) {
 	return p.end, l.more.above(p)
 }
 
-// backward shows the runs from the last to the first, with their ends, until it is told
-// that it is enough.
+// backward calls show with each run and its end, from last to first, until show returns false.
 func (l *Log) backward(show func(r Run, end Offset) (more bool)) {
 	end, runs := l.end, l.tail()
 	var p *past
@@ -174,7 +171,7 @@ func (l *Log) hasPast(p *past) bool {
 	return q == p
 }
 
-// settle makes a past of what is before the last run behind the present one.
+// settle turns the runs between the current past and the last run into a new past.
 func (l *Log) settle() *past {
 	if l.more == nil || len(l.more.runs) < 2 {
 		return nil
@@ -208,8 +205,8 @@ func (l *Log) adopt(p *past) {
 	l.more = &longLog{p, runs}
 }
 
-// Condense lets the logs of a long trace, and its history, share what is exposed and all of
-// them hold, but for the last run of it. It changes nothing that they say.
+// Condense makes the logs of a long trace, and its history, share the exposed prefix that all of them hold, except
+// for its last run. It does not change their contents.
 func Condense(g *Ghost, replicas []*Replica) {
 	before := g.Exposed
 	p := g.Exposed.settle()

@@ -1,14 +1,12 @@
 package kraft
 
-// Membership (KIP-853). Whom the quorum has is a record in its log, and a leader changes it
-// by one voter at a time. A set is in force at a replica as soon as its record is in its log,
-// committed or not; it is no longer when the record is cut off again. So two successive sets
-// may be in force at different replicas, and are safe since any majority of the one meets any
-// of the other. More than two are not: hence the guards of a change.
+// Membership (KIP-853). The voter set is a record in the log, and a leader changes it by one voter at a time. A set
+// takes effect at a replica as soon as its record is in the log, committed or not, and is reverted if the record is
+// truncated. Two successive sets may therefore be in effect at different replicas. That is safe, since their
+// majorities intersect. More than two sets would not be safe, which the guards of a change prevent.
 //
-// A node that has lost its disk is another replica (directories.go). The requests that ask
-// for a change come from outside, and what a leader asks of a new voter beforehand, that it
-// is caught up and knows the version, is a matter of progress.
+// A node that has lost its disk is a new replica (directories.go). Requests for changes come from the environment.
+// A leader's prior checks of a new voter, that it has caught up and supports the version, affect only progress.
 
 // AddVoter: a leader adds a replica to the voter set. The new set decides from this record
 // on, also whether this record is committed. Its own epoch has to be committed first: another
@@ -25,9 +23,9 @@ func AddVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// RemoveVoter: a leader takes a replica out of the voter set, itself perhaps. It goes on to
-// lead then, and does not count, until the record is committed: nobody else is sure to have
-// it. KIP-853 "RemoveRaftVoter"; RemoveVoterHandler.
+// RemoveVoter removes a replica, possibly the leader itself, from the voter set. A removed leader keeps leading,
+// without counting towards majorities, until the record is committed, since no other replica is sure to have it.
+// KIP-853 "RemoveRaftVoter"; RemoveVoterHandler.
 func RemoveVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(InVoterSet, c.VoterSet(r).Has(a.Voter)) ||
@@ -66,10 +64,10 @@ func (c *Ctx) appendVoters(r *Replica, voters Set) {
 	c.takeVoters(r, Appended)
 }
 
-// Happened is what has happened to a replica that may bring another voter set into force.
+// Happened is an event at a replica that may change its effective voter set.
 type Happened uint8
 
-// What happened. That the high watermark has moved is nothing to the protocol.
+// The events. The protocol does not react to a change of the high watermark.
 const (
 	Appended Happened = iota
 	Truncated

@@ -24,7 +24,7 @@ func checkVoters(r *Replica, g *Ghost) contract.Props {
 			changes++
 		}
 		bad |= QuorumOverlap.If(now == 0 || was != 0 && !Overlap(was, now))
-		return at >= exposed // what was exposed has been judged
+		return at >= exposed // exposed records were already checked
 	})
 	bad |= OneChange.If(changes > 1)
 	return bad

@@ -46,19 +46,18 @@ func (e Error) String() string { return errorNames[e] }
 type Msg struct {
 	// Records of a Fetch response, the first at Offset.
 	Records Log
-	// Offset is the log end offset of the asker in a Vote request, and of the
-	// fetcher in a Fetch request and its response: a response says what it
-	// answers, as a correlation id would.
+	// Offset is the sender's log end offset in a Vote or Fetch request. A Fetch response repeats it, in place of a
+	// correlation id.
 	Offset Offset
 	// HighWatermark of the leader in a Fetch response, or Unknown.
 	HighWatermark Offset
 	// DivergingEnd is where DivergingEpoch ends in the log of the leader.
 	DivergingEnd Offset
-	// Snapshot is what a FetchSnapshot is about, and where a Fetch response sends a
-	// follower that the log cannot help; none if it does not.
+	// Snapshot is the subject of a FetchSnapshot. In a Fetch response, it redirects a follower whose offset is not
+	// in the log; otherwise it is zero.
 	Snapshot Snapshot
-	// Position is where the part of a FetchSnapshot begins; its response says how much
-	// there is, and the Size of the whole. Records go with the last part.
+	// Position is the start of a FetchSnapshot chunk. The response gives the chunk's Bytes and the total Size.
+	// Records travel with the last chunk.
 	Position, Bytes, Size int64
 	// Epoch is the epoch that the sender states.
 	Epoch Epoch
@@ -86,13 +85,13 @@ type Msg struct {
 	ToAnyDirectory bool
 }
 
-// Outbox is what an action sends.
+// Outbox collects the messages that an action sends.
 type Outbox struct {
 	n    int
 	msgs [1]Msg
 }
 
-// Messages are what was sent.
+// Messages returns the sent messages.
 func (o *Outbox) Messages() []Msg { return o.msgs[:o.n] }
 
 // Reset empties the outbox.

@@ -10,7 +10,7 @@ import (
 // the environment may do, and how often.
 type Model struct {
 	Name string
-	// Why says what the model is for.
+	// Why describes the purpose of the model.
 	Why string
 	// Voters and Observers count the replicas; voters come first.
 	Voters, Observers int
@@ -18,7 +18,7 @@ type Model struct {
 	PreVote Set
 	// Epochs is the highest epoch.
 	Epochs Epoch
-	// Stand, if not nil, has for each epoch from 1 who may stand in it.
+	// Stand, if not nil, has the possible candidates for each epoch from 1.
 	Stand []Set
 	// Budgets: client records, crashes, lost disks, reads, resignations, and
 	// messages copied or outliving their connection.
@@ -30,8 +30,8 @@ type Model struct {
 	// Snapshots is how many are taken, 0: none, and nothing that goes with them; Parts in
 	// how many parts one is transferred (1 if 0).
 	Snapshots, Parts uint8
-	// Adds, Removes and Updates are how many changes of the voter set are begun (KIP-853); if
-	// none is, the quorum is static (kraft.version 0). Observers may be added.
+	// Adds, Removes and Updates bound the changes of the voter set (KIP-853). If all are 0, the quorum is static
+	// (kraft.version 0). Observers may be added.
 	Adds, Removes, Updates uint8
 	// BeginsStatic: the quorum has kraft.version 0 until a leader upgrades it; then it may change.
 	BeginsStatic bool
@@ -45,8 +45,8 @@ type Model struct {
 	Immediate KindSet
 	// Silent kinds of messages are not answered: the answers are lost at once.
 	Silent KindSet
-	// MergeFlush: whatever is written is flushed in the same step. Only where
-	// nothing crashes: it hides KAFKA-10533.
+	// MergeFlush flushes every write in the same step. It is only allowed without crashes, since it hides
+	// KAFKA-10533.
 	MergeFlush bool
 	// SlowFlush: a flush takes time, and records may be written while it is under way.
 	SlowFlush bool
@@ -73,7 +73,7 @@ func (m *Model) HasBudgets() bool {
 	return m.Records+m.Crashes+m.Disks+m.Reads+m.Resigns+m.Late+m.Snapshots+m.Adds+m.Removes+m.Updates > 0
 }
 
-// Pin is what a model must give.
+// Pin holds the expected counts of a model.
 type Pin = module.Pin
 
 // Pin is the pinned result of the model.
@@ -88,7 +88,7 @@ var listed struct {
 	pins   map[string]Pin
 }
 
-// List says which models there are, and what they must give. Package models calls it.
+// List registers the models and their pins. Package models calls it.
 func List(models []Model, pins map[string]Pin) { listed.models, listed.pins = models, pins }
 
 // Dynamic reports whether the voter set may change (kraft.version 1).
@@ -112,7 +112,7 @@ func (m *Model) Size() int { return m.Voters + m.Observers }
 
 func (m *Model) VoterSet() Set { return Set(1<<m.Voters - 1) }
 
-// changing are those whom a change of the voter set may be about.
+// changing returns the replicas that a change of the voter set may affect.
 func (m *Model) changing() Set {
 	if m.Changing != 0 {
 		return m.Changing

@@ -4,13 +4,13 @@ package kraft
 // must catch it by the named property in the named model.
 type Mutation struct {
 	ID string
-	// Title says what is wrong, Source where it was reported.
+	// Title describes the bug, and Source says where it was reported.
 	Title, Source string
-	// Story tells what happens.
+	// Story describes the failure.
 	Story    string
 	Override func(*Rules)
-	// Model is the smallest model that catches it, Property what does. A
-	// Sometimes property catches by never being reached.
+	// Model is the smallest model that catches it, and Property the property that does. A Sometimes property
+	// catches it by never being reached.
 	Model, Property string
 	// Steps is the length of the shortest counterexample, pinned; 0 if a Sometimes
 	// property catches.

@@ -1,6 +1,6 @@
 package kraft
 
-// Stand lists who may stand in the epochs from 1 on.
+// Stand lists the possible candidates for the epochs from 1 on.
 func Stand(sets ...Set) []Set { return sets }
 
 // The replicas of models.
@@ -11,7 +11,7 @@ const (
 	ReplicaD
 )
 
-// Who may stand in an epoch.
+// Sets of candidates.
 var (
 	JustA = SetOf(ReplicaA)
 	JustB = SetOf(ReplicaB)

@@ -14,7 +14,7 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 		return beginning(now)
 	}
 	main := 0
-	if len(parts) > 1 { // an exchange: what comes of the request, or of the answer that brings records
+	if len(parts) > 1 { // for an exchange, the effect of the request, or of the response with records
 		main = 1
 		if k := parts[1].Message.Kind; len(parts) > 2 && !parts[2].Lost && (k == Fetch || k == FetchSnapshot) {
 			main = 2
@@ -53,7 +53,7 @@ func (s *System) sentence(p *contract.Part[Msg], t *narration) string {
 	return cmp.Or(ActionTable[a].sentence, "takes the step "+FormatStep(s.model, p.Process, p.Instance))
 }
 
-// beginning says who leads in a state that a behaviour begins with.
+// beginning names the leader in the initial state of a behaviour.
 func beginning(now []*Replica) string {
 	for _, r := range now {
 		if r.Role == Leader {
@@ -72,7 +72,7 @@ func names(s Set) string {
 	return text
 }
 
-// stepsDown says that a replica gives up what it was, since it learns of another leader or epoch.
+// stepsDown describes a replica that leaves its role on learning of another leader or epoch.
 func stepsDown(old, now *Replica) []string {
 	switch {
 	case old.Role == Leader && now.Role != Leader:
@@ -87,7 +87,7 @@ func stepsDown(old, now *Replica) []string {
 type narration struct {
 	Args
 	who      string
-	old, now *Replica // of who acts; nil if the network does
+	old, now *Replica // the acting replica; nil for the network
 	m        *Msg     // that is taken
 	answer   *Msg     // nil if there is none
 }
@@ -253,7 +253,7 @@ var sentences = [NumActions]func(t *narration) string{
 	ActionCloseConnection: func(t *narration) string { return "closes the connection, and delays the " + t.message() },
 }
 
-// heard is what a response without records says.
+// heard describes a response without records.
 func (t *narration) heard() string {
 	if t.m.Error != NoErrorCode {
 		return fmt.Sprintf("is turned down by %s, in epoch %d: %s", t.m.Src, t.m.Epoch, t.m.Error)
@@ -271,7 +271,7 @@ func (t *narration) message() string {
 
 func (t *narration) appended() string { return piece(&t.now.Log, t.old.Log.End(), t.now.Log.End()) }
 
-// restarted says that the model has a replica start again at once.
+// restarted describes the model's immediate restart of a replica.
 func (t *narration) restarted() string {
 	if t.now.Role == Down {
 		return ""
@@ -279,7 +279,7 @@ func (t *narration) restarted() string {
 	return " and starts again"
 }
 
-// lost says which records a replica has no more.
+// lost describes the records that a replica has lost.
 func (t *narration) lost() string {
 	if same := CommonPrefix(&t.old.Log, &t.now.Log); same < t.old.Log.End() {
 		return ", without " + piece(&t.old.Log, same, t.old.Log.End())

@@ -17,8 +17,8 @@ func StartRead(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// ServeRead: a majority has confirmed the leader since the read began, so nobody
-// else had committed anything by then; the read sees all up to the noted offset.
+// ServeRead completes a read once a majority has confirmed the leader since the read began, so no other leader had
+// committed anything by then. The read sees all records up to the noted offset.
 func ServeRead(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(IsReading, r.Reading) ||

@@ -2,8 +2,8 @@ package kraft
 
 import "slices"
 
-// Histories that are taken up in their middle, from what replicas are by then: traces may
-// begin so. The checker never does.
+// This file starts a history from the replicas' states in the middle of a run, as a trace may. The checker never
+// does.
 
 // Hold gives a replica a snapshot that it holds.
 func (r *Replica) Hold(name Snapshot) { r.Snapshots.add(name) }
@@ -35,9 +35,9 @@ func (g *Ghost) noteStart(e EpochStart) {
 	}
 }
 
-// Resume begins a history with replicas at a consistent cut. What any of them knows to be
-// committed was exposed by then: in the latest epoch of any at the latest, so that no
-// leader is held to what may have come after it. What was chosen shows from here on.
+// Resume starts a history from replicas at a consistent cut. Every record that one of them knows to be committed
+// counts as exposed in the latest epoch of any replica, so that no leader is required to have records that may be
+// newer than it. Chosen records are tracked from here on.
 func (g *Ghost) Resume(replicas []*Replica) {
 	latest, exposed := Epoch(0), Offset(0)
 	for _, r := range replicas {

@@ -27,31 +27,29 @@ type Rules struct {
 	AnswersStale func(r *Replica, m *Msg) bool
 	// Heeds: r takes over the epoch and leader that a response names.
 	Heeds func(c *Ctx, r *Replica, m *Msg) bool
-	// MayResign and MayLeave: a leader that nobody fetches from resigns, and one that
-	// has resigned goes on to the next epoch.
+	// MayResign lets a leader without fetches resign. MayLeave lets a resigned leader move to the next epoch.
 	MayResign, MayLeave func(r *Replica) bool
 	// WritesLeaderChange: a leader has its LeaderChange record still to write.
 	WritesLeaderChange func(r *Replica) bool
-	// Persist is what the quorum-state file holds after the election that r
-	// knows of changed from old to r.Election.
+	// Persist returns the contents of the quorum-state file after r's election state changed from old to
+	// r.Election.
 	Persist func(r *Replica, old Election) Election
 	// Survivors are the logs that a crash may leave, as the next start reads them.
 	Survivors func(r *Replica) []Log
 	// RoleAtStart is the role of a replica that starts; it may change the election.
 	RoleAtStart func(c *Ctx, r *Replica) Role
-	// MayAcknowledge: r may tell the leader how far its log goes.
+	// MayAcknowledge reports whether r may report its log end to the leader.
 	MayAcknowledge func(r *Replica) bool
 	// MayAsk: r may fetch from dst.
 	MayAsk func(c *Ctx, r *Replica, dst ID) bool
-	// FetchFrom is where a fetch says that the log ends: its end offset, and the epoch of
-	// the record before.
+	// FetchFrom returns the log end that a fetch claims: the end offset and the epoch of the last record.
 	FetchFrom func(r *Replica) (Offset, Epoch)
 	// MayClaim: r may ask for votes for the log that it has.
 	MayClaim func(r *Replica) bool
 	// OwnEnd is the offset up to which a leader counts itself.
 	OwnEnd func(r *Replica) Offset
-	// FlushEnded: what a leader notes of its own log when a flush ends; nothing, since OwnEnd
-	// looks at the disk.
+	// FlushEnded updates a leader's record of its own log after a flush. By default it does nothing, since OwnEnd
+	// reads the disk.
 	FlushEnded func(r *Replica)
 	// MayExpose: the high watermark of a leader may move to hw, which a majority
 	// has flushed.
@@ -60,20 +58,20 @@ type Rules struct {
 	CountsAsProgress func(r *Replica, m *Msg, valid bool) bool
 	// KnowsDirectory: m comes from the directory that a leader knows under the id of its sender.
 	KnowsDirectory func(c *Ctx, r *Replica, m *Msg) bool
-	// Tells is the high watermark that a leader names to a follower.
+	// Tells returns the high watermark that a leader sends to a follower.
 	Tells func(r *Replica, m *Msg) Offset
 	// Pipelined: what a leader notes when it has sent a follower the records below an offset;
 	// nothing that counts as progress.
 	Pipelined func(c *Ctx, r *Replica, follower ID, sent Offset)
 	// ContinuesLog: the position of a Fetch response is the end of the follower's log.
 	ContinuesLog func(r *Replica, m *Msg) bool
-	// TruncationPoint is where a follower told that it has diverged cuts its log.
+	// TruncationPoint returns the offset at which a diverged follower truncates its log.
 	TruncationPoint func(r *Replica, m *Msg) Offset
 	// MayAppend: nothing stands in the way of an append.
 	MayAppend func(r *Replica) bool
 	// MayDrain: r writes the records that it took into its queue in an epoch.
 	MayDrain func(r *Replica, accepted Epoch) bool
-	// TakesLate: a response is taken whatever has become of the follower since.
+	// TakesLate accepts a response regardless of the follower's changes since its request.
 	TakesLate func(r *Replica, m *Msg) bool
 	// MayRead: a leader may begin a linearizable read.
 	MayRead func(r *Replica) bool
@@ -88,18 +86,18 @@ type Rules struct {
 	// MayChange: a leader may change the voter set. ChangeCommitted: the last change is
 	// committed.
 	MayChange, ChangeCommitted func(r *Replica) bool
-	// Base is the set that a change starts from, With and Without what it makes of it.
+	// Base returns the set that a change starts from. With and Without derive the new set.
 	Base          func(c *Ctx, r *Replica) Set
 	With, Without func(r *Replica, voters Set, id ID) Set
 	// MayUpgrade: a leader's log lacks the upgrade to kraft.version 1. UpgradedVoters is the set that it writes.
 	MayUpgrade     func(r *Replica) bool
 	UpgradedVoters func(c *Ctx, r *Replica) Set
 
-	// MaySnapshot: what is below end may be in a snapshot.
+	// MaySnapshot reports whether the records below end may be in a snapshot.
 	MaySnapshot func(r *Replica, end Offset) bool
 	// MaySnapshotUnflushed: also if the log is not on disk up to there.
 	MaySnapshotUnflushed func(r *Replica) bool
-	// Snapshot is the snapshot that is taken of what is below end.
+	// Snapshot returns the snapshot of the records below end.
 	Snapshot func(r *Replica, end Offset) Snapshot
 	// MayStartAt: the log may begin at an offset.
 	MayStartAt func(r *Replica, to Offset) bool

@@ -1,17 +1,15 @@
 package kraft
 
-// Snapshots (KIP-630). The state machine of a replica writes one of what is committed;
-// then the log may begin where a snapshot ends, and a follower that asks for what the log no
-// longer has is sent to the snapshot, and fetches it in parts.
+// Snapshots (KIP-630). A replica's state machine writes a snapshot of committed records. The log may then start at
+// the snapshot's end. A follower that asks for deleted records is redirected to the snapshot, and fetches it in
+// chunks.
 //
-// [Replica.Log] keeps the records below the log start, so that properties go on to judge
-// them: they stand for what the snapshot holds. No action looks at them, but for the
-// epoch of the last one, which the snapshot names.
+// [Replica.Log] keeps the records below the log start as ghosts for the snapshot's contents, so that properties can
+// still check them. Actions read only the epoch of the last one, which is part of the snapshot's name.
 
-// TakeSnapshot: the state machine has written a snapshot of everything below an offset;
-// under its name it is durable. It ends at or below the high watermark, so that nothing in
-// it is ever taken back, and at or below what is flushed, so that the log goes on where it
-// ends (docs/divergence.md). Any role may. KIP-630 "Snapshot"; KafkaMetadataLog.createNewSnapshot.
+// TakeSnapshot adds a durable snapshot of all records below an offset. It ends at or below the high watermark, so
+// that its contents are never reverted, and at or below the flushed offset, so that the log continues from its end
+// (docs/divergence.md). Any role may take one. KIP-630 "Snapshot"; KafkaMetadataLog.createNewSnapshot.
 func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	end := Offset(a.Count)
 	if !c.Require(IsUp, r.Role != Down) ||
@@ -25,9 +23,8 @@ func TakeSnapshot(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// AdvanceLogStart: what is below the end of a snapshot that is held leaves the log, and
-// older snapshots go. KIP-630 "When to Increase the LogStartOffset";
-// KafkaMetadataLog.deleteBeforeSnapshot.
+// AdvanceLogStart deletes the records below the end of an existing snapshot, and older snapshots. KIP-630 "When to
+// Increase the LogStartOffset"; KafkaMetadataLog.deleteBeforeSnapshot.
 func AdvanceLogStart(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	to := Offset(a.Count)
 	if !c.Require(IsUp, r.Role != Down) ||
@@ -94,7 +91,7 @@ func HandleFetchSnapshotRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox)
 		answer.Snapshot = held
 		answer.Snapshot.Unflushed = false
 		if a.Count == most {
-			// The parts of a snapshot are nothing by themselves: what it holds goes with the last.
+			// Chunks have no contents of their own: the records travel with the last one.
 			answer.Records = r.Log.Slice(0, held.End)
 		}
 	}
@@ -102,9 +99,9 @@ func HandleFetchSnapshotRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox)
 	return true
 }
 
-// HandleFetchSnapshotResponse: a follower adds the part to those it has. What does not fit
-// ends the transfer, and the next fetch asks again where to go; so does a leader that has
-// the snapshot no more. KafkaRaftClient.handleFetchSnapshotResponse.
+// HandleFetchSnapshotResponse adds a chunk to those that the follower has. A chunk that does not fit, or a leader
+// that no longer has the snapshot, ends the transfer; the next fetch starts over.
+// KafkaRaftClient.handleFetchSnapshotResponse.
 func HandleFetchSnapshotResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -137,9 +134,8 @@ func HandleFetchSnapshotResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) 
 	return true
 }
 
-// InstallSnapshot: all of a snapshot is there and was found to be whole. Its follower drops
-// its log, whatever that was, for one that begins where the snapshot ends; all of it in one,
-// however the machine may fail. KIP-630 "Fetching Snapshots";
+// InstallSnapshot installs a fully received and verified snapshot. The follower replaces its whole log with an
+// empty one that starts at the snapshot's end, atomically with respect to crashes. KIP-630 "Fetching Snapshots";
 // KafkaMetadataLog.truncateToLatestSnapshot.
 func InstallSnapshot(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	f := &r.Fetching
@@ -168,8 +164,8 @@ func InstallSnapshot(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// AbandonSnapshot: a replica forgets what it has received of a snapshot: it proved to be
-// damaged, or there was no room for it. It fetches again, and is told again where to go.
+// AbandonSnapshot discards a partly received snapshot that is damaged or does not fit on the disk. The replica
+// fetches again, and is redirected again.
 func AbandonSnapshot(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsReceiving, r.Fetching.Snapshot.End > 0) {
 		return false

@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// Snapshot is a snapshot by its name, End (exclusive) and the epoch of the record before,
-// and what is wrong with what it holds. Two snapshots of one name hold the same records.
-// The zero value is none.
+// Snapshot is a snapshot's name, which is End (exclusive) and the epoch of the last record, with any defect of its
+// contents. Two snapshots with one name hold the same records. The zero value means none.
 type Snapshot struct {
 	End   Offset
 	Epoch Epoch
@@ -21,12 +20,12 @@ type Snapshot struct {
 	spare uint8
 }
 
-// name is the snapshot without what is wrong with it: what a request says.
+// name returns the snapshot without its defects, as a request names it.
 func (s Snapshot) name() Snapshot { return Snapshot{End: s.End, Epoch: s.Epoch} }
 
 func (s Snapshot) names(other Snapshot) bool { return s.End == other.End && s.Epoch == other.Epoch }
 
-// String is the name, and what is wrong.
+// String formats the name and any defect.
 func (s Snapshot) String() string {
 	if s.End == 0 {
 		return "-"
@@ -128,7 +127,7 @@ func (s *Snapshots) dropBelow(end Offset) {
 
 func (s *Snapshots) clear() { *s = Snapshots{large: s.large} }
 
-// losePower: what was not flushed is gone, though its name is there.
+// losePower loses the unflushed contents of snapshots, although their names remain.
 func (s *Snapshots) losePower() {
 	for i, held := range s.All() {
 		if held.Unflushed {
@@ -142,17 +141,17 @@ func (s *Snapshots) losePower() {
 // Same reports whether the same snapshots are held.
 func (s *Snapshots) Same(other *Snapshots) bool { return slices.Equal(s.All(), other.All()) }
 
-// Fetching is a snapshot on its way from the leader of an epoch: it is forgotten with the
-// epoch, since the bytes of another replica's snapshot of that name may be others, and by a
-// crash. Within the epoch it is kept, whatever roles and connections were in between.
+// Fetching is a snapshot being received from the leader of an epoch. It is discarded by a crash and by an epoch
+// change, since another replica's snapshot of that name may have different bytes. Within the epoch it survives
+// changes of role and connection.
 type Fetching struct {
-	// Contents is what the snapshot holds, once all of it is there.
+	// Contents holds the snapshot's records once all chunks have arrived.
 	Contents Log
 	// Snapshot is none if nothing is on its way.
 	Snapshot Snapshot
-	// Position: all below it is there. Size is that of the whole; 0: not known yet.
+	// Position is the number of bytes received. Size is the total, or 0 if unknown.
 	Position, Size int64
-	// From is who sent the last part. Mixed: others sent some of those before.
+	// From is the sender of the last chunk. Mixed records that earlier chunks came from other replicas.
 	From  ID
 	Mixed bool
 	//lint:ignore U1000 what is interned has no padding

@@ -80,13 +80,13 @@ func (r Role) String() string {
 	return roleNames[r]
 }
 
-// Version says what a replica's software can do.
+// Version describes the features of a replica's software.
 type Version uint16
 
 // PreVote is software that asks before it raises the epoch (KIP-996, Kafka 4.0).
 const PreVote Version = 1
 
-// Election is what the quorum-state file holds (KIP-595; ElectionState).
+// Election holds the contents of the quorum-state file (KIP-595; ElectionState).
 type Election struct {
 	Epoch  Epoch
 	Leader ID
@@ -100,18 +100,16 @@ type Election struct {
 // Replica is the state of one replica. Fields that belong to one role are zero
 // in every other.
 type Replica struct {
-	// Log is what the process reads and writes; Disk what would be left of it if
-	// the machine lost power now and nothing unflushed had reached the disk. A
-	// truncation is an operation to be flushed too: until then Disk is longer.
+	// Log is the log that the process reads and writes. Disk is the log that would remain after a power loss that
+	// keeps no unflushed data. A truncation must be flushed too; until then Disk is longer.
 	Log, Disk Log
 
 	// HighWatermark is the first offset not known to be committed, or Unknown. It
 	// is in memory only, and a new leader starts without one.
 	HighWatermark Offset
 
-	// Leader: where its epoch begins, what it knows of the others' logs
-	// (Unknown before the first fetch), and the high watermark noted when the
-	// present read began.
+	// For a leader: the start of its epoch, the others' log end offsets (Unknown before the first fetch), and the
+	// high watermark at the start of the current read.
 	EpochStart Offset
 	End        [MaxReplicas]Offset
 	ReadOffset Offset
@@ -119,8 +117,8 @@ type Replica struct {
 	// Election is in memory, Stored in the quorum-state file.
 	Election, Stored Election
 
-	// LogStart is the first offset that is still in the log; what is before it only the
-	// snapshots have. Both are durable as soon as they are there.
+	// LogStart is the first offset in the log; earlier records exist only in snapshots. Both are durable as soon as
+	// they exist.
 	LogStart  Offset
 	Snapshots Snapshots
 	// Fetching is the snapshot that is being received. In memory only.
@@ -142,11 +140,12 @@ type Replica struct {
 	NewDirectory bool
 	Version      Version
 	Role         Role
-	// Nominee: who granted the vote or pre-vote.
+	// For a nominee: the voters that granted the vote or pre-vote.
 	Granted Set
 	// Follower: a fetch from this leader has been answered in this epoch.
 	HasFetched bool
-	// Leader: LeaderChange is in the log; a read is under way; who confirmed it.
+	// For a leader: whether LeaderChange is in the log, whether a read is in progress, and the voters that
+	// confirmed it.
 	LeaderChangeWritten bool
 	Reading             bool
 	Confirmed           Set

@@ -2,10 +2,9 @@ package kraft
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Interchangeable implements contract.Symmetric: replicas with the same part in the
-// model. Voters and observers, those that know pre-votes and those that do not, those
-// that run a change and those that do not, and those that may stand in different
-// epochs are told apart.
+// Interchangeable implements contract.Symmetric. It groups replicas with the same part in the model, distinguishing
+// voters from observers, Pre-Vote support, whether they run a variant, and the epochs in which they may be
+// candidates.
 func (s *System) Interchangeable() [][]uint8 {
 	m := s.model
 	type part struct {
@@ -34,7 +33,7 @@ func (s *System) Interchangeable() [][]uint8 {
 	return groups
 }
 
-// renaming says what replicas are called instead.
+// renaming maps replicas to their new ids.
 type renaming contract.Perm
 
 func (p renaming) id(i ID) ID {
@@ -98,8 +97,7 @@ func (s *System) PermuteMessage(perm contract.Perm, m *Msg) Msg {
 	return to
 }
 
-// PermuteGhost implements contract.Symmetric. ExposedIn and ChosenIn name epochs and
-// nobody.
+// PermuteGhost implements contract.Symmetric. ExposedIn and ChosenIn hold epochs, not replica ids.
 func (s *System) PermuteGhost(perm contract.Perm, g *Ghost) Ghost {
 	p, to := renaming(perm), *g
 	to.Exposed, to.Chosen = p.log(&g.Exposed), p.log(&g.Chosen)

@@ -14,22 +14,21 @@ type System struct {
 	About *contract.Info
 	Ctx   Ctx
 	trial Trial
-	// variant is what differs from the protocol in the replicas of variant.On;
-	// changed are its rules, clean those of everybody else.
+	// variant is the protocol change for the replicas of variant.On. changed holds its rules, and clean those of
+	// the other replicas.
 	variant        Variant
 	changed, clean *Rules
 	Scratch        Outbox
 	offered        *[contract.MaxBudgets][]ActionID
 }
 
-// Effect is what an action changes: a field of [Replica] by name, or "send".
+// Effect is one effect of an action: the name of a field of [Replica], or "send".
 type Effect struct {
 	Action ActionID
 	Field  string
 }
 
-// Variant is what a run changes in a model's protocol: nothing, one rule, one
-// guard or one effect.
+// Variant is the change that a run makes to the protocol: none, one rule, one guard or one effect.
 type Variant struct {
 	Mutation   *Mutation
 	DropAction ActionID
@@ -110,7 +109,7 @@ func NewSystem(m *Model, v Variant) *System {
 // Info implements contract.System.
 func (s *System) Info() *contract.Info { return s.About }
 
-// Model is what the system explores.
+// Model returns the system's model.
 func (s *System) Model() *Model { return s.model }
 
 // Coverage is how often each guard of each action was false and true, over the
@@ -190,8 +189,7 @@ func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool
 	return true
 }
 
-// Offer lists what comes of an action that r takes by itself, for a system that is made
-// of more than replicas.
+// Offer emits the steps of a spontaneous action of r, for a system that extends the replicas.
 func (s *System) Offer(r *Replica, a ActionID, args Args, out *contract.Steps[Replica, Msg]) bool {
 	return s.Try(r, nil, a, args, out)
 }
@@ -307,8 +305,8 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 	case ActionSendFetchSnapshot:
 		yield(Args{Dst: r.Election.Leader})
 	case ActionFlush:
-		// A flush that ends has come up to all that is written, or, if it takes time, what was when
-		// it began. That may be on disk before the replica hears of it.
+		// A flush covers all writes or, if it is slow, those before its start. The data may reach the disk before
+		// the replica is notified.
 		if s.model.SlowFlush {
 			batchEndsIn(&r.Log, r.FlushedEnd(), r.Log.End()-1, yield)
 		}
@@ -396,7 +394,7 @@ func (s *System) free(r *Replica, out *Steps) {
 	}
 }
 
-// snapshots lists what else replicas do with snapshots.
+// snapshots emits the remaining snapshot actions.
 func (s *System) snapshots(r *Replica, out *Steps) {
 	s.tryAll(r, ActionAdvanceLogStart, out)
 	if r.Fetching.Snapshot.End > 0 {
@@ -412,7 +410,7 @@ func (s *System) announces(r *Replica, dst ID) bool {
 	return r.End[dst.Index()] == Unknown || r.Reading && !r.Confirmed.Has(dst)
 }
 
-// asks bounds whom a replica without a leader asks.
+// asks bounds the replicas that a leaderless replica fetches from.
 func (s *System) asks(r *Replica, dst ID) bool {
 	if r.Role == Follower {
 		return dst == r.Election.Leader && r.Fetching.Snapshot.End == 0 // else SendFetchSnapshot

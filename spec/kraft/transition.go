@@ -7,8 +7,8 @@ func leaveRole(r *Replica) {
 	r.LeaderChangeWritten, r.Reading, r.Confirmed, r.ReadRound = false, false, 0, 0
 }
 
-// elect changes what the replica knows of the election, durably before anything
-// is sent (KIP-595; QuorumState.durableTransitionTo).
+// elect changes the replica's election state, durably before anything is sent (KIP-595;
+// QuorumState.durableTransitionTo).
 func (c *Ctx) elect(r *Replica, e Election) {
 	if e.Epoch != r.Election.Epoch {
 		r.Life = 0
@@ -43,8 +43,8 @@ func (c *Ctx) becomeFollower(r *Replica, e Epoch, leader ID) {
 	c.elect(r, next)
 }
 
-// transition takes what a message says of an epoch not older than ours: its
-// leader, if it names one. KafkaRaftClient.maybeTransition.
+// transition adopts a message's epoch, which is not older than ours, and its leader if it names one.
+// KafkaRaftClient.maybeTransition.
 func (c *Ctx) transition(r *Replica, e Epoch, leader ID) {
 	switch {
 	case c.Require(NewerEpoch, e > r.Election.Epoch):
@@ -59,9 +59,8 @@ func (c *Ctx) transition(r *Replica, e Epoch, leader ID) {
 	}
 }
 
-// learn is what every response is asked first, in Kafka's order. It returns
-// whether the response is to be handled further: of our epoch, without error.
-// KafkaRaftClient.maybeHandleCommonResponse.
+// learn applies the checks common to all responses, in Kafka's order. It reports whether to handle the response
+// further: it has our epoch and no error. KafkaRaftClient.maybeHandleCommonResponse.
 func (c *Ctx) learn(r *Replica, m *Msg) bool {
 	if !c.Require(NotStale, m.Epoch >= r.Election.Epoch) || m.Error == UnknownLeaderEpoch {
 		return false

@@ -1,6 +1,6 @@
 package leadership
 
-// A broker: what it has read of the metadata, and what it does with its replica.
+// This file has a broker's actions: reading the metadata, and operating its replica.
 
 // learn reads the metadata to its end.
 func (m *machine) learn(s *State, b int) bool {
@@ -84,7 +84,7 @@ func (m *machine) fetch(s *State, f, l int) bool {
 	return *n != old || *leader != was
 }
 
-// commit moves the high watermark of a leader, and acknowledges what is below it.
+// commit advances a leader's high watermark and acknowledges the messages below it.
 func (m *machine) commit(s *State, l int) {
 	n := &s.B[l]
 	if !m.rules.MayCommit(n, s.C.MinISR) {

@@ -1,6 +1,6 @@
 package leadership
 
-// Election says which leader a change looks for (PartitionChangeBuilder.Election).
+// Election selects the kind of leader election (PartitionChangeBuilder.Election).
 type Election uint8
 
 // Elections choose any replica that keeps the partition online, the preferred replica if it may lead, or
@@ -11,12 +11,12 @@ const (
 	Unclean
 )
 
-// Target is what a partition is to become, and what is known when that is decided.
+// Target is the requested state of a partition, with the inputs of the decision.
 type Target struct {
 	ISR, Replicas, Adding, Removing Set
 	// Active may lead: registered, neither fenced nor shutting down.
 	Active Set
-	// Stopped are replicas that have come back from an unclean stop: what they had may be gone.
+	// Stopped holds the replicas that returned from an unclean stop and may have lost data.
 	Stopped Set
 	// MinISR is min.insync.replicas, and no more than there are replicas.
 	MinISR int
@@ -33,7 +33,7 @@ func (p *Partition) Same() Target {
 	return Target{ISR: p.ISR, Replicas: p.Replicas, Adding: p.Adding, Removing: p.Removing}
 }
 
-// Reassign is the target when somebody names other replicas (changePartitionReassignment).
+// Reassign returns the target for a new replica set (changePartitionReassignment).
 func (r *Rules) Reassign(p *Partition, t Target, to Set) Target {
 	t.Adding, t.Removing = r.Moves(p, to)
 	t.Replicas = to | p.Replicas
@@ -88,7 +88,7 @@ func (r *Rules) Change(p Partition, t Target) Partition {
 	return n
 }
 
-// elect is who leads then, and whether nothing committed is lost by it.
+// elect returns the new leader, and whether the election loses no committed data.
 func (r *Rules) elect(p *Partition, t *Target, elr Set) (leader int8, clean bool) {
 	from := t.ISR
 	if from == 0 {
@@ -111,8 +111,8 @@ func (r *Rules) elect(p *Partition, t *Target, elr Set) (leader int8, clean bool
 	return None, true
 }
 
-// Merge is what a partition becomes of a change that was worked out of an earlier state of it:
-// a record has no more than what differs.
+// Merge applies a change that was computed from an earlier state of the partition. A record contains only the
+// changed fields.
 func Merge(p, of, to Partition) Partition {
 	if to == of {
 		return p

@@ -3,11 +3,11 @@ package leadership
 // The controller: each change of the metadata, in the order in which Kafka writes its records. half
 // leaves the second batch out: the controller was deposed before that was committed.
 
-// change gives the partition another state, for which t is complete but for what is known here.
+// change moves the partition to target t, adding the controller's own knowledge.
 func (m *machine) change(s *State, t Target) { s.become(m.changed(&s.C.P, &s.C, t)) }
 
-// become has the metadata say something else. Who has read it before is not up to date any more,
-// which is all that partition epochs are there for.
+// become changes the partition's metadata. Earlier readers become stale, which is the only purpose of partition
+// epochs.
 func (s *State) become(p Partition) {
 	if p.Epoch == s.C.P.Epoch {
 		return
@@ -32,8 +32,8 @@ func (c *Controller) without(b int) Target {
 	return t
 }
 
-// register takes a broker back that has started: what it held in its last life is gone, unless
-// it stopped cleanly (ClusterControlManager.registerBroker).
+// register registers a restarted broker. Its earlier data counts as lost, unless it stopped cleanly
+// (ClusterControlManager.registerBroker).
 func (m *machine) register(s *State, b int, half bool) bool {
 	c, n := &s.C, &s.B[b]
 	if n.Up == 1 {
@@ -144,8 +144,7 @@ func (m *machine) stop(s *State, b int) bool {
 	return true
 }
 
-// alter is the AlterPartition of a leader (alterPartition). What is refused leaves the leader with
-// the ISR that it had.
+// alter handles a leader's AlterPartition (alterPartition). After a refusal, the leader keeps its previous ISR.
 func (m *machine) alter(s *State) (accepted, ok bool) {
 	c, a := &s.C, s.A
 	if a.LeaderEpoch == 0 {

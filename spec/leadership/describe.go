@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// name is what a reader calls a broker.
+// name returns the display name of a broker.
 func name(b int8) string {
 	if b == None {
 		return "nobody"
@@ -114,7 +114,7 @@ func (r *Response) String() string {
 	return fmt.Sprintf("of leader epoch %d: %s at %d, high watermark %d", r.LeaderEpoch, &Log{r.Message}, r.Offset, r.HighWatermark)
 }
 
-// BrokerView is what a predicate of find sees.
+// BrokerView is a broker as a predicate of find sees it.
 type BrokerView struct {
 	ID     string `expr:"id"`
 	Up     bool   `expr:"up"`

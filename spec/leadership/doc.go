@@ -1,10 +1,9 @@
-// Package leadership specifies who leads a partition of a topic, as the controller of Kafka 4 decides
-// it: registrations, sessions, ISR, eligible leader replicas (KIP-966), the last known leader,
-// AlterPartition with its epochs (KIP-841, KIP-903), controlled shutdown and reassignment. Brokers
-// have logs that a crash can cut. Above all: an acknowledged message is not lost as long as fewer
-// than min.insync.replicas brokers stop uncleanly.
+// Package leadership specifies how the controller of Kafka 4 chooses partition leaders: registrations, sessions,
+// ISR, eligible leader replicas (KIP-966), the last known leader, AlterPartition with its epochs (KIP-841,
+// KIP-903), controlled shutdown and reassignment. A crash can truncate a broker's log. The main property is that no
+// acknowledged message is lost while fewer than min.insync.replicas brokers stop uncleanly.
 //
-// Read [Partition] first, then [Rules.Change], by which everything is decided. controller.go has
-// when, and broker.go what brokers do with it. [Partition.Judge] and Change are what
-// `quorate metadata check` holds the metadata log of a cluster against, too.
+// Read [Partition] first, then [Rules.Change], which makes every decision. controller.go has the controller's
+// actions, and broker.go the brokers'. `quorate metadata check` also validates a cluster's metadata log with
+// [Partition.Judge] and Change.
 package leadership

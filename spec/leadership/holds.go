@@ -1,14 +1,14 @@
 package leadership
 
-// Fault is what no controller may leave behind, of one partition at one time. The models ask it of
-// every reachable state, and the judge of a metadata log of every batch.
+// Fault is an invalid state of one partition. The models check for it in every reachable state, and the metadata
+// log validator after every batch.
 type Fault uint8
 
 // Faults, bit by bit.
 const (
 	// LeaderOutside: the leader is not in the ISR.
 	LeaderOutside Fault = 1 << iota
-	// LeaderFenced: the leader has no session, so that nobody would notice its end.
+	// LeaderFenced: the leader has no session, so its failure would not be detected.
 	LeaderFenced
 	// ISRFenced: a replica in the ISR has no session.
 	ISRFenced
@@ -16,7 +16,7 @@ const (
 	NoLeader
 	// Outside: the ISR or ELR has a broker that is not a replica, or one replica is in both.
 	Outside
-	// Endless: a reassignment waits for a replica that it removes, or for nobody.
+	// Endless: a reassignment waits for a replica that it removes, or for none.
 	Endless
 )
 
@@ -30,7 +30,7 @@ func (f Fault) when(is bool) Fault {
 	return 0
 }
 
-// Judge gives the faults of a partition. unfenced have a session; active are those of them that
+// Judge returns the faults of a partition. unfenced holds the brokers with a session, and active those of them that
 // are not in controlled shutdown.
 func (p *Partition) Judge(unfenced, active Set) (f Fault) {
 	if p.Leader != None {

@@ -4,8 +4,7 @@ import "github.com/quorate/quorate/checker/module"
 
 var bug = module.Bug[Rules]
 
-// Mutations are bugs that Kafka had, put back. Each breaks one rule, and is caught by what comes of
-// it.
+// Mutations lists past bugs of Kafka. Each breaks one rule, and is caught by its consequences.
 var Mutations = []module.Mutated[Rules]{
 	bug("KAFKA-13173", "two sessions that end at once are handled as if the other broker were there", "KAFKA-13173",
 		"A and B die together. That A has gone makes B the leader; that B has gone leaves A in the ISR. The second change undoes the first, and a dead broker leads, whose session has ended already.",

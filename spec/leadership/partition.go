@@ -31,7 +31,7 @@ func (s Set) First() int8 {
 // None is no broker.
 const None int8 = -1
 
-// Partition is what the metadata says of a partition (PartitionRegistration).
+// Partition is the metadata of a partition (PartitionRegistration).
 type Partition struct {
 	Replicas Set
 	// Adding and Removing are not empty while other replicas take over.
@@ -40,7 +40,7 @@ type Partition struct {
 	// ELR, the eligible leader replicas, have left the ISR when it was smaller than
 	// min.insync.replicas: nothing was committed without them (KIP-966).
 	ELR Set
-	// Leader or None; Last is who led when there was a leader, while there is none.
+	// Leader is the leader or None. While there is none, Last is the previous leader.
 	Leader, Last int8
 	// Recovering: the leader was elected from outside of ISR and ELR, and has not reported yet.
 	Recovering uint8
@@ -49,7 +49,7 @@ type Partition struct {
 	LeaderEpoch, Epoch int32
 }
 
-// InSync are those from whom a leader loses nothing: the ISR, and if that is empty the ELR.
+// InSync returns the replicas that can lead without data loss: the ISR, or the ELR if the ISR is empty.
 func (p *Partition) InSync() Set {
 	if p.ISR != 0 {
 		return p.ISR

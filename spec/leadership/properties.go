@@ -2,7 +2,7 @@ package leadership
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Properties: what must hold first, then what must be reached.
+// Properties: invariants first, then reachability properties.
 const (
 	AckedSurvives contract.Props = 1 << iota
 	UncleanAsPromised

@@ -1,19 +1,19 @@
 package leadership
 
-// Rules are the decisions that somebody may get wrong, and a mutation does.
+// Rules holds the decisions that a mutation can override.
 type Rules struct {
 	// Completes reports whether a reassignment can end (PartitionReassignmentReplicas).
 	Completes func(t *Target) bool
-	// Moves are whom a reassignment adds and removes, which may take the place of another one.
+	// Moves returns the replicas that a reassignment adds and removes. It may replace an earlier reassignment.
 	Moves func(p *Partition, to Set) (adding, removing Set)
 	// KeepsELR is the ELR of a partition whose ISR is smaller than min.insync.replicas.
 	KeepsELR func(p *Partition, t *Target) Set
-	// LastKnownMayLead: ISR and ELR are empty, and who led last comes back.
+	// LastKnownMayLead reports whether the last leader may be elected when the ISR and ELR are empty.
 	LastKnownMayLead func(p *Partition, t *Target) bool
 
 	// MayJoin: the controller accepts a replica in the ISR, of which the leader has this life.
 	MayJoin func(c *Controller, b int, life Life) bool
-	// IsLatest: what the leader asks for is based on the present state.
+	// IsLatest reports whether the leader's request is based on the current state.
 	IsLatest func(p *Partition, a *Alter) bool
 	// WasClean: a broker that registers has lost nothing when it stopped.
 	WasClean func(n *Broker) bool
@@ -28,11 +28,11 @@ type Rules struct {
 	// AnyDirectory: the controller assigns a replica to a directory that its broker never registered.
 	AnyDirectory bool
 
-	// Counts are those whom the leader waits for before it commits.
+	// Counts returns the replicas that the leader waits for before it commits.
 	Counts func(n *Broker, stopping Set) Set
 	// MayCommit: the ISR is large enough to commit.
 	MayCommit func(n *Broker, minISR uint8) bool
-	// CaughtUp: a replica has what it needs to join the ISR.
+	// CaughtUp reports whether a replica may join the ISR.
 	CaughtUp func(n *Broker, f int) bool
 	// Names is the life of a replica that a leader asks the controller for.
 	Names func(n *Broker, f int) Life
@@ -40,7 +40,7 @@ type Rules struct {
 	CommitsAnew bool
 	// AnyEpoch: a leader answers followers of another epoch.
 	AnyEpoch bool
-	// Truncates: a follower gives up what its leader does not have.
+	// Truncates makes a follower remove the messages that its leader lacks.
 	Truncates bool
 
 	// ChecksLog reports whether a follower compares its log with the leader's when it learns the new epoch in p.
@@ -51,7 +51,7 @@ type Rules struct {
 	ListsOffsets func(n *Broker) bool
 }
 
-// ReleasedRules are those of Kafka 4.0 to 4.4 as they are, with what is wrong in them (docs/findings.md).
+// ReleasedRules returns the rules of Kafka 4.0 to 4.4, including their bugs (docs/findings.md).
 func ReleasedRules() *Rules {
 	r := CleanRules()
 	r.KeepsELR, r.Moves = releasedELR, releasedMoves
@@ -71,7 +71,7 @@ func EarlierRules() *Rules {
 
 func releasedELR(p *Partition, t *Target) Set { return (p.ELR | p.ISR) &^ t.ISR &^ t.Stopped }
 
-// releasedMoves leave what a reassignment adds or removes, unless the next one adds or removes somebody.
+// releasedMoves keeps a reassignment's adding and removing sets, unless the next one adds or removes a replica.
 func releasedMoves(p *Partition, to Set) (adding, removing Set) {
 	adding, removing = p.Adding, p.Removing
 	if come := to &^ p.Replicas; come != 0 {

@@ -11,13 +11,13 @@ type Message uint8
 
 func message(number, epoch uint8) Message { return Message(number<<4 | epoch) }
 
-// Number is from 1 on, in the order of writing; Epoch is that of the leader who wrote it.
+// Number returns the message's position in writing order, from 1.
 func (m Message) Number() uint8 { return uint8(m) >> 4 }
 
-// Epoch is that of the leader who wrote it, all that a replica compares.
+// Epoch returns the epoch of the leader that wrote the message. Replicas compare only that.
 func (m Message) Epoch() uint8 { return uint8(m) & 15 }
 
-// Log is what a replica has; 0 is no message.
+// Log holds the messages of a replica; 0 means none.
 type Log [MaxLog]Message
 
 // End is its log end offset.
@@ -36,8 +36,8 @@ func (l *Log) numbers(end uint8) (all uint8) {
 	return all
 }
 
-// Controller is the metadata that is committed. Who the active controller is does not matter:
-// it has read all of it.
+// Controller is the committed metadata. The identity of the active controller is irrelevant, since it has read all
+// of it.
 type Controller struct {
 	P Partition
 	// Registered, Fenced, and Stopping: in controlled shutdown; bit by bit.
@@ -65,7 +65,7 @@ type Broker struct {
 	// Clean: the last process stopped cleanly, and the controller has not heard of another one.
 	Clean uint8
 
-	// What it has read of the metadata, and whether the partition is as it was then.
+	// The broker's view of the metadata, and whether that view is current.
 	Leader                    int8
 	LeaderEpoch, Current, ISR uint8
 
@@ -83,7 +83,7 @@ type Broker struct {
 	Delayed    Response
 }
 
-// Life is a process of a broker, as somebody else knows it.
+// Life is a broker's incarnation, as another party knows it.
 type Life uint8
 
 // Lives.
@@ -104,7 +104,7 @@ type Alter struct {
 	Lives   [MaxBrokers]Life
 }
 
-// State is the metadata, the brokers, a request, ghosts, and what a model counts.
+// State holds the metadata, the brokers, a request, ghosts, and the model's counters.
 type State struct {
 	C Controller
 	B [MaxBrokers]Broker

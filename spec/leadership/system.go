@@ -10,7 +10,7 @@ import (
 // Action numbers the actions.
 type Action uint8
 
-// Actions. Those of a broker first, then those of the controller, then what happens to both.
+// Actions: those of a broker, then those of the controller, then the environment's.
 const (
 	Produce Action = iota
 	Fetch

@@ -20,8 +20,8 @@ const (
 	MaxTerms   = 4
 )
 
-// State has one column for each server and, below, one for each term: the sets
-// of messages sent in it. Servers are bits of a set; 0 is nobody.
+// State has one column for each server and, below, one for each term, with the sets of messages sent in it. Servers
+// are bits of a set; 0 means none.
 type State struct {
 	Role  [MaxServers]uint8
 	Term  [MaxServers]uint8

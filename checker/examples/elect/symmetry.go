@@ -37,7 +37,7 @@ func (m *Spec) Canonical(s *State) {
 	*s = best
 }
 
-// mark is what is known of server i, without the name of any.
+// mark summarizes server i independently of server identities.
 func (m *Spec) mark(s *State, i int) uint64 {
 	k := uint64(s.Role[i])<<8 | uint64(s.Term[i])<<4 | uint64(bits.OnesCount8(s.Votes[i]))
 	if s.Voted[i] != 0 {
@@ -45,7 +45,7 @@ func (m *Spec) mark(s *State, i int) uint64 {
 	}
 	for n := range m.Terms {
 		sent := s.VoteResponses[n]
-		column := sent >> i & 0x1111 // who answered candidate i
+		column := sent >> i & 0x1111 // the servers that answered candidate i
 		row := sent >> (i * MaxServers) & 0xf
 		k = k<<8 | uint64(s.VoteRequests[n]>>i&1)<<7 | uint64(s.BeginEpochs[n]>>i&1)<<6 |
 			uint64(bits.OnesCount16(column))<<3 | uint64(bits.OnesCount16(row))

@@ -21,7 +21,7 @@ const (
 
 // State is everything that a step can depend on or change.
 type State struct {
-	Holder   uint8             // who has the lock, from 1, as its server sees it; 0: nobody
+	Holder   uint8             // the lock's holder according to the server, from 1; 0 for none
 	Token    uint8             // the last token that was handed out
 	Stored   uint8             // the token of the last write that storage took
 	Newest   uint8             // the highest token of any write that storage took
@@ -45,7 +45,7 @@ const (
 // Spec is the lock with so many clients, until so many tokens were handed out.
 type Spec struct {
 	Clients, Tokens int
-	// NoFencing lets storage take whatever comes: the mistake to be found.
+	// NoFencing makes storage accept every write. It is the bug to find.
 	NoFencing bool
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// model is a lock by its constants, and what it is called.
+// model holds the name and constants of a lock model.
 type model struct {
 	name            string
 	clients, tokens int

@@ -1,5 +1,5 @@
-// Package mutex is mutual exclusion with a lock, as an example of liveness: what
-// comes about depends on which steps a scheduler is assumed not to pass over.
+// Package mutex specifies mutual exclusion with a lock, as an example of liveness: the results depend on the
+// fairness of the scheduler.
 //
 // Read [Spec.Liveness] first.
 package mutex

@@ -21,8 +21,8 @@ type State struct {
 	RM           [MaxManagers]uint8
 	TM           uint8
 	Orders       uint8  // which of the orders below were sent
-	Prepared     uint16 // of whom the transaction manager knows it
-	PreparedSent uint16 // who said so
+	Prepared     uint16 // the managers that the transaction manager knows to be prepared
+	PreparedSent uint16 // the managers that sent Prepared
 }
 
 // States of a resource manager; the transaction manager has the last two and

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// totals are what a search of any kind counts of steps. A checkpoint has them by these names.
+// totals holds the step counts of any search. Checkpoints use these field names.
 type totals struct {
 	Generated, Projected, Stuck, Stopped uint64
 	Fired, Within                        [math.MaxUint8 + 1]uint64
@@ -45,7 +45,7 @@ type rankSummary struct {
 	DeadEnd                   deadEnd
 }
 
-// fill completes a result that says how many states were seen, and what limited the search.
+// fill completes a result that already has the state count and the limit.
 func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
 	r.Spec, r.Legend, r.Processes = info.Name, info.Legend, info.Processes
 	r.Generated, r.Projected, r.Stuck, r.Stopped = c.Generated, c.Projected, c.Stuck, c.Stopped
@@ -77,7 +77,7 @@ func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
 	r.Seconds = time.Since(began).Seconds()
 }
 
-// result puts together what the workers counted, and rebuilds counterexamples.
+// result merges the workers' counts and rebuilds counterexamples.
 func (s *search[S]) result() (*report.Result, error) {
 	r := &report.Result{LimitedBy: s.limitedBy, Partial: s.partial, Exact: s.opt.Exact, Depth: s.depth, Levels: s.levels}
 	mine := rankSummary{totals: s.totals(), Distinct: s.distinct(), Workers: len(s.active(len(s.workers))), Memory: s.memory, DeadEnd: s.deadEnd()}
@@ -156,8 +156,8 @@ func (s *search[S]) judge(r *report.Result) error {
 	return nil
 }
 
-// verdicts judges the selected properties: those violated, those reached, and
-// the others, of which a search that ended early says nothing.
+// verdicts classifies the selected properties as violated, reached or neither. If the search ended early, the last
+// group is open.
 func verdicts(info *contract.Info, selected, known, reached contract.Props, early bool) []report.PropertyResult {
 	var list []report.PropertyResult
 	for i, p := range info.Properties {

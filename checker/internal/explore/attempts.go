@@ -6,8 +6,8 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Attempter is implemented by specifications that can say what keeps processes from
-// an action in a state: those of a System that is an Explainer.
+// Attempter is implemented by specifications that can report why an action is disabled in a state: those of a
+// System that is an Explainer.
 type Attempter[S any] interface {
 	// CanExplain reports whether Attempts works.
 	CanExplain() bool
@@ -21,8 +21,7 @@ type Attempter[S any] interface {
 	cuts(s *S, yield func(limit int, a contract.ActionID))
 }
 
-// Names of what keeps a step from being taken that is neither a guard nor a bound of
-// the specification.
+// Names of the conditions that disable a step and are neither guards nor bounds.
 const (
 	refusedInFlight   = "messages in flight"
 	refusedConnection = "connection in use"
@@ -63,14 +62,14 @@ func (e *tuples) offers(t *Tuple, yield func(process int, message uint32)) {
 	}
 }
 
-// sending is the ways of what a step would send, and whether its message stays in flight.
+// sending holds the routes of a step's messages, and whether its received message stays in flight.
 type sending struct {
 	sends []contract.Route
 	keep  bool
 }
 
-// hinders says what keeps a step that takes a message, 0 for none, from sending in t: a
-// connection in use, or else too many messages in flight.
+// hinders returns the condition that keeps a step from sending in t: a connection in use, or too many messages in
+// flight. message is the received message, or 0.
 func (e *tuples) hinders(t *Tuple, message uint32, step *sending) (busy, full bool) {
 	conns := make([]uint16, 0, contract.MaxMessages+2)
 	for _, m := range e.network(t) {
@@ -92,13 +91,13 @@ func (e *tuples) hinders(t *Tuple, message uint32, step *sending) (busy, full bo
 	return false, flying > e.maxFlight
 }
 
-// attemptKey is what the attempts of one process depend on.
+// attemptKey is the cache key for the attempts of one process.
 type attemptKey struct {
 	action           contract.ActionID
 	process, message uint32
 }
 
-// remembered is an attempt, and the ways of what it would send.
+// remembered is a cached attempt with the routes of its messages.
 type remembered struct {
 	contract.Attempt
 	sending
@@ -138,8 +137,8 @@ func (s *interned) attemptsOf(a contract.ActionID, id, message uint32) []remembe
 	return list
 }
 
-// limited adds what only the whole state shows: a used-up budget, and, of a step that
-// nothing else refuses, a connection in use or too many messages in flight.
+// limited adds the conditions that depend on the whole state: a used-up budget and, for an otherwise enabled step,
+// a connection in use or too many messages in flight.
 func (s *interned) limited(t *Tuple, message uint32, r *remembered) *contract.Attempt {
 	at := &r.Attempt
 	at.Refused = slices.Clip(at.Refused) // which the memo keeps

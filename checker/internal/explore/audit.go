@@ -24,8 +24,8 @@ func (s *search[S]) auditLevel() error {
 	return nil
 }
 
-// auditTable compares what is in the table with the states that were counted.
-// States on disk are not in it; their runs have checksums, and counts of their own.
+// auditTable compares the table's size with the state count. States on disk are not in the table; their runs have
+// their own checksums and counts.
 func (s *search[S]) auditTable() error {
 	distinct := s.distinct()
 	if s.disk != nil && (s.disk.old != nil || s.disk.flushed) {

@@ -38,15 +38,14 @@ const (
 	claimFile        = "LOCK"
 )
 
-// durable is what the order of writing a checkpoint is about. Tests watch it, and
-// have it fail.
+// durable holds the file operations whose order makes a checkpoint durable. Tests observe them and inject failures.
 var durable = struct {
 	sync   func(f *os.File) error
 	rename func(from, to string) error
 	remove func(path string) error
 }{(*os.File).Sync, os.Rename, os.RemoveAll}
 
-// manifest is a checkpoint but for what grows with the number of states.
+// manifest is the part of a checkpoint whose size does not depend on the number of states.
 type manifest struct {
 	Format   int      `json:"format"`
 	Model    identity `json:"model"`
@@ -79,7 +78,7 @@ type part struct {
 	Sum  uint32 `json:"sum"`
 }
 
-// identity is what must be the same to go on from a checkpoint.
+// identity holds the values that must match to resume a checkpoint.
 type identity struct {
 	Spec      string              `json:"spec"`
 	Variant   string              `json:"variant"`
@@ -115,8 +114,7 @@ func digest(info *contract.Info, without int) uint32 {
 	return store.SumOf(names)
 }
 
-// typeName is what a checkpoint calls a type of states. Those of this package have the name
-// under which programs know them.
+// typeName returns a state type's name in checkpoints. Types of this package use their public names.
 func typeName(t reflect.Type) string {
 	if t.PkgPath() == reflect.TypeFor[Tuple]().PkgPath() {
 		return "checker." + t.Name()
@@ -174,7 +172,7 @@ func (s *search[S]) openCheckpoints() (err error) {
 // claimCheckpoints makes the directory for checkpoints, and keeps other runs from it.
 func (s *search[S]) claimCheckpoints() error {
 	root := s.opt.Checkpoint
-	if s.goal != nil && (root != "" || s.opt.Resume != "") { // no checkpoint can tell functions apart
+	if s.goal != nil && (root != "" || s.opt.Resume != "") { // a checkpoint cannot identify a function
 		return fmt.Errorf("only a search that checks properties has checkpoints")
 	}
 	if root == "" {
@@ -232,8 +230,8 @@ func (s *search[S]) checkpoint(more bool) error {
 	return nil
 }
 
-// withoutCheckpoint removes what there is of one that could not be written, unless the directory
-// has come to point to it, and says which one there is.
+// withoutCheckpoint removes a partly written checkpoint, unless the directory already points to it, and reports
+// which checkpoint remains.
 func (s *search[S]) withoutCheckpoint(err error) {
 	if m, e := readManifest(s.opt.Checkpoint); e == nil && m.Number == s.number+1 {
 		s.number, s.last = m.Number, s.savedAt(s.opt.Checkpoint, m)
@@ -316,7 +314,7 @@ func (s *search[S]) commitCheckpoint(m *manifest) error {
 
 func (m *manifest) dir() string { return fmt.Sprintf("checkpoint-%06d", m.Number) }
 
-// manifest has what is counted.
+// manifest collects the counts.
 func (s *search[S]) manifest() *manifest {
 	m := &manifest{
 		Format: 1, Model: s.identity(), Number: s.number + 1, Workers: len(s.workers) + len(s.others),
@@ -419,7 +417,7 @@ func merged(a, b iter.Seq[uint64]) iter.Seq[uint64] {
 func (s *search[S]) saveLevel(w *bufio.Writer) error {
 	buffer := make([]byte, s.chunks.room)
 	for _, c := range s.level {
-		var data []byte // of an exact search: none, place says where it is
+		var data []byte // nil in an exact search, where place locates it
 		if s.archive == nil {
 			var err error
 			if data, err = c.load(buffer); err != nil {

@@ -5,8 +5,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// ghostHint is the bit of a hint that says that the ghosts changed; those below
-// it are the processes.
+// ghostHint is the hint bit for changed ghosts. The lower bits are for the processes.
 const (
 	ghostHint = 1 << contract.MaxProcesses
 	partHints = 2*ghostHint - 1

@@ -14,8 +14,7 @@ const (
 	timedDrains = 16
 )
 
-// actionMeter counts for one worker what a Result does not have. A worker without one pays
-// for a nil pointer a state.
+// actionMeter holds one worker's coverage counts. Without it, a worker pays one nil check per state.
 type actionMeter struct {
 	current [4]uint64 // the actions of the state under way
 	ring    [ringSize]contract.ActionID
@@ -32,7 +31,7 @@ type actionMeter struct {
 	idle, table    time.Duration
 }
 
-// begin is told of each state before its steps are taken.
+// begin is called for each state before its steps.
 func (t *actionMeter) begin(depth int) {
 	t.depth = depth
 	t.timing = t.states%timedStates == 0
@@ -41,7 +40,7 @@ func (t *actionMeter) begin(depth int) {
 	}
 }
 
-// see is told of each step: n is its place in the ring.
+// see is called for each step; n is its index in the ring.
 func (t *actionMeter) see(n int, a contract.ActionID) {
 	if t.states == 0 {
 		return // an initial state is no step
@@ -55,7 +54,7 @@ func (t *actionMeter) see(n int, a contract.ActionID) {
 	}
 }
 
-// end is told when the steps of a state are taken.
+// end is called after the steps of a state.
 func (t *actionMeter) end() {
 	if t.timing {
 		t.idle += time.Since(t.last)
@@ -80,7 +79,7 @@ func (t *actionMeter) beginDrain() {
 	}
 }
 
-// inserted is told which of the ring are new.
+// inserted receives the ring entries that are new states.
 func (t *actionMeter) inserted(n int, fresh uint64) {
 	if t.states == 0 {
 		return
@@ -103,7 +102,7 @@ func (t *actionMeter) endDrain() {
 	}
 }
 
-// coverage puts together what the workers counted.
+// coverage merges the workers' counts.
 func (s *search[S]) coverage(r *report.Result) *report.Coverage {
 	c := &report.Coverage{}
 	var spent [math.MaxUint8 + 1]float64

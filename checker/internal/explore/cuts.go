@@ -47,8 +47,7 @@ type cuttable struct {
 	sending
 }
 
-// cutKey is what the cuttable steps of one process depend on: itself and a message, or,
-// of the network, the message alone.
+// cutKey is the cache key for cuttable steps: a process and a message, or only the message for the network.
 type cutKey struct{ process, message uint32 }
 
 func (s *interned) cuts(t *Tuple, yield func(limit int, a contract.ActionID)) {
@@ -60,7 +59,7 @@ func (s *interned) cuts(t *Tuple, yield func(limit int, a contract.ActionID)) {
 	})
 }
 
-// cutSome says which steps of a list, which take a message unless that is 0, are cut in t.
+// cutSome reports the steps of a list that a limit cuts in t. message is the received message, or 0.
 func (s *interned) cutSome(t *Tuple, list []cuttable, message uint32, yield func(limit int, a contract.ActionID)) {
 	for k := range list {
 		c := &list[k]
@@ -100,7 +99,7 @@ func (s *interned) cuttableBy(process, message uint32) []cuttable {
 	return list
 }
 
-// cuttableFates is the same for what the environment may do to a message.
+// cuttableFates does the same for the environment's steps on a message.
 func (s *interned) cuttableFates(message uint32) []cuttable {
 	key := cutKey{message: message}
 	if list, ok := s.cut.Load(key); ok {
@@ -113,7 +112,7 @@ func (s *interned) cuttableFates(message uint32) []cuttable {
 		c := cuttable{action: i.Action, bound: -1, budget: b}
 		for _, m := range becomes {
 			route := s.sys.route(m)
-			route.Immediate = false // what the environment makes of a message is in flight
+			route.Immediate = false // a message that the environment creates is in flight
 			c.sends = append(c.sends, route)
 		}
 		list = s.addCuttable(list, c)
@@ -122,7 +121,7 @@ func (s *interned) cuttableFates(message uint32) []cuttable {
 	return list
 }
 
-// addCuttable leaves out what no limit can cut, and what the model has no budget for.
+// addCuttable skips steps that no limit can cut, and steps for which the model has no budget.
 func (s *interned) addCuttable(list []cuttable, c cuttable) []cuttable {
 	if c.budget != 0 && s.limits[c.budget] == 0 || c.budget == 0 && c.bound < 0 && len(c.sends) == 0 {
 		return list

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// depthFirst explores as Run does, with a stack. A state is entered in the visited
-// set when it is pushed, so it is on the stack once, and the stack is a behaviour
-// with the siblings that wait. Complete runs count what a breadth-first run counts.
+// depthFirst explores like Run, but with a stack. A state enters the visited set when it is pushed, so it is on the
+// stack once, and the stack holds one behaviour with its pending siblings. A complete run has the same counts as a
+// breadth-first run.
 //
 // A bound on depth is sound: a state that is reached again by a shorter way is
 // expanded again, since more can lie within the bound. Counts are then those of a
@@ -207,8 +207,7 @@ type Entry[S any] struct {
 	State       S
 	Fp          uint64
 	Edge, Depth uint32
-	// Expanded says that what lies above are its successors: the entry is part of
-	// the behaviour that is being followed.
+	// Expanded marks an entry of the current behaviour. The entries above it are its successors.
 	Expanded bool
 	Lot      float32 // of a swarm: its place among its siblings
 }

@@ -12,12 +12,10 @@ import (
 
 // disk lets a search see more states than fit in memory.
 //
-// There are two tables: a new one, search.seen, and an old one. When the new one is
-// full, the keys of the old one are written to disk as a sorted run, the new one
-// becomes the old one, and an empty one takes its place. So the states of the last
-// levels, which are those that steps lead back to, are in memory. Of a state that
-// is in neither, a filter says that it was not written, so it is new, or that it
-// may have been; then it is put aside (suspects.go).
+// There are two tables: a new one, search.seen, and an old one. When the new one is full, the old one's keys are
+// written to disk as a sorted run, the new one becomes the old one, and an empty one replaces it. The most recent
+// levels, to which most steps lead back, thus stay in memory. For a state in neither table, a filter shows either
+// that it is new, or that it may be on disk; then it is deferred (suspects.go).
 type disk struct {
 	budget  store.Budget
 	runs    *runset.Set
@@ -39,7 +37,7 @@ func unscramble(key uint64) uint64 {
 func (w *worker[S]) insertSpilling(n int) (fresh uint64) {
 	k, t, d := w.sink, w.run.seen, w.run.disk
 	for t.Enter(w.seen, k.fps[:n]); w.suspects.full(); t.Enter(w.seen, k.fps[:n]) {
-		t.Leave(w.seen, 0) // who settles takes all handles, this one too
+		t.Leave(w.seen, 0) // settling takes all handles, including this one
 		w.settleNow()
 	}
 	old := d.old
@@ -91,7 +89,7 @@ func holdsKey(slots []uint64, key uint64) bool {
 // settleNow decides about suspects because there is no room for more.
 func (w *worker[S]) settleNow() {
 	w.run.seen.Alone(func() {
-		if w.suspects.full() { // nobody else was first
+		if w.suspects.full() { // no other worker has settled meanwhile
 			w.run.settle(w)
 		}
 	})

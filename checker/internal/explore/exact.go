@@ -15,9 +15,8 @@ type exactBuffer struct {
 	packed []byte
 }
 
-// insertExact is table.insert for the first n states of the ring, compared as a
-// whole. A state is written before its slot says where; if another worker was
-// faster, the room is used for the next.
+// insertExact is table.insert for the first n states of the ring, comparing whole states. A state is written before
+// its slot points to it. If another worker was faster, the space is reused for the next.
 func (w *worker[S]) insertExact(n int) (fresh uint64) {
 	k, t, buffer := w.sink, w.run.seen, &w.buffer
 	t.Enter(w.seen, k.fps[:n])

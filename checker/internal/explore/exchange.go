@@ -10,8 +10,8 @@ import (
 // maxInner is how many immediate messages one step may lead to.
 const maxInner = 12
 
-// level is how far a step has come that delivers immediate messages: a chain of
-// levels is the step and then, one each, what became of the messages.
+// level is an intermediate state of a step that delivers immediate messages. A chain of levels is the step followed
+// by the handling of each message.
 type level struct {
 	frame
 	judged
@@ -86,8 +86,7 @@ func (w *tupleWorker) step(l *level, i int, e *transition, inner bool) {
 	}
 }
 
-// settle delivers what is pending in level d, in every way, and emits the
-// states in which nothing is.
+// settle delivers the pending messages of level d in every order, and emits the states with none pending.
 func (w *tupleWorker) settle(out *Sink[Tuple], d int) {
 	l := &w.stack[d]
 	if l.n == 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// explain says what a result covers, and notes in its counterexamples what was one condition
-// short. The tallies are those of the workers; nil: nobody counted.
+// explain describes the scope of a result, and annotates its counterexamples with the actions that one condition
+// disables. The tallies come from the workers, and may be nil.
 func explain[S any](spec Spec[S], opt *Options, selected contract.Props, r *report.Result, tallies []*cutTally[S]) *report.Explanation {
 	info := spec.Info()
 	x := &report.Explanation{Hides: info.Hides, Counted: len(tallies) > 0}
@@ -50,7 +50,7 @@ func explain[S any](spec Spec[S], opt *Options, selected contract.Props, r *repo
 	return x
 }
 
-// notes say how far a verdict goes.
+// notes describes the limits of a verdict.
 func notes(info *contract.Info, opt *Options, selected contract.Props, r *report.Result) []string {
 	var list []string
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
@@ -100,11 +100,10 @@ func notes(info *contract.Info, opt *Options, selected contract.Props, r *report
 	return list
 }
 
-// lastSteps is in how many states at the end of a counterexample it is said what was
-// one condition short.
+// lastSteps is the number of final states of a counterexample that noteOneShort annotates.
 const lastSteps = 3
 
-// noteOneShort says, in the last states of a behaviour, what only one guard refuses.
+// noteOneShort annotates the last states of a behaviour with the actions that only one guard disables.
 func noteOneShort[S any](spec Spec[S], trace []report.TraceStep) {
 	e, ok := spec.(Attempter[S])
 	if !ok || !e.CanExplain() {

@@ -24,9 +24,8 @@ type FlatState[R, M, G comparable] struct {
 	Messages  uint8
 }
 
-// Flat turns a System into a specification over plain structs. It shares no
-// code with Interned except what describes states, asks the System again for
-// every state, and remembers nothing: it is slow, and there to be compared with.
+// Flat turns a System into a specification over plain structs. It shares only the description of states with
+// Interned, and caches nothing. It is slow, and serves as a reference in tests.
 func Flat[R, M, G comparable](sys contract.System[R, M, G]) Spec[FlatState[R, M, G]] {
 	erased := eraseSystem(sys)
 	info := erased.info
@@ -91,7 +90,7 @@ func (f *flat[R, M, G]) FingerprintWithoutBudgets(s *FlatState[R, M, G]) uint64 
 	return f.Fingerprint(&t)
 }
 
-// flatStep is a step under way: where it has come to, and what it took.
+// flatStep is a step in progress: its current state and its parts so far.
 type flatStep[R, M, G comparable] struct {
 	state             FlatState[R, M, G]
 	process           int
@@ -262,8 +261,7 @@ func (f *flat[R, M, G]) apply(out *Sink[FlatState[R, M, G]], a *flatStep[R, M, G
 	return waiting, true
 }
 
-// finish delivers immediate messages in every way, first sent first, and what
-// they lead to before the others.
+// finish delivers immediate messages in every way, in sending order and depth first.
 func (f *flat[R, M, G]) finish(out *Sink[FlatState[R, M, G]], a flatStep[R, M, G], waiting []flatPending[M], deep int) {
 	if len(waiting) == 0 {
 		out.lost = false

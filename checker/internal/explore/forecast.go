@@ -13,14 +13,13 @@ import (
 // (testdata/levels.txt): a range has room for nine in ten of them, and is not given
 // while it would be wider than that a reader could do something with it.
 const (
-	forecastLevels = 12    // fewer say nothing about a slowing
+	forecastLevels = 12    // fewer levels show no trend
 	forecastStates = 2_000 // nor do fewer states
 	forecastWidth  = 5     // the widest range that is shown, upper over lower end
 )
 
-// forecastSpread says how the states still to come, in terms of those that were
-// predicted, were spread: 5 and 95 of 100 cases, rounded outwards. The further the
-// prediction goes beyond what was seen, the less it is worth.
+// forecastSpread holds the 5th and 95th percentiles, rounded outwards, of the ratio of actual to predicted
+// remaining states. The spread grows with the distance of the prediction.
 var forecastSpread = []struct{ upTo, low, high float64 }{
 	{0.05, 0.12, 1.2}, {0.15, 0.25, 1.2}, {0.4, 0.3, 1.5}, {0.8, 0.4, 2.5}, {1.5, 0.4, 11}, {3, 0.4, 13},
 }
@@ -62,8 +61,8 @@ func forecast(levels []uint64) (low, high float64, ok bool) {
 	return 0, 0, false
 }
 
-// forecastText says what is left of a run that finds so many new states a second, as
-// "about 3.1–4.8 M states, 40–90 s left".
+// forecastText formats the remaining work at the given rate of new states, as "about 3.1–4.8 M states, 40–90 s
+// left".
 func forecastText(levels []uint64, distinct uint64, rate float64) string {
 	low, high, ok := forecast(levels)
 	if !ok {

@@ -134,8 +134,8 @@ func (w *worker[S]) spillChunks() {
 	w.spilled = n
 }
 
-// line puts the chunks that the workers found into one line. Those in memory come
-// first: what they take is soon wanted for the next level.
+// line merges the workers' chunks into one queue. Chunks in memory come first, since the next level soon needs
+// their space.
 func (s *search[S]) line() error {
 	for _, onDisk := range []bool{false, true} {
 		for _, w := range s.workers {
@@ -167,8 +167,8 @@ type share struct {
 	_    [6]uint64 // shares are on different cache lines
 }
 
-// share divides the level among the workers. A worker first takes those states that
-// it found itself, by and large: its caches have them, and what is next to them.
+// share divides the level among the workers. Each starts mostly with the states that it found, which are still in
+// its caches.
 func (s *search[S]) share() {
 	inMemory := 0
 	for inMemory < len(s.level) && s.level[inMemory].file == nil {

@@ -2,8 +2,7 @@ package explore
 
 import "syscall"
 
-// inMemory says that the files of a directory are in memory: of a tmpfs or a ramfs
-// (linux/magic.h).
+// inMemory reports whether a directory is on a tmpfs or ramfs (linux/magic.h).
 func inMemory(dir string) bool {
 	var s syscall.Statfs_t
 	if syscall.Statfs(dir, &s) != nil {

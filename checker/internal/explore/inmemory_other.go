@@ -2,5 +2,5 @@
 
 package explore
 
-// inMemory: other systems have their /tmp on a disk, unless somebody decided otherwise.
+// inMemory returns false: on other systems /tmp is normally on a disk.
 func inMemory(string) bool { return false }

@@ -128,8 +128,8 @@ func (s *interned) Check(t *Tuple) (violated, reached contract.Props) {
 	return w.Check(t)
 }
 
-// Fingerprint implements Fingerprinter. It depends on what the numbers stand
-// for, not on the numbers, which depend on the order of discovery.
+// Fingerprint implements Fingerprinter. It depends on the components' values, not on their numbers, which depend on
+// the order of discovery.
 func (s *interned) Fingerprint(t *Tuple) uint64 { return s.sum(t) }
 
 // tag implements tagger. Like the fingerprint, a tag is a sum over the parts.

@@ -45,7 +45,7 @@ func symmetryOf(sys *system) (*symmetry, error) {
 	return y, nil
 }
 
-// contentLess orders states by what their numbers stand for.
+// contentLess orders states by their components' values.
 func (s *dictionary) contentLess(a, b *Tuple) bool {
 	return bytes.Compare(s.content(a), s.content(b)) < 0
 }

@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// transition is what a step of one process does, in numbers.
+// transition is one process's step, in component numbers.
 type transition struct {
-	delta  uint64 // what it adds to the sum of hashes
+	delta  uint64 // the change to the sum of hashes
 	next   uint32 // id of the process after it
-	acting uint32 // number of what SightActing shows of that one
+	acting uint32 // the number of its SightActing outline
 	out    [2]uint32
 	conn   [2]uint16 // of out
 	dst    [2]uint8  // of out

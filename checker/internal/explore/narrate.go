@@ -5,13 +5,13 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// narrator is implemented by specifications that can say a step in plain words: those of a
-// System that is a Narrator, and what is explored around them.
+// narrator is implemented by specifications that can describe a step in plain words: those of a System that is a
+// Narrator, and their wrappers.
 type narrator[S any] interface {
 	Narrate(before, after *S, step *report.TraceStep, messages []Traffic) string
 }
 
-// Narrate says a step in plain words; it is empty if the specification cannot.
+// Narrate describes a step in plain words, or returns "" if the specification cannot.
 func Narrate[S any](spec Spec[S], before, after *S, step *report.TraceStep, messages []Traffic) string {
 	if n, ok := spec.(narrator[S]); ok {
 		return n.Narrate(before, after, step, messages)

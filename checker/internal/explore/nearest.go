@@ -44,7 +44,7 @@ func startSurvey[S any](spec Spec[S], opt Options, what string) (*survey[S], fun
 	return s, func() { stop(); s.free() }, nil
 }
 
-// result is what a survey counted.
+// result returns the counts of a survey.
 func (s *survey[S]) result(began time.Time) *report.Result {
 	s.Finish()
 	r := &report.Result{
@@ -121,11 +121,11 @@ func Witnesses[S any](spec Spec[S], names []string, opt Options) (result *report
 	return r, nil
 }
 
-// actionCounts says how often each action is taken in a behaviour.
+// actionCounts counts each action in a behaviour.
 type actionCounts [math.MaxUint8 + 1]uint16
 
-// within says that a behaviour with counts c, of which one with counts d is to be told
-// apart, has all steps of it: it is the other with more steps added, or in another order.
+// within reports whether a behaviour with counts c contains all steps of one with counts d: it is the same with
+// added steps, or in another order.
 func (d *actionCounts) within(c *actionCounts) bool {
 	for i := range d {
 		if d[i] > c[i] {
@@ -135,11 +135,10 @@ func (d *actionCounts) within(c *actionCounts) bool {
 	return true
 }
 
-// severalCounterexamples explores breadth first until it has so many counterexamples
-// that differ: in the property, in the last action, or in that neither has all the
-// actions of the other, so that none is another in a different order, or with steps
-// added. It does not go on from states that violate. Properties that restate a guard
-// are left out, unless they are named or nothing else is violated.
+// severalCounterexamples explores breadth first until it has the requested number of distinct counterexamples. Two
+// are distinct if they differ in the property or the last action, or if neither contains all actions of the other.
+// It does not expand violating states. Properties that restate a guard are ignored, unless they are selected or
+// nothing else is violated.
 func severalCounterexamples[S any](spec Spec[S], opt Options) (result *report.Result, err error) {
 	began := time.Now()
 	s, stop, err := startSurvey(spec, opt, "several counterexamples")

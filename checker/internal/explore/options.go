@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Options say how to explore. The zero value explores everything with all
-// cores, and stops after the first level in which a property is violated.
+// Options configures a run. The zero value explores all states on all cores, and stops after the first level with a
+// violation.
 type Options struct {
 	// Context ends the run early, with status Limit. nil: context.Background().
 	Context context.Context
@@ -29,7 +29,7 @@ type Options struct {
 	MaxDistinct uint64
 	// MaxDepth ends the run, with status Limit, after so many levels. 0: none.
 	MaxDepth int
-	// Properties names the properties to judge. nil: all.
+	// Properties names the properties to check; nil means all.
 	Properties []string
 	// KeepGoing explores past violations, to the end.
 	KeepGoing bool
@@ -40,9 +40,8 @@ type Options struct {
 	// be missed, at the price of memory. States must be their bytes, which those
 	// of Flat are not.
 	Exact bool
-	// Symmetry explores one state of each orbit, where the specification says which
-	// names may be exchanged. Distinct then counts orbits, and Generated the steps
-	// from one state of each.
+	// Symmetry explores one state of each orbit of the specification's declared symmetry. Distinct then counts
+	// orbits, and Generated the steps from one state of each.
 	Symmetry bool
 	// Explain fills Result.Explanation, and TraceStep.OneShort at the end of
 	// counterexamples.
@@ -51,8 +50,7 @@ type Options struct {
 	// order of their steps, the shortest first. Such a run has one worker, and ends when
 	// it has them.
 	Counterexamples int
-	// Coverage also counts what each action and guard did, and samples where the time
-	// went. It slows the run by some percent.
+	// Coverage also counts each action and guard, and samples their time. It slows the run by a few percent.
 	Coverage bool
 	// SkipValidation turns off the sampled checks of the specification itself: that Next is
 	// deterministic and leaves its input alone, and that a declared symmetry is one. The verdict
@@ -70,9 +68,8 @@ type Options struct {
 	ProgressAfter   time.Duration
 	ProgressInPlace bool
 
-	// Mem is how many bytes the search may take for the states that it has seen and
-	// those that it has still to expand; what does not fit goes to disk. 0: no limit,
-	// and no disk. What the engine remembers of a model's steps is not counted.
+	// Mem limits the bytes for visited and queued states; the rest goes to disk. 0 means no limit and no disk. The
+	// engine's step caches are not counted.
 	Mem uint64
 	// Dir is where files go; they are removed at the end. "": the system's directory
 	// for temporary files, or /var/tmp if that is in memory and TMPDIR does not name it.
@@ -80,8 +77,8 @@ type Options struct {
 	// Notes, if not nil, gets a line about files in Dir that a run has left which was
 	// killed, which are removed, and about a checkpoint that could not be written.
 	Notes io.Writer
-	// ParentsOnDisk keeps what counterexamples are rebuilt from, one or two bytes a
-	// state, on disk. With Mem it is always there.
+	// ParentsOnDisk keeps the data for rebuilding counterexamples, one or two bytes per state, on disk. Mem implies
+	// it.
 	ParentsOnDisk bool
 
 	// Checkpoint is a directory to which the search writes, between two levels and
@@ -91,12 +88,11 @@ type Options struct {
 	// that takes some seconds only.
 	Checkpoint      string
 	CheckpointEvery time.Duration
-	// Resume is a directory with a checkpoint to go on from, with any number of
-	// workers. The specification and the options that decide what is counted must be
-	// the same.
+	// Resume is a directory with a checkpoint to resume, with any number of workers. The specification and the
+	// options that affect the counts must be unchanged.
 	Resume string
-	// Variant names what the specification does not say of itself, such as a mutation,
-	// so that no checkpoint of another one is resumed.
+	// Variant identifies a change that the specification's Info does not show, such as a mutation, so that another
+	// variant's checkpoint is refused.
 	Variant string
 
 	// ExpectedStates is about how many states the search will store, if that is known. It sizes the
@@ -144,7 +140,7 @@ func (o *Options) onDisk() bool {
 	return o.Mem > 0 || o.Dir != "" || o.ParentsOnDisk || o.Checkpoint != "" || o.Resume != ""
 }
 
-// ContextOf is what ends a run.
+// ContextOf returns the context that cancels a run.
 func ContextOf(o *Options) context.Context { return cmp.Or(o.Context, context.Background()) }
 
 func (o *Options) workers() int {

@@ -5,9 +5,8 @@ import (
 	"unsafe"
 )
 
-// Parcel holds a state of any type that is not too large. A search over parcels is
-// compiled once; one over states is compiled for each type of states, in each package
-// that has such a type. What is asked now and then does with parcels.
+// Parcel holds a state of any type up to a size limit. A search over parcels is compiled once, whereas one over
+// states is compiled for each state type in each package. Rarely used searches therefore use parcels.
 type Parcel [parcelWords]uint64
 
 const parcelWords = 64

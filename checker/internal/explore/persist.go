@@ -7,9 +7,8 @@ import (
 	"io"
 )
 
-// persistent is implemented by specifications whose states mean something only
-// together with what the specification remembers, as the numbers of an interned
-// System do. Restore is called on a fresh one.
+// persistent is implemented by specifications whose states depend on internal tables, as the numbers of an interned
+// System do. Restore is called on a fresh instance.
 type persistent interface {
 	Save(w *bufio.Writer) error
 	Restore(r *bufio.Reader) error

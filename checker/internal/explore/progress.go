@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// progress is what a search shows of itself while it runs. Its fields are written
-// by the search and read by whoever reports.
+// progress holds the live counters of a search. The search writes them, and the reporter reads them.
 type progress struct {
 	distinct, generated, level, queue atomic.Uint64
 	_                                 [4]uint64
@@ -77,7 +76,7 @@ func (m *Meter) Read(now time.Time, count uint64) float64 {
 	return m.rate
 }
 
-// residentBytes is the memory that the process holds, 0 where that cannot be told.
+// residentBytes returns the resident memory of the process, or 0 if unknown.
 func residentBytes() uint64 {
 	b, err := os.ReadFile("/proc/self/statm")
 	if err != nil {
@@ -110,7 +109,7 @@ func BinaryBytes(n uint64) string {
 	}
 }
 
-// Round writes 1234567 as 1.2 M: enough for what changes every second.
+// Round formats 1234567 as 1.2 M, for progress lines.
 func Round(n float64) string {
 	for _, u := range []struct {
 		unit float64

@@ -16,8 +16,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// resume brings back what a checkpoint has, so that the search stands where it
-// stood after nextLevel.
+// resume restores a checkpoint, to the state of the search after nextLevel.
 func (s *search[S]) resume() (more bool, err error) {
 	if err := s.peers.agree(s.restore(s.resumed)); err != nil {
 		return false, fmt.Errorf("resume: %w", err)
@@ -74,8 +73,8 @@ func (s *search[S]) insertAddedActions(m *manifest) {
 	}
 }
 
-// leaveOutAdded keeps the search from judging properties that were added after a checkpoint with
-// this digest was written: nobody has asked them of the states before it.
+// leaveOutAdded disables the properties that were added after a checkpoint with this digest, since its states were
+// not checked for them.
 func (s *search[S]) leaveOutAdded(of uint32) {
 	all := s.info.Properties
 	var added contract.Props
@@ -88,7 +87,7 @@ func (s *search[S]) leaveOutAdded(of uint32) {
 	}
 }
 
-// count takes over what was counted. Worker 0 gets the counts of all.
+// count restores the counts, assigning all of them to worker 0.
 func (s *search[S]) count(m *manifest) {
 	w := s.workers[0]
 	s.number, s.depth, s.levels, s.found = m.Number, m.Depth, m.Levels, m.Found

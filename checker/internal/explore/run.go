@@ -57,7 +57,7 @@ func Run[S any](spec Spec[S], opt Options) (*report.Result, error) {
 type search[S any] struct {
 	info       *contract.Info
 	opt        Options
-	goal       func(*S) contract.Props // of questions: which answers a state is; nil: judge properties
+	goal       func(*S) contract.Props // for questions, the answers that a state satisfies; nil checks properties
 	seen       *store.Table
 	seenToo    *store.Table // without budgets
 	finger     contract.Fingerprinter[S]
@@ -419,7 +419,7 @@ func (s *search[S]) lineUp() error {
 	return s.line()
 }
 
-// nextLevel collects what the workers found, and reports whether to expand it.
+// nextLevel collects the workers' new states, and reports whether to expand them.
 func (s *search[S]) nextLevel() (bool, error) {
 	if err := s.lineUp(); err != nil {
 		return false, err
@@ -489,7 +489,7 @@ func (s *search[S]) expandLevel() error {
 	s.levelBegan.Store(time.Now().UnixNano())
 	s.sizeNow.Store(int64(len(s.level)))
 	s.taken.Store(0)
-	if s.ended.Err() != nil { // perhaps stop has judged the level before
+	if s.ended.Err() != nil { // stop may already have checked the previous level
 		s.stop()
 	}
 	s.share()

@@ -19,8 +19,7 @@ type shrinker[S any] struct {
 	near, steps int
 }
 
-// nearby is large enough to hold what a handful of actions lead to, and small enough
-// to be searched in a second.
+// nearby is large enough for the states within a few actions, and small enough to search in a second.
 const (
 	nearby  = 1 << 18
 	retaken = 50_000
@@ -79,8 +78,8 @@ func (z *shrinker[S]) along(edges []uint32) ([]Child[S], error) {
 	return path, nil
 }
 
-// shortcut ends the behaviour where it first violates, and leaves out what lies
-// between a state and the last of the path that one step leads to.
+// shortcut ends the behaviour at its first violation, and jumps from each state to the latest state of the path
+// that one step reaches.
 func (z *shrinker[S]) shortcut(edges []uint32) ([]uint32, error) {
 	path, err := z.along(edges)
 	if err != nil {
@@ -162,8 +161,8 @@ func labelOf[S any](c *Successor[S]) stepLabel {
 	return l
 }
 
-// drop leaves out steps, alone and in runs, as long as what remains violates still. A
-// step that is not enabled any more goes with those that it depended on.
+// drop removes steps, singly and in runs, as long as the rest still violates. A step that becomes disabled is
+// removed too.
 func (z *shrinker[S]) drop(edges []uint32) ([]uint32, error) {
 	path, err := z.along(edges)
 	if err != nil {

@@ -59,7 +59,7 @@ type sinkOwner interface {
 	stepViolates(violated contract.Props, fp uint64, process int, i contract.Instance)
 }
 
-// Successor is what a collecting sink passes on.
+// Successor is the output of a collecting sink.
 type Successor[S any] struct {
 	State             *S
 	Fp                uint64 // 0 if the specification gave none with the step
@@ -72,7 +72,7 @@ type Successor[S any] struct {
 	Detail            Detail
 }
 
-// Detail is what a reader wants to know of one step and a search does not.
+// Detail holds the parts of a step that only reports need.
 type Detail struct {
 	Message string
 	Kept    bool
@@ -186,7 +186,7 @@ const (
 	BoundBits   = InFlightBit + 1
 )
 
-// Explains says that details of steps are wanted, which cost time.
+// Explains reports whether step details are needed, which cost time.
 func (k *Sink[S]) Explains() bool { return k.collect != nil && !k.Plain }
 
 // NewCollector returns a sink that passes each successor on instead of

@@ -35,7 +35,7 @@ func Fork[S any](spec Spec[S]) Spec[S] {
 	return spec
 }
 
-// FingerprintOf is how the states of a specification are told apart.
+// FingerprintOf returns the fingerprint function of a specification.
 func FingerprintOf[S any](spec Spec[S]) func(*S) uint64 {
 	if f, ok := spec.(contract.Fingerprinter[S]); ok {
 		return f.Fingerprint

@@ -8,10 +8,9 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// survey is a breadth-first search by one goroutine that shows every step to whoever
-// asked for it, and follows those that it is told to. It answers questions that Run
-// cannot stop for: what is nearest in several senses at once, or within a part of
-// the model.
+// survey is a single-threaded breadth-first search that passes every step to a callback, which selects the steps to
+// follow. It answers questions that Run cannot: several nearest states at once, or the nearest within a part of the
+// model.
 type survey[S any] struct {
 	*Walker[S]
 	seen *store.Seen

@@ -23,19 +23,18 @@ type suspects[S any] struct {
 	most  int // of keys
 }
 
-// suspectBytes is what a state takes beside its packing.
+// suspectBytes is the size of a suspect without its packed state.
 const suspectBytes = 8 + 16 + 4 + 1
 
 func (p *suspects[S]) init(bytes, mostPacked int) {
-	// Packings take some twenty bytes as a rule, and are then what ends a batch as
-	// often as their number.
+	// Packed states typically take about twenty bytes, so that either limit may end a batch.
 	p.most = max(bytes/(suspectBytes+20+16), 2*ringSize) // 16: see lookUp
 	p.keys, p.refs = make([]uint64, 0, p.most), make([]store.Ref, 0, p.most)
 	p.hints, p.known = make([]uint32, 0, p.most), make([]bool, 0, p.most)
 	p.data = make([]byte, 0, max(p.most*20, 2*ringSize*mostPacked))
 }
 
-// full says that another batch might not fit.
+// full reports that another batch might not fit.
 func (p *suspects[S]) full() bool {
 	return len(p.keys)+ringSize > p.most || cap(p.data)-len(p.data) < ringSize*p.codec.Most()
 }
@@ -75,8 +74,7 @@ type aside struct {
 	index  uint32
 }
 
-// lookUp finds out which suspects are on disk. The caller is the only one who
-// uses the tables.
+// lookUp determines which suspects are on disk. The caller has exclusive use of the tables.
 func (s *search[S]) lookUp() error {
 	total := 0
 	for _, w := range s.workers {
@@ -127,8 +125,7 @@ func (s *search[S]) lookUpRange(part, parts, about int) error {
 	return nil
 }
 
-// settle decides about all suspects, within a level: whoever has the handles
-// of all workers admits those that are new.
+// settle resolves all suspects during a level. The caller holds all workers' handles, and admits the new states.
 func (s *search[S]) settle(by *worker[S]) {
 	if err := s.lookUp(); err != nil {
 		panic(&store.Fault{Cause: err})

@@ -21,7 +21,7 @@ type symmetry struct {
 	perms  []contract.Perm // the identity first
 	moved  []uint8
 	groups []exchangeable
-	swaps  [maxMoved][maxMoved]int // what exchanges two members of one group
+	swaps  [maxMoved][maxMoved]int // the permutation that swaps two members of one group
 	rows   [][]uint16              // see row
 }
 
@@ -136,8 +136,7 @@ func (y *symmetry) index(p contract.Perm) int {
 	return k
 }
 
-// reducible is implemented by specifications of this package that can be explored
-// up to symmetry, if what they were made of can.
+// reducible is implemented by this package's specifications that support symmetry if their underlying System does.
 type reducible[S any] interface {
 	reduced() (Spec[S], error)
 }

@@ -9,11 +9,10 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// VerifySymmetry holds what a System declares of its symmetry against all states
-// of a small model, by brute force: renaming is a group action, carries initial
-// states, steps and verdicts over, and a search up to symmetry finds as many
-// states and steps as there are orbits. More states than limit are an error. It
-// returns the number of orbits.
+// VerifySymmetry tests a System's declared symmetry by brute force on all states of a small model: renaming must be
+// a group action that preserves initial states, steps and verdicts, and a search with symmetry must find exactly
+// one state for each orbit, with its steps. It returns the number of orbits, or an error if there are more than
+// limit states.
 func VerifySymmetry[R, M, G comparable](sys contract.System[R, M, G], limit int) (orbits int, err error) {
 	f := Flat(sys).(*flat[R, M, G])
 	y, err := symmetryOf(f.erased)
@@ -154,7 +153,7 @@ func (v *verification[S]) explore() error {
 	return nil
 }
 
-// state holds the images of one state against it.
+// state checks the permutations of one state.
 func (v *verification[S]) state(key string, s *S) error {
 	info := v.spec.Info()
 	var symmetric contract.Props
@@ -212,7 +211,7 @@ func sameSteps[S any](a, b []verifiedStep[S], symmetric contract.Props) bool {
 	return slices.EqualFunc(a, b, func(x, y verifiedStep[S]) bool { return order(x, y) == 0 })
 }
 
-// verifiedBy holds a search up to symmetry against what was counted.
+// verifiedBy compares a search with symmetry against the brute-force counts.
 func verifiedBy[S, T any](v *verification[S], spec Spec[T], counts bool) error {
 	opt := Options{Symmetry: true, KeepGoing: true, Exact: true}
 	for _, p := range spec.Info().Properties {

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// tuples is the half of an interned System that knows only numbers: which steps a state has and
-// what they lead to. It is shared by all workers. The dictionary fills it on misses.
+// tuples is the part of an interned System that works only on component numbers: it generates the steps of a state.
+// All workers share it. The dictionary fills it on cache misses.
 type tuples struct {
 	info      *contract.Info
 	size      int // number of processes
@@ -62,10 +62,10 @@ type fate struct {
 	becomes  [2]uint32
 	n        int
 	budget   contract.Budget
-	delta    uint64 // the hashes of what it becomes
+	delta    uint64 // the hashes of the resulting components
 }
 
-// judged are the properties that a step violates and reaches.
+// judged holds the properties that a step violates and reaches.
 type judged struct{ violated, reached contract.Props }
 
 // sum is the hash of a state: the sum of those of its parts, so that a step
@@ -91,8 +91,8 @@ func (e *tuples) sumWithoutBudgets(t *Tuple) uint64 {
 	return h
 }
 
-// frame is a state from which steps are taken, with what they all need: the sum
-// of its hashes, and the connections that are in use.
+// frame is a state being expanded, with the values that all its steps need: the sum of its hashes and the
+// connections in use.
 type frame struct {
 	t     Tuple
 	sum   uint64
@@ -127,7 +127,7 @@ type tupleWorker struct {
 	// of the state that is expanded
 	base    frame
 	now     [contract.MaxProcesses]*processEntry
-	watched [contract.MaxProcesses]uint32 // numbers of what SightWatched shows of them
+	watched [contract.MaxProcesses]uint32 // the numbers of their SightWatched outlines
 	// explains: the sink wants details. direct: it takes fingerprints as they are.
 	explains, direct bool
 	weighted         bool // a step counts once for each state of the orbit

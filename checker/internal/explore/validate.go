@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// CheckInfo refuses what the engine could not report on.
+// CheckInfo validates an Info against the engine's limits.
 func CheckInfo(info *contract.Info) error {
 	switch {
 	case len(info.Properties) > 64:
@@ -29,7 +29,7 @@ func CheckInfo(info *contract.Info) error {
 	return nil
 }
 
-// CheckSpec is CheckInfo, and refuses states that cannot be told apart.
+// CheckSpec calls CheckInfo, and rejects state types that cannot be compared.
 func CheckSpec[S any](spec Spec[S]) error {
 	if err := CheckInfo(spec.Info()); err != nil {
 		return err

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Walker takes the steps of one state after the other, for searches that have an
-// order of their own. It counts what Run counts, and belongs to one goroutine.
+// Walker expands one state at a time, for searches with their own order. It keeps the same counts as Run, and
+// belongs to one goroutine.
 type Walker[S any] struct {
 	Info     *contract.Info
 	spec     Spec[S]
@@ -157,7 +157,7 @@ func (w *Walker[S]) Recover(err *error) {
 	})
 }
 
-// tell fills a result with what was counted.
+// tell fills a result with the counts.
 func (w *Walker[S]) tell(r *report.Result, began time.Time) {
 	r.Workers, w.Within = 1, w.Sink.Within
 	w.fill(r, w.Info, began)

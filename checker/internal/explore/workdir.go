@@ -48,9 +48,8 @@ func (o *Options) newWorkDir() (*workDir, error) {
 	return d, nil
 }
 
-// places are where the directory may be, the best first: as the options or TMPDIR say, or else
-// where temporary files go. What leaves memory does not go to a /tmp that is memory, unless
-// there is no other.
+// places lists the candidate locations for the directory, best first: the options, TMPDIR, then the usual temporary
+// directories. An in-memory /tmp is the last resort.
 func places(dir, tmpdir, temp string) []string {
 	switch {
 	case dir != "":
@@ -75,8 +74,7 @@ func (d *workDir) file(format string, args ...any) (*store.SpillFile, error) {
 	return &store.SpillFile{F: f}, nil
 }
 
-// own locks a file in a directory and gives it its name only then, so that nobody
-// finds it without its lock.
+// own locks a file before giving it its final name, so that it is never visible unlocked.
 func own(dir string) (*os.File, error) {
 	name := filepath.Join(dir, ownerFile)
 	f, err := os.OpenFile(name+".new", os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
@@ -94,8 +92,8 @@ func own(dir string) (*os.File, error) {
 	return f, nil
 }
 
-// removeStale removes what runs have left that were killed. What cannot be looked
-// at or removed is somebody else's.
+// removeStale removes the directories of killed runs. It ignores those that it cannot read or remove, which belong
+// to other users.
 func (o *Options) removeStale() {
 	if !store.Locks {
 		return
@@ -181,7 +179,7 @@ func (s *search[S]) leaveDisk() {
 	}
 }
 
-// checkDisk refuses what cannot be had together.
+// checkDisk rejects incompatible options.
 func (o *Options) checkDisk() error {
 	switch {
 	case o.Mem > 0 && o.Exact:

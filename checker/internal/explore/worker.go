@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// hinted is implemented by specifications that can check less of a state if
-// they know what changed in it, by the hint given to Sink.commit.
+// hinted is implemented by specifications that check a state faster given the hint, passed to Sink.commit, of which
+// parts changed.
 type hinted[S any] interface {
 	checkChanged(s *S, hint uint32) (violated, reached contract.Props)
 }
@@ -70,10 +70,9 @@ type worker[S any] struct {
 	distinctNow, generatedNow atomic.Uint64
 }
 
-// finding is a violation: the fingerprint of the state, that of the state
-// before it if the step counts too, and how it was reached. Of several in one
-// level the least is kept, so that it does not matter who finds which first. A checkpoint
-// has it by these names.
+// finding is a violation: the state's fingerprint, its predecessor's for a step property, and its path. Of several
+// in one level the least is kept, so that the result does not depend on scheduling. Checkpoints use these field
+// names.
 type finding struct {
 	FP, Tie uint64
 	Ref     store.Ref
@@ -355,7 +354,7 @@ func (w *worker[S]) check(s *S, fp uint64, r store.Ref, hint uint32) {
 // stepViolates records properties violated by the step that is being committed.
 func (w *worker[S]) stepViolates(violated contract.Props, fp uint64, process int, i contract.Instance) {
 	if w.run.goal != nil {
-		return // a question judges no properties
+		return // a question checks no properties
 	}
 	k := w.sink
 	tie := store.Mix(uint64(i.Args)<<8^uint64(i.Action)^store.HashK1, uint64(process+1)^store.HashK2)

@@ -10,10 +10,9 @@ import (
 	"sync"
 )
 
-// A question about time is judged on finite behaviours. What is left of it after a
-// step is a question again (its progression), and there are finitely many: each is a
-// choice of sets of obligations for the rest of the behaviour. These are the states
-// of a deterministic automaton, which is built as far as behaviours need it.
+// A temporal question is evaluated on finite behaviours. After a step, the remainder is again a question (its
+// progression). There are finitely many: each is a choice between sets of obligations for the rest of the
+// behaviour. They are the states of a deterministic automaton, which is built on demand.
 
 // formula is a node of a question in negation normal form. Nodes are numbered, and
 // equal ones are one.
@@ -24,7 +23,7 @@ type formula struct {
 	text string
 }
 
-// formulaKind says what a node is. Kinds come in pairs, each the dual of the other.
+// formulaKind is the type of a node. Kinds come in dual pairs.
 type formulaKind uint8
 
 const (
@@ -40,7 +39,7 @@ const (
 	formulaRelease  // b holds up to when a does too, or to the end
 )
 
-// obligation is what must hold of the next state: strong, if there must be one.
+// obligation is a condition on the next state. A strong one also requires that a next state exists.
 type obligation struct {
 	node   int
 	strong bool
@@ -106,7 +105,7 @@ func (m *Automaton) Build(p *Phrase, negated bool, atom func(*Phrase) int) int {
 		panic(&PredicateError{errors.New("the question is too large")})
 	}
 	sub := func(i int) int { return m.Build(p.Parts[i], negated, atom) }
-	// The cases below say what a phrase is. Its negation has the dual of each node.
+	// The cases below translate a phrase. Its negation uses the dual of each node.
 	join := func(f formula) int {
 		if negated {
 			f.kind ^= 1
@@ -192,8 +191,8 @@ func (m *Automaton) must(node int, strong bool) choice {
 	return choice{1 << i}
 }
 
-// expand is what must hold of the rest of a behaviour for a node to hold now. The
-// caller clears memo where atoms change.
+// expand returns the obligations on the rest of a behaviour for a node to hold now. The caller clears memo when
+// atoms change.
 func (m *Automaton) expand(node int, atoms uint64) choice {
 	c, ok := m.memo[node]
 	if !ok {
@@ -316,15 +315,14 @@ func (m *Automaton) Step(q uint32, atoms uint64) uint32 {
 	return to
 }
 
-// Accepts says whether a behaviour that ends in q answers the question.
+// Accepts reports whether a behaviour that ends in q answers the question.
 func (m *Automaton) Accepts(q uint32) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return slices.ContainsFunc(m.states[q], func(set uint64) bool { return set&m.strong == 0 })
 }
 
-// Waits tells what a behaviour that ends in q still needs, in the way that needs
-// least.
+// Waits returns the smallest set of pending obligations in q.
 func (m *Automaton) Waits(q uint32) []string {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -332,8 +330,7 @@ func (m *Automaton) Waits(q uint32) []string {
 	if len(m.states[q]) == 0 {
 		return nil
 	}
-	// Of several such ways that which has come furthest: what comes later in a
-	// sequence was built before.
+	// Among equal sets, prefer the most advanced. Later parts of a sequence were built first.
 	latest := func(set uint64) (node int) {
 		for rest := set & m.strong; rest != 0; rest &= rest - 1 {
 			node = max(node, m.oblige[bits.TrailingZeros64(rest)].node)

@@ -1,3 +1,3 @@
-// Package formula reads questions about behaviours, as "P then Q while R", and makes automata
-// of them. What P is, it does not know.
+// Package formula parses questions about behaviours, such as "P then Q while R", and compiles them to automata. It
+// treats the predicates as opaque.
 package formula

@@ -2,8 +2,8 @@ package formula
 
 import "fmt"
 
-// PredicateError is a predicate that has no value in some state: a mistake of who
-// asks, and not of the model.
+// PredicateError reports a predicate that fails to evaluate in some state. It is an error in the question, not in
+// the model.
 type PredicateError struct{ Cause error }
 
 func (e *PredicateError) Error() string { return fmt.Sprintf("predicate: %v", e.Cause) }

@@ -18,7 +18,7 @@ import (
 //	unary     = ( "eventually" | "always" | "never" | "next" | "finally" | "not" | "!" ) unary
 //	          | "(" question ")" | predicate
 //
-// Whatever has no word about time in it is a predicate of expr-lang, as a whole.
+// Text without a temporal operator is a single expr-lang predicate.
 
 // timeWords are the words that make a question one about time.
 var timeWords = []string{"then", "while", "until", "before", "since", "eventually", "always", "never", "next", "finally"}
@@ -48,7 +48,7 @@ type token struct {
 	at, end int
 	text    string
 	word    bool
-	depth   int // of brackets around it; a bracket has that of what is outside
+	depth   int // the number of enclosing brackets; a bracket itself has the outer depth
 	time    bool
 }
 
@@ -138,12 +138,11 @@ func scan(text string) ([]token, error) {
 // maxNesting bounds brackets and prefixes within each other.
 const maxNesting = 200
 
-// Phrase is a question as it is written: an operator and what it joins, or, if it has
-// no operator, a predicate.
+// Phrase is a parsed question: an operator with its operands, or a predicate.
 type Phrase struct {
 	Op      string // "", a word about time, "and", "or", "not"
 	Parts   []*Phrase
-	Holding []*Phrase // of "then": what holds before part i; nil where nothing need
+	Holding []*Phrase // for "then": the condition before part i, or nil
 	At      int
 	Text    string
 }

@@ -39,7 +39,7 @@ func (s *Synonyms) replace(node ast.Node) {
 	}
 }
 
-// Tell says what was replaced, since the answer has the other names. To nil it says nothing.
+// Tell lists the replaced names, since the answer uses the new ones. w may be nil.
 func (s *Synonyms) Tell(w io.Writer) {
 	if w == nil {
 		return

@@ -76,7 +76,7 @@ func putBits(p []byte, at int, v uint64) {
 	}
 }
 
-// decodePage appends the keys of a page. It says what is wrong with a damaged one.
+// decodePage appends the keys of a page, or describes its damage.
 func decodePage(p []byte, keys []uint64) (_ []uint64, damage string) {
 	if sum := binary.LittleEndian.Uint32(p[12:]); sum != pageSum(p) {
 		return keys, "checksum does not match"

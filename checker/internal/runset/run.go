@@ -31,7 +31,7 @@ type Run struct {
 	Checksum uint32 `json:"checksum"` // of its index, which has those of its pages below it
 }
 
-// CorruptError says that a file is not what was written.
+// CorruptError reports a damaged file.
 type CorruptError struct {
 	File   string
 	Page   int // -1: the index
@@ -45,7 +45,7 @@ func (e *CorruptError) Error() string {
 	return fmt.Sprintf("%s is damaged: page %d at byte %d: %s", e.File, e.Page, e.Page*pageSize, e.Damage)
 }
 
-// file is what a set needs of an open file; tests put failures in between.
+// file is the interface of an open file; tests use it to inject failures.
 type file interface {
 	io.Writer
 	io.ReaderAt
@@ -127,7 +127,7 @@ func (w *runWriter) finish() (*run, error) {
 	}}, nil
 }
 
-// openRun reads the index of a run, and holds it against the manifest.
+// openRun reads the index of a run and validates it against the manifest.
 func openRun(dir string, want Run) (*run, error) {
 	path := filepath.Join(dir, want.File)
 	f, err := os.Open(path)

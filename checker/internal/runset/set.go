@@ -108,8 +108,8 @@ func (s *Set) open(runs []Run) error {
 
 func fileName(number int) string { return fmt.Sprintf("run-%06d", number) }
 
-// Add adds keys, which come in order. After an error the set has what it had, and a
-// filter that lets more keys pass.
+// Add adds keys in ascending order. After an error the set is unchanged, but its filter may have more false
+// positives.
 func (s *Set) Add(keys iter.Seq[uint64]) error {
 	r, err := s.write(func(w *runWriter) error {
 		for key := range keys {
@@ -134,7 +134,7 @@ func (s *Set) Add(keys iter.Seq[uint64]) error {
 	return nil
 }
 
-// write makes a run of what fill adds to it, or leaves no file.
+// write creates a run from the keys that fill adds. On failure it leaves no file.
 func (s *Set) write(fill func(*runWriter) error) (*run, error) {
 	path := filepath.Join(s.dir, fileName(s.next))
 	f, err := s.opt.create(path)
@@ -216,10 +216,10 @@ func (h *mergeHeap) Pop() any {
 	return last
 }
 
-// MayContain says that a key may be in the set; false is certain.
+// MayContain reports whether a key may be in the set. A false result is certain.
 func (s *Set) MayContain(key uint64) bool { return s.filter.has(key) }
 
-// Touch loads what MayContain will look at, so that several cache misses overlap.
+// Touch prefetches the memory that MayContain reads, so that cache misses overlap.
 func (s *Set) Touch(key uint64) uint64 { return s.filter.line(key)[0] }
 
 // Lookup sets found[i] for each keys[i] that is in the set. keys is sorted.

@@ -6,8 +6,8 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Grid is a walk on a square: right or up, from the origin. Its counts can be
-// told from its side. A test makes a specification of it by two methods.
+// Grid is a walk on a square, right or up from the origin. Its counts follow from its side length. A test adds two
+// methods to make it a specification.
 type Grid struct {
 	Side       uint32
 	Bound      uint32 // steps beyond it are not explored; 0: none
@@ -30,7 +30,7 @@ func (g *Grid) Info() *contract.Info {
 	}
 }
 
-// gridSink is what of a checker's sink a grid needs.
+// gridSink is the part of a checker's sink that a grid uses.
 type gridSink interface {
 	Slot() *GridState
 	Commit(process int, i contract.Instance, violated, reached contract.Props)

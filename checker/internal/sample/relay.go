@@ -182,7 +182,7 @@ func (y *Relay) Observe(g *RelayG, v *contract.View[RelayR]) contract.Props {
 	g.Highest[a.ID] = max(g.Highest[a.ID], a.Seq)
 	if a.Seq == v.Old.Seq {
 		if a.Waiting == v.Old.Waiting {
-			return relayAnswersBounded // a pong that nobody waited for
+			return relayAnswersBounded // an unexpected pong
 		}
 		return 0
 	}

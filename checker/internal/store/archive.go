@@ -21,9 +21,8 @@ const (
 
 func exactSlot(key, place uint64) uint64 { return key<<placeBits | place }
 
-// Archive has the packed states of an exact search, in pages that do not move, so
-// that all workers can read states that a slot of the table has told them of.
-// Each page is filled by one worker.
+// Archive holds the packed states of an exact search. Its pages never move, so all workers can read any state that
+// a table slot points to. Each page is filled by one worker.
 type Archive struct {
 	mu    sync.Mutex
 	dir   [1 << (placeBits - PageShift - 10)]*[1 << 10]*StatePage

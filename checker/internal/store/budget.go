@@ -2,8 +2,8 @@ package store
 
 import "fmt"
 
-// Budget is how a search within a given memory shares it out. What the model's own
-// memos take is not part of it, since nobody can know it before.
+// Budget divides a search's memory limit among its parts. It excludes the model's caches, whose size is not known
+// in advance.
 type Budget struct {
 	Slots    int // of each of the two tables
 	Filter   int // words
@@ -11,9 +11,8 @@ type Budget struct {
 	Suspects int // bytes of states put aside, for each worker
 }
 
-// The shares, in hundredths. The filter has the most to say: a state that it takes
-// for known by mistake has to be looked up on disk. With a quarter of the memory
-// that a search would take, it has some ten bits for each state.
+// The shares, in percent. The filter matters most, since each false positive costs a lookup on disk. With a quarter
+// of the memory that a search would need, it has about ten bits per state.
 const (
 	tablesShare   = 45
 	filterShare   = 30

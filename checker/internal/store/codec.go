@@ -7,14 +7,12 @@ import (
 	"unsafe"
 )
 
-// Codec packs states into bytes: what differs from another state, which is none
-// (all zero) or the one packed before. States that are found one after the other
-// have most of their bytes in common.
+// Codec packs a state as its difference from another: the zero state, or the one packed before. Consecutively found
+// states share most of their bytes.
 //
-// For each eight words of a state there is a byte that says which of them differ.
-// Then each of those has a byte that says which of its bytes differ, and the
-// exclusive or of these. No packing of a state is the beginning of another, so
-// packings can be compared, and read, without their lengths.
+// For each eight words of a state, one byte marks the words that differ. Each such word then has one byte that
+// marks its differing bytes, followed by their exclusive or. The encoding is prefix-free, so packed states can be
+// compared and read without their lengths.
 type Codec[S any] struct{}
 
 // Most is the length of the longest packing.

@@ -8,9 +8,8 @@ import (
 	"unsafe"
 )
 
-// Shares of a table that may be used, in hundredths. A fuller one is slower, since
-// an absent key is then looked for over several cache lines. Where memory is what
-// is short, in large tables and those that spill, to save it is worth that.
+// Maximum load factors, in percent. A fuller table is slower, since a search for an absent key spans several cache
+// lines. Large tables and tables that spill accept that to save memory.
 const (
 	fullShare    = 65
 	crowdedShare = 80
@@ -158,9 +157,8 @@ func leastAt(i, n int) uint64 {
 	return least
 }
 
-// moveUp moves the keys between first and end to their places, if these are between
-// low and high, where nobody else writes. It returns the keys that have no place
-// there.
+// moveUp moves the keys between first and end to their slots, if those are between low and high, where no other
+// worker writes. It returns the remaining keys.
 func (t *Table) moveUp(first, end, low, high int) (rest []entry) {
 	slots := t.Slots
 	places := slots[:high]
@@ -188,8 +186,8 @@ func (t *Table) moveUp(first, end, low, high int) (rest []entry) {
 	return rest
 }
 
-// Share has helpers work on what is between from and to, in parts of a size. Whoever has
-// the handles of all workers has their cores too.
+// Share processes the range from from to to in parallel, in parts of the given size. The caller holds all workers'
+// handles, so their cores are idle.
 func (t *Table) Share(from, to, size int, work func(first, end int)) {
 	var next atomic.Int64
 	next.Store(int64(from))

@@ -82,9 +82,8 @@ func TagOf(b []byte) uint32 {
 	return uint32(Mix(h^0x4b33a62ed433d4a3, 0x4d5a2da51de1aa47) >> 16)
 }
 
-// HashBytes hashes the content of one component, whatever its size. The seed is
-// mixed before it meets the content: small seeds would cancel against small
-// numbers in it.
+// HashBytes hashes a component of any size. The seed is mixed first, since small seeds would cancel against small
+// numbers in the content.
 func HashBytes(b []byte, seed uint64) uint64 {
 	h := Mix(seed^HashK0, HashK3)
 	n := uint64(len(b))

@@ -4,8 +4,7 @@ package store
 
 import "os"
 
-// Locks says that locks tell whether a process lives. Without them nothing that was
-// left is removed.
+// Locks reports whether file locks can detect a live process. Without them, stale directories are not removed.
 const Locks = false
 
 func TryLock(*os.File) bool { return true }

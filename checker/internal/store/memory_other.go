@@ -11,7 +11,7 @@ func FreeWords([]uint64) {}
 // Region is an array of words that grows by moving.
 type Region struct{ words []uint64 }
 
-// Extend makes the region n words long. What it held stays, what is new is 0.
+// Extend grows the region to n words. It keeps the contents and zeroes the new words.
 func (r *Region) Extend(n int) ([]uint64, error) {
 	if n > cap(r.words) {
 		words := make([]uint64, n)

@@ -58,7 +58,7 @@ var limited = sync.OnceValue(func() bool {
 	return syscall.Getrlimit(syscall.RLIMIT_AS, &l) == nil && l.Cur < 64*reserveBytes
 })
 
-// Extend makes the region n words long. What it held stays, what is new is 0.
+// Extend grows the region to n words. It keeps the contents and zeroes the new words.
 func (r *Region) Extend(n int) ([]uint64, error) {
 	page := os.Getpagesize()
 	need := (n*8 + page - 1) / page * page
@@ -78,7 +78,7 @@ func (r *Region) Extend(n int) ([]uint64, error) {
 	return wordsOfBytes(r.reserved[:n*8]), nil
 }
 
-// reserve finds a range for at least need bytes, and moves what there is to it.
+// reserve maps a range of at least need bytes and moves the contents to it.
 func (r *Region) reserve(need int) error {
 	size := max(reserveBytes, need)
 	if limited() {

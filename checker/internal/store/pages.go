@@ -14,8 +14,8 @@ const (
 	maxIDs   = pageLen*maxPages - 1
 )
 
-// Pages is an array that grows without moving: who knows an id may read its
-// entry without a lock, since the entry was written before the id was passed on.
+// Pages is an array that grows without moving. An entry can be read without a lock, since it is written before its
+// id is published.
 type Pages[T any] struct {
 	page [maxPages]*[pageLen]T
 }

@@ -30,8 +30,8 @@ const (
 	logPage  = 1 << 16 // bytes
 	logBlock = 256     // refs; a block can be read without those before it
 
-	// A ref begins with a byte: how far its parent is from the one before, in the
-	// low bits, and its edge. The last value of each says that a varint follows.
+	// A ref starts with a byte that holds its edge and, in the low bits, the distance from the previous ref's
+	// parent. The maximum value of each means that a varint follows.
 	stepBits    = 3
 	farStep     = 1<<stepBits - 1
 	farEdge     = 1<<(8-stepBits) - 1

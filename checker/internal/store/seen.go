@@ -24,8 +24,8 @@ func (s *Seen) bytes() uint64 { return uint64(len(s.slots)+len(s.Values)) * 8 }
 // Touch loads the places of fps, so that the cache misses of several overlap.
 func (s *Seen) Touch(fp uint64) uint64 { return s.slots[fp*Spread>>s.shift] }
 
-// Add inserts fp, which is not 0, and says where it is and whether it is new.
-// Places hold until the next add.
+// Add inserts fp, which must not be 0, and returns its slot and whether it is new. Slots are valid until the next
+// Add.
 func (s *Seen) Add(fp uint64) (place int, fresh bool) {
 	if s.N >= len(s.slots)*6/10 {
 		s.grow()

@@ -10,19 +10,16 @@ import (
 // Table is the set of fingerprints seen: open addressing over an array outside
 // the heap, inserted into by compare-and-swap.
 //
-// A slot holds not the fingerprint but its key, scramble(fp), from which it could
-// be had back. The place of a key is its share of the array: key/2^64 of the way
-// from left to right. So keys lie in ascending order but for collisions, whatever
-// the size of the array, which need be no power of two and can grow in place
-// (grow.go).
+// A slot holds the fingerprint's key, scramble(fp), which is invertible. A key's home slot is at the fraction
+// key/2^64 of the array. Keys are therefore in ascending order, except for collisions, at any array size. The size
+// need not be a power of two, and the array can grow in place (grow.go).
 //
 // A wide table has a tag beside each key, 32 more bits of the fingerprint. Equal keys with different
 // tags are different entries.
 //
-// It may grow while workers insert. Each worker inserts in batches, and holds
-// the lock of its own handle meanwhile, which nobody else wants except who
-// grows the table: that one takes all of them. A worker never inserts more than
-// the quota it has claimed from the table, so no schedule can overfill it.
+// The table may grow while workers insert. Each worker inserts in batches while holding the lock of its own handle,
+// which is uncontended except when a worker takes all handles to grow the table. A worker never inserts more than
+// the quota that it has claimed, so no schedule can overfill the table.
 type Table struct {
 	Slots []uint64
 	Tags  []uint32 // nil unless the table is wide
@@ -147,7 +144,7 @@ func (t *Table) Leave(h *Handle, fresh uint64) {
 	h.mu.Unlock()
 }
 
-// Add inserts a key, and says whether it is new.
+// Add inserts a key and reports whether it is new.
 func (t *Table) Add(key uint64) bool {
 	slots := t.Slots
 	for i := Home(key, len(slots)); ; {
@@ -192,7 +189,7 @@ func (t *Table) AddWide(key uint64, tag uint32) bool {
 	}
 }
 
-// claim takes a block of free slots, and makes the table larger when none is left.
+// claim takes a block of free slots, and grows the table if none is left.
 func (t *Table) claim(h *Handle) int {
 	for {
 		c := t.Claimed.Load()
@@ -206,7 +203,7 @@ func (t *Table) claim(h *Handle) int {
 
 func (t *Table) enlarge(h *Handle) {
 	t.Alone(func() {
-		for t.Claimed.Load()+quotaBlock > t.limit.Load() { // nobody else was first
+		for t.Claimed.Load()+quotaBlock > t.limit.Load() { // unless another worker has grown it meanwhile
 			if t.Spill != nil {
 				t.Spill(h)
 			} else {

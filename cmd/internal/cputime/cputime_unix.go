@@ -1,6 +1,6 @@
 //go:build unix
 
-// Package cputime says what this process has used of processors.
+// Package cputime reports the CPU time of this process.
 package cputime
 
 import (
@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Used is the time of all threads, in the system too; 0 if the system does not say.
+// Used returns the user and system time of all threads, or 0 if unavailable.
 func Used() time.Duration {
 	var u syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) != nil {

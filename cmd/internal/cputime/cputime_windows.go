@@ -1,4 +1,4 @@
-// Package cputime says what this process has used of processors.
+// Package cputime reports the CPU time of this process.
 package cputime
 
 import (
@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Used is the time of all threads, in the system too; 0 if the system does not say.
+// Used returns the user and system time of all threads, or 0 if unavailable.
 func Used() time.Duration {
 	var created, ended, kernel, user syscall.Filetime
 	self, err := syscall.GetCurrentProcess()

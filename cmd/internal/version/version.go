@@ -1,4 +1,4 @@
-// Package version says which build a program is.
+// Package version reports the build version of a program.
 package version
 
 import (

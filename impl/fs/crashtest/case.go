@@ -8,8 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// Case is something that is done on a disk. S is what is known of the outcome: what may
-// be found after a crash.
+// Case is a sequence of disk operations. S describes the states that are allowed after a crash.
 //
 // A function that finds something wrong returns an error, or fails its testing.TB, which
 // is not that of the test. They must do the same whenever they are called.
@@ -17,19 +16,19 @@ type Case[S any] struct {
 	Name string
 	// Before prepares an empty disk. All of it is durable before Do begins.
 	Before func(t testing.TB, d *fs.Double) (S, error)
-	// Do does what the case is about, and returns what may be found from now on: also
-	// beside an error, which says that it could not go on.
+	// Do performs the operations and returns the states allowed from now on. The result is also valid with an
+	// error, which means that it could not continue.
 	Do func(t testing.TB, d *fs.Double, s S) (S, error)
-	// Recover is a new process. It is an error if what it finds is not what s allows. It
-	// returns what will be found from now on: that, and nothing else.
+	// Recover acts as a new process. It returns an error if s does not allow the state that it finds. Otherwise it
+	// returns that state as the only one allowed from now on.
 	Recover func(t testing.TB, d *fs.Double, s S) (S, error)
-	// Live, if it is there, uses what was recovered.
+	// Live, if not nil, uses the recovered state.
 	Live func(t testing.TB, d *fs.Double, s S) error
-	// Key tells what s allows. Two that allow the same have one key.
+	// Key identifies the states that s allows: equivalent values have the same key.
 	Key func(s S) string
 }
 
-// try calls f with a testing.TB of its own. What f fails, and a panic, is its error.
+// try calls f with its own testing.TB, and returns a test failure or panic as an error.
 func try(t testing.TB, f func(testing.TB) error) (err error) {
 	p := &probe{TB: t}
 	defer func() {

@@ -19,11 +19,10 @@ var faults = []struct {
 	{fs.DiskFull, "ENOSPC", fs.ErrNoSpace}, {fs.ReadOnly, "EROFS", fs.ErrReadOnly},
 }
 
-// Failures makes each operation and each read fail, of Do and of the start after it, in
-// every way: an I/O error, one in the middle of a write, a full disk, a disk that is
-// read-only from then on. Whatever fails must be an error that names the operation and
-// the file. The next process must find what it may, on the disk as it was left and on
-// what the loss of power can make of that. It returns how many failures there were.
+// Failures fails each operation and read of Do and of the following start in every way: an I/O error, a partial
+// write, a full disk, and a disk that turns read-only. Each failure must give an error that names the operation and
+// the file. The next process must find an allowed state, with and without a power loss. It returns the number of
+// failures injected.
 func Failures[S any](t *testing.T, cases []Case[S]) (total int) {
 	t.Helper()
 	disks := 0
@@ -112,12 +111,12 @@ func (f *failures[S]) fail(d *fs.Double, k int, fault fs.Fault, do func() error,
 	return true, named(err, want, hit.Kind.String(), hit.Path)
 }
 
-// named wants an error that says what failed, and of which file.
+// named checks that an error names the failed operation and its file.
 func named(err, want error, kind, path string) error {
 	switch {
 	case strings.HasPrefix(err.Error(), "panic:"):
 		return err
-	// What fails a testing.TB is text only.
+	// A testing.TB failure has only text.
 	case !errors.Is(err, want) && !strings.Contains(err.Error(), want.Error()):
 		return fmt.Errorf("error is not that of %s %s: %w", kind, path, err)
 	case !strings.Contains(err.Error(), kind) || !strings.Contains(err.Error(), path):
@@ -126,8 +125,7 @@ func named(err, want error, kind, path string) error {
 	return nil
 }
 
-// next starts a process on a disk that works again, and on what a loss of power leaves
-// of it.
+// next starts a process on the repaired disk, with and without a power loss.
 func (f *failures[S]) next(d *fs.Double, known S, what string) error {
 	h := &how{what: what}
 	d.Restart()
@@ -180,7 +178,7 @@ func (f *failures[S]) reads() error {
 	return nil
 }
 
-// failRead makes read n fail, and says later of which file it was.
+// failRead makes read n fail. The result receives the name of its file.
 func (f *failures[S]) failRead(d *fs.Double, n int) *string {
 	file := new(string)
 	d.FailRead(func(at int, name string) fs.Fault {

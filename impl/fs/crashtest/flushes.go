@@ -21,7 +21,7 @@ type site struct {
 	id string
 }
 
-// is says whether an operation, which is being done, is the flush of the site.
+// is reports whether the current operation is the site's flush.
 func (s *site) is(op fs.Op) bool {
 	return (op.Kind == fs.OpSync || op.Kind == fs.OpSyncDir) && here(op).id == s.id
 }
@@ -57,11 +57,10 @@ func here(op fs.Op) site {
 	}
 }
 
-// Flushes leaves out each flush of the cases in turn, by its place and its caller, and
-// sweeps again: something must be wrong then. unneeded are those that nothing is wrong
-// without, by name, each with the reason; one that does not occur fails the test too. A
-// name is what is logged; where a function has several of one name, they have #1, #2 and
-// so on behind it.
+// Flushes omits each flush of the cases in turn, identified by its location and caller, and requires the sweep to
+// fail. unneeded maps the names of flushes that may be omitted to the reason; an entry that does not occur also
+// fails the test. Names are as logged; several flushes with one name in a function get the suffixes #1, #2 and so
+// on.
 func Flushes[S any](t testing.TB, cases []Case[S], unneeded map[string]string) {
 	t.Helper()
 	sites := map[string]site{}
@@ -107,8 +106,7 @@ func Flushes[S any](t testing.TB, cases []Case[S], unneeded map[string]string) {
 	t.Logf("TOTAL %d flushes by place and caller: %d noticed when left out, %d not, %d that are not needed", len(sites), len(sites)-missed-len(used), missed, len(used))
 }
 
-// without sweeps cases until one notices that a flush is left out, and returns its name
-// and what was wrong.
+// without sweeps cases until one detects an omitted flush, and returns its name and the failure.
 func without[S any](t testing.TB, cases []Case[S], try []int, left *site) (string, error) {
 	for _, i := range try {
 		s := sweep[S]{t: t, c: &cases[i], left: left}

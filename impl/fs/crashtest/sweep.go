@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// Result says how much was tried.
+// Result counts the cases tried.
 type Result struct {
 	// Points are the operations of Do that were crashed.
 	Points int

@@ -16,10 +16,10 @@ const (
 	atomUnfinished        // a leader has a record that is not committed, or still to write
 	atomFinished          // none has
 	atomCaughtUp          // everybody up follows one leader, with its whole log and high watermark
-	atomLed               // somebody leads
-	atomUnled             // nobody leads
-	atomStale             // somebody leads whom a majority cannot follow
-	atomNoStale           // nobody does
+	atomLed               // there is a leader
+	atomUnled             // there is no leader
+	atomStale             // there is a leader that a majority cannot follow
+	atomNoStale           // there is no such leader
 	atomAsking            // First asks for pre-votes
 	atomBusy              // the timer of First waits: it hears its leader, has yet to ask, or has won
 	atomReading           // a leader has a read under way

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// LiveProperties are what live models may claim, but for those of each replica,
-// which Liveness adds under the name NotProspectiveForEver.
+// LiveProperties lists the properties that live models may claim. Liveness adds those for each replica under the
+// name NotProspectiveForEver.
 var LiveProperties = []contract.LivenessProperty{
 	{
 		Name: "LeaderElectedAndStays", Form: contract.EventuallyAlways, Q: atom(atomSettled),
@@ -105,7 +105,7 @@ func stepsOfReplica(i kraft.ID, actions ...kraft.ActionID) contract.StepSet {
 	return s
 }
 
-// finally is what is assumed in the end.
+// finally returns the assumptions about the suffix.
 func (m *LiveModel) finally() contract.Finally {
 	f := contract.Finally{From: atom(atomEarly), Always: atom(atomSound), FromEnds: true}
 	f.Never = []contract.StepSet{
@@ -139,8 +139,7 @@ func (m *LiveModel) finally() contract.Finally {
 	return f
 }
 
-// fairness: what a replica may go on to do, it does, and so does each exchange with
-// each other one.
+// fairness makes each action of a replica fair, and each exchange with each other replica.
 func (m *LiveModel) fairness(id kraft.ID) []contract.Fairness {
 	var list []contract.Fairness
 	add := func(name string, s contract.StepSet) {
@@ -194,7 +193,7 @@ func (m *LiveModel) fairness(id kraft.ID) []contract.Fairness {
 	return list
 }
 
-// assumes says in words what is assumed.
+// assumes describes the assumptions.
 func (m *LiveModel) assumes() string {
 	end := "in the end "
 	if m.Dynamic() {

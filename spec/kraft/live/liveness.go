@@ -10,11 +10,10 @@ import (
 //
 // # How a finite model says something of endless elections
 //
-// Epochs have no limit, and every election raises one, so no finite model has all
-// behaviours, and in one that merely ends at some epoch a leader is elected, or is
-// not, because of the bound. What is true of Kafka is true under assumptions anyhow:
-// somebody's election timer fires first, is first again and again, and nothing is lost
-// from some time on. These assumptions make the model finite:
+// Epochs are unbounded and every election raises one, so no finite model has all behaviours. If a model merely
+// stops at some epoch, the bound decides whether a leader is elected. Kafka's liveness needs assumptions anyway:
+// one replica's election timer keeps firing first, and eventually no message is lost. These assumptions make the
+// model finite:
 //
 //   - Until some state, anything may happen that the model offers: any replica
 //     stands in epochs up to Prefix, messages are lost, replicas crash, leaders resign or
@@ -32,43 +31,39 @@ import (
 //     ElectionsEnd. If the model has too little room for that claim, the run is refused
 //     ([liveness.LimitError]) and proves nothing.
 //
-// Where the suffix begins is not said, so it begins wherever it may. That one replica is
-// First is no loss: replicas are alike, and who crashes, leads or falls behind before
-// that is open. What it does leave out: behaviours in which more than Prefix epochs pass
-// before the faults stop, and those in which whose timer is first changes for ever.
+// The suffix may begin at any state. Fixing one replica as First loses nothing, since replicas are symmetric and
+// any of them may crash, lead or fall behind earlier. The model omits behaviours in which more than Prefix epochs
+// pass before the faults stop, and those in which the replica with the first timer changes forever.
 //
 // Exchanges happen at once (Immediate), so nothing is in flight between steps, and
 // writes are flushed at once unless the model says otherwise.
 type LiveModel struct {
 	kraft.Model
-	// Prefix is the highest epoch in which anybody may stand; Stand has who, if not
-	// all.
+	// Prefix is the highest epoch in which any replica may be a candidate. Stand restricts the candidates, if set.
 	Prefix kraft.Epoch
-	// First is who stands in the end, and before in any epoch.
+	// First is the only candidate in the suffix. It may also be a candidate in any earlier epoch.
 	First kraft.ID
-	// CutOff: in the end a majority is down for good, and nobody else is assumed
-	// to be able to win.
+	// CutOff means that a majority is eventually down forever, and no other replica is assumed to be able to win.
 	CutOff bool
 	// LostRequests is how many requests are lost before the faults stop (lost.go).
 	LostRequests uint8
 	// Claims names the properties of LiveProperties that the model is for.
 	Claims []string
-	// Pin is what the clean model must give: states, those in which the assumptions
-	// may hold, and fair components.
+	// Pin holds the expected counts of the unmutated model: states, states in the suffix, and fair components.
 	Pin LivePin
 }
 
 // LivePin is the pinned result of a live model.
 type LivePin = module.LivePin
 
-// LiveReplica is a replica, and what its timers depend on.
+// LiveReplica is a replica with the state that its timers depend on.
 type LiveReplica struct {
 	kraft.Replica
-	// Asked are those whom a nominee has asked since it became one, and whom a
-	// resigned leader has told. Nobody is asked or told twice: in Kafka too, a voter that
-	// has answered is not (unrecordedVoters, unackedVoters).
+	// Asked holds the voters that a candidate has asked since its candidacy began, or that a resigned leader has
+	// notified. Each gets one request, as in Kafka for a voter that has responded (unrecordedVoters,
+	// unackedVoters).
 	Asked kraft.Set
-	// Awaited are those to whom a request was lost that has not timed out.
+	// Awaited holds the recipients of lost requests that have not timed out.
 	Awaited kraft.Set
 	// resets follows from Replica: see probeTimer.
 	resets [3]bool
@@ -76,8 +71,7 @@ type LiveReplica struct {
 	spare [3]uint8
 }
 
-// LiveSystem is a live model as the checker explores it. There is no history: no
-// safety property is judged.
+// LiveSystem is a live model for the checker. It has no history and checks no safety property.
 type LiveSystem struct {
 	live  *LiveModel
 	inner *kraft.System
@@ -134,7 +128,7 @@ func (s *LiveSystem) try(r *LiveReplica, m *kraft.Msg, a kraft.ActionID, args kr
 	}
 }
 
-// pass lists what the inner model listed.
+// pass emits the steps of the inner model.
 func (s *LiveSystem) pass(r *LiveReplica, a kraft.ActionID, args kraft.Args, out *liveSteps) {
 	for i := range s.list.List {
 		from := &s.list.List[i]
@@ -211,7 +205,7 @@ func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
 	s.requests(r, out)
 }
 
-// requests lists what r may send.
+// requests emits the requests that r may send.
 func (s *LiveSystem) requests(r *LiveReplica, out *liveSteps) {
 	for i := range s.live.Size() {
 		dst := kraft.ID(i + 1)
@@ -220,8 +214,8 @@ func (s *LiveSystem) requests(r *LiveReplica, out *liveSteps) {
 			s.try(r, nil, kraft.ActionSendEndQuorumEpoch, kraft.Args{Dst: dst}, out)
 		}
 		s.try(r, nil, kraft.ActionSendBeginQuorumEpoch, kraft.Args{Dst: dst}, out)
-		// A voter that follows asks its leader, one that does not waits to be told; an
-		// observer asks whom it knows.
+		// A following voter fetches from its leader, and any other voter waits to be notified. An observer fetches
+		// from any known replica.
 		if r.Fetching.Snapshot.End > 0 && dst == r.Election.Leader {
 			s.try(r, nil, kraft.ActionSendFetchSnapshot, kraft.Args{Dst: dst}, out)
 		} else if r.Role == kraft.Follower || s.live.Bootstrap || !s.inner.Ctx.IsVoter(&r.Replica) {

@@ -7,10 +7,9 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// A request that is lost is not one that was never sent, since its sender remembers it: a
-// nominee does not ask that voter again, and nobody sends on that connection until the request
-// has timed out (RequestManager). To send one that is lost is a Drop of the sender, and its
-// timeout a CloseConnection.
+// A lost request differs from one that was never sent, because its sender remembers it: a candidate does not ask
+// that voter again, and the connection is blocked until the request times out (RequestManager). Sending a lost
+// request is a Drop step of the sender, and its timeout a CloseConnection step.
 
 // budgetLost follows the budgets of package kraft.
 const budgetLost contract.Budget = contract.MaxBudgets - 1

@@ -16,8 +16,7 @@ type LivenessMutation struct {
 	Stem, Cycle int
 }
 
-// LivenessMutations are all of them. What is known of others, and why they are not
-// here, stands in docs/liveness.md.
+// LivenessMutations lists all liveness mutations. docs/liveness.md explains why other known bugs are omitted.
 var LivenessMutations = []LivenessMutation{
 	{
 		Mutation: kraft.Mutation{

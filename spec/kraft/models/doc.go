@@ -1,3 +1,3 @@
-// Package models has the boxes in which KRaft is explored to the end, what each must give
-// (pins.go), and the bugs that are put back (mutations.go).
+// Package models has the bounded models of KRaft, their expected counts (pins.go), and the mutations
+// (mutations.go).
 package models

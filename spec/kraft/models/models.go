@@ -10,7 +10,7 @@ import (
 // Models are all models.
 var Models = slices.Concat(fixedModels, membershipModels, upgradeModels, pipelineModels, pairModels())
 
-// fixedModels are those in which the voter set is what it is.
+// fixedModels lists the models with a static voter set.
 var fixedModels = []kraft.Model{
 	{
 		Name: "single", Why: "a quorum of one: it elects itself, commits what it has flushed, restarts, reads, resigns",

@@ -206,7 +206,7 @@ var logMutations = []kraft.Mutation{
 		Source: "reference: a truncation is an operation to be flushed too",
 		Story:  "B truncates, appends the leader's records, and loses power: batches of the old tail stand behind new ones, and nothing tells them apart.",
 		Override: func(r *kraft.Rules) {
-			// Whatever stands in the log is on disk; that more stands there is not asked.
+			// The log must be on disk, but the disk may also hold a stale tail.
 			r.MayAcknowledge = func(r *kraft.Replica) bool { return r.FlushedEnd() == r.Log.End() }
 			r.MayAppend = func(*kraft.Replica) bool { return true }
 		},

@@ -78,7 +78,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		}
 	},
 	"FetchesGrounded": func(d contract.Dice, s *ProofState) {
-		// A fetch that claims a record which nobody has there.
+		// A fetch that claims a record that no replica has at that offset.
 		r := s.leader(d)
 		if r == nil || r.Log.End() == 0 {
 			return

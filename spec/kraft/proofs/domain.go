@@ -104,7 +104,7 @@ func (p *proofDomain) Construct(d contract.Dice, s *ProofState) {
 	}
 }
 
-// drawEpochs draws who led which epoch, and with what log.
+// drawEpochs draws the leader of each epoch and its log.
 func (s *ProofState) drawEpochs(d contract.Dice, last kraft.Epoch, forked bool) {
 	latest := kraft.Epoch(0)
 	for e := kraft.Epoch(1); e <= last; e++ {
@@ -517,7 +517,7 @@ func (s *ProofState) perturbReplica(d contract.Dice, r *kraft.Replica) {
 			r.Disk = tail
 		}
 		r.LeaderChangeWritten = r.Role == kraft.Leader && (r.LeaderChangeWritten || oneIn(d, 2))
-	case 15: // what another epoch exposed
+	case 15: // records that another epoch exposed
 		if most := min(s.Exposed[d.Intn(int(top))], r.Log.End()); most > 0 {
 			r.HighWatermark = most
 		}

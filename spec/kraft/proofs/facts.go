@@ -125,7 +125,7 @@ func everyMessage(a kraft.ActionID) []kraft.Msg {
 	for e := kraft.Epoch(0); e <= 3; e++ {
 		for _, src := range []kraft.ID{2, 4} {
 			if src == 4 && t.Kind != kraft.Vote {
-				continue // only votes are counted by who sent them
+				continue // only votes are counted by sender
 			}
 			base := kraft.Msg{Kind: t.Kind, Response: t.Answer, Src: src, Dst: 1, Epoch: e, HighWatermark: kraft.Unknown}
 			switch {

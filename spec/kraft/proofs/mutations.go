@@ -54,9 +54,8 @@ func ProofMutationNamed(id string) (*kraft.Mutation, bool) {
 	return models.MutationNamed(id)
 }
 
-// ProofBreak names what makes a step of a proof fail: a mutation, or a guard that is
-// dropped. A theorem follows from the invariant by logic alone, and no change of the
-// protocol can break it; it fails without the conjunct that is named.
+// ProofBreak names a mutation or dropped guard that makes a step of a proof fail. A theorem follows from the
+// invariant by logic alone, so no protocol change can break it; it fails without the named conjunct instead.
 type ProofBreak struct {
 	Proof, Step string
 	Mutation    string

@@ -10,7 +10,7 @@ import (
 // Limits of the tested states. Steps to a higher epoch or offset are skipped: see proofSteps.
 const (
 	proofReplicas = 4
-	proofMessages = 3 // two, and room for what a step sends
+	proofMessages = 3 // two, and one for a step's message
 	proofEpochs   = 5 // from 0
 	proofEnd      = 6 // the longest log
 )
@@ -34,8 +34,8 @@ type History struct {
 	Logs    [proofEpochs]kraft.Log
 	Begin   [proofEpochs]kraft.Offset
 	Exposed [proofEpochs]kraft.Offset
-	// Left is what a replica had flushed when it left an epoch; empty for epochs
-	// that it skipped or has not left.
+	// Left is the log that a replica had flushed when it left an epoch. It is empty for epochs that it skipped or
+	// has not left.
 	Left [proofReplicas][proofEpochs]kraft.Log
 	// Gave holds every candidate that a replica's quorum-state file recorded a vote for in an
 	// epoch. Led holds every replica that led the epoch.
