@@ -71,6 +71,7 @@ const (
 	reasonResign   = "why a leader resigns is a matter of time, and changes nothing of what it does"
 	reasonFlush    = "a flush up to where the log was durable already does nothing"
 	reasonBegins   = "a recording that begins with a replica that has no records yet says the same"
+	reasonPosition = "a Fetch response that states the correct previous epoch is a valid pipelined response"
 	reasonRenumber = "an incarnation of a single event under another number"
 )
 
@@ -314,6 +315,9 @@ func (m *mutator) reason(j job, change string, changed *event.Event, after []eve
 		return reasonFound
 	case change == "Attach" && e.Action == kraft.ActionRestart.String() && m.first(j.n, e) && v.noRecords(j.n):
 		return reasonBegins
+	case change == "Send[0].LastEpoch" && e.Send[0].Response && e.Send[0].LastEpoch == 0 && e.Recv != nil && changed.Send[0].LastEpoch == e.Recv.LastEpoch,
+		change == "Recv.LastEpoch" && e.Recv.Response && e.Recv.LastEpoch == 0 && changed.Recv.LastEpoch == int32(v.worlds.List[0].Bag[step.IDOf(e.Recv)].Msg.LastEpoch):
+		return reasonPosition
 	case change == "Inc" && last:
 		return reasonRenumber
 	case change == "(dropped)" && last && unread:

@@ -85,7 +85,7 @@ func TestVotersThatCannotBe(t *testing.T) {
 		{"static", &static, func(*event.Event) {}, "static (kraftVersion 0)"},
 		{"version 2", &two, func(*event.Event) {}, "kraftVersion 2: there are 0 and 1"},
 		{"another directory than said", &elsewhere, func(*event.Event) {}, `has directory "dir", in the description of the run "other"`},
-		{"another directory than before", changing, func(e *event.Event) { e.State.Voters[0].Dir = "new" }, "with another directory it is another replica"},
+		{"another directory than before", changing, func(e *event.Event) { e.State.Voters[0].Dir = "new" }, "a new directory is a new replica, which needs its own id for validation"},
 		{"a stranger", changing, func(e *event.Event) { e.State.Voters[0].ID = 99 }, "state.voters: node 99 takes no part"},
 		{"a strange subject", changing, func(e *event.Event) { e.Args.Voter = &event.Node{ID: 99} }, "args.voter: node 99 takes no part"},
 		{"a record without voters", changing, func(e *event.Event) {

@@ -130,7 +130,7 @@ func TestDiffOfWholeStates(t *testing.T) {
 	})
 	t.Run("another beginning", func(t *testing.T) {
 		_, err := Diff(Erase[uint64](line), Erase[uint64](graphOf([]uint64{7}, line.edges)), DiffOptions{})
-		assert.ErrorContains(t, err, "which fields to compare")
+		assert.ErrorContains(t, err, "the two sides have different initial states: name the fields to compare")
 	})
 	t.Run("a limit", func(t *testing.T) {
 		c := diffOf(t, line, line, DiffOptions{Options: explore.Options{MaxDepth: 2}})

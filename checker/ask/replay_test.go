@@ -170,7 +170,7 @@ func TestReadITFRefuses(t *testing.T) {
 		`{"states": [{"x": {"#bigint": "4.5"}}]}`:                                                 "#bigint is 4.5",
 		`{"states": [{"x": {"#bag": []}}]}`:                                                       "#bag is no value of ITF",
 		`{"states": [{"x": {"#map": 4}}]}`:                                                        "#map is no list",
-		`{"states": [{"x": {"#map": [[1]]}}]}`:                                                    "no pair",
+		`{"states": [{"x": {"#map": [[1]]}}]}`:                                                    "an entry of #map is not a pair",
 		`{"states": [{"a::x": 1, "b::x": 2}]}`:                                                    `state 0 has two variables x: "a::x" and "b::x"`,
 		`{"state": [[1, {"x": 1}], [1, {"x": 2}]]}`:                                               "state 1 of 2, or it is there twice",
 		`{"state": [[1]]}`:                                                                        "want states as [number, values]",

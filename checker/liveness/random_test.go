@@ -378,7 +378,7 @@ func TestLivenessFromEndsIsHeld(t *testing.T) {
 		Properties: []contract.LivenessProperty{{Name: "p", Form: contract.Eventually, Q: 1}},
 	}
 	_, err := Run[uint64](g, explore.Options{})
-	assert.ErrorContains(t, err, "Finally.From ends, and a step leads to it from a state without it")
+	assert.ErrorContains(t, err, "checker: liveness: Finally.FromEnds is set, but a step leads from a state without From to one with it")
 }
 
 func TestLivenessAgainstNaive(t *testing.T) {

@@ -31,7 +31,7 @@ func TestSet(t *testing.T) {
 		err   string
 	}{
 		{spec.Module(), "commit", []module.Setting{{Name: "records", Value: "0"}, {Name: "epochs", Value: "2"}, {Name: "stand", Value: "A/A"}}, "commit epochs=2 stand=A/A records=0", ""},
-		{spec.Module(), "commit", []module.Setting{{Name: "epochs", Value: "2"}}, "", "commit epochs=2: it says who may stand in 1 epochs of 2"},
+		{spec.Module(), "commit", []module.Setting{{Name: "epochs", Value: "2"}}, "", "commit epochs=2: candidates are listed for 1 epochs, but the model has 2"},
 		{bootstrap.Module(), "bootstrap-format", []module.Setting{{Name: "crashes", Value: "0"}, {Name: "epochs", Value: "1"}}, "bootstrap-format epochs=1 crashes=0", ""},
 		{bootstrap.Module(), "bootstrap-format", []module.Setting{{Name: "dynamic", Value: "true"}}, "bootstrap-format dynamic=true", ""},
 		{bootstrap.Module(), "bootstrap-format", []module.Setting{{Name: "dynamic", Value: "2"}}, "", "dynamic=2: want a number from 0 to 1"},

@@ -152,12 +152,12 @@ func TestSimulationEnds(t *testing.T) {
 	assert.Equal(t, report.Limit, r.Status)
 
 	for want, opt := range map[string]Options{
-		"needs an end":         {},
-		"behaviours of -1":     {Depth: -1, Behaviours: 1},
-		"a swarm of searches":  {Swarm: -1, Behaviours: 1},
-		"a simulation of -1s":  {Duration: -time.Second},
-		"numbers end before 2": {First: math.MaxUint64, Behaviours: 2},
-		`no property "Flat"`:   {Properties: []string{"Flat"}, Behaviours: 1},
+		"needs an end":               {},
+		"behaviours of -1":           {Depth: -1, Behaviours: 1},
+		"a swarm of searches":        {Swarm: -1, Behaviours: 1},
+		"simulation time -1s":        {Duration: -time.Second},
+		"behaviour numbers overflow": {First: math.MaxUint64, Behaviours: 2},
+		`no property "Flat"`:         {Properties: []string{"Flat"}, Behaviours: 1},
 	} {
 		_, err := Run(newGrid(sample.Grid{Side: 5}), opt)
 		assert.ErrorContains(t, err, want)

@@ -146,7 +146,7 @@ func TestDumpDamage(t *testing.T) {
 		{"x.checkpoint", good, "", "the name is not an offset of 20 digits and an epoch of 10"},
 		{"quorum-state", []byte("{}"), "", "data_version is missing"},
 		{"meta.properties", []byte("version=1"), "", "node.id is missing"},
-		{"leader-epoch-checkpoint", []byte("0\n2\n1 0\n"), "", `"2" entries, and 1 lines of them`},
+		{"leader-epoch-checkpoint", []byte("0\n2\n1 0\n"), "", `"2" entries, but the file has 1`},
 		{"leader-epoch-checkpoint", []byte("1\n0\n"), "", `version "1" is not 0`},
 		{"leader-epoch-checkpoint", []byte("0\n1\n1\n"), "", `line 3: "1" is not an epoch and an offset`},
 		{"x.index", make([]byte, 8), "", "the name is not an offset"},

@@ -156,7 +156,7 @@ func TestFormatUnreachable(t *testing.T) {
 	file, dir := configuration(t, "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=127.0.0.1:1\nlisteners=CONTROLLER://0.0.0.0:9091\n")
 	code, _, errs := command("format", "-config", file, "-cluster-id", "c", "-standalone")
 	require.Equal(t, 2, code)
-	require.Contains(t, errs, `nobody can connect to "0.0.0.0:9091": set advertised.listeners`)
+	require.Contains(t, errs, `"0.0.0.0:9091" is not an address that other nodes can connect to: set advertised.listeners`)
 	require.NoDirExists(t, dir+"/m")
 }
 

@@ -78,7 +78,7 @@ var mistakes = map[string]func(*owner){
 		o.format()
 		o.runs()
 		require.NoError(o, os.Remove(o.log("quorum-state")))
-		o.refused(1, "no quorum-state beside a log")
+		o.refused(1, "core: quorum-state is missing, but the log ends at")
 	},
 	"delete the log of a voter that has run": func(o *owner) {
 		o.format()

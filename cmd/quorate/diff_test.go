@@ -39,7 +39,7 @@ func TestDiff(t *testing.T) {
 		{"diff -model commit base mutation=figure8", exitUsage, []string{`unknown mutation "figure8", did you mean "figure-8"`}},
 		{"diff -model commit base mutation=", exitUsage, []string{"want one mutation, as mutation=KAFKA-12619"}},
 		{"diff -model commit base drop=BecomeLeader", exitUsage, []string{"named Action.Guard"}},
-		{"diff -model commit base on=A", exitUsage, []string{"on=A says which replicas"}},
+		{"diff -model commit base on=A", exitUsage, []string{"on=A needs mutation="}},
 		{"diff -model commit base epoch=2", exitUsage, []string{`no constant "epoch"`}},
 		{"diff -model commit base base+commit", exitUsage, []string{`"commit": want NAME=VALUE`}},
 		{"diff -model commit base base -fields rolle", exitUsage, []string{`has a field "rolle"; there are`}},

@@ -129,7 +129,7 @@ func TestCheckWhy(t *testing.T) {
 	assert.Contains(t, stdout, "states of commit")
 	assert.Contains(t, stdout, "states of flush")
 	for args, says := range map[string]string{
-		"check -model commit -why BecomeLeader -explain": "do not go with it",
+		"check -model commit -why BecomeLeader -explain": "cannot be used with",
 		"check -model commit -why Becom":                 `no action "Becom"`,
 		"check -why BecomeLeader":                        "go with -model",
 	} {

@@ -32,7 +32,7 @@ func TestLiveByName(t *testing.T) {
 		{"live -mutate no-deadline", exitViolated, []string{"UnknownEnds", "StrangerEnds"}}, // in both models that are meant for it
 		{"live -mutate no-deadline -model live-cluster-id-wrong -format json", exitViolated, []string{`{"model":"live-cluster-id-wrong","module":"clusterid","mutation":"no-deadline"`}},
 		{"live -mutate wall-clock -model live-kafkasql-t", exitHolds, []string{"wall-clock: rows have the time", "CheckpointCompletes"}},
-		{"live -mutate wall-clock", exitUsage, []string{"wall-clock is a bug that safety catches; say in which live model"}},
+		{"live -mutate wall-clock", exitUsage, []string{"wall-clock is a safety bug: name the live model"}},
 		{"live -mutate no-deadline -model live-kafkasql-t", exitUsage, []string{"no-deadline is a mutation of clusterid, and the live model live-kafkasql-t is of kafkasql"}},
 		{"live -model live-kafkasql-writer -set crashes=0", exitHolds, []string{"RecoveryEnds"}},
 		{"live -model live-append -set records=0", exitHolds, []string{"live-append: holds", "CatchesUp"}},

@@ -64,7 +64,7 @@ func TestExitCodes(t *testing.T) {
 		{"help trace check", exitHolds, "quorate trace check DIR|FILE..."},
 		{"trace import kafka-lgo x", exitUsage, `unknown command "kafka-lgo", did you mean "kafka-log"?`},
 		{"history chekc", exitUsage, `unknown command "chekc", did you mean "check"?`},
-		{"bugs show", exitUsage, "bugs show: which bug?"},
+		{"bugs show", exitUsage, "bugs show needs one bug id: `"},
 		{"simulate -seed x", exitUsage, `invalid argument "x" for "--seed" flag: want a whole number from 0`},
 		{"simulate -seed=-1", exitUsage, "flag: want a whole number from 0"},
 		{"simulate -seed 99999999999999999999", exitUsage, "not so large"},

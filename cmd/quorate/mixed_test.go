@@ -22,7 +22,7 @@ func TestMutationOnSomeReplicas(t *testing.T) {
 		{"check -model vote-restart -drop-guard BecomeLeader.HasMajority -on B", exitHolds, "holds"},
 		{"check -model commit -mutate figure-8 -on D", exitUsage, `no replica "D"; there are {ABC}`},
 		{"check -model commit -mutate figure-8 -on none", exitUsage, "on no replica"},
-		{"check -model commit -on A", exitUsage, "says which replicas run what"},
+		{"check -model commit -on A", exitUsage, "needs -mutate or -drop-guard, whose replicas it selects"},
 		{"check -model elect3_2 -mutate vote-twice -on A", exitUsage, "no such variant"},
 	} {
 		code, stdout, stderr := quorate(strings.Fields(c.args)...)

@@ -61,7 +61,7 @@ func TestSimulateAnswers(t *testing.T) {
 		"-depth 0":              {"-model", "commit", "-depth", "0"},
 		"want Action=number":    {"-model", "commit", "-weight", "Crash"},
 		`no action "Crush"`:     {"-model", "commit", "-weight", "Crush=2"},
-		"want one of them":      {"-model", "commit", "-behaviour", "1", "-behaviours", "2"},
+		"be used together":      {"-model", "commit", "-behaviour", "1", "-behaviours", "2"},
 		"goes with -swarm":      {"-model", "commit", "-swarm-states", "9"},
 		"numbered from 0":       {"-model", "commit", "-behaviour", "-4"},
 		"-seconds -1":           {"-model", "commit", "-seconds", "-1"},

@@ -109,7 +109,7 @@ read or written, 3 a search budget was used up before an answer.`,
 
 // hiddenFlags adds the flags that allow hidden steps to a command.
 func hiddenFlags(cmd *cobra.Command, opt *traces.Options) {
-	cmd.Flags().IntVar(&opt.Hidden, "hidden", 0, "how many hidden steps there may be between two events of a node (default 0)")
+	cmd.Flags().IntVar(&opt.Hidden, "hidden", 0, "hidden steps allowed between a node's events (default 0)")
 	cmd.Flags().Int32SliceVar(&opt.HiddenAt, "hidden-at", nil, "the nodes that may take hidden steps (default all)")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if opt.Hidden < 0 {

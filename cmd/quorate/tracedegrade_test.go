@@ -26,7 +26,7 @@ func TestTraceDegrade(t *testing.T) {
 		says string
 	}{
 		{[]string{"-o", dir, run}, filepath.Join(dir, "run.json")},
-		{[]string{run}, "to which directory?"},
+		{[]string{run}, "trace degrade needs an output directory: -o DIR"},
 		{[]string{"-o", dir}, "which run?"},
 		{[]string{"-o", t.TempDir(), "-without", "everything", run}, `"everything" cannot be left out, only action, digest`},
 		{[]string{"-o", t.TempDir(), "-lose", "9", run}, "node 9 takes no part"},

@@ -28,7 +28,7 @@ func TestImportKafkaLog(t *testing.T) {
 	require.Contains(t, stderr, filepath.Join(dir, "run.json"))
 	code, _, stderr = quorate("trace", "import", "kafka-log", kafkaLogFile)
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, stderr, "to which directory?")
+	require.Contains(t, stderr, "needs an output directory: -o DIR")
 	code, _, stderr = quorate("trace", "import", "kafka-log")
 	require.Equal(t, exitUsage, code)
 	require.Contains(t, stderr, "which logs?")

@@ -28,7 +28,7 @@ func TestTraceLines(t *testing.T) {
 	require.NoError(t, os.WriteFile(path, b[:len(b)-1], 0o600))
 	code, _, stderr = quorate("trace", "lines", path)
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, stderr, "node-1.events:1: byte 4096: the file ends")
+	require.Contains(t, stderr, "node-1.events:1: byte 4096: the file is truncated")
 	code, _, _ = quorate("trace", "lines", filepath.Join(dir, "none"))
 	require.Equal(t, exitUsage, code)
 }

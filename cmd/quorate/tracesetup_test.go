@@ -41,7 +41,7 @@ func TestTraceConcerns(t *testing.T) {
 			}
 			code, out = traceCheck(t, filepath.Join(dir, name))
 			require.Equal(t, exitUsage, code)
-			require.Contains(t, out, "is judged with the run beside it")
+			require.Contains(t, out, "is checked as part of its run: name the directory, or the trace of a replica")
 		})
 	}
 }

@@ -101,9 +101,9 @@ func TestActivation(t *testing.T) {
 		"ended":                       {zero: memory{mv(v13)}, before: memory{begin, mv(v13), end}},
 		"of another cluster":          {cfg: Config{ClusterID: "Y", Legacy: Legacy{Name: "old", Records: withID(v35)}}, fails: `old has cluster id "X", and meta.properties has "Y"`},
 		"no id":                       {cfg: Config{ClusterID: "Y"}, zero: memory{mv(v35)}, fails: "was not formatted properly"},
-		"an id too early":             {zero: memory{mv(v13), metadata.AppendClusterID(nil, "X")}, fails: "which has no such record"},
+		"an id too early":             {zero: memory{mv(v13), metadata.AppendClusterID(nil, "X")}, fails: "is not supported at metadata.version"},
 		"an id twice":                 {zero: memory{mv(v35), metadata.AppendClusterID(nil, "X"), metadata.AppendClusterID(nil, "Y")}, fails: `the cluster id is "X"`},
-		"no version":                  {zero: memory{credential("a")}, fails: "a bootstrap without a metadata.version"},
+		"no version":                  {zero: memory{credential("a")}, fails: "does not set a metadata.version"},
 		"a transaction in it":         {zero: memory{begin, mv(v13), end}, fails: "in a bootstrap"},
 		"zero of another cluster":     {cfg: Config{ClusterID: "Y"}, zero: withID(v35), fails: `it has cluster id "X", and meta.properties has "Y"`},
 		"zero of the same cluster":    {cfg: Config{ClusterID: "X"}, zero: withID(v35), want: slices.Concat(memory{begin}, withID(v35), memory{end})},
@@ -264,7 +264,7 @@ func TestTransaction(t *testing.T) {
 	require.NoError(t, apply(abort))
 	require.Empty(t, c.ClusterID())
 	require.Empty(t, c.knownID())
-	require.ErrorContains(t, New(Config{}).Load(memory{mv(v13), begin}), "no snapshot may have")
+	require.ErrorContains(t, New(Config{}).Load(memory{mv(v13), begin}), "a snapshot must not contain the start of a transaction")
 }
 
 // Credentials are kept one for each user and mechanism, and are gone when they are removed.

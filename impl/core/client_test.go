@@ -138,7 +138,7 @@ func TestConfigAndDiskAreChecked(t *testing.T) {
 	_, err := New(Config{}, logOf(2, EpochStart{1, 0}, EpochStart{2, 1}), 0, &out)
 	require.NoError(t, err)
 	_, err = New(Config{}, DiskState{LogEnd: 2, Epochs: []EpochStart{{1, 0}}}, 0, &out)
-	require.EqualError(t, err, "core: no quorum-state beside a log that ends at 2: the vote and the epoch are lost")
+	require.EqualError(t, err, "core: quorum-state is missing, but the log ends at 2: the vote and the epoch are lost")
 }
 
 // TestBusy: a batch is under way until it is committed, and one of several records until the

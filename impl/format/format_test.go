@@ -70,7 +70,7 @@ func TestRules(t *testing.T) {
 		{"unstable", feature("metadata.version", 34), "4.5-IV0 is not for production yet"},
 		{"unstable release", func(o *Options) { o.Release = "4.5-IV1" }, "unstable.feature.versions.enable=true allows it"},
 		{"allowed", func(o *Options) { o.Unstable = true; feature("metadata.version", 34)(o) }, ""},
-		{"no such feature", feature("foo", 1), "-feature foo: there is none of this name: want eligible.leader.replicas.version, group.version"},
+		{"no such feature", feature("foo", 1), "-feature foo: unknown feature; want eligible.leader.replicas.version, group.version"},
 		{"level too high", feature("group.version", 7), "-feature group.version=7: want 0 to 1"},
 		{"level below 0", feature("group.version", -1), "want 0 to 1"},
 		{"level 0", feature("group.version", 0), ""},
@@ -80,14 +80,14 @@ func TestRules(t *testing.T) {
 		{"credential too early", func(o *Options) { o.Credentials, o.Release = scram, "3.5-IV1" }, "-add-scram needs metadata.version 3.5-IV2"},
 		{"credential twice", func(o *Options) { o.Credentials = append(scram, scram...) }, `SCRAM-SHA-256 of "a" is given twice`},
 		{"no id", func(o *Options) { o.ClusterID = "" }, "-cluster-id is required"},
-		{"no id, too early", func(o *Options) { o.ClusterID, o.MayLackID = "", true }, "may be left out from metadata.version 4.5-IV1 on"},
+		{"no id, too early", func(o *Options) { o.ClusterID, o.MayLackID = "", true }, "is optional from metadata.version 4.5-IV1 on"},
 		{"no id, R2", func(o *Options) { o.ClusterID, o.MayLackID, o.Unstable, o.Release = "", true, true, "4.5-IV1" }, ""},
 		{"many without transactions", func(o *Options) {
 			o.Release = "3.5"
 			for i := range maxAtomic {
 				o.Credentials = append(o.Credentials, metadata.ScramCredential{Name: fmt.Sprint(i), Mechanism: 1})
 			}
-		}, "begin with 10001 records, and without transactions (metadata.version 3.6-IV1) at most 10000"},
+		}, "10001 bootstrap records, but without transactions (metadata.version 3.6-IV1) at most 10000"},
 	} {
 		_, err := New(valid(t, c.change))
 		if c.says == "" {
@@ -164,7 +164,7 @@ func TestDirectories(t *testing.T) {
 		{"directory of the voter is taken", nil, metaprops.Properties{Version: 1, ClusterID: "X", NodeID: 1, Directory: voters[0].Directory},
 			func(o *Options) { o.StaticVoters, o.Initial = false, voters }, "have the same directory.id", 0},
 		{"an id that is not said", meta(1, "X", 1, 91), nil,
-			func(o *Options) { o.ClusterID, o.MayLackID, o.Unstable, o.Release = "", true, true, "4.5-IV1" }, `are of cluster "X"`, 0},
+			func(o *Options) { o.ClusterID, o.MayLackID, o.Unstable, o.Release = "", true, true, "4.5-IV1" }, `belong to cluster "X"`, 0},
 	} {
 		d := fs.NewDouble()
 		require.NoError(t, d.Mkdir("p"))
@@ -254,7 +254,7 @@ func TestParse(t *testing.T) {
 		"1@h:1:JEXY6aqzQY-32P5TStzaFg,1@h:2:MvDxzVmcRsaTz33bUuRU6A": "is given twice",
 		"1@h:1:JEXY6aqzQY-32P5TStzaFg,2@h:2:JEXY6aqzQY-32P5TStzaFg": "is given twice",
 		"1@h:1:JEXY6aqzQY-32P5TStzaFg,2@h:1:MvDxzVmcRsaTz33bUuRU6A": "voters 1 and 2 have one address, h:1",
-		"1@0.0.0.0:1:JEXY6aqzQY-32P5TStzaFg":                        `nobody can connect to "0.0.0.0:1"`,
+		"1@0.0.0.0:1:JEXY6aqzQY-32P5TStzaFg":                        `"0.0.0.0:1" is not an address that other nodes can connect to`,
 		"1@h:1:JEXY6aqzQY-32P5TStzaFg,":                             `"" is not an id`,
 	} {
 		_, err := ParseVoters(bad, "C")

@@ -140,7 +140,7 @@ func TestNotThere(t *testing.T) {
 		&records.UnregisterBrokerRecord{}, &records.FenceBrokerRecord{}, &records.RemoveTopicRecord{}, &records.PartitionRecord{},
 		&records.PartitionChangeRecord{}, &records.ClearElrRecord{TopicName: "t"},
 	} {
-		require.ErrorContains(t, m.Replay(r, 0), "which is not there", records.Name(r))
+		require.ErrorContains(t, m.Replay(r, 0), "which does not exist", records.Name(r))
 	}
 	require.Empty(t, encoded(m))
 	require.NoError(t, m.Replay(&records.TopicRecord{Name: "t2", TopicID: records.UUID{2}}, 0))

@@ -36,8 +36,8 @@ func TestStart(t *testing.T) {
 		epoch  int32
 		what   string
 	}{
-		{11, 4, "start at 11, of a log from 10 to 12"}, {13, 4, "start at 13"},
-		{12, 2, "start at 12 after a record of epoch 2, which is of epoch 4"},
+		{11, 4, "start to 11, but the log holds 10 to 12"}, {13, 4, "start at 13"},
+		{12, 2, "start to 12 with previous epoch 2, but that record has epoch 4"},
 	} {
 		err := l.AdvanceStart(c.offset, c.epoch)
 		require.ErrorIs(t, err, ErrOffset)

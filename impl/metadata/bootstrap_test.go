@@ -117,9 +117,9 @@ func write(t *testing.T, d *fs.Double, id snapshot.ID, records ...[]byte) {
 func TestBadBootstrap(t *testing.T) {
 	version := AppendFeatureLevel(nil, VersionFeature, 35)
 	for says, records := range map[string][][]byte{
-		"none of its 1 records sets metadata.version": {AppendFeatureLevel(nil, "group.version", 1)},
-		"record 1: not a metadata record":             {version, []byte("x")},
-		`record 2: cluster id "B", and before it "A"`: {version, AppendClusterID(nil, "A"), AppendClusterID(nil, "B")},
+		"none of its 1 records sets metadata.version":           {AppendFeatureLevel(nil, "group.version", 1)},
+		"record 1: not a metadata record":                       {version, []byte("x")},
+		`record 2: cluster id "B" differs from the earlier "A"`: {version, AppendClusterID(nil, "A"), AppendClusterID(nil, "B")},
 	} {
 		d := fs.NewDouble()
 		write(t, d, ZeroID, records...)

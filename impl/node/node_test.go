@@ -444,6 +444,6 @@ func TestQuorumStateIsMissing(t *testing.T) {
 	for range 2 { // and no start makes it good
 		_, err := Start(cfg)
 		require.ErrorContains(t, err, cfg.Dir)
-		require.ErrorContains(t, err, "no quorum-state beside a log that ends at 2: the vote and the epoch are lost")
+		require.ErrorContains(t, err, "quorum-state is missing, but the log ends at 2: the vote and the epoch are lost")
 	}
 }

@@ -24,18 +24,18 @@ func TestFiles(t *testing.T) {
 
 	missing := filepath.Join(t.TempDir(), "missing.pem")
 	for want, cfg := range map[string]Config{
-		missing:                             {Keystore: missing},
-		"truststore":                        {Truststore: missing + "-truststore"},
-		"no private key in PEM form":        {Key: chain, Chain: chain},
-		"more than one private key":         {Key: key + other, Chain: chain},
-		"not of the private key":            {Key: other, Chain: chain},
-		"key and certificates: no cert":     {Key: key},
-		"trusted authorities: no cert":      {Authorities: key},
-		"without a password":                {Key: strings.ReplaceAll(key, "PRIVATE", "ENCRYPTED PRIVATE"), Chain: chain},
-		"private key: asn1":                 {Key: "-----BEGIN PRIVATE KEY-----AAAA-----END PRIVATE KEY-----", Chain: chain},
-		"block PRIVATE KEY: illegal base64": {Key: "-----BEGIN PRIVATE KEY-----AA=A-----END PRIVATE KEY-----", Chain: chain},
-		"ends as":                           {Key: "-----BEGIN PRIVATE KEY-----AAAA-----END CERTIFICATE-----", Chain: chain},
-		"certificate 2":                     {Key: key, Chain: chain + "-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----"},
+		missing:                      {Keystore: missing},
+		"truststore":                 {Truststore: missing + "-truststore"},
+		"no private key in PEM form": {Key: chain, Chain: chain},
+		"more than one private key":  {Key: key + other, Chain: chain},
+		"the first certificate does not match the private key": {Key: other, Chain: chain},
+		"key and certificates: no cert":                        {Key: key},
+		"trusted authorities: no cert":                         {Authorities: key},
+		"without a password":                                   {Key: strings.ReplaceAll(key, "PRIVATE", "ENCRYPTED PRIVATE"), Chain: chain},
+		"private key: asn1":                                    {Key: "-----BEGIN PRIVATE KEY-----AAAA-----END PRIVATE KEY-----", Chain: chain},
+		"block PRIVATE KEY: illegal base64":                    {Key: "-----BEGIN PRIVATE KEY-----AA=A-----END PRIVATE KEY-----", Chain: chain},
+		"ends as":                                              {Key: "-----BEGIN PRIVATE KEY-----AAAA-----END CERTIFICATE-----", Chain: chain},
+		"certificate 2":                                        {Key: key, Chain: chain + "-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----"},
 	} {
 		_, err := New(cfg)
 		require.ErrorContains(t, err, want)

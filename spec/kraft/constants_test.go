@@ -47,7 +47,7 @@ func TestConstantsOutOfRange(t *testing.T) {
 
 func TestConstantsThatDoNotFitEachOther(t *testing.T) {
 	for _, c := range []struct{ model, name, value, says string }{
-		{"commit", "epochs", "2", "who may stand in 1 epochs of 2"},
+		{"commit", "epochs", "2", "listed for 1 epochs, but the model has 2"},
 		{"commit", "observers", "5", "7 replicas fit"},
 		{"election", "crashes", "1", "merge-flush hides"},
 		{"figure8", "voters", "2", "{C} may stand in epoch 2; the voters are {AB}"},

@@ -270,7 +270,7 @@ func TestBinaryReaderRefuses(t *testing.T) {
 	length := append([]byte(nil), b...)
 	binary.LittleEndian.PutUint32(length[mapped.Head:], 1<<30)
 	_, _, err = readAll(t, string(length), "x")
-	require.ErrorContains(t, err, "x:1: byte 4096: an event of 1073741824 bytes")
+	require.ErrorContains(t, err, "x:1: byte 4096: invalid event length: 1073741824 bytes")
 }
 
 func FuzzBinaryFile(f *testing.F) {

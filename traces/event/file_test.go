@@ -329,7 +329,7 @@ func TestAttachAndDetach(t *testing.T) {
 	require.NoError(t, w.Write(first))
 	require.True(t, w.Begun())
 	require.NoError(t, w.Write(last))
-	require.ErrorContains(t, w.Write(at(5, 1)), "recording had ended with the event before")
+	require.ErrorContains(t, w.Write(at(5, 1)), "an event follows the end of the recording")
 	require.Error(t, w.Close())
 
 	w, err = Create(name+"2", node)
@@ -337,12 +337,12 @@ func TestAttachAndDetach(t *testing.T) {
 	require.NoError(t, w.Write(at(4, 1)))
 	again := at(5, 1)
 	again.Attach = &Attach{}
-	require.ErrorContains(t, w.Write(again), "recording begins, in a file that has an event")
+	require.ErrorContains(t, w.Write(again), "a recording begins after earlier events")
 
 	w, err = Create(name+"3", node)
 	require.NoError(t, err)
 	require.NoError(t, w.WriteGroup([]Event{*first, *last}))
 	require.NoError(t, w.Close())
 	_, err = OpenAppend(name+"3", node)
-	require.ErrorContains(t, err, "recording has ended in it")
+	require.ErrorContains(t, err, "the trace has already ended")
 }

@@ -54,7 +54,7 @@ func TestOutOfBudget(t *testing.T) {
 	r.alone = true
 	res := r.validate(Options{})
 	require.Equal(t, traces.OutOfBudget, res.Verdict)
-	require.Contains(t, res.Rejection.Text(), "more than a state of the specification holds")
+	require.Contains(t, res.Rejection.Text(), "exceeds the capacity of the specification's state")
 }
 
 // A process may have been killed between a step and its event: with a budget the step is

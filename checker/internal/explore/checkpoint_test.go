@@ -158,7 +158,7 @@ func TestResumeLeavesOutAddedProperties(t *testing.T) {
 		assert.Equal(t, "Third is newer than the checkpoint, and is not judged\n", notes.String())
 	}
 	_, err = run(Options{Resume: dir, Properties: []string{"Third"}}, first, second, third)
-	assert.ErrorContains(t, err, "is of another search")
+	assert.ErrorContains(t, err, "belongs to a different search")
 }
 
 // blurredGrid has other fingerprints, and is a grid in everything else.
@@ -349,7 +349,7 @@ func TestResumeWithAddedAction(t *testing.T) {
 	before, err := Run(&g, Options{Checkpoint: dir, MaxDepth: 20})
 	require.NoError(t, err)
 	_, err = Run(&gridWithAction{g, nil}, Options{Resume: dir, MaxDepth: 20})
-	require.ErrorContains(t, err, "is of another search")
+	require.ErrorContains(t, err, "belongs to a different search")
 	after, err := Run(&gridWithAction{g, []string{"New"}}, Options{Resume: dir, MaxDepth: 20})
 	require.NoError(t, err)
 	assert.NotZero(t, before.Actions[0].Fired)

@@ -48,7 +48,7 @@ func TestCoverage(t *testing.T) {
 	for _, opt := range []Options{{Order: report.DepthFirst}, {Counterexamples: 2}, {Mem: 1 << 30}} {
 		opt.Coverage = true
 		_, err := Run(NewGrid(sample.Grid{Side: 3}), opt)
-		assert.ErrorContains(t, err, "coverage goes with")
+		assert.ErrorContains(t, err, "coverage needs a breadth-first search in memory, with one counterexample and without -resume")
 	}
 }
 

@@ -20,9 +20,9 @@ import (
 func depthFirst[S any](spec Spec[S], opt Options) (result *report.Result, err error) {
 	switch {
 	case opt.Exact:
-		return nil, fmt.Errorf("exact comparison needs a breadth-first search")
+		return nil, fmt.Errorf("a depth-first search does not support exact comparison")
 	case opt.Projected:
-		return nil, fmt.Errorf("counting states without budgets needs a breadth-first search")
+		return nil, fmt.Errorf("a depth-first search cannot count states without budgets")
 	case opt.onDisk():
 		return nil, fmt.Errorf("a depth-first search is in memory: -mem, -dir and the like go with breadth first")
 	case opt.MaxDepth > maxDepth:

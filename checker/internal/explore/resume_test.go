@@ -75,7 +75,7 @@ func TestKeysOfACheckpointSpreadOut(t *testing.T) {
 		assert.LessOrEqual(t, int64(len(keysOf(table))), store.Room(len(table.Slots)))
 		table.Free()
 	}
-	for n, want := range map[uint64]string{49_999: "one too many", 50_001: "1 keys are missing"} {
+	for n, want := range map[uint64]string{49_999: "exceeds the recorded number of keys", 50_001: "1 keys are missing"} {
 		table := store.NewTable(store.LeastSlots)
 		table.Handle()
 		require.ErrorContains(t, table.Restore(bufio.NewReader(bytes.NewReader(b.Bytes())), n), want)

@@ -193,8 +193,8 @@ func TestStatesMustBeTheirBytes(t *testing.T) {
 		A uint8
 		B []int
 	}](), "field B: type []int")
-	assert.ErrorContains(t, CheckPlain[struct{ P *int }](), "not its value")
-	assert.ErrorContains(t, CheckPlain[struct{ S string }](), "not its value")
+	assert.ErrorContains(t, CheckPlain[struct{ P *int }](), "cannot be compared by its bytes: use integers, bool, and arrays and structs of them")
+	assert.ErrorContains(t, CheckPlain[struct{ S string }](), "cannot be compared by its bytes: use integers, bool, and arrays and structs of them")
 	assert.NoError(t, CheckPlain[Tuple]())
 	assert.NoError(t, CheckPlain[sample.GridState]())
 }

@@ -62,15 +62,15 @@ func TestSymmetryIsRefused(t *testing.T) {
 	_, err = Run(Interned(relays["pinged"]), Options{Symmetry: true, Properties: []string{"SeqSeen"}})
 	assert.NoError(t, err)
 	_, err = Search(Interned(relays["two"]), sym, func(*Tuple) contract.Props { return 0 })
-	refused("a question may tell processes apart", err)
+	refused("symmetry cannot be used with a question, which may distinguish processes", err)
 	_, err = Run(Interned(relays["two"]), Options{Symmetry: true, Order: report.DepthFirst})
-	refused("only a breadth-first search", err)
+	refused("symmetry needs a breadth-first search", err)
 	for text, groups := range map[string][][]uint8{
-		"number 1 is twice":   {{0, 1}, {1, 2}},
-		"number 2 is twice":   {{2, 2}},
-		"the limit is 6":      {{0, 1, 2, 3, 4, 5, 6}},
-		"more than 1440":      {{0, 1, 2, 3, 4, 5}, {6, 7, 8}},
-		"processes and other": {{0, 3}},
+		"number 1 appears twice": {{0, 1}, {1, 2}},
+		"number 2 appears twice": {{2, 2}},
+		"the limit is 6":         {{0, 1, 2, 3, 4, 5, 6}},
+		"more than 1440":         {{0, 1, 2, 3, 4, 5}, {6, 7, 8}},
+		"processes and other":    {{0, 3}},
 	} {
 		sys := *relays["three"]
 		sys.groups = groups

@@ -79,7 +79,7 @@ func TestNoRightToCreate(t *testing.T) {
 func TestTopicWithoutID(t *testing.T) {
 	_, cfg := brokers(t, kfake.MaxVersions(kversion.V2_7_0()))
 	_, err := journal.OpenKafka(t.Context(), cfg)
-	require.ErrorContains(t, err, "do not tell the id of topic t")
+	require.ErrorContains(t, err, "do not report the id of topic t")
 	cfg.NoImages = true
 	k, err := journal.OpenKafka(t.Context(), cfg)
 	require.NoError(t, err)
