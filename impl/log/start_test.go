@@ -36,7 +36,7 @@ func TestStart(t *testing.T) {
 		epoch  int32
 		what   string
 	}{
-		{11, 4, "start to 11, but the log holds 10 to 12"}, {13, 4, "start at 13"},
+		{11, 4, "start to 11, but the log holds 10 to 12"}, {13, 4, "start to 13"},
 		{12, 2, "start to 12 with previous epoch 2, but that record has epoch 4"},
 	} {
 		err := l.AdvanceStart(c.offset, c.epoch)
