@@ -484,8 +484,8 @@ func (w *simulator[S]) walk(k uint64) *outcome {
 	}
 }
 
-// judge judges every child, and says whether one violates a property. The behaviour so far is only
-// put together if it is needed.
+// judge checks every successor and reports whether one violates a property. It builds the path so far
+// only if needed.
 func (w *simulator[S]) judge(o *outcome, soFar func() []uint32) (end bool) {
 	var by [64]*explore.Child[S]
 	for i := range w.Children {

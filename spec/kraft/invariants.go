@@ -235,8 +235,8 @@ func CheckSent(old, now *Replica, sent []Msg) (bad contract.Props) {
 	return bad
 }
 
-// roleFits reports whether r may have its role in the election that it knows. Who follows itself,
-// or nobody, waits for a leader that never answers. Nobody ever leads epoch 0.
+// roleFits reports whether r's role is consistent with its election state. A follower of itself, or of
+// no replica, would wait forever. Epoch 0 has no leader.
 func roleFits(r *Replica) bool {
 	e := r.Election
 	if e.Epoch == 0 && e.Leader != Nobody {

@@ -162,7 +162,7 @@ var sentences = [NumActions]func(t *narration) string{
 	},
 	ActionAddVoter:    func(t *narration) string { return fmt.Sprintf("adds %s to the voters", t.Voter) },
 	ActionRemoveVoter: func(t *narration) string { return fmt.Sprintf("removes %s from the voters", t.Voter) },
-	ActionUpdateVoter: func(t *narration) string { return fmt.Sprintf("writes anew how %s is reached", t.Voter) },
+	ActionUpdateVoter: func(t *narration) string { return fmt.Sprintf("updates the endpoints of %s", t.Voter) },
 	ActionCrash:       func(t *narration) string { return "crashes" + t.restarted() + t.lost() },
 	ActionLoseDisk: func(t *narration) string {
 		if t.Count > 0 {

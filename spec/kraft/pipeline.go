@@ -8,7 +8,7 @@ package kraft
 // fetch's. With reordering and loss, that covers every way to track the position.
 
 // answerPipelined answers a valid fetch with records from a.From on. The fetch offset counted as
-// progress when the fetch was parked. What is only sent never counts.
+// progress when the fetch was parked. Sending records never counts.
 func (c *Ctx) answerPipelined(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	endEpoch, end := r.EndOffsetForEpoch(m.LastEpoch)
 	valid := m.Offset >= r.LogStart && endEpoch == m.LastEpoch && m.Offset <= end && !c.Rules.BelowLog(r, m)

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Probe says which live nodes to ask. It sends only ApiVersions, the SASL exchange and DescribeQuorum.
+// Probe selects the live nodes to query. It sends only ApiVersions, the SASL exchange and DescribeQuorum.
 type Probe struct {
 	Addresses []string
 	// TLS is nil for plaintext.
