@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Recordings that begin and end while replicas live, crash and restart, are accepted, with
-// nothing hidden.
+// TestAttached checks that recordings that begin and end while replicas run, crash and restart are accepted without
+// hidden steps.
 func TestAttached(t *testing.T) {
 	from, seeds := number("FROM", 1), number("SEEDS", 30)
 	attached, assumed, judged, events := 0, map[string]int{}, 0, int64(0)
@@ -47,13 +47,13 @@ func TestAttached(t *testing.T) {
 	t.Logf("%d runs, %d events, %d recordings begun late, assumed %v, %d judged as a whole", seeds, events, attached, assumed, judged)
 }
 
-// The state in an Attach event is checked against all later events. A false value always causes a rejection, or in
-// some runs if the value may never be used.
+// TestAttachedDamaged checks that the state in an Attach event is compared with later events. A wrong value must be
+// rejected in every run, or in some runs if the value may go unused.
 func TestAttachedDamaged(t *testing.T) {
 	type damage struct {
 		name   string
 		always bool
-		change func(e *event.Event) bool // false: this one has no such value
+		change func(e *event.Event) bool // returns false if the event lacks the value
 	}
 	run := func(e *event.Event) *event.Run {
 		if len(e.Attach.Log) == 0 {
@@ -112,7 +112,7 @@ func TestAttachedDamaged(t *testing.T) {
 	tried, caught := map[string]int{}, map[string]int{}
 	for seed := 1; seed <= number("SEEDS", 12); seed++ {
 		cfg := sim.Config{Seed: uint64(seed), Snapshots: seed%2 == 0, Attach: 800_000, Duration: 2_500_000}
-		byNode, who := recordEvents(t, cfg)
+		byNode, members := recordEvents(t, cfg)
 		for node, all := range byNode {
 			if len(all) == 0 || all[0].Attach == nil {
 				continue
@@ -138,7 +138,7 @@ func TestAttachedDamaged(t *testing.T) {
 						inputs = append(inputs, traces.Events(fmt.Sprint("node-", n), list))
 					}
 				}
-				res, err := traces.Validate(inputs, traces.Options{Run: who})
+				res, err := traces.Validate(inputs, traces.Options{Run: members})
 				var malformed *traces.MalformedError
 				require.True(t, err == nil || errors.As(err, &malformed), "%v", err)
 				tried[d.name]++

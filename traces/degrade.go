@@ -30,7 +30,7 @@ func Degrade(run *Run, events map[int32][]event.Event, without []string, nodes [
 		has, isState := degradable[name]
 		switch {
 		case !isState:
-			return nil, nil, fmt.Errorf("%q cannot be left out, only %s", name, strings.Join(Degradable(), ", "))
+			return nil, nil, fmt.Errorf("field %q cannot be omitted: want one of %s", name, strings.Join(Degradable(), ", "))
 		case name == "action":
 			names = true
 		case has == 0:
@@ -42,7 +42,7 @@ func Degrade(run *Run, events map[int32][]event.Event, without []string, nodes [
 	}
 	for _, id := range nodes {
 		if members.Index(id) < 0 {
-			return nil, nil, fmt.Errorf("node %d takes no part in the run (replicas %v)", id, members.IDs)
+			return nil, nil, fmt.Errorf("node %d is not in the run (replicas %v)", id, members.IDs)
 		}
 	}
 	left := map[int32][]event.Event{}

@@ -29,8 +29,8 @@ func hardCase(t testing.TB, seed uint64, change func(all [][]event.Event) bool) 
 	return write(all), run
 }
 
-// twice makes a refused vote a granted one.
-func twice(all [][]event.Event) bool {
+// grantRefused changes a refused vote to a granted vote.
+func grantRefused(all [][]event.Event) bool {
 	for _, events := range all {
 		for i := range events {
 			e := &events[i]
@@ -43,9 +43,9 @@ func twice(all [][]event.Event) bool {
 	return false
 }
 
-// mostHidden is how many actions of hardCase lie at most between two that its inputs show:
-// an event, or a message that another node handles.
-func mostHidden(t testing.TB, seed uint64, inputs []Input) int {
+// maxHiddenSteps returns the maximum number of actions of a hardCase between two visible actions. An action is
+// visible if it has an event, or sends a message that another node handles.
+func maxHiddenSteps(t testing.TB, seed uint64, inputs []Input) int {
 	received, steps := map[step.MessageID]bool{}, map[event.Node]map[int64]bool{}
 	for _, list := range read(t, inputs) {
 		for i := range list {
@@ -92,13 +92,13 @@ func TestHardCases(t *testing.T) {
 		require.NoError(t, err)
 		note("as it was", res.Verdict)
 		if res.Verdict == Rejected {
-			require.Greater(t, mostHidden(t, seed, inputs), 3, "seed %d: a behaviour is refused", seed)
+			require.Greater(t, maxHiddenSteps(t, seed, inputs), 3, "seed %d: a behaviour is refused", seed)
 		}
 		if res.Verdict != Accepted {
 			continue
 		}
 		require.NotEmpty(t, res.Stats.Hidden)
-		for what, change := range map[string]func([][]event.Event) bool{"twice": twice} {
+		for what, change := range map[string]func([][]event.Event) bool{"twice": grantRefused} {
 			inputs, run := hardCase(t, seed, change)
 			if inputs == nil {
 				continue
@@ -116,7 +116,7 @@ func TestHardCases(t *testing.T) {
 }
 
 func BenchmarkHardCase(b *testing.B) {
-	for name, change := range map[string]func([][]event.Event) bool{"accepted": nil, "rejected": twice} {
+	for name, change := range map[string]func([][]event.Event) bool{"accepted": nil, "rejected": grantRefused} {
 		b.Run(name, func(b *testing.B) {
 			inputs, run := hardCase(b, 12, change)
 			for b.Loop() {

@@ -13,11 +13,11 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// mostDrawn is the most events of the causal past in a diagram.
-const mostDrawn = 24
+// maxDrawn is the maximum number of earlier events in a diagram.
+const maxDrawn = 24
 
-// lastly is an event of the causal past, with the details that a diagram shows.
-type lastly struct {
+// pastEntry is an event in the causal past of a rejected event, with the details that a diagram shows.
+type pastEntry struct {
 	order.Past
 	line string // file:line
 }
@@ -26,8 +26,8 @@ type lastly struct {
 // observed values as its state.
 func (r *Rejection) Behaviour(title string) report.Behaviour {
 	b := report.Behaviour{
-		Title: fmt.Sprintf("%s: %s:%d is no step of the specification", title, short(r.File), r.Line), Bad: true,
-		Verdict: []string{r.Why}, Legend: "state is what the events show; only what the last event depends on is drawn",
+		Title: fmt.Sprintf("%s: %s:%d is not a step of the specification", title, short(r.File), r.Line), Bad: true,
+		Verdict: []string{r.Why}, Legend: "states are as recorded; only the events that the last event depends on are drawn",
 	}
 	for _, d := range r.Differences {
 		b.Verdict = append(b.Verdict, textOf(&d))
@@ -77,10 +77,10 @@ func (r *Rejection) Behaviour(title string) report.Behaviour {
 // withPast adds the causal past to the rejection of node n's next event, in a possible order: a few events for the
 // text, and more for a diagram.
 func (v *validator) withPast(n int, r *Rejection) *Rejection {
-	r.nodes = v.who.IDs
+	r.nodes = v.members.IDs
 	for _, p := range v.causes(n) {
 		e := PastEvent{Node: p.Node, Inc: p.Inc, Seq: p.Seq, Action: p.Action}
-		e.File, e.Line = v.queue.Nodes[v.who.Index(p.Node)].Input.At(p.Line)
+		e.File, e.Line = v.queue.Nodes[v.members.Index(p.Node)].Input.At(p.Line)
 		var what []string
 		if p.Recv {
 			what = append(what, fmt.Sprintf("received from %d", p.From))
@@ -92,9 +92,9 @@ func (v *validator) withPast(n int, r *Rejection) *Rejection {
 		if len(r.Past) < maxPast {
 			r.Past = append(r.Past, e)
 		}
-		r.drawn = append(r.drawn, lastly{p, fmt.Sprintf("%s:%d", short(e.File), e.Line)})
+		r.drawn = append(r.drawn, pastEntry{p, fmt.Sprintf("%s:%d", short(e.File), e.Line)})
 	}
-	slices.SortFunc(r.drawn, func(a, b lastly) int { return cmp.Compare(a.Order, b.Order) })
-	r.drawn = append(r.drawn, lastly{v.queue.PastOf(n, &v.queue.Nodes[n].Event), fmt.Sprintf("%s:%d", short(r.File), r.Line)})
+	slices.SortFunc(r.drawn, func(a, b pastEntry) int { return cmp.Compare(a.Order, b.Order) })
+	r.drawn = append(r.drawn, pastEntry{v.queue.PastOf(n, &v.queue.Nodes[n].Event), fmt.Sprintf("%s:%d", short(r.File), r.Line)})
 	return r
 }

@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// TestPicture: the picture of a rejection ends with the event that cannot be, has an arrow
-// for each message of its past that is both sent and handled there, and the field that
-// differs.
+// TestPicture checks that the diagram of a rejection ends with the rejected event, shows the differing field, and
+// has an arrow for each message that is both sent and handled in the diagram.
 func TestPicture(t *testing.T) {
 	arrows := 0
 	for seed := range uint64(10) {

@@ -34,7 +34,7 @@ func TestUnreceivedForgotten(t *testing.T) {
 	res, err = Validate(write([][]event.Event{a, b}), opt)
 	require.NoError(t, err)
 	require.Equal(t, OutOfBudget, res.Verdict)
-	require.Contains(t, res.Rejection.Why, "is not kept for longer")
+	require.Contains(t, res.Rejection.Why, "are not kept that long")
 	opt.pruneEvery = 0
 	res, err = Validate(write([][]event.Event{a, b}), opt)
 	require.NoError(t, err)

@@ -12,7 +12,7 @@ import (
 // generator takes random steps of the specification, and records them as an implementation would.
 type generator struct {
 	rng      *rand.Rand
-	who      *step.Members
+	members  *step.Members
 	ctx      kraft.Ctx
 	out      kraft.Outbox
 	replicas []kraft.Replica
@@ -37,19 +37,19 @@ type inFlight struct {
 }
 
 func newGenerator(seed uint64, run *Run) *generator {
-	who, err := run.members()
+	members, err := run.members()
 	if err != nil {
 		panic(err)
 	}
-	who.Dynamic = who.Dynamic || run == upgrading
-	n := len(who.IDs)
+	members.Dynamic = members.Dynamic || run == upgrading
+	n := len(members.IDs)
 	g := &generator{
-		rng: rand.New(rand.NewPCG(seed, 7)), who: who, ctx: kraft.Ctx{Rules: kraft.CleanRules(), Voters: who.Voters, Dynamic: who.Dynamic, BeginsStatic: run == upgrading},
+		rng: rand.New(rand.NewPCG(seed, 7)), members: members, ctx: kraft.Ctx{Rules: kraft.CleanRules(), Voters: members.Voters, Dynamic: members.Dynamic, BeginsStatic: run == upgrading},
 		replicas: make([]kraft.Replica, n), events: make([][]event.Event, n), inc: make([]int32, n), seq: make([]int64, n), step: make([]int64, n),
 		conns: make([]int64, n), reads: make([]int64, n), asked: make([]bool, n),
 	}
 	for i := range n {
-		g.replicas[i] = who.Fresh(i)
+		g.replicas[i] = members.Fresh(i)
 		g.start(i)
 	}
 	return g
@@ -65,7 +65,7 @@ func (g *generator) start(i int) {
 	g.emit(i, kraft.ActionRestart, event.Args{}, nil, nil, &old)
 }
 
-// chain is the digest of a log.
+// chain returns the chained digest of a log.
 func chain(l *kraft.Log) uint64 {
 	h := uint64(0)
 	for _, r := range l.Runs() {
@@ -83,7 +83,7 @@ func (g *generator) recorded(m *kraft.Msg, id step.MessageID, read int64) event.
 		PreVote: m.PreVote, Granted: m.Granted, Read: read,
 	}
 	if m.Response {
-		e.Leader, e.Error = g.who.Node(m.Leader), step.ErrorCodes[m.Error]
+		e.Leader, e.Error = g.members.Node(m.Leader), step.ErrorCodes[m.Error]
 	} else {
 		e.Offset, e.LastEpoch = int64(m.Offset), int32(m.LastEpoch)
 	}
@@ -96,7 +96,7 @@ func (g *generator) recorded(m *kraft.Msg, id step.MessageID, read int64) event.
 		if m.Diverging {
 			e.Diverging = &event.EpochEnd{Epoch: int32(m.DivergingEpoch), EndOffset: int64(m.DivergingEnd)}
 		}
-		e.Records = g.who.RecordedAs(m.Records.Runs())
+		e.Records = g.members.RecordedAs(m.Records.Runs())
 	}
 	return e
 }
@@ -108,19 +108,19 @@ func (g *generator) emit(i int, a kraft.ActionID, args event.Args, recv, sent *e
 		g.step[i]++
 	}
 	e := event.Event{
-		Node: event.Node{ID: g.who.IDs[i], Dir: "dir"}, Inc: g.inc[i], Seq: g.seq[i], Step: g.step[i], Action: a.String(), Args: args,
+		Node: event.Node{ID: g.members.IDs[i], Dir: "dir"}, Inc: g.inc[i], Seq: g.seq[i], Step: g.step[i], Action: a.String(), Args: args,
 		State: event.State{
 			Has: event.HasRole | event.HasEpoch | event.HasLeader | event.HasVoted | event.HasHighWatermark | event.HasLogStart |
 				event.HasLogEnd | event.HasLastEpoch | event.HasFlushed | event.HasDigest | event.HasSnapshot | event.HasFetching,
-			Role: r.Role.String(), Epoch: int32(r.Election.Epoch), Leader: g.who.Node(r.Election.Leader), Voted: g.who.Node(r.Election.Voted),
+			Role: r.Role.String(), Epoch: int32(r.Election.Epoch), Leader: g.members.Node(r.Election.Leader), Voted: g.members.Node(r.Election.Voted),
 			HighWatermark: int64(r.HighWatermark), LogEnd: int64(r.Log.End()), LastEpoch: int32(r.Log.LastEpoch()),
 			Flushed: int64(r.FlushedEnd()), Digest: chain(&r.Log), LogStart: int64(r.LogStart), Snapshot: step.NameOf(r.Snapshots.Latest()),
 			Fetching: event.Fetching{Snapshot: step.NameOf(r.Fetching.Snapshot), Position: r.Fetching.Position},
 		},
 	}
-	if g.who.Dynamic && (a == kraft.ActionRestart || r.Voters != old.Voters) {
+	if g.members.Dynamic && (a == kraft.ActionRestart || r.Voters != old.Voters) {
 		e.State.Has |= event.HasVoters
-		e.State.Voters = g.who.RecordedVoters(g.ctx.VotersOf(r))
+		e.State.Voters = g.members.RecordedVoters(g.ctx.VotersOf(r))
 	}
 	if recv != nil {
 		m := *recv
@@ -137,7 +137,7 @@ func (g *generator) emit(i int, a kraft.ActionID, args event.Args, recv, sent *e
 				e.Log.Truncated = int64(common)
 			}
 			tail := r.Log.Slice(common, r.Log.End())
-			e.Log.Appended = g.who.RecordedAs(tail.Runs())
+			e.Log.Appended = g.members.RecordedAs(tail.Runs())
 		}
 	}
 	if a == kraft.ActionInstallSnapshot {
@@ -170,7 +170,7 @@ func (g *generator) local(i int, a kraft.ActionID, args kraft.Args) bool {
 	case kraft.ActionAppend:
 		recorded.Count = args.Count
 	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
-		recorded.Voter = &event.Node{ID: g.who.Node(args.Voter), Dir: "dir"}
+		recorded.Voter = &event.Node{ID: g.members.Node(args.Voter), Dir: "dir"}
 	case kraft.ActionStartRead:
 		g.reads[i]++
 		recorded.Read = g.reads[i]
@@ -186,7 +186,7 @@ func (g *generator) local(i int, a kraft.ActionID, args kraft.Args) bool {
 	var sent *event.Message
 	for _, m := range g.out.Messages() {
 		g.conns[i]++
-		id := step.MessageID{Conn: event.Conn{From: g.who.IDs[i], To: g.who.Node(m.Dst), Inc: g.inc[i], N: g.conns[i]}, Corr: int32(g.conns[i])}
+		id := step.MessageID{Conn: event.Conn{From: g.members.IDs[i], To: g.members.Node(m.Dst), Inc: g.inc[i], N: g.conns[i]}, Corr: int32(g.conns[i])}
 		read := int64(0)
 		if m.Read != 0 {
 			read = g.reads[i]
@@ -199,7 +199,7 @@ func (g *generator) local(i int, a kraft.ActionID, args kraft.Args) bool {
 	return true
 }
 
-// snapshotSize is that of every snapshot, in bytes.
+// snapshotSize is the size of every snapshot, in bytes.
 const snapshotSize = 7
 
 func fetches(m *kraft.Msg) bool { return m.Kind == kraft.Fetch || m.Kind == kraft.FetchSnapshot }
@@ -208,8 +208,8 @@ func fetches(m *kraft.Msg) bool { return m.Kind == kraft.Fetch || m.Kind == kraf
 func (g *generator) deliver(at int) {
 	f := g.flight[at]
 	remove := func() { g.flight = append(g.flight[:at], g.flight[at+1:]...) }
-	i := g.who.Index(f.id.Receiver())
-	if g.inc[g.who.Index(f.id.Conn.From)] != f.id.Conn.Inc && f.id.Response {
+	i := g.members.Index(f.id.Receiver())
+	if g.inc[g.members.Index(f.id.Conn.From)] != f.id.Conn.Inc && f.id.Response {
 		remove()
 		return
 	}
@@ -262,7 +262,7 @@ func (g *generator) crash(i int) {
 	g.start(i)
 }
 
-// once does one thing, or nothing.
+// once takes at most one random action.
 func (g *generator) once() {
 	n := len(g.replicas)
 	i := g.rng.IntN(n)
@@ -278,7 +278,7 @@ func (g *generator) once() {
 		if some(40) && !g.calm || len(g.flight) > 8*n {
 			f := g.flight[at]
 			if fetches(&f.msg) {
-				g.asked[g.who.Index(f.id.Conn.From)] = false
+				g.asked[g.members.Index(f.id.Conn.From)] = false
 			}
 			g.flight = append(g.flight[:at], g.flight[at+1:]...)
 			return
@@ -290,8 +290,8 @@ func (g *generator) once() {
 	case some(400 * rare):
 		g.crash(i)
 	case some(3) && g.local(i, kraft.ActionBecomeLeader, kraft.Args{}):
-	case some(2) && g.local(i, kraft.ActionAppendLeaderChange, kraft.Args{WithVoters: g.who.Dynamic && some(3)}):
-	case r.Role == kraft.Leader && g.who.Dynamic && some(6) && g.change(i, other):
+	case some(2) && g.local(i, kraft.ActionAppendLeaderChange, kraft.Args{WithVoters: g.members.Dynamic && some(3)}):
+	case r.Role == kraft.Leader && g.members.Dynamic && some(6) && g.change(i, other):
 	case some(3) && !r.Flushed():
 		from := int64(r.FlushedEnd())
 		g.local(i, kraft.ActionFlush, kraft.Args{Count: from + g.rng.Int64N(int64(r.Log.End())-from+1)})
@@ -317,7 +317,7 @@ func (g *generator) once() {
 	case g.forgets && some(40) && !g.asked[i] && g.ctx.Take(kraft.ActionAbandonSnapshot, r, nil, kraft.Args{}, &g.out):
 	case !g.asked[i] && r.Role == kraft.Follower && r.Fetching.Snapshot.End > 0:
 		g.asked[i] = some(2) && g.local(i, kraft.ActionSendFetchSnapshot, kraft.Args{Dst: r.Election.Leader})
-	case !g.asked[i] && some(2) && (n == 1 || i != g.total/100%n): // each lags behind at times
+	case !g.asked[i] && some(2) && (n == 1 || i != g.total/100%n): // let each replica lag behind at times
 		dst := other
 		if r.Election.Leader != kraft.Nobody {
 			dst = r.Election.Leader
@@ -329,12 +329,12 @@ func (g *generator) once() {
 }
 
 // change changes the voter set.
-func (g *generator) change(i int, who kraft.ID) bool {
+func (g *generator) change(i int, members kraft.ID) bool {
 	a := []kraft.ActionID{kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter}[g.rng.IntN(3)]
-	return g.local(i, kraft.ActionUpgradeKRaftVersion, kraft.Args{}) || g.local(i, a, kraft.Args{Voter: who})
+	return g.local(i, kraft.ActionUpgradeKRaftVersion, kraft.Args{}) || g.local(i, a, kraft.Args{Voter: members})
 }
 
-// generate records a walk of so many events.
+// generate records a random walk with the given number of events.
 func generate(seed uint64, run *Run, events int, calm bool) []Input {
 	g := newGenerator(seed, run)
 	g.calm = calm
@@ -350,7 +350,7 @@ func (g *generator) walk(events int) []Input {
 	}
 	var inputs []Input
 	for i, list := range g.events {
-		inputs = append(inputs, Events(fmt.Sprintf("node-%d", g.who.IDs[i]), list))
+		inputs = append(inputs, Events(fmt.Sprintf("node-%d", g.members.IDs[i]), list))
 	}
 	return inputs
 }

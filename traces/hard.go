@@ -18,7 +18,8 @@ type HardCase struct {
 	Inputs []Input
 	Events int
 	Lost   int32
-	// Hidden is the most steps that the untraced node took between two of its messages that others handled.
+	// Hidden is the maximum number of steps that the untraced node took between two of its messages that other
+	// nodes handled.
 	Hidden int
 	// Changed describes the impossible or unlikely change that was made, or is empty.
 	Changed string
@@ -74,7 +75,8 @@ func hardWithoutNode(run *Run, events []event.Event, length int, lost int32, cha
 	return c, nil
 }
 
-// hiddenAtOnce returns the most steps that a node took between two of its messages that others handled.
+// hiddenAtOnce returns the maximum number of steps that a node took between two of its messages that other nodes
+// handled.
 func hiddenAtOnce(byNode map[int32][]event.Event, node int32) int {
 	received := map[step.MessageID]bool{}
 	for id, list := range byNode {
@@ -87,10 +89,10 @@ func hiddenAtOnce(byNode map[int32][]event.Event, node int32) int {
 	most, now := 0, 0
 	for i := range byNode[node] {
 		switch byNode[node][i].Action {
-		case kraft.ActionAppend.String(), kraft.ActionFlush.String(): // not counted (internal/scenes/lazy.go)
+		case kraft.ActionAppend.String(), kraft.ActionFlush.String(): // not counted (internal/pernode/lazy.go)
 		case kraft.ActionRestart.String():
 			if now++; i > 0 {
-				now++ // the crash before it
+				now++ // count the crash before the restart
 			}
 		default:
 			now++
@@ -121,21 +123,21 @@ func changeLate(left map[int32][]event.Event, lost int32) string {
 			m := *e.Recv
 			m.HighWatermark++
 			e.Recv = &m
-			return "the high watermark that the lost node told is one further"
+			return "the high watermark sent by the untraced node is increased by one"
 		}
 		return ""
 	}
 	watermark := func(e *event.Event) string {
 		if e.State.Has&event.HasHighWatermark != 0 && e.State.Role == "Leader" {
 			e.State.HighWatermark++
-			return "the high watermark of a leader is one further"
+			return "a leader's high watermark is increased by one"
 		}
 		return ""
 	}
 	end := func(e *event.Event) string {
 		if e.Recv != nil && e.State.Has&event.HasLogEnd != 0 {
 			e.State.LogEnd++
-			return "the log ends one further"
+			return "a log end offset is increased by one"
 		}
 		return ""
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// hardCase is one of a simulated run.
+// hardCase returns a hard case built from a simulated run.
 func hardCase(t testing.TB, seed uint64, change bool) (*traces.HardCase, traces.Options, error) {
 	cfg := sim.Config{Seed: seed, Voters: 3, Observers: -1, Steps: 200}
 	var events []event.Event
@@ -28,7 +28,7 @@ func hardCase(t testing.TB, seed uint64, change bool) (*traces.HardCase, traces.
 	return c, traces.Options{Run: c.Run, Hidden: c.Hidden, HiddenAt: []int32{c.Lost}}, nil
 }
 
-// A true run is accepted whatever is omitted, and a changed one gets a verdict.
+// A valid run is accepted regardless of the omitted data, and a changed run gets a verdict.
 func TestHard(t *testing.T) {
 	seeds := uint64(60)
 	if testing.Short() {
@@ -58,8 +58,8 @@ func TestHard(t *testing.T) {
 	require.Greater(t, verdicts[traces.Rejected], verdicts[traces.Accepted])
 }
 
-// TestHardGivenUp: a search that is given up is no answer.
-func TestHardGivenUp(t *testing.T) {
+// TestHardOutOfBudget checks that a search that exceeds its budget gives no verdict.
+func TestHardOutOfBudget(t *testing.T) {
 	verdicts := map[traces.Verdict]int{}
 	for seed := uint64(1); seed <= 15; seed++ {
 		for _, change := range []bool{false, true} {

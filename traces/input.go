@@ -30,7 +30,8 @@ type Input struct {
 	// Open starts reading from the beginning; it may be called several times. A
 	// Source that is an io.Closer is closed.
 	Open func() (Source, error)
-	// Where, for a trace made from several files, maps a line of the source to a file and a line in it.
+	// Where maps a line of the source to a file and a line in that file. It is used for a trace built from several
+	// files.
 	Where func(line int64) (file string, at int64)
 }
 
@@ -145,7 +146,7 @@ func Recordings(path string) ([]Recording, error) {
 		return []Recording{rec}, err
 	}
 	byDir := map[string]*Recording{}
-	err = filepath.WalkDir(path+string(filepath.Separator), func(p string, d fs.DirEntry, err error) error { // the trailing separator follows a link
+	err = filepath.WalkDir(path+string(filepath.Separator), func(p string, d fs.DirEntry, err error) error { // the trailing separator makes WalkDir follow a symbolic link
 		if err != nil {
 			return err
 		}
@@ -154,7 +155,7 @@ func Recordings(path string) ([]Recording, error) {
 		case !isTraceFile(d.Name()):
 			return nil
 		case d.IsDir():
-			return fmt.Errorf("%s: a directory, with the name of a trace", filepath.Clean(p))
+			return fmt.Errorf("%s: is a directory, but is named like a trace file", filepath.Clean(p))
 		}
 		rec := byDir[dir]
 		if rec == nil {
@@ -171,7 +172,7 @@ func Recordings(path string) ([]Recording, error) {
 		return nil, err
 	}
 	if len(byDir) == 0 {
-		return nil, fmt.Errorf("%s: no file named node-*.ndjson or node-*.events, or these with .zst", path)
+		return nil, fmt.Errorf("%s: no file named node-*.ndjson or node-*.events, with or without .zst", path)
 	}
 	var list []Recording
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// received walks until a follower that has a log has all of a snapshot that it has not
-// installed yet; not ok if it never comes to that.
+// received takes random steps until a follower with a non-empty log has received a whole snapshot but not installed
+// it. ok is false if that never happens.
 func received(seed uint64) (g *generator, follower int, ok bool) {
 	g = newGenerator(seed, three)
 	for g.total < 1000 {
@@ -25,9 +25,9 @@ func received(seed uint64) (g *generator, follower int, ok bool) {
 	return nil, 0, false
 }
 
-// TestInterruptedInstall: a process is killed while it installs a snapshot, which it could
-// not record. Before the snapshot had its name nothing has happened. After that the next
-// process has to empty the log, whether the one before got so far or not.
+// TestInterruptedInstall kills a process while it installs a snapshot, before it records the event. If the snapshot
+// was not yet renamed, nothing has changed. Otherwise the next process must empty the log, whether or not the
+// killed process had done so.
 func TestInterruptedInstall(t *testing.T) {
 	runs := 0
 	for seed := uint64(0); runs < 3; seed++ {
@@ -41,8 +41,8 @@ func TestInterruptedInstall(t *testing.T) {
 		name := step.NameOf(before.Fetching.Snapshot)
 		others := g.events
 
-		// restarted is the run up to a start of that process, which finds change on its
-		// disk, and goes on for so many events.
+		// restarted returns the run up to a restart of that node, followed by more events. change modifies the disk
+		// that the new process finds.
 		restarted := func(change func(r *kraft.Replica), more int) [][]event.Event {
 			again, at, _ := received(seed)
 			require.Equal(t, n, at)
@@ -73,7 +73,7 @@ func TestInterruptedInstall(t *testing.T) {
 		accepted(restarted(install, 0), map[string]int{"InstallSnapshot": 1})
 		accepted(restarted(install, 300), map[string]int{"InstallSnapshot": 1})
 
-		kept := last(restarted(func(*kraft.Replica) {}, 0)).State // of the log
+		kept := last(restarted(func(*kraft.Replica) {}, 0)).State // the log is kept
 		for what, wrong := range map[string]func(s *event.State){
 			"the log is as it was": func(s *event.State) {
 				s.LogStart, s.LogEnd, s.LastEpoch, s.Flushed, s.Digest = kept.LogStart, kept.LogEnd, kept.LastEpoch, kept.Flushed, kept.Digest

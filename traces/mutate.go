@@ -55,24 +55,24 @@ func (r *MutationReport) Text() string {
 	return b.String()
 }
 
-// Reasons why a changed run is accepted.
+// Reasons why a changed run may be accepted.
 const (
-	reasonStep     = "step numbers only group the events of one step of the code; the specification has none"
-	reasonUnread   = "the message is received by nobody, so its number says nothing, and it might have been to another"
-	reasonPrefix   = "a response that is received by nobody: it might have carried more"
-	reasonRead     = "the number of a read is a name, and nothing else refers to this one"
-	reasonDied     = "last event of its incarnation: to have sent nothing is to have sent a message that was lost"
+	reasonStep     = "step numbers only group the events of one implementation step; the specification has none"
+	reasonUnread   = "no node receives the message, so its id and its receiver are unconstrained"
+	reasonPrefix   = "no node receives the response, so it might have carried more records"
+	reasonRead     = "the number of a read is only a name, and no other event refers to it"
+	reasonDied     = "last event of its incarnation: sending nothing is equivalent to a lost message"
 	reasonLast     = "last event of its incarnation: without it the process ended one step earlier"
 	reasonFound    = "a process may write the quorum-state file at its start or leave it as it is"
-	reasonUnseen   = "the step shows in no later event: without it the run is another behaviour of the specification"
+	reasonUnseen   = "no later event depends on the step: without it the run is another behaviour of the specification"
 	reasonCommute  = "the two steps commute: both orders are behaviours of the specification"
-	reasonCopied   = "a copy of the request arrives: networks may do that"
-	reasonOther    = "the two messages are alike: either may be the one that was handled"
-	reasonResign   = "why a leader resigns is a matter of time, and changes nothing of what it does"
-	reasonFlush    = "a flush up to where the log was durable already does nothing"
-	reasonBegins   = "a recording that begins with a replica that has no records yet says the same"
+	reasonCopied   = "the network may deliver a duplicate of the request"
+	reasonOther    = "the two messages are equivalent: either may have been handled"
+	reasonResign   = "the reason for a resignation depends only on timing, and does not change its effect"
+	reasonFlush    = "a flush of an already durable prefix has no effect"
+	reasonBegins   = "attaching to a replica with an empty log is equivalent to its first start"
 	reasonPosition = "a Fetch response that states the correct previous epoch is a valid pipelined response"
-	reasonRenumber = "an incarnation of a single event under another number"
+	reasonRenumber = "an incarnation with a single event may have any number"
 )
 
 // MutateFields changes every field of every event of an accepted run in turn, and
@@ -96,7 +96,7 @@ func MutateFields(inputs []Input, opt Options) (*MutationReport, error) {
 		return nil, err
 	}
 	m := &mutator{report: &MutationReport{ByChange: map[string][2]int{}, Harmless: map[string]int{}}, received: map[step.MessageID]bool{}}
-	for n := range v.who.IDs {
+	for n := range v.members.IDs {
 		if s, ok := v.queue.Nodes[n].Source.(*memory); ok {
 			m.events[n] = s.Events
 			for i := range s.Events {
@@ -115,14 +115,14 @@ func MutateFields(inputs []Input, opt Options) (*MutationReport, error) {
 			}
 		})
 	}
-	err = m.deal(v, jobs)
+	err = m.createJobs(v, jobs)
 	close(jobs)
 	wait.Wait()
 	return m.report, err
 }
 
-// deal walks through the run, and creates a job for each event.
-func (m *mutator) deal(v *validator, jobs chan<- job) error {
+// createJobs walks through the run and creates a job for each event.
+func (m *mutator) createJobs(v *validator, jobs chan<- job) error {
 	rejected := errors.New("the unmodified run is not accepted")
 	for n := v.queue.Choose(); n >= 0; n = v.queue.Choose() {
 		jobs <- job{v.clone(), n}
@@ -142,11 +142,11 @@ func (m *mutator) deal(v *validator, jobs chan<- job) error {
 
 // clone returns a copy of the validator at its current position. Its sources must be in memory.
 func (v *validator) clone() *validator {
-	step, q, b, ws := *v.step, *v.queue, *v.budget, *v.worlds
+	step, q, b, ws := *v.step, *v.queue, *v.budget, *v.global
 	step.Outcomes, step.Tolerated = nil, maps.Clone(v.step.Tolerated)
 	q.Stats.ByName = nil
 	ws.Step, ws.Queue, ws.Budget, ws.List = &step, &q, &b, nil
-	for _, w := range v.worlds.List {
+	for _, w := range v.global.List {
 		ws.List = append(ws.List, w.Clone())
 	}
 	for n := range q.Nodes {
@@ -156,7 +156,7 @@ func (v *validator) clone() *validator {
 		}
 	}
 	q.By = &ws
-	return &validator{opt: v.opt, who: v.who, step: &step, queue: &q, budget: &b, engine: &ws, worlds: &ws, quiet: v.quiet}
+	return &validator{opt: v.opt, members: v.members, step: &step, queue: &q, budget: &b, engine: &ws, global: &ws, quiet: v.quiet}
 }
 
 // job is a validator that is about to take the next event of a node.
@@ -227,11 +227,11 @@ func renumber(list []event.Event, inc int32, by int64) []event.Event {
 	return list
 }
 
-// another finds another message of the same kind on its way to the node.
+// another finds another message of the same kind that is in flight to the node.
 func (m *mutator) another(j job, e *event.Event) (step.MessageID, bool) {
-	w := j.v.worlds.List[0]
+	w := j.v.global.List[0]
 	own := step.IDOf(e.Recv)
-	for _, id := range j.v.worlds.Addressed(w, j.n) {
+	for _, id := range j.v.global.Addressed(w, j.n) {
 		if l := w.Bag[id]; id != own && id.Response == own.Response && !l.Handled && l.Msg.Kind.String() == e.Recv.Kind {
 			return id, true
 		}
@@ -316,7 +316,7 @@ func (m *mutator) reason(j job, change string, changed *event.Event, after []eve
 	case change == "Attach" && e.Action == kraft.ActionRestart.String() && m.first(j.n, e) && v.noRecords(j.n):
 		return reasonBegins
 	case change == "Send[0].LastEpoch" && e.Send[0].Response && e.Send[0].LastEpoch == 0 && e.Recv != nil && changed.Send[0].LastEpoch == e.Recv.LastEpoch,
-		change == "Recv.LastEpoch" && e.Recv.Response && e.Recv.LastEpoch == 0 && changed.Recv.LastEpoch == int32(v.worlds.List[0].Bag[step.IDOf(e.Recv)].Msg.LastEpoch):
+		change == "Recv.LastEpoch" && e.Recv.Response && e.Recv.LastEpoch == 0 && changed.Recv.LastEpoch == int32(v.global.List[0].Bag[step.IDOf(e.Recv)].Msg.LastEpoch):
 		return reasonPosition
 	case change == "Inc" && last:
 		return reasonRenumber
@@ -345,7 +345,7 @@ func (m *mutator) first(n int, e *event.Event) bool {
 
 // noRecords reports whether a replica's log is empty.
 func (v *validator) noRecords(n int) bool {
-	r := &v.worlds.List[0].Replicas[n]
+	r := &v.global.List[0].Replicas[n]
 	return r.Log.End() == 0 && r.Disk.End() == 0
 }
 
@@ -353,10 +353,10 @@ func resigns(e *event.Event) bool {
 	return e.Action == kraft.ActionResign.String() || e.Action == kraft.ActionCheckQuorumResign.String()
 }
 
-// unseen reports whether an event shows no change of its node, or only one that the next event undoes.
+// unseen reports whether an event leaves its node unchanged, or makes only a change that the next event undoes.
 func (m *mutator) unseen(v *validator, n int, e *event.Event, rest []event.Event) bool {
 	var c step.Comparison
-	v.step.State(&c, &v.worlds.List[0].Replicas[n], &e.State)
+	v.step.State(&c, &v.global.List[0].Replicas[n], &e.State)
 	if c.N == 0 || len(rest) == 0 {
 		return c.N == 0 && e.Log == nil && e.Durable == nil
 	}
@@ -406,8 +406,8 @@ func (m *mutator) commute(j job, first *event.Event, rest []event.Event) bool {
 	if !a.takeOf(j.n, 2) || !b.takeOf(j.n, 2) {
 		return false
 	}
-	x, y := a.worlds.List[0], b.worlds.List[0]
-	return step.SameReplica(&x.Replicas[j.n], &y.Replicas[j.n]) && x.Reading[j.n] == y.Reading[j.n] && x.Mute[j.n] == y.Mute[j.n]
+	x, y := a.global.List[0], b.global.List[0]
+	return step.SameReplica(&x.Replicas[j.n], &y.Replicas[j.n]) && x.Reading[j.n] == y.Reading[j.n] && x.OmittedSend[j.n] == y.OmittedSend[j.n]
 }
 
 // converges reports whether a node reaches the same state without its event: after the next event or, for a parked
@@ -424,7 +424,7 @@ func (m *mutator) converges(j job, rest []event.Event) bool {
 	if b.queue.Next(j.n) != nil || !a.takeOf(j.n, events) || !b.takeOf(j.n, events-1) {
 		return false
 	}
-	return step.SameReplica(&a.worlds.List[0].Replicas[j.n], &b.worlds.List[0].Replicas[j.n])
+	return step.SameReplica(&a.global.List[0].Replicas[j.n], &b.global.List[0].Replicas[j.n])
 }
 
 // takeOf takes the given number of a node's events, and the other nodes' events in between. It reports whether it
@@ -444,7 +444,7 @@ func (v *validator) takeOf(n int, events int64) bool {
 
 // alike reports whether handling the other message leads to the same state.
 func (m *mutator) alike(v *validator, n int, e *event.Event) bool {
-	w := v.worlds.List[0]
+	w := v.global.List[0]
 	id, ok := m.another(job{v, n}, e)
 	own := w.Bag[step.IDOf(e.Recv)]
 	if !ok || own == nil {
@@ -455,7 +455,7 @@ func (m *mutator) alike(v *validator, n int, e *event.Event) bool {
 	return c.N == 0
 }
 
-// field finds the n-th way to change a value, and changes it.
+// field finds and applies the n-th possible change of a value.
 type field struct {
 	left int
 	path string
@@ -567,7 +567,7 @@ func copyEvent(e *event.Event) *event.Event {
 	return e
 }
 
-// unshare replaces all that a value refers to by copies.
+// unshare replaces everything that v refers to with a deep copy.
 func unshare(v reflect.Value) {
 	switch kind := v.Kind(); {
 	case kind == reflect.Struct:

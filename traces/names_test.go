@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// The replica records each action under its name in the specification, and records every action that it takes by
-// itself.
+// The implementation records each action under its name in the specification, and records every action that a
+// replica takes on its own.
 func TestActionNames(t *testing.T) {
 	files, err := filepath.Glob("../impl/core/*.go")
 	require.NoError(t, err)

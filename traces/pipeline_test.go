@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// pipelined reports whether an event sends records from beyond the offset of their fetch.
+// pipelined reports whether an event sends records that start beyond the offset of the fetch request.
 func pipelined(e event.Event) bool {
 	return e.Action == "HandleFetchRequest" && len(e.Send) == 1 && len(e.Send[0].Records) > 0 && e.Send[0].Offset > e.Recv.Offset
 }
@@ -24,7 +24,7 @@ func inputsOf(byNode map[int32][]event.Event) (inputs []traces.Input) {
 	return inputs
 }
 
-// Runs with pipelined fetches and leadership transfers are accepted, also if recording begins late.
+// Runs with pipelined fetches and leadership transfers are accepted, even if recording begins late.
 func TestSimulatedPipelines(t *testing.T) {
 	from, seeds, ahead := number("FROM", 1), number("SEEDS", 16), 0
 	for seed := from; seed < from+seeds; seed++ {

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/internal/global"
 	"github.com/quorate/quorate/traces/internal/order"
 	"github.com/quorate/quorate/traces/internal/step"
-	"github.com/quorate/quorate/traces/internal/worlds"
 )
 
 // Rejection describes an event that is not a step of the specification, and why.
@@ -22,14 +22,14 @@ type Rejection struct {
 	Inc    int32  `json:"inc"`
 	Seq    int64  `json:"seq"`
 	Action string `json:"action"`
-	// Why in one sentence.
+	// Why states the reason in one sentence.
 	Why string `json:"why"`
 	// Guard is the guard that disabled the action, if any, and Values are its inputs.
 	Guard       string `json:"guard,omitempty"`
 	GuardValues string `json:"guard_values,omitempty"`
-	// Properties that the step violates.
+	// Properties lists the properties that the step violates.
 	Properties []string `json:"properties,omitempty"`
-	// Differences between the step and the event.
+	// Differences lists the fields in which the step and the event differ.
 	Differences []Difference `json:"differences,omitempty"`
 	// Received is the message that the event handles.
 	Received string `json:"received,omitempty"`
@@ -37,28 +37,28 @@ type Rejection struct {
 	Unmatched string `json:"unmatched,omitempty"`
 	// Sent is the message that the event sends.
 	Sent string `json:"sent,omitempty"`
-	// Before is the replica before the event, as the specification has it.
+	// Before is the replica's state in the specification before the event.
 	Before string `json:"before"`
 	// Nearest lists the enabled actions, with the fewest differences first. It is empty if the logged action was
 	// enabled.
 	Nearest []Near `json:"nearest,omitempty"`
-	// Waiting are the next events of the other nodes, if none can go on.
+	// Waiting lists the next events of the other nodes, if no node can continue.
 	Waiting []PastEvent `json:"waiting,omitempty"`
-	// Past lists the events that led here, latest first, of the node and of the senders of its messages.
+	// Past lists the preceding events of the node and of the senders of its messages, latest first.
 	Past []PastEvent `json:"past,omitempty"`
 
-	nodes []int32 // all, for Behaviour
-	drawn []lastly
+	nodes []int32 // all nodes of the run, for Behaviour
+	drawn []pastEntry
 }
 
-// Near is an enabled action, and in how many fields its step differs.
+// Near is an enabled action, with the number of fields in which its step differs from the event.
 type Near struct {
 	Action      string `json:"action"`
 	Differences int    `json:"differences"`
 	First       string `json:"first,omitempty"`
 }
 
-// PastEvent is an event that led to another.
+// PastEvent is an event that precedes a rejected event.
 type PastEvent struct {
 	File   string `json:"file"`
 	Line   int64  `json:"line"`
@@ -69,11 +69,11 @@ type PastEvent struct {
 	What   string `json:"what,omitempty"`
 }
 
-// about starts the report on node n's next event.
-func (v *validator) about(n int) *Rejection {
+// newRejection returns the initial report on node n's next event.
+func (v *validator) newRejection(n int) *Rejection {
 	d := &v.queue.Nodes[n]
 	e := &d.Event
-	r := &Rejection{Node: v.who.IDs[n], Inc: e.Inc, Seq: e.Seq, Action: cmp.Or(e.Action, "(not logged)")}
+	r := &Rejection{Node: v.members.IDs[n], Inc: e.Inc, Seq: e.Seq, Action: cmp.Or(e.Action, "(not logged)")}
 	r.File, r.Line = d.Input.At(d.Source.Line())
 	if e.Recv != nil {
 		r.Received = step.Describe(e.Recv)
@@ -81,19 +81,19 @@ func (v *validator) about(n int) *Rejection {
 	if len(e.Send) > 0 {
 		r.Sent = step.Describe(&e.Send[0])
 	}
-	r.Before = v.who.Replica(&v.worlds.List[0].Replicas[n])
+	r.Before = v.members.Replica(&v.global.List[0].Replicas[n])
 	return r
 }
 
-// mismatch reports an event that is not a step in any world.
+// mismatch reports an event that is not a step in any global state.
 func (v *validator) mismatch(n int) *Rejection {
-	r := v.about(n)
+	r := v.newRejection(n)
 	e := &v.queue.Nodes[n].Event
-	v.step.Muted = true
-	defer func() { v.step.Muted = false }()
+	v.step.Quiet = true
+	defer func() { v.step.Quiet = false }()
 	best := step.Comparison{N: 1 << 30}
-	var in *worlds.World
-	for _, w := range v.worlds.List {
+	var in *global.State
+	for _, w := range v.global.List {
 		c := step.Comparison{Verbose: true}
 		v.step.Ctx.Trial = &kraft.Trial{}
 		v.step.Outcomes = v.step.Outcomes[:0]
@@ -103,7 +103,7 @@ func (v *validator) mismatch(n int) *Rejection {
 			best, in = c, w
 		}
 	}
-	r.Before = v.who.Replica(&in.Replicas[n])
+	r.Before = v.members.Replica(&in.Replicas[n])
 	r.Differences = best.List
 	switch {
 	case best.Blocked:
@@ -113,12 +113,12 @@ func (v *validator) mismatch(n int) *Rejection {
 			r.Why += " (" + r.GuardValues + ")"
 		}
 	case v.queue.Restarts(n):
-		r.Why = "what the process found on its disk is not what a crash can have left of it"
-		if v.budget.Each[n] == 0 && v.who.MayVote(&in.Replicas[n]) {
-			r.Why += " (that a disk was lost is a hidden step: -hidden 1 would allow it)"
+		r.Why = "the disk state that the process found cannot result from a crash"
+		if v.budget.Each[n] == 0 && v.members.MayVote(&in.Replicas[n]) {
+			r.Why += " (a lost disk is a hidden step: -hidden 1 would allow it)"
 		}
 	case len(r.Differences) > 0 && strings.HasPrefix(r.Differences[0].Field, "recv."):
-		r.Why = "the message handled is not the one that was sent"
+		r.Why = "the handled message differs from the message that was sent"
 		if near := v.unmatched(in, n); near.same {
 			r.Unmatched = near.text
 		}
@@ -132,10 +132,10 @@ func (v *validator) mismatch(n int) *Rejection {
 		r.Why = fmt.Sprintf("the event cannot be a %s", r.Action)
 	}
 	if v.budget.Each[n] > 0 {
-		r.Why += fmt.Sprintf("; nor after up to %d hidden steps", v.budget.Each[n])
+		r.Why += fmt.Sprintf(", even after up to %d hidden steps", v.budget.Each[n])
 	}
 	v.lineOf(n, r)
-	if !v.queue.NewInc(n) && !in.Mute[n] && (best.Blocked || !best.Taken || e.Action == "") {
+	if !v.queue.NewInc(n) && !in.OmittedSend[n] && (best.Blocked || !best.Taken || e.Action == "") {
 		r.Nearest = v.nearest(in, n, e)
 	}
 	return v.withPast(n, r)
@@ -156,9 +156,9 @@ func (v *validator) lineOf(n int, r *Rejection) {
 // otherDigest explains an impossible digest. The specification has no digests, but knows which logs are equal.
 func (v *validator) otherDigest(c *step.Comparison) string {
 	if c.List[0].Spec == "" {
-		return "the event contradicts itself: the digests of its log in state and in log differ"
+		return "the event contradicts itself: state.digest and log.digest differ"
 	}
-	why := "the log has another digest than the same records had"
+	why := "the log's digest differs from the digest of the same records"
 	if at := v.place(c.Seen.Node, c.Seen.Line); at != "" {
 		why += fmt.Sprintf(" at node %d%s", c.Seen.Node, at)
 	}
@@ -167,7 +167,7 @@ func (v *validator) otherDigest(c *step.Comparison) string {
 
 // place returns the file and line of a node's event in parentheses, or "".
 func (v *validator) place(node int32, line int64) string {
-	n := v.who.Index(node)
+	n := v.members.Index(node)
 	if n < 0 || line <= 0 {
 		return ""
 	}
@@ -175,8 +175,8 @@ func (v *validator) place(node int32, line int64) string {
 	return fmt.Sprintf(" (%s:%d)", short(file), line)
 }
 
-// nearest tries all other actions.
-func (v *validator) nearest(w *worlds.World, n int, e *event.Event) []Near {
+// nearest tries all other actions, and returns the enabled ones that are closest to the event.
+func (v *validator) nearest(w *global.State, n int, e *event.Event) []Near {
 	var list []Near
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
 		if a.String() == e.Action || !step.MayBe(e, a) {
@@ -202,42 +202,42 @@ func (v *validator) nearest(w *worlds.World, n int, e *event.Event) []Near {
 }
 
 // violated reports a step of the specification after which a property fails.
-func (v *validator) violated(w *worlds.World, n int, bad checker.Props) *Rejection {
-	r := v.about(n)
+func (v *validator) violated(w *global.State, n int, bad checker.Props) *Rejection {
+	r := v.newRejection(n)
 	r.Properties = propertyNames(bad)
 	r.Before = ""
-	r.Why = "a step of the specification, after which a property does not hold: " + strings.Join(r.Properties, ", ")
-	for i := range v.who.IDs {
-		r.Before += fmt.Sprintf("\n    node %d after it: %s, log %s", v.who.IDs[i], v.who.Replica(&w.Replicas[i]), v.who.LogText(&w.Replicas[i].Log))
+	r.Why = "the event is a step of the specification, but violates a property: " + strings.Join(r.Properties, ", ")
+	for i := range v.members.IDs {
+		r.Before += fmt.Sprintf("\n    node %d after it: %s, log %s", v.members.IDs[i], v.members.Replica(&w.Replicas[i]), v.members.LogText(&w.Replicas[i].Log))
 	}
 	return v.withPast(n, r)
 }
 
 // rejection reports why node n's next event is impossible.
-func (v *validator) rejection(n int, f *worlds.Failure) *Rejection {
+func (v *validator) rejection(n int, f *global.Failure) *Rejection {
 	switch {
 	case v.quiet:
 		return &Rejection{}
 	case f.Bad != 0:
-		return v.violated(f.World, n, f.Bad)
+		return v.violated(f.State, n, f.Bad)
 	case f.Ways > 0:
 		return v.tooMany(n, f.Ways)
 	}
 	return v.mismatch(n)
 }
 
-func (v *validator) tooMany(n, worlds int) *Rejection {
-	r := v.about(n)
-	r.Why = fmt.Sprintf("%d ways to explain the run so far, more than the budget of %d", worlds, v.budget.MaxWorlds)
+func (v *validator) tooMany(n, states int) *Rejection {
+	r := v.newRejection(n)
+	r.Why = fmt.Sprintf("the run has %d possible explanations so far, more than the budget of %d", states, v.budget.MaxWorlds)
 	return r
 }
 
-// tooLong reports that there is no verdict, if the search for the untraced node's behaviour ran out of budget.
+// tooLong returns a report without a verdict if the search for the untraced node's behaviour ran out of budget.
 func (v *validator) tooLong() *Rejection {
-	for n := range v.who.IDs {
-		if d := &v.queue.Nodes[n]; n != v.scenes.Silent && (d.Ready || d.Ended) {
-			r := v.about(n)
-			r.Why = fmt.Sprintf("there are more ways than were tried for what node %d did, of which there is no trace", v.who.IDs[v.scenes.Silent])
+	for n := range v.members.IDs {
+		if d := &v.queue.Nodes[n]; n != v.perNode.Untraced && (d.Ready || d.Ended) {
+			r := v.newRejection(n)
+			r.Why = fmt.Sprintf("the search for the behaviour of untraced node %d exceeded its budget", v.members.IDs[v.perNode.Untraced])
 			return r
 		}
 	}
@@ -246,13 +246,13 @@ func (v *validator) tooLong() *Rejection {
 
 // unsent reports that the untraced node cannot have sent the message that node n receives next.
 func (v *validator) unsent(n int) *Rejection {
-	r := v.about(n)
-	id := v.who.IDs[v.scenes.Silent]
-	r.Why = "what it receives cannot have been sent"
+	r := v.newRejection(n)
+	id := v.members.IDs[v.perNode.Untraced]
+	r.Why = "the received message cannot have been sent"
 	if !step.Receives(&v.queue.Nodes[n].Event) || step.IDOf(v.queue.Nodes[n].Event.Recv).Sender() != id {
-		r.Why = "with it there is no way for what was received"
+		r.Why = "after this event, the messages received so far cannot have been sent"
 	}
-	r.Why += " by node " + fmt.Sprint(id) + ", of which there is no trace, beside what else it sent; nor after up to " + fmt.Sprint(int32(v.budget.Hidden)) + " hidden steps"
+	r.Why += " by node " + fmt.Sprint(id) + " (untraced) together with its other messages, even after up to " + fmt.Sprint(int32(v.budget.Hidden)) + " hidden steps"
 	return v.withPast(n, r)
 }
 
@@ -261,51 +261,51 @@ func (v *validator) stuck() *Rejection {
 	if v.quiet {
 		return &Rejection{}
 	}
-	for n := range v.who.IDs {
-		if d := &v.queue.Nodes[n]; d.Ready && v.worlds.List[0].Bag[step.IDOf(d.Event.Recv)] != nil {
-			return v.mismatch(n) // it was sent, but with other contents
+	for n := range v.members.IDs {
+		if d := &v.queue.Nodes[n]; d.Ready && v.global.List[0].Bag[step.IDOf(d.Event.Recv)] != nil {
+			return v.mismatch(n) // the message was sent, but with different contents
 		}
 	}
-	for n := range v.who.IDs {
-		if d := &v.queue.Nodes[n]; d.Ready && v.worlds.Forgotten[step.IDOf(d.Event.Recv).Hash()] {
+	for n := range v.members.IDs {
+		if d := &v.queue.Nodes[n]; d.Ready && v.global.Forgotten[step.IDOf(d.Event.Recv).Hash()] {
 			v.budget.Exhausted = true
-			r := v.about(n)
-			r.Why = fmt.Sprintf("the message that it handles was sent more than %d events before, and what nobody receives is not kept for longer", worlds.KeepUnreceived*v.queue.Every)
+			r := v.newRejection(n)
+			r.Why = fmt.Sprintf("the handled message was sent more than %d events earlier, and unreceived messages are not kept that long", global.KeepUnreceived*v.queue.Every)
 			return r
 		}
 	}
 	missing, err := order.NeverSent(v.queue.Inputs, nil)
-	// Find the node at fault, not one that merely waits for it: it handles a message that was never sent, that
-	// another event handles too, or that nearly matches a sent one.
+	// Find the node at fault, as opposed to the nodes that wait for it. That node handles a message that was never
+	// sent, that another event also handles, or that nearly matches a sent message.
 	worst, most := -1, -1
 	var near unmatched
 	var twice int64
-	for n := range v.who.IDs {
+	for n := range v.members.IDs {
 		d := &v.queue.Nodes[n]
 		if !d.Ready {
 			continue
 		}
-		id, blame := step.IDOf(d.Event.Recv), 0
-		also, like := v.handledToo(n), v.unmatched(v.worlds.List[0], n)
+		id, suspicion := step.IDOf(d.Event.Recv), 0
+		also, like := v.handledToo(n), v.unmatched(v.global.List[0], n)
 		if err == nil && missing[id] {
-			blame += 8
+			suspicion += 8
 		}
-		if s := v.who.Index(id.Sender()); also != 0 || s >= 0 && v.queue.Nodes[s].Ended {
-			blame += 4
+		if s := v.members.Index(id.Sender()); also != 0 || s >= 0 && v.queue.Nodes[s].Ended {
+			suspicion += 4
 		}
 		if like.same {
-			blame += 2
+			suspicion += 2
 		}
 		if like.text != "" {
-			blame++
+			suspicion++
 		}
-		if blame > most {
-			worst, most, near, twice = n, blame, like, also
+		if suspicion > most {
+			worst, most, near, twice = n, suspicion, like, also
 		}
 	}
-	r := v.about(worst)
+	r := v.newRejection(worst)
 	r.Unmatched = near.text
-	for n := range v.who.IDs {
+	for n := range v.members.IDs {
 		d := &v.queue.Nodes[n]
 		if n == worst || !d.Ready {
 			continue
@@ -313,25 +313,25 @@ func (v *validator) stuck() *Rejection {
 		e := &d.Event
 		file, line := d.Input.At(d.Source.Line())
 		r.Waiting = append(r.Waiting, PastEvent{
-			File: file, Line: line, Node: v.who.IDs[n], Inc: e.Inc, Seq: e.Seq, Action: e.Action,
+			File: file, Line: line, Node: v.members.IDs[n], Inc: e.Inc, Seq: e.Seq, Action: e.Action,
 			What: fmt.Sprintf("for the %s %s of %d, correlation %d", e.Recv.Kind, step.Direction(e.Recv.Response), step.IDOf(e.Recv).Sender(), e.Recv.Correlation),
 		})
 	}
 	id := step.IDOf(v.queue.Nodes[worst].Event.Recv)
-	switch s := v.who.Index(id.Sender()); {
+	switch s := v.members.Index(id.Sender()); {
 	case err == nil && missing[id]:
-		r.Why = fmt.Sprintf("the message that it handles was never sent: no event of node %d shows it", id.Sender())
+		r.Why = fmt.Sprintf("the handled message was never sent: no event of node %d shows it", id.Sender())
 		if s >= 0 && v.queue.Nodes[s].Source == nil {
-			r.Why = fmt.Sprintf("the message that it handles is of node %d, of which there is no trace", id.Sender())
+			r.Why = fmt.Sprintf("the handled message is from node %d, which has no trace", id.Sender())
 		}
 	case twice != 0 && twice < r.Line:
-		r.Why = fmt.Sprintf("the message that it handles has been handled before (%s:%d)", short(r.File), twice)
+		r.Why = fmt.Sprintf("the message has been handled before (%s:%d)", short(r.File), twice)
 	case twice != 0:
-		r.Why = fmt.Sprintf("the message that it handles was not sent before, and a later event handles it (%s:%d)", short(r.File), twice)
+		r.Why = fmt.Sprintf("the handled message has not been sent yet, and a later event handles it (%s:%d)", short(r.File), twice)
 	case v.queue.Nodes[s].Ended:
-		r.Why = "the message that it handles has been handled before"
+		r.Why = "the message has been handled before"
 	default:
-		r.Why = fmt.Sprintf("nobody can go on: the message that it handles was not sent before, and node %d waits too", id.Sender())
+		r.Why = fmt.Sprintf("no node can continue: the handled message has not been sent yet, and node %d is also waiting", id.Sender())
 	}
 	return v.withPast(worst, r)
 }
@@ -343,18 +343,18 @@ type unmatched struct {
 	same bool
 }
 
-// unmatched finds the message most like the one that node n handles next, on the same connection and in the same
-// direction.
-func (v *validator) unmatched(w *worlds.World, n int) unmatched {
+// unmatched finds the unhandled message that is most similar to node n's next message, on the same connection and
+// in the same direction.
+func (v *validator) unmatched(w *global.State, n int) unmatched {
 	m := v.queue.Nodes[n].Event.Recv
 	want := step.IDOf(m)
 	var best unmatched
-	var from *step.Letter
+	var from *step.SentMessage
 	var found step.MessageID
 	distance := func(id step.MessageID) int64 {
 		return max(int64(id.Corr)-int64(want.Corr), int64(want.Corr)-int64(id.Corr))
 	}
-	for _, id := range v.worlds.Addressed(w, n) {
+	for _, id := range v.global.Addressed(w, n) {
 		if id.Conn != want.Conn || id.Response != want.Response || id == want {
 			continue
 		}
@@ -375,7 +375,7 @@ func (v *validator) unmatched(w *worlds.World, n int) unmatched {
 	if best.same {
 		like = "the same"
 	}
-	best.text = fmt.Sprintf("node %d sent correlation %d%s, %s %s %s on this connection, which nobody handled; the event names %d",
+	best.text = fmt.Sprintf("node %d sent correlation %d%s, %s %s %s on this connection, which was never handled; the event names %d",
 		found.Sender(), found.Corr, v.place(from.By.Node, from.By.Line), like, m.Kind, step.Direction(m.Response), want.Corr)
 	return best
 }
@@ -385,7 +385,7 @@ func (v *validator) handledToo(n int) int64 {
 	d := &v.queue.Nodes[n]
 	want := step.IDOf(d.Event.Recv)
 	if !want.Response {
-		return 0 // networks may copy requests
+		return 0 // the network may duplicate requests
 	}
 	s, err := d.Input.Open()
 	if err != nil {
@@ -413,14 +413,14 @@ func (v *validator) causes(n int) (list []order.Past) {
 	}
 	open := []at{{n, v.queue.Nodes[n].Taken - 1}}
 	if e := &v.queue.Nodes[n].Event; step.Receives(e) {
-		if l := v.worlds.List[0].Bag[step.IDOf(e.Recv)]; l != nil {
-			if s := v.who.Index(l.By.Node); s >= 0 {
+		if l := v.global.List[0].Bag[step.IDOf(e.Recv)]; l != nil {
+			if s := v.members.Index(l.By.Node); s >= 0 {
 				open = append([]at{{s, l.By.Index}}, open...)
 			}
 		}
 	}
 	seen := map[at]bool{}
-	for len(open) > 0 && len(list) < mostDrawn {
+	for len(open) > 0 && len(list) < maxDrawn {
 		a := open[0]
 		open = open[1:]
 		d := &v.queue.Nodes[a.n]
@@ -429,7 +429,7 @@ func (v *validator) causes(n int) (list []order.Past) {
 		}
 		seen[a] = true
 		p := d.Ring[a.index%order.RingSize]
-		if s := v.who.Index(p.From); p.Recv && s >= 0 {
+		if s := v.members.Index(p.From); p.Recv && s >= 0 {
 			open = append(open, at{s, p.FromIndex})
 		}
 		list = append(list, p)
@@ -472,7 +472,7 @@ func (r *Rejection) Text() string {
 	for _, n := range r.Nearest[:min(2, len(r.Nearest))] {
 		switch n.Differences {
 		case 0:
-			add("  nearest enabled: %s, which the event is but for its name", n.Action)
+			add("  nearest enabled: %s, which matches the event except for its name", n.Action)
 		case 1:
 			add("  nearest enabled: %s, 1 difference (%s)", n.Action, n.First)
 		default:

@@ -29,8 +29,8 @@ func rejection(t *testing.T, seed uint64, change func(e *event.Event) bool) (*Re
 	return nil, nil
 }
 
-// TestReportValues: an action that was possible was refused by no guard, and there
-// is none nearer.
+// TestReportValues checks that the report on an enabled action with a wrong value names no guard and no nearer
+// action.
 func TestReportValues(t *testing.T) {
 	r, _ := rejection(t, 3, func(e *event.Event) bool {
 		if e.Action != "Flush" || e.Seq < 20 {
@@ -82,10 +82,10 @@ func TestReportName(t *testing.T) {
 		return true
 	})
 	require.Equal(t, "the event cannot be a HandleVoteRequest", r.Why)
-	require.Contains(t, r.Text(), "nearest enabled: Flush, which the event is but for its name")
+	require.Contains(t, r.Text(), "nearest enabled: Flush, which matches the event except for its name")
 }
 
-// TestReportUnnamed: without a name no action was logged that might have been possible.
+// TestReportUnnamed checks that the report on an unnamed event does not claim that a logged action was possible.
 func TestReportUnnamed(t *testing.T) {
 	r, _ := rejection(t, 3, func(e *event.Event) bool {
 		if e.Action != "Flush" {
@@ -99,7 +99,7 @@ func TestReportUnnamed(t *testing.T) {
 	require.NotEmpty(t, r.Nearest)
 }
 
-// recorded is a run of the repository.
+// recorded loads a recorded run from the repository.
 func recorded(t *testing.T, name string) ([][]event.Event, *Run) {
 	t.Helper()
 	list, err := Recordings("recorded/" + name)
@@ -108,7 +108,7 @@ func recorded(t *testing.T, name string) ([][]event.Event, *Run) {
 	return read(t, list[0].Inputs), list[0].Run
 }
 
-// An event with a wrong correlation id is blamed, not the nodes that wait for it, and the report shows the message
+// The report names the event with a wrong correlation id, not the nodes that wait for it, and shows the message
 // that was sent.
 func TestReportCorrelation(t *testing.T) {
 	blamed, changed := 0, 0
@@ -146,7 +146,7 @@ func TestReportCorrelation(t *testing.T) {
 	require.Equal(t, changed, blamed)
 }
 
-// TestReportRecords: records are printed as they stand in the file.
+// TestReportRecords checks that records are printed as they appear in the file.
 func TestReportRecords(t *testing.T) {
 	r, e := rejection(t, 3, func(e *event.Event) bool {
 		if e.Action != "Append" || e.Log.Appended[0].Count < 2 {
@@ -167,8 +167,8 @@ func TestReportRecords(t *testing.T) {
 	require.Contains(t, r.Received, `records [[`)
 }
 
-// TestReportDigest: an event with two digests of one log contradicts itself; else the
-// specification, which has no digests, is not the one that knows better.
+// TestReportDigest checks the reports on wrong digests. An event with two different digests contradicts itself.
+// Other reports must not attribute a digest to the specification, which has none.
 func TestReportDigest(t *testing.T) {
 	for _, inLog := range []bool{true, false} {
 		r, e := rejection(t, 3, func(e *event.Event) bool {
@@ -194,5 +194,5 @@ func TestReportDigest(t *testing.T) {
 		e.Log.Digest++
 		return true
 	})
-	require.Regexp(t, `^the log has another digest than the same records had at node \d+ \(node:\d+\)$`, r.Why)
+	require.Regexp(t, `^the log's digest differs from the digest of the same records at node \d+ \(node:\d+\)$`, r.Why)
 }

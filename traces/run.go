@@ -24,15 +24,15 @@ type Run struct {
 	// Voters is the initial voter set, and Observers are the other replicas.
 	Voters    []int32 `json:"voters"`
 	Observers []int32 `json:"observers,omitempty"`
-	// KRaftVersion is that of the beginning: 0 if the voter set is static, and 1 if it is in the
-	// log and may change (KIP-853). A run with 0 may be upgraded.
+	// KRaftVersion is the initial kraft.version: 0 if the voter set is static, and 1 if it is in the log and may
+	// change (KIP-853). A run with 0 may be upgraded.
 	KRaftVersion int16 `json:"kraftVersion,omitempty"`
 	// AsksVoters is set if a voter whose leader does not respond fetches from other voters, as an observer does.
 	// Kafka has done so since 4.0 (KafkaRaftClient.maybeSendFetchToBestNode), and kraftd does not.
 	AsksVoters bool `json:"asksVoters,omitempty"`
 	// PreVote lists the nodes that support Pre-Vote.
 	PreVote PreVote `json:"preVote"`
-	// Nodes are the replica keys, as far as they are known.
+	// Nodes lists the known replica keys.
 	Nodes []RunNode `json:"nodes,omitempty"`
 	// Unlogged describes the data that the recorder omits. It is nil if the recorder logs everything.
 	Unlogged *Unlogged `json:"unlogged,omitempty"`
@@ -40,34 +40,34 @@ type Run struct {
 
 // Unlogged describes the data that a recorder omits, so that nothing is concluded from its absence.
 type Unlogged struct {
-	// Actions leave no event. At most Hidden of them may happen between two events of a node.
+	// Actions lists the actions that have no event. At most Hidden of them may happen between two events of a node.
 	Actions []string `json:"actions,omitempty"`
 	Hidden  int      `json:"hidden,omitempty"`
 	// Fields lists the omitted fields of events, from the constants below.
 	Fields []string `json:"fields,omitempty"`
-	// Nodes took part but have no trace. Messages received from them are assumed to have been sent, and properties
-	// that span several replicas are not checked.
+	// Nodes lists the nodes that took part but have no trace. Messages received from them are assumed to have been
+	// sent, and properties that span several replicas are not checked.
 	Nodes []int32 `json:"nodes,omitempty"`
 }
 
-// Fields that a recorder may omit: the log change, the durable data, and the records of Fetch responses. For the
-// last, it must still log the number of bytes.
+// Fields that a recorder may omit: the log change, the durable data, and the records of Fetch responses. A recorder
+// that omits the records must still log their size in bytes.
 const (
 	UnloggedLog     = "log"
 	UnloggedDurable = "durable"
 	UnloggedRecords = "records"
 )
 
-// MaxHidden is how many hidden steps there may be between two events of a node.
+// MaxHidden is the maximum number of hidden steps between two events of a node.
 const MaxHidden = 16
 
-func (u *Unlogged) check() (step.Unsaid, error) {
-	var set step.Unsaid
+func (u *Unlogged) check() (step.Omitted, error) {
+	var set step.Omitted
 	if u == nil {
 		return set, nil
 	}
 	if u.Hidden < 0 || u.Hidden > MaxHidden {
-		return set, fmt.Errorf("unlogged.hidden %d: from 0 to %d", u.Hidden, MaxHidden)
+		return set, fmt.Errorf("unlogged.hidden %d: want 0 to %d", u.Hidden, MaxHidden)
 	}
 	if len(u.Actions) > 0 && u.Hidden == 0 {
 		return set, errors.New("unlogged.actions needs unlogged.hidden, the maximum number of such actions between two events of a node")
@@ -104,7 +104,7 @@ type RunNode struct {
 	Dir string `json:"dir"`
 }
 
-// PreVote is a set of nodes: in JSON true for all, false for none, or a list.
+// PreVote is a set of nodes. Its JSON form is true for all nodes, false for none, or a list of ids.
 type PreVote struct {
 	All  bool
 	Only []int32
@@ -151,7 +151,7 @@ func ReadRun(path string) (*Run, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if len(text) > maxRun {
-		return nil, fmt.Errorf("%s: more than %d bytes, the most for a run.json: is it the right file?", path, maxRun)
+		return nil, fmt.Errorf("%s: larger than %d bytes, the limit for run.json: is it the right file?", path, maxRun)
 	}
 	var file struct {
 		Run
@@ -164,10 +164,10 @@ func ReadRun(path string) (*Run, error) {
 		return nil, fmt.Errorf("%s: %w", path, inJSON(err))
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return nil, fmt.Errorf("%s: something follows the object", path)
+		return nil, fmt.Errorf("%s: unexpected data after the object", path)
 	}
 	if at := nullInList(text); at > 0 {
-		return nil, fmt.Errorf("%s: byte %d: null in a list, or as an id", path, at)
+		return nil, fmt.Errorf("%s: byte %d: null is not allowed in a list or as an id", path, at)
 	}
 	r := &file.Run
 	if len(r.Voters) == 0 {
@@ -206,7 +206,7 @@ func inJSON(err error) error {
 	case errors.Is(err, io.EOF):
 		return errors.New("the file is empty: want an object")
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return errors.New("the object ends too soon")
+		return errors.New("unexpected end of file in the object")
 	case errors.As(err, &syntax):
 		return fmt.Errorf("byte %d: %w", syntax.Offset, err)
 	case !errors.As(err, &wrong):
@@ -233,15 +233,15 @@ func inJSON(err error) error {
 func (r *Run) members() (*step.Members, error) {
 	m := &step.Members{IDs: slices.Concat(r.Voters, r.Observers), Dynamic: r.KRaftVersion == 1, Dirs: map[int32]string{}}
 	if r.KRaftVersion < 0 || r.KRaftVersion > 1 {
-		return nil, fmt.Errorf("kraftVersion %d: there are 0 and 1", r.KRaftVersion)
+		return nil, fmt.Errorf("kraftVersion %d: want 0 or 1", r.KRaftVersion)
 	}
 	slices.Sort(m.IDs)
 	if len(m.IDs) > kraft.MaxReplicas {
-		return nil, fmt.Errorf("%d replicas, the specification has room for %d", len(m.IDs), kraft.MaxReplicas)
+		return nil, fmt.Errorf("too many replicas: found %d, but the specification supports %d", len(m.IDs), kraft.MaxReplicas)
 	}
 	for i, id := range m.IDs {
 		if id < 0 {
-			return nil, fmt.Errorf("node %d: ids are from 0", id)
+			return nil, fmt.Errorf("node %d: ids must not be negative", id)
 		}
 		if i > 0 && id == m.IDs[i-1] {
 			return nil, fmt.Errorf("node %d is listed twice", id)

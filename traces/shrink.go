@@ -12,7 +12,7 @@ import (
 
 // Shrunk is a reduced run that is still rejected, at the same event and for the same reason.
 type Shrunk struct {
-	// Events are the remaining events, by node. A node without any has lost its trace.
+	// Events holds the remaining events, by node. A node without events is treated as untraced.
 	Events map[int32][]event.Event
 	// Hidden and HiddenAt are the hidden steps that a validation must allow, so that the removed events count as
 	// unknown and not as absent.
@@ -21,7 +21,7 @@ type Shrunk struct {
 	// Before is the original number of events. Past counts the rejected event and those that it depends on, and
 	// Left the remaining events.
 	Before, Past, Left int
-	// Tries is how many runs were validated.
+	// Tries is the number of runs that were validated.
 	Tries     int
 	Rejection *Rejection
 	// Stopped is set if watch ended the reduction early.
@@ -32,12 +32,13 @@ type Shrunk struct {
 var ErrNotRejected = errors.New("the run is not rejected: there is nothing to shrink")
 
 // Shrink reduces a rejected run to the fewest events that are still rejected. It keeps the rejected event's causal
-// past, then drops whole nodes, and then single events, at most hidden in a row for each node. Removed events
-// become hidden steps, so each reduction only loses information. It validates at most tries runs. After each it
-// calls watch, if not nil, with the number of tries and of remaining events, and stops if that returns false.
+// past, then drops whole nodes, and then drops single events. Removed events become hidden steps, so each reduction
+// only loses information. The argument hidden limits the consecutive events dropped from a node, and tries limits
+// the number of validations. After each validation Shrink calls watch, if not nil, with the numbers of tries and of
+// remaining events, and stops if watch returns false.
 func Shrink(inputs []Input, opt Options, hidden, tries int, watch func(tries, left int) bool) (*Shrunk, error) {
 	if hidden < 1 || hidden > MaxHidden {
-		return nil, fmt.Errorf("hidden %d: from 1 to %d", hidden, MaxHidden)
+		return nil, fmt.Errorf("hidden %d: want 1 to %d", hidden, MaxHidden)
 	}
 	res, err := Validate(inputs, opt)
 	if err != nil {
@@ -99,7 +100,7 @@ type shrinker struct {
 	// stopped is set once watch has returned false.
 	stopped bool
 	want    *Rejection
-	found   *Rejection // of the smallest run
+	found   *Rejection // the rejection of the smallest run so far
 	all     map[int32][]event.Event
 	kept    map[int32][]bool
 }
@@ -122,7 +123,7 @@ func (s *shrinker) keptOf(id int32) (events []int) {
 	return events
 }
 
-// past keeps only the events that the rejected one depends on.
+// past keeps only the events that the rejected event depends on.
 func (s *shrinker) past() {
 	type place struct {
 		id int32
@@ -254,7 +255,7 @@ func (s *shrinker) loseNodes() error {
 	for _, id := range slices.Sorted(maps.Keys(s.all)) {
 		events := s.keptOf(id)
 		if id == s.want.Node || len(events) == 0 || hiddenAtOnce(s.all, id) > s.hidden {
-			continue // it might need more hidden steps between two messages than are allowed
+			continue // the node might need more hidden steps between two messages than are allowed
 		}
 		if err := s.without(id, events); err != nil {
 			return err

@@ -19,8 +19,8 @@ func shrunkInputs(s *Shrunk) (inputs []Input) {
 	return inputs
 }
 
-// TestShrink: a recorded run in which one event was changed is shrunk to a few events, which
-// are rejected for the same reason; without the change they are accepted.
+// TestShrink checks that a recorded run with one changed event shrinks to a few events, which are rejected for the
+// same reason. Without the change, these events are accepted.
 func TestShrink(t *testing.T) {
 	list, err := Recordings("recorded/seed-19")
 	require.NoError(t, err)

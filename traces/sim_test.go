@@ -55,8 +55,8 @@ func recordEvents(t testing.TB, cfg sim.Config) (map[int32][]event.Event, *trace
 	return byNode, run
 }
 
-// TestSimulated validates runs of the simulator: nothing is hidden there. SEEDS is
-// how many, FROM the first.
+// TestSimulated checks that simulated runs are accepted without hidden steps. SEEDS sets the number of seeds, and
+// FROM sets the first seed.
 func TestSimulated(t *testing.T) {
 	from, seeds := number("FROM", 1), number("SEEDS", 30)
 	events, rejected, took := int64(0), 0, time.Duration(0)
@@ -104,8 +104,8 @@ func TestSimulatedSnapshots(t *testing.T) {
 	}
 }
 
-// A process is killed between renaming a snapshot and recording that. The simulator knows of the step, but a real
-// process could not record it. The next incarnation's events must be enough to infer it.
+// A process is killed after renaming a snapshot but before recording the event. The simulator knows about the step,
+// but a real process could not record it. The next incarnation's events must be enough to infer the step.
 func TestSimulatedInterruptedInstall(t *testing.T) {
 	dropped := 0
 	for seed := uint64(50); dropped < 2; seed++ {

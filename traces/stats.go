@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/spec/kraft"
-	"github.com/quorate/quorate/traces/internal/worlds"
+	"github.com/quorate/quorate/traces/internal/global"
 )
 
 // Stats describe how much of a run was checked.
@@ -23,7 +23,7 @@ type Stats struct {
 	Actions      map[string]int `json:"actions"`
 	Incarnations int            `json:"incarnations"`
 	Crashes      int            `json:"crashes"`
-	// Torn is how many lines were torn by a crash, and skipped.
+	// Torn is the number of lines that a crash left incomplete. They are skipped.
 	Torn int `json:"torn,omitempty"`
 	// TornFiles are the files with torn lines.
 	TornFiles []string `json:"tornFiles,omitempty"`
@@ -31,20 +31,21 @@ type Stats struct {
 	Sent     int `json:"sent"`
 	Received int `json:"received"`
 	Lost     int `json:"lost"`
-	// Copies counts the requests that were handled again.
+	// Copies counts the duplicate requests that were handled.
 	Copies int `json:"copies,omitempty"`
-	// Hidden are the hidden steps that were needed, by action.
+	// Hidden counts the hidden steps that were needed, by action.
 	Hidden map[string]int `json:"hidden,omitempty"`
 	// Worlds is the largest number of explanations at once.
 	Worlds int `json:"worlds"`
 	// Undecided counts, for each field that events omitted, the events after which the remaining explanations
 	// differed in it. Recording that field would have distinguished them.
 	Undecided map[string]int `json:"undecided,omitempty"`
-	// Invariants are the properties that were checked, at Cuts cuts.
+	// Invariants lists the properties that were checked. Cuts is the number of consistent cuts at which they were
+	// checked.
 	Invariants []string `json:"invariants,omitempty"`
 	Cuts       int64    `json:"cuts"`
-	// Reached and NotReached are the sometimes properties of the specification, by
-	// the explanation with the fewest hidden steps.
+	// Reached and NotReached divide the specification's "sometimes" properties, according to the explanation with
+	// the fewest hidden steps.
 	Reached    []string `json:"reached"`
 	NotReached []string `json:"not_reached"`
 	// NotTaken lists the specification's actions that no event took.
@@ -56,8 +57,8 @@ type Stats struct {
 	Unlogged []int32 `json:"unlogged,omitempty"`
 	// Assumed counts, by kind, the messages that were sent while their sender was not recording.
 	Assumed map[string]int `json:"assumed,omitempty"`
-	// JudgedFrom, if there are Attached nodes, is the number of events before properties of several replicas were
-	// checked, or -1 if they never were.
+	// JudgedFrom is the number of events taken before properties that span several replicas were first checked, or
+	// -1 if they never were. It is set only if there are Attached nodes.
 	JudgedFrom int64 `json:"judged_from,omitempty"`
 	// Tolerated counts known differences, see Differences.
 	Tolerated map[Tolerated]int `json:"tolerated,omitempty"`
@@ -66,15 +67,15 @@ type Stats struct {
 func (v *validator) summary() Stats {
 	c := &v.queue.Stats
 	s := Stats{
-		Nodes: v.who.IDs, Events: c.Events, Actions: map[string]int{}, Crashes: c.Crashes, Sent: c.Sent, Received: c.Received,
+		Nodes: v.members.IDs, Events: c.Events, Actions: map[string]int{}, Crashes: c.Crashes, Sent: c.Sent, Received: c.Received,
 		Worlds: c.MaxWorlds, Cuts: c.Checked, Tolerated: v.step.Tolerated, Lost: c.Lost, Copies: c.Copies, Undecided: c.Undecided, Hidden: map[string]int{},
 		Reached: []string{}, NotReached: []string{}, NotTaken: []string{},
 	}
-	v.tell(&s)
+	v.addPartialStats(&s)
 	for name, n := range c.ByName {
 		s.Actions[cmp.Or(name, "(not logged)")] = n
 	}
-	for n := range v.who.IDs {
+	for n := range v.members.IDs {
 		s.Incarnations += v.queue.Nodes[n].Incs
 		if t, ok := v.queue.Nodes[n].Source.(interface{ Torn() int }); ok {
 			if s.Torn += t.Torn(); t.Torn() > 0 {
@@ -82,7 +83,7 @@ func (v *validator) summary() Stats {
 			}
 		}
 	}
-	least := slices.MinFunc(v.worlds.List, func(a, b *worlds.World) int { return cmp.Compare(worlds.Sum(a.Hidden[:]), worlds.Sum(b.Hidden[:])) })
+	least := slices.MinFunc(v.global.List, func(a, b *global.State) int { return cmp.Compare(global.Sum(a.Hidden[:]), global.Sum(b.Hidden[:])) })
 	for _, l := range least.Bag {
 		for ; l != nil; l = l.Next {
 			if !l.Handled && !l.Parked {
@@ -143,7 +144,7 @@ func byKind(of map[string]int) string {
 	return fmt.Sprintf("%d (%s)", total, counted(of))
 }
 
-// counted lists names with their numbers.
+// counted formats names with their counts.
 func counted(of map[string]int) string {
 	var list []string
 	for name, n := range of {
@@ -161,10 +162,10 @@ func (s *Stats) PartialText() string {
 	}
 	var list []string
 	if len(s.Attached) > 0 {
-		list = append(list, fmt.Sprintf("recording begins in the lives of %v", s.Attached))
+		list = append(list, fmt.Sprintf("recording begins after the start of nodes %v", s.Attached))
 	}
 	if len(s.Detached) > 0 {
-		list = append(list, fmt.Sprintf("it ends in those of %v", s.Detached))
+		list = append(list, fmt.Sprintf("recording ends before the end of nodes %v", s.Detached))
 	}
 	if len(s.Unlogged) > 0 {
 		list = append(list, fmt.Sprintf("there is no trace of %v", s.Unlogged))
@@ -172,12 +173,12 @@ func (s *Stats) PartialText() string {
 	list = append(list, "messages assumed: "+byKind(s.Assumed))
 	switch {
 	case s.JudgedFrom > 0:
-		list = append(list, fmt.Sprintf("properties of several replicas judged from event %s on", thousands(s.JudgedFrom)))
+		list = append(list, fmt.Sprintf("properties of several replicas checked from event %s on", thousands(s.JudgedFrom)))
 	case s.JudgedFrom < 0:
-		list = append(list, "properties of several replicas not judged")
+		list = append(list, "properties of several replicas not checked")
 	}
 	if len(s.Detached) > 0 {
-		list = append(list, "nor once one has ended")
+		list = append(list, "they are not checked after a recording has ended")
 	}
 	return strings.Join(list, "; ")
 }
@@ -188,9 +189,9 @@ func (s *Stats) TornText() string {
 	case 0:
 		return ""
 	case 1:
-		return "1 line was passed over that ends too soon, as if its process had been killed: " + s.TornFiles[0]
+		return "skipped 1 truncated line, assuming that its process was killed: " + s.TornFiles[0]
 	}
-	return fmt.Sprintf("%d lines were passed over that end too soon, as if their processes had been killed: %s", s.Torn, strings.Join(s.TornFiles, ", "))
+	return fmt.Sprintf("skipped %d truncated lines, assuming that their processes were killed: %s", s.Torn, strings.Join(s.TornFiles, ", "))
 }
 
 // propertyNames returns the names of the properties in a set.
@@ -205,14 +206,14 @@ func propertyNames(bad checker.Props) []string {
 	return names
 }
 
-// tell adds the statistics on partial recordings.
-func (v *validator) tell(s *Stats) {
-	c := &v.worlds.Cut
+// addPartialStats adds the statistics on partial recordings.
+func (v *validator) addPartialStats(s *Stats) {
+	c := &v.global.Cut
 	if !c.Partial {
 		return
 	}
 	s.Assumed = c.AssumedBy
-	for n, id := range v.who.IDs {
+	for n, id := range v.members.IDs {
 		if v.step.Begins[n] != nil {
 			s.Attached = append(s.Attached, id)
 		}
@@ -237,5 +238,5 @@ func (s *Stats) UndecidedText() string {
 	if len(s.Undecided) == 0 {
 		return ""
 	}
-	return "explanations differed, after so many events, in " + counted(s.Undecided)
+	return "fields in which explanations differed, with event counts: " + counted(s.Undecided)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// A property counts as reached if the events show it, not if the search merely tried it.
+// A property counts as reached only if the events show it, not if the search merely tried it.
 func TestReached(t *testing.T) {
 	for seed := range uint64(10) {
 		inputs := generate(seed, three, 600, false)
@@ -51,7 +51,7 @@ func TestReached(t *testing.T) {
 	}
 }
 
-// TestReachedNothing: an empty list is a list.
+// TestReachedNothing checks that an empty list is encoded as a JSON array, not as null.
 func TestReachedNothing(t *testing.T) {
 	first := read(t, generate(1, single, 20, false))[0][:1]
 	res, err := Validate([]Input{Events("node", append([]event.Event{}, first...))}, Options{Run: single})

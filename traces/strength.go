@@ -15,15 +15,14 @@ import (
 type Strength struct {
 	Verdict Verdict `json:"verdict"`
 	Events  int64   `json:"events"`
-	// Taken and NotTaken are the actions of the specification.
+	// Taken and NotTaken list the specification's actions that the run did and did not take.
 	Taken    []string `json:"actions_taken"`
 	NotTaken []string `json:"actions_not_taken"`
-	// Branches lists the outcomes of guards that were seen. A message handler continues whether its guard holds or
-	// not, and any other action is taken only if its guards hold.
+	// Branches lists the guard outcomes that were seen. A message handler continues whether or not its guard holds.
+	// Any other action is taken only if its guards hold.
 	Branches    []string `json:"branches_seen"`
 	NotBranches []string `json:"branches_not_seen"`
-	// Mutations lists the known bugs. A run rules one out if it is not a behaviour of the specification with that
-	// bug.
+	// Mutations lists the known bugs. A run rules out a bug if the specification with that bug rejects the run.
 	Mutations []Told `json:"mutations"`
 }
 
@@ -31,7 +30,7 @@ type Strength struct {
 type Told struct {
 	ID    string `json:"id"`
 	Title string `json:"title"`
-	// Apart is set if it does, and Unknown if the search ran out of budget.
+	// Apart is set if the run rules out the mutation. Unknown is set if the search ran out of budget.
 	Apart   bool `json:"told_apart"`
 	Unknown bool `json:"unknown,omitempty"`
 	// Where is the first event that is impossible or violates a property.
@@ -64,7 +63,7 @@ func Measure(inputs []Input, opt Options) (*Strength, error) {
 	}
 	opt.Trial = nil
 	for i := range models.Mutations {
-		told, err := tell(inputs, opt, &models.Mutations[i])
+		told, err := distinguish(inputs, opt, &models.Mutations[i])
 		if err != nil {
 			return nil, err
 		}
@@ -82,8 +81,8 @@ func (s *Strength) branch(t *kraft.Trial, a kraft.ActionID, g kraft.Guard, side 
 	}
 }
 
-// tell validates a run against the specification with one mutation.
-func tell(inputs []Input, opt Options, m *kraft.Mutation) (*Told, error) {
+// distinguish validates a run against the specification with one mutation.
+func distinguish(inputs []Input, opt Options, m *kraft.Mutation) (*Told, error) {
 	opt.Rules = kraft.CleanRules()
 	m.Override(opt.Rules)
 	if opt.MaxWorlds == 0 {

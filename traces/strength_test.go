@@ -39,10 +39,10 @@ func TestStrength(t *testing.T) {
 	for _, id := range list[0].Run.Observers {
 		inputs = append(inputs, Events("node", left[id]))
 	}
-	less, err := Measure(inputs, Options{Run: run})
+	degradedRun, err := Measure(inputs, Options{Run: run})
 	require.NoError(t, err)
-	require.Equal(t, Accepted, less.Verdict)
-	few, _ := less.Score()
+	require.Equal(t, Accepted, degradedRun.Verdict)
+	few, _ := degradedRun.Score()
 	require.LessOrEqual(t, few, full)
 	t.Log(few, full)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// The flushed offset is reported as undecided exactly if the run omits it.
+// The flushed offset is reported as undecided if and only if the run omits it.
 func TestUndecided(t *testing.T) {
 	for name, without := range map[string][]string{
 		"with what is flushed": {"action", "log", "durable"},

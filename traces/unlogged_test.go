@@ -14,7 +14,7 @@ func TestUnlogged(t *testing.T) {
 	}{
 		{Unlogged{Actions: []string{"Flush"}, Hidden: 2, Fields: []string{"log", "durable", "records"}}, ""},
 		{Unlogged{Hidden: -1}, "unlogged.hidden -1"},
-		{Unlogged{Hidden: 17}, "unlogged.hidden 17: from 0 to 16"},
+		{Unlogged{Hidden: 17}, "unlogged.hidden 17: want 0 to 16"},
 		{Unlogged{Actions: []string{"Flush"}}, "unlogged.actions needs unlogged.hidden, the maximum number of such actions between two events of a node"},
 		{Unlogged{Actions: []string{"Dance"}, Hidden: 1}, `unknown action "Dance"`},
 		{Unlogged{Actions: []string{"Restart"}, Hidden: 1}, "Restart cannot be hidden"},

@@ -5,10 +5,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// showsUpgrade reports whether the traces show an upgrade of kraft.version: the action, or a
-// KRaftVersion record that does not follow a LeaderChange. A recorder cannot announce one in
-// run.json, which it writes first. Without this evidence, voter sets in a static run more likely
-// mean that run.json is wrong.
+// showsUpgrade reports whether the traces show an upgrade of kraft.version: the action itself, or a KRaftVersion
+// record that does not follow a LeaderChange. A recorder cannot declare an upgrade in run.json, which it writes
+// first. Without this evidence, voter sets in a static run more likely mean that run.json is wrong.
 func showsUpgrade(inputs []Input) (shown bool) {
 	look := func(runs []event.Run) {
 		for i, r := range runs {

@@ -40,7 +40,7 @@ func TestSimulatedUpgrades(t *testing.T) {
 			}
 		}
 		if upgrades == 0 && cfg.Attach > 0 {
-			continue // if it came before the recording, run.json would have kraftVersion 1
+			continue // if the upgrade preceded the recording, run.json would have kraftVersion 1
 		}
 		upgraded, repeated = upgraded+min(upgrades, 1), repeated+max(upgrades-1, 0)
 		res, err := traces.Validate(inputsByNode(byNode), traces.Options{Run: run})
@@ -53,7 +53,8 @@ func TestSimulatedUpgrades(t *testing.T) {
 	require.NotZero(t, repeated)
 }
 
-// An upgrade that omits a voter is rejected, and a run that began dynamic is not taken for an upgrade.
+// An upgrade that omits a voter is rejected, and a run that began with a dynamic quorum is not mistaken for an
+// upgrade.
 func TestWrongUpgrades(t *testing.T) {
 	cfg := sim.Config{Seed: 1, Voters: 3, Members: true, BeginsStatic: true, NoFaults: true, Duration: 3_000_000}
 	byNode, run := recordEvents(t, cfg)

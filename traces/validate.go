@@ -8,19 +8,19 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/traces/internal/global"
 	"github.com/quorate/quorate/traces/internal/order"
-	"github.com/quorate/quorate/traces/internal/scenes"
+	"github.com/quorate/quorate/traces/internal/pernode"
 	"github.com/quorate/quorate/traces/internal/step"
-	"github.com/quorate/quorate/traces/internal/worlds"
 )
 
-// Options of a validation.
+// Options configures Validate.
 type Options struct {
 	// Run describes the nodes. If it is nil, every node with a trace is a voter with Pre-Vote.
 	Run *Run
-	// Hidden is how many hidden steps there may be between two events of a node.
+	// Hidden is the maximum number of hidden steps between two events of a node.
 	Hidden int
-	// HiddenAt lists the nodes that may take them. Nil means all.
+	// HiddenAt lists the nodes that may take hidden steps. Nil means all nodes.
 	HiddenAt []int32
 	// NoInvariants skips the specification's properties.
 	NoInvariants bool
@@ -28,10 +28,10 @@ type Options struct {
 	Rules *kraft.Rules
 	// Trial, if not nil, observes the guards of all tried actions.
 	Trial *kraft.Trial
-	// MaxWorlds is the most explanations tracked at once (default 256), and MaxSearch the most hidden actions tried
-	// at one point (default 100000).
+	// MaxWorlds is the maximum number of explanations tracked at once (default 256). MaxSearch is the maximum
+	// number of hidden actions tried at one point (default 100000).
 	MaxWorlds, MaxSearch int
-	// At, if not nil, is called after every Every events, to report progress.
+	// At, if not nil, is called to report progress. Every is the number of events between two calls.
 	At    func(events int64)
 	Every int64
 
@@ -54,7 +54,7 @@ var verdictNames = [...]string{"accepted", "rejected", "out of budget"}
 
 func (v Verdict) String() string { return verdictNames[v] }
 
-// MarshalText is String.
+// MarshalText returns the same text as String.
 func (v Verdict) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
 
 // UnmarshalText parses the output of MarshalText.
@@ -67,7 +67,7 @@ func (v *Verdict) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Result of a validation.
+// Result is the result of Validate.
 type Result struct {
 	Verdict   Verdict    `json:"verdict"`
 	Stats     Stats      `json:"stats"`
@@ -77,7 +77,7 @@ type Result struct {
 // Validate validates a run against the specification. An error means that the input is unreadable, or is a
 // [MalformedError].
 //
-// It first takes hidden steps only where the next event needs them, and as few as possible. If that fails and
+// Validate first takes hidden steps only where the next event needs them, and as few as possible. If that fails and
 // opt.Hidden allows steps of every kind, it validates again with all choices of hidden steps, so that a rejection
 // is a proof within the budget. The verdict is out of budget if there are too many choices, or if the events alone
 // have too many explanations.
@@ -91,7 +91,7 @@ func Validate(inputs []Input, opt Options) (*Result, error) {
 		return res, err
 	}
 	all, err := validate(inputs, opt, apart)
-	if errors.Is(err, errTogether) {
+	if errors.Is(err, errNeedsGlobal) {
 		all, err = validate(inputs, opt, together)
 	}
 	if err != nil || all.Verdict != OutOfBudget {
@@ -99,39 +99,39 @@ func Validate(inputs []Input, opt Options) (*Result, error) {
 	}
 	if res.Verdict == Rejected {
 		res.Verdict = OutOfBudget
-		res.Rejection.Why += "; there are more ways to take hidden steps before it than were tried"
+		res.Rejection.Why += "; the search for hidden steps before the event exceeded its budget"
 	}
 	return res, nil
 }
 
-// way is a strategy for finding hidden steps.
-type way int
+// strategy is a strategy for finding hidden steps.
+type strategy int
 
 const (
-	likely   way = iota // the fewest, and only where an event needs them
-	apart               // all of them, for each node separately
-	together            // all, as worlds
+	likely   strategy = iota // the fewest steps, and only where an event needs them
+	apart                    // all steps, tracked for each node separately
+	together                 // all steps, tracked in global states
 )
 
-// errTogether means that the nodes' hidden steps cannot be tracked separately.
-var errTogether = errors.New("this operation needs validation with global states")
+// errNeedsGlobal means that the nodes' hidden steps cannot be tracked separately.
+var errNeedsGlobal = errors.New("this operation needs validation with global states")
 
-func validate(inputs []Input, opt Options, how way) (*Result, error) {
+func validate(inputs []Input, opt Options, how strategy) (*Result, error) {
 	return validateTo(inputs, opt, how, 0)
 }
 
-// validateTo is like validate. If stop is not 0, it is the number of the event that is known to be the first
-// impossible one.
-func validateTo(inputs []Input, opt Options, how way, stop int64) (*Result, error) {
+// validateTo is like validate. If stop is not 0, it is the number of the first event that is known to be
+// impossible.
+func validateTo(inputs []Input, opt Options, how strategy, stop int64) (*Result, error) {
 	v, err := newValidator(inputs, opt)
 	if err != nil {
 		return nil, err
 	}
-	v.worlds.Exhaustive = how != likely
+	v.global.Exhaustive = how != likely
 	defer v.queue.Close()
 	if opt.Hidden > 0 {
 		if how == apart {
-			err = v.queue.Foresee()
+			err = v.queue.Prescan()
 		} else {
 			v.queue.Unlogged, err = order.NeverSent(v.queue.Inputs, nil)
 		}
@@ -144,13 +144,13 @@ func validateTo(inputs []Input, opt Options, how way, stop int64) (*Result, erro
 	}
 	v.stopAt = stop
 	if how == apart {
-		v.scenes = scenes.New(v.worlds)
-		v.engine, v.queue.By = v.scenes, v.scenes
+		v.perNode = pernode.New(v.global)
+		v.engine, v.queue.By = v.perNode, v.perNode
 	}
 	res, err := v.run()
 	switch {
-	case v.scenes != nil && (v.scenes.Violates || v.scenes.Tangled):
-		return nil, errTogether
+	case v.perNode != nil && (v.perNode.Violates || v.perNode.Unordered):
+		return nil, errNeedsGlobal
 	case v.stopAt > 0 && stop == 0 && err == nil:
 		return validateTo(inputs, opt, how, v.stopAt)
 	}
@@ -166,22 +166,22 @@ func validateTo(inputs []Input, opt Options, how way, stop int64) (*Result, erro
 type engine interface {
 	order.Sender
 	// Take applies node n's next event, or returns why it is impossible.
-	Take(n int) *worlds.Failure
+	Take(n int) *global.Failure
 	// Settle drops data that is no longer needed, after an event was taken and counted.
 	Settle(n int)
 }
 
 type validator struct {
-	opt    Options
-	who    *step.Members
-	step   *step.Verifier
-	queue  *order.Queue
-	budget *worlds.Budget
-	engine engine // worlds or scenes
-	worlds *worlds.Engine
-	scenes *scenes.Engine // nil: worlds are followed
-	stopAt int64          // the number of the event known to be impossible, or 0
-	quiet  bool           // do not explain rejections
+	opt     Options
+	members *step.Members
+	step    *step.Verifier
+	queue   *order.Queue
+	budget  *global.Budget
+	engine  engine // the global or the per-node engine
+	global  *global.Engine
+	perNode *pernode.Engine // nil if the global engine is in use
+	stopAt  int64           // the number of the event known to be impossible, or 0
+	quiet   bool            // do not explain rejections
 }
 
 func newValidator(inputs []Input, opt Options) (*validator, error) {
@@ -190,7 +190,7 @@ func newValidator(inputs []Input, opt Options) (*validator, error) {
 		return nil, errors.New("no trace")
 	}
 	if opt.At != nil && opt.Every < 1 {
-		return nil, fmt.Errorf("every is %d, and At is to be called after each that many events", opt.Every)
+		return nil, fmt.Errorf("invalid Options.Every %d: it must be positive if Options.At is set", opt.Every)
 	}
 	first, err := order.OpenAll(queued(inputs))
 	if err != nil {
@@ -212,24 +212,24 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 			run.Voters = append(run.Voters, first[i].ID.ID)
 		}
 	}
-	who, err := run.members()
+	members, err := run.members()
 	if err != nil {
 		return nil, err
 	}
-	who.Dynamic = who.Dynamic || opt.beginsStatic
+	members.Dynamic = members.Dynamic || opt.beginsStatic
 	unsaid, err := run.Unlogged.check()
 	if err != nil {
 		return nil, err
 	}
 	for _, id := range opt.HiddenAt {
-		if who.Index(id) < 0 {
-			return nil, fmt.Errorf("hidden steps at node %d, which takes no part in the run (replicas %v)", id, who.IDs)
+		if members.Index(id) < 0 {
+			return nil, fmt.Errorf("hidden steps are allowed at node %d, which is not in the run (replicas %v)", id, members.IDs)
 		}
 	}
-	// The pruning rules of internal/scenes assume a static voter set.
-	b := &worlds.Budget{
+	// The pruning rules of internal/pernode assume a static voter set.
+	b := &global.Budget{
 		Hidden: opt.Hidden, MaxWorlds: opt.MaxWorlds, MaxSearch: opt.MaxSearch, NoInvariants: opt.NoInvariants,
-		Clean: opt.Rules == nil && !who.Dynamic && !run.AsksVoters,
+		Clean: opt.Rules == nil && !members.Dynamic && !run.AsksVoters,
 	}
 	if opt.Rules == nil {
 		opt.Rules = kraft.CleanRules()
@@ -239,8 +239,8 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 		rules.MayAsk = func(*kraft.Ctx, *kraft.Replica, kraft.ID) bool { return true }
 		opt.Rules = &rules
 	}
-	step := &step.Verifier{Who: who, Unsaid: unsaid, Ctx: kraft.Ctx{Rules: opt.Rules, Voters: who.Voters, Dynamic: who.Dynamic, BeginsStatic: opt.beginsStatic, Trial: opt.Trial}}
-	for n, id := range who.IDs {
+	step := &step.Verifier{Members: members, Omitted: unsaid, Ctx: kraft.Ctx{Rules: opt.Rules, Voters: members.Voters, Dynamic: members.Dynamic, BeginsStatic: opt.beginsStatic, Trial: opt.Trial}}
+	for n, id := range members.IDs {
 		if run.Unlogged != nil {
 			b.Each[n] = run.Unlogged.Hidden
 		}
@@ -248,27 +248,27 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 			b.Each[n] = max(b.Each[n], opt.Hidden)
 		}
 	}
-	q := &order.Queue{Who: who, Inputs: inputs, Every: cmp.Or(opt.pruneEvery, worlds.PruneEvery)}
+	q := &order.Queue{Members: members, Inputs: inputs, Every: cmp.Or(opt.pruneEvery, global.PruneEvery)}
 	if err := q.Place(first); err != nil {
 		return nil, err
 	}
-	v := &validator{opt: opt, who: who, step: step, queue: q, budget: b, worlds: worlds.New(who, step, q, b)}
-	v.engine, q.By = v.worlds, v.worlds
+	v := &validator{opt: opt, members: members, step: step, queue: q, budget: b, global: global.New(members, step, q, b)}
+	v.engine, q.By = v.global, v.global
 	return v, nil
 }
 
 // run takes events until none is left or none is possible.
 func (v *validator) run() (*Result, error) {
-	if err := v.worlds.Survey(); err != nil {
+	if err := v.global.ScanRecordings(); err != nil {
 		return nil, err
 	}
-	if v.scenes != nil && v.worlds.Cut.Partial {
-		return nil, errTogether
+	if v.perNode != nil && v.global.Cut.Partial {
+		return nil, errNeedsGlobal
 	}
-	if n, wrong := v.worlds.Begin(); wrong != nil {
-		r := v.about(n)
+	if n, wrong := v.global.Begin(); wrong != nil {
+		r := v.newRejection(n)
 		r.Action, r.Differences = "attach", wrong
-		r.Why = "the event with which recording begins is no state of a replica"
+		r.Why = "the first event of the recording does not describe a valid replica state"
 		return v.result(r), nil
 	}
 	for {
@@ -277,7 +277,7 @@ func (v *validator) run() (*Result, error) {
 			return v.end(), nil
 		}
 		if v.stopAt > 0 && v.queue.Stats.Events+1 == v.stopAt {
-			v.scenes.Represent()
+			v.perNode.ChooseRepresentative()
 			return v.result(v.unsent(n)), nil
 		}
 		rejection := v.take(n)
@@ -285,10 +285,10 @@ func (v *validator) run() (*Result, error) {
 			return v.result(rejection), nil
 		}
 		if v.queue.Nodes[n].Event.Detach != nil {
-			if v.scenes != nil {
-				return nil, errTogether
+			if v.perNode != nil {
+				return nil, errNeedsGlobal
 			}
-			if err := v.worlds.Detached(n); err != nil {
+			if err := v.global.Detached(n); err != nil {
 				return nil, err
 			}
 		}
@@ -298,7 +298,7 @@ func (v *validator) run() (*Result, error) {
 	}
 }
 
-// take takes node n's next event, or returns why it is impossible.
+// take applies node n's next event, or returns the reason why it is impossible.
 func (v *validator) take(n int) *Rejection {
 	if f := v.engine.Take(n); f != nil {
 		return v.rejection(n, f)
@@ -325,16 +325,16 @@ func (v *validator) result(rejection *Rejection) *Result {
 
 // end returns the result when no node can continue.
 func (v *validator) end() *Result {
-	if v.scenes != nil {
-		if v.stopAt = v.scenes.JudgeSilent(); v.stopAt > 0 {
+	if v.perNode != nil {
+		if v.stopAt = v.perNode.CheckUntraced(); v.stopAt > 0 {
 			return v.result(&Rejection{}) // the caller validates again, up to that event
 		}
-		if v.scenes.Silent >= 0 && v.budget.Exhausted {
+		if v.perNode.Untraced >= 0 && v.budget.Exhausted {
 			return v.result(v.tooLong())
 		}
-		v.scenes.Represent()
+		v.perNode.ChooseRepresentative()
 	}
-	for n := range v.who.IDs {
+	for n := range v.members.IDs {
 		if v.queue.Nodes[n].Ready {
 			return v.result(v.stuck())
 		}

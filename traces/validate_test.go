@@ -28,7 +28,7 @@ var (
 	upgrading = &Run{Voters: []int32{1, 2, 3}, Observers: []int32{4}, PreVote: PreVote{All: true}}
 )
 
-// TestGenerated: walks through the specification are accepted, with nothing hidden.
+// TestGenerated checks that random walks through the specification are accepted without hidden steps.
 func TestGenerated(t *testing.T) {
 	taken, reached, abandoned := map[string]int{}, map[string]bool{}, 0
 	for name, run := range map[string]*Run{"three": three, "old": old, "mixed": mixed, "single": single, "observed": observed, "changing": changing, "upgrading": upgrading} {
@@ -67,7 +67,7 @@ func TestGenerated(t *testing.T) {
 	}
 	t.Logf("actions taken: %v; reached: %d properties", taken, len(reached))
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
-		if a != kraft.ActionLoseDisk && a != kraft.ActionAbandonSnapshot { // no disk of the generator is ever lost
+		if a != kraft.ActionLoseDisk && a != kraft.ActionAbandonSnapshot { // the generator never loses a disk
 			require.NotZero(t, taken[a.String()], "no walk takes %v", a)
 		}
 	}
@@ -86,8 +86,8 @@ func TestGeneratedLong(t *testing.T) {
 	t.Logf("%d events, %d crashes, %.0f events/s", res.Stats.Events, res.Stats.Crashes, float64(res.Stats.Events)/time.Since(began).Seconds())
 }
 
-// TestEveryChangeIsNoticed changes each field of each event of a run.
-func TestEveryChangeIsNoticed(t *testing.T) {
+// TestEveryChangeIsDetected changes each field of each event of a run.
+func TestEveryChangeIsDetected(t *testing.T) {
 	const events = 400
 	for name, run := range map[string]*Run{"three": three} {
 		began := time.Now()
@@ -133,7 +133,7 @@ func TestReasons(t *testing.T) {
 			first.Step, second.Step = second.Step, first.Step
 			reason := m.reason(j, "(reordered)", &first, append([]event.Event{second}, events[i+2:]...))
 			switch {
-			case e.Action == "Restart" || e.Action == "BecomeCandidate": // nothing goes before them that comes after
+			case e.Action == "Restart" || e.Action == "BecomeCandidate": // these events cannot be swapped with the next event
 				impossible++
 				require.Empty(t, reason)
 			case e.Action == "Flush" && next.Action == "Flush" && e.Durable.LogEnd == next.Durable.LogEnd:
@@ -209,14 +209,14 @@ func TestLostTail(t *testing.T) {
 	require.NotZero(t, rejected)
 }
 
-// TestUnnamed: without names of actions the states decide.
+// TestUnnamed checks that actions are inferred from the states if events have no action names.
 func TestUnnamed(t *testing.T) {
 	worlds := 0
 	for seed := range uint64(10) {
 		all := read(t, generate(seed, three, 400, false))
 		for _, events := range all {
 			for i := range events {
-				if e := &events[i]; e.Args.Read == 0 { // the number of a read is nowhere else
+				if e := &events[i]; e.Args.Read == 0 { // no other field has the number of a read
 					e.Action, e.Args = "", event.Args{}
 				}
 			}
@@ -231,7 +231,7 @@ func TestUnnamed(t *testing.T) {
 	t.Logf("up to %d explanations at once", worlds)
 }
 
-// TestUnobserved: any subset of the state may be observed.
+// TestUnobserved checks that any subset of the state fields may be recorded.
 func TestUnobserved(t *testing.T) {
 	for seed := range uint64(10) {
 		all := read(t, generate(seed, three, 400, false))
@@ -272,7 +272,7 @@ func TestProperties(t *testing.T) {
 		g.ctx.Rules = broken
 		var inputs []Input
 		func() {
-			defer func() { _ = recover() }() // a broken protocol may do what the generator cannot record
+			defer func() { _ = recover() }() // a broken protocol may take steps that the generator cannot record
 			for i := 0; i < 20_000 && g.total < 600; i++ {
 				g.once()
 			}
@@ -296,7 +296,7 @@ func TestProperties(t *testing.T) {
 	require.NotEmpty(t, found)
 }
 
-// TestReport: the field is named, with both values, in few lines.
+// TestReport checks that a report is short, and names the differing field and both values.
 func TestReport(t *testing.T) {
 	all := read(t, generate(3, three, 300, false))
 	e := &all[1][len(all[1])/2]
@@ -312,8 +312,7 @@ func TestReport(t *testing.T) {
 	t.Log("\n" + r.Text())
 }
 
-// TestWrongNode: a message is handled by another node than it was sent to, and
-// nothing else is wrong.
+// TestWrongNode checks that a message is rejected if a node other than its receiver handles it.
 func TestWrongNode(t *testing.T) {
 	for _, wrong := range []bool{false, true} {
 		g := newGenerator(1, three)
@@ -341,7 +340,7 @@ func TestWrongNode(t *testing.T) {
 	}
 }
 
-// TestWrongInitiator: a connection is of the incarnation that opened it.
+// TestWrongInitiator checks that a connection must belong to the incarnation that opened it.
 func TestWrongInitiator(t *testing.T) {
 	for _, c := range []struct {
 		change func(*event.Conn)
@@ -369,7 +368,7 @@ func TestWrongInitiator(t *testing.T) {
 
 // A restart that does not log its recovered log end has many explanations. There is no verdict once they exceed the
 // limit.
-func TestTooManyWorlds(t *testing.T) {
+func TestTooManyStates(t *testing.T) {
 	events := read(t, generate(1, single, 60, false))[0]
 	end := 0
 	for unflushed := 0; unflushed < 3; end++ {
@@ -396,10 +395,10 @@ func TestTooManyWorlds(t *testing.T) {
 			break
 		}
 		require.Equal(t, OutOfBudget, limited.Verdict)
-		require.Contains(t, limited.Rejection.Text(), "ways to explain the run so far")
+		require.Contains(t, limited.Rejection.Text(), "possible explanations so far")
 		apart, err := Validate([]Input{Events("node", events)}, Options{Run: single, MaxWorlds: most})
 		require.NoError(t, err)
-		require.Equal(t, Accepted, apart.Verdict, "states of one node are fewer than worlds")
+		require.Equal(t, Accepted, apart.Verdict, "states of one node are fewer than global states")
 	}
 }
 
@@ -428,7 +427,7 @@ func TestMalformed(t *testing.T) {
 		require.True(t, errors.As(err, &m), "%s: %v", name, err)
 		require.Contains(t, err.Error(), "node-4.ndjson", name)
 		if name == "all torn" {
-			require.EqualError(t, err, path+":1: no events: from here on every line is torn (3)")
+			require.EqualError(t, err, path+":1: the trace has no events: all remaining lines are torn (3)")
 		}
 		t.Logf("%s: %v", name, err)
 	}
@@ -436,26 +435,26 @@ func TestMalformed(t *testing.T) {
 	require.Error(t, err)
 }
 
-// TestTooManyRecords: numbers that no log has room for are refused, not added up.
+// TestTooManyRecords checks that impossibly large record counts are refused before they can overflow.
 func TestTooManyRecords(t *testing.T) {
 	const most = math.MaxInt32
 	for _, c := range []struct {
 		change func(e *event.Event)
-		want   string // empty: rejected, not malformed
+		want   string // empty if the run is rejected rather than malformed
 	}{
 		{func(e *event.Event) { e.Args.Count = most }, ""},
 		{func(e *event.Event) { e.Args.Count = most + 1 }, "args.count 2147483648"},
 		{func(e *event.Event) { e.Args.Count = math.MaxInt64 }, "args.count 9223372036854775807"},
-		{func(e *event.Event) { e.Log.Appended[0].Count = math.MaxInt64 }, "log.appended: 9223372036854775807 records"},
+		{func(e *event.Event) { e.Log.Appended[0].Count = math.MaxInt64 }, "log.appended: too many records: 9223372036854775807"},
 		{func(e *event.Event) {
 			r := e.Log.Appended[0]
 			r.Count = most
 			e.Log.Appended = append(e.Log.Appended, r)
-		}, "log.appended: 2147483647 records and"},
+		}, "log.appended: too many records: 2147483647 after"},
 		{func(e *event.Event) {
 			e.Action, e.Args = "", event.Args{}
 			e.Send = []event.Message{{Kind: event.Fetch, Response: true, Conn: event.Conn{From: 4, To: 4, Inc: 1}, Records: []event.Run{{Kind: event.Data, Count: math.MaxInt64}}}}
-		}, "send: 9223372036854775807 records"},
+		}, "send: too many records: 9223372036854775807"},
 	} {
 		events := read(t, generate(1, single, 60, false))[0]
 		for i := range events {

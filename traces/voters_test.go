@@ -25,7 +25,7 @@ func TestVotersAreCompared(t *testing.T) {
 		return nil
 	}
 	added := func(e *event.Event) bool { return e.Action == "AddVoter" }
-	less := func(nodes []event.Node) []event.Node { return slices.Clone(nodes[1:]) }
+	degradedRun := func(nodes []event.Node) []event.Node { return slices.Clone(nodes[1:]) }
 	for _, c := range []struct {
 		name  string
 		is    func(e *event.Event) bool
@@ -34,19 +34,19 @@ func TestVotersAreCompared(t *testing.T) {
 	}{
 		{"another is added", added, func(e *event.Event) { e.Args.Voter = &event.Node{ID: e.State.Voters[0].ID, Dir: "dir"} }, "NotInVoterSet"},
 		{"nobody is added", added, func(e *event.Event) { e.Args.Voter = nil }, "args.voter: specification a voter, trace none"},
-		{"the record lacks a voter", added, func(e *event.Event) { e.Log.Appended[0].Voters = less(e.Log.Appended[0].Voters) }, "log.appended"},
-		{"the set in force lacks a voter", added, func(e *event.Event) { e.State.Voters = less(e.State.Voters) }, "state.voters"},
+		{"the record lacks a voter", added, func(e *event.Event) { e.Log.Appended[0].Voters = degradedRun(e.Log.Appended[0].Voters) }, "log.appended"},
+		{"the set in force lacks a voter", added, func(e *event.Event) { e.State.Voters = degradedRun(e.State.Voters) }, "state.voters"},
 		{"a fetched record lacks a voter", func(e *event.Event) bool {
 			return e.Action == "HandleFetchResponse" && e.Log != nil && step.HasVoters(e.Log.Appended) && e.Log.Truncated < 0
 		}, func(e *event.Event) {
 			for i := range e.Recv.Records {
 				if r := &e.Recv.Records[i]; r.Kind == event.KRaftVoters {
-					r.Voters = less(r.Voters)
+					r.Voters = degradedRun(r.Voters)
 				}
 			}
 		}, ".records: specification"},
 		{"a restart reads another set", func(e *event.Event) bool { return e.Action == "Restart" && e.Inc > 1 && len(e.State.Voters) > 1 },
-			func(e *event.Event) { e.State.Voters = less(e.State.Voters) }, "state.voters"},
+			func(e *event.Event) { e.State.Voters = degradedRun(e.State.Voters) }, "state.voters"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			list := read(t, generate(4, changing, 3000, false))
@@ -68,7 +68,7 @@ func events(list [][]event.Event) (inputs []Input) {
 
 // Voters in a static run, nodes outside the run, and a node that returns with another directory are reported as
 // malformed.
-func TestVotersThatCannotBe(t *testing.T) {
+func TestInvalidVoters(t *testing.T) {
 	static := *changing
 	static.KRaftVersion = 0
 	two := *changing
@@ -83,11 +83,11 @@ func TestVotersThatCannotBe(t *testing.T) {
 		says  string
 	}{
 		{"static", &static, func(*event.Event) {}, "static (kraftVersion 0)"},
-		{"version 2", &two, func(*event.Event) {}, "kraftVersion 2: there are 0 and 1"},
-		{"another directory than said", &elsewhere, func(*event.Event) {}, `has directory "dir", in the description of the run "other"`},
+		{"version 2", &two, func(*event.Event) {}, "kraftVersion 2: want 0 or 1"},
+		{"another directory than said", &elsewhere, func(*event.Event) {}, `has directory "dir", but the run's description has "other"`},
 		{"another directory than before", changing, func(e *event.Event) { e.State.Voters[0].Dir = "new" }, "a new directory is a new replica, which needs its own id for validation"},
-		{"a stranger", changing, func(e *event.Event) { e.State.Voters[0].ID = 99 }, "state.voters: node 99 takes no part"},
-		{"a strange subject", changing, func(e *event.Event) { e.Args.Voter = &event.Node{ID: 99} }, "args.voter: node 99 takes no part"},
+		{"a stranger", changing, func(e *event.Event) { e.State.Voters[0].ID = 99 }, "state.voters: node 99 is not in the run"},
+		{"a strange subject", changing, func(e *event.Event) { e.Args.Voter = &event.Node{ID: 99} }, "args.voter: node 99 is not in the run"},
 		{"a record without voters", changing, func(e *event.Event) {
 			e.Log = &event.LogChange{Truncated: -1, Appended: []event.Run{{Epoch: 1, Kind: event.KRaftVoters, Count: 1}}}
 		}, "1 KRaftVoters records with 0 voters"},
@@ -101,7 +101,7 @@ func TestVotersThatCannotBe(t *testing.T) {
 	}
 }
 
-// An event that is copied to be changed shares nothing with the run.
+// A copy of an event shares no memory with the original.
 func TestCopyEvent(t *testing.T) {
 	made := func() *event.Event {
 		return &event.Event{Args: event.Args{Voter: &event.Node{ID: 1}}, Send: []event.Message{{Records: []event.Run{{Voters: []event.Node{{ID: 1}}}}}}}
@@ -113,11 +113,11 @@ func TestCopyEvent(t *testing.T) {
 	require.Equal(t, made(), e)
 }
 
-// Kafka's observers refuse pre-votes once they have fetched. That is tolerated, and a refusal by a
-// follower that has not fetched is not.
+// Kafka's observers refuse pre-votes once they have fetched. That refusal is tolerated, but a refusal by a follower
+// that has not fetched is not.
 func TestObserverRefuses(t *testing.T) {
 	refusing := func(refuses func(*kraft.Replica) bool) (tolerated, rejected int) {
-		for seed := uint64(80); seed < 120; seed++ { // in few of them an observer is asked
+		for seed := uint64(80); seed < 120; seed++ { // an observer receives a pre-vote request in only a few of these runs
 			g := newGenerator(seed, changing)
 			clean := g.ctx.Rules.MayGrant
 			g.ctx.Rules.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool { return clean(c, r, m) && !refuses(r) }

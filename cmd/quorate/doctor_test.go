@@ -28,8 +28,8 @@ func TestDoctor(t *testing.T) {
 	}{
 		{map[string]string{"server.log": leads, "pod.yaml": "kind: Pod\n"}, exitHolds, "Nothing is wrong: node 1 leads"},
 		{map[string]string{"server.log": leads + strange}, 3, "server.log:2: node 1 logs an error: <script>"},
-		{map[string]string{"server.log": leads, "other.log": "unknown\n"}, 3, "other.log: no log entry"},
-		{map[string]string{"server.log": leads, "old.zip": "PK\x03\x04"}, 3, "old.zip: a zip archive that cannot be unpacked"},
+		{map[string]string{"server.log": leads, "other.log": "unknown\n"}, 3, "other.log: contains no recognizable log entry"},
+		{map[string]string{"server.log": leads, "old.zip": "PK\x03\x04"}, 3, "old.zip: cannot fully unpack the zip archive"},
 		{map[string]string{"server.log": leads, state: ""}, exitViolated, "has a damaged quorum-state"},
 		{map[string]string{"server.log": leads, "d/__cluster_metadata-0.original1-stray/quorum-state": ""}, exitHolds, "Nothing is wrong"},
 		{map[string]string{state: `{"leaderEpoch":1}`}, 3, "the metadata files are intact, but"},

@@ -33,7 +33,7 @@ func TestKafkaLog(t *testing.T) {
 	require.NoError(t, os.WriteFile(other, []byte("something else\n"), 0o600))
 	code, _, stderr = quorate("kafka-log", other)
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, stderr, other+": no line about a quorum in 1 lines")
+	require.Contains(t, stderr, other+": no quorum message or error in 1 lines")
 	code, _, stderr = quorate("kafka-log")
 	require.Equal(t, exitUsage, code)
 	require.Contains(t, stderr, "which logs?")

@@ -76,14 +76,14 @@ func TestLimits(t *testing.T) {
 		name, line, want string
 		exit             int
 	}{
-		{"30 million lines", "history check " + dense, "unpacks to more than 32 MiB and more than 250 times its size", 2},
+		{"30 million lines", "history check " + dense, "expands to more than 32 MiB and more than 250 times its size", 2},
 		{"all at once", "history check " + write("all.ndjson", oneKey(9900, 1e9)), "failed: linearizable", 0},
 		{"wide overlap", "history check " + write("wide.ndjson", oneKey(500, 2000)), "failed: linearizable", 0},
-		{"long window", "history check " + long, "a window of more than 128 MiB (zstd --long=28 and above)", 2},
-		{"endless history", "history check /dev/zero", "/dev/zero:1: byte 0: a line of more than 16777216 bytes", 2},
+		{"long window", "history check " + long, "the zstd window is larger than 128 MiB (--long=28 and above)", 2},
+		{"endless history", "history check /dev/zero", "/dev/zero:1: byte 0: the line is longer than 16777216 bytes", 2},
 		{"large trace", "trace check " + large.Name(), "large: no events", 2},
-		{"endless run", "trace check -run /dev/zero " + run, "/dev/zero: more than 1048576 bytes", 2},
-		{"large run", "trace check -run " + large.Name() + " " + run, "large: more than 1048576 bytes", 2},
+		{"endless run", "trace check -run /dev/zero " + run, "/dev/zero: larger than 1048576 bytes", 2},
+		{"large run", "trace check -run " + large.Name() + " " + run, "large: larger than 1048576 bytes", 2},
 		{"endless models", "check -file /dev/zero", "/dev/zero: more than 1048576 bytes", 2},
 		{"large models", "check -file " + large.Name(), "large: more than 1048576 bytes", 2},
 		{"endless replay", "replay -model election /dev/zero", "/dev/zero: more than 8388608 bytes", 2},

@@ -150,7 +150,7 @@ func TestTraceCheckFiles(t *testing.T) {
 	require.Contains(t, out, runFile+`: unknown field "observer"`)
 	code, out = traceCheck(t, file, filepath.Join(other, "node-4.ndjson")) // of no one directory
 	require.Equal(t, exitUsage, code, out)
-	require.Contains(t, out, "node 4 has another trace, "+file)
+	require.Contains(t, out, "node 4 already has a trace, "+file)
 }
 
 // A rejection can be drawn, and there is nothing to draw if there is none.
@@ -194,7 +194,7 @@ func TestTraceCheckTornAndLost(t *testing.T) {
 	write := func(text string) { require.NoError(t, os.WriteFile(file, []byte(text), 0o600)) }
 	whole := strings.Join(aTrace, "\n") + "\n"
 
-	const passed = "1 line was passed over that ends too soon, as if its process had been killed: "
+	const passed = "skipped 1 truncated line, assuming that its process was killed: "
 	write(whole[:len(whole)-10])
 	code, text := traceCheck(t, file)
 	require.Equal(t, exitHolds, code, text)
@@ -207,7 +207,7 @@ func TestTraceCheckTornAndLost(t *testing.T) {
 	write(whole + `{"v":1,"node":{"id":4},"inc":2,"seq":1,"step":4,"action":"Restart","state":{"role":"Unattached","epoch":0,"hw":-1,"logEnd":0},"durable":{"election":true,"logEnd":0}}` + "\n")
 	code, text = traceCheck(t, file)
 	require.Equal(t, exitViolated, code, text)
-	require.Contains(t, text, "(that a disk was lost is a hidden step: -hidden 1 would allow it)")
+	require.Contains(t, text, "(a lost disk is a hidden step: -hidden 1 would allow it)")
 	code, text = traceCheck(t, "-hidden", "1", "-invariants=false", file)
 	require.Equal(t, exitHolds, code, text)
 	require.Contains(t, text, "LoseDisk")

@@ -28,8 +28,8 @@ func TestTraceDegrade(t *testing.T) {
 		{[]string{"-o", dir, run}, filepath.Join(dir, "run.json")},
 		{[]string{run}, "trace degrade needs an output directory: -o DIR"},
 		{[]string{"-o", dir}, "which run?"},
-		{[]string{"-o", t.TempDir(), "-without", "everything", run}, `"everything" cannot be left out, only action, digest`},
-		{[]string{"-o", t.TempDir(), "-lose", "9", run}, "node 9 takes no part"},
+		{[]string{"-o", t.TempDir(), "-without", "everything", run}, `field "everything" cannot be omitted: want one of action, digest`},
+		{[]string{"-o", t.TempDir(), "-lose", "9", run}, "node 9 is not in the run"},
 	} {
 		code, _, stderr := quorate(append([]string{"trace", "degrade"}, c.args...)...)
 		require.Equal(t, exitUsage, code)

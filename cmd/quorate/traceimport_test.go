@@ -51,7 +51,7 @@ func TestKafkaLogMalformed(t *testing.T) {
 	for _, args := range [][]string{{"trace", "check", "-kafka-log", file}, {"trace", "import", "kafka-log", "-o", t.TempDir(), file}} {
 		code, _, stderr := quorate(args...)
 		require.Equal(t, exitUsage, code)
-		require.Contains(t, stderr, file+`:1: a transition to an unknown role "Elder"`)
+		require.Contains(t, stderr, file+`:1: transition to unknown role "Elder"`)
 	}
 }
 
@@ -69,6 +69,6 @@ func TestKafkaLogWithoutTrace(t *testing.T) {
 	require.NoError(t, os.WriteFile(path, []byte(strings.Join(kept, "\n")), 0o600))
 	code, out := traceCheck(t, "-kafka-log", path)
 	require.Equal(t, exitUsage, code, out)
-	require.Contains(t, out, "no line says which messages it handled")
+	require.Contains(t, out, "the log has no messages")
 	require.Contains(t, out, "node 2 leads epoch 1", "what it does say")
 }

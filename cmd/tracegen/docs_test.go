@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/traces"
 )
 
-// TestSimulationsOfTheManual runs each with one short seed, which cannot meet all rare events.
-func TestSimulationsOfTheManual(t *testing.T) {
+// TestDocumentedSimulations runs each simulation command in the manual with one short seed, which is too little to
+// hit all rare events.
+func TestDocumentedSimulations(t *testing.T) {
 	command := regexp.MustCompile("bin/tracegen (-?sim [^`\n]+)")
 	for _, page := range []string{"docs/benchmarks.md", "docs/check-a-run.md", "docs/simulation.md", "traces/README.md"} {
 		text, err := os.ReadFile("../../" + page)
@@ -31,9 +32,9 @@ func TestSimulationsOfTheManual(t *testing.T) {
 	}
 }
 
-// TestRejectionOfTheDocument: the rejection that docs/check-a-run.md explains is what the
-// commands above it give. A line with nothing but an ellipsis is any number of lines.
-func TestRejectionOfTheDocument(t *testing.T) {
+// TestDocumentedRejection checks that the commands in docs/check-a-run.md print the rejection shown there. A
+// line that contains only an ellipsis matches any number of lines.
+func TestDocumentedRejection(t *testing.T) {
 	text, err := os.ReadFile("../../docs/check-a-run.md")
 	require.NoError(t, err)
 	_, page, ok := strings.Cut(string(text), "A rejection names the first event that has no explanation.")

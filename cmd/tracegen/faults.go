@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/traces/history"
 )
 
-// Faults that a run can have.
+// Kinds of faults that can be injected into a run.
 const (
 	faultKill  = "kill"  // kill -9, and a start
 	faultPause = "pause" // SIGSTOP, and SIGCONT
@@ -31,7 +31,7 @@ var (
 
 func isOfNetwork(fault string) bool { return slices.Contains(networkFaults, fault) }
 
-// parseFaults reads a list with commas, or all.
+// parseFaults parses a comma-separated list of faults, or the word "all".
 func parseFaults(list string) ([]string, error) {
 	if list == "all" {
 		return slices.Clone(allFaults), nil
@@ -39,7 +39,7 @@ func parseFaults(list string) ([]string, error) {
 	var faults []string
 	for f := range strings.SplitSeq(list, ",") {
 		if !slices.Contains(allFaults, f) {
-			return nil, fmt.Errorf("-faults: no fault %q; there are all, %s", f, strings.Join(allFaults, ", "))
+			return nil, fmt.Errorf("-faults: unknown fault %q: want all, %s", f, strings.Join(allFaults, ", "))
 		}
 		if !slices.Contains(faults, f) {
 			faults = append(faults, f)
@@ -51,8 +51,8 @@ func parseFaults(list string) ([]string, error) {
 // errNoFault reports that a fault cannot be injected on this system.
 var errNoFault = errors.New("not supported on this system")
 
-// chaos makes the faults of a run: those of processes and those of the network each one
-// after the other, both at the same time.
+// chaos injects the faults of a run. Process faults are injected one at a time, and so are network faults. The two
+// sequences run concurrently.
 type chaos struct {
 	c      *processes
 	load   *load
@@ -70,7 +70,7 @@ func (x *chaos) run(ctx context.Context, seed uint64, faults []string, count int
 			process = append(process, f)
 		}
 	}
-	// As many of each kind, as long as there are kinds of both.
+	// Divide the faults between processes and network in proportion to the number of fault kinds.
 	n := count * len(process) / max(1, len(process)+len(network))
 	var wg sync.WaitGroup
 	var mu sync.Mutex
@@ -82,7 +82,7 @@ func (x *chaos) run(ctx context.Context, seed uint64, faults []string, count int
 		random := rand.New(rand.NewPCG(seed, stream))
 		slot := span / time.Duration(n+1)
 		for i := range n {
-			// In its slot at random, with time left to start again and to elect.
+			// Pick a random time in the slot that leaves time for a restart and an election.
 			until := x.load.began.Add(time.Duration(i)*slot + slot/2 + time.Duration(random.Int64N(int64(slot)/2+1)))
 			if !sleep(ctx, time.Until(until)) {
 				return
@@ -107,7 +107,7 @@ func (x *chaos) run(ctx context.Context, seed uint64, faults []string, count int
 	return nil
 }
 
-// fault makes one fault, which lasts no longer than its slot.
+// fault injects one fault, which lasts no longer than its time slot.
 func (x *chaos) fault(ctx context.Context, kind string, random *rand.Rand, slot time.Duration) error {
 	from := x.load.now()
 	lasts := min(between(random, 200, 2500), slot)
@@ -136,13 +136,12 @@ func (x *chaos) fault(ctx context.Context, kind string, random *rand.Rand, slot 
 	return err
 }
 
-// between is a time from least to most milliseconds.
+// between returns a random duration from least to most milliseconds.
 func between(random *rand.Rand, least, most int) time.Duration {
 	return time.Duration(least+random.IntN(most-least)) * time.Millisecond
 }
 
-// kill kills one node, every other time the leader, and one time in six all, and starts
-// them again.
+// kill kills and restarts one node. Half of the kills hit the leader, and one in six hits all nodes.
 func (x *chaos) kill(ctx context.Context, random *rand.Rand) error {
 	victims := []int{random.IntN(len(x.c.all))}
 	leader := x.load.leader(ctx)
@@ -188,10 +187,10 @@ func (x *chaos) disturb(kind string, random *rand.Rand) (note string) {
 		x.c.net.set(c)
 		return note
 	}
-	// Every other time the leader is one of those that are cut off.
+	// Half of the time, the leader is among the isolated nodes.
 	side := random.Perm(n)[:1+random.IntN(max(1, n-1))]
 	way := random.IntN(3)
-	in, out := way != 1, way != 0 // to the side, and from it
+	in, out := way != 1, way != 0 // cut traffic into the isolated side, out of it, or both
 	var ids []string
 	for a := range n {
 		if !slices.Contains(side, a) {
@@ -208,8 +207,8 @@ func (x *chaos) disturb(kind string, random *rand.Rand) (note string) {
 	return [...]string{"to", "from", "to and from"}[way] + " nodes " + strings.Join(ids, ", ")
 }
 
-// full fills a node's disk for a while. If the node writes, it must exit with that reason, and is restarted. An
-// exit without that reason counts as an unexpected death.
+// full fills a node's disk for a while. A node that writes during that time must exit with a disk-full error, and
+// is restarted. Any other exit counts as unexpected.
 func (x *chaos) full(ctx context.Context, i int, d time.Duration) error {
 	p := x.c.all[i]
 	x.c.mu.Lock()
@@ -222,11 +221,11 @@ func (x *chaos) full(ctx context.Context, i int, d time.Duration) error {
 	if err := p.disk.free(); err != nil {
 		return err
 	}
-	sleep(ctx, 300*time.Millisecond) // it may be about to end
+	sleep(ctx, 300*time.Millisecond) // the process may be about to exit
 	return x.c.start(i)
 }
 
-// text is how many faults of each kind there were, and which could not be made.
+// text returns the number of faults of each kind, and lists the kinds that could not be injected.
 func (x *chaos) text(w *network) string {
 	var parts []string
 	for _, f := range allFaults {

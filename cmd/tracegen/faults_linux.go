@@ -13,14 +13,13 @@ const (
 	continueSignal = syscall.SIGCONT
 )
 
-// disk is a file system of its own for one node, in memory, small enough to be filled.
+// disk is an in-memory file system for one node, small enough to be filled.
 type disk struct{ dir string }
 
-// diskBytes is the disk's size, many times the need of a run of a few minutes with snapshots.
+// diskBytes is the size of a disk. It is many times what a run of a few minutes needs if it takes snapshots.
 const diskBytes = 64 << 20
 
-// newDisk mounts a disk on a directory, which it makes. That takes the rights of an
-// administrator.
+// newDisk creates dir and mounts a disk on it. This requires administrator privileges.
 func newDisk(dir string) (*disk, error) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return nil, err
@@ -33,7 +32,7 @@ func newDisk(dir string) (*disk, error) {
 
 func (d *disk) ballast() string { return filepath.Join(d.dir, "ballast") }
 
-// fill leaves no space.
+// fill uses up all free space on the disk.
 func (d *disk) fill() error {
 	f, err := os.Create(d.ballast())
 	if err != nil {
@@ -45,7 +44,7 @@ func (d *disk) fill() error {
 			if !errors.Is(err, syscall.ENOSPC) {
 				return err
 			}
-			b = b[:len(b)/2] // to the last byte: a page at a time in the end
+			b = b[:len(b)/2] // use smaller writes to fill the last pages
 		}
 	}
 	return nil
@@ -59,5 +58,5 @@ func (d *disk) free() error {
 	return err
 }
 
-// close takes the disk away, with all that is on it.
+// close unmounts the disk and discards its contents.
 func (d *disk) close() error { return syscall.Unmount(d.dir, 0) }

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// Signals that stop a process for a time, by their numbers where they have any.
+// Signals that pause and resume a process. They are given by number because some systems lack the names.
 const (
 	stopSignal     = syscall.Signal(0x11)
 	continueSignal = syscall.Signal(0x13)

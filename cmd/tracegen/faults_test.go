@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/traces/history"
 )
 
-// A run with faults of all kinds is a behaviour of the specification, with nothing hidden,
-// and what its clients saw is linearizable.
+// TestChaos checks that a run with all kinds of faults is accepted without hidden steps, and that its client
+// history is linearizable.
 func TestChaos(t *testing.T) {
 	out := t.TempDir()
 	var stdout, stderr bytes.Buffer
@@ -54,21 +54,21 @@ func TestParseFaults(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, allFaults, got)
 	_, err = parseFaults("kill,fire")
-	require.ErrorContains(t, err, `no fault "fire"; there are all, kill, pause`)
+	require.ErrorContains(t, err, `unknown fault "fire": want all, kill, pause`)
 }
 
-// speaker is one end of a connection on which frames go.
-type speaker struct {
+// endpoint is one end of a connection that carries frames.
+type endpoint struct {
 	t *testing.T
 	net.Conn
 }
 
-func (s speaker) say(text string) {
+func (s endpoint) send(text string) {
 	_, err := s.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(text))), text...))
 	require.NoError(s.t, err)
 }
 
-func (s speaker) hear() string {
+func (s endpoint) receive() string {
 	require.NoError(s.t, s.SetReadDeadline(time.Now().Add(30*time.Second)))
 	var size [4]byte
 	_, err := io.ReadFull(s, size[:])
@@ -79,8 +79,8 @@ func (s speaker) hear() string {
 	return string(b)
 }
 
-// Of one direction messages are lost as a whole, and those of the other arrive; when the
-// network is healed, so do the next ones, on the same connection.
+// TestNetwork checks that cutting one direction drops whole messages and leaves the other direction working. After
+// the network heals, the same connection delivers messages again.
 func TestNetwork(t *testing.T) {
 	var nodes []net.Listener
 	var to []string
@@ -98,30 +98,30 @@ func TestNetwork(t *testing.T) {
 	require.NoError(t, err)
 	far, err := nodes[1].Accept()
 	require.NoError(t, err)
-	a, b := speaker{t, near}, speaker{t, far}
-	a.say("one")
-	require.Equal(t, "one", b.hear())
-	b.say("two")
-	require.Equal(t, "two", a.hear())
+	a, b := endpoint{t, near}, endpoint{t, far}
+	a.send("one")
+	require.Equal(t, "one", b.receive())
+	b.send("two")
+	require.Equal(t, "two", a.receive())
 
 	w.links[0][1].set(condition{cut: true})
-	a.say("lost")
-	b.say("three")
-	require.Equal(t, "three", a.hear())
+	a.send("lost")
+	b.send("three")
+	require.Equal(t, "three", a.receive())
 	require.Eventually(t, func() bool { return w.dropped.Load() == 1 }, 30*time.Second, time.Millisecond)
 	w.heal()
-	a.say("four")
-	require.Equal(t, "four", b.hear())
+	a.send("four")
+	require.Equal(t, "four", b.receive())
 
 	w.links[1][0].set(condition{loss: 1})
-	b.say("lost")
+	b.send("lost")
 	require.Eventually(t, func() bool { return w.dropped.Load() == 2 }, 30*time.Second, time.Millisecond)
 	w.links[1][0].set(condition{delay: time.Millisecond})
-	b.say("late")
-	require.Equal(t, "late", a.hear())
+	b.send("late")
+	require.Equal(t, "late", a.receive())
 	require.Equal(t, int64(1), w.delayed.Load())
 
-	far.Close() // and so the other end
+	far.Close() // the proxy then closes the other end
 	near.SetReadDeadline(time.Now().Add(30 * time.Second))
 	_, err = near.Read(make([]byte, 1))
 	require.ErrorIs(t, err, io.EOF)

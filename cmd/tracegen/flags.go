@@ -11,7 +11,7 @@ import (
 
 const groupKey = "group"
 
-// addGroup adds flags that help lists under a title. Groups are listed in the order of their first use.
+// addGroup adds flags that the help text lists under a title. Groups are listed in the order of their first use.
 func addGroup(cmd *cobra.Command, title string, register func(*pflag.FlagSet)) {
 	flags := pflag.NewFlagSet(title, pflag.ContinueOnError)
 	flags.SortFlags, cmd.Flags().SortFlags = false, false
@@ -46,7 +46,8 @@ func completeFrom(cmd *cobra.Command, flag string, values ...string) {
 	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 }
 
-// doubleDashes lets flags be written with one dash, as Go's own tools have them. Values are left alone.
+// doubleDashes rewrites single-dash flags, the style of Go's own tools, to double-dash flags. It does not change
+// flag values.
 func doubleDashes(root *cobra.Command, args []string) []string {
 	args = append([]string{}, args...) // for nil, cobra would read os.Args
 	for i := 0; i < len(args) && args[i] != "--"; i++ {

@@ -17,7 +17,7 @@ import (
 
 const (
 	opTimeout = time.Second
-	// pause is the longest time that a client thinks between two operations.
+	// pause is the longest time that a client waits between two operations.
 	pause = 20 * time.Millisecond
 )
 
@@ -32,7 +32,7 @@ type load struct {
 	committed []history.Record
 }
 
-// now is the time of the history.
+// now returns the current time on the history's clock.
 func (l *load) now() int64 { return int64(time.Since(l.began)) }
 
 func (l *load) record(op history.Op) {
@@ -47,8 +47,7 @@ func (l *load) mark(m history.Mark) {
 	l.mu.Unlock()
 }
 
-// failovers ends each change of leader where an operation that began after it
-// succeeded.
+// failovers sets the end of each leader change to the first success of an operation that began after the change.
 func (l *load) failovers() {
 	for i := range l.history.Marks {
 		m := &l.history.Marks[i]
@@ -157,19 +156,19 @@ func (w *worker) do(q *node.Request) (p *node.Response, sent bool, err error) {
 	return p, true, err
 }
 
-// states are the states of all nodes, nil for one that does not answer.
+// states returns the state of each node, or nil for a node that does not respond.
 func (l *load) states(ctx context.Context) []*node.ClientState {
 	states := make([]*node.ClientState, len(l.c.all))
 	for i, p := range l.c.all {
-		if r, err := ask(ctx, p.client, &node.Request{Op: "state"}); err == nil {
+		if r, err := call(ctx, p.client, &node.Request{Op: "state"}); err == nil {
 			states[i] = r.State
 		}
 	}
 	return states
 }
 
-// ask sends one request on a connection of its own.
-func ask(ctx context.Context, addr string, q *node.Request) (*node.Response, error) {
+// call sends one request on a new connection.
+func call(ctx context.Context, addr string, q *node.Request) (*node.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, opTimeout)
 	defer cancel()
 	c, err := node.DialClient(ctx, addr)
@@ -195,8 +194,8 @@ func (l *load) leader(ctx context.Context) int {
 	return leader
 }
 
-// converge waits until a last append is everywhere, and takes down the committed
-// log, which must be the same at all nodes.
+// converge waits until a final append has reached every node, and then records the committed log, which must be the
+// same on all nodes.
 func (l *load) converge(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, spare/2)
 	defer cancel()
@@ -204,12 +203,12 @@ func (l *load) converge(ctx context.Context) error {
 	defer w.close()
 	for !w.append() {
 		if !sleep(ctx, 50*time.Millisecond) {
-			return errors.New("no append is acknowledged after the faults")
+			return errors.New("no append was acknowledged after the faults ended")
 		}
 	}
 	for !settled(l.states(ctx)) {
 		if !sleep(ctx, 20*time.Millisecond) {
-			return errors.New("the nodes do not converge after the faults")
+			return errors.New("the nodes did not converge after the faults ended")
 		}
 	}
 	for i, p := range l.c.all {
@@ -238,7 +237,7 @@ func settled(states []*node.ClientState) bool {
 // committed reads the committed log of a node.
 func committed(ctx context.Context, addr string) (log []history.Record, err error) {
 	for {
-		p, err := ask(ctx, addr, &node.Request{Op: "values", From: int64(len(log))})
+		p, err := call(ctx, addr, &node.Request{Op: "values", From: int64(len(log))})
 		if err != nil {
 			return nil, err
 		}
@@ -254,7 +253,7 @@ func committed(ctx context.Context, addr string) (log []history.Record, err erro
 	}
 }
 
-// count is how many operations of a kind had an outcome.
+// count returns the number of operations with the given kind and outcome.
 func (l *load) count(kind linear.Kind, outcome linear.Outcome) (n int) {
 	for _, op := range l.history.Ops {
 		if op.Kind == kind && op.Outcome == outcome {

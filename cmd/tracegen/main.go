@@ -27,7 +27,7 @@ const (
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 
-// run is main without the process around it.
+// run runs the command with the given arguments and returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {
 	p := &program{}
 	root := p.command()
@@ -41,7 +41,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	return p.code
 }
 
-// program has the flags of all commands, and the exit code of the one that ran.
+// program holds the flags of all subcommands, and the exit code of the subcommand that ran.
 type program struct {
 	sim     simulation
 	real    realRun
@@ -70,7 +70,7 @@ the runs that fail, with the command that repeats them. The first failure is als
 The run goes to DIR/real-SEED. The seed chooses faults and requests, but not their timing.
 
 Filling disks needs Linux and the right to mount a tmpfs. Without that, those faults are
-skipped, and a line says so.`,
+skipped and reported.`,
 		Example: `  tracegen run -nodes 3 -crashes 3 -seconds 10 -out out/run
   tracegen run -crashes 60 -faults all -seconds 60 -snapshot-bytes 16000 -out out/chaos
   tracegen run -crashes 20 -seconds 20 -other old/tracegen -out out/upgrade`,
@@ -109,8 +109,8 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// addOldFlags lets the root take the flags of both commands, hidden, with -sim or -nodes to choose
-// one. Released versions had no commands.
+// addOldFlags adds the flags of both subcommands to the root command as hidden flags, for compatibility with
+// releases that had no subcommands. The flag -sim or -nodes selects the mode.
 func (p *program) addOldFlags(root, sim, real *cobra.Command) {
 	flags := root.Flags()
 	simulate, printVersion := flags.Bool("sim", false, ""), flags.Bool("version", false, "print the version")
@@ -131,7 +131,7 @@ func (p *program) addOldFlags(root, sim, real *cobra.Command) {
 			version.Write(cmd.OutOrStdout(), "tracegen")
 			return nil
 		case *simulate && nodes:
-			return errors.New("-sim and -nodes exclude each other")
+			return errors.New("-sim and -nodes cannot be used together")
 		case nodes:
 			mode, chosen = "nodes", real
 		case !*simulate:
@@ -155,7 +155,7 @@ func (p *program) recordSim(cmd *cobra.Command, _ []string) error {
 	return p.record(cmd, p.sim.run)
 }
 
-// record runs a mode, which prints a line for each run and returns an exit code.
+// record calls mode, which prints a line for each run and returns an exit code.
 func (p *program) record(cmd *cobra.Command, mode func(out string, stdout, stderr io.Writer) (int, error)) (err error) {
 	if p.out == "" {
 		return errors.New("-out is required")

@@ -17,42 +17,42 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 )
 
-// processes are the nodes of a run, each a process that this program started.
+// processes manages the nodes of a run. Each node is a child process.
 type processes struct {
 	dir, work string
-	snapshots int64    // bytes of records between two; 0: none
-	programs  []string // those that nodes run, by turns
-	calls     bool     // nodes record their calls
-	net       *network // nil: nodes call each other directly
+	snapshots int64    // bytes of records between snapshots, or 0 for no snapshots
+	programs  []string // executables that each node runs in turn
+	calls     bool     // whether nodes record state machine calls
+	net       *network // nil if nodes connect to each other directly
 	all       []*process
-	// killed and started count; only the run's own goroutine changes them.
+	// killed and started are counters. Only the run's main goroutine changes them.
 	killed, started int
 
 	mu   sync.Mutex
-	died []error // processes that ended by themselves; guarded by mu
+	died []error // unexpected process exits; guarded by mu
 }
 
-// process is a node and the process that it is now.
+// process is a node and its current operating system process.
 type process struct {
 	id             int
 	listen, client string // addresses
-	voters         string // where this node finds the others
+	voters         string // addresses at which this node reaches the voters
 	dir            string
-	disk           *disk // nil: its files are on a disk with others
+	disk           *disk // nil if the node has no dedicated disk
 	cmd            *exec.Cmd
 	started        int
 	stdin          io.Closer
 	stderr         bytes.Buffer
-	ended          chan struct{} // closed when cmd has ended
-	wanted         bool          // we ended it; guarded by processes.mu
-	filled         bool          // there was no space on its disk; guarded by processes.mu
+	ended          chan struct{} // closed when cmd has exited
+	wanted         bool          // the exit was requested; guarded by processes.mu
+	filled         bool          // the node's disk was filled; guarded by processes.mu
 }
 
-// newProcesses prepares n nodes, with proxies between them if they are asked for.
+// newProcesses prepares n nodes, optionally with proxies between them.
 func newProcesses(n int, dir, work string, snapshots int64, proxies bool) (*processes, error) {
 	var addrs []string
 	for range 2 * n {
-		addr, _, err := loopback.Hold() // until this program ends
+		addr, _, err := loopback.Hold() // the address stays reserved until this program exits
 		if err != nil {
 			return nil, err
 		}
@@ -80,7 +80,7 @@ func newProcesses(n int, dir, work string, snapshots int64, proxies bool) (*proc
 	return c, nil
 }
 
-// newDisks gives each node a disk of its own.
+// newDisks mounts a dedicated disk for each node.
 func (c *processes) newDisks() error {
 	for _, p := range c.all {
 		d, err := newDisk(p.dir)
@@ -106,7 +106,7 @@ func (c *processes) close() error {
 	return errs
 }
 
-// signal sends a signal to a node, if it runs.
+// signal sends a signal to a node if it is running.
 func (c *processes) signal(i int, s os.Signal) error {
 	err := c.all[i].cmd.Process.Signal(s)
 	if errors.Is(err, os.ErrProcessDone) {
@@ -115,7 +115,7 @@ func (c *processes) signal(i int, s os.Signal) error {
 	return err
 }
 
-// start starts a node that does not run.
+// start starts a stopped node.
 func (c *processes) start(i int) error {
 	p := c.all[i]
 	if p.cmd != nil {
@@ -129,7 +129,7 @@ func (c *processes) start(i int) error {
 		"-id", fmt.Sprint(p.id), "-dir", p.dir, "-voters", p.voters,
 		"-listen", p.listen, "-client", p.client, "-trace", filepath.Join(c.dir, fmt.Sprintf("node-%d.events", p.id)),
 		"-election-timeout", "300ms", "-fetch-timeout", "800ms", "-request-timeout", "1s", "-cluster-id", "tracegen",
-		// The log is to start at the latest snapshot.
+		// Make the log start at the latest snapshot.
 		"-snapshot-bytes", fmt.Sprint(c.snapshots), "-retention-bytes", "1")
 	if c.calls {
 		cmd.Args = append(cmd.Args, "-trace-calls")
@@ -153,13 +153,13 @@ func (c *processes) start(i int) error {
 	return nil
 }
 
-// wait notes how a process ended.
+// wait waits for a process to exit and records the result.
 func (c *processes) wait(p *process, cmd *exec.Cmd, ended chan struct{}) {
 	err := cmd.Wait()
 	c.mu.Lock()
 	said := p.stderr.String()
 	if !p.wanted && !(p.filled && strings.Contains(said, noSpace)) {
-		c.died = append(c.died, fmt.Errorf("node %d ended by itself: %w: %s", p.id, err, tail(said)))
+		c.died = append(c.died, fmt.Errorf("node %d exited unexpectedly: %w: %s", p.id, err, tail(said)))
 	}
 	c.mu.Unlock()
 	close(ended)
@@ -176,7 +176,7 @@ func tail(s string) string {
 	return strings.TrimSpace(s)
 }
 
-// end sends a signal to a node and waits for its end, at most for a time.
+// end sends a signal to a node and waits up to limit for it to exit.
 func (c *processes) end(p *process, s os.Signal, limit time.Duration) bool {
 	if p.cmd == nil {
 		return true
@@ -193,13 +193,13 @@ func (c *processes) end(p *process, s os.Signal, limit time.Duration) bool {
 	}
 }
 
-// kill is kill -9.
+// kill sends SIGKILL to node i.
 func (c *processes) kill(i int) {
 	c.end(c.all[i], syscall.SIGKILL, 10*time.Second)
 	c.killed++
 }
 
-// killAll leaves no process behind.
+// killAll kills all running nodes.
 func (c *processes) killAll() {
 	for _, p := range c.all {
 		c.end(p, syscall.SIGKILL, 10*time.Second)
@@ -211,7 +211,7 @@ func (c *processes) stopAll() error {
 	var errs []error
 	for _, p := range c.all {
 		if !c.end(p, syscall.SIGTERM, 10*time.Second) {
-			errs = append(errs, fmt.Errorf("node %d does not stop", p.id))
+			errs = append(errs, fmt.Errorf("node %d did not stop", p.id))
 		} else if code := p.cmd.ProcessState.ExitCode(); code != 0 {
 			errs = append(errs, fmt.Errorf("node %d stopped with exit code %d: %s", p.id, code, tail(p.stderr.String())))
 		}
@@ -226,8 +226,8 @@ func (c *processes) deaths() error {
 	return errors.Join(c.died...)
 }
 
-// fullDisks stops all nodes and reports which of their disks, or the run's directory, is full. That explains a
-// stalled run.
+// fullDisks stops all nodes and returns an error if a node's disk or the run's directory is full. A full disk
+// explains a stalled run.
 func (c *processes) fullDisks() error {
 	c.killAll()
 	var errs []error
@@ -247,7 +247,7 @@ func (c *processes) fullDisks() error {
 	return errors.Join(errs...)
 }
 
-// tryDisk reports whether a directory takes another file of some size.
+// tryDisk writes a test file to dir to check that there is free space.
 func tryDisk(dir string) error {
 	f, err := os.CreateTemp(dir, ".space-")
 	if err != nil {

@@ -25,25 +25,25 @@ type network struct {
 // link is one direction between two nodes, regardless of which opened the connection.
 type link struct{ now atomic.Value }
 
-// condition is how a link is: nothing arrives, some of it does not, or all of it late.
+// condition describes the faults of a link: it may be cut, drop some messages, or delay messages.
 type condition struct {
 	cut   bool
-	loss  float64       // of each message, from 0 to 1
-	delay time.Duration // at most, of each message
+	loss  float64       // probability of dropping a message, from 0 to 1
+	delay time.Duration // maximum delay of a message
 }
 
 func (l *link) set(c condition) { l.now.Store(c) }
 
 func (l *link) get() condition {
-	c, _ := l.now.Load().(condition) // all arrives until one is set
+	c, _ := l.now.Load().(condition) // the zero condition delivers everything
 	return c
 }
 
-// maxFrame is more than any message of a run has.
+// maxFrame is the maximum frame size, which is larger than any message in a run.
 const maxFrame = 64 << 20
 
-// newNetwork lets each node call each other through a proxy. addr[i][j] is where node i
-// finds node j, of which to is the true address.
+// newNetwork starts a proxy for each ordered pair of nodes. to holds the nodes' real addresses, and addr[i][j] is
+// the address at which node i reaches node j.
 func newNetwork(to []string) (w *network, addr [][]string, err error) {
 	ctx, end := context.WithCancel(context.Background())
 	w = &network{end: end}
@@ -67,7 +67,7 @@ func newNetwork(to []string) (w *network, addr [][]string, err error) {
 	return w, addr, nil
 }
 
-// set has all links be in a condition.
+// set applies a condition to all links.
 func (w *network) set(c condition) {
 	for _, row := range w.links {
 		for i := range row {
@@ -76,7 +76,7 @@ func (w *network) set(c condition) {
 	}
 }
 
-// heal lets everything through again.
+// heal removes the faults from all links.
 func (w *network) heal() { w.set(condition{}) }
 
 func (w *network) close() {
@@ -114,7 +114,7 @@ func (w *network) serve(ctx context.Context, l net.Listener, target string, ther
 	}
 }
 
-// pump moves messages until one of the connections ends.
+// pump forwards messages until one of the connections closes.
 func (w *network) pump(from, to net.Conn, l *link) {
 	var frame []byte
 	for {

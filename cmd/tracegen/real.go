@@ -26,9 +26,8 @@ import (
 	"github.com/quorate/quorate/traces/judge"
 )
 
-// nodeVariable in the environment makes this program one node of a run: so it needs
-// no other binary. The node ends when its standard input does, which is when the
-// program that started it is gone, however that came about.
+// nodeVariable is the environment variable that makes this program run as a node, so that no other binary is
+// needed. The node exits when its standard input closes, which happens whenever the parent process exits.
 const nodeVariable = "QUORATE_TRACEGEN_NODE"
 
 func init() {
@@ -42,9 +41,8 @@ func init() {
 	os.Exit(kraftd.Start("node", os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// realRun is the mode that records runs of real processes: sockets, files, and
-// kill -9 under load. The seed chooses victims and clients' operations; the run
-// itself happens as it happens.
+// realRun is the mode that records runs of real processes under load, with sockets, files and kill -9. The seed
+// chooses the faulty nodes and the client operations. The timing is not deterministic.
 type realRun struct {
 	nodes, crashes, seconds, workers int
 	seed                             uint64
@@ -56,24 +54,24 @@ type realRun struct {
 func (r *realRun) register(cmd *cobra.Command) {
 	addGroup(cmd, "Cluster and load", func(flags *pflag.FlagSet) {
 		flags.IntVar(&r.nodes, "nodes", 3, "number of processes, 1 to 8")
-		flags.IntVar(&r.seconds, "seconds", 10, "time under load")
+		flags.IntVar(&r.seconds, "seconds", 10, "duration of the load, in seconds")
 		flags.IntVar(&r.workers, "workers", 8, "number of concurrent clients")
-		flags.Int64Var(&r.snapshots, "snapshot-bytes", 0, "take a snapshot and trim the log after so many bytes; some nodes then stay down until they need one (default: no snapshots)")
-		flags.StringVar(&r.other, "other", "", "a tracegen of another version: each node runs it first, and then at every other start")
+		flags.Int64Var(&r.snapshots, "snapshot-bytes", 0, "snapshot and trim the log after this many bytes; some nodes stay down until they need a snapshot (default: no snapshots)")
+		flags.StringVar(&r.other, "other", "", "tracegen binary of another version, which each node runs first and then at every other start")
 		flags.BoolVar(&r.calls, "calls", false, "also record state machine calls and append results")
-		flags.Uint64Var(&r.seed, "seed", 1, "chooses faults and requests, and names the directory real-SEED")
+		flags.Uint64Var(&r.seed, "seed", 1, "seed that chooses faults and requests, and names the directory real-SEED")
 	})
 	addGroup(cmd, "Faults", func(flags *pflag.FlagSet) {
-		flags.IntVar(&r.crashes, "crashes", 3, "number of faults, spread over the run; every other kill hits the leader, and one in six all nodes")
-		flags.StringVar(&r.faults, "faults", faultKill, "all, or some of: "+strings.Join(allFaults, ", "))
+		flags.IntVar(&r.crashes, "crashes", 3, "number of faults, spread over the run; half of the kills hit the leader, and one in six hits all nodes")
+		flags.StringVar(&r.faults, "faults", faultKill, "kinds of faults to inject: all, or a list of "+strings.Join(allFaults, ", "))
 	})
 	completeFrom(cmd, "faults", append([]string{"all"}, allFaults...)...)
 }
 
 const (
-	// spare is how much longer than asked a run may take, to start and to converge.
+	// spare is the extra time that a run may take to start and to converge.
 	spare = 60 * time.Second
-	// maxRealNodes is the capacity of the specification.
+	// maxRealNodes is the maximum number of replicas that the specification supports.
 	maxRealNodes = 8
 )
 
@@ -84,7 +82,7 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 	case r.crashes < 0 || r.crashes > 10_000:
 		return exitUsage, fmt.Errorf("-crashes %d: want 0 to 10000", r.crashes)
 	case r.seconds < 1 || r.seconds > 24*3600:
-		return exitUsage, fmt.Errorf("-seconds %d: want 1 to a day", r.seconds)
+		return exitUsage, fmt.Errorf("-seconds %d: want 1 to 86400", r.seconds)
 	case r.snapshots < 0:
 		return exitUsage, fmt.Errorf("-snapshot-bytes %d: want at least 0", r.snapshots)
 	case r.workers < 1 || r.workers > 1000:
@@ -142,7 +140,7 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 	}
 	about := ""
 	if r.snapshots > 0 {
-		if about, err = aboutSnapshots(dir, r.nodes); err != nil {
+		if about, err = snapshotCounts(dir, r.nodes); err != nil {
 			return exitUsage, err
 		}
 	}
@@ -178,7 +176,7 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 	return exitOK, nil
 }
 
-// programs are this one, and before it another version if there is one.
+// programs returns the executables that nodes run: the other version, if one was given, and then this program.
 func (r *realRun) programs() (list []string, err error) {
 	if r.other != "" {
 		other, err := exec.LookPath(r.other)
@@ -191,8 +189,8 @@ func (r *realRun) programs() (list []string, err error) {
 	return append(list, self), err
 }
 
-// aboutSnapshots counts the snapshot events in the traces of a run.
-func aboutSnapshots(dir string, nodes int) (string, error) {
+// snapshotCounts counts the snapshot events in the traces of a run.
+func snapshotCounts(dir string, nodes int) (string, error) {
 	counts := map[string]int{}
 	events := 0
 	for id := 1; id <= nodes; id++ {
@@ -215,7 +213,7 @@ func aboutSnapshots(dir string, nodes int) (string, error) {
 		events, counts["TakeSnapshot"], counts["InstallSnapshot"], counts["AdvanceLogStart"]), nil
 }
 
-// compressFile puts a compressed file in the place of one that a process wrote.
+// compressFile replaces a file with its compressed version.
 func compressFile(path string) error {
 	from, err := os.Open(path)
 	if err != nil {
@@ -267,7 +265,7 @@ func (r *realRun) underLoad(ctx context.Context, x *chaos, faults []string) (bro
 		return nil, err
 	}
 	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("the run was ended: %w", err)
+		return nil, fmt.Errorf("the run was aborted: %w", err)
 	}
 	for i := range c.all {
 		if err := c.start(i); err != nil {
@@ -283,7 +281,7 @@ func (r *realRun) underLoad(ctx context.Context, x *chaos, faults []string) (bro
 	return c.stopAll(), nil
 }
 
-// sleep waits, unless the context ends before.
+// sleep waits for d or until the context is done.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A real run with crashes is a behaviour of the specification, and nothing in it is
-// hidden: what a process did before kill -9 is in its file.
+// TestRealRun checks that a real run with crashes is accepted without hidden steps: every action that a process
+// took before kill -9 is in its trace.
 func TestRealRun(t *testing.T) {
 	out := t.TempDir()
 	var stdout, stderr bytes.Buffer

@@ -19,14 +19,14 @@ import (
 	"github.com/quorate/quorate/traces/judge"
 )
 
-// runInfo is run.json.
+// runInfo is the content of run.json.
 type runInfo struct {
 	Kind      string  `json:"kind"`
 	Seed      uint64  `json:"seed"`
 	Voters    []int32 `json:"voters"`
 	Observers []int32 `json:"observers,omitempty"`
 	PreVote   bool    `json:"preVote"`
-	// KRaftVersion is 1 where the voters are in the log.
+	// KRaftVersion is 1 if the voter set is stored in the log.
 	KRaftVersion int16            `json:"kraftVersion,omitempty"`
 	Nodes        []traces.RunNode `json:"nodes"`
 }
@@ -41,19 +41,19 @@ func (info *runInfo) write(dir string) error {
 
 // recorder writes the files of one simulated run.
 type recorder struct {
-	nodes     []*event.Writer // by id - 1; nil: no files
+	nodes     []*event.Writer // indexed by id - 1; nil if no files are written
 	written   []int
-	kept      [][]event.Event // by id - 1; nil: events are not kept
+	kept      [][]event.Event // indexed by id - 1; nil if events are not kept
 	run       *traces.Run     // the participating nodes
 	history   history.History
 	pending   map[int64]sim.Operation
 	committed []history.Record
-	path      string // of the history
-	log       string // of the committed log
+	path      string // path of the history file
+	log       string // path of the committed log file
 
 	now int64
-	// standing is the time of the first candidacy since the last election, or -1. led records that there was a
-	// leader before.
+	// standing is the time of the first candidacy since the last election, or -1. led is set once there has been a
+	// leader.
 	standing int64
 	led      bool
 }
@@ -76,7 +76,7 @@ func newRecorder(cfg sim.Config, setup sim.Setup) *recorder {
 	return r
 }
 
-// create has a recorder write files, in a new directory below out.
+// create makes the recorder write its files to a new directory under out.
 func (r *recorder) create(out string, seed uint64, plain bool) error {
 	dir, err := makeRunDir(out, "seed", seed)
 	if err != nil {
@@ -99,7 +99,7 @@ func (r *recorder) create(out string, seed uint64, plain bool) error {
 	return info.write(dir)
 }
 
-// compressed is a file behind its compressor.
+// compressed is a compressor and the file that it writes to.
 type compressed struct {
 	*zstd.Encoder
 	file *os.File
@@ -107,7 +107,7 @@ type compressed struct {
 
 func (c compressed) Close() error { return errors.Join(c.Encoder.Close(), c.file.Close()) }
 
-// createFile makes a new file, compressed if its name ends in .zst.
+// createFile creates a file, which is compressed if its name ends in .zst.
 func createFile(path string) (io.WriteCloser, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil || filepath.Ext(path) != ".zst" {
@@ -120,8 +120,8 @@ func createFile(path string) (io.WriteCloser, error) {
 	return compressed{z, f}, nil
 }
 
-// flushEvery is how many events are handed over together. A simulated crash does
-// not end this process, so nothing is lost by waiting.
+// flushEvery is the number of events that are written together. A simulated crash does not end this process, so
+// buffering loses nothing.
 const flushEvery = 200
 
 func (r *recorder) sinks() sim.Sinks {
@@ -142,7 +142,7 @@ func (r *recorder) election(e *event.Event) {
 		}
 	case "BecomeLeader":
 		if r.standing < 0 {
-			r.standing = r.now // it stood before another was elected, and won after it
+			r.standing = r.now // the node became a candidate before the previous leader was elected
 		}
 		if r.led {
 			note := fmt.Sprintf("node %d leads epoch %d", e.Node.ID, e.State.Epoch)
@@ -152,7 +152,7 @@ func (r *recorder) election(e *event.Event) {
 	}
 }
 
-// protocol marks the node events that may explain client results, for pictures.
+// protocol adds marks for the node events that may explain client results. Diagrams show these marks.
 func (r *recorder) protocol(e *event.Event) {
 	note := ""
 	switch {
@@ -218,8 +218,7 @@ func (r *recorder) commit(offset int64, value []byte) error {
 	return nil
 }
 
-// close writes the history, with the operations that a run that broke off left,
-// and closes all files.
+// close writes the history, including the unfinished operations of an aborted run, and closes all files.
 func (r *recorder) close(now int64) error {
 	for id := range int64(len(r.history.Ops) + len(r.pending) + 1) {
 		if op, ok := r.pending[id]; ok {

@@ -10,13 +10,12 @@ import (
 	"github.com/quorate/quorate/impl/sim"
 )
 
-// shrink finds a smaller run that fails in the same way, and prints the command that makes
-// it and the faults that are left.
+// shrink finds a smaller run that fails in the same way, and prints its command line and its remaining faults.
 func (s *simulation) shrink(cfg sim.Config, stats sim.Stats, broken error, w io.Writer) {
 	kind, runs := kindOf(broken), 0
 	small, after := sim.Shrink(cfg, stats, s.checking.shrink, func(c sim.Config) (sim.Stats, bool) {
 		runs++
-		j, err := s.judge(c)
+		j, err := s.checkRun(c)
 		return j.stats, err == nil && j.broken != nil && kindOf(j.broken) == kind
 	})
 	var script []string
@@ -48,7 +47,7 @@ func kindOf(broken error) string {
 	return numbers.ReplaceAllString(line, "#")
 }
 
-// line is the command that makes one run again.
+// line returns the command line that reproduces a run.
 func (s *simulation) line(cfg *sim.Config) string {
 	line := fmt.Sprintf("tracegen sim -check -seeds %d", cfg.Seed)
 	add := func(name string, is bool, value any) {

@@ -20,7 +20,7 @@ import (
 
 // simulation is the mode that records simulated runs.
 type simulation struct {
-	// base has the flags that are fields of a configuration. config adds the others.
+	// base holds the flags that map directly to configuration fields. The config method applies the other flags.
 	base                   sim.Config
 	seeds, preVote         string
 	ticks                  int64
@@ -34,29 +34,29 @@ type simulation struct {
 
 func (s *simulation) register(cmd *cobra.Command) {
 	addGroup(cmd, "Runs", func(flags *pflag.FlagSet) {
-		flags.StringVar(&s.seeds, "seeds", "1", "seeds of the runs, as 7 or 1-20 or 1-5,9")
-		flags.Int64Var(&s.ticks, "ticks", 0, "virtual milliseconds with faults and clients (default: by seed)")
-		flags.Int64Var(&s.base.Steps, "steps", 0, "limit on steps of replicas with faults and clients (default: none)")
+		flags.StringVar(&s.seeds, "seeds", "1", "seeds to run, such as 7, 1-20 or 1-5,9")
+		flags.Int64Var(&s.ticks, "ticks", 0, "virtual milliseconds during which faults and clients are active (default: by seed)")
+		flags.Int64Var(&s.base.Steps, "steps", 0, "maximum replica steps while faults and clients are active (default: no limit)")
 	})
 	addGroup(cmd, "Cluster", func(flags *pflag.FlagSet) {
 		flags.IntVar(&s.base.Voters, "voters", 0, "number of voters, 1 to 9 (default: by seed)")
 		flags.IntVar(&s.base.Observers, "observers", 0, "number of observers, up to 9, or -1 for none (default: by seed)")
 		flags.IntVar(&s.base.Clients, "clients", 0, "number of clients (default: by seed)")
-		flags.StringVar(&s.preVote, "prevote", "", "on or off (default: by seed)")
+		flags.StringVar(&s.preVote, "prevote", "", "use Pre-Vote: on or off (default: by seed)")
 		flags.BoolVar(&s.noSnapshots, "no-snapshots", false, "take no snapshots, so every log starts at 0")
 		flags.BoolVar(&s.base.Members, "members", false, "keep the voter set in the log, and change it (KIP-853)")
 		flags.BoolVar(&s.base.BeginsStatic, "begins-static", false, "with -members: voters are static until a leader upgrades kraft.version")
 	})
 	addGroup(cmd, "Faults", func(flags *pflag.FlagSet) {
-		flags.BoolVar(&s.base.NoFaults, "no-faults", false, "no crashes, losses or delays")
-		flags.BoolVar(&s.noPauses, "no-pauses", false, "no paused processes, and no brief partitions")
+		flags.BoolVar(&s.base.NoFaults, "no-faults", false, "inject no crashes, message loss or delays")
+		flags.BoolVar(&s.noPauses, "no-pauses", false, "inject no process pauses or brief partitions")
 		flags.BoolVar(&s.base.LoseDisks, "lose-disks", false, "let crashes lose the disk, which can break safety")
 		flags.BoolVar(&s.base.SlowLinks, "slow-links", false, "limit bandwidth, so replicas must catch up while clients write")
-		flags.IntVar(&s.base.Heals, "heals", 1, "how often in a run all faults stop until the cluster makes progress")
-		flags.StringVar(&s.without, "without", "", "kinds of faults to leave out, as loss,crash")
+		flags.IntVar(&s.base.Heals, "heals", 1, "number of times that a run suspends all faults until the cluster makes progress")
+		flags.StringVar(&s.without, "without", "", "kinds of faults to omit, such as loss,crash")
 		flags.StringVar(&s.only, "only", "", "the only kinds of faults to inject, or none")
 		flags.BoolVar(&s.script, "script", false, "print each fault with its number")
-		flags.StringVar(&s.skip, "skip", "", "faults to leave out, by the numbers that -script prints, as 3,7-9,12-")
+		flags.StringVar(&s.skip, "skip", "", "faults to omit, by the numbers that -script prints, such as 3,7-9,12-")
 	})
 	addGroup(cmd, "Validation", s.checking.register)
 	addGroup(cmd, "Output", func(flags *pflag.FlagSet) {
@@ -143,7 +143,7 @@ func (s *simulation) run(out string, stdout, stderr io.Writer) (int, error) {
 	return code, nil
 }
 
-// record makes one run. broken is a property that it broke.
+// record performs one run. broken reports a violated property.
 func (s *simulation) record(out string, cfg sim.Config, stdout io.Writer) (stats sim.Stats, broken, err error) {
 	setup, err := cfg.Setup()
 	if err != nil {
@@ -218,14 +218,14 @@ func parseSeeds(text string) ([][2]uint64, error) {
 		a, err := strconv.ParseUint(first, 10, 64)
 		b, err2 := strconv.ParseUint(last, 10, 64)
 		if err != nil || err2 != nil || b < a {
-			return nil, fmt.Errorf("-seeds %q: want numbers and ranges, as 7 or 1-20 or 1-5,9", text)
+			return nil, fmt.Errorf("-seeds %q: want numbers and ranges, such as 7, 1-20 or 1-5,9", text)
 		}
 		list = append(list, [2]uint64{a, b})
 	}
 	return list, nil
 }
 
-// seedsOf yields the seeds of ranges, and then the following ones while more returns true.
+// seedsOf yields the seeds in ranges, and then continues with higher seeds while more returns true.
 func seedsOf(ranges [][2]uint64, more func() bool) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		for i, r := range ranges {

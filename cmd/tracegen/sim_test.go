@@ -21,8 +21,7 @@ func tracegen(args ...string) (code int, stdout, stderr string) {
 	return code, out.String(), errs.String()
 }
 
-// TestSim: the files of a run are there, are well-formed, and are the same the
-// next time.
+// TestSim checks that a run's files exist, are well-formed, and are identical when the run is repeated.
 func TestSim(t *testing.T) {
 	base := t.TempDir()
 	dirs := []string{filepath.Join(base, "a"), filepath.Join(base, "b")}
@@ -81,8 +80,8 @@ func TestSimPlain(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
 
-// TestSimViolated: a voter that comes back without its disk breaks what the
-// simulator checks, sooner or later, and the exit code says so.
+// TestSimViolated checks the exit code for a violated property. A voter that restarts without its disk eventually
+// causes a violation.
 func TestSimViolated(t *testing.T) {
 	code, _, stderr := tracegen("-sim", "-seeds", "1-60", "-lose-disks", "-no-events", "-quiet", "-out", t.TempDir())
 	require.Equal(t, exitViolated, code)
@@ -136,7 +135,7 @@ func TestHelp(t *testing.T) {
 	require.Contains(t, stdout, "on\noff\n")
 }
 
-// The command and the released spelling are the same, with one dash or two.
+// TestSpellings checks that the subcommand and the old flags give the same result, with one dash or two.
 func TestSpellings(t *testing.T) {
 	var first string
 	for _, args := range []string{"sim -observers -1 -no-events", "-sim -observers -1 -no-events", "--observers=-1 --no-events=true --sim"} {
@@ -148,7 +147,7 @@ func TestSpellings(t *testing.T) {
 	}
 }
 
-// Why a run does not go on is said if there is no space on a disk.
+// TestFullDisks checks that a full disk is reported as the reason for a stalled run.
 func TestFullDisks(t *testing.T) {
 	c := &processes{dir: t.TempDir(), work: t.TempDir(), all: []*process{{id: 1}, {id: 2}}}
 	require.NoError(t, c.fullDisks())

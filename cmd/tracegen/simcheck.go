@@ -42,32 +42,31 @@ type checking struct {
 func (c *checking) register(flags *pflag.FlagSet) {
 	flags.BoolVar(&c.on, "check", false, "validate each run against the specification, and write only failed runs")
 	flags.IntVar(&c.workers, "parallel", 1, "with -check: number of concurrent runs")
-	flags.Uint64Var(&c.twice, "twice", 0, "with -check: repeat each run whose seed `N` divides, to test determinism")
+	flags.Uint64Var(&c.twice, "twice", 0, "with -check: run each seed that is a multiple of `N` twice, to test determinism")
 	flags.DurationVar(&c.period, "for", 0, "with -check: continue past the last seed until this time has passed")
-	flags.IntVar(&c.shrink, "shrink", 300, "with -check: limit on runs spent reducing the first failure")
-	flags.BoolVar(&c.pairs, "pairs", false, "with -check: print coverage of actions by condition, and fail on a gap")
+	flags.IntVar(&c.shrink, "shrink", 300, "with -check: maximum number of runs used to reduce the first failure")
+	flags.BoolVar(&c.pairs, "pairs", false, "with -check: print coverage of actions by condition, and fail if it is incomplete")
 	flags.BoolVar(&c.allMet, "all-met", false, "with -check: fail if a possible rare event never happened")
 }
 
-// gcPercent is that of debug.SetGCPercent while runs are checked.
+// gcPercent is the value passed to debug.SetGCPercent while runs are checked.
 const gcPercent = 500
 
-// maxFailures is after how many failed runs no more are begun.
+// maxFailures is the number of failed runs after which no new runs are started.
 const maxFailures = 5
 
-// judged is the result of one run.
-type judged struct {
+// runResult is the result of one run.
+type runResult struct {
 	stats     sim.Stats
 	validated int64 // events
 	reached   []string
 	compared  bool
-	// broken is why the run failed, nil if it did not.
+	// broken is the reason why the run failed, or nil.
 	broken error
 }
 
-// judge makes one run, and checks it against the simulator's properties, the specification and the
-// clients' history.
-func (s *simulation) judge(cfg sim.Config) (j judged, err error) {
+// checkRun performs one run and checks the simulator's properties, the trace and the client history.
+func (s *simulation) checkRun(cfg sim.Config) (j runResult, err error) {
 	setup, err := cfg.Setup()
 	if err != nil {
 		return j, err
@@ -82,8 +81,8 @@ func (s *simulation) judge(cfg sim.Config) (j judged, err error) {
 	if err := r.close(int64(j.stats.VirtualTime)); err != nil {
 		return j, err
 	}
-	// The check of a history by offsets is exact. The second opinion, a search for an order, takes
-	// longer the more operations it looks at together, and then more than all the rest.
+	// Checking a history by offsets is exact. The additional search for a linearization grows with the number of
+	// operations and would dominate the run time.
 	j.compared = s.checking.twice > 0 && cfg.Seed%s.checking.twice == 0
 	limits := linear.Limits{Ops: 16}
 	switch {
@@ -114,7 +113,7 @@ func (s *simulation) judge(cfg sim.Config) (j judged, err error) {
 	return j, nil
 }
 
-// compare makes a run again, and returns an error unless it is the same, byte for byte.
+// compare repeats a run and returns an error unless the output is identical.
 func compare(cfg sim.Config) error {
 	var sums [2][]byte
 	for i := range sums {
@@ -125,7 +124,7 @@ func compare(cfg sim.Config) error {
 		sums[i] = h.Sum(nil)
 	}
 	if !slices.Equal(sums[0], sums[1]) {
-		return errors.New("two runs of the seed differ: the simulation is not deterministic")
+		return errors.New("two runs with the same seed differ: the simulation is not deterministic")
 	}
 	return nil
 }
@@ -146,7 +145,7 @@ func hashing(h hash.Hash) sim.Sinks {
 	}
 }
 
-// keep has a recorder keep the events in memory.
+// keep makes the recorder keep events in memory.
 func (r *recorder) keep() {
 	r.kept = *kept.Get().(*[][]event.Event)
 	for len(r.kept) < len(r.run.Nodes) {
@@ -154,10 +153,10 @@ func (r *recorder) keep() {
 	}
 }
 
-// kept is where runs that are over kept their events, by node: the next ones go there too.
+// kept is a pool of per-node event buffers, which later runs reuse.
 var kept = sync.Pool{New: func() any { return new([][]event.Event) }}
 
-// done gives up the events, of which nothing may be used any more.
+// done returns the event buffers to the pool. The events must not be used afterwards.
 func (r *recorder) done() {
 	for i := range r.kept {
 		r.kept[i] = r.kept[i][:0]
@@ -167,7 +166,7 @@ func (r *recorder) done() {
 	r.kept = nil
 }
 
-// inputs are the traces that were kept.
+// inputs returns the traces that were kept in memory.
 func (r *recorder) inputs() []traces.Input {
 	var list []traces.Input
 	for i, events := range r.kept {
@@ -178,7 +177,7 @@ func (r *recorder) inputs() []traces.Input {
 	return list
 }
 
-// survey is the result of many runs.
+// survey holds the combined results of many runs.
 type survey struct {
 	mu             sync.Mutex
 	runs, compared int
@@ -191,7 +190,7 @@ type survey struct {
 
 // check generates and checks the runs of all seeds.
 func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdout, stderr io.Writer) (int, error) {
-	// A run needs little memory, and leaves much behind: collect it less often.
+	// A run has little live memory but produces much garbage, so collect less often.
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	began := time.Now()
 	v := survey{reached: map[string]int{}}
@@ -213,7 +212,7 @@ func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdo
 			defer func() { <-running }()
 			cfg := base
 			cfg.Seed = seed
-			j, err := s.judge(cfg)
+			j, err := s.checkRun(cfg)
 			v.take(&j, err, failure{Seed: seed, Repeat: s.line(&cfg)}, func(first bool) error { return s.fail(out, cfg, &j, first, text, stderr) })
 		})
 	}
@@ -237,9 +236,9 @@ func (s *simulation) check(out string, base sim.Config, ranges [][2]uint64, stdo
 	case ctx.Err() != nil:
 		return exitInterrupted, nil
 	case len(missing) > 0:
-		fmt.Fprintf(stderr, "tracegen: in %d runs no replica ever: %s\n", v.runs, strings.Join(missing, ", "))
+		fmt.Fprintf(stderr, "tracegen: coverage gaps after %d runs: %s\n", v.runs, strings.Join(missing, ", "))
 	case s.checking.allMet && len(never) > 0:
-		fmt.Fprintf(stderr, "tracegen: in %d runs there never was: %s\n", v.runs, strings.Join(never, ", "))
+		fmt.Fprintf(stderr, "tracegen: rare events that never happened in %d runs: %s\n", v.runs, strings.Join(never, ", "))
 	default:
 		return exitOK, nil
 	}
@@ -252,8 +251,8 @@ func (v *survey) enough() bool {
 	return v.err != nil || len(v.failures) >= maxFailures
 }
 
-// take adds a run; fail is called if it failed.
-func (v *survey) take(j *judged, err error, f failure, fail func(first bool) error) {
+// take adds the result of a run, and calls fail if the run failed.
+func (v *survey) take(j *runResult, err error, f failure, fail func(first bool) error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if err != nil {
@@ -278,7 +277,7 @@ func (v *survey) take(j *judged, err error, f failure, fail func(first bool) err
 
 // fail writes the files of a failed run, and prints the command that repeats it. For the first
 // failure it also prints a smaller run that fails in the same way.
-func (s *simulation) fail(out string, cfg sim.Config, j *judged, first bool, stdout, stderr io.Writer) error {
+func (s *simulation) fail(out string, cfg sim.Config, j *runResult, first bool, stdout, stderr io.Writer) error {
 	fmt.Fprintf(stderr, "tracegen: seed %d: %v\n", cfg.Seed, j.broken)
 	again := *s
 	again.quiet = true
@@ -304,15 +303,15 @@ func (v *survey) print(w io.Writer, cfg sim.Config, took time.Duration) (never [
 			not = append(not, p.Name)
 		}
 	}
-	fmt.Fprintf(w, "by the specification, in so many runs: %s\n", strings.Join(met, ", "))
+	fmt.Fprintf(w, "specification goals reached, with run counts: %s\n", strings.Join(met, ", "))
 	if len(not) > 0 {
-		fmt.Fprintf(w, "by the specification, never: %s\n", strings.Join(not, ", "))
+		fmt.Fprintf(w, "specification goals never reached: %s\n", strings.Join(not, ", "))
 	}
 	rate := func(n int64, d time.Duration) float64 { return float64(n) / max(d.Seconds(), 1e-9) }
 	fmt.Fprintf(w, "checked: %d runs in %.1f s, %d failed; %d made twice and compared; %.0f core steps/s, %.0f validated events/s\n",
 		v.runs, took.Seconds(), len(v.failures), v.compared, rate(v.total.Steps, took), rate(v.validated, took))
 	if cpu := cputime.Used(); cpu > 0 {
-		fmt.Fprintf(w, "in a second of one processor: %.0f core steps simulated and %.0f events validated, both of one run\n", rate(v.total.Steps, cpu), rate(v.validated, cpu))
+		fmt.Fprintf(w, "per CPU second: %.0f core steps simulated and %.0f events validated\n", rate(v.total.Steps, cpu), rate(v.validated, cpu))
 	}
 	return never
 }

@@ -13,25 +13,24 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSimCheck: runs are judged in memory, and nothing is written of those that are fine.
+// TestSimCheck checks that runs are validated in memory, and that no files are written for runs that pass.
 func TestSimCheck(t *testing.T) {
 	dir := t.TempDir()
 	code, stdout, stderr := tracegen("-sim", "-check", "-seeds", "1-6", "-twice", "3", "-parallel", "2", "-ticks", "2000", "-out", dir)
 	require.Equal(t, exitOK, code, stderr)
 	require.Contains(t, stdout, "checked: 6 runs in ")
 	require.Contains(t, stdout, ", 0 failed; 2 made twice and compared; ")
-	require.Contains(t, stdout, "by the specification, in so many runs: ")
+	require.Contains(t, stdout, "specification goals reached, with run counts: ")
 	files, err := os.ReadDir(dir)
 	require.NoError(t, err)
 	require.Empty(t, files)
 
 	code, stdout, stderr = tracegen("-sim", "-check", "-seeds", "3", "-for", "1ms", "-all-met", "-no-faults", "-ticks", "500", "-out", dir)
 	require.Equal(t, exitViolated, code, stdout)
-	require.Regexp(t, `in \d+ runs there never was: TruncatedDivergence, `, stderr)
+	require.Regexp(t, `rare events that never happened in \d+ runs: TruncatedDivergence, `, stderr)
 }
 
-// TestSimCheckFails: a run that fails is written, and the line that is printed makes it
-// again.
+// TestSimCheckFails checks that a failed run is written to files, and that the printed command reproduces it.
 func TestSimCheckFails(t *testing.T) {
 	dir := t.TempDir()
 	code, stdout, stderr := tracegen("-sim", "-check", "-seeds", "36-100", "-lose-disks", "-quiet", "-out", dir)
@@ -48,7 +47,7 @@ func TestSimCheckFails(t *testing.T) {
 	require.Equal(t, exitViolated, code)
 	require.Contains(t, again, first[0])
 
-	// And so does the smaller run.
+	// The command for the reduced run also reproduces the failure.
 	small := regexp.MustCompile(`smaller, by \d+ runs: (\d+) steps instead of (\d+), (\d+) faults instead of (\d+)\nagain: tracegen (.*)`).FindStringSubmatch(stderr)
 	require.NotNil(t, small, stderr)
 	number := func(i int) int {
@@ -65,7 +64,7 @@ func TestSimCheckFails(t *testing.T) {
 	require.Equal(t, exitViolated, code)
 	require.Equal(t, shape(first[2]), shape(regexp.MustCompile(`tracegen: seed \d+: (.*)`).FindStringSubmatch(again)[1]))
 	code, printed, _ := tracegen(append(append([]string{"-script"}, slices.DeleteFunc(args, func(a string) bool { return a == "-check" })...), "-out", t.TempDir(), "-no-events")...)
-	require.Contains(t, []int{exitOK, exitViolated}, code) // without the specification it may pass
+	require.Contains(t, []int{exitOK, exitViolated}, code) // the run may pass without trace validation
 	require.Len(t, script.FindAllString(printed, -1), number(3))
 }
 
@@ -73,7 +72,7 @@ func shape(text string) string {
 	return regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`).ReplaceAllString(text, "#")
 }
 
-// TestSimCheckArgs: what is left out has a name.
+// TestSimCheckArgs checks that an invalid flag is named in the error, and that -only none injects no faults.
 func TestSimCheckArgs(t *testing.T) {
 	for _, args := range [][]string{{"-without", "bug"}, {"-only", "bug"}, {"-skip", "x"}, {"-heals", "-1"}, {"-check", "-shrink", "-1"}} {
 		code, _, stderr := tracegen(append(append([]string{"-sim"}, args...), "-out", t.TempDir())...)

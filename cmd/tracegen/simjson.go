@@ -18,8 +18,8 @@ type failure struct {
 	Repeat string `json:"repeat"`
 }
 
-// writeJSON writes the totals of all runs. These are the first Runs seeds, also after a signal or
-// too many failures. Rare events and goals that never happened have the count 0.
+// writeJSON writes the totals of all runs. The totals cover the first Runs seeds, even after a signal or too many
+// failures. Rare events and goals that never happened have the count 0.
 func (v *survey) writeJSON(w io.Writer, cfg sim.Config) error {
 	out := struct {
 		Runs      int              `json:"runs"`

@@ -19,11 +19,11 @@ import (
 
 // unsupported are formats that are recognized by their first bytes, but not read.
 var unsupported = []struct{ magic, problem string }{
-	{"\xfd7zXZ\x00", "compressed by xz, which is not supported: unpack it with unxz, or with tar xf if it is a tar archive"},
-	{"\x04\x22\x4d\x18", "compressed by lz4, which is not supported: unpack it with unlz4"},
-	{"7z\xbc\xaf\x27\x1c", "a 7z archive, which is not supported: unpack it with 7z x"},
-	{"Rar!\x1a\x07", "a rar archive, which is not supported: unpack it with unrar x"},
-	{"070701", "a cpio archive, which is not supported: unpack it with cpio -id"},
+	{"\xfd7zXZ\x00", "xz compression is not supported: unpack it with unxz, or with tar xf if it is a tar archive"},
+	{"\x04\x22\x4d\x18", "lz4 compression is not supported: unpack it with unlz4"},
+	{"7z\xbc\xaf\x27\x1c", "7z archives are not supported: unpack it with 7z x"},
+	{"Rar!\x1a\x07", "rar archives are not supported: unpack it with unrar x"},
+	{"070701", "cpio archives are not supported: unpack it with cpio -id"},
 }
 
 // Reader reads a file, decompressed if it begins like gzip, bzip2 or zstd data.
@@ -65,7 +65,7 @@ func NewReader(path string) (*Reader, error) {
 }
 
 func (r *Reader) begins(magic string) bool {
-	head, _ := r.Peek(len(magic)) // a read error recurs in Read
+	head, _ := r.Peek(len(magic)) // Read returns the same error later
 	return string(head) == magic
 }
 
@@ -77,8 +77,8 @@ func (r *Reader) Close() error {
 	return r.file.Close()
 }
 
-// unpack unpacks f into a new directory. It returns "" if f is no archive, and both a directory and
-// an error if only a part could be unpacked.
+// unpack unpacks f into a new directory. It returns "" if f is not an archive, and both a directory and an error if
+// only a part could be unpacked.
 func (b *Bundle) unpack(f File, depth int) (dir string, err error) {
 	r, err := NewReader(f.Path)
 	if err != nil {
@@ -89,7 +89,7 @@ func (b *Bundle) unpack(f File, depth int) (dir string, err error) {
 	isZip := r.begins("PK\x03\x04") || r.begins("PK\x05\x06")
 	if !isZip && (len(head) < 262 || string(head[257:]) != "ustar") {
 		if archiveName.MatchString(f.Name) {
-			return "", errors.New("named like an archive, but neither zip nor tar: copy it again, or unpack it")
+			return "", errors.New("the file is named like an archive, but is neither zip nor tar: copy it again, or unpack it")
 		}
 		return "", nil
 	}
@@ -111,7 +111,7 @@ func (b *Bundle) unpack(f File, depth int) (dir string, err error) {
 		err = b.untar(root, r)
 	}
 	if err != nil && !errors.Is(err, errLimit) {
-		err = fmt.Errorf("a %s archive that cannot be unpacked in full: %w", kind, err)
+		err = fmt.Errorf("cannot fully unpack the %s archive: %w", kind, err)
 	}
 	return dir, err
 }
@@ -129,14 +129,14 @@ func (b *Bundle) unzip(root *os.Root, name string) error {
 	if size > float64(b.limits.Bytes-b.unpacked) {
 		return b.tooLarge()
 	}
-	var first error // later entries do not depend on it
+	var first error // an error in one entry does not affect later entries
 	for _, f := range z.File {
 		if !f.Mode().IsRegular() {
 			continue
 		}
 		r, err := f.Open()
 		if f.Flags&1 != 0 {
-			err = errors.New("it is encrypted: unpack it with unzip")
+			err = errors.New("the archive is encrypted: unpack it with unzip")
 		}
 		if err == nil {
 			err = errors.Join(b.extract(root, f.Name, r), r.Close())
@@ -183,10 +183,11 @@ func local(name string) string {
 	return filepath.FromSlash(path.Clean("/" + strings.ReplaceAll(name, `\`, "/"))[1:])
 }
 
-// extract writes one entry. It leaves no file if it fails, since a part would look like damage.
+// extract writes one entry to a file. On failure it removes the file, because a partial file would look like
+// damage.
 func (b *Bundle) extract(root *os.Root, name string, r io.Reader) error {
 	name = local(name)
-	if err := b.count(); err != nil || strings.HasPrefix(filepath.Base(name), "._") { // macOS adds these
+	if err := b.count(); err != nil || strings.HasPrefix(filepath.Base(name), "._") { // macOS adds these metadata files
 		return err
 	}
 	if err := root.MkdirAll(filepath.Dir(name), 0o700); err != nil {
@@ -210,7 +211,7 @@ func (b *Bundle) count() error {
 	return nil
 }
 
-// copy is io.Copy within the limit of bytes.
+// copy is like io.Copy, but enforces the bundle's size limit.
 func (b *Bundle) copy(w io.Writer, r io.Reader) (size int64, err error) {
 	for err == nil {
 		var n int64
@@ -228,5 +229,5 @@ func (b *Bundle) copy(w io.Writer, r io.Reader) (size int64, err error) {
 }
 
 func (b *Bundle) tooLarge() error {
-	return fmt.Errorf("it unpacks to more than %d MiB: %w", b.limits.Bytes>>20, errLimit)
+	return fmt.Errorf("the archive unpacks to more than %d MiB: %w", b.limits.Bytes>>20, errLimit)
 }

@@ -1,5 +1,5 @@
-// Package bundle lists the files that a user hands to a diagnostic command: files, directories,
-// standard input, and zip or tar archives, which may be nested.
+// Package bundle lists the files that a user passes to a diagnostic command: files, directories, standard input,
+// and zip or tar archives, which may be nested.
 //
 // [Open] unpacks archives into a temporary directory and writes nowhere else. [Bundle.Close]
 // removes that directory.
@@ -16,11 +16,11 @@ import (
 	"sync"
 )
 
-// Limits bound a bundle.
+// Limits are the size limits of a bundle.
 type Limits struct {
-	Files int   // in all directories and archives
-	Bytes int64 // unpacked from all archives
-	Depth int   // of archives in archives; 1 allows no nesting
+	Files int   // number of files in all directories and archives
+	Bytes int64 // bytes unpacked from all archives
+	Depth int   // nesting depth of archives; 1 allows no nesting
 }
 
 // DefaultLimits are the limits of [Open].
@@ -28,11 +28,11 @@ var DefaultLimits = Limits{Files: 200_000, Bytes: 20 << 30, Depth: 3}
 
 // File is a regular file of a bundle.
 type File struct {
-	// Path is where the file can be read. Name is what reports call it, such as
-	// bundle.zip/logs/server.log.
+	// Path is where the file can be read. Name is the file's name in reports, such as bundle.zip/logs/server.log.
 	Path, Name string
 	Size       int64
-	// Arg is the argument that led to the file. Named reports whether it is the file itself.
+	// Arg is the command-line argument through which the file was found. Named reports whether Arg names the file
+	// directly.
 	Arg   string
 	Named bool
 }
@@ -53,7 +53,7 @@ type Bundle struct {
 	temp     string
 }
 
-// errLimit ends Open. Other errors of an archive only leave the rest of that archive unread.
+// errLimit makes Open fail. After any other error in an archive, only the rest of that archive is skipped.
 var errLimit = errors.New("unpack it and name only the logs and metadata directories")
 
 // Open lists the files of args, in which "-" is standard input. progress may be nil.
@@ -121,8 +121,8 @@ func (b *Bundle) spool(f File, r io.Reader) error {
 	return b.add(f, 0)
 }
 
-// addDir adds the files below a directory. It follows links to files, as Kubernetes has them in
-// /var/log/containers, and to directories, and adds each target once.
+// addDir adds the files under a directory. It follows symbolic links to files and directories, such as those in
+// Kubernetes' /var/log/containers, and adds each target once.
 func (b *Bundle) addDir(dir File, depth int) error {
 	if b.visited(dir.Path) {
 		return nil
@@ -166,7 +166,7 @@ func (b *Bundle) visited(path string) bool {
 	return seen
 }
 
-// archiveName matches the files in a directory that are tested for being archives. Jars are not.
+// archiveName matches the names of files in a directory that may be archives. JAR files are not unpacked.
 var archiveName = regexp.MustCompile(`(?i)\.(zip|tar|tgz|tbz2?|tzst|txz|7z|rar|tar\.\w+)$`)
 
 // add adds a regular file, or its contents if it is an archive.
@@ -223,7 +223,7 @@ func (b *Bundle) Close() error {
 // RemoveAll removes the unpacked files of all open bundles, for a process that was interrupted.
 func RemoveAll() {
 	for temp := range temps.Range {
-		for range 3 { // files may still be added
+		for range 3 { // retry, since files may still be being added
 			if os.RemoveAll(temp.(string)) == nil {
 				break
 			}

@@ -24,7 +24,7 @@ func zipOf(t *testing.T, name string, content []byte) []byte {
 	return b.Bytes()
 }
 
-// tarOf returns an archive with a link to outside, and then one file.
+// tarOf returns an archive that contains a symbolic link to the path outside, followed by one file.
 func tarOf(t *testing.T, outside, name string, content []byte) []byte {
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
@@ -82,13 +82,13 @@ func TestRefusals(t *testing.T) {
 	big := make([]byte, 2<<20)
 	small := tarOf(t, ".", "a", make([]byte, 2000))
 	for want, content := range map[string][]byte{
-		"unpacks to more than 1 MiB":    zipOf(t, "a", big),
-		"more than 1 MiB: unpack":       tarOf(t, ".", "a", big),
-		"nested more than 1 deep":       zipOf(t, "a.zip", zipOf(t, "a", nil)),
-		"a tar archive that cannot be":  small[:2000],
-		"a zip archive that cannot be":  zipOf(t, "a", nil)[:40],
-		"a 7z archive, which is not":    []byte("7z\xbc\xaf\x27\x1c"),
-		"xz, which is not supported: u": []byte("\xfd7zXZ\x00"),
+		"unpacks to more than 1 MiB":          zipOf(t, "a", big),
+		"more than 1 MiB: unpack":             tarOf(t, ".", "a", big),
+		"nested more than 1 deep":             zipOf(t, "a.zip", zipOf(t, "a", nil)),
+		"cannot fully unpack the tar archive": small[:2000],
+		"cannot fully unpack the zip archive": zipOf(t, "a", nil)[:40],
+		"7z archives are not supported":       []byte("7z\xbc\xaf\x27\x1c"),
+		"xz compression is not supported: u":  []byte("\xfd7zXZ\x00"),
 	} {
 		require.NoError(t, os.WriteFile("in", content, 0o600))
 		b, err := Limits{Files: 10, Bytes: 1 << 20, Depth: 1}.Open([]string{"in"}, nil)

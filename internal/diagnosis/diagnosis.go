@@ -1,5 +1,5 @@
-// Package diagnosis defines the causes of a broken cluster that quorate can name, the messages of
-// Kafka and kraftd that show them, and the advice for each.
+// Package diagnosis defines the causes of cluster failure that quorate recognizes, the Kafka and kraftd messages
+// that indicate each cause, and the advice for it.
 package diagnosis
 
 import (
@@ -45,7 +45,8 @@ const (
 	DepartedNode    Cause = "departed-node"
 	BrokenRule      Cause = "broken-rule"
 	Offline         Cause = "offline-partitions"
-	// Transient marks errors that healthy nodes log during elections and restarts. No finding has it.
+	// Transient marks errors that healthy nodes log during elections and restarts. It is never the cause of a
+	// finding.
 	Transient Cause = "transient"
 )
 
@@ -57,22 +58,22 @@ const (
 
 type entry struct {
 	cause Cause
-	// problem completes a sentence that begins with a node.
+	// problem is the predicate of a sentence whose subject is a node.
 	problem, advice, command string
-	// messages are parts of log messages and exceptions that show the cause.
+	// messages are substrings of log messages and exceptions that indicate the cause.
 	messages []string
 }
 
-// table lists a cause before those that it can bring about.
+// table lists the causes in order: each cause comes before the causes that it can lead to.
 var table = []entry{
 	{DiskFull, "cannot write because the disk is full", "Enlarge the volume or free space outside the log directories, then start the node. Do not delete metadata files.",
 		"df -h DIR; df -i DIR", []string{"No space left on device", "no space left on device", "isk quota exceeded", "not enough space on the disk"}},
-	{Permissions, "may not read or write a file", "Give the user that runs the node its directories (in Kubernetes, set fsGroup), and check that the volume is not read-only.",
+	{Permissions, "has no permission to read or write a file", "Give the node's user access to its directories (in Kubernetes, set fsGroup), and check that the volume is not read-only.",
 		"chown -R USER DIR && chmod -R u+rwX DIR", []string{"AccessDeniedException", "ermission denied", "ead-only file system", "Could not read file ", "is not a readable log directory"}},
 	{OldRelease, "runs a release that is too old for the cluster's metadata", "Start the node with the release that the other nodes run. Its data is intact: do not delete it.",
 		"kafka-features.sh --bootstrap-controller HOST:PORT describe", []string{"No MetadataVersion with feature level", "but this controller only supports versions",
 			"returned error UNSUPPORTED_VERSION", "because the broker does not support", "Unknown metadata id", "and this release supports up to"}},
-	{DamagedState, "cannot read its quorum-state file", "The file holds the node's vote, so do not just delete it. " + replace,
+	{DamagedState, "cannot read its quorum-state file", "The file holds the node's vote, so do not simply delete it. " + replace,
 		compare, []string{"Error while reading the Quorum status", "quorum-state: not JSON", "quorum-state: data_version"}},
 	{DamagedSnapshot, "cannot load a damaged metadata snapshot", replace, compare, []string{".checkpoint is corrupt", "there is no snapshot"}},
 	{DamagedSegment, "has a damaged metadata log segment", replace, compare, []string{".log is corrupt"}},
@@ -81,49 +82,49 @@ var table = []entry{
 		"kafka-storage.sh info -c CONFIG", []string{"No readable meta.properties files found", "No `meta.properties` found", "is not formatted, as", "are not formatted"}},
 	{NodeID, "has the log directory of another node id", "Correct node.id, or mount the node's own volume. Do not edit meta.properties.",
 		"grep node.id CONFIG DIR/meta.properties", []string{"doesn't match previous node id", "and the configuration has node.id"}},
-	{InUse, "cannot start because another process has its port or directory", "Stop the other process, or give this node its own port and directory.",
+	{InUse, "cannot start because another process is using its port or directory", "Stop the other process, or give this node its own port and directory.",
 		"ss -ltnp", []string{"ddress already in use", "Failed to acquire lock on file"}},
 	{OutOfMemory, "ran out of memory", "Raise the heap. If the stack trace has NetworkReceive, a TLS client is talking to a plaintext port instead.",
 		"export KAFKA_HEAP_OPTS=-Xmx2g", []string{"java.lang.OutOfMemoryError"}},
 	{Configuration, "has an invalid configuration", "Correct the setting that the message names.", "$EDITOR CONFIG", []string{"config.ConfigException", "IllegalArgumentException: requirement failed"}},
-	{ClusterID, "has another cluster id than its peers", "Correct cluster.id in meta.properties of the node that differs from the others, or its address if it belongs to another cluster.",
+	{ClusterID, "has a different cluster id than its peers", "Correct cluster.id in meta.properties of the node that differs from the others, or its address if it belongs to another cluster.",
 		"grep cluster.id DIR/meta.properties", []string{"INCONSISTENT_CLUSTER_ID", "InconsistentClusterIdException", "Invalid cluster.id in", "is of cluster "}},
 	{Authentication, "fails to authenticate with another node", "Give both ends the same security protocol on the controller listener, and certificates or SASL credentials that the other accepts.",
 		"openssl s_client -connect HOST:PORT -CAfile CA.pem", []string{"failed authentication", "authentication error", "authentication exception", "AuthenticationException",
 			"terminated during authentication", "SASL authentication failed", "TLS: tls:", "TLS: remote error", "remote error: tls:", ": no TLS"}},
 	{Authorization, "is not authorized by another node", "Add the principals of all controllers and brokers to super.users on every controller, and restart them. ACLs cannot help before there is a leader.",
 		"grep super.users CONFIG", []string{"CLUSTER_AUTHORIZATION_FAILED", "ClusterAuthorizationException", "cluster authorization error", "AuthorizerNotReadyException"}},
-	{DirectoryID, "has another directory id than the voter set has for it: its disk was replaced or formatted again",
-		"Give the nodes their old disks back. If a majority has its disks, remove and add the others (docs/voters.md); if not, stop all controllers and run `kraftd recover`.",
+	{DirectoryID, "has a different directory id than its entry in the voter set: its disk was replaced or reformatted",
+		"Reattach the nodes' original disks. If a majority still has its disks, remove and re-add the other voters (docs/voters.md); if not, stop all controllers and run `kraftd recover`.",
 		compare, []string{": the disk is another", "INVALID_VOTER_KEY"}},
 	{VotersDiffer, "disagrees with other nodes about the voters",
 		"Use the same controller.quorum.voters, or the same initial controllers, on every node. If two groups have each had a leader, keep the one with your data (docs/no-leader.md).",
 		"grep controller.quorum CONFIG", []string{"INCONSISTENT_VOTER_SET", "the voters there are", "another leader in the same cluster", "Configured voter set: "}},
-	{LostRecords, "has records that the other voters have lost", "Stop the controllers and keep every copy. `kraftd recover` prints a plan and what each choice loses.",
+	{LostRecords, "has records that the other voters have lost", "Stop the controllers and keep every copy. `kraftd recover` prints a plan and the data that each choice loses.",
 		compare, []string{"most disks are new", "most voters have lost their disks", "which is inconsistent with current leader", "below the current high watermark", "below the high watermark"}},
 	{NoVoters, "knows no voters", "Format one controller with --standalone, or all with the same --initial-controllers, and add the others to it.",
 		"kafka-storage.sh format --standalone -t CLUSTER-ID -c CONFIG", []string{"and so was every node that answers"}},
-	{AddressMoved, "is no longer at the address that the voter set has",
+	{AddressMoved, "is no longer at its address in the voter set",
 		"Restore the old addresses, or correct controller.quorum.voters on all nodes. A dynamic quorum keeps addresses in its log: see \"Voters that have moved\" in docs/no-leader.md.",
 		"grep -E 'listeners|controller.quorum' CONFIG", []string{"Addresses have changed"}},
 	{DuplicateBroker, "reports that two brokers use the same node.id",
-		"Stop one of them or give it its own node.id, then elect leaders for offline partitions. After a crash, the error ends by itself within broker.session.timeout.ms.",
+		"Stop one of the brokers or give it its own node.id, then elect leaders for offline partitions. After a crash, the error clears within broker.session.timeout.ms.",
 		"kafka-broker-api-versions.sh --bootstrap-server HOST:PORT | grep id:", []string{"DUPLICATE_BROKER_REGISTRATION", "DuplicateBrokerRegistrationException"}},
 	{UnknownHost, "cannot resolve the name of another node", "Start that node, or correct the name or the name service. A Kubernetes headless service needs publishNotReadyAddresses: true.",
 		"getent hosts HOST", []string{"UnknownHostException", "no such host", "no such name is known"}},
-	{FatalFault, "ended with a fault that quorate does not know", "Read the lines before the fault, and check the node's metadata files.", compare, nil},
+	{FatalFault, "exited with a fault that quorate does not recognize", "Read the lines before the fault, and check the node's metadata files.", compare, nil},
 	{LostMajority, "cannot reach a majority of the voters",
-		"Start the missing voters. If they run, check their addresses and the firewall. If their disks are lost, format nothing: `kraftd recover` prints a plan.",
+		"Start the missing voters. If they are running, check their addresses and the firewall. If their disks are lost, format nothing: `kraftd recover` prints a plan.",
 		describe, []string{"must take part in an election"}},
 	{ElectionStorm, "sees elections time out although the voters are reachable",
 		"Look for slow disks, long garbage collections and CPU limits, or raise controller.quorum.fetch.timeout.ms and controller.quorum.election.timeout.ms on all nodes.",
 		"iostat -x 1 10", []string{"too slow for the timeouts", "no election has ended with a leader"}},
-	{Unreachable, "cannot reach another node", "Start that node. If it runs, check its address and the firewall.", "nc -vz HOST PORT", []string{"which this node cannot follow"}},
+	{Unreachable, "cannot reach another node", "Start that node. If it is running, check its address and the firewall.", "nc -vz HOST PORT", []string{"which this node cannot follow"}},
 	{DepartedNode, "cannot raise metadata.version because of a registered node",
-		"Upgrade that node. If it is gone for good, unregister it; for a controller below metadata.version 4.4-IV2, that takes `kraftd recover -drop-controller ID`.",
+		"Upgrade that node. If it is permanently gone, unregister it; for a controller below metadata.version 4.4-IV2, use `kraftd recover -drop-controller ID`.",
 		"kafka-cluster.sh unregister --bootstrap-server HOST:PORT --id ID", nil},
 	{BrokenRule, "wrote a record that breaks a rule", "Upgrade Kafka if a known bug is named, or report it with that part of the log (docs/partitions.md).", compare, nil},
-	{Offline, "has partitions without a leader", "Start the brokers that the partitions wait for (docs/partitions.md).",
+	{Offline, "has partitions without a leader", "Start the brokers that the partitions are waiting for (docs/partitions.md).",
 		"kafka-topics.sh --bootstrap-server HOST:PORT --describe --unavailable-partitions", nil},
 	{Transient, "", "", "", []string{"NotControllerException", "NOT_CONTROLLER", "channel manager timed out", "Graceful shutdown of RaftClient", "Graceful shutdown timed out"}},
 }
@@ -132,10 +133,10 @@ func (c Cause) rank() int {
 	return slices.IndexFunc(table, func(e entry) bool { return e.cause == c })
 }
 
-// Problem completes a sentence that begins with the node that has the problem.
+// Problem returns the predicate of a sentence whose subject is the affected node.
 func (c Cause) Problem() string { return table[c.rank()].problem }
 
-// Classify returns the cause that a message of Kafka or kraftd shows, or "".
+// Classify returns the cause that a Kafka or kraftd message indicates, or "".
 func Classify(message string) Cause {
 	if strings.Contains(message, "while this node is of cluster") {
 		return ClusterID
@@ -148,18 +149,19 @@ func Classify(message string) Cause {
 	return ""
 }
 
-// Finding is a cause that holds at the end of the evidence.
+// Finding is a problem that is still present at the end of the evidence.
 type Finding struct {
 	Cause Cause `json:"cause"`
 	// Summary states the cause in one sentence, without the final period.
 	Summary  string     `json:"summary"`
 	Evidence []Evidence `json:"evidence"`
-	// Advice is the next step, and Command begins it. Words in capitals are for the user to fill in.
+	// Advice is the next step, and Command is the first command to run. Words in capitals are placeholders for the
+	// user to fill in.
 	Advice  string `json:"advice"`
 	Command string `json:"command"`
 }
 
-// Evidence is a line of a log, a place in a file, or the response of a node.
+// Evidence is a log line, a position in a file, or the response of a node.
 type Evidence struct {
 	File string    `json:"file"`
 	Line int64     `json:"line,omitempty"`
@@ -167,7 +169,7 @@ type Evidence struct {
 	Text string    `json:"text"`
 }
 
-// String returns the place and the text.
+// String returns the location and the text.
 func (e Evidence) String() string {
 	if e.Line > 0 {
 		return fmt.Sprintf("%s:%d: %s", e.File, e.Line, e.Text)
@@ -175,7 +177,7 @@ func (e Evidence) String() string {
 	return e.File + ": " + e.Text
 }
 
-// maxEvidence bounds the evidence of a finding.
+// maxEvidence is the maximum number of pieces of evidence in a finding.
 const maxEvidence = 6
 
 // New returns a finding with the usual advice for its cause.
@@ -207,7 +209,7 @@ func (f *Finding) Fill(placeholder string, values ...string) {
 	}
 }
 
-// Merge orders findings, the likely root cause first, and joins those of one cause into the first.
+// Merge sorts findings with the likely root cause first, and merges findings that have the same cause.
 func Merge(all []Finding) []Finding {
 	slices.SortStableFunc(all, func(a, b Finding) int { return cmp.Compare(a.Cause.rank(), b.Cause.rank()) })
 	merged := []Finding{}

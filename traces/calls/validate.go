@@ -1,7 +1,8 @@
-// Package calls validates what nodes have told their users against the properties of spec/users.
+// Package calls validates the state machine calls and append results that nodes recorded, against the properties of
+// spec/users.
 //
-// The committed log is taken to be the batches that any node has applied. The contents of snapshots are
-// the state machine's own, so only their positions are checked.
+// The committed log is assumed to consist of the batches that any node has applied. The contents of snapshots are
+// opaque, so only their positions are checked.
 package calls
 
 import (
@@ -21,7 +22,7 @@ import (
 // Result is the verdict on the files of one run.
 type Result struct {
 	Events int `json:"events"`
-	// Violation is the first one found, or nil.
+	// Violation is the first violation found, or nil.
 	Violation *Violation `json:"violation,omitempty"`
 }
 
@@ -41,7 +42,7 @@ func (r *Result) Text() string {
 	return fmt.Sprintf("accepted: %d calls of state machines and clients", r.Events)
 }
 
-// Find returns the files of calls in a directory.
+// Find returns the paths of the call recordings in a directory.
 func Find(dir string) (paths []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
@@ -52,7 +53,7 @@ func Find(dir string) (paths []string, err error) {
 	return paths, err
 }
 
-// position is the line of an event.
+// position is the file and line of an event.
 type position struct {
 	file string
 	line int
@@ -63,7 +64,7 @@ type record struct {
 	epoch   int32
 	control bool
 	digest  uint64
-	applied position // by the first node that did
+	applied position // where a node first applied the record
 }
 
 type validator struct {
@@ -80,7 +81,7 @@ func (v *validator) reject(at position, property, format string, args ...any) {
 // Validate checks the files of one run. An error means that a file is unreadable or malformed.
 func Validate(paths []string) (*Result, error) {
 	v := &validator{log: map[int64]record{}}
-	for _, check := range []func(string) error{v.checkMachine, v.checkClaims} { // the first collects the log
+	for _, check := range []func(string) error{v.checkMachine, v.checkClaims} { // the first pass collects the log
 		for _, path := range paths {
 			if err := check(path); err != nil {
 				return nil, err
@@ -90,10 +91,10 @@ func Validate(paths []string) (*Result, error) {
 	return &v.Result, nil
 }
 
-// checkMachine checks the order of one node's calls of its machine, and adds the applied records to the log.
+// checkMachine checks the order of one node's state machine calls, and adds the applied records to the log.
 func (v *validator) checkMachine(path string) error {
 	var applied int64
-	var epoch int32 // of the record before applied
+	var epoch int32 // epoch of the last applied record
 	closed := false
 	return read(path, func(e *event.Event, at position) {
 		v.Events++
@@ -107,12 +108,12 @@ func (v *validator) checkMachine(path string) error {
 			closed = true
 		case event.Load:
 			if e.End < applied {
-				v.reject(at, "StateIsReplay", "the snapshot ends at %d, but the machine has applied up to %d", e.End, applied)
+				v.reject(at, "StateIsReplay", "the snapshot ends at %d, but the state machine has applied up to %d", e.End, applied)
 			}
 			applied, epoch = e.End, e.Epoch
 		case event.Apply:
 			if e.Base != applied {
-				v.reject(at, "StateIsReplay", "the batch starts at %d, but the machine has applied up to %d", e.Base, applied)
+				v.reject(at, "StateIsReplay", "the batch starts at %d, but the state machine has applied up to %d", e.Base, applied)
 			}
 			applied, epoch = e.End, e.Epoch
 			v.addBatch(e, at)
@@ -122,7 +123,7 @@ func (v *validator) checkMachine(path string) error {
 			}
 		case event.Lead:
 			if e.Epoch != epoch {
-				v.reject(at, "LeaderCaughtUp", "the machine is told that it leads epoch %d, but its last record is of epoch %d", e.Epoch, epoch)
+				v.reject(at, "LeaderCaughtUp", "the state machine became the leader of epoch %d, but its last record has epoch %d", e.Epoch, epoch)
 			}
 		}
 	})
@@ -137,15 +138,15 @@ func (v *validator) addBatch(e *event.Event, at position) {
 		if old, ok := v.log[offset]; !ok {
 			v.log[offset] = r
 		} else if r.applied = old.applied; r != old {
-			v.reject(at, "StateIsReplay", "another record was applied at offset %d in %s:%d", offset, old.applied.file, old.applied.line)
+			v.reject(at, "StateIsReplay", "a different record was applied at offset %d in %s:%d", offset, old.applied.file, old.applied.line)
 		}
 	}
 }
 
-// checkClaims compares one node's snapshots and answers with the log.
+// checkClaims compares one node's snapshots and append results with the log.
 func (v *validator) checkClaims(path string) error {
 	led := map[int32]bool{}
-	open := map[uint64]int{} // by digest: records that were proposed and have not failed
+	open := map[uint64]int{} // number of proposed records that have not failed, by digest
 	failed := map[uint64]position{}
 	err := read(path, func(e *event.Event, at position) {
 		switch e.Action {
@@ -153,7 +154,7 @@ func (v *validator) checkClaims(path string) error {
 			led[e.Epoch] = true
 		case event.Load:
 			if r, ok := v.log[e.End-1]; ok && r.epoch != e.Epoch {
-				v.reject(at, "StateIsReplay", "the snapshot ends in epoch %d, but the committed record at %d is of epoch %d", e.Epoch, e.End-1, r.epoch)
+				v.reject(at, "StateIsReplay", "the snapshot ends in epoch %d, but the committed record at %d has epoch %d", e.Epoch, e.End-1, r.epoch)
 			}
 		case event.Propose, event.Failed, event.Committed:
 			for i, digest := range e.Records {
@@ -171,7 +172,8 @@ func (v *validator) checkClaims(path string) error {
 			}
 		}
 	})
-	// Equal values cannot be told apart, so a failure is false if more of them were committed than did not fail.
+	// Equal values are indistinguishable, so a reported failure is wrong only if more copies were committed than
+	// are still open.
 	first := position{}
 	for _, r := range v.log {
 		if at, ok := failed[r.digest]; ok && !r.control && led[r.epoch] {
@@ -181,7 +183,7 @@ func (v *validator) checkClaims(path string) error {
 		}
 	}
 	if first.line > 0 {
-		v.reject(first, "FailedIsTrue", "a record of this append was committed in an epoch that this node led")
+		v.reject(first, "FailedIsTrue", "the append was reported as failed, but one of its records was committed in an epoch that this node led")
 	}
 	return err
 }

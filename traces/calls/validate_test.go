@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/spec/users"
 )
 
-// leader commits record 7, refuses record 8, and is killed in mid-line. follower applies and loads the same.
+// The leader commits record 7, refuses record 8, and is killed in the middle of a line. The follower applies and
+// loads the same records.
 const (
 	leader = `{"v":1,"action":"Start"}
 {"v":1,"action":"Apply","end":1,"epoch":1}

@@ -3,27 +3,27 @@ package defects
 func activation(old, new string) Edit { return Edit{"impl/controller/activation.go", old, new} }
 func control(old, new string) Edit    { return Edit{"impl/controller/controller.go", old, new} }
 
-// bootstraps are defects of how a cluster begins (KIP-1170) and of how a node learns to
-// which cluster it belongs (KIP-1262). Simulated controllers over an abstract log find them.
+// bootstraps lists defects in cluster bootstrap (KIP-1170) and cluster id discovery (KIP-1262). They are detected
+// by simulating controllers over an abstract log.
 var bootstraps = []Defect{
 	// Activation.
 	{Name: "bootstrap-again", Bootstrap: true, Wrong: "every new leader writes the bootstrap", Edits: []Edit{
 		activation("\tif version > 0 {\n", "\tif version > 0 && open {\n"),
 	}},
-	{Name: "bootstrap-beside-part", Bootstrap: true, Wrong: "a leader writes the bootstrap without aborting the part that one before left", Edits: []Edit{
+	{Name: "bootstrap-beside-part", Bootstrap: true, Wrong: "a leader writes the bootstrap without aborting a previous leader's partial bootstrap", Edits: []Edit{
 		activation("\tif open {\n\t\trecords = append(records, metadata.AppendAbortTransaction(nil, failover))\n\t}\n", ""),
 	}},
-	{Name: "bootstrap-open", Bootstrap: true, Wrong: "the transaction of the bootstrap is not ended", Edits: []Edit{
+	{Name: "bootstrap-open", Bootstrap: true, Wrong: "the bootstrap transaction is never ended", Edits: []Edit{
 		activation("return append(records, metadata.AppendEndTransaction(nil)), nil", "return records, nil"),
 	}},
-	{Name: "bootstrap-no-transaction", Bootstrap: true, Wrong: "a bootstrap of several batches is no transaction", Edits: []Edit{
+	{Name: "bootstrap-no-transaction", Bootstrap: true, Wrong: "a bootstrap of several batches is not wrapped in a transaction", Edits: []Edit{
 		activation("\tif b.version < metadata.TransactionVersion {\n\t\tif open {", "\tif b.version < 1000 {\n\t\tif open {"),
 		activation("if n := len(chunksOf(b.records, maxBatchRecords)); n > 1 {", "if n := len(chunksOf(b.records, maxBatchRecords)); n > 1<<20 {"),
 	}},
-	{Name: "bootstrap-legacy-first", Bootstrap: true, Wrong: "bootstrap.checkpoint comes before the zero checkpoint", Edits: []Edit{
+	{Name: "bootstrap-legacy-first", Bootstrap: true, Wrong: "bootstrap.checkpoint takes precedence over the zero checkpoint", Edits: []Edit{
 		{"impl/controller/bootstrap.go", "\tif c.zero != nil {\n\t\treturn *c.zero, nil\n", "\tif c.zero != nil && c.cfg.Legacy.Name == \"\" {\n\t\treturn *c.zero, nil\n"},
 	}},
-	{Name: "bootstrap-loaded", Bootstrap: true, Wrong: "what the zero checkpoint holds counts as committed", Edits: []Edit{
+	{Name: "bootstrap-loaded", Bootstrap: true, Wrong: "the contents of the zero checkpoint are treated as committed", Edits: []Edit{
 		{"impl/controller/bootstrap.go", "\tc.zero = &b\n", "\tc.zero = &b\n\tfor _, r := range records {\n\t\tif err := c.state.replay(r, 0); err != nil {\n\t\t\treturn err\n\t\t}\n\t}\n"},
 	}},
 	{Name: "active-early", Bootstrap: true, Wrong: "a leader is active before its bootstrap is committed", Edits: []Edit{
@@ -33,17 +33,17 @@ var bootstraps = []Defect{
 	}},
 
 	// Adoption of the cluster id.
-	{Name: "id-of-open-transaction", Bootstrap: true, Wrong: "a cluster id counts before its transaction ends", Edits: []Edit{
+	{Name: "id-of-open-transaction", Bootstrap: true, Wrong: "a cluster id takes effect before its transaction ends", Edits: []Edit{
 		{"impl/controller/state.go", "\tcase s.transaction != nil:\n",
 			"\tcase s.transaction != nil:\n\t\tif d, err := metadata.Decode(b); err == nil && d.ClusterID != \"\" {\n\t\t\ts.cluster = d.ClusterID\n\t\t}\n"},
 	}},
-	{Name: "id-not-stored", Bootstrap: true, Wrong: "a node uses the cluster id that it learned and does not store it", Edits: []Edit{
+	{Name: "id-not-stored", Bootstrap: true, Wrong: "a node uses a discovered cluster id without storing it", Edits: []Edit{
 		control("\tif c.cfg.Learn != nil {\n", "\tif c.cfg.Learn != nil && committed == \"\" {\n"),
 	}},
-	{Name: "id-of-others", Bootstrap: true, Wrong: "a node of another cluster goes on with the log", Edits: []Edit{
+	{Name: "id-of-others", Bootstrap: true, Wrong: "a node from another cluster keeps applying the log", Edits: []Edit{
 		control("\tcase committed == \"\" || committed == own:\n", "\tcase committed == \"\" || own != \"\":\n"),
 	}},
-	{Name: "id-half-stored", Bootstrap: true, Wrong: "a node goes on when the directory of its log could not be given the cluster id", Edits: []Edit{
+	{Name: "id-half-stored", Bootstrap: true, Wrong: "a node continues after failing to store the cluster id in its metadata directory", Edits: []Edit{
 		{"impl/metaprops/adopt.go", "\t\t\treturn fmt.Errorf(\"metadata directory %s: %w\", d.Path, err)\n", "\t\t\t_ = fmt.Errorf\n"},
 	}},
 	{Name: "id-unflushed", Bootstrap: true, Wrong: "the file with the cluster id is written and not flushed", Edits: []Edit{

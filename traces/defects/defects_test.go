@@ -64,7 +64,7 @@ func g() {}
 	require.ErrorContains(t, s.add("less", changed("n+x", "n*x")), "twice")
 	require.ErrorContains(t, s.add("signature", changed("g()", "g(int)")), "more than the body")
 	require.ErrorContains(t, s.add("variable", changed("x = 1", "x = 2")), "more than the body")
-	require.ErrorContains(t, s.add("another", changed("func g() {}", "func g() {}\nfunc h() {}")), "more than functions")
+	require.ErrorContains(t, s.add("another", changed("func g() {}", "func g() {}\nfunc h() {}")), "changes code outside functions")
 	require.ErrorContains(t, s.add("comment", changed("func g", "// g is.\nfunc g")), "no function")
 
 	all := s.sources()
@@ -82,7 +82,7 @@ if defect1 {`)
 	require.NoError(t, err)
 }
 
-// TestSites: every flush of impl is in the table, and the table has no other.
+// TestSites checks that the table lists exactly the flush calls in impl.
 func TestSites(t *testing.T) {
 	root := root(t)
 	sites, err := Sites(root)
@@ -149,7 +149,7 @@ func TestTables(t *testing.T) {
 // harmless changes no behaviour, so no check detects it.
 var harmless = Defect{Name: "harmless", Edits: []Edit{in("quorum.go", "return ends[len(ends)/2]", "return ends[(len(ends)+0)/2]")}}
 
-// TestSample tries a few; all of them take minutes (quorate defects).
+// TestSample runs a few defects. Running all of them takes minutes (quorate defects).
 func TestSample(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles a good part of the module")

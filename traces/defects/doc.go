@@ -5,9 +5,9 @@
 // changed copies instead (go build -overlay). The copies contain all defects, each behind a switch, so one [Build]
 // is enough; the environment variable QUORATE_DEFECT selects the defect of a run. There are two tables:
 //
-//   - [Flushes]: every call in impl that makes something durable is left out in
-//     turn. They are found by parsing the source, so that none can be forgotten.
-//   - [Core]: rules that core, snapshots and controllers break, one at a time.
+//   - [Flushes]: each call in impl that makes data durable is removed in turn. The calls
+//     are found by parsing the source, so that none is missed.
+//   - [Core]: each defect breaks one rule of the core, of snapshots or of controllers.
 //
 // For each defect, the test of package judge runs simulator seeds in order and applies three independent checks to
 // each run: the cluster properties that the simulator checks while running, with the core's assertions; trace

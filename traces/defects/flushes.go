@@ -14,29 +14,29 @@ import (
 	"strings"
 )
 
-// Site is a call that makes something durable, or asks for it.
+// Site is a call that flushes data or requests a flush.
 type Site struct {
 	File string
 	Line int
-	// Call is its text.
+	// Call is the source text of the call.
 	Call string
-	// start and end are its place in the file.
+	// start and end are the byte offsets of the call in the file.
 	start, end int
-	// callee and args are its parts as text.
+	// callee and args are the source texts of the function and its arguments.
 	callee string
 	args   []string
 }
 
-// Key names a site without its line.
+// Key returns an identifier of the site that does not depend on its line number.
 func (s *Site) Key() string { return s.File + ": " + s.Call }
 
-// flushing are the names of functions of impl that make something durable.
+// flushing lists the names of the functions in impl that make data durable.
 var flushing = []string{"Sync", "Fdatasync", "SyncDir", "WriteFile", "Flush", "flush", "flushUnpadded", "Save", "save", "rewriteTail", "writeStart", "writeDerived"}
 
-// notCode are the packages of impl that only tests, simulations and generators use.
+// notCode lists the packages of impl that only tests, simulations and generators use.
 var notCode = []string{"impl/sim", "impl/configdef/generate"}
 
-// Sites finds the calls that make something durable in impl, by their names.
+// Sites returns the flush calls in impl, which it recognizes by function name.
 func Sites(root string) ([]Site, error) {
 	var list []Site
 	err := filepath.WalkDir(filepath.Join(root, "impl"), func(name string, d fs.DirEntry, err error) error {
@@ -61,7 +61,8 @@ func Sites(root string) ([]Site, error) {
 	return list, err
 }
 
-// isModule: a directory with a module of its own is a program around a node.
+// isModule reports whether dir holds a separate Go module. Such a module is an application of the node, not a part
+// of it.
 func isModule(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, "go.mod"))
 	return err == nil
@@ -116,7 +117,7 @@ func (s *Site) without(root string) (sources, error) {
 	}
 	text := all[s.File]
 	if s.end > len(text) || text[s.start:s.end] != s.Call {
-		return nil, fmt.Errorf("%s has changed meanwhile", s.File)
+		return nil, fmt.Errorf("%s changed after it was parsed", s.File)
 	}
 	nothing := "func(...any) error { return nil }(" + strings.Join(append([]string{s.callee}, s.args...), ", ") + ")"
 	all[s.File] = text[:s.start] + nothing + text[s.end:]
@@ -129,106 +130,107 @@ type Flush struct {
 	Site string
 	// What names the data that the flush makes durable.
 	What string
-	// Tests of the package to run: a regular expression; empty: none.
+	// Tests is a regular expression that selects the package's tests to run. If it is empty, no tests run.
 	Tests string
-	// NoSeeds: no simulated run gets here.
+	// NoSeeds is set if no simulated run reaches the site.
 	NoSeeds bool
 	// Machine names a test in package judge that detects the removal.
 	Machine string
-	// Reason, if it is none that could be missed: why.
+	// Reason, if not empty, explains why removing the flush need not be detected.
 	Reason string
 }
 
-// Flushes are all sites.
+// Flushes describes every flush site in impl.
 var Flushes = []Flush{
 	{Site: "impl/fs/os.go: d.Sync()", What: "a directory, in the kernel", NoSeeds: true, Machine: "TestKernel"},
 	{Site: "impl/fs/sync_linux.go: syscall.Fdatasync(int(fd))", What: "a file, in the kernel", NoSeeds: true, Machine: "TestKernel"},
-	{Site: "impl/fs/fs.go: fsys.SyncDir(path.Dir(at))", What: "the name of a directory that a process before made, before anything is made in it", Tests: "TestMkdirAll", NoSeeds: true},
-	{Site: "impl/fs/fs.go: fsys.SyncDir(path.Dir(made))", What: "the name of a directory, before anything is made in it", Tests: "TestMkdirAll", NoSeeds: true},
+	{Site: "impl/fs/fs.go: fsys.SyncDir(path.Dir(at))", What: "a directory entry created by a previous process, before the directory is used", Tests: "TestMkdirAll", NoSeeds: true},
+	{Site: "impl/fs/fs.go: fsys.SyncDir(path.Dir(made))", What: "a new directory entry, before the directory is used", Tests: "TestMkdirAll", NoSeeds: true},
 	{Site: "impl/fs/fs.go: fsys.SyncDir(path.Dir(name))", What: "the new name of a file that was replaced", Tests: "TestWriteFile"},
 	{Site: "impl/fs/fs.go: f.Sync()", What: "the content of a file that replaces another", Tests: "TestWriteFile"},
 
-	{Site: "impl/log/append.go: l.flushUnpadded()", What: "a segment, before the next one is begun", Tests: "TestCrashSweep|TestFailureSweep|TestEveryCrash"},
+	{Site: "impl/log/append.go: l.flushUnpadded()", What: "a segment, before the next segment is created", Tests: "TestCrashSweep|TestFailureSweep|TestEveryCrash"},
 	{Site: "impl/log/derived.go: p.file.Sync()", What: "the recovery point", Tests: "TestFlushCounts|TestDecay|TestCrashSweep|TestEveryCrash"},
 	{Site: "impl/log/derived.go: fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(l.epochs))", What: "the epochs, when a log is opened", Tests: "TestCrashSweep|TestFailureSweep|TestEveryCrash"},
 	{Site: "impl/log/derived.go: fs.WriteFile(l.fsys, l.point.name, renderPoint(l.end))", What: "the recovery point, when a log is opened", Tests: "TestCrashSweep|TestFailureSweep|TestEveryCrash"},
-	{Site: "impl/log/flush.go: l.flush()", What: "what was appended and truncated (the whole of the next four)", Tests: "TestFlushCounts|TestCrashSweep|TestEveryCrash"},
-	{Site: "impl/log/flush.go: seg.file.Sync()", What: "batches, and the cut of a truncation", Tests: "Sweep|TestEveryCrash"},
+	{Site: "impl/log/flush.go: l.flush()", What: "appends and truncations (covers the next four flushes)", Tests: "TestFlushCounts|TestCrashSweep|TestEveryCrash"},
+	{Site: "impl/log/flush.go: seg.file.Sync()", What: "appended batches and truncations", Tests: "Sweep|TestEveryCrash"},
 	{Site: "impl/log/flush.go: l.fsys.SyncDir(l.dir)", What: "the name of a new segment", Tests: "TestCrashSweep|TestDecay|TestEveryCrash"},
 	{Site: "impl/log/flush.go: fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(epochs))", What: "the epochs", Tests: "TestFlushCounts"},
-	{Site: "impl/log/flush.go: l.point.save(end, written)", What: "the recovery point, now and then", Tests: "TestFlushCounts"},
-	{Site: "impl/log/foreign.go: l.fsys.SyncDir(l.dir)", What: "that nothing tells of Kafka any more, before the log begins anew", Tests: "TestEveryCrash"},
+	{Site: "impl/log/flush.go: l.point.save(end, written)", What: "the recovery point, periodically", Tests: "TestFlushCounts"},
+	{Site: "impl/log/foreign.go: l.fsys.SyncDir(l.dir)", What: "the removal of Kafka's files, before the log is reset", Tests: "TestEveryCrash"},
 	{Site: "impl/log/log.go: l.flushUnpadded()", What: "the log, when it is closed", Tests: "TestClose"},
 	{Site: "impl/log/log.go: l.point.save(l.end, l.written)", What: "the recovery point, when the log is closed", Tests: "TestClose"},
-	{Site: "impl/log/open.go: l.fsys.SyncDir(path.Dir(l.dir))", What: "the name of the directory of the log", Tests: "TestFiles|TestOpenSweep|TestCrashSweep|TestEveryCrash"},
+	{Site: "impl/log/open.go: l.fsys.SyncDir(path.Dir(l.dir))", What: "the log's directory entry", Tests: "TestFiles|TestOpenSweep|TestCrashSweep|TestEveryCrash"},
 	{Site: "impl/log/open.go: fs.WriteFile(l.fsys, name, []byte(want))", What: "partition.metadata", Tests: "TestFiles"},
 	{Site: "impl/log/open.go: l.rewriteTail(seg)", What: "pages that a failed flush left clean and unwritten", Tests: "TestFailureSweep|TestEveryCrash"},
-	{Site: "impl/log/open.go: seg.file.Sync()", What: "what recovery keeps of the segments", Tests: "TestOpenSweep|TestCrashSweep|TestEveryCrash"},
+	{Site: "impl/log/open.go: seg.file.Sync()", What: "the segment data that recovery keeps", Tests: "TestOpenSweep|TestCrashSweep|TestEveryCrash"},
 	{Site: "impl/log/open.go: l.fsys.SyncDir(l.dir)", What: "the names of the segments that recovery keeps", Tests: "TestOpenSweep|TestEveryCrash"},
 	{Site: "impl/log/open.go: l.writeDerived()", What: "epochs and recovery point, when a log is opened", Tests: "TestCrashSweep|TestFailureSweep|TestEveryCrash"},
-	{Site: "impl/log/open.go: l.writeStart(l.start)", What: "where a log starts that only Kafka has used", Tests: "TestAdopt"},
-	{Site: "impl/log/pad.go: l.flush()", What: "a segment that is left, and that its padding is gone", Tests: "TestPadding", NoSeeds: true},
+	{Site: "impl/log/open.go: l.writeStart(l.start)", What: "the start offset of a log adopted from Kafka", Tests: "TestAdopt"},
+	{Site: "impl/log/pad.go: l.flush()", What: "a finished segment and the removal of its padding", Tests: "TestPadding", NoSeeds: true},
 	{Site: "impl/log/start.go: l.flush()", What: "the record before the start of the log", Tests: "TestStartSweep|TestEveryCrash"},
-	{Site: "impl/log/start.go: fs.WriteFile(l.fsys, path.Join(l.dir, startFile), s.render())", What: "where the log starts (the whole of the next ones)", Tests: "TestStartSweep|TestEveryCrash"},
-	{Site: "impl/log/start.go: l.writeStart(next)", What: "where the log starts, before segments below can be deleted", Tests: "TestStartSweep|TestEveryCrash"},
-	{Site: "impl/log/start.go: fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(saved))", What: "the epochs of a log that starts later", Tests: "TestStart$"},
-	{Site: "impl/log/start.go: l.writeStart(begin)", What: "that the old segments do not count, before they go", Tests: "TestStartSweep|TestEveryCrash"},
-	{Site: "impl/log/start.go: l.fsys.SyncDir(l.dir)", What: "that the old segments do not count, if the process before died in the reset", Tests: "TestEveryCrash"},
-	{Site: "impl/log/start.go: l.writeDerived()", What: "that the old segments are gone, with epochs and recovery point", Tests: "TestStartSweep|TestEveryCrash"},
-	{Site: "impl/log/start.go: l.writeStart(l.start)", What: "that the new log counts, before it is appended to", Tests: "TestStartSweep|TestEveryCrash"},
-	{Site: "impl/log/truncate.go: l.point.save(end, l.written)", What: "the recovery point, before it goes down", Tests: "TestModel"},
-	{Site: "impl/log/truncate.go: fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(kept))", What: "the epochs, before they go away", Tests: "TestCrashSweep|TestEveryCrash"},
-	{Site: "impl/log/truncate.go: l.fsys.SyncDir(l.dir)", What: "that a segment is gone, before the one below it", Tests: "TestCrashSweep|TestEveryCrash"},
+	{Site: "impl/log/start.go: fs.WriteFile(l.fsys, path.Join(l.dir, startFile), s.render())", What: "the log start offset (covers the following flushes)", Tests: "TestStartSweep|TestEveryCrash"},
+	{Site: "impl/log/start.go: l.writeStart(next)", What: "the log start offset, before earlier segments can be deleted", Tests: "TestStartSweep|TestEveryCrash"},
+	{Site: "impl/log/start.go: fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(saved))", What: "the epochs, after the log start advances", Tests: "TestStart$"},
+	{Site: "impl/log/start.go: l.writeStart(begin)", What: "the invalidation of old segments, before they are deleted", Tests: "TestStartSweep|TestEveryCrash"},
+	{Site: "impl/log/start.go: l.fsys.SyncDir(l.dir)", What: "the invalidation of old segments, if the previous process died during a reset", Tests: "TestEveryCrash"},
+	{Site: "impl/log/start.go: l.writeDerived()", What: "the deletion of old segments, with the epochs and recovery point", Tests: "TestStartSweep|TestEveryCrash"},
+	{Site: "impl/log/start.go: l.writeStart(l.start)", What: "the validity of the new log, before the first append", Tests: "TestStartSweep|TestEveryCrash"},
+	{Site: "impl/log/truncate.go: l.point.save(end, l.written)", What: "the recovery point, before it is lowered", Tests: "TestModel"},
+	{Site: "impl/log/truncate.go: fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(kept))", What: "the epochs, before they are truncated", Tests: "TestCrashSweep|TestEveryCrash"},
+	{Site: "impl/log/truncate.go: l.fsys.SyncDir(l.dir)", What: "the deletion of a segment, before the previous segment is deleted", Tests: "TestCrashSweep|TestEveryCrash"},
 
-	{Site: "impl/snapshot/part.go: p.file.Sync()", What: "the content of a snapshot, before it has its name", Tests: "TestSweep|TestEveryCrash"},
+	{Site: "impl/snapshot/part.go: p.file.Sync()", What: "the content of a snapshot, before it is renamed", Tests: "TestSweep|TestEveryCrash"},
 	{Site: "impl/snapshot/part.go: p.fsys.SyncDir(p.dir)", What: "the name of a snapshot", Tests: "TestSweep|TestEveryCrash"},
-	{Site: "impl/snapshot/dir.go: fsys.SyncDir(dir)", What: "the names of the snapshots that the process before may have renamed just before it died", Tests: "TestSweep|TestEveryCrash"},
+	{Site: "impl/snapshot/dir.go: fsys.SyncDir(dir)", What: "snapshot renames by a previous process that died before flushing", Tests: "TestSweep|TestEveryCrash"},
 
-	{Site: "impl/quorumstate/store.go: s.fsys.SyncDir(path.Dir(s.name))", What: "the name of a quorum-state file that is acted on", Tests: "TestSweep|TestStore|TestEveryCrash"},
+	{Site: "impl/quorumstate/store.go: s.fsys.SyncDir(path.Dir(s.name))", What: "the name of a quorum-state file, before it is used", Tests: "TestSweep|TestStore|TestEveryCrash"},
 	{Site: "impl/quorumstate/store.go: fs.WriteFile(s.fsys, s.name, b)", What: "epoch, leader and vote", Tests: "TestStore|TestSweep|TestEveryCrash"},
 
-	{Site: "impl/driver/driver.go: d.log.Flush()", What: "the log, as the core asked", Tests: "."},
-	{Site: "impl/driver/driver.go: h.Flush(op.Flush, op.End)", What: "that the core's wish to flush gets through", Tests: "."},
-	{Site: "impl/driver/driver.go: d.store.Save(toStored(e))", What: "that the core's election is stored", Tests: "."},
-	{Site: "impl/driver/committed.go: fs.WriteFile(d.snap.fsys, name, text)", What: "below which offset all is committed", Tests: "TestNoteCommitted", NoSeeds: true},
-	{Site: "impl/driver/committed.go: f.Sync()", What: "the same, when the file is overwritten in place", Tests: "TestNoteCommitted", NoSeeds: true},
+	{Site: "impl/driver/driver.go: d.log.Flush()", What: "the log, at the core's request", Tests: "."},
+	{Site: "impl/driver/driver.go: h.Flush(op.Flush, op.End)", What: "the log, by forwarding the core's flush request", Tests: "."},
+	{Site: "impl/driver/driver.go: d.store.Save(toStored(e))", What: "the core's election state", Tests: "."},
+	{Site: "impl/driver/committed.go: fs.WriteFile(d.snap.fsys, name, text)", What: "the committed offset", Tests: "TestNoteCommitted", NoSeeds: true},
+	{Site: "impl/driver/committed.go: f.Sync()", What: "the committed offset, when the file is overwritten in place", Tests: "TestNoteCommitted", NoSeeds: true},
 
 	{Site: "impl/node/dir.go: fsys.SyncDir(path.Dir(dir))", What: "the name of the directory of a node", NoSeeds: true, Machine: "TestNodePowerLoss"},
 	{Site: "impl/node/dir.go: (fs.OS{}).SyncDir(path.Dir(dir))", What: "the name of the directory of a node, in the kernel", NoSeeds: true, Machine: "TestNodeDirectory"},
-	{Site: "impl/node/dir.go: fs.WriteFile(fsys, name, []byte(strconv.FormatInt(next, 10)+\"\\n\"))", What: "the number of the incarnation", NoSeeds: true, Machine: "TestNodePowerLoss"},
-	{Site: "impl/node/internal/loop/storage.go: n.cfg.Driver.Flush()", What: "the log, by the goroutine that flushes", NoSeeds: true, Machine: "TestNodePowerLoss"},
+	{Site: "impl/node/dir.go: fs.WriteFile(fsys, name, []byte(strconv.FormatInt(next, 10)+\"\\n\"))", What: "the incarnation number", NoSeeds: true, Machine: "TestNodePowerLoss"},
+	{Site: "impl/node/internal/loop/storage.go: n.cfg.Driver.Flush()", What: "the log, in the flush goroutine", NoSeeds: true, Machine: "TestNodePowerLoss"},
 
 	{Site: "impl/metaprops/metaprops.go: fs.WriteFile(fsys, path.Join(dir, FileName), content)", What: "meta.properties", Tests: "TestSweep|TestEveryCrash", NoSeeds: true},
 
-	{Site: "impl/metaprops/adopt.go: fsys.SyncDir(d.Path)", What: "the name of a meta.properties that a process before may have renamed just before it died", Tests: "OfAdoption", NoSeeds: true},
-	{Site: "impl/format/run.go: fsys.SyncDir(dir)", What: "the same, of a directory that is formatted already", Tests: "TestEveryCrash|TestEveryFlush", NoSeeds: true},
-	{Site: "impl/kraftd/directories.go: fs.OS{}.SyncDir(dir)", What: "that the log of an observer without a cluster is gone, before it learns of one", Tests: "TestDropLog", NoSeeds: true},
+	{Site: "impl/metaprops/adopt.go: fsys.SyncDir(d.Path)", What: "a meta.properties rename by a previous process that died before flushing", Tests: "OfAdoption", NoSeeds: true},
+	{Site: "impl/format/run.go: fsys.SyncDir(dir)", What: "the name of meta.properties in an already formatted directory", Tests: "TestEveryCrash|TestEveryFlush", NoSeeds: true},
+	{Site: "impl/kraftd/directories.go: fs.OS{}.SyncDir(dir)", What: "the deletion of an unformatted observer's log, before it learns a cluster id", Tests: "TestDropLog", NoSeeds: true},
 
-	{Site: "impl/kraftd/clusterid.go: fs.OS{}.SyncDir(dir)", Reason: "who finds the file again deletes it again"},
-	{Site: "impl/setup/files.go: w.File.Sync()", Reason: "hands on a flush that is in this table where it is asked for"},
-	{Site: "impl/setup/files.go: f.FS.SyncDir(dir)", Reason: "hands on a flush that is in this table where it is asked for"},
-	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze flushes as well; this one, beside it, makes that quick"},
-	{Site: "impl/kraftd/tracehttp.go: os.WriteFile(r.on(), []byte(run+\"\\n\"), 0o644)", Reason: "which trace a next process goes on with; the trace is no state of the replica"},
-	{Site: "impl/replicated/dir.go: fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)", Reason: "if the mark is lost, the node stays an observer"},
-	{Site: "impl/replicated/members.go: fsys.SyncDir(n.cfg.Dir)", Reason: "if the mark returns, the node joins again, which is safe"},
+	{Site: "impl/kraftd/clusterid.go: fs.OS{}.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
+	{Site: "impl/setup/files.go: w.File.Sync()", Reason: "forwards a flush whose caller is listed in this table"},
+	{Site: "impl/setup/files.go: f.FS.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
+	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze also flushes; this background flush only makes Freeze faster"},
+	{Site: "impl/kraftd/tracehttp.go: os.WriteFile(r.on(), []byte(run+\"\\n\"), 0o644)", Reason: "selects the trace that the next process continues; traces are not replica state"},
+	{Site: "impl/replicated/dir.go: fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)", Reason: "if the marker file is lost, the node stays an observer"},
+	{Site: "impl/replicated/members.go: fsys.SyncDir(n.cfg.Dir)", Reason: "if the marker file reappears, the node joins again, which is safe"},
 	{Site: "impl/replicated/internal/session/snapshot.go: w.Flush()", Reason: "empties a buffer into a snapshot, which the node flushes"},
 	{Site: "impl/node/deprecated.go: l.Flush(id, end)", Reason: "forwards a deprecated method that the node itself does not call"},
 	{Site: "impl/recovery/backup.go: fsys.SyncDir(out)", What: "the name of a finished backup", Tests: "TestBackupIsDurable", NoSeeds: true},
-	{Site: "impl/recovery/backup.go: fs.WriteFile(fsys, path.Join(out, staged, backupFile), []byte(backupNote))", What: "the mark of a backup", Tests: "TestBackupIsDurable", NoSeeds: true},
-	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(staged, resultFile), fmt.Appendln(nil, end, c.election.Epoch))", What: "where a recovered log ended", Tests: "TestUndo", NoSeeds: true},
+	{Site: "impl/recovery/backup.go: fs.WriteFile(fsys, path.Join(out, staged, backupFile), []byte(backupNote))", What: "the marker file of a backup", Tests: "TestBackupIsDurable", NoSeeds: true},
+	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(staged, resultFile), fmt.Appendln(nil, end, c.election.Epoch))", What: "the end offset of a recovered log", Tests: "TestUndo", NoSeeds: true},
 	{Site: `impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(incarnation), []byte("0\n"))`, What: "the incarnation of a recovered node", Tests: "TestBackupAndRestore", NoSeeds: true},
-	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(metaprops.FileName), marked)", What: "the mark that keeps a node from starting", Tests: "TestChoice", NoSeeds: true},
-	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, name, []byte(meta))", What: "meta.properties without that mark", Tests: "TestChoice", NoSeeds: true},
+	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, d.join(metaprops.FileName), marked)", What: "the marker that prevents a node from starting", Tests: "TestChoice", NoSeeds: true},
+	{Site: "impl/recovery/swap.go: fs.WriteFile(d.fsys, name, []byte(meta))", What: "meta.properties without that marker", Tests: "TestChoice", NoSeeds: true},
 	{Site: "impl/recovery/swap.go: d.fsys.SyncDir(d.path)", What: "each step of an exchange of log directories", Tests: "TestEveryCrash", NoSeeds: true},
 	{Site: "impl/recovery/write.go: quorumstate.New(fsys, path.Join(dir, quorumstate.FileName), format).Save(c.election)", What: "the epoch of a recovered node", Tests: "TestChoice", NoSeeds: true},
 	{Site: "impl/recovery/write.go: f.Sync()", What: "a copied snapshot", Tests: "TestBackupIsDurable", NoSeeds: true},
 	{Site: "impl/recovery/advice.go: table.Flush()", Reason: "prints a table"},
-	{Site: "impl/driver/committed.go: fs.WriteFile(fsys, path.Join(dir, committedFile), fmt.Appendln(nil, below))", Reason: "the file is optional: without it a copy only knows less"},
-	{Site: "impl/node/internal/loop/hooks.go: l.trace.Flush()", Reason: "hands events from a buffer to the system; the trace is no state of the replica"},
-	{Site: "impl/driver/unrecorded.go: d.log.Flush()", Reason: "of a simulated machine, on a scratch disk"},
+	{Site: "impl/driver/committed.go: fs.WriteFile(fsys, path.Join(dir, committedFile), fmt.Appendln(nil, below))", Reason: "the file is optional: without it, a copy only has a lower committed offset"},
+	{Site: "impl/node/internal/loop/hooks.go: l.trace.Flush()", Reason: "passes buffered events to the operating system; traces are not replica state"},
+	{Site: "impl/driver/unrecorded.go: d.log.Flush()", Reason: "runs on a scratch disk of a simulated machine"},
 }
 
-// Match pairs the flush sites in the source with the table. The error lists the entries that only one of them has.
+// Match pairs the flush sites in the source with the entries of the table. The error lists the sites and entries
+// that have no match.
 func Match(sites []Site) (pairs []FlushResult, err error) {
 	var missing []string
 	used := map[string]bool{}
@@ -263,10 +265,10 @@ type FlushResult struct {
 	Error error
 }
 
-// name is that of the defect that leaves the site out.
+// name returns the name of the defect that removes the call.
 func (s *Site) name() string { return fmt.Sprintf("%s:%d", s.File, s.Line) }
 
-// RunFlushes leaves out flushes, one at a time.
+// RunFlushes removes the flushes one at a time, and runs the checks for each removal.
 func RunFlushes(ctx context.Context, root string, list []FlushResult, o Options, done func(*FlushResult)) {
 	err := o.use(ctx, root, list, nil, func(b *Build, o Options) error {
 		each(o.Workers, len(list), func(i int) {

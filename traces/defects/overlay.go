@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Edit replaces a text of a source file, which must be there once.
+// Edit replaces a piece of text in a source file. The text must occur exactly once.
 type Edit struct {
 	// File is a path in the module, with forward slashes.
 	File     string
@@ -18,7 +18,7 @@ type Edit struct {
 // Blind is the environment variable that disables the simulator's checks in a build of package judge.
 const Blind = "QUORATE_DEFECTS_BLIND"
 
-// blind lets a run go on after it broke a property.
+// blind lists the edits that let a run continue after a violated property.
 var blind = []Edit{
 	{"impl/sim/check.go", "import (\n\t\"fmt\"\n", "import (\n\t\"fmt\"\n\t\"os\"\n"},
 	{
@@ -28,10 +28,10 @@ var blind = []Edit{
 	},
 }
 
-// sources are the changed texts of files.
+// sources maps file names to their changed contents.
 type sources map[string]string
 
-// read takes a file as it is, unless it has been taken.
+// read loads a file unless it is already loaded.
 func (s sources) read(name, file string) error {
 	if _, ok := s[file]; ok {
 		return nil
@@ -43,8 +43,7 @@ func (s sources) read(name, file string) error {
 	return err
 }
 
-// apply makes the edits in files of the module at root. Edits of one file build upon
-// each other.
+// apply applies edits to the files of the module at root. Edits of the same file are applied in order.
 func (s sources) apply(root string, edits []Edit) error {
 	for _, e := range edits {
 		if err := s.read(filepath.Join(root, filepath.FromSlash(e.File)), e.File); err != nil {
@@ -52,10 +51,10 @@ func (s sources) apply(root string, edits []Edit) error {
 		}
 		text := s[e.File]
 		if n := strings.Count(text, e.Old); n != 1 {
-			return fmt.Errorf("%s: %d times, want once:\n%s", e.File, n, e.Old)
+			return fmt.Errorf("%s: the text occurs %d times, want once:\n%s", e.File, n, e.Old)
 		}
 		if e.New == e.Old {
-			return fmt.Errorf("%s: nothing is changed:\n%s", e.File, e.Old)
+			return fmt.Errorf("%s: the edit changes nothing:\n%s", e.File, e.Old)
 		}
 		s[e.File] = strings.Replace(text, e.Old, e.New, 1)
 	}

@@ -27,8 +27,8 @@ func (r *Report) cell(c Check) string {
 	return fmt.Sprintf("%d: %s", f.Seed, what)
 }
 
-// WriteFlushes prints a table, and how many were noticed. It returns how many were
-// not.
+// WriteFlushes prints a table of the results and the number of detected removals. It returns the number of
+// undetected removals.
 func WriteFlushes(w io.Writer, list []FlushResult) (missed int, err error) {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(tw, "flush left out\twhat it makes durable\ttests\tsimulation\ttrace")
@@ -54,7 +54,7 @@ func WriteFlushes(w io.Writer, list []FlushResult) (missed int, err error) {
 	return missed, err
 }
 
-// WriteCore does the same for defects of the core.
+// WriteCore is like WriteFlushes, for defects of the core.
 func WriteCore(w io.Writer, list []CoreResult) (missed int, err error) {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	walked := slices.ContainsFunc(list, func(r CoreResult) bool { return r.By(Walk) != nil })
@@ -106,7 +106,7 @@ func counts(n int, report func(int) *Report) string {
 			}
 		}
 		if c == Walk && found == 0 {
-			continue // seldom asked for
+			continue // this check is rarely enabled
 		}
 		parts = append(parts, fmt.Sprintf("%d by %s", found, c))
 	}

@@ -5,18 +5,19 @@ import (
 	"os"
 )
 
-// Check is a way to find a defect.
+// Check names a method of detecting a defect.
 type Check string
 
 // Checks.
 const (
 	// Simulation covers cluster properties, core assertions, and driver and disk errors in a simulated cluster.
 	Simulation Check = "simulation"
-	// Trace: the events of a run are no behaviour of the specification.
+	// Trace is the validation of a run's events against the specification.
 	Trace Check = "trace"
 	// History is the linearizability check of the client history.
 	History Check = "history"
-	// Walk: a replica goes along the state graphs of small models (traces/modelbased).
+	// Walk is the model-based test, which drives a replica along the state graphs of small models
+	// (traces/modelbased).
 	Walk Check = "walk"
 	// Tests covers the package's unit tests and the tests with real files.
 	Tests Check = "tests"
@@ -32,12 +33,12 @@ type Finding struct {
 
 // Report holds the results of a number of runs.
 type Report struct {
-	// Seeds is how many were run.
+	// Seeds is the number of seeds that were run.
 	Seeds uint64    `json:"seeds"`
 	Found []Finding `json:"found,omitempty"`
 }
 
-// By is the finding of a check, nil if there is none.
+// By returns the finding of a check, or nil.
 func (r *Report) By(c Check) *Finding {
 	for i := range r.Found {
 		if r.Found[i].By == c {
@@ -47,14 +48,14 @@ func (r *Report) By(c Check) *Finding {
 	return nil
 }
 
-// Note takes a finding, if it is the first of the check.
+// Note records a finding, unless the check already has one.
 func (r *Report) Note(by Check, seed uint64, what string) {
 	if r.By(by) == nil {
 		r.Found = append(r.Found, Finding{By: by, Seed: seed, What: what})
 	}
 }
 
-// Write writes the report to a file, as JSON; an empty name is none.
+// Write writes the report to a file as JSON. It does nothing if name is empty.
 func (r *Report) Write(name string) error {
 	if name == "" {
 		return nil

@@ -17,18 +17,18 @@ import (
 	"time"
 )
 
-// Options of a run.
+// Options configures a run of the defects.
 type Options struct {
-	// Seeds is the last seed that is tried for a defect (200), More how many are tried
-	// after the first finding, for the checks that have found nothing (10).
+	// Seeds is the last seed that is tried for a defect (default 200). More is the number of seeds that are tried
+	// after the first finding, for the checks that have found nothing (default 10).
 	Seeds, More int
-	// FlushSeeds is the last seed that is tried for a flush (40).
+	// FlushSeeds is the last seed that is tried for a flush (default 40).
 	FlushSeeds int
-	// Workers is how many defects are tried at once (1).
+	// Workers is the number of defects that are tried concurrently (default 1).
 	Workers int
-	// Walk: walk along the state graphs of models with each defect of the replica, too.
+	// Walk also runs the model-based test for each defect of the replica.
 	Walk bool
-	// Timeout bounds each run (3 minutes).
+	// Timeout bounds each run (default 3 minutes).
 	Timeout time.Duration
 	// Build holds the test binaries. If nil, they are built for the call.
 	Build *Build
@@ -62,10 +62,10 @@ const module = "github.com/quorate/quorate"
 // judge is the package whose tests run simulator seeds.
 const judge = "traces/defects/judge"
 
-// Root finds the module, which the working directory must be in.
+// Root returns the root directory of the module that contains the working directory.
 func Root() (string, error) {
 	if _, err := exec.LookPath("go"); err != nil {
-		return "", errors.New("defects are compiled in: the go command is needed, and was not found")
+		return "", errors.New("cannot build the defects: the go command was not found")
 	}
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", module).Output()
 	if err != nil {
@@ -74,8 +74,8 @@ func Root() (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// Build is the module with defects in it, each behind a switch that a process reads when it
-// starts: one program for all of them.
+// Build is a build of the module that contains all defects. Each defect is behind a switch that a process reads at
+// startup.
 type Build struct {
 	root, dir string
 	packages  []string
@@ -143,7 +143,7 @@ func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []De
 // Close removes the binaries.
 func (b *Build) Close() error { return os.RemoveAll(b.dir) }
 
-// mutant is a build with one of its defects, or with none.
+// mutant is a build with at most one defect enabled.
 type mutant struct {
 	*Build
 	defect  string
@@ -151,7 +151,7 @@ type mutant struct {
 	timeout time.Duration
 }
 
-// with has one of the defects for as long as do runs.
+// with calls do with one defect enabled.
 func (b *Build) with(defect string, o Options, do func(*mutant) error) error {
 	out, err := os.MkdirTemp(b.dir, "run-")
 	if err != nil {
@@ -161,14 +161,14 @@ func (b *Build) with(defect string, o Options, do func(*mutant) error) error {
 	return do(&mutant{Build: b, defect: defect, out: out, timeout: o.Timeout})
 }
 
-// run runs the test of a package in its directory. An error is returned if it
-// could not be run, not if it failed.
+// run runs a package's test binary in the package's directory. It returns an error only if the test could not be
+// run, not if the test failed.
 func (m *mutant) run(ctx context.Context, pkg string, args ...string) (out string, passed, ended bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, m.timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(m.dir, path.Base(pkg)+".test"), args...)
 	cmd.Dir = filepath.Join(m.root, filepath.FromSlash(pkg))
-	cmd.Env = append([]string{"GOGC=400"}, os.Environ()...) // a third less time; the environment can override it
+	cmd.Env = append([]string{"GOGC=400"}, os.Environ()...) // saves a third of the time; the environment can override it
 	cmd.Env = append(cmd.Env, Switch+"="+m.defect)
 	cmd.WaitDelay = time.Second
 	text, err := cmd.CombinedOutput()
@@ -205,29 +205,29 @@ func (m *mutant) seeds(ctx context.Context, test string, seeds, more int) (*Repo
 		}
 	}
 	if ended && !passed {
-		return nil, fmt.Errorf("the judge failed:\n%s", out)
+		return nil, fmt.Errorf("the checks in package judge failed to run:\n%s", out)
 	}
 	if !ended {
 		r.Seeds++
-		r.Note(Simulation, r.Seeds, fmt.Sprintf("no end within %v", m.timeout))
+		r.Note(Simulation, r.Seeds, fmt.Sprintf("timed out after %v", m.timeout))
 	}
 	return &r, nil
 }
 
 var failure = regexp.MustCompile(`--- FAIL: (\w+)`)
 
-// test runs tests until one fails, and notes which.
+// test runs tests until one fails, and records the failed test in r.
 func (m *mutant) test(ctx context.Context, r *Report, pkg, pattern string) error {
 	out, passed, ended, err := m.run(ctx, pkg, "-test.failfast", "-test.short", "-test.run", pattern)
 	switch f := failure.FindStringSubmatch(out); {
 	case err != nil || passed:
 		return err
 	case !ended:
-		r.Note(Tests, 0, fmt.Sprintf("no end within %v", m.timeout))
+		r.Note(Tests, 0, fmt.Sprintf("timed out after %v", m.timeout))
 	case f != nil:
 		r.Note(Tests, 0, f[1])
 	default:
-		return fmt.Errorf("%s: a test failed, and none says so:\n%s", pkg, out)
+		return fmt.Errorf("%s: the test binary failed without naming a failed test:\n%s", pkg, out)
 	}
 	return nil
 }
@@ -247,7 +247,7 @@ func (m *mutant) walk(ctx context.Context, r *Report) error {
 	if f := difference.FindStringSubmatch(out); f != nil {
 		what = f[1] + ": " + f[2]
 	} else if !ended {
-		what = fmt.Sprintf("no end within %v", m.timeout)
+		what = fmt.Sprintf("timed out after %v", m.timeout)
 	}
 	r.Note(Walk, 0, what)
 	return nil
@@ -257,7 +257,7 @@ func (m *mutant) walk(ctx context.Context, r *Report) error {
 type CoreResult struct {
 	*Defect
 	Report
-	// Error is why it could not be tried.
+	// Error is the reason why the defect could not be tested.
 	Error error
 }
 
@@ -273,7 +273,7 @@ func (r *Report) First() *Finding {
 	return cmp.Or(first, r.By(Tests), r.By(Walk))
 }
 
-// RunCore tries defects of the core. done is called as each is, if it is not nil.
+// RunCore tests defects of the core. If done is not nil, it is called after each defect.
 func RunCore(ctx context.Context, root string, list []Defect, o Options, done func(*CoreResult)) []CoreResult {
 	results := make([]CoreResult, len(list))
 	err := o.use(ctx, root, nil, list, func(b *Build, o Options) error {
@@ -315,7 +315,7 @@ func (r *CoreResult) run(ctx context.Context, m *mutant, o Options) error {
 	return m.walk(ctx, &r.Report)
 }
 
-// each calls do for 0 to n-1, by some workers, and done after each, one at a time.
+// each calls do for 0 to n-1 on several workers, and calls done after each call. The calls of done are serialized.
 func each(workers, n int, do, done func(int)) {
 	next := make(chan int)
 	var wg sync.WaitGroup

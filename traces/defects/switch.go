@@ -11,31 +11,31 @@ import (
 	"strings"
 )
 
-// Switch is the environment variable that names the defect which a process has.
+// Switch is the environment variable that selects the defect of a process.
 const Switch = "QUORATE_DEFECT"
 
-// switches are sources with defects in them, each behind a switch: a function that some
-// defects change has its body once more for each, and begins by asking for them.
+// switches holds sources that contain all defects, each behind a switch. A changed function gets one copy of its
+// body for each defect, and begins by testing the switches:
 //
 //	func majorityOffset(ends []int64) int64 {
 //		if defect2 { return func() int64 { … changed … }() }
-//		… as it is …
+//		… original body …
 type switches struct {
 	root    string
 	clean   sources
 	names   []string
-	bodies  map[string]map[int]string // by file, and offset of the body that they begin
-	defined map[string]string         // declarations of switches, by package folder
+	bodies  map[string]map[int]string // keyed by file and by the offset of the function body
+	defined map[string]string         // declarations of switches, by package directory
 }
 
 func newSwitches(root string) *switches {
 	return &switches{root: root, clean: sources{}, bodies: map[string]map[int]string{}, defined: map[string]string{}}
 }
 
-// add adds a defect, as the files that it changes.
+// add adds a defect, given as the changed files.
 func (s *switches) add(name string, changed sources) error {
 	if slices.Contains(s.names, name) {
-		return fmt.Errorf("defect %s: it is there twice", name)
+		return fmt.Errorf("defect %s is defined twice", name)
 	}
 	number := len(s.names)
 	s.names = append(s.names, name)
@@ -63,7 +63,7 @@ func (s *switches) compare(name string, number int, file, changed string) error 
 	}
 	place := func(p token.Pos) int { return fset.Position(p).Offset }
 	if len(is.Decls) != len(was.Decls) {
-		return fmt.Errorf("%s: it changes more than functions", file)
+		return fmt.Errorf("%s: the defect changes code outside functions", file)
 	}
 	if s.bodies[file] == nil {
 		s.bodies[file] = map[int]string{}
@@ -76,7 +76,7 @@ func (s *switches) compare(name string, number int, file, changed string) error 
 		from, ok := d.(*ast.FuncDecl)
 		to, also := is.Decls[i].(*ast.FuncDecl)
 		if !ok || !also || clean[place(from.Pos()):place(from.Body.Pos())] != changed[place(to.Pos()):place(to.Body.Pos())] {
-			return fmt.Errorf("%s: it changes more than the body of a function", file)
+			return fmt.Errorf("%s: the defect changes more than the body of a function", file)
 		}
 		differ = true
 		body := changed[place(to.Body.Pos()):place(to.Body.End())]
@@ -88,7 +88,7 @@ func (s *switches) compare(name string, number int, file, changed string) error 
 		s.bodies[file][place(from.Body.Pos())] += fmt.Sprintf("\n//line %s:%d\nif defect%d { %s }", strings.ReplaceAll(name, ":", "-"), fset.Position(to.Body.Pos()).Line, number, call)
 	}
 	if !differ {
-		return fmt.Errorf("%s: no function is changed", file)
+		return fmt.Errorf("%s: the defect changes no function", file)
 	}
 	folder := path.Dir(file)
 	if s.defined[folder] == "" {
@@ -100,7 +100,7 @@ func (s *switches) compare(name string, number int, file, changed string) error 
 	return nil
 }
 
-// sources are the files with all defects.
+// sources returns the files with all defects compiled in.
 func (s *switches) sources() sources {
 	all := sources{}
 	for file, bodies := range s.bodies {

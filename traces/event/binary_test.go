@@ -29,7 +29,7 @@ func TestBinaryRoundTrip(t *testing.T) {
 	}
 }
 
-// A field that is added to event.go and not to the binary form shows here.
+// TestEveryFieldIsInTheBinaryForm fails if a field is added to event.go but not to the binary form.
 func TestEveryFieldIsInTheBinaryForm(t *testing.T) {
 	full := fullEvent()
 	node := full.Node
@@ -77,7 +77,7 @@ func TestDecodeBinaryRefuses(t *testing.T) {
 	for n := range b {
 		require.Error(t, DecodeBinary(b[:n], e.Node, &got), "%d bytes of %d", n, len(b))
 	}
-	require.ErrorContains(t, DecodeBinary(append(b[:len(b):len(b)], 0), e.Node, &got), "1 bytes follow its end")
+	require.ErrorContains(t, DecodeBinary(append(b[:len(b):len(b)], 0), e.Node, &got), "1 unexpected bytes after the event")
 	for name, c := range map[string]struct {
 		change func(*Event)
 		field  string
@@ -143,8 +143,7 @@ func BenchmarkEncodeBinary(b *testing.B) {
 	}
 }
 
-// events writes a file in the binary form that is not closed, as one whose process was
-// killed.
+// killedBinary writes a binary trace file and does not close it, as if the process had been killed.
 func killedBinary(t *testing.T, path string, node Node, events ...Event) {
 	w, err := OpenAppend(path, node)
 	require.NoError(t, err)
@@ -152,7 +151,7 @@ func killedBinary(t *testing.T, path string, node Node, events ...Event) {
 		events[i].Node = node
 		require.NoError(t, w.Write(&events[i]))
 	}
-	// The mapping is left to the end of the test's process.
+	// The mapping stays open until the test process exits.
 }
 
 // An event survives the process once Write returns, and the next incarnation appends after it.
@@ -188,7 +187,7 @@ func TestBinarySurvives(t *testing.T) {
 	require.Equal(t, [][2]int64{{1, 1}, {1, 2}, {1, 3}, {2, 1}}, got)
 
 	_, err = OpenAppend(path, Node{2, "kQ"})
-	require.ErrorContains(t, err, `the file of node 1 (directory "kQ"), not of node 2`)
+	require.ErrorContains(t, err, `the file belongs to node 1 (directory "kQ"), not to node 2`)
 	_, err = Create(path, node)
 	require.ErrorIs(t, err, os.ErrExist)
 }
@@ -199,9 +198,8 @@ func read(t *testing.T, path string) string {
 	return string(b)
 }
 
-// A file whose process was killed before it had a head is one without events, and is
-// begun again.
-func TestBinaryHardlyBegun(t *testing.T) {
+// A file whose process was killed before writing the header has no events, and can be reused.
+func TestBinaryWithoutHeader(t *testing.T) {
 	for _, size := range []int64{0, mapped.Head} {
 		path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
 		require.NoError(t, os.WriteFile(path, make([]byte, size), 0o644))
@@ -218,7 +216,7 @@ func TestBinaryHardlyBegun(t *testing.T) {
 	}
 }
 
-// A closed file is as long as its events, and recording that has ended does not go on.
+// A closed file is truncated to the end of its events, and a recording that has ended cannot be continued.
 func TestBinaryClosed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
 	w, err := Create(path, Node{ID: 1})
@@ -238,8 +236,8 @@ func TestBinaryClosed(t *testing.T) {
 	require.ErrorIs(t, err, errDetached)
 }
 
-// For any damaged or missing byte, the reader reports the position, or returns the original events except for
-// values that nothing can check.
+// For any damaged or missing byte, the reader either reports the position or returns the original events, apart
+// from values that cannot be verified.
 func TestBinaryReaderRefuses(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
 	killedBinary(t, path, Node{1, "kQ"}, at(1, 1, 1), at(1, 2, 1), at(1, 3, 2))
@@ -266,7 +264,7 @@ func TestBinaryReaderRefuses(t *testing.T) {
 	version := append([]byte(nil), b...)
 	version[16]++
 	_, _, err := readAll(t, string(version), "x")
-	require.ErrorContains(t, err, "the version of the schema is 2, this program reads version 1 only")
+	require.ErrorContains(t, err, "unsupported schema version 2: this program reads only version 1")
 	length := append([]byte(nil), b...)
 	binary.LittleEndian.PutUint32(length[mapped.Head:], 1<<30)
 	_, _, err = readAll(t, string(length), "x")

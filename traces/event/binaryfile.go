@@ -14,15 +14,15 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// BinaryExt is the extension of a file in the binary form. [Create] and [OpenAppend] choose the form by it, and
-// [Open] by the content. The layout is:
+// BinaryExt is the extension of a file in the binary form. [Create] and [OpenAppend] choose the form by the
+// extension, and [Open] chooses it by the content. The layout is:
 //
 //	[0, 8)     binaryMagic
-//	[8, 16)    where the last event ends, published after each
+//	[8, 16)    end offset of the last event, updated after each event
 //	[16, 20)   Version
 //	[20, 24)   id of the node
-//	[24, 26)   length of its directory id, which follows
-//	[4096, …)  events: their length in 4 bytes, the binary form, the length again
+//	[24, 26)   length of the directory id, which follows
+//	[4096, …)  events, each as a 4-byte length, the binary form, and the length again
 //
 // Numbers are little-endian. Bytes after the last event are ignored, because the file is mapped beyond it and
 // truncated only when closed.
@@ -67,8 +67,8 @@ func begunBinary(head []byte) bool {
 	return string(head) == binaryMagic || bytes.Equal(head, make([]byte, len(binaryMagic)))
 }
 
-// damagedMagic reports whether a file without the binary magic number was meant to have it, judging by its name or
-// by a partial match. A JSON trace begins with a brace.
+// damagedMagic reports whether a file looks like a binary trace with a damaged magic number, based on its name or
+// on a partial match. A JSON trace begins with a brace.
 func damagedMagic(head []byte, name string) bool {
 	same := 0
 	for i := range binaryMagic {
@@ -82,7 +82,7 @@ func damagedMagic(head []byte, name string) bool {
 
 func createBinary(path string, flag int, node Node) (*binaryFile, error) {
 	if len(node.Dir) > maxDir {
-		return nil, fmt.Errorf("a directory id of %d bytes", len(node.Dir))
+		return nil, fmt.Errorf("directory id is too long: %d bytes", len(node.Dir))
 	}
 	m, err := mapped.Open(path, flag|os.O_CREATE, 0o644)
 	if err != nil {
@@ -122,7 +122,7 @@ func openBinary(path string, node Node, last *Event) (f *binaryFile, found bool,
 }
 
 func otherNode(of, node Node) error {
-	return fmt.Errorf("the file of node %d (directory %q), not of node %d (directory %q)", of.ID, of.Dir, node.ID, node.Dir)
+	return fmt.Errorf("the file belongs to node %d (directory %q), not to node %d (directory %q)", of.ID, of.Dir, node.ID, node.Dir)
 }
 
 // lastBinary reads a file's header, and its last event if there is one. begun is false if there is no header yet.
@@ -139,16 +139,16 @@ func lastBinary(path string, last *Event) (end int64, node Node, begun bool, err
 	}
 	h := make([]byte, mapped.Head)
 	if _, err := io.ReadFull(f, h); err != nil {
-		return 0, node, false, fmt.Errorf("not a trace that can be continued: %w", err)
+		return 0, node, false, fmt.Errorf("cannot append to the trace: %w", err)
 	}
-	if end, node, err = parseHead(h); err != nil || end == 0 {
+	if end, node, err = parseHeader(h); err != nil || end == 0 {
 		return 0, node, false, err
 	}
 	if end == mapped.Head {
 		return end, node, true, nil
 	}
 	damaged := func(what string) (int64, Node, bool, error) {
-		return 0, node, false, fmt.Errorf("not a trace that can be continued: byte %d, where the last event ends: %s", end, what)
+		return 0, node, false, fmt.Errorf("cannot append to the trace: invalid last event ending at byte %d: %s", end, what)
 	}
 	var length [4]byte
 	if _, err := f.ReadAt(length[:], end-4); err != nil {
@@ -163,7 +163,7 @@ func lastBinary(path string, last *Event) (end int64, node Node, begun bool, err
 		return damaged(err.Error())
 	}
 	if front := int64(binary.LittleEndian.Uint32(b)); front != n {
-		return damaged(fmt.Sprintf("an event of %d bytes, which at its beginning is one of %d", n, front))
+		return damaged(fmt.Sprintf("event length is %d in its trailer but %d in its prefix", n, front))
 	}
 	if err := DecodeBinary(b[4:], node, last); err != nil {
 		return damaged(err.Error())
@@ -171,13 +171,13 @@ func lastBinary(path string, last *Event) (end int64, node Node, begun bool, err
 	return end, node, true, nil
 }
 
-// parseHead parses a file's header. end is 0 for a newly created file.
-func parseHead(h []byte) (end int64, node Node, err error) {
+// parseHeader parses a file's header. end is 0 for a newly created file.
+func parseHeader(h []byte) (end int64, node Node, err error) {
 	if string(h[:len(binaryMagic)]) != binaryMagic {
 		return 0, node, nil
 	}
 	if v := binary.LittleEndian.Uint32(h[16:]); v != Version {
-		return 0, node, fmt.Errorf("the version of the schema is %d, this program reads version %d only", v, Version)
+		return 0, node, fmt.Errorf("unsupported schema version %d: this program reads only version %d", v, Version)
 	}
 	at := binary.LittleEndian.Uint64(h[endPos:])
 	id, n := binary.LittleEndian.Uint32(h[20:]), int(binary.LittleEndian.Uint16(h[24:]))
@@ -187,12 +187,12 @@ func parseHead(h []byte) (end int64, node Node, err error) {
 	case id > math.MaxInt32:
 		return 0, node, fmt.Errorf("invalid header: node %d", int32(id))
 	case n > maxDir:
-		return 0, node, fmt.Errorf("the head has a directory id of %d bytes", n)
+		return 0, node, fmt.Errorf("invalid header: directory id of %d bytes", n)
 	}
 	return int64(at), Node{ID: int32(id), Dir: string(h[26 : 26+n])}, nil
 }
 
-// append adds an event, which survives the process once it returns.
+// append adds an event. Once append returns, the event survives a crash of the process.
 func (f *binaryFile) append(e *Event) error {
 	b := AppendBinary(append(f.buf[:0], 0, 0, 0, 0), e)
 	n := uint32(len(b) - 4)
@@ -232,9 +232,9 @@ func (r *binaryReader) fault(format string, args ...any) error {
 func (r *binaryReader) head() error {
 	h := make([]byte, mapped.Head)
 	if _, err := io.ReadFull(r.in, h); err != nil {
-		return r.fault("the file ends within its head: %w", err)
+		return r.fault("the file is truncated within its header: %w", err)
 	}
-	end, node, err := parseHead(h)
+	end, node, err := parseHeader(h)
 	if err != nil {
 		return r.fault("%w", err)
 	}
@@ -268,7 +268,7 @@ func (r *binaryReader) read(e *Event) error {
 		return err
 	}
 	if again := int64(binary.LittleEndian.Uint32(b[size:])); again != size {
-		return r.fault("an event of %d bytes, which at its end is one of %d", size, again)
+		return r.fault("event length is %d in its prefix but %d in its trailer", size, again)
 	}
 	r.dec.b, r.dec.at, r.dec.err = b[:size], 0, nil
 	if err := r.dec.decode(r.node, e); err != nil {
@@ -280,7 +280,7 @@ func (r *binaryReader) read(e *Event) error {
 // frame reads n bytes, which are valid until the next call.
 func (r *binaryReader) frame(n int64) ([]byte, error) {
 	if r.at+n > r.end {
-		return nil, r.fault("the event would end after byte %d, where the head says that the last one ends", r.end)
+		return nil, r.fault("the event extends past byte %d, the end of the events according to the header", r.end)
 	}
 	if int64(cap(r.buf)) < n {
 		r.buf = make([]byte, max(n, 512))
@@ -288,7 +288,7 @@ func (r *binaryReader) frame(n int64) ([]byte, error) {
 	b := r.buf[:n]
 	if _, err := io.ReadFull(r.in, b); err != nil {
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			err = fmt.Errorf("the file is truncated: its header has events until byte %d", r.end)
+			err = fmt.Errorf("the file is truncated: according to its header, events end at byte %d", r.end)
 		}
 		return nil, r.fault("%w", err)
 	}

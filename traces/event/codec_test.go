@@ -27,8 +27,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// Every field of every type must reach the line: a field that is added to
-// event.go and not to the codec shows here.
+// TestEveryFieldIsCoded fails if a field is added to event.go but not to the JSON codec.
 func TestEveryFieldIsCoded(t *testing.T) {
 	full := fullEvent()
 	var walk func(at string, v reflect.Value)
@@ -48,7 +47,7 @@ func TestEveryFieldIsCoded(t *testing.T) {
 			if strings.HasSuffix(at, ".Has") || strings.HasSuffix(at, ".NoDigest") { // TestNoDigest
 				return
 			}
-			if strings.HasSuffix(at, "[0].Kind") || strings.HasSuffix(at, "[0].Count") { // of a run of one KRaftVoters record: see TestDecodeRefuses
+			if strings.HasSuffix(at, "[0].Kind") || strings.HasSuffix(at, "[0].Count") { // these fields need a run with one KRaftVoters record; see TestDecodeRefuses
 				return
 			}
 			require.False(t, v.IsZero(), "%s is not set in this test", at)
@@ -104,21 +103,21 @@ func TestDecodeRefuses(t *testing.T) {
 	request := `"conn":{"from":1,"to":2,"inc":1,"n":1},"corr":1,"dir":"request","kind":"Vote","epoch":1`
 	response := strings.Replace(request, "request", "response", 1)
 	for _, c := range []struct{ line, want string }{
-		{``, "the line ends too soon (byte 0 of the line)"},
+		{``, "unexpected end of line (byte 0 of the line)"},
 		{`hello`, `want an object, found 'h' (byte 0 of the line)`},
 		{`[]`, `want an object, found an array (byte 0 of the line)`},
-		{`{"v":2}`, `v: the version of the schema is 2, this program reads version 1 only (byte 6 of the line)`},
-		{`{"v":1,"v":1}`, `v: a duplicate field (byte 11 of the line)`},
+		{`{"v":2}`, `v: unsupported schema version 2: this program reads only version 1 (byte 6 of the line)`},
+		{`{"v":1,"v":1}`, `v: duplicate field (byte 11 of the line)`},
 		{`{"v":1}`, `the field "node" is missing (byte 6 of the line)`},
 		{head + `,}`, `want a field name, found '}' (byte 48 of the line)`},
-		{head + `}}`, `something follows the object (byte 48 of the line)`},
-		{head + `} {}`, `something follows the object (byte 49 of the line)`},
-		{head + `,"foo":1}`, `foo: a field that the schema does not have (byte 54 of the line)`},
-		{head + `,"V":1}`, `V: a field that the schema does not have (byte 52 of the line)`},
+		{head + `}}`, `unexpected data after the object (byte 48 of the line)`},
+		{head + `} {}`, `unexpected data after the object (byte 49 of the line)`},
+		{head + `,"foo":1}`, `foo: unknown field (byte 54 of the line)`},
+		{head + `,"V":1}`, `V: unknown field (byte 52 of the line)`},
 		{head + `,"state":{"hw":-2}}`, `state.hw: -2 is out of range (-1 to 9223372036854775807) (byte 62 of the line)`},
 		{head + `,"state":{"hw":1.0}}`, `state.hw: want an integer, without fraction or exponent (byte 62 of the line)`},
 		{head + `,"state":{"hw":1e3}}`, `state.hw: want an integer, without fraction or exponent (byte 62 of the line)`},
-		{head + `,"state":{"hw":01}}`, `state.hw: a number with a leading zero (byte 62 of the line)`},
+		{head + `,"state":{"hw":01}}`, `state.hw: the number has a leading zero (byte 62 of the line)`},
 		{head + `,"state":{"hw":"1"}}`, `state.hw: want an integer, found a string (byte 62 of the line)`},
 		{head + `,"state":{"hw":null}}`, `state.hw: want an integer, found null (byte 62 of the line)`},
 		{head + `,"state":{"hw":99999999999999999999}}`, `state.hw: the number is out of range (-1 to 9223372036854775807) (byte 62 of the line)`},
@@ -127,27 +126,27 @@ func TestDecodeRefuses(t *testing.T) {
 		{head + `,"state":{"digest":"00C0FFEE00C0FFEE"}}`, `state.digest: want 16 hexadecimal digits in lower case (byte 67 of the line)`},
 		{head + `,"args":{"park":1}}`, `args.park: want a boolean, found a number (byte 63 of the line)`},
 		{head + `,"args":{"park":tree}}`, `args.park: want true or false (byte 63 of the line)`},
-		{head + `,"action":"a` + "\x01" + `"}`, `action: a control character in a string (byte 59 of the line)`},
-		{head + `,"action":"a` + "\xff" + `"}`, `action: a string that is not UTF-8 (byte 58 of the line)`},
+		{head + `,"action":"a` + "\x01" + `"}`, `action: the string contains a control character (byte 59 of the line)`},
+		{head + `,"action":"a` + "\xff" + `"}`, `action: the string is not valid UTF-8 (byte 58 of the line)`},
 		{head + `,"action":"\ud800"}`, `action: a \u that is no character (byte 58 of the line)`},
-		{head + `,"action":"\x"}`, `action: an unknown escape (byte 58 of the line)`},
+		{head + `,"action":"\x"}`, `action: unknown escape sequence (byte 58 of the line)`},
 		{head + `,"recv":{}}`, `recv: the field "conn" is missing (byte 56 of the line)`},
 		{head + `,"recv":{"conn":{"from":-2}}}`, `recv.conn.from: -2 is out of range (-1 to 2147483647) (byte 71 of the line)`},
 		{head + `,"recv":{"dir":"up"}}`, `recv.dir: want "request" or "response", found "up" (byte 66 of the line)`},
 		{head + `,"send":[{` + request + `},{` + response + `}]}`, `send[1]: the field "leader" is missing (byte 235 of the line)`},
 		{head + `,"send":[{` + request + `,"error":40000}]}`, `send[0].error: 40000 is out of range (-32768 to 32767) (byte 153 of the line)`},
 		{head + `,"recv":{` + request + `,"records":[[1,"Data",1],[1,"Data",0]]}}`, `recv.records[1]: 0 is out of range (1 to 9223372036854775807) (byte 178 of the line)`},
-		{head + `,"recv":{` + request + `,"records":[[1,"Data"]]}}`, `recv.records[0]: want [epoch, kind, count], found fewer (byte 165 of the line)`},
+		{head + `,"recv":{` + request + `,"records":[[1,"Data"]]}}`, `recv.records[0]: want [epoch, kind, count], found too few elements (byte 165 of the line)`},
 		{head + `,"recv":{` + request + `,"records":[[1,"Data",1,1]]}}`, `recv.records[0]: want [epoch, kind, count], found a fourth element (byte 167 of the line)`},
-		{head + `,"recv":{` + request + `,"records":[[1,"KRaftVoters",1]]}}`, `recv.records[0]: want [epoch, kind, count, voters], found fewer (byte 174 of the line)`},
+		{head + `,"recv":{` + request + `,"records":[[1,"KRaftVoters",1]]}}`, `recv.records[0]: want [epoch, kind, count, voters], found too few elements (byte 174 of the line)`},
 		{head + `,"recv":{` + request + `,"records":[[1,"KRaftVersion",1,[]]]}}`, `recv.records[0]: want [epoch, kind, count], found a fourth element (byte 175 of the line)`},
-		{head + `,"recv":{` + request + `,"records":[[1,"Data",1],[1,"KRaftVoters",2,[{"id":1}]]]}}`, `recv.records[1]: a run of 2 KRaftVoters records: each is a run of its own (byte 198 of the line)`},
+		{head + `,"recv":{` + request + `,"records":[[1,"Data",1],[1,"KRaftVoters",2,[{"id":1}]]]}}`, `recv.records[1]: a run has 2 KRaftVoters records, but each must be in a separate run (byte 198 of the line)`},
 		{head + `,"recv":{` + request + `,"records":[[1,"KRaftVoters",1,[{"id":1},{}]]]}}`, `recv.records[0][1]: the field "id" is missing (byte 185 of the line)`},
 		{head + `,"log":{}}`, `log: the field "base" is missing (byte 55 of the line)`},
 		{head + `,"log":{"base":1,"reset":0}}`, `log.reset: 0 is out of range (1 to 9223372036854775807) (byte 72 of the line)`},
-		{head + `,"args":{"snapshot":[1]}}`, `args.snapshot: want [end, epoch], found fewer (byte 70 of the line)`},
+		{head + `,"args":{"snapshot":[1]}}`, `args.snapshot: want [end, epoch], found too few elements (byte 70 of the line)`},
 		{head + `,"args":{"snapshot":[1,2,3]}}`, `args.snapshot: want [end, epoch], found a third element (byte 72 of the line)`},
-		{head + `,"state":{"fetching":[1,2]}}`, `state.fetching: want [end, epoch, position], found fewer (byte 73 of the line)`},
+		{head + `,"state":{"fetching":[1,2]}}`, `state.fetching: want [end, epoch, position], found too few elements (byte 73 of the line)`},
 		{head + `,"state":{"fetching":[1,2,3,4]}}`, `state.fetching: want [end, epoch, position], found a fourth element (byte 75 of the line)`},
 	} {
 		var e Event
@@ -155,7 +154,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 }
 
-// A line that was cut anywhere is torn; nothing else is.
+// Every proper prefix of a line is reported as torn, and no other error is.
 func TestEveryPrefixIsTorn(t *testing.T) {
 	r := newRand(3)
 	rounds := 100
@@ -184,7 +183,7 @@ func agree(t testing.TB, line []byte, e *Event) {
 	require.Equal(t, want, got, "%s", line)
 }
 
-// prune takes fields away that mean nothing, from both sides of a comparison.
+// prune removes fields that carry no information, so that both sides of a comparison omit them.
 func prune(event map[string]any) {
 	none := func(object map[string]any, names ...string) {
 		for _, name := range names {
@@ -234,7 +233,7 @@ func prune(event map[string]any) {
 	zero(event)
 }
 
-// zero writes -0 as 0.
+// zero replaces -0 with 0.
 func zero(v any) {
 	switch v := v.(type) {
 	case map[string]any:

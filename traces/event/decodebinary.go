@@ -28,7 +28,7 @@ func (d *binaryDecoder) decode(node Node, e *Event) error {
 	*e = Event{Node: node}
 	d.event(e)
 	if d.err == nil && d.at < len(d.b) {
-		d.fail("event", "%d bytes follow its end", len(d.b)-d.at)
+		d.fail("event", "%d unexpected bytes after the event", len(d.b)-d.at)
 	}
 	return d.err
 }
@@ -49,10 +49,10 @@ func (d *binaryDecoder) uint(field string) uint64 {
 	v, n := binary.Uvarint(d.b[d.at:])
 	switch {
 	case n == 0:
-		d.fail(field, "the event ends within it")
+		d.fail(field, "the event is truncated")
 		return 0
 	case n < 0:
-		d.fail(field, "a number of more than 64 bits")
+		d.fail(field, "the number exceeds 64 bits")
 		return 0
 	}
 	d.at += n
@@ -98,7 +98,7 @@ func (d *binaryDecoder) positive(field string, min uint64, max uint64) uint64 {
 
 func (d *binaryDecoder) bytes(field string, n int) []byte {
 	if n > len(d.b)-d.at {
-		d.fail(field, "the event ends within it")
+		d.fail(field, "the event is truncated")
 		return nil
 	}
 	d.at += n
@@ -136,7 +136,7 @@ func (d *binaryDecoder) digest(field string) uint64 {
 func (d *binaryDecoder) count(field string, min int, size int) int {
 	n := d.positive(field, uint64(min), math.MaxInt32)
 	if int(n) > (len(d.b)-d.at)/size {
-		d.fail(field, "%d elements, and %d bytes", n, len(d.b)-d.at)
+		d.fail(field, "%d elements do not fit in the remaining %d bytes", n, len(d.b)-d.at)
 		return 0
 	}
 	return int(n)
@@ -253,7 +253,7 @@ func (d *binaryDecoder) args(a *Args) {
 func (d *binaryDecoder) message(field string, m *Message) {
 	var flags uint16
 	if b := d.bytes(field, 2); b != nil {
-		flags = binary.LittleEndian.Uint16(b) // all 16 are known
+		flags = binary.LittleEndian.Uint16(b) // all 16 flag bits are defined
 	}
 	m.Conn.From = d.int32("conn.from", -1)
 	m.Conn.To = d.int32("conn.to", -1)

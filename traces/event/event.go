@@ -11,23 +11,23 @@ package event
 // refuses any other.
 const Version = 1
 
-// Event is one action of one node. Its fields are observed from the wire and the files, not from the code's
-// intentions. An event is written, so that it survives the process, before its messages leave the node.
+// Event is one action of one node. Its fields are observed on the wire and in the files, not taken from the code's
+// internal state. An event must be written to the operating system before its messages leave the node.
 type Event struct {
 	Node Node
 	// Inc numbers the incarnations of the node's process, from 1.
 	Inc int32
 	// Seq numbers the events of an incarnation, from 1, without gaps.
 	Seq int64
-	// Step is shared by events of one step of the code, which may take several
-	// actions of the specification.
+	// Step is shared by the events of one step of the implementation, which may take several actions of the
+	// specification.
 	Step int64
 	// Action is the name of the action in the specification, or empty if it was not logged.
 	Action string
 	Args   Args
 	// Recv is the message that the action handles, nil if it handles none.
 	Recv *Message
-	// Send are the messages that the action sends.
+	// Send lists the messages that the action sends.
 	Send []Message
 	// State holds the values observed after the action.
 	State State
@@ -51,7 +51,7 @@ type Node struct {
 // Args are the parameters of an action that are not in a message. Zero values
 // are not written.
 type Args struct {
-	// Count of records that a client appends (Append).
+	// Count is the number of records that a client appends (Append).
 	Count int64
 	// Park is set if the leader records the follower's progress and delays its response (HandleFetchRequest).
 	Park bool
@@ -60,7 +60,7 @@ type Args struct {
 	// Snapshot is the snapshot that is taken or installed, or the new log start (TakeSnapshot, InstallSnapshot,
 	// AdvanceLogStart).
 	Snapshot SnapshotID
-	// Voter that is added, removed or updated (AddVoter, RemoveVoter, UpdateVoter).
+	// Voter is the voter that is added, removed or updated (AddVoter, RemoveVoter, UpdateVoter).
 	Voter *Node
 }
 
@@ -103,23 +103,22 @@ type Message struct {
 	// External is set for a message from or to a client, which is not modelled as a replica.
 	External bool
 
-	// Epoch is the epoch that the sender states: the candidate's in Vote, the
-	// leader's in BeginQuorumEpoch and EndQuorumEpoch, the fetcher's in Fetch and
-	// FetchSnapshot, the answering replica's in every response.
+	// Epoch is the sender's epoch: the candidate's in Vote, the leader's in BeginQuorumEpoch and EndQuorumEpoch,
+	// the fetcher's in Fetch and FetchSnapshot, and the responder's in every response.
 	Epoch int32
 	// Leader is the leader that a response names, -1 if none.
 	Leader int32
 	// Error is the Kafka error code of a response.
 	Error int16
-	// PreVote and Granted belong to Vote.
+	// PreVote and Granted are used only in Vote messages.
 	PreVote, Granted bool
 	// Offset is the log end offset of a Vote request, the fetch offset of a
 	// Fetch request, and the offset of the first record of a Fetch response.
 	Offset int64
-	// LastEpoch is the epoch of the last record before Offset in a request. In a Fetch
-	// response it marks a pipelined one, which has an Offset even without records.
+	// LastEpoch is the epoch of the last record before Offset in a request. A Fetch response sets LastEpoch only if
+	// it is pipelined, and then has an Offset even without records.
 	LastEpoch int32
-	// HighWatermark is in Fetch responses, -1 if the leader does not know it.
+	// HighWatermark is set in Fetch responses. It is -1 if the leader does not know the high watermark.
 	HighWatermark int64
 	// Diverging is set in the Fetch response to a replica that has diverged.
 	Diverging *EpochEnd
@@ -155,8 +154,8 @@ type Run struct {
 	Epoch int32
 	Kind  string
 	Count int64
-	// Voters is the voter set that a KRaftVoters record holds, ascending by id. Each
-	// such record is a run of its own; runs of other kinds have none.
+	// Voters is the voter set in a KRaftVoters record, sorted by id. Each KRaftVoters record forms a separate run.
+	// Voters is empty for other kinds.
 	Voters []Node
 }
 
@@ -209,7 +208,7 @@ type State struct {
 
 // LogChange is a change of the log: first a truncation or a reset, then an append.
 type LogChange struct {
-	// Truncated is the offset that the log was cut to, -1 if it was not.
+	// Truncated is the offset to which the log was truncated, or -1.
 	Truncated int64
 	// Reset is the start and end offset of a log that a snapshot replaced, or 0.
 	Reset int64
@@ -248,10 +247,10 @@ type Attach struct {
 	// Voters is the voter set at the start of Log, sorted by id. It comes from the snapshot that ends there, or
 	// from the zero checkpoint. It is empty at kraft.version 0, where voters are static.
 	Voters []Node
-	// FetchingSize is how many bytes the snapshot that is being received has, 0 if that is
-	// not known yet.
+	// FetchingSize is the size in bytes of the snapshot being received, or 0 if the size is not known yet.
 	FetchingSize int64
-	// Granted lists the nodes that granted a nominee its vote or pre-vote, including itself.
+	// Granted lists the nodes that granted this candidate or prospective candidate a vote or pre-vote, including
+	// the node itself.
 	Granted []int32
 	// Fetched is set if the leader has responded to a fetch of this follower in this epoch.
 	Fetched bool
@@ -261,7 +260,7 @@ type Attach struct {
 
 // Leading is the state that a leader keeps for its epoch.
 type Leading struct {
-	// EpochStart is the offset at which its epoch begins.
+	// EpochStart is the offset at which the leader's epoch begins.
 	EpochStart int64
 	// LeaderChange is set once the epoch's first record is in the log.
 	LeaderChange bool

@@ -44,7 +44,7 @@ func readAll(t testing.TB, data, name string) ([][2]int64, int, error) {
 
 func TestReaderAccepts(t *testing.T) {
 	half := line(1, 2, 1)[:40]
-	cut := func(inc int32) string { // after the first digit
+	cut := func(inc int32) string { // cut the line after the first digit of the incarnation
 		s := line(inc, 1, 1)
 		return s[:strings.Index(s, `"inc":`)+len(`"inc":`)+1]
 	}
@@ -81,35 +81,35 @@ func TestReaderRefuses(t *testing.T) {
 		{line(1, 2, 1), "f:1: byte 0: incarnation 1 begins with event 2, want 1"},
 		{line(2, 1, 1) + line(1, 1, 1), "f:2: byte 97: incarnation 1 after incarnation 2"},
 		{line(1, 1, 5) + line(1, 2, 4), "f:2: byte 97: incarnation 1, event 2: step 4 after step 5"},
-		{line(1, 1, 1) + string(AppendJSON(nil, &other)), `f:2: byte 97: node 2 (directory "") in the file of node 1 (directory "kQ")`},
-		{line(1, 1, 1) + half + "\n" + line(1, 2, 1), "f:2: byte 137: inc: the line ends too soon (byte 40 of the line); and line 3 goes on with incarnation 1, so it was no crash"},
+		{line(1, 1, 1) + string(AppendJSON(nil, &other)), `f:2: byte 97: event of node 2 (directory "") in the file of node 1 (directory "kQ")`},
+		{line(1, 1, 1) + half + "\n" + line(1, 2, 1), "f:2: byte 137: inc: unexpected end of line (byte 40 of the line); a crash cannot explain this, because line 3 continues incarnation 1"},
 		{line(1, 1, 1) + half + "\n" + line(2, 2, 1), "f:3: byte 138: incarnation 2 begins with event 2, want 1"},
-		{line(1, 1, 1) + long + "\n" + long, "f:3: byte 148: another torn line of incarnation 1: it may have one, its last"},
-		{long + "\n" + long + "\n" + long, "f:2: byte 51: another torn line of incarnation 1: it may have one, its last"},
+		{line(1, 1, 1) + long + "\n" + long, "f:3: byte 148: second torn line in incarnation 1: only the last line of an incarnation may be torn"},
+		{long + "\n" + long + "\n" + long, "f:2: byte 51: second torn line in incarnation 1: only the last line of an incarnation may be torn"},
 		{line(2, 1, 1) + long + "\n" + line(3, 1, 1), "f:2: byte 97: incarnation 1 after incarnation 2"},
-		{line(1, 1, 1) + "{\n{\n{\n" + line(3, 1, 1), "f:5: byte 103: incarnation 3 after torn lines of 3 incarnations or more: each has at most one, its last"},
-		{"\x88QTRACE\n and more", "f:1: byte 0: the head is damaged: a trace in the binary form begins with \"\\x89QTRACE\\n\", and this file with \"\\x88QTRACE\\n\""},
-		{"\x89QTRACE and more", "f:1: byte 0: the head is damaged: a trace in the binary form begins with \"\\x89QTRACE\\n\", and this file with \"\\x89QTRACE \""},
-		{"hello\n", "f:1: byte 0: not a line of a trace: want an object, found 'h' (byte 0 of the line)"},
-		{`{"v":2}` + "\n", "f:1: byte 6: v: the version of the schema is 2, this program reads version 1 only (byte 6 of the line)"},
-		{line(1, 1, 1) + `{"v":1,"nope":2}`, "f:2: byte 111: nope: a field that the schema does not have (byte 14 of the line)"},
+		{line(1, 1, 1) + "{\n{\n{\n" + line(3, 1, 1), "f:5: byte 103: incarnation 3 is too low after torn lines of at least 3 incarnations: only the last line of an incarnation may be torn"},
+		{"\x88QTRACE\n and more", "f:1: byte 0: the header is damaged: a binary trace begins with \"\\x89QTRACE\\n\", but this file begins with \"\\x88QTRACE\\n\""},
+		{"\x89QTRACE and more", "f:1: byte 0: the header is damaged: a binary trace begins with \"\\x89QTRACE\\n\", but this file begins with \"\\x89QTRACE \""},
+		{"hello\n", "f:1: byte 0: invalid trace line: want an object, found 'h' (byte 0 of the line)"},
+		{`{"v":2}` + "\n", "f:1: byte 6: v: unsupported schema version 2: this program reads only version 1 (byte 6 of the line)"},
+		{line(1, 1, 1) + `{"v":1,"nope":2}`, "f:2: byte 111: nope: unknown field (byte 14 of the line)"},
 	} {
 		_, _, err := readAll(t, c.data, "f")
 		require.EqualError(t, err, c.want, "%s", c.data)
 	}
 	_, _, err := readAll(t, "{:type :invoke}\n", "f")
-	require.EqualError(t, err, "f:1: byte 0: this is EDN, as Jepsen writes histories: quorate history check reads them")
+	require.EqualError(t, err, "f:1: byte 0: the file is in EDN, the format of Jepsen histories: use quorate history check")
 	// Another tool's trace is recognized, also with a logger's prefix.
 	for _, line := range []string{
 		`{"level":"debug","msg":"trace","tag":"trace","event":{"name":"BecomeCandidate","nid":"2","state":{"term":2,"vote":"2","commit":3}}}`,
 		`2026-01-02T03:04:05Z DEBUG trace {"tag":"trace","event":{"nid":"2","name":"BecomeCandidate"}}`,
 	} {
 		_, _, err := readAll(t, line+"\n", "f")
-		require.ErrorContains(t, err, "f:1: byte 0: this is a trace of etcd's raft library (event BecomeCandidate of node 2)")
+		require.ErrorContains(t, err, "f:1: byte 0: the file is a trace of etcd's raft library (event BecomeCandidate of node 2)")
 	}
 }
 
-// A writer that is killed at any byte and goes on leaves a file that reads.
+// A file stays readable if its writer is killed at any byte and then restarted.
 func TestKilledAtAnyByte(t *testing.T) {
 	whole := line(1, 1, 1) + line(1, 2, 1) + line(1, 3, 2)
 	for n := range len(whole) + 1 {
@@ -136,8 +136,8 @@ func TestWriterRefuses(t *testing.T) {
 	}{
 		{[]Event{at(1, 2, 1)}, "trace of node 1: refused: incarnation 1 begins with event 2, want 1"},
 		{[]Event{at(1, 1, 1), at(1, 3, 1)}, "trace of node 1: refused: incarnation 1: event 3 follows event 1, want 2"},
-		{[]Event{{Node: Node{ID: 3}, Inc: 1, Seq: 1}}, `trace of node 1: refused: node 3 (directory "") in the file of node 1 (directory "kQ")`},
-		{[]Event{at(0, 1, 1)}, "trace of node 1: refused: incarnation 0, they are numbered from 1"},
+		{[]Event{{Node: Node{ID: 3}, Inc: 1, Seq: 1}}, `trace of node 1: refused: event of node 3 (directory "") in the file of node 1 (directory "kQ")`},
+		{[]Event{at(0, 1, 1)}, "trace of node 1: refused: invalid incarnation 0: incarnations are numbered from 1"},
 		{[]Event{at(1, 1, -1)}, "trace of node 1: refused: incarnation 1, event 1: step -1 is negative"},
 	} {
 		var b bytes.Buffer
@@ -161,19 +161,19 @@ func TestOpenAppendRefuses(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, int32(3), w.LastIncarnation())
 	again := at(3, 2, 1)
-	require.ErrorContains(t, w.Write(&again), "incarnation 3 goes on after a torn line")
+	require.ErrorContains(t, w.Write(&again), "incarnation 3 continues after a torn line")
 	w.Close()
 
 	_, err = OpenAppend(path, Node{ID: 9})
-	require.ErrorContains(t, err, `the file of node 1 (directory "kQ"), not of node 9`)
+	require.ErrorContains(t, err, `the file belongs to node 1 (directory "kQ"), not to node 9`)
 	_, err = Create(path, node1)
 	require.ErrorIs(t, err, os.ErrExist)
 	require.NoError(t, os.WriteFile(path, []byte("a poem\n"), 0o644))
 	_, err = OpenAppend(path, node1)
-	require.ErrorContains(t, err, "not a trace that can be continued")
+	require.ErrorContains(t, err, "cannot append to the trace")
 }
 
-// The last event may lie far before the end of the part that is looked at first.
+// The last event may be far from the end of the file, outside the first block that OpenAppend reads.
 func TestOpenAppendLongLines(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "t")
 	w, err := Create(path, node1)
@@ -224,7 +224,7 @@ func TestCompressed(t *testing.T) {
 	require.Equal(t, int64(1000), n)
 	require.NoError(t, r.Close())
 
-	// A compressed file is written when the run is over: cut, it is an error.
+	// A compressed file is written after the run ends, so a truncated one is an error.
 	_, _, err = readAll(t, b.String()[:b.Len()-9], "x.zst")
 	var at *ndjson.FileError
 	require.ErrorAs(t, err, &at)
@@ -234,7 +234,7 @@ func TestCompressed(t *testing.T) {
 	require.ErrorAs(t, err, &at)
 }
 
-// Damage in a compressed file is reported as such, with the last intact line.
+// Damage in a compressed file is reported with the number of the last intact line.
 func TestDamagedStream(t *testing.T) {
 	var b bytes.Buffer
 	z, err := zstd.NewWriter(&b, zstd.WithEncoderConcurrency(1))
@@ -284,12 +284,12 @@ func TestAppendAfterTornLines(t *testing.T) {
 	}
 	require.NoError(t, os.WriteFile(path, []byte(line(1, 1, 1)+line(1, 2, 1)[:50]+"\n"+line(1, 2, 1)[:50]), 0o600))
 	_, err := OpenAppend(path, node1)
-	require.ErrorContains(t, err, "another torn line of incarnation 1")
+	require.ErrorContains(t, err, "second torn line in incarnation 1")
 }
 
 func TestLineTooLong(t *testing.T) {
 	_, _, err := readAll(t, string(bytes.Repeat([]byte{' '}, ndjson.MaxLine+1)), "f")
-	require.EqualError(t, err, "f:1: byte 0: a line of more than 16777216 bytes")
+	require.EqualError(t, err, "f:1: byte 0: the line is longer than 16777216 bytes")
 }
 
 func BenchmarkReader(b *testing.B) {
@@ -315,8 +315,8 @@ func BenchmarkReader(b *testing.B) {
 	b.ReportMetric(float64(b.N)*events/b.Elapsed().Seconds(), "events/s")
 }
 
-// Recording begins in the life of a replica only at the beginning of a file, and a file in
-// which it has ended is not continued.
+// An Attach event is allowed only at the start of a file, and a file that ends with a Detach event cannot be
+// continued.
 func TestAttachAndDetach(t *testing.T) {
 	node := Node{ID: 1}
 	name := filepath.Join(t.TempDir(), "node-1.ndjson")

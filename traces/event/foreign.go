@@ -11,7 +11,7 @@ import (
 // may have a logger's prefix.
 func Foreign(line []byte) error {
 	if bytes.HasPrefix(bytes.TrimLeft(line, " \t[("), []byte("{:")) {
-		return errors.New("this is EDN, as Jepsen writes histories: quorate history check reads them")
+		return errors.New("the file is in EDN, the format of Jepsen histories: use quorate history check")
 	}
 	var etcd struct {
 		Event struct{ Name, NID string }
@@ -20,7 +20,7 @@ func Foreign(line []byte) error {
 	if at < 0 || json.Unmarshal(line[at:], &etcd) != nil || etcd.Event.NID == "" {
 		return nil
 	}
-	return fmt.Errorf("this is a trace of etcd's raft library (event %s of node %s). Here only KRaft can be judged, whose messages are others: "+
-		"tla/validate.sh of etcd-io/raft holds such a trace against the specification of that library. traces/README.md has the format that is read here",
+	return fmt.Errorf("the file is a trace of etcd's raft library (event %s of node %s), but only KRaft traces can be validated: "+
+		"use tla/validate.sh in etcd-io/raft for this file. traces/README.md describes the supported format",
 		etcd.Event.Name, etcd.Event.NID)
 }

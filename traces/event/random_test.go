@@ -9,8 +9,7 @@ import (
 
 func newRand(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 1)) }
 
-// damage changes one value somewhere in a decoded line, or takes it away, or
-// adds a field.
+// damage changes or removes one value in a decoded line, or adds a field.
 func damage(r *rand.Rand, object map[string]any) {
 	values := []any{nil, true, "x", "request", "response", "Fetch", "Vote", "0123456789abcdef", []any{}, map[string]any{},
 		json.Number("0"), json.Number("-1"), json.Number("-2"), json.Number("1"), json.Number("2147483648"), json.Number("40000"),
@@ -72,8 +71,8 @@ func text(r *rand.Rand) string {
 	return pick(r, "", "Append", "HandleFetchResponse", "a\"b\\c", "\x00\x1f\u007f", "é漢😀\u2028", "kQ_-")
 }
 
-// randomEvent is an event that survives coding: fields that are not written when
-// absent have the value that absence means.
+// randomEvent returns an event that is unchanged by encoding and decoding: omitted fields have their default
+// values.
 func randomEvent(r *rand.Rand) Event {
 	e := Event{
 		Node: Node{number(r, 0), text(r)}, Inc: max(1, number(r, 1)), Seq: max(1, offset(r, 1)),

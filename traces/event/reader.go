@@ -39,9 +39,9 @@ func newReader(lines *ndjson.Lines, name string) *Reader {
 	if head, err := lines.Peek(len(binaryMagic)); err == nil && begunBinary(head) {
 		r.bin = &binaryReader{in: lines, name: name}
 	} else if err == nil && damagedMagic(head, name) {
-		r.err = &ndjson.FileError{Name: name, Line: 1, Err: fmt.Errorf("the head is damaged: a trace in the binary form begins with %q, and this file with %q", binaryMagic, head)}
+		r.err = &ndjson.FileError{Name: name, Line: 1, Err: fmt.Errorf("the header is damaged: a binary trace begins with %q, but this file begins with %q", binaryMagic, head)}
 	}
-	return r // reading reports the error of a shorter file
+	return r // if the file is too short, Read reports the error
 }
 
 // NewReader reads a trace from r. The name appears in errors, and r is decompressed if it ends in .zst.
@@ -91,13 +91,13 @@ func (r *Reader) read(e *Event) error {
 		case err != nil && Foreign(line) != nil:
 			return r.lines.Wrap(Foreign(line))
 		case err != nil && line[0] != '{':
-			return r.lines.Wrap(fmt.Errorf("not a line of a trace: %w", err))
+			return r.lines.Wrap(fmt.Errorf("invalid trace line: %w", err))
 		case err != nil:
 			return r.lines.Wrap(err)
 		}
 		if err := r.seq.admit(e); err != nil {
 			if r.tear != nil && e.Inc == r.seq.inc {
-				return fmt.Errorf("%w; and line %d goes on with incarnation %d, so it was no crash", r.tear, r.lines.Line(), e.Inc)
+				return fmt.Errorf("%w; a crash cannot explain this, because line %d continues incarnation %d", r.tear, r.lines.Line(), e.Inc)
 			}
 			return r.lines.Wrap(err)
 		}

@@ -24,7 +24,7 @@ func CheckRuns(runs []Run) error {
 
 func (r *Run) wrong() string {
 	if r.Kind == KRaftVoters && r.Count != 1 {
-		return fmt.Sprintf("a run of %d %s records: each is a run of its own", r.Count, r.Kind)
+		return fmt.Sprintf("a run has %d %s records, but each must be in a separate run", r.Count, r.Kind)
 	}
 	return ""
 }

@@ -156,7 +156,7 @@ func generic(b []byte, v any) error {
 	return nil
 }
 
-// schema is parsed once: that takes longer than to hold a line to it.
+// schema is parsed only once, because parsing takes longer than validating a line.
 var schema = sync.OnceValues(func() (root map[string]any, err error) {
 	return root, generic(Schema, &root)
 })
@@ -171,7 +171,7 @@ func againstSchema(t testing.TB, line []byte) error {
 	return validate(root, root, v, "event")
 }
 
-// Every field must be described, or the README is no documentation.
+// Every field in the schema must have a description.
 func TestSchemaDescribesEveryField(t *testing.T) {
 	n := 0
 	var walk func(at string, schema map[string]any)
@@ -190,7 +190,7 @@ func TestSchemaDescribesEveryField(t *testing.T) {
 	require.Greater(t, n, 50)
 }
 
-// The README's table has every field of an event, and no other.
+// The README's table lists exactly the fields of an event.
 func TestREADMEHasEveryField(t *testing.T) {
 	readme, err := os.ReadFile("../README.md")
 	require.NoError(t, err)
@@ -208,7 +208,7 @@ func TestREADMEHasEveryField(t *testing.T) {
 	require.ElementsMatch(t, slices.Collect(maps.Keys(fields)), named)
 }
 
-// Schema and decoder must agree on every line that one fault makes of a good one.
+// The schema and the decoder must agree on every valid line with one change applied.
 func TestSchemaAgreesWithDecoder(t *testing.T) {
 	r := newRand(1)
 	rounds := 300
@@ -239,7 +239,7 @@ func TestSchemaAgreesWithDecoder(t *testing.T) {
 	require.Greater(t, refused, 4*rounds)
 }
 
-// The example in the README is an event.
+// The example in the README is a valid event.
 func TestREADMEExample(t *testing.T) {
 	readme, err := os.ReadFile("../README.md")
 	require.NoError(t, err)

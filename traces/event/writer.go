@@ -90,7 +90,7 @@ func appendBinary(path string, node Node) (*Writer, error) {
 		if last.Detach != nil {
 			return nil, errors.Join(fmt.Errorf("%s: %w", path, errDetached), w.bin.close())
 		}
-		// Treat it like a torn line, so that no event of that incarnation can follow.
+		// Treat the last event like a torn line, so that no event of that incarnation can follow.
 		w.seq.inc, w.seq.tornInc, w.seq.torn = last.Inc, last.Inc, true
 	}
 	return w, nil
@@ -129,7 +129,7 @@ func (w *Writer) resume(f *os.File) error {
 		if found || whole {
 			for i := len(torn) - 1; i >= 0; i-- {
 				if err := w.seq.tear(torn[i]); err != nil {
-					return fmt.Errorf("not a trace that can be continued: %w", err)
+					return fmt.Errorf("cannot append to the trace: %w", err)
 				}
 			}
 			break
@@ -155,7 +155,7 @@ func lastEvent(tail []byte, whole bool, e *Event) (found bool, torn []int32, err
 			return true, torn, nil
 		}
 		if !isTorn(err) {
-			return false, nil, fmt.Errorf("not a trace that can be continued: %w", err)
+			return false, nil, fmt.Errorf("cannot append to the trace: %w", err)
 		}
 		torn = append(torn, tornInc(err, e))
 		end = start - 1

@@ -8,20 +8,18 @@ import (
 	"github.com/quorate/quorate/checker/linear"
 )
 
-// Options of Check.
+// Options configures Check.
 type Options struct {
-	// Whole: the committed log that is given is all that was ever committed, so
-	// an append that is not in it has not taken effect.
+	// Whole is set if the given log holds every committed record, so that an append that is missing from it did not
+	// take effect.
 	Whole bool
-	// Dense: beyond the committed log that is given, every offset belongs to a
-	// client of the history. Without it an offset that belongs to no append may
-	// hold a control record.
+	// Dense is set if every offset beyond the given log belongs to a client in the history. Otherwise an offset
+	// without an append may hold a control record.
 	Dense bool
-	// Register bounds the search for an order of the register; 0: 500 operations,
-	// 1 second. Its memory grows with the number of clients and with time.
+	// Register bounds the search for a linearization of the register. The defaults are 500 operations and 1 second.
+	// The search's memory grows with the number of clients and with time.
 	Register linear.Limits
-	// Picture is the path of an HTML page to be written if the history is not
-	// linearizable; empty: none.
+	// Picture, if not empty, is the path of an HTML page to write if the history is not linearizable.
 	Picture string
 }
 
@@ -32,24 +30,21 @@ type Report struct {
 	Verdict linear.Verdict
 	// Why explains why the history is not linearizable.
 	Why string
-	// Log is the check of offsets and values, by place.
+	// Log is the result of checking offsets and values against the log.
 	Log linear.Result
-	// Register is the search for an order of the register alone, that knows of no
-	// offset. It is a second opinion on a part of the history: undecided beyond
-	// its limits.
+	// Register is the result of searching for a linearization of the register, ignoring offsets. It is an
+	// independent check of a part of the history, and is undecided if it exceeds its limits.
 	Register linear.Result
 	Stats    Stats
 }
 
-// Check decides whether a history is linearizable, given the committed log from
-// offset h.Start on as far as it is known; nil: not at all. Violations name
-// operations by their index in h.Ops. The error is for a history that is
-// malformed, for a picture that could not be written, and for checks that
-// disagree, which is a fault of theirs.
+// Check decides whether a history is linearizable. log is the known part of the committed log from offset h.Start,
+// and may be nil. Violations identify operations by their index in h.Ops. Check returns an error if the history is
+// malformed, if the picture cannot be written, or if the two checks disagree, which indicates a bug in them.
 //
-// The verdict is that of the log, which covers the register: a read must have
-// seen the last record below its end. It is never undecided, since histories hold
-// no digests. The search of the register is a second opinion.
+// The verdict comes from the log check, which subsumes the register: a read must return the last record below its
+// end offset. The verdict is never undecided, because histories hold no digests. The register search only confirms
+// it.
 func Check(h *History, log []Record, opt Options) (*Report, error) {
 	ids := newNames(h)
 	ops := make([]linear.Op, len(h.Ops))
@@ -87,13 +82,13 @@ func Check(h *History, log []Record, opt Options) (*Report, error) {
 	return r, err
 }
 
-// decide draws the verdict from the two checks.
+// decide derives the verdict from the two checks.
 func (r *Report) decide() error {
 	r.Verdict, r.Why = r.Log.Verdict, r.Log.Reason
 	if v := r.Log.Violation; v != nil {
 		r.Why = v.Text
 	} else if v := r.Register.Violation; v != nil && r.Verdict == linear.Linearizable {
-		return fmt.Errorf("the two checks disagree: by its offsets the history is linearizable, but %s", v.Text)
+		return fmt.Errorf("the two checks disagree: the offsets show that the history is linearizable, but %s", v.Text)
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// Names in a file.
+// Names used in history files.
 var (
 	outcomes      = [...]string{linear.Known: "ok", linear.Unknown: "unknown", linear.Failed: "fail"}
 	keyValueKinds = [...]string{linear.Get: "get", linear.Put: "put", linear.Delete: "delete", linear.CompareAndSet: "compare-and-set"}
@@ -57,11 +57,11 @@ func appendMark(dst []byte, m *Mark) []byte {
 // line is one line of a history of a log or of objects. Its type selects the fields that apply.
 type line struct {
 	kind    string
-	of      string // the object that the history is of
+	of      string // the object type of the history
 	header  Header
 	initial string
 	mark    Mark
-	op      Op // of a log; client, times, outcome and value of any
+	op      Op // a log operation; other objects use only its client, times, outcome and value
 
 	key, old, subject, schema, node, cluster string
 	id, version                              int32
@@ -69,7 +69,7 @@ type line struct {
 	seen                                     uint32
 }
 
-// fields are those that lines may have; which has which is in shapes.
+// fields lists all fields that a line may have. shapes defines the fields of each line type.
 var fields = ndjson.Object[line]{
 	ndjson.May("type", func(s *ndjson.Scanner, l *line) {
 		l.kind = string(s.Text())
@@ -128,13 +128,13 @@ func bitsOf(names ...string) (bits uint32) {
 // always optional.
 type shape struct{ always, known, possibly, asked uint32 }
 
-// ofLog is the object of a history that names none.
+// ofLog is the object type of a history whose header does not name one.
 const ofLog = "log"
 
 var (
 	operation = bitsOf("type", "client", "call", "return", "outcome")
 
-	// shapes are those of operations, by object.
+	// shapes holds the shape of each operation, by object type.
 	shapes = map[string]map[string]shape{
 		ofLog: {
 			"append": {always: operation | bitsOf("value"), known: bitsOf("offset")},
@@ -157,7 +157,7 @@ var (
 			"know": {always: operation | bitsOf("node"), known: bitsOf("cluster")},
 		},
 	}
-	latest       = bitsOf("schema", "id", "version") // all of these, or none
+	latest       = bitsOf("schema", "id", "version") // these fields must all be present or all be absent
 	logHeader    = shape{always: bitsOf("type", "v", "run", "clock"), asked: bitsOf("start")}
 	objectHeader = shape{always: bitsOf("type", "v", "object", "run", "clock"), asked: bitsOf("initial")}
 	markShape    = shape{always: bitsOf("type", "what", "from", "to"), asked: bitsOf("note")}
@@ -165,8 +165,8 @@ var (
 
 func (l *line) has(name string) bool { return l.seen&bitsOf(name) != 0 }
 
-// decode reads one line of a history of an object, empty: its header. The error is an
-// *ndjson.Error.
+// decode parses one line of a history whose object type is of. If of is empty, the line is the header. The error is
+// an *ndjson.Error.
 func (l *line) decode(s *ndjson.Scanner, text []byte, of string) error {
 	*l = line{of: of}
 	s.Reset(text)
@@ -195,7 +195,7 @@ func (l *line) complete(s *ndjson.Scanner, of string) {
 	case l.kind == "mark":
 		want = markShape
 	default:
-		s.Fail("a history of the object %s has no line of type %q", of, l.kind)
+		s.Fail("a history of the object %s cannot have a line of type %q", of, l.kind)
 		return
 	}
 	must, may := want.always, want.asked
@@ -212,28 +212,28 @@ func (l *line) complete(s *ndjson.Scanner, of string) {
 		if must>>i&1 != 0 {
 			s.Need(l.seen, 1<<i, f.Name)
 		} else if (l.seen&^may)>>i&1 != 0 {
-			s.Fail("a line of type %s and this outcome has no field %q", l.kind, f.Name)
+			s.Fail("a line of type %s with this outcome cannot have the field %q", l.kind, f.Name)
 		}
 	}
 	switch {
 	case isOp && l.op.Return < l.op.Call:
 		s.Fail("returned at %d, before it was called at %d", l.op.Return, l.op.Call)
 	case l.kind == "append" && l.op.Value == "":
-		s.Fail("an append of the empty value, which stands for none")
+		s.Fail("the value of an append must not be empty")
 	case l.kind == "mark" && l.mark.To < l.mark.From:
-		s.Fail("a mark that ends at %d, before it begins at %d", l.mark.To, l.mark.From)
+		s.Fail("the mark ends at %d, before it begins at %d", l.mark.To, l.mark.From)
 	case l.kind == "history" && l.of != KeyValue && l.has("initial"):
 		s.Fail("only a history of the object %s has an initial value", KeyValue)
 	case of == Registry && l.has("schema") && l.schema == "":
-		s.Fail("an empty schema")
+		s.Fail("the schema must not be empty")
 	case l.kind == "take" && l.cluster == "":
-		s.Fail("an empty cluster id, which stands for none")
+		s.Fail("the cluster id must not be empty")
 	case l.kind == "read":
 		l.op.Kind = linear.Read
 	}
 }
 
-// object is an operation on an object.
+// object returns the line as an operation on an object.
 func (l *line) object() linear.ObjectOp {
 	op := linear.ObjectOp{Client: l.op.Client, Outcome: l.op.Outcome, Call: l.op.Call, Return: l.op.Return}
 	switch l.of {

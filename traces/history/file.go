@@ -29,7 +29,7 @@ func Read(r io.Reader, name string) (*History, error) {
 	return closing(lines, err, read)
 }
 
-// closing reads lines that were opened, and closes them.
+// closing calls read on opened lines, and then closes them.
 func closing[H any](lines *ndjson.Lines, err error, read func(*ndjson.Lines) (*H, error)) (*H, error) {
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func read(lines *ndjson.Lines) (*History, error) {
 	for first := true; ; first = false {
 		text, err := lines.Next()
 		if err == io.EOF && first {
-			return nil, errors.New("an empty file, want the header of a history")
+			return nil, errors.New("the file is empty: want a history header")
 		} else if err == io.EOF {
 			return h, nil
 		} else if err != nil {
@@ -62,7 +62,7 @@ func read(lines *ndjson.Lines) (*History, error) {
 		case first && l.kind != "history":
 			return nil, lines.Wrap(fmt.Errorf("want the header of a history, found a line of type %s", l.kind))
 		case !first && l.kind == "history":
-			return nil, lines.Wrap(errors.New("a second header"))
+			return nil, lines.Wrap(errors.New("duplicate header"))
 		case first:
 			h.Header = l.header
 		case l.kind == "mark":
@@ -70,7 +70,7 @@ func read(lines *ndjson.Lines) (*History, error) {
 		default:
 			if l.kind == "append" {
 				if at, ok := appended[l.op.Value]; ok {
-					return nil, lines.Wrap(fmt.Errorf("line %d appends the value %q too", at, l.op.Value))
+					return nil, lines.Wrap(fmt.Errorf("line %d already appends the value %q", at, l.op.Value))
 				}
 				appended[l.op.Value] = lines.Line()
 			}
@@ -79,8 +79,7 @@ func read(lines *ndjson.Lines) (*History, error) {
 	}
 }
 
-// Writer writes a history. It is not safe for concurrent use; after an error it
-// writes no more.
+// Writer writes a history. It is not safe for concurrent use, and writes nothing after an error.
 type Writer struct {
 	buf   *bufio.Writer
 	close []io.Closer
@@ -88,7 +87,7 @@ type Writer struct {
 	err   error
 }
 
-// Create makes the history file at path, compressed if its name ends in .zst.
+// Create creates the history file at path, which is compressed if its name ends in .zst.
 func Create(path string, h Header) (*Writer, error) {
 	f, err := os.Create(path)
 	if err != nil {
@@ -101,7 +100,8 @@ func Create(path string, h Header) (*Writer, error) {
 	return w, err
 }
 
-// writerOf writes to a file, compressed if its name ends in .zst, and closes it at the end.
+// writerOf returns a writer that writes to f and closes it on Close. The output is compressed if the file's name
+// ends in .zst.
 func writerOf(f *os.File, opts ...zstd.EOption) (*Writer, error) {
 	if !strings.HasSuffix(f.Name(), ".zst") {
 		return &Writer{buf: bufio.NewWriterSize(f, 1<<16), close: []io.Closer{f}}, nil
@@ -114,20 +114,20 @@ func writerOf(f *os.File, opts ...zstd.EOption) (*Writer, error) {
 	return &Writer{buf: bufio.NewWriterSize(z, 1<<16), close: []io.Closer{z, f}}, nil
 }
 
-// NewWriter writes a history to w, and its header at once.
+// NewWriter returns a writer of a history to w, and writes the header.
 func NewWriter(w io.Writer, h Header) *Writer {
 	x := &Writer{buf: bufio.NewWriterSize(w, 1<<16)}
 	x.write(appendHeader(nil, &h))
 	return x
 }
 
-// Op adds an operation, whose outcome is known to be one of the three.
+// Op adds an operation. Its outcome must be known, unknown or failed.
 func (w *Writer) Op(op *Op) error {
 	switch {
 	case op.Return < op.Call || op.Call < 0 || op.Client < 0 || op.Offset < 0:
 		w.fail(fmt.Errorf("a history cannot hold %+v", *op))
 	case op.Kind == linear.Append && op.Value == "":
-		w.fail(errors.New("an append of the empty value, which stands for none"))
+		w.fail(errors.New("the value of an append must not be empty"))
 	}
 	w.line = appendOp(w.line[:0], op)
 	return w.write(w.line)

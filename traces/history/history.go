@@ -17,10 +17,10 @@ type History struct {
 
 // Header describes a run.
 type Header struct {
-	// Run names the run, for people: a seed, a test.
+	// Run is a human-readable name of the run, such as a seed or a test name.
 	Run string
-	// Clock is the unit of the times ("tick", "ns"). All of a history are of one
-	// clock; nothing else is asked of it.
+	// Clock is the unit of the times, such as "tick" or "ns". The only requirement is that all times in a history
+	// come from one clock.
 	Clock string
 	// Start is the log end offset before the first operation. Earlier records are ignored, and no read may have
 	// returned them.
@@ -32,34 +32,33 @@ type Op struct {
 	Client  int32
 	Kind    linear.Kind
 	Outcome linear.Outcome
-	// Call is when the operation began, Return when its client had an answer or
-	// gave up; both in units of Header.Clock, 0 or more.
+	// Call is the time at which the operation began, and Return the time at which the client got a response or gave
+	// up. Both are non-negative, in units of Header.Clock.
 	Call, Return int64
-	// Value of an append: unique in the history, not empty. Of a read that was
-	// answered: the register, that is the value of the last record of a client,
-	// empty if there is none.
+	// Value is the value of an append, which must be non-empty and unique in the history. For a successful read, it
+	// is the value of the last client record, or empty if there is none.
 	Value string
-	// Offset of the record of an append that was acknowledged; the end offset
-	// (exclusive) of a read that was answered. 0 otherwise.
+	// Offset is the offset of an acknowledged append's record, or the exclusive end offset of a successful read.
+	// Otherwise it is 0.
 	Offset int64
 }
 
-// Mark is an interval in which something happened to the cluster.
+// Mark annotates an interval of the history with a cluster event, such as a leader change.
 type Mark struct {
 	// What names the event, as in LeaderChange.
 	What string
-	// From and To are times of the clock of the history; To is not before From.
+	// From and To are times on the history's clock, with From <= To.
 	From, To int64
-	// Note is for people.
+	// Note is a human-readable description.
 	Note string
 }
 
-// LeaderChange is the mark from the loss of a leader until the next one serves.
+// LeaderChange marks the interval from the loss of a leader until the next leader serves requests.
 const LeaderChange = "leader change"
 
 // Record is one record of the committed log, for Check.
 type Record struct {
 	Value string
-	// Internal: no client of this history wrote it (a control record).
+	// Internal is set for a record that no client in this history wrote, such as a control record.
 	Internal bool
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// simulate is a run of clients against a correct log, with leader changes during
-// which outcomes are unknown or failed, and control records in the log.
+// simulate returns the history of clients that use a correct log. The log contains control records, and operations
+// fail or have unknown outcomes during leader changes.
 func simulate(seed uint64, n int) (*History, []Record) {
 	r := rand.New(rand.NewPCG(seed, 3))
 	h := &History{Header: Header{Run: fmt.Sprintf("seed %d", seed), Clock: "tick"}}
@@ -82,8 +82,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// Each way in which a cluster may lie to its clients must be found.
-func TestCheckFindsLies(t *testing.T) {
+// Check must detect each kind of incorrect response.
+func TestCheckFindsViolations(t *testing.T) {
 	known := func(h *History, kind linear.Kind) *Op {
 		for i := len(h.Ops) / 2; ; i++ {
 			if op := &h.Ops[i]; op.Kind == kind && op.Outcome == linear.Known {
@@ -137,8 +137,7 @@ func TestCheckFindsLies(t *testing.T) {
 	}
 }
 
-// The register alone, with the offsets hidden by a log that is not given, must
-// agree with the log about stale reads.
+// Without a log, the register search must detect the same stale reads as the log check.
 func TestRegisterAgrees(t *testing.T) {
 	found := 0
 	for seed := range uint64(60) {
@@ -165,8 +164,8 @@ func TestStats(t *testing.T) {
 			{Client: 2, Kind: linear.Read, Call: 6, Return: 7, Value: "a", Offset: 1},  // beside nothing
 			{Client: 2, Kind: linear.Read, Call: 9, Return: 10, Value: "a", Offset: 1}, // beside b
 			{Client: 3, Call: 8, Return: 9, Value: "b", Outcome: linear.Unknown},
-			{Client: 2, Kind: linear.Read, Call: 30, Return: 31, Value: "a", Offset: 1}, // beside b, which never ended
-			{Client: 3, Call: 6, Return: 6, Value: "c", Outcome: linear.Failed},         // beside it does not count
+			{Client: 2, Kind: linear.Read, Call: 30, Return: 31, Value: "a", Offset: 1}, // concurrent with append b, which never ended
+			{Client: 3, Call: 6, Return: 6, Value: "c", Outcome: linear.Failed},         // overlap with a failed append does not count
 		},
 		Marks: []Mark{{What: LeaderChange, From: 7, To: 8}, {What: LeaderChange, From: 8, To: 9}, {What: "pause", From: 0, To: 99}},
 	}
@@ -215,32 +214,32 @@ func TestReadRefuses(t *testing.T) {
 	head := `{"v":1,"type":"history","run":"r","clock":"tick"}` + "\n"
 	ok := `{"type":"append","client":1,"call":1,"return":2,"outcome":"ok","value":"a","offset":0}` + "\n"
 	for _, c := range []struct{ data, want string }{
-		{"", "an empty file, want the header of a history"},
-		{"\n\n", "an empty file, want the header of a history"},
+		{"", "the file is empty: want a history header"},
+		{"\n\n", "the file is empty: want a history header"},
 		{"\n" + ok, "f:2: byte 1: want the header of a history, found a line of type append"},
-		{"\n" + head + head, "f:3: byte 51: a second header"},
+		{"\n" + head + head, "f:3: byte 51: duplicate header"},
 		{"hello", "f:1: byte 0: want an object, found 'h' (byte 0 of the line)"},
 		{ok, "f:1: byte 0: want the header of a history, found a line of type append"},
-		{head + head, "f:2: byte 50: a second header"},
-		{`{"v":2,"type":"history"}`, "f:1: byte 6: v: the version of the schema is 2, this program reads version 1 only (byte 6 of the line)"},
-		{head + ok + ok, `f:3: byte 137: line 2 appends the value "a" too`},
-		{head + ok[:40], "f:2: byte 90: the line ends too soon (byte 40 of the line)"},
+		{head + head, "f:2: byte 50: duplicate header"},
+		{`{"v":2,"type":"history"}`, "f:1: byte 6: v: unsupported schema version 2: this program reads only version 1 (byte 6 of the line)"},
+		{head + ok + ok, `f:3: byte 137: line 2 already appends the value "a"`},
+		{head + ok[:40], "f:2: byte 90: unexpected end of line (byte 40 of the line)"},
 		{head + `{"type":"write"}`, `f:2: byte 65: type: want history, append, read or mark, found "write" (byte 15 of the line)`},
 		{head + `{"type":"read","client":1,"call":1,"return":2,"outcome":"ok","offset":0}`, `f:2: byte 121: the field "value" is missing (byte 71 of the line)`},
-		{head + `{"type":"read","client":1,"call":1,"return":2,"outcome":"fail","offset":0}`, `f:2: byte 124: a line of type read and this outcome has no field "offset" (byte 74 of the line)`},
+		{head + `{"type":"read","client":1,"call":1,"return":2,"outcome":"fail","offset":0}`, `f:2: byte 124: a line of type read with this outcome cannot have the field "offset" (byte 74 of the line)`},
 		{head + `{"type":"append","client":1,"call":3,"return":2,"outcome":"unknown","value":"b"}`, `f:2: byte 130: returned at 2, before it was called at 3 (byte 80 of the line)`},
-		{head + `{"type":"append","client":1,"call":3,"return":4,"outcome":"unknown","value":""}`, `f:2: byte 129: an append of the empty value, which stands for none (byte 79 of the line)`},
+		{head + `{"type":"append","client":1,"call":3,"return":4,"outcome":"unknown","value":""}`, `f:2: byte 129: the value of an append must not be empty (byte 79 of the line)`},
 		{head + `{"type":"append","client":1,"call":3,"return":4,"outcome":"maybe"}`, `f:2: byte 115: outcome: want ok, unknown or fail, found "maybe" (byte 65 of the line)`},
-		{head + `{"type":"append","run":"x","client":1,"call":3,"return":4,"outcome":"unknown","value":"x"}`, `f:2: byte 140: a line of type append and this outcome has no field "run" (byte 90 of the line)`},
-		{head + `{"type":"mark","what":"x","from":3,"to":2}`, `f:2: byte 92: a mark that ends at 2, before it begins at 3 (byte 42 of the line)`},
-		{head + `{"type":"mark","what":"x","from":3,"from":2}`, `f:2: byte 92: from: a duplicate field (byte 42 of the line)`},
-		{head + `{"type":"mark","what":"x","until":3}`, `f:2: byte 84: until: a field that the schema does not have (byte 34 of the line)`},
+		{head + `{"type":"append","run":"x","client":1,"call":3,"return":4,"outcome":"unknown","value":"x"}`, `f:2: byte 140: a line of type append with this outcome cannot have the field "run" (byte 90 of the line)`},
+		{head + `{"type":"mark","what":"x","from":3,"to":2}`, `f:2: byte 92: the mark ends at 2, before it begins at 3 (byte 42 of the line)`},
+		{head + `{"type":"mark","what":"x","from":3,"from":2}`, `f:2: byte 92: from: duplicate field (byte 42 of the line)`},
+		{head + `{"type":"mark","what":"x","until":3}`, `f:2: byte 84: until: unknown field (byte 34 of the line)`},
 	} {
 		_, err := Read(bytes.NewBufferString(c.data), "f")
 		require.EqualError(t, err, c.want, c.data)
 	}
 	_, err := Read(bytes.NewBufferString(`{"tag":"trace","event":{"name":"Ready","nid":"2"}}`), "f")
-	require.ErrorContains(t, err, "f:1: byte 0: this is a trace of etcd's raft library")
+	require.ErrorContains(t, err, "f:1: byte 0: the file is a trace of etcd's raft library")
 }
 
 func TestWriterRefuses(t *testing.T) {
@@ -300,7 +299,7 @@ func BenchmarkHistory(b *testing.B) {
 	})
 }
 
-// The example in the README is a history.
+// The example in the README is a valid history.
 func TestREADMEExample(t *testing.T) {
 	readme, err := os.ReadFile("README.md")
 	require.NoError(t, err)
@@ -317,7 +316,7 @@ func TestREADMEExample(t *testing.T) {
 	require.Equal(t, linear.Linearizable, r.Verdict)
 }
 
-// A register that has no order, in a log that has one, is a fault of a checker.
+// If the log check passes and the register search fails, one of the checks has a bug.
 func TestVerdict(t *testing.T) {
 	no := &linear.Violation{Text: "why"}
 	r := &Report{Log: linear.Result{Verdict: linear.NotLinearizable, Violation: no}}
@@ -325,7 +324,7 @@ func TestVerdict(t *testing.T) {
 	require.Equal(t, linear.NotLinearizable, r.Verdict)
 	require.Equal(t, "why", r.Why)
 	r = &Report{Log: linear.Result{Verdict: linear.Linearizable}, Register: linear.Result{Verdict: linear.NotLinearizable, Violation: no}}
-	require.EqualError(t, r.decide(), "the two checks disagree: by its offsets the history is linearizable, but why")
+	require.EqualError(t, r.decide(), "the two checks disagree: the offsets show that the history is linearizable, but why")
 	r.Register = linear.Result{}
 	require.NoError(t, r.decide())
 	require.Equal(t, linear.Linearizable, r.Verdict)

@@ -16,7 +16,7 @@ import (
 // isJepsen reports whether a file starts like Jepsen's history.edn (a map with keywords, a record, a comment, or a
 // list or vector of these) or like its history.txt. JSON lines do not.
 func isJepsen(lines *ndjson.Lines) bool {
-	b, _ := lines.Peek(4096) // of a short file, all
+	b, _ := lines.Peek(4096) // returns the whole file if it is shorter
 	if beginsJepsenText(lines) {
 		return true
 	}
@@ -25,8 +25,7 @@ func isJepsen(lines *ndjson.Lines) bool {
 	return len(b) > 0 && (b[0] == '#' || b[0] == ';' || isMap && bytes.HasPrefix(bytes.TrimLeft(within, " \t\r\n,"), []byte(":")))
 }
 
-// The states of a lock. Values of registers are EDN, and a list is none of a register that
-// also has an acquire.
+// The states of a lock, which is modelled as a register.
 const free, held = "free", "held"
 
 // jepsen reads a Jepsen history of a register or a lock, or of several with a key each ([k v] of
@@ -35,15 +34,16 @@ const free, held = "free", "held"
 type jepsen struct {
 	*Objects
 	in     jepsenEntries
-	open   map[int32]int  // the operation that a process is at
+	open   map[int32]int  // the pending operation of each process
 	faults map[string]int // open marks, by fault name
 
-	// A line that shows that operations have keys, or that they have none; 0: none has.
+	// keyed is the number of a line that shows that operations have keys, and plain of a line that shows that they
+	// do not. Each is 0 if there is no such line.
 	keyed, plain int64
 	pairs        []pair
 }
 
-// pair is a write of [a b] before anything has shown whether a is a key.
+// pair is a write of [a b], read before it is known whether a is a key.
 type pair struct {
 	op    int
 	value edn.Value
@@ -60,7 +60,7 @@ func readJepsen(lines *ndjson.Lines) (*Objects, error) {
 	for index := int64(0); ; index++ {
 		entry, err := j.in.Next()
 		if err == io.EOF && len(j.Ops) == 0 {
-			return nil, errors.New("no operation of a client")
+			return nil, errors.New("the history has no client operations")
 		} else if err == io.EOF {
 			for _, i := range j.open {
 				j.Ops[i].Return = index
@@ -82,7 +82,7 @@ func readJepsen(lines *ndjson.Lines) (*Objects, error) {
 func (j *jepsen) entry(index int64, entry *edn.Value) error {
 	kind, f, process, value := entry.Get(":type"), entry.Get(":f"), entry.Get(":process"), entry.Get(":value")
 	if kind.Kind != edn.Keyword {
-		return fmt.Errorf("want an operation of Jepsen, a map with :type, :f, :value and :process, found %.60s", entry)
+		return fmt.Errorf("want a Jepsen operation (a map with :type, :f, :value and :process), found %.60s", entry)
 	}
 	if process.Kind != edn.Number {
 		what := f.String()
@@ -103,7 +103,7 @@ func (j *jepsen) entry(index int64, entry *edn.Value) error {
 	i, under := j.open[client]
 	if kind.Text == ":invoke" {
 		if under {
-			return fmt.Errorf("process %d invokes an operation, and that of index %d has not completed", client, j.Ops[i].Call)
+			return fmt.Errorf("process %d invokes an operation before its operation at index %d has completed", client, j.Ops[i].Call)
 		}
 		j.open[client] = len(j.Ops)
 		switch f.Text {
@@ -111,7 +111,7 @@ func (j *jepsen) entry(index int64, entry *edn.Value) error {
 		case ":acquire", ":release":
 			j.Initial = free
 		default:
-			return fmt.Errorf(":f %s: want :read, :write or :cas of a register, or :acquire or :release of a lock; Elle judges transactions", f)
+			return fmt.Errorf(":f %s: want :read, :write or :cas of a register, or :acquire or :release of a lock; use Elle for transactions", f)
 		}
 		op := linear.ObjectOp{Client: client, Outcome: linear.Unknown, Call: index, Return: index, Reads: f.Text == ":read"}
 		if op.Key, value, err = j.split(f.Text, value); err != nil {
@@ -124,7 +124,7 @@ func (j *jepsen) entry(index int64, entry *edn.Value) error {
 		return nil
 	}
 	if !under {
-		return fmt.Errorf("process %d completes an operation, and has invoked none", client)
+		return fmt.Errorf("process %d completes an operation that it has not invoked", client)
 	}
 	delete(j.open, client)
 	op := &j.Ops[i]

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/checker/linear"
 )
 
-// jepsenKeys is a history of two registers with keys, as jepsen.independent has them.
+// jepsenKeys is a history of two keyed registers, in the format of jepsen.independent.
 const jepsenKeys = `; two keys
 #jepsen.history.Op{:index 0, :time 1, :type :invoke, :process 0, :f :write, :value [:x 1]}
 #jepsen.history.Op{:index 1, :time 2, :type :ok, :process 0, :f :write, :value [:x 1]}
@@ -23,7 +23,7 @@ const jepsenKeys = `; two keys
 #jepsen.history.Op{:index 9, :time 9, :type :ok, :process 0, :f :read, :value [:x 2]}
 `
 
-// entries are a history of one process after the other: type, function and value of each.
+// entries returns a history of sequential operations. Each argument is the type, function and value of one entry.
 func entries(list ...string) string {
 	var b strings.Builder
 	for i, text := range list {
@@ -41,7 +41,7 @@ func TestJepsen(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		text  string
-		wrong int // the operation that cannot be, -1: all can
+		wrong int // index of the non-linearizable operation, or -1
 	}{
 		"keys":                       {jepsenKeys, -1},
 		"a stale read of a key":      {strings.Replace(jepsenKeys, "[:x 2]}", "[:x 3]}", 1), 3},
@@ -72,7 +72,7 @@ func TestJepsen(t *testing.T) {
 			require.Equal(t, c.wrong, res.Violation.Later, res.Violation.Text)
 		})
 	}
-	// The same in history.txt, and as it was logged.
+	// Check the same history in the format of history.txt and of Jepsen's log.
 	for _, logger := range []string{"", "INFO  jepsen.util - ", "    "} {
 		text := "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n1\t:invoke\t:cas\t[1 2]\n1\t:info\t:cas\t:timed-out\t:timeout\n:nemesis\t:info\t:start\tnil\n0\t:invoke\t:read\tnil\n0\t:ok\t:read\t2\n"
 		h, err := ReadObjects(strings.NewReader(logger+strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n"+logger)+"\n"), "history.txt")
@@ -95,19 +95,19 @@ func TestJepsen(t *testing.T) {
 
 func TestJepsenFaults(t *testing.T) {
 	for text, want := range map[string]string{
-		"{:a 1}":                 "f:1: byte 0: want an operation of Jepsen",
-		"0\t:invoke\t:read":      "f:1: byte 0: :value: it is missing",
-		"0\t:invoke\t:write\t[1": "f:1: byte 0: :value: the file ends within the form",
+		"{:a 1}":                 "f:1: byte 0: want a Jepsen operation",
+		"0\t:invoke\t:read":      "f:1: byte 0: :value: the field is missing",
+		"0\t:invoke\t:write\t[1": "f:1: byte 0: :value: unexpected end of file in the form",
 		"0\t:invoke\t:read\tnil\n0\t:gone\t:read\tnil": "f:2: byte 20: want process, type, function and value",
-		"; no more":                                                                "no operation of a client",
+		"; no more":                                                                "the history has no client operations",
 		entries("invoke txn [[:r 1 2]]"):                                           "f:1: byte 0: :f :txn: want :read, :write or :cas",
-		entries("ok read 1"):                                                       "process 0 completes an operation, and has invoked none",
-		entries("invoke read nil", "invoke read nil"):                              "f:2: byte 47: process 0 invokes an operation, and that of index 0 has not completed",
+		entries("ok read 1"):                                                       "process 0 completes an operation that it has not invoked",
+		entries("invoke read nil", "invoke read nil"):                              "f:2: byte 47: process 0 invokes an operation before its operation at index 0 has completed",
 		entries("invoke read nil", "done read nil"):                                ":type :done: want :invoke, :ok, :fail or :info",
 		entries("invoke cas [1 nil]"):                                              "a new value that is not nil",
 		entries("invoke read [1 nil]", "ok read [1 1]", "invoke write 2"):          ":write 2: some operations have a key, as in [k v], and others have none: see line 1",
 		strings.Replace(entries("invoke read nil"), "process 0", "process 1.5", 1): ":process 1.5: want a number",
-		entries("invoke read nil") + "{:type":                                      "f:2: byte 47: the file ends within the form",
+		entries("invoke read nil") + "{:type":                                      "f:2: byte 47: unexpected end of file in the form",
 	} {
 		_, err := ReadObjects(strings.NewReader(text), "f")
 		require.ErrorContains(t, err, want, text)

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/traces/internal/edn"
 )
 
-// jepsenEntries are the entries of a history of Jepsen, one by one.
+// jepsenEntries iterates over the entries of a Jepsen history.
 type jepsenEntries interface {
 	Next() (edn.Value, error)
-	// At is where the last one begins, Wrap puts that before a fault.
+	// At returns the position of the last entry. Wrap adds that position to an error.
 	At() ndjson.FileError
 	Wrap(err error) error
 }
@@ -31,7 +31,7 @@ func beginsJepsenText(lines *ndjson.Lines) bool {
 	return len(head) > 0 && bytes.IndexByte([]byte("{([#;"), head[0]) < 0 && jepsenLine.Match(head)
 }
 
-// Next is io.EOF at the end. Lines of a log that are about something else are left out.
+// Next returns the next entry, or io.EOF. It skips unrelated log lines.
 func (l jepsenLines) Next() (edn.Value, error) {
 	for {
 		line, err := l.Lines.Next()
@@ -51,7 +51,7 @@ func (l jepsenLines) Next() (edn.Value, error) {
 			if at := (*ndjson.FileError)(nil); errors.As(err, &at) {
 				err = at.Err
 			} else if err == io.EOF {
-				err = errors.New("it is missing")
+				err = errors.New("the field is missing")
 			}
 			if err != nil {
 				return edn.Value{}, l.Wrap(fmt.Errorf("%s: %w", name, err))

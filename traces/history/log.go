@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// LogFile is the name, without extension, of the file beside a history that holds
-// the committed log at the end of the run: a line for each offset from 0, as
-// {"value":"1-7"} for a record of a client and {"internal":true} for any other.
+// LogFile is the base name of the file, next to a history, that holds the committed log at the end of the run. The
+// file has one line for each offset from 0: {"value":"1-7"} for a client's record, and {"internal":true} for any
+// other record.
 const LogFile = "committed"
 
 type logLine struct {

@@ -26,9 +26,9 @@ type Objects struct {
 	Header
 	// Object is KeyValue, Registry or ClusterID.
 	Object string
-	// Initial is the value of each key of a store at first; empty: it is not there.
+	// Initial is the initial value of each key of a store. Empty means that the key is absent.
 	Initial string
-	// Ops have the Input that the model of the object has.
+	// Ops are the operations. The type of their Input depends on the object's model.
 	Ops   []linear.ObjectOp
 	Marks []Mark
 }
@@ -51,8 +51,7 @@ func ObjectOf(path string) (string, error) {
 	return head.Object, nil
 }
 
-// OpenObjects reads the history of objects at path, as Open does that of a log. A history of
-// Jepsen, in EDN, is one of [KeyValue].
+// OpenObjects is like Open, for a history of objects. It reads a Jepsen history in EDN as a [KeyValue] history.
 func OpenObjects(path string) (*Objects, error) {
 	lines, err := ndjson.Open(path)
 	return closing(lines, err, readObjects)
@@ -74,7 +73,7 @@ func readObjects(lines *ndjson.Lines) (*Objects, error) {
 	for {
 		text, err := lines.Next()
 		if err == io.EOF && h.Object == "" {
-			return nil, errors.New("an empty file, want the header of a history")
+			return nil, errors.New("the file is empty: want a history header")
 		} else if err == io.EOF {
 			return h, nil
 		} else if err != nil {
@@ -85,7 +84,7 @@ func readObjects(lines *ndjson.Lines) (*Objects, error) {
 		}
 		switch {
 		case l.kind == "history" && h.Object != "":
-			return nil, lines.Wrap(errors.New("a second header"))
+			return nil, lines.Wrap(errors.New("duplicate header"))
 		case l.kind == "history":
 			h.Header, h.Object, h.Initial = l.header, l.of, l.initial
 		case l.kind == "mark":
@@ -99,7 +98,7 @@ func readObjects(lines *ndjson.Lines) (*Objects, error) {
 // Write writes the history as lines of JSON.
 func (h *Objects) Write(w io.Writer) error {
 	if _, ok := shapes[h.Object]; !ok || h.Object == ofLog {
-		return fmt.Errorf("there are no histories of the object %q", h.Object)
+		return fmt.Errorf("unknown object type %q", h.Object)
 	}
 	buf := bufio.NewWriter(w)
 	line := []byte(`{"v":1,"type":"history"`)
@@ -107,7 +106,7 @@ func (h *Objects) Write(w io.Writer) error {
 		line = ndjson.AppendText(append(append(append(line, `,"`...), name...), `":`...), value)
 	}
 	end := func() {
-		buf.Write(append(line, '}', '\n')) // the error is that of Flush
+		buf.Write(append(line, '}', '\n')) // Flush returns any write error
 	}
 	text("object", h.Object)
 	text("run", h.Run)
@@ -196,10 +195,9 @@ func (h *Objects) Model() linear.Object {
 	return linear.ClusterID()
 }
 
-// Check decides whether the history is linearizable; limits of 0 are 100,000 operations of
-// one part, and 30 seconds. If it is not, a page with the marks beside the operations is written to picture,
-// unless that is empty. The error beside a violation is for a picture that could not be
-// written; the result holds without it.
+// Check decides whether the history is linearizable. The default limits are 100,000 operations for each independent
+// part, and 30 seconds. If the history is not linearizable and picture is not empty, Check writes a page with the
+// operations and marks to that path. If the page cannot be written, Check returns both the result and an error.
 func (h *Objects) Check(l linear.Limits, picture string) (linear.Result, error) {
 	l.Ops = cmp.Or(l.Ops, 100_000)
 	l.Time = cmp.Or(l.Time, 30*time.Second)
@@ -210,7 +208,7 @@ func (h *Objects) Check(l linear.Limits, picture string) (linear.Result, error) 
 	return res, err
 }
 
-// notes are marks as a picture has them.
+// notes converts marks to the notes of a picture.
 func notes(marks []Mark) (list []linear.Note) {
 	for _, m := range marks {
 		list = append(list, linear.Note{Who: m.What, From: m.From, To: m.To, What: m.Note, Details: fmt.Sprintf("%s, from %d to %d: %s", m.What, m.From, m.To, m.Note)})

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// recorded opens the history of a real run: three registries on a Kafka topic that were killed and stopped
-// (impl/registry, TestKilledProcesses), or three unformatted nodes that were asked for their cluster id (scenario
-// 47 of kraftd).
+// recorded opens the history of a real run. One run has three registries on a Kafka topic that were killed and
+// stopped (impl/registry, TestKilledProcesses). The other has three unformatted nodes that were queried for their
+// cluster id.
 func recorded(t testing.TB, name string) *Objects {
 	h, err := OpenObjects(filepath.Join("testdata", name+".ndjson.zst"))
 	require.NoError(t, err)
@@ -34,7 +34,7 @@ func registration(op linear.ObjectOp) bool {
 	return op.Input.(*linear.RegistryOp).Kind == linear.Register && op.Outcome == linear.Known
 }
 
-// found is the nth known operation of a kind on a registry.
+// found returns the nth registry operation that has a known outcome and matches a predicate.
 func found(t *testing.T, h *Objects, n int, is func(in *linear.RegistryOp) bool) int {
 	for i := range h.Ops {
 		if in := h.Ops[i].Input.(*linear.RegistryOp); h.Ops[i].Outcome == linear.Known && is(in) {
@@ -133,7 +133,7 @@ func TestRecordedClusterIDs(t *testing.T) {
 	}
 }
 
-// samples are a history of each object, with every type of line.
+// samples holds a history for each object type, with every type of line.
 var samples = map[string]string{
 	KeyValue: `{"v":1,"type":"history","object":"key-value","run":"r","clock":"ns"}
 {"type":"get","client":1,"call":1,"return":2,"outcome":"ok","key":"a"}
@@ -172,7 +172,7 @@ func TestObjectLines(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, linear.Linearizable, res.Verdict, "%s: %+v", object, res.Violation)
 	}
-	require.ErrorContains(t, (&Objects{Object: "queue"}).Write(&bytes.Buffer{}), `no histories of the object "queue"`)
+	require.ErrorContains(t, (&Objects{Object: "queue"}).Write(&bytes.Buffer{}), `unknown object type "queue"`)
 	head := func(object string) string {
 		return `{"v":1,"type":"history","object":"` + object + `","run":"r","clock":"ns"}` + "\n"
 	}
@@ -180,28 +180,28 @@ func TestObjectLines(t *testing.T) {
 		return `{"type":"` + kind + `","client":1,"call":3,"return":4,` + rest + `}`
 	}
 	for _, c := range []struct{ data, want string }{
-		{"", "an empty file"},
+		{"", "the file is empty"},
 		{head("queue"), `f:1: byte 40: object: want key-value, registry or cluster-id, found "queue"`},
 		{`{"v":1,"type":"history","run":"r","clock":"ns"}`, `the field "object" is missing`},
 		{op("get", `"outcome":"ok","key":"a"`), `want the header of a history, found a line of type get`},
-		{head(KeyValue) + head(KeyValue), "a second header"},
-		{head(KeyValue) + op("register", `"outcome":"ok"`), `a history of the object key-value has no line of type "register"`},
+		{head(KeyValue) + head(KeyValue), "duplicate header"},
+		{head(KeyValue) + op("register", `"outcome":"ok"`), `a history of the object key-value cannot have a line of type "register"`},
 		{head(KeyValue) + op("put", `"outcome":"ok","key":"a"`), `the field "value" is missing`},
-		{head(KeyValue) + op("put", `"outcome":"ok","key":"a","value":"b","old":"c"`), `a line of type put and this outcome has no field "old"`},
-		{head(KeyValue) + op("get", `"outcome":"unknown","key":"a","value":"b"`), `no field "value"`},
+		{head(KeyValue) + op("put", `"outcome":"ok","key":"a","value":"b","old":"c"`), `a line of type put with this outcome cannot have the field "old"`},
+		{head(KeyValue) + op("get", `"outcome":"unknown","key":"a","value":"b"`), `cannot have the field "value"`},
 		{head(KeyValue) + op("compare-and-set", `"outcome":"ok","key":"a","value":"b","old":""`), `the field "set" is missing`},
 		{head(KeyValue) + `{"type":"get","client":1,"call":3,"return":2,"outcome":"ok","key":"a"}`, "returned at 2, before it was called at 3"},
-		{head(KeyValue) + `{"type":"mark","what":"x","from":3,"to":2}`, "a mark that ends at 2, before it begins at 3"},
+		{head(KeyValue) + `{"type":"mark","what":"x","from":3,"to":2}`, "the mark ends at 2, before it begins at 3"},
 		{head(KeyValue) + op("get", `"outcome":"maybe"`), `outcome: want ok, unknown or fail, found "maybe"`},
 		{head(Registry) + op("latest", `"outcome":"ok","subject":"s","schema":"x","id":1`), `the field "version" is missing`},
-		{head(Registry) + op("latest", `"outcome":"ok","subject":"s","id":1`), `no field "id"`},
+		{head(Registry) + op("latest", `"outcome":"ok","subject":"s","id":1`), `cannot have the field "id"`},
 		{head(Registry) + op("register", `"outcome":"ok","subject":"s","schema":"x"`), `the field "id" is missing`},
-		{head(Registry) + op("register", `"outcome":"ok","subject":"s","schema":"","id":1`), "an empty schema"},
+		{head(Registry) + op("register", `"outcome":"ok","subject":"s","schema":"","id":1`), "the schema must not be empty"},
 		{head(Registry) + op("by-id", `"outcome":"ok","id":0`), "id"},
-		{head(Registry) + op("delete", `"outcome":"ok","subject":"s","schema":"x"`), `no field "schema"`},
+		{head(Registry) + op("delete", `"outcome":"ok","subject":"s","schema":"x"`), `cannot have the field "schema"`},
 		{head(Registry) + op("delete", `"outcome":"ok"`), `the field "subject" is missing`},
-		{head(ClusterID) + op("take", `"outcome":"ok","node":"1","cluster":""`), "an empty cluster id"},
-		{head(ClusterID) + op("know", `"outcome":"ok","nodes":"1"`), "nodes: a field that the schema does not have"},
+		{head(ClusterID) + op("take", `"outcome":"ok","node":"1","cluster":""`), "the cluster id must not be empty"},
+		{head(ClusterID) + op("know", `"outcome":"ok","nodes":"1"`), "nodes: unknown field"},
 		{head(ClusterID) + `{"type":"know"`, "f:2"},
 	} {
 		_, err := ReadObjects(bytes.NewBufferString(c.data), "f")
@@ -209,7 +209,7 @@ func TestObjectLines(t *testing.T) {
 	}
 }
 
-// Each field of a deletion in a file counts for the verdict.
+// Each field of a deletion in a history file affects the verdict.
 func TestDeletesInFile(t *testing.T) {
 	const before = `{"v":1,"type":"history","object":"registry","run":"r","clock":"ns"}
 {"type":"register","client":1,"call":1,"return":2,"outcome":"ok","subject":"s","schema":"x","id":1}

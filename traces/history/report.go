@@ -16,11 +16,10 @@ type Stats struct {
 	Clients, Appends, Reads int
 	// Known, Unknown and Failed are numbers of operations by outcome.
 	Known, Unknown, Failed int
-	// LeaderChanges is the number of such marks, InFailover that of operations
-	// that were under way during one.
+	// LeaderChanges is the number of leader change marks. InFailover is the number of operations that overlap a
+	// leader change.
 	LeaderChanges, InFailover int
-	// ConcurrentReads is the number of reads that were answered and during which
-	// an append was, or may have been, under way.
+	// ConcurrentReads is the number of successful reads that overlap, or may overlap, an append.
 	ConcurrentReads int
 }
 
@@ -30,7 +29,7 @@ func (s *Stats) Ops() int { return s.Appends + s.Reads }
 func measure(h *History) Stats {
 	var s Stats
 	clients := make(map[int32]bool)
-	var calls, returns []int64 // of appends that may have taken effect
+	var calls, returns []int64 // times of the appends that may have taken effect
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		clients[op.Client] = true
@@ -58,7 +57,7 @@ func measure(h *History) Stats {
 	}
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		// The first change that does not end before the operation begins.
+		// Find the first leader change that does not end before the operation begins.
 		n := sort.Search(len(changes), func(n int) bool { return changes[n].To >= op.Call })
 		if n < len(changes) && changes[n].From <= op.Return {
 			s.InFailover++
@@ -74,8 +73,7 @@ func measure(h *History) Stats {
 	return s
 }
 
-// failovers are the intervals of leader changes, in order, joined where they
-// overlap.
+// failovers returns the intervals of leader changes in order, with overlapping intervals merged.
 func failovers(h *History) []Mark {
 	var out []Mark
 	for _, m := range h.Marks {
@@ -114,8 +112,8 @@ const rowFormat = "%-24s %-17s %9v %8v %8v %8v %9v %9v  %s"
 // RowHeader is the line above the rows of a table of reports.
 var RowHeader = strings.TrimRight(fmt.Sprintf(rowFormat, "run", "verdict", "ops", "ok", "unknown", "failed", "failover", "beside", "register"), " ")
 
-// Row is the report as a row of a table: operations, those by outcome, those
-// during a leader change, reads beside appends.
+// Row formats the report as a table row. The columns count all operations, operations by outcome, operations during
+// a leader change, and reads that overlap appends.
 func (r *Report) Row() string {
 	s := &r.Stats
 	return fmt.Sprintf(rowFormat, r.Run, r.Verdict, s.Ops(), s.Known, s.Unknown, s.Failed, s.InFailover, s.ConcurrentReads, r.Register.Verdict)

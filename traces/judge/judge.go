@@ -19,10 +19,10 @@ type Run struct {
 	Setup   []setup.Input
 	Calls   []string // paths
 	Clients *history.History
-	Log     []history.Record // that was committed, if Options.Clients.Whole
+	Log     []history.Record // the committed log, if Options.Clients.Whole is set
 }
 
-// Options of a judgement. The hidden steps that Traces allows are allowed of Setup too.
+// Options configures Judge. The hidden steps that Traces allows also apply to the setup events.
 type Options struct {
 	Traces  traces.Options
 	Clients history.Options
@@ -64,7 +64,8 @@ func Judge(run Run, opt Options) (*Report, error) {
 	return r, nil
 }
 
-// Verdict is that of the whole: rejected if a part is, or else out of budget if a part is.
+// Verdict returns the overall verdict: rejected if any part is rejected, otherwise out of budget if any part is,
+// and otherwise accepted.
 func (r *Report) Verdict() traces.Verdict {
 	all := traces.Accepted
 	add := func(v traces.Verdict) {
@@ -94,7 +95,7 @@ func (r *Report) Broken() error {
 	case t != nil && t.Verdict != traces.Accepted:
 		return fmt.Errorf("trace %s by the specification after %d events\n%s", t.Verdict, t.Stats.Events, t.Rejection.Text())
 	case s != nil && s.Verdict != traces.Accepted:
-		return fmt.Errorf("beginning of the cluster %s by the specification\n%s", s.Verdict, s.Rejection.Text())
+		return fmt.Errorf("cluster bootstrap %s by the specification\n%s", s.Verdict, s.Rejection.Text())
 	case r.Calls != nil && r.Calls.Violation != nil:
 		return fmt.Errorf("calls %s", r.Calls.Text())
 	case c != nil && c.Verdict == linear.NotLinearizable:

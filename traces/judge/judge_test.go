@@ -55,7 +55,7 @@ func TestClients(t *testing.T) {
 	r, err = judge.Judge(run, opt)
 	require.NoError(t, err)
 	require.ErrorContains(t, r.Broken(), "trace rejected by the specification after ")
-	run.Log = run.Log[:1] // nothing that clients of a good cluster could have written down
+	run.Log = run.Log[:1] // clients of a correct cluster cannot record such a history
 	r, err = judge.Judge(run, opt)
 	require.NoError(t, err)
 	require.Nil(t, r.Clients)
@@ -78,11 +78,11 @@ func TestSetup(t *testing.T) {
 	require.NoError(t, os.WriteFile(name, []byte(other), 0o644))
 	r, err = judge.Judge(run, opt)
 	require.NoError(t, err)
-	require.ErrorContains(t, r.Broken(), "beginning of the cluster rejected by the specification\n")
+	require.ErrorContains(t, r.Broken(), "cluster bootstrap rejected by the specification\n")
 	require.Equal(t, traces.Rejected, r.Verdict())
 }
 
-// TestVerdict: a part that is rejected decides, then one without an answer.
+// TestVerdict checks that a rejected part takes precedence over a part that is out of budget.
 func TestVerdict(t *testing.T) {
 	for _, c := range []struct {
 		traces, setup traces.Verdict

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// skew bounds by how many nanoseconds a receiver's clock is ahead of a sender's.
+// skew is a lower and an upper bound, in nanoseconds, on how far a receiver's clock is ahead of a sender's.
 type skew struct{ least, most int64 }
 
 // link is the direction from a sender to a receiver.
@@ -14,9 +14,9 @@ type link struct{ from, to int32 }
 
 type skews map[link]skew
 
-// pairInOrder pairs requests without their correlation ids. It first takes the contents that have only one
-// possible pairing. Those measure the skew between clocks, which the other contents need.
-func pairInOrder(order []content, got map[content][]*request, sent map[content][]*sending) skews {
+// pairInOrder pairs requests without using correlation ids. It first pairs the requests that have only one possible
+// pairing. These pairs give the clock skew, which is needed to pair the rest.
+func pairInOrder(order []content, got map[content][]*request, sent map[content][]*sentRequest) skews {
 	skews := skews{}
 	narrow := func(l link, least, most int64) {
 		k, ok := skews[l]
@@ -27,7 +27,7 @@ func pairInOrder(order []content, got map[content][]*request, sent map[content][
 	}
 	var ambiguous []content
 	for _, c := range order {
-		answered := slices.DeleteFunc(slices.Clone(sent[c]), func(s *sending) bool { return !s.answered })
+		answered := slices.DeleteFunc(slices.Clone(sent[c]), func(s *sentRequest) bool { return !s.answered })
 		if len(answered) != len(got[c]) {
 			ambiguous = append(ambiguous, c)
 			continue
@@ -46,8 +46,8 @@ func pairInOrder(order []content, got map[content][]*request, sent map[content][
 	return skews
 }
 
-// estimate returns no skew if the bounds allow that. Otherwise it widens them by the resolution of timestamps.
-// They are reversed if the clocks drifted.
+// estimate returns zero skew if the bounds allow it. Otherwise it widens the bounds by the resolution of
+// timestamps. The bounds are reversed if the clocks drifted.
 func (k skew) estimate() skew {
 	if k.least <= 0 && k.most >= 0 {
 		return skew{}
@@ -59,19 +59,19 @@ func (k skew) estimate() skew {
 // Costs of unlikely and impossible pairings.
 const (
 	costFailed  = 1    // the request arrived, although its sender got a network error
-	costTime    = 10   // it arrived before it was sent, or after its response was received
-	costMissing = 1000 // a request arrived that nobody sent, or a response to one that never arrived
+	costTime    = 10   // the request arrived before it was sent, or after its response was received
+	costMissing = 1000 // a request arrived but was never sent, or was answered but never arrived
 	costAnother = 1000 // the received response is not the one that was sent
 )
 
-// window is the most requests that are aligned at once. The time grows with its square, and an idle quorum
-// repeats one request for hours.
+// window is the maximum number of requests that are aligned at once. Alignment takes quadratic time, and an idle
+// quorum repeats the same request for hours.
 const window = 512
 
 // align pairs received with sent requests, keeping the order of both, at the least cost.
-func (k skew) align(received []*request, sent []*sending) {
+func (k skew) align(received []*request, sent []*sentRequest) {
 	for len(received) > 0 && len(sent) > 0 {
-		if s := sent[0]; s.answered && k.cost(s, received[0]) == 0 { // nothing could be better
+		if s := sent[0]; s.answered && k.cost(s, received[0]) == 0 { // no pairing can be cheaper
 			s.received = received[0]
 			received, sent = received[1:], sent[1:]
 			continue
@@ -82,7 +82,7 @@ func (k skew) align(received []*request, sent []*sending) {
 }
 
 // cost returns the cost of pairing s with r.
-func (k skew) cost(s *sending, r *request) int {
+func (k skew) cost(s *sentRequest, r *request) int {
 	switch {
 	case s.answered && r.done && !r.answeredBy(s.answer):
 		return costAnother
@@ -96,12 +96,13 @@ func (k skew) cost(s *sending, r *request) int {
 	return 0
 }
 
-// alignWindow pairs the requests of one window, and returns how many of each it has dealt with. If more follow,
-// that is only the first half, since later requests may change the best pairing of the rest.
-func (k skew) alignWindow(received []*request, sent []*sending, more bool) (r, s int) {
+// alignWindow pairs the requests of one window, and returns the numbers of requests that it consumed on each side.
+// If more requests follow, it consumes only the first half, since later requests may change the best pairing of the
+// rest.
+func (k skew) alignWindow(received []*request, sent []*sentRequest, more bool) (r, s int) {
 	n, m := len(sent), len(received)
 	cost := make([][]int, n+1) // cost[i][j] is for the first i sent and the first j received requests
-	skip := func(s *sending) int {
+	skip := func(s *sentRequest) int {
 		if s.answered {
 			return costMissing
 		}
@@ -122,7 +123,8 @@ func (k skew) alignWindow(received []*request, sent []*sending, more bool) (r, s
 	}
 	done := n + m
 	if more {
-		// The last requests may have arrived beyond the window. Of equally cheap ends, the first leaves room for that.
+		// The last requests may have arrived after the window. Choose the earliest of the cheapest end points, to
+		// leave room for them.
 		m = slices.Index(cost[n], slices.Min(cost[n]))
 		done = (n + m + 1) / 2
 	}

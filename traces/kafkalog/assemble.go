@@ -12,11 +12,12 @@ type assembler struct {
 	// pending is the last entry, which a stack trace may still follow.
 	pending    line
 	hasPending bool
-	// last is the last date, and turns counts how much more often dates fell than rose.
+	// last is the last date. turns is the number of times that dates decreased, minus the number of times that they
+	// increased.
 	last  int64
 	turns int
-	// object has the lines of an indented object so far, size their bytes, and indent the spaces before
-	// its brace. depth counts the objects around it that proved to be no entries.
+	// object holds the lines of an indented JSON object read so far, size is their length in bytes, and indent is
+	// the number of spaces before its brace. depth counts the enclosing objects that turned out not to be entries.
 	object              []numbered
 	size, indent, depth int
 }
@@ -36,7 +37,7 @@ func indentOf(s string) int { return len(s) - len(strings.TrimLeft(s, " \t")) }
 
 func (a *assembler) add(n numbered) {
 	switch rest := strings.TrimSpace(n.text); {
-	case a.object == nil && a.depth <= deepest && opensObject(rest):
+	case a.object == nil && a.depth <= maxQuoteDepth && opensObject(rest):
 		a.object, a.size, a.indent = []numbered{n}, 0, indentOf(n.text)
 	case a.object == nil:
 		a.entry(n)
@@ -53,7 +54,8 @@ func (a *assembler) add(n numbered) {
 	}
 }
 
-// endObject takes the buffered lines as one entry or, if they are a list of entries or not JSON, one by one.
+// endObject processes the buffered lines as one entry. If they are a list of entries or are not JSON, it processes
+// them one by one.
 func (a *assembler) endObject() {
 	lines := a.object
 	a.object = nil
@@ -74,7 +76,7 @@ func (a *assembler) endObject() {
 	a.depth--
 }
 
-// entry takes a line that begins an entry or continues the last one.
+// entry processes a line that begins an entry or continues the previous entry.
 func (a *assembler) entry(n numbered) {
 	l, ok := find(n.text)
 	if ok {
@@ -86,7 +88,7 @@ func (a *assembler) entry(n numbered) {
 	switch {
 	case continued:
 		a.pending.continues(l.text)
-	case thrown != "": // from standard error, or pasted without its message
+	case thrown != "": // an exception from standard error, or pasted without its message
 		e := line{node: -1, level: "ERROR", when: l.when}
 		if strings.Contains(l.text, `Exception in thread "main"`) {
 			e.level = "FATAL"

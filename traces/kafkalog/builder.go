@@ -12,27 +12,27 @@ import (
 	"github.com/quorate/quorate/internal/diagnosis"
 )
 
-// fact is what one line shows about the quorum, or several lines that repeat it.
+// fact is the information about the quorum in one log line, or in several lines that repeat the same message.
 type fact struct {
-	when, last        int64 // of the first and the last line
+	when, last        int64 // times of the first and the last line
 	node, peer, epoch int32
 	kind              Kind
 	text, exception   string
-	address           string // of the peer
+	address           string // the peer's address
 	cause             diagnosis.Cause
 	count             int
 	file              string
 	line              int64
 	// now and before are the node's state after and before a transition.
 	now, before view
-	next        int64 // when the node's next transition happens, or the logs end
+	next        int64 // time of the node's next transition, or of the end of the logs
 	yes         bool  // a vote was granted
 	stored      bool  // a process read the state from its disk
-	second      bool  // from the controller, which learns it from its replica
-	undated     bool  // the times only order it
-	fatal       bool  // it ends the process
-	open        bool  // it is logged once, and holds until a later line ends it
-	ongoing     bool  // it holds at the end
+	second      bool  // logged by the controller, which learns the state from its replica
+	undated     bool  // the times are used only for ordering
+	fatal       bool  // the error ends the process
+	open        bool  // logged once, and holds until a later line ends it
+	ongoing     bool  // still holds at the end of the logs
 }
 
 // view is a node's role and the leader that it knows.
@@ -56,48 +56,50 @@ type builder struct {
 	voters   []int32
 	votersAt int64
 	from, to int64
-	// seen has the file of each line that is not repeated, and repeated has the facts of each repeated
-	// message in order. Both detect lines that are in several files.
+	// seen maps each non-repeating line to its file. repeated holds the facts of each repeated message, in order.
+	// Both are used to detect lines that appear in several files.
 	seen     map[uint64]string
 	repeated map[uint64][]*fact
 	seed     maphash.Seed
-	// file is the current file, and node the node of its last entry that named one. Facts from index
-	// unowned on came before the first such entry.
+	// file is the current file. node is the node id in the file's last entry that had one. The facts from index
+	// unowned on precede the first entry with a node id.
 	file    string
 	node    int32
 	unowned int
 	// cutoff is the time before which facts were dropped, if truncated.
 	cutoff    int64
 	truncated bool
-	// registered is when a controller last logged a broker's registration.
+	// registered is the last time that a controller logged a broker's registration.
 	registered int64
 }
 
-// MaxFacts is the most events that a timeline keeps: elections, connections and errors, counting
-// repeated lines once. When there are more, the older half is dropped.
+// MaxFacts is the maximum number of events in a timeline: elections, connections and errors, counting repeated
+// lines once. When there are more, the older half is dropped.
 const MaxFacts = 100_000
 
-// nodeLog is what a node's lines have shown so far.
+// nodeLog is the state of a node according to the lines read so far.
 type nodeLog struct {
-	last line  // its latest entry with a mark
+	last line  // the latest entry that names the node
 	end  int64 // the latest time of any entry
-	// A process has begun, its replica ran, it was stopped, it had a fatal fault.
+	// These flags record that a process began, that its replica ran, that it was stopped, and that it had a fatal
+	// fault.
 	began, ran, stopped, failed bool
 	role                        string
 	epoch                       int32
-	loading                     bool // a snapshot, while it starts
-	fetched                     bool // since its last transition
-	// The latest times at which it began to start, finished starting, learned of a leader, registered
-	// as a broker, and caught up with the log.
+	loading                     bool // the node is loading a snapshot at startup
+	fetched                     bool // the node has fetched since its last transition
+	// The latest times at which the node began starting, finished starting, learned of a leader, registered as a
+	// broker, and caught up with the log.
 	started, ready, led, registered, caughtUp int64
-	// connected is when it last began to follow each peer, or logged that it reached it again.
+	// connected holds, for each peer, the last time that the node began to follow the peer or logged that it had
+	// reconnected.
 	connected map[int32]int64
-	// refused is when each peer last refused it, which shows that the peer can be reached.
+	// refused holds the last time that each peer refused the node. A refusal shows that the peer is reachable.
 	refused map[int32]int64
-	// listens are the addresses on which its latest process listens, since the time listening.
+	// listens holds the addresses of the node's latest process. listening is the time at which it began to listen.
 	listens   []string
 	listening int64
-	// voters is its latest voter set, as of the line votersLine.
+	// voters is the node's latest voter set, and votersLine is the line that logged it.
 	voters     []int32
 	votersLine line
 	addresses  map[int32]string
@@ -111,7 +113,7 @@ func newBuilder() *builder {
 	return &builder{nodes: map[int32]*nodeLog{}, seen: map[uint64]string{}, repeated: map[uint64][]*fact{}, seed: maphash.MakeSeed(), node: -1}
 }
 
-// line takes an entry. One that names no node belongs to the node of the entries around it.
+// line processes an entry. An entry without a node id is attributed to the node of the surrounding entries.
 func (t *builder) line(l *line) {
 	if l.file != t.file {
 		t.file, t.node, t.unowned = l.file, -1, len(t.facts)
@@ -143,12 +145,12 @@ func (t *builder) line(l *line) {
 	} else {
 		t.kafkaLine(n, l)
 	}
-	if n.end = max(n.end, l.when); marked { // others may be from the next process, before it logs its start
+	if n.end = max(n.end, l.when); marked { // unmarked entries may come from the next process, before it logs its start
 		n.last = line{file: l.file, at: l.at, when: l.when, undated: l.undated}
 	}
 }
 
-// kafkaLine takes an entry of Kafka.
+// kafkaLine processes an entry logged by Kafka.
 func (t *builder) kafkaLine(n *nodeLog, l *line) {
 	f := fact{node: l.node, peer: -1}
 	says := func(start string) bool { return strings.HasPrefix(l.text, start) }
@@ -219,7 +221,7 @@ func (t *builder) kafkaLine(n *nodeLog, l *line) {
 	}
 }
 
-// transition takes a change of a node's role.
+// transition processes a change of a node's role.
 func (t *builder) transition(n *nodeLog, l *line, f *fact) {
 	again := f.stored || n.role == "Prospective" && n.epoch == f.now.epoch // see sweep.take
 	n.ran, n.fetched, n.role, n.epoch = true, false, f.now.role, f.now.epoch
@@ -239,7 +241,7 @@ func (t *builder) setVoters(n *nodeLog, l *line, voters []int32) {
 	}
 }
 
-// controller takes a leader change as the controller above a replica logs it.
+// controller processes a leader change logged by the controller layer.
 func (t *builder) controller(l *line, f *fact) {
 	s := fields{text: l.text}
 	f.kind, f.second, f.now = becomes, true, view{role: "Unattached", leader: -1, voted: -1}
@@ -278,7 +280,7 @@ func (t *builder) hash(when int64, node, peer int32, kind Kind, text string) uin
 	return maphash.Comparable(t.seed, message{when, node, peer, kind, text})
 }
 
-// copied reports whether another file had the same line. Otherwise it records that this one has it.
+// copied reports whether another file had the same line. If not, it records the line for the current file.
 func (t *builder) copied(l *line, node int32, kind Kind) bool {
 	if l.when == 0 {
 		return false
@@ -291,7 +293,7 @@ func (t *builder) copied(l *line, node int32, kind Kind) bool {
 	return seen && first != l.file
 }
 
-// add keeps a fact, unless another file had the same line or the node is repeating itself.
+// add keeps a fact, unless another file had the same line or the fact repeats an earlier one.
 func (t *builder) add(l *line, f *fact) {
 	if l.when != 0 && l.when < t.cutoff {
 		return
@@ -343,7 +345,8 @@ func (t *builder) index(f *fact) {
 	t.repeated[key] = slices.Insert(t.repeated[key], at, f)
 }
 
-// repeats reports whether f repeats an earlier fact, and counts it there unless it is another file's copy.
+// repeats reports whether f repeats an earlier fact. If so, it increments the earlier fact's count, unless f is a
+// copy from another file.
 func (t *builder) repeats(f *fact) bool {
 	all := t.repeated[t.key(f)]
 	at, _ := slices.BinarySearchFunc(all, f.when+1, byTime)
@@ -354,7 +357,7 @@ func (t *builder) repeats(f *fact) bool {
 	if old.file != f.file && f.when <= old.last && f.when != 0 {
 		return true
 	}
-	// With a new leader, the same message is about another problem.
+	// After a leader change, the same message indicates a new problem.
 	if n := t.nodes[f.node]; f.when-old.last >= int64(repeatGap) || f.fatal && f.when > old.last || n != nil && n.led > old.last && n.led <= f.when {
 		return false
 	}
@@ -376,7 +379,7 @@ func (t *builder) truncate() {
 	}
 }
 
-// viewOf parses a state as QuorumState prints it. The role is empty if it is none.
+// viewOf parses a state as QuorumState prints it. The role is empty if text is not a state.
 func viewOf(text string, node int32) view {
 	s, err := stateOf(text, node)
 	if err != nil {

@@ -7,17 +7,17 @@
 // For a timeline, builder.go, symptom.go and kraftd.go turn entries into facts, sweep.go follows the
 // leader through the facts of all nodes, and findings.go decides which causes hold at the end.
 //
-// For a trace, these are the lines:
+// A trace is built from these lines:
 //
-//	Received inbound message InboundRequest(…)   an action begins that handles it
-//	Completed transition to … from …             role, epoch, leader and vote after it
-//	High watermark set to …                      the high watermark after it
-//	Sent response … to inbound request …         what it answers
+//	Received inbound message InboundRequest(…)   begins the action that handles the request
+//	Completed transition to … from …             role, epoch, leader and vote after the action
+//	High watermark set to …                      the high watermark after the action
+//	Sent response … to inbound request …         the response that the action sends
 //
-// One event consists of the lines from one that begins an action to the next ([node]). Kafka does not log flushes,
-// files, or the contents and number of records. Events omit those, and the run declares them, and any nodes without
-// a log ([traces.Unlogged]). Requests are matched between nodes by content ([match]), since Kafka's correlation ids
-// are local to a node.
+// An event consists of the lines from the start of one action to the start of the next ([node]). Kafka does not log
+// flushes, files, or the contents and number of records. Events omit this data, and the run declares it as
+// unlogged, along with any nodes that have no log ([traces.Unlogged]). Requests are matched between nodes by
+// content ([match]), since Kafka's correlation ids are local to a node.
 //
 // A malformed line of a known kind is an error that names the file and the line. Lines that do not
 // concern the protocol are skipped, and those of unknown kinds are counted ([Log].Unknown).

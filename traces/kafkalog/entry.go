@@ -17,7 +17,7 @@ const raft = "org.apache.kafka.raft"
 //	2024-03-11 09:12:01 INFO  [kafka-1-raft-io-thread] QuorumState:719 - [RaftManager id=1] text
 //	{"log":"[2024-03-11 09:12:01,386] INFO [RaftManager id=1] text\n","stream":"stdout"}
 //
-// If the line begins no entry, ok is false and l.text is the line without its JSON wrapper.
+// If the line does not begin an entry, ok is false and l.text is the line without its JSON wrapper.
 func find(s string) (l line, ok bool) {
 	s = strings.TrimSpace(plain(s))
 	if at := strings.Index(s, `{"`); at >= 0 {
@@ -50,7 +50,7 @@ func firstLevel(s string) (level string, end int) {
 // threadAndClass matches what Strimzi's and similar layouts put between the level and the message.
 var threadAndClass = regexp.MustCompile(`^(?:\[[^\]]*\] +)?([\w.$]+)(?::\d+)? +[-:] `)
 
-// inText is find for a line that is not JSON.
+// inText is like find, for a line that is not JSON.
 func inText(s string) (l line, ok bool) {
 	l.node, l.text = -1, s
 	if isFrame(s) {
@@ -62,7 +62,7 @@ func inText(s string) (l line, ok bool) {
 	var head string
 	level, afterLevel := firstLevel(s)
 	thrown := exceptionIn(s)
-	if level != "" && thrown != "" && strings.Index(s, thrown) < afterLevel { // a word of its message
+	if level != "" && thrown != "" && strings.Index(s, thrown) < afterLevel { // the level is a word in the exception's message
 		level = ""
 	}
 	if begin, end := l.findMark(s); l.node >= 0 && (level != "" || thrown == "" || begin < strings.Index(s, thrown)) {
@@ -91,7 +91,7 @@ func inText(s string) (l line, ok bool) {
 	}
 	l.when = lastDate(head)
 	l.text = strings.TrimSpace(l.text)
-	// The class after the message, and anything that follows it.
+	// Remove a class name that follows the message, and anything after it.
 	for at, most := len(l.text), len(l.text)-longest; !ofProtocol(l.logger); {
 		if at = strings.LastIndex(l.text[:at], " ("); at < max(0, most) {
 			break
@@ -139,7 +139,7 @@ func (l *line) findMark(s string) (begin, end int) {
 	}
 }
 
-// separator has the characters between the words before a message.
+// separator marks the characters that may separate the words before a message.
 var separator = func() (is [256]bool) {
 	for _, c := range []byte(" \t[](){}<>=:,;|\"'") {
 		is[c] = true
@@ -166,8 +166,8 @@ func levelOf(word string) string {
 	return ""
 }
 
-// classOf returns the name of a class without its package, which layouts shorten or omit. It
-// returns "" if word is no class.
+// classOf returns the name of a class without its package, which layouts shorten or omit. It returns "" if word is
+// not a class name.
 func classOf(word string) string {
 	at := strings.LastIndexByte(word, '.')
 	name := word[at+1:]

@@ -13,25 +13,25 @@ import (
 // request is a received request, with the events that handle it.
 type request struct {
 	env     envelope
-	inc     int32 // of the receiver
+	inc     int32 // the receiver's incarnation
 	when    int64
 	events  []*recorded
 	answers []*recorded // the events that send its response
 	done    bool
 }
 
-// sending is a request that a node sent.
-type sending struct {
+// sentRequest is a request that a node sent.
+type sentRequest struct {
 	env envelope
 	inc int32
-	// after is the time of the node's previous line. Kafka logs a request after it has sent it, so the time of
-	// its own line can be later than its arrival.
+	// after is the time of the node's previous line. Kafka logs a request after sending it, so the request's own
+	// timestamp can be later than its arrival.
 	after      int64
 	event      *recorded
 	answered   bool
-	answer     event.Message // if it was answered
+	answer     event.Message // the response, if one arrived
 	answeredAt int64
-	handler    *recorded // of the answer
+	handler    *recorded // the event that handles the response
 	failed     bool      // the sender got a network error
 	received   *request
 }
@@ -43,11 +43,11 @@ func (n *node) inbound(l *line, rest string) error {
 		return nil
 	}
 	if err != nil {
-		return l.fail("a request: %w", err)
+		return l.fail("invalid request: %w", err)
 	}
 	m := env.msg
 	if m.Response {
-		return l.fail("a %s as a request", env.class)
+		return l.fail("unexpected %s in a request", env.class)
 	}
 	if env.peer < 0 || env.peer == n.id { // a consumer, or the node itself
 		n.end()
@@ -63,7 +63,7 @@ func (n *node) inbound(l *line, rest string) error {
 	return nil
 }
 
-// observed reports whether another node is known not to be a voter.
+// observed reports whether another node is known to be an observer.
 func (n *node) observed(id int32) bool { return n.voters != nil && !slices.Contains(n.voters, id) }
 
 func actionOf(m *event.Message) kraft.ActionID {
@@ -74,7 +74,7 @@ func actionOf(m *event.Message) kraft.ActionID {
 func (n *node) respond(l *line, rest string) error {
 	out, in, found := strings.Cut(rest, " to inbound request ")
 	if !found {
-		return l.fail("a response without its request")
+		return l.fail("the line has a response but no request")
 	}
 	to, wrong := payload(in)
 	env, err := payload(out)
@@ -82,13 +82,13 @@ func (n *node) respond(l *line, rest string) error {
 		return nil
 	}
 	if err != nil {
-		return l.fail("a response: %w", err)
+		return l.fail("invalid response: %w", err)
 	}
 	switch {
 	case wrong != nil:
-		return l.fail("the request of a response: %w", wrong)
+		return l.fail("cannot parse the request of a response: %w", wrong)
 	case !env.msg.Response || to.msg.Response || env.msg.Kind != to.msg.Kind:
-		return l.fail("a %s to a %s", env.class, to.class)
+		return l.fail("unexpected %s in response to %s", env.class, to.class)
 	case env.local:
 		return l.fail("error %d", env.msg.Error)
 	case to.peer < 0, to.peer == n.id:
@@ -101,10 +101,10 @@ func (n *node) respond(l *line, rest string) error {
 		}
 	}
 	if r == nil {
-		return l.fail("a response to a request that was not received, or has been answered: correlation %d of %d; was %s at TRACE from the process's start?", to.corr, to.peer, raft)
+		return l.fail("the response matches no pending request: correlation %d of %d; was %s at TRACE from the process's start?", to.corr, to.peer, raft)
 	}
 	e := r.events[0]
-	if n.handling != r && to.msg.Kind == event.Fetch { // it was parked
+	if n.handling != r && to.msg.Kind == event.Fetch { // the fetch was parked
 		if n.timedOut(l, r, &env.msg) {
 			return nil
 		}
@@ -125,7 +125,7 @@ func (n *node) respond(l *line, rest string) error {
 
 // timedOut handles an empty response to a parked fetch that is logged after an append. A timer thread sends that
 // response without seeing the append, so its event is placed before the append (the TimeoutException in
-// KafkaRaftClient.handleFetchRequest). It reports whether it did so.
+// KafkaRaftClient.handleFetchRequest). timedOut reports whether this case applies.
 func (n *node) timedOut(l *line, r *request, m *event.Message) bool {
 	if m.Error != 0 || m.Bytes > 0 || m.Diverging != nil || m.Snapshot != (event.SnapshotID{}) || n.known.LogEnd <= r.env.msg.Offset {
 		return false
@@ -168,24 +168,24 @@ func (n *node) send(l *line, rest string) error {
 		return nil
 	}
 	if err != nil {
-		return l.fail("a request: %w", err)
+		return l.fail("invalid request: %w", err)
 	}
 	if env.msg.Response {
-		return l.fail("a %s as a request", env.class)
+		return l.fail("unexpected %s in a request", env.class)
 	}
-	if env.peer < -1 { // a bootstrap server, by its address
+	if env.peer < -1 { // a bootstrap server, identified by its address
 		_, address, _ := strings.Cut(l.text, "destination=")
 		address, _, _ = strings.Cut(address, " ")
 		id, known := n.addresses[address]
 		if !known {
-			n.end() // it is no node of this run, so its response is irrelevant
+			n.end() // the server is not in this run, so its response is irrelevant
 			return nil
 		}
 		env.peer = id
 	}
 	if env.peer == n.id {
-		// Since KIP-853, a replica without a leader asks a random one of controller.quorum.bootstrap.servers, which
-		// may be itself. It learns nothing from that.
+		// Since KIP-853, a replica without a leader fetches from a random entry of
+		// controller.quorum.bootstrap.servers, which may be its own address. Such a fetch has no effect.
 		n.end()
 		return nil
 	}
@@ -196,12 +196,12 @@ func (n *node) send(l *line, rest string) error {
 	m := env.msg
 	m.Conn = event.Conn{From: n.id, To: env.peer, Inc: n.inc, N: 1}
 	e.Send, e.at.sent = []event.Message{m}, l.row
-	n.sent = append(n.sent, &sending{env: env, inc: n.inc, after: n.previous, event: e})
+	n.sent = append(n.sent, &sentRequest{env: env, inc: n.inc, after: n.previous, event: e})
 	return nil
 }
 
-// mostOpen is how many sent requests are searched for the one that a response belongs to.
-const mostOpen = 10_000
+// maxOpen is the maximum number of sent requests that are searched to match a response.
+const maxOpen = 10_000
 
 func (n *node) answer(l *line, rest string) error {
 	env, err := payload(rest)
@@ -209,13 +209,13 @@ func (n *node) answer(l *line, rest string) error {
 		return nil
 	}
 	if err != nil {
-		return l.fail("a response: %w", err)
+		return l.fail("invalid response: %w", err)
 	}
 	if !env.msg.Response {
-		return l.fail("a %s as a response", env.class)
+		return l.fail("unexpected %s in a response", env.class)
 	}
-	var to *sending
-	for i := len(n.sent) - 1; i >= max(0, len(n.sent)-mostOpen) && to == nil; i-- {
+	var to *sentRequest
+	for i := len(n.sent) - 1; i >= max(0, len(n.sent)-maxOpen) && to == nil; i-- {
 		if s := n.sent[i]; s.inc == n.inc && s.env.corr == env.corr && s.env.msg.Kind == env.msg.Kind {
 			to = s
 		}

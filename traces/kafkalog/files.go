@@ -16,28 +16,28 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// MaxFiles is the most log files that a cluster may have.
+// MaxFiles is the maximum number of log files that are read.
 const MaxFiles = 10_000
 
 // file is one log file.
 type file struct {
 	bundle.File
-	// when is its first date, or 0.
+	// when is the first date in the file, or 0.
 	when int64
 	// backward reports whether the newest entry comes first.
 	backward bool
-	// entries counts its entries, and unknown the lines that belong to none.
+	// entries counts the file's entries, and unknown counts the lines that belong to no entry.
 	entries, unknown int64
 	// progress, if not nil, is called with the number of bytes read since the last call.
 	progress func(doing string, bytes int64)
 }
 
-// each calls see for every entry, file by file and the oldest file first if all have dates, and done
-// at the end of each file. It continues after a file that cannot be read, and returns all errors.
+// each calls see for every entry, and done at the end of each file. If all files have dates, it reads the oldest
+// first. It continues after a file that cannot be read, and returns all errors.
 func each(b *bundle.Bundle, see func(l *line), done func(f *file, lines int64)) error {
 	files, unread := inOrder(b)
 	if len(files) > MaxFiles {
-		return fmt.Errorf("%s: more than %d log files: name only those of controllers", files[MaxFiles].Arg, MaxFiles)
+		return fmt.Errorf("%s: more than %d log files: pass only the logs of controllers", files[MaxFiles].Arg, MaxFiles)
 	}
 	for i := range files {
 		in, err := files[i].open()
@@ -49,10 +49,10 @@ func each(b *bundle.Bundle, see func(l *line), done func(f *file, lines int64)) 
 	return unread
 }
 
-// maxHole is the most zero bytes that a log may begin with.
+// maxHole is the maximum number of zero bytes at the start of a log.
 const maxHole = 4 << 30
 
-// openLog is an open log.
+// openLog is a log file that is open for reading.
 type openLog struct {
 	*ndjson.Lines
 	file *os.File
@@ -73,7 +73,7 @@ func (f *file) open() (openLog, error) {
 	}
 	s := openLog{lines, in}
 	if !lines.SkipZeros(maxHole) {
-		return openLog{}, errors.Join(fmt.Errorf("%s: it begins with more than %d GiB of zero bytes: if it is a log, `tr -d '\\0'` removes them", f.Name, maxHole>>30), s.Close())
+		return openLog{}, errors.Join(fmt.Errorf("%s: the file begins with more than %d GiB of zero bytes: if it is a log, remove them with `tr -d '\\0'`", f.Name, maxHole>>30), s.Close())
 	}
 	return s, nil
 }
@@ -101,7 +101,7 @@ func (f *file) read(lines openLog, see func(l *line), done func(f *file, lines i
 		}
 		if several(text) {
 			a.end()
-			return &Error{f.Name, lines.Line(), errors.New("several entries are on this line of JSON: `jq .` gives each its own")}
+			return &Error{f.Name, lines.Line(), errors.New("this line of JSON has several entries: split them with `jq .`")}
 		}
 		a.add(numbered{text, lines.Line()})
 	}
@@ -114,7 +114,8 @@ func (f *file) read(lines openLog, see func(l *line), done func(f *file, lines i
 // "TIME stdout F text" its end.
 type pieces map[string][]byte
 
-// join returns the line that b is or completes. A line that is never completed is dropped.
+// join adds b to the incomplete line of its stream, and returns the line once it is complete. A line that is never
+// completed is dropped.
 func (p pieces) join(b []byte) (text string, whole bool) {
 	_, rest, _ := bytes.Cut(b, []byte(" "))
 	if !bytes.HasPrefix(rest, []byte("stdout ")) && !bytes.HasPrefix(rest, []byte("stderr ")) {

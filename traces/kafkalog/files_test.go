@@ -62,7 +62,7 @@ func TestFilesOfANode(t *testing.T) {
 		save(t, filepath.Join(dir, "raft-2.log.1.gz"), cut(two, 2)),
 		save(t, filepath.Join(dir, "raft-2.log.2026-11-30-10.zst"), cut(two, 1)),
 		save(t, filepath.Join(dir, "raft-2.packed"), cut(two, 0)),
-		save(t, filepath.Join(dir, "kafkaServer.out"), two[len(two)/3:]), // which the console has too
+		save(t, filepath.Join(dir, "kafkaServer.out"), two[len(two)/3:]), // the console log duplicates these lines
 		save(t, filepath.Join(dir, "raft-3.windows"), three),
 		save(t, filepath.Join(dir, "raft-1.mac"), one),
 	}
@@ -73,7 +73,7 @@ func TestFilesOfANode(t *testing.T) {
 		require.EqualValues(t, 639, res.Stats.Events, name)
 	}
 
-	// The file and the line are named, of several.
+	// An error names the right file and line among several files.
 	lines := cut(two, 3)
 	at := find(t, lines, 0, "Follower high watermark updated to 21")
 	lines[at] = strings.Replace(lines[at], "to 21", "to 22", 1)
@@ -86,12 +86,12 @@ func TestFilesOfANode(t *testing.T) {
 	slices.Reverse(one)
 	path := save(t, filepath.Join(dir, "raft-1.log"), one)
 	_, err := kafkalog.Read(path)
-	require.ErrorContains(t, err, path+": its newest line comes first")
+	require.ErrorContains(t, err, path+": the newest line comes first")
 }
 
-// Other or unreadable files in a folder do not keep the logs from being read. Links are followed, as in Kubernetes'
-// /var/log/containers.
-func TestFolder(t *testing.T) {
+// Unrelated or unreadable files in a directory do not prevent reading the logs. Symbolic links are followed, as in
+// Kubernetes' /var/log/containers.
+func TestDirectory(t *testing.T) {
 	dir := t.TempDir()
 	logs, links := filepath.Join(dir, "logs"), filepath.Join(dir, "links")
 	require.NoError(t, errors.Join(os.Mkdir(logs, 0o700), os.Mkdir(links, 0o700)))
@@ -116,20 +116,20 @@ func TestFolder(t *testing.T) {
 	zip := filepath.Join(logs, "a.zip")
 	require.NoError(t, os.WriteFile(zip, []byte("PK\x03\x04"), 0o600))
 	account, err := kafkalog.ReadTimeline(logs)
-	require.ErrorContains(t, err, zip+": a zip archive")
+	require.ErrorContains(t, err, zip+": cannot fully unpack the zip archive")
 	require.Len(t, account.Logs, 3)
 	account.Logs = nil
 	require.Equal(t, want.Account, account)
 	_, err = kafkalog.Read(logs)
-	require.ErrorContains(t, err, zip+": a zip archive")
+	require.ErrorContains(t, err, zip+": cannot fully unpack the zip archive")
 }
 
 // A file in an unsupported format is refused, with its name.
-func TestFormsNotRead(t *testing.T) {
+func TestUnsupportedFormats(t *testing.T) {
 	for start, want := range map[string]string{
 		"\xfd7zXZ\x00":                           "unpack it with unxz",
-		"PK\x03\x04":                             "a zip archive that cannot be unpacked",
-		strings.Repeat("raft", 64) + "\x00ustar": "a tar archive",
+		"PK\x03\x04":                             "cannot fully unpack the zip archive",
+		strings.Repeat("raft", 64) + "\x00ustar": "cannot fully unpack the tar archive",
 		"\x1f\x8b\x08":                           "unexpected EOF",
 		"":                                       "is empty",
 	} {
@@ -157,7 +157,7 @@ func TestMissingNode(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, []int32{int32(missing + 1)}, log.Missing)
 	}
-	// Observers, as brokers are, need no logs.
+	// The logs of observers, such as brokers, are not needed.
 	var voters []string
 	for _, line := range linesOf(t, "leader-failure") {
 		if !strings.Contains(line, "[Node 3]") {
@@ -168,7 +168,7 @@ func TestMissingNode(t *testing.T) {
 	require.Equal(t, traces.Accepted, res.Verdict)
 	require.Equal(t, []int32{0, 1, 2}, res.Stats.Nodes)
 	require.Empty(t, res.Stats.PartialText())
-	// A vote that the node cannot have granted is found without the candidate's log.
+	// An impossible vote is detected even without the candidate's log.
 	lines := linesOf(t, released[0])
 	at := find(t, lines, 0, "Sent response", "voteGranted=false")
 	lines[at] = strings.Replace(lines[at], "voteGranted=false", "voteGranted=true", 1)
@@ -177,7 +177,7 @@ func TestMissingNode(t *testing.T) {
 	require.EqualValues(t, at+1, res.Rejection.Line)
 }
 
-// A file that was named and adds nothing is not passed over in silence.
+// A file that was named explicitly but has no entries is reported.
 func TestFileWithoutALine(t *testing.T) {
 	logs, err := filepath.Glob("testdata/night-*.zst")
 	require.NoError(t, err)
@@ -186,13 +186,13 @@ func TestFileWithoutALine(t *testing.T) {
 	a, err := kafkalog.ReadTimeline(append(logs, empty)...)
 	require.NoError(t, err)
 	require.Equal(t, []string{empty}, a.Unread)
-	require.Contains(t, a.Text(), empty+" is left out")
+	require.Contains(t, a.Text(), empty+" is ignored")
 }
 
 // Rotation and a container runtime's splitting of lines do not change the result.
-func TestCutAndPieced(t *testing.T) {
+func TestRotatedAndSplit(t *testing.T) {
 	for name, form := range map[string]func(lines []string) (older, newer []string){
-		// The file was cut by copytruncate, and its writer went on where it had been.
+		// The file was truncated by copytruncate, and its writer continued at the old position.
 		"a hole": func(lines []string) ([]string, []string) {
 			half := len(lines) / 2
 			return lines[:half], append([]string{strings.Repeat("\x00", 17<<20) + lines[half]}, lines[half+1:]...)
@@ -223,7 +223,7 @@ func TestCutAndPieced(t *testing.T) {
 	}
 }
 
-// Wherever a copy of a log begins, it adds nothing to the account.
+// An overlapping copy of a log does not change the timeline, wherever the copy begins.
 func TestOverlap(t *testing.T) {
 	lines, dir := linesOf(t, "night-2"), t.TempDir()
 	whole := save(t, filepath.Join(dir, "server.log"), lines)
@@ -236,7 +236,7 @@ func TestOverlap(t *testing.T) {
 	}
 }
 
-// The answer of a search has all entries on one line, which is not taken for its first entry.
+// A search result with all entries on one line is not mistaken for its first entry.
 func TestEntriesOnOneLine(t *testing.T) {
 	lines := linesOf(t, "night-2")
 	var events, pairs []any
@@ -259,12 +259,12 @@ func TestEntriesOnOneLine(t *testing.T) {
 		text, err := json.Marshal(answer)
 		require.NoError(t, err)
 		_, err = kafkalog.ReadTimeline(write(t, "answer.json", []string{string(text)}))
-		require.ErrorContains(t, err, "answer.json:1: several entries are on this line of JSON: `jq .` gives each its own", name)
+		require.ErrorContains(t, err, "answer.json:1: this line of JSON has several entries: split them with `jq .`", name)
 		text, err = json.MarshalIndent(answer, "", "  ")
 		require.NoError(t, err)
 		same([]string{string(text)})
 	}
-	// Logstash has one entry twice.
+	// Logstash repeats one entry in two fields.
 	var twice []string
 	for _, line := range lines {
 		text, err := json.Marshal(map[string]any{"message": line, "event": map[string]any{"original": line}, "fields": []string{line, line}})

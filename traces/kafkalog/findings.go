@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// fresh is how recently a node must have repeated a message for it to hold at the end of its log.
+	// fresh is the maximum age of a repeated message, at the end of its log, for the problem to count as ongoing.
 	fresh = int64(15 * time.Second)
 	// recent is how long an error that is logged only once counts as current.
 	recent = int64(10 * time.Minute)
-	// patience is how long a problem must last that starting or restarting nodes also have.
+	// patience is the minimum duration of a problem that also occurs while nodes start or restart.
 	patience = 8 * time.Second
 )
 
@@ -38,13 +38,14 @@ func (t *builder) markOngoing() {
 	}
 }
 
-// restarted reports whether a node began to start after a time, and then ran.
+// restarted reports whether a node began starting after the given time, and then ran.
 func (t *builder) restarted(node int32, after int64) bool {
 	n := t.nodes[node]
 	return n != nil && n.started > after && (n.ready >= n.started || n.end-n.started > int64(time.Minute) && !n.failed)
 }
 
-// holds reports whether a symptom holds at the end. exited means that its process then failed.
+// holds reports whether a symptom still holds at the end of the logs. exited is set if the process failed after the
+// symptom.
 func (t *builder) holds(f *fact, exited bool) bool {
 	n, peer := t.nodes[f.node], t.nodes[f.peer]
 	if n == nil {
@@ -83,7 +84,7 @@ func (t *builder) holds(f *fact, exited bool) bool {
 	return n.end-f.last < window && (t.to-f.last < recent || n.role != "Leader" && n.role != "Follower")
 }
 
-// gone returns the nodes that others cannot reach at the end, with the time of their last line.
+// gone returns the nodes that are unreachable at the end of the logs, with the time of each node's last line.
 func (t *builder) gone() map[int32]int64 {
 	gone := map[int32]int64{}
 	for _, f := range t.facts {
@@ -160,12 +161,12 @@ var (
 	absolutePath  = regexp.MustCompile(`[ :](/[\w./-]*[\w-])`)
 )
 
-// namedCauses reports the causes that symptoms name themselves.
+// namedCauses adds findings for the symptoms whose messages identify a cause.
 func (d *diagnoser) namedCauses() {
 	byCause := map[diagnosis.Cause][]*Symptom{}
 	explained := map[int32]bool{}
 	for _, s := range d.ongoing(func(s *Symptom) bool { return s.Cause != "" && s.Cause != diagnosis.Transient }) {
-		// A peer that stops or starts can break off a handshake, and its name may not resolve meanwhile.
+		// A peer that is stopping or starting can abort a handshake, and its name may not resolve during that time.
 		brief := s.Kind == Unreachable && s.Count < 3 && !s.At.IsZero() && d.a.roles
 		if !brief && (s.Cause != diagnosis.UnknownHost || d.a.Leader < 0 && !d.brief()) {
 			byCause[s.Cause], explained[s.Node] = append(byCause[s.Cause], s), true
@@ -207,7 +208,7 @@ func (d *diagnoser) namedCauses() {
 				add(&ids, map[bool]int32{true: s.Peer, false: s.Node}[s.Peer >= 0 || s.Kind == Refused])
 			}
 			if f.Summary = diagnosis.Nodes(ids...) + " " + cause.Problem(); strings.HasPrefix(f.Summary, "nodes") {
-				f.Summary = diagnosis.Nodes(ids...) + " have other directory ids than the voter set has for them: their disks were replaced or formatted again"
+				f.Summary = diagnosis.Nodes(ids...) + " have different directory ids than their entries in the voter set: their disks were replaced or reformatted"
 			}
 		case diagnosis.DuplicateBroker:
 			if i := slices.IndexFunc(list, func(s *Symptom) bool { return s.Kind == Refused }); i >= 0 {
@@ -224,7 +225,7 @@ func (d *diagnoser) namedCauses() {
 	}
 }
 
-// clusterID names the node whose cluster id is wrong, if the symptoms show which it is.
+// clusterID adds the node with the wrong cluster id to a finding, if the symptoms identify the node.
 func (d *diagnoser) clusterID(f *Finding, list []*Symptom) {
 	others := map[int32][]int32{}
 	for _, s := range list {
@@ -247,13 +248,14 @@ func (d *diagnoser) clusterID(f *Finding, list []*Symptom) {
 		return
 	}
 	odd := slices.MaxFunc(slices.Sorted(maps.Keys(others)), func(a, b int32) int { return cmp.Compare(len(others[a]), len(others[b])) })
-	f.Summary = fmt.Sprintf("node %d has another cluster id than %s", odd, diagnosis.Nodes(others[odd]...))
+	f.Summary = fmt.Sprintf("node %d has a different cluster id than %s", odd, diagnosis.Nodes(others[odd]...))
 	if len(others[odd]) > len(others[others[odd][0]]) {
 		f.Advice = fmt.Sprintf("Correct cluster.id in meta.properties of node %d, or its address if it belongs to another cluster.", odd)
 	}
 }
 
-// differingVoters compares the voter sets of static voters, and those of leaders of dynamic quorums.
+// differingVoters compares the voter sets of all static voters, and the voter sets of the leaders of dynamic
+// quorums.
 func (d *diagnoser) differingVoters() {
 	for _, id := range d.a.Nodes {
 		for _, other := range d.a.Nodes {
@@ -306,8 +308,8 @@ func (n *nodeLog) listensElsewhere(address string) bool {
 	})
 }
 
-// connections reports what connections that fail to the end show: moved addresses, a lost majority, or
-// a single node that is out of reach.
+// connections adds findings for connections that are still failing at the end: a changed address, a lost majority,
+// or a single unreachable node.
 func (d *diagnoser) connections() {
 	var lasting, moved []*Symptom
 	var down []int32
@@ -343,12 +345,12 @@ func (d *diagnoser) connections() {
 	switch leaderless := d.a.Leader < 0 && d.a.roles; {
 	case len(moved) > 0 && !d.brief():
 		s = moved[0]
-		f = d.report(diagnosis.AddressMoved, fmt.Sprintf("node %d listens on %s, but the voter set has it at %s",
+		f = d.report(diagnosis.AddressMoved, fmt.Sprintf("node %d listens on %s, but its address in the voter set is %s",
 			s.Peer, strings.Join(d.nodes[s.Peer].listens, " and "), strings.TrimPrefix(s.address, "/")), moved...)
 	case leaderless && d.brief(), leaderless && !slices.ContainsFunc(lasting, func(s *Symptom) bool { return !slices.Contains(down, s.Node) || d.running(s.Node) }):
-		return // an election, or all were shut down
+		return // an election is in progress, or all nodes were shut down
 	case leaderless && own != nil && own.listensElsewhere(own.addresses[s.Node]):
-		f = d.report(diagnosis.AddressMoved, fmt.Sprintf("node %d listens on %s, but the voter set has it at %s",
+		f = d.report(diagnosis.AddressMoved, fmt.Sprintf("node %d listens on %s, but its address in the voter set is %s",
 			s.Node, strings.Join(own.listens, " and "), own.addresses[s.Node]), append([]*Symptom{d.votersOf(s.Node)}, lasting...)...)
 	case leaderless && voters > 0 && voters-len(down) <= voters/2:
 		f = d.report(diagnosis.LostMajority, fmt.Sprintf("there is no leader because %s cannot be reached, which leaves no majority of the %d voters",
@@ -381,7 +383,7 @@ func (d *diagnoser) running(id int32) bool {
 // storm reports repeated elections that no stop, crash or restart explains.
 func (d *diagnoser) storm() {
 	const changes, failures = 3, 5
-	interrupted := map[int32][]*Symptom{} // by the node that was
+	interrupted := map[int32][]*Symptom{} // keyed by the interrupted leader
 	for i := range d.a.Signs {
 		switch s := &d.a.Signs[i]; {
 		case s.Kind == Stopped, s.Kind == Killed, s.Kind == Resigned, s.Kind == Started, s.Fatal:
@@ -415,6 +417,6 @@ func (d *diagnoser) storm() {
 	case len(unexplained) >= changes && len(blocked) == 0:
 		d.report(diagnosis.ElectionStorm, fmt.Sprintf("the leader changed %d times although it had not stopped: nodes stall, or the timeouts are too short for them", len(unexplained)), unexplained...)
 	case len(failed) >= failures && len(blocked) == 0 && d.a.Leader < 0:
-		d.report(diagnosis.ElectionStorm, fmt.Sprintf("%d elections in a row failed although no voter is out of reach: nodes stall, or the timeouts are too short for them", len(failed)), failed...)
+		d.report(diagnosis.ElectionStorm, fmt.Sprintf("%d elections in a row failed although all voters are reachable: nodes stall, or the timeouts are too short for them", len(failed)), failed...)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/traces/kafkalog"
 )
 
-// TestFaultInEveryLayout: a fault without a node's mark keeps its exception.
+// TestFaultInEveryLayout checks that a fatal fault without a node id keeps its exception.
 func TestFaultInEveryLayout(t *testing.T) {
 	const (
 		message = "Encountered fatal fault: caught exception"
@@ -50,7 +50,7 @@ func TestFaultInEveryLayout(t *testing.T) {
 	}
 }
 
-// TestCauseAtTheEnd: a cause is reported only while it holds.
+// TestCauseAtTheEnd checks that a cause is reported only while it holds.
 func TestCauseAtTheEnd(t *testing.T) {
 	at := func(second int, text string) string {
 		return fmt.Sprintf("[2026-01-02 03:%02d:%02d,000] %s", second/60, second%60, text)
@@ -100,7 +100,7 @@ func TestCauseAtTheEnd(t *testing.T) {
 	}
 }
 
-// TestEpochsBeginAgain: the logs go on after all disks were formatted.
+// TestEpochsBeginAgain checks logs that continue after all disks were reformatted.
 func TestEpochsBeginAgain(t *testing.T) {
 	a, err := kafkalog.ReadTimeline(write(t, "server.log", []string{
 		"[2026-01-02 03:00:00,000] INFO [RaftManager id=1] Completed transition to Leader(localId=1, epoch=9)",
@@ -112,7 +112,8 @@ func TestEpochsBeginAgain(t *testing.T) {
 	assert.EqualValues(t, 1, a.Leader)
 }
 
-// TestWholeSeconds: within one second, a follower's line may sort before the candidacy of its leader.
+// TestWholeSeconds checks timestamps in whole seconds, with which a follower's line may sort before its leader's
+// candidacy.
 func TestWholeSeconds(t *testing.T) {
 	a, err := kafkalog.ReadTimeline(write(t, "server.log", []string{
 		"2026-01-02 03:00:00 INFO [RaftManager id=1] Completed transition to FollowerState(epoch=1, leader=2)",

@@ -12,8 +12,7 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// corpus has a line of each kind of the logs, in the order in which they may follow each
-// other.
+// corpus is a log with one line of each kind, in a valid order.
 const corpus = "testdata/lines.log"
 
 // FuzzRead checks that neither the reader nor the validator panics on any log.
@@ -30,7 +29,7 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		lines, err := ndjson.NewLines(strings.NewReader(text), "raft.log")
 		require.NoError(t, err)
-		r, log := newReading(), file{File: bundle.File{Name: "raft.log", Named: true}}
+		r, log := newLogReader(), file{File: bundle.File{Name: "raft.log", Named: true}}
 		err = log.read(openLog{Lines: lines}, r.line, r.end)
 		r.builder.timeline().Text()
 		if err = r.finish(err); err == nil {

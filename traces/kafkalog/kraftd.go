@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/diagnosis"
 )
 
-// kraftd is the context of kraftd's entries.
+// kraftd is the value of line.context for entries logged by kraftd.
 const kraftd = "kraftd"
 
 var (
@@ -22,7 +22,7 @@ var (
 	peerAt    = regexp.MustCompile(`[Nn]ode (\d+) at \S+: (?:its directory|of cluster|no TLS|it refuses|the voters)`)
 )
 
-// inAttributes is find for a line of key=value pairs with a level and a message, as log/slog writes them.
+// inAttributes is like find, for a line of key=value pairs with a level and a message, as log/slog writes them.
 func inAttributes(s string) (l line, ok bool) {
 	at := strings.Index(s[:min(len(s), longest)], "level=")
 	if at < 0 || !strings.Contains(s, " msg=") {
@@ -42,12 +42,12 @@ func inAttributes(s string) (l line, ok bool) {
 			object[m[1]] = text
 		}
 	}
-	l, ok = fromObject(object, deepest)
+	l, ok = fromObject(object, maxQuoteDepth)
 	l.when = cmp.Or(l.when, lastDate(s[:at]))
 	return l, ok
 }
 
-// inExit is find for kraftd's last words, and for a panic.
+// inExit is like find, for the error that kraftd prints when it exits, and for a panic.
 func inExit(s string) (l line, ok bool) {
 	l = line{node: -1, level: "FATAL", context: kraftd, text: s}
 	if !strings.Contains(s, "kraftd ") {
@@ -64,8 +64,8 @@ func inExit(s string) (l line, ok bool) {
 	return l, true
 }
 
-// kraftdLine takes an entry of kraftd. It goes by attributes where it can, since they change less
-// often than messages.
+// kraftdLine processes an entry logged by kraftd. It uses attributes where possible, since they change less often
+// than messages.
 func (t *builder) kraftdLine(n *nodeLog, l *line) {
 	f := fact{node: l.node, peer: -1}
 	number := func(key string) int32 {
@@ -128,7 +128,7 @@ func (t *builder) kraftdLine(n *nodeLog, l *line) {
 		if l.level == "ERROR" && strings.HasPrefix(l.text, "stopped") {
 			l.level = "FATAL"
 		}
-		if l.level != "WARN" || !has("from") { // any stranger can cause those
+		if l.level != "WARN" || !has("from") { // any outside client can cause these warnings
 			t.problem(l, &f)
 		}
 	}

@@ -12,11 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// entry is a line taken apart, so that others can lay it out.
+// entry is a parsed line that a test can format in another layout.
 type entry struct {
 	at                   time.Time
 	level, class, thread string
-	message              string // with whose it is
+	message              string // includes the node's prefix
 }
 
 func (e *entry) iso() string   { return e.at.Format("2006-01-02 15:04:05,000") }
@@ -37,7 +37,7 @@ func (e *entry) object(fields ...any) string {
 	return string(text)
 }
 
-// layouts are lines as log patterns, operators, and collectors have them.
+// layouts formats an entry as various log patterns, Kubernetes operators and log collectors do.
 var layouts = map[string]func(e *entry) string{
 	"Kafka's own": (*entry).kafka,
 	"Strimzi": func(e *entry) string {
@@ -156,7 +156,7 @@ func TestLayouts(t *testing.T) {
 	require.Greater(t, seen, 100)
 }
 
-// Long lines that are no log entries take linear time. With quadratic time this test would not end.
+// Long lines that are not log entries are parsed in linear time. With quadratic time, this test would time out.
 func TestLongLines(t *testing.T) {
 	const size = 512 << 10
 	for _, part := range []string{"[", "[RaftManager id=", "] (", " (a", "12:34:56 ", `{"`, `{"a":`, "ERROR ", "\x1b[", "voters=[", "=VoterNode("} {

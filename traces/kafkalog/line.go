@@ -11,7 +11,7 @@ type line struct {
 	file string
 	at   int64 // from 1
 	row  int64 // the line number, counted across the node's files
-	node int32 // that wrote it, or -1
+	node int32 // the node that wrote the entry, or -1
 	// context is the word before the node's id, such as RaftManager.
 	context string
 	// level is TRACE, DEBUG, INFO, WARN, ERROR or FATAL, and logger the name of the class. They are empty if the
@@ -20,13 +20,13 @@ type line struct {
 	text          string
 	// when is the date of the entry in nanoseconds since 1970, 0 if it has none.
 	when int64
-	// undated: when was taken from a neighbouring entry, and serves only to order this one.
+	// undated is set if the field when was copied from a neighbouring entry, and serves only for ordering.
 	undated bool
 	// exception is the exception logged with the entry, and rootCause the last of its causes.
 	// inSnapshot reports whether it was thrown while a snapshot was read.
 	exception, rootCause string
 	inSnapshot           bool
-	// attributes are those of an entry of kraftd.
+	// attributes holds the key=value pairs of an entry logged by kraftd.
 	attributes map[string]string
 }
 
@@ -43,7 +43,7 @@ type Error struct {
 
 func (e *Error) Error() string { return fmt.Sprintf("%s:%d: %v", e.File, e.Line, e.Err) }
 
-// Unwrap returns the fault.
+// Unwrap returns the underlying error.
 func (e *Error) Unwrap() error { return e.Err }
 
 // digits returns the number at the beginning of s, with its sign.
@@ -66,7 +66,7 @@ func (f *fields) from(mark string) *fields {
 	if _, rest, found := strings.Cut(f.text, mark); found {
 		f.text = rest
 	} else if f.err == nil {
-		f.err = fmt.Errorf("no %q in it", mark)
+		f.err = fmt.Errorf("the line does not contain %q", mark)
 	}
 	return f
 }
@@ -86,8 +86,8 @@ func (f *fields) int64(key string) int64 { return f.int(key, 64) }
 func (f *fields) int32(key string) int32 { return int32(f.int(key, 32)) }
 func (f *fields) int16(key string) int16 { return int16(f.int(key, 16)) }
 
-// offsetAndEpoch reads OffsetAndEpoch(offset=1, epoch=2), which since 4.x is a record and
-// has square brackets.
+// offsetAndEpoch parses OffsetAndEpoch(offset=1, epoch=2). Since Kafka 4.x the class is a Java record, and is
+// printed with square brackets.
 func (f *fields) offsetAndEpoch() (offset int64, epoch int32) {
 	mark := "OffsetAndEpoch("
 	if f.has("OffsetAndEpoch[") {
@@ -101,7 +101,7 @@ func (f *fields) bool(key string) bool {
 	_, rest, found := strings.Cut(f.text, key)
 	yes, no := strings.HasPrefix(rest, "true"), strings.HasPrefix(rest, "false")
 	if f.err == nil && (!found || !yes && !no) {
-		f.err = fmt.Errorf("neither true nor false after %q", key)
+		f.err = fmt.Errorf("want true or false after %q", key)
 	}
 	return yes
 }

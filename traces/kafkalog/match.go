@@ -2,7 +2,8 @@ package kafkalog
 
 import "github.com/quorate/quorate/traces/event"
 
-// content identifies a request up to repetition. Only their order distinguishes requests with equal content.
+// content is the part of a request that is compared when pairing. Requests with equal content differ only in their
+// order.
 type content struct {
 	from, to         int32
 	kind             string
@@ -15,15 +16,15 @@ func contentOf(from, to int32, m *event.Message) content {
 	return content{from, to, m.Kind, m.PreVote, m.Epoch, m.LastEpoch, m.Offset}
 }
 
-// match pairs each received request with the one that was sent, and gives both events, and those of the
-// response, the same connection and correlation id. In a simulation both sides log one correlation id.
-// Otherwise requests with equal content are paired in order. If a node received as many as the sender got
-// responses to, there is only one way to do that. If not, timestamps decide which of the unanswered requests
-// arrived. They never decide the order of events.
+// match pairs each received request with a sent request, and gives the events of the request and its response the
+// same connection and correlation id. In Kafka's simulation, both sides log the same correlation id. Otherwise
+// requests with equal content are paired in order. If a node received exactly as many requests as the sender got
+// responses, there is only one pairing. If not, timestamps decide which of the unanswered requests arrived.
+// Timestamps never decide the order of events.
 //
-// It returns the places from which on logs are left out.
+// It returns an error for each position at which the rest of a log is ignored.
 func match(nodes map[int32]*node) []error {
-	sent := map[content][]*sending{}
+	sent := map[content][]*sentRequest{}
 	for _, n := range nodes {
 		for _, s := range n.sent {
 			c := contentOf(n.id, s.env.peer, &s.env.msg)
@@ -58,7 +59,7 @@ func match(nodes map[int32]*node) []error {
 			}
 		}
 		for _, r := range got[c] {
-			if r.events[0].Recv.Conn == (event.Conn{}) { // no log shows it being sent
+			if r.events[0].Recv.Conn == (event.Conn{}) { // no log shows the request being sent
 				strange++
 				name(r, event.Conn{From: c.from, To: c.to, Inc: 1, N: 2}, strange)
 			}
@@ -67,9 +68,9 @@ func match(nodes map[int32]*node) []error {
 	return trimEnds(nodes, unlogged)
 }
 
-// sharedIDs reports whether requests have the same correlation id at both ends, which it concludes if every
-// request from a node with a log was sent with the id that it was received with.
-func sharedIDs(order []content, got map[content][]*request, sent map[content][]*sending) bool {
+// sharedIDs reports whether requests have the same correlation id at both ends. That is assumed if every request
+// from a node with a log was sent and received with the same id.
+func sharedIDs(order []content, got map[content][]*request, sent map[content][]*sentRequest) bool {
 	for _, c := range order {
 		ids := map[int32]bool{}
 		for _, s := range sent[c] {
@@ -84,8 +85,8 @@ func sharedIDs(order []content, got map[content][]*request, sent map[content][]*
 	return true
 }
 
-func pairByID(received []*request, sent []*sending) {
-	byID := map[int32][]*sending{}
+func pairByID(received []*request, sent []*sentRequest) {
+	byID := map[int32][]*sentRequest{}
 	for _, s := range sent {
 		byID[s.env.corr] = append(byID[s.env.corr], s)
 	}

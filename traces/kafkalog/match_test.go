@@ -11,16 +11,16 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// TestIdleQuorum: requests that say the same for hours, of which some were lost, are paired as
-// they were sent, and memory grows with their number, not with its square.
+// TestIdleQuorum checks that hours of identical requests, some of them lost, are paired correctly and in linear
+// memory.
 func TestIdleQuorum(t *testing.T) {
-	const fetches = 15_000 // two hours of one follower
-	var sent []*sending
+	const fetches = 15_000 // two hours of fetches from one follower
+	var sent []*sentRequest
 	var received []*request
-	want := map[*sending]*request{}
+	want := map[*sentRequest]*request{}
 	answer := event.Message{Kind: event.Fetch, Response: true, HighWatermark: 7}
 	for i := range int64(fetches) {
-		s := &sending{after: 10*i + 1}
+		s := &sentRequest{after: 10*i + 1}
 		sent = append(sent, s)
 		if i%700 == 5 {
 			continue // lost
@@ -28,7 +28,7 @@ func TestIdleQuorum(t *testing.T) {
 		r := &request{when: 10*i + 2, done: true, answers: []*recorded{{Event: event.Event{Send: []event.Message{answer}}}}}
 		received = append(received, r)
 		want[s] = r
-		if i%900 != 7 { // or its answer was
+		if i%900 != 7 { // sometimes the response is lost
 			s.answered, s.answer, s.answeredAt = true, answer, 10*i+3
 		}
 	}
@@ -46,8 +46,8 @@ func TestIdleQuorum(t *testing.T) {
 	require.Zero(t, wrong)
 }
 
-// Bursts of equal requests follow requests that failed, of which some arrived. Timestamps have milliseconds, and
-// the receiver's clock may be far off.
+// Bursts of equal requests follow failed requests, some of which arrived. Timestamps are in milliseconds, and the
+// receiver's clock may have a large skew.
 func TestPairingAfterFailures(t *testing.T) {
 	const ms = int64(time.Millisecond)
 	answer := event.Message{Kind: event.Fetch, Response: true, Error: 6}
@@ -60,13 +60,13 @@ func TestPairingAfterFailures(t *testing.T) {
 			return (now + offset) / ms * ms
 		}
 		vote, fetch := content{from: 1, to: 2, kind: event.Vote}, content{from: 1, to: 2, kind: event.Fetch}
-		sent, got, want := map[content][]*sending{}, map[content][]*request{}, map[*sending]*request{}
+		sent, got, want := map[content][]*sentRequest{}, map[content][]*request{}, map[*sentRequest]*request{}
 		for i := range 700 {
 			c := fetch
 			if i%100 == 50 {
 				c = vote
 			}
-			s := &sending{after: stamp(0), failed: c == fetch && (i < 8 || random.IntN(150) == 0)}
+			s := &sentRequest{after: stamp(0), failed: c == fetch && (i < 8 || random.IntN(150) == 0)}
 			sent[c] = append(sent[c], s)
 			if !s.failed || i >= 8 && random.IntN(2) == 0 {
 				want[s] = &request{when: stamp(ahead), done: true, answers: []*recorded{{Event: event.Event{Send: []event.Message{answer}}}}}

@@ -17,7 +17,7 @@ type envelope struct {
 	// peer is the other node: the destination of a sent request, or the sender of a received one.
 	// -1: a client.
 	peer int32
-	// local marks a response that the node's own network layer made up.
+	// local marks a response that the node's own network layer generated.
 	local bool
 }
 
@@ -26,8 +26,8 @@ var errNotRaft = errors.New("not a message of the raft protocol")
 
 var errSnapshot = errors.New("FetchSnapshot: logs of nodes that fetch snapshots cannot be validated")
 
-// local lists the error codes that a node's network layer makes up when there is no response: BROKER_NOT_AVAILABLE,
-// CLUSTER_AUTHORIZATION_FAILED and UNSUPPORTED_VERSION (KafkaNetworkChannel).
+// local lists the error codes that a node's network layer generates when there is no response:
+// BROKER_NOT_AVAILABLE, CLUSTER_AUTHORIZATION_FAILED and UNSUPPORTED_VERSION (KafkaNetworkChannel).
 var local = map[int16]bool{8: true, 31: true, 35: true}
 
 // payload parses the message in a line.
@@ -73,7 +73,7 @@ func payload(text string) (envelope, error) {
 		if strings.HasSuffix(class, "RequestData") || strings.HasSuffix(class, "ResponseData") {
 			return e, errNotRaft // DescribeQuorum, ApiVersions, UpdateRaftVoter
 		}
-		return e, fmt.Errorf("%s is no message", class)
+		return e, fmt.Errorf("%s is not a known message", class)
 	}
 	if strings.Contains(text, "destinationId=") { // before 3.9
 		to := fields{text: text}

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// where holds the line numbers of an event's parts, counted across its node's files. 0 means that there is no such
-// line.
+// where holds the line numbers of an event's parts, counted across its node's files. 0 means that there is no
+// such line.
 type where struct{ first, sent, role, hw, log int64 }
 
 // part is one file of a node, and the number of lines in earlier files.
@@ -24,7 +24,7 @@ type part struct {
 type recorded struct {
 	event.Event
 	at where
-	// effects are the events of other nodes that handle what this one sent.
+	// effects are the events of other nodes that handle this event's messages.
 	effects []*recorded
 	dropped bool
 }
@@ -39,16 +39,16 @@ type node struct {
 	cur      *recorded
 	handling *request
 	known    event.State // the replica's state, as far as it has been logged
-	wrote    bool        // it has appended this epoch's LeaderChange record
+	wrote    bool        // the node has appended this epoch's LeaderChange record
 	// traced is set once there was a line at TRACE. moved is the first transition other than a start. failed is the
 	// first error before any line at TRACE.
 	traced bool
 	moved  *Error
 	failed error
 	silent bool // the majority did not fetch
-	// last is the previous line. fresh is set at the start of a file, and again while its lines repeat those of
-	// another file.
-	last         said
+	// last is the previous line. fresh is set at the start of a file. again is set while the file's lines repeat
+	// those of another file.
+	last         stampedText
 	fresh, again bool
 	previous     int64 // the time of the line before last
 	active       int64 // the time of the last line that has a handler
@@ -56,11 +56,11 @@ type node struct {
 	parts []part
 	rows  int64 // the number of the previous line
 
-	received []*request
-	sent     []*sending
-	voters   []int32
-	votersAt Error
-	unsaid   bool // the release does not log the start of the process
+	received     []*request
+	sent         []*sentRequest
+	voters       []int32
+	votersAt     Error
+	startOmitted bool // the release does not log the start of the process
 	// addresses maps the voters' addresses to their ids.
 	addresses map[string]int32
 }
@@ -117,8 +117,8 @@ var protocol = []string{
 
 func ofProtocol(class string) bool { return slices.Contains(protocol, class) }
 
-// passed lists the prefixes of their lines that are redundant.
-var passed = []string{
+// redundant lists the prefixes of the lines from those classes that add no information.
+var redundant = []string{
 	"Starting request manager", "Registered the listener", "Setting the next offset of", "Completed commit of", "Notifying listener",
 	"Failed to commit", "Vote request ", "Leader high watermark updated", "Completing delayed fetch", "Re-elect as candidate",
 	"Insufficient remaining votes", "Become candidate due to", "Election has timed out", "Beginning graceful shutdown", "Graceful shutdown",
@@ -139,17 +139,17 @@ func (n *node) untraced() error {
 		return nil
 	}
 	at := *n.moved
-	at.Err = fmt.Errorf("node %d: no line says which messages it handled, as a log at INFO or DEBUG does not: it cannot be judged. To have the next one judged, set the logger %s to TRACE before the process starts",
+	at.Err = fmt.Errorf("node %d: the log has no messages, as at level INFO or DEBUG, so it cannot be validated: set the logger %s to TRACE before the process starts",
 		n.id, raft)
 	return &at
 }
 
-// next processes the node's next line, and reports whether its kind is known. An error before the first line at
-// TRACE is held back until there is one, or until the end, since untraced gives a better message.
+// next processes the node's next line, and reports whether its kind is known. An error before the first TRACE line
+// is deferred until such a line or the end of the log, since untraced gives a better message.
 func (n *node) next(l *line) (known bool, err error) {
 	h := handlerOf(l.text)
 	if h == nil {
-		return !ofProtocol(l.logger) || slices.ContainsFunc(passed, func(prefix string) bool { return strings.HasPrefix(l.text, prefix) }), nil
+		return !ofProtocol(l.logger) || slices.ContainsFunc(redundant, func(prefix string) bool { return strings.HasPrefix(l.text, prefix) }), nil
 	}
 	if n.traced = n.traced || h.trace; n.failed != nil {
 		if !n.traced || n.observed(n.id) {
@@ -160,7 +160,7 @@ func (n *node) next(l *line) (known bool, err error) {
 	err = h.take(n, l, l.text[len(h.prefix):])
 	n.active = l.when
 	if e := (*Error)(nil); errors.As(err, &e) && e.Line == l.at && strings.Count(l.text, "(") > strings.Count(l.text, ")") {
-		e.Err = fmt.Errorf("%w: the line is cut short, as by syslog's limit on its length or by a kill", e.Err)
+		e.Err = fmt.Errorf("%w: the line is truncated, for example by syslog's length limit or by a kill", e.Err)
 	}
 	if err != nil && (!n.traced && n.moved != nil || n.observed(n.id)) {
 		n.failed, err = err, nil
@@ -168,8 +168,8 @@ func (n *node) next(l *line) (known bool, err error) {
 	return true, err
 }
 
-// said is the time and text of an entry.
-type said struct {
+// stampedText is the time and text of an entry.
+type stampedText struct {
 	when int64
 	text string
 }
@@ -186,7 +186,7 @@ func (n *node) repeats(l *line) bool {
 			return true
 		}
 	}
-	n.previous, n.last = n.last.when, said{l.when, l.text}
+	n.previous, n.last = n.last.when, stampedText{l.when, l.text}
 	return false
 }
 
@@ -227,7 +227,7 @@ func (n *node) forget(gone func(id int32) bool) {
 // begin ends the event in progress, and begins another.
 func (n *node) begin(l *line, action kraft.ActionID) (*recorded, error) {
 	if n.inc == 0 {
-		return nil, l.fail("node %d acts before it starts: the log has to begin with the start of its process. Is an older file of it missing?", n.id)
+		return nil, l.fail("the log of node %d does not begin with the start of its process: is an older file missing?", n.id)
 	}
 	n.end()
 	n.cur = &recorded{at: where{first: l.row}}

@@ -12,12 +12,12 @@ import (
 	"time"
 )
 
-// deepest bounds how often JSON may be quoted in JSON, as when a collector wraps a JSON layout.
-const deepest = 4
+// maxQuoteDepth is the maximum depth of JSON quoted inside JSON, as when a collector wraps a JSON layout.
+const maxQuoteDepth = 4
 
-// inObject is find for a JSON object, as collectors and Log4j's layouts write them.
+// inObject is like find, for a JSON object as collectors and Log4j's layouts write it.
 func inObject(s string, depth int) (l line, ok bool) {
-	if depth > deepest || !strings.HasPrefix(s, "{") {
+	if depth > maxQuoteDepth || !strings.HasPrefix(s, "{") {
 		return l, false
 	}
 	var object map[string]any
@@ -50,7 +50,7 @@ func fromObject(object map[string]any, depth int) (l line, ok bool) {
 	values(object, func(key, value string) {
 		lower := strings.ToLower(key)
 		rank := slices.Index(messageKeys, lower)
-		if rank < 0 && strings.Contains(value, "[") { // a line in a field of another name
+		if rank < 0 && strings.Contains(value, "[") { // a log line in a field with an unknown name
 			rank = len(messageKeys)
 		}
 		if rank >= 0 && l.node < 0 {
@@ -168,8 +168,8 @@ func values(object map[string]any, see func(key, value string)) {
 	}
 }
 
-// several reports whether a line is JSON with a list of entries, as a search returns. Collectors
-// may repeat one entry in several fields, so only a list of different ones counts.
+// several reports whether a line is JSON with a list of entries, such as a search result. Collectors may repeat one
+// entry in several fields, so only a list of different entries counts.
 func several(s string) bool {
 	const mark = "[RaftManager "
 	if strings.Count(s, mark) < 2 {
@@ -207,7 +207,7 @@ func several(s string) bool {
 // dates are the fields in which collectors and layouts put the time of an entry.
 var dates = []string{"timestamp", "time", "ts", "date", "timemillis", "epochsecond", "timestampseconds", "realtime_timestamp"}
 
-// dateOf parses such a field, which may be a number since 1970. It returns 0 for other fields.
+// dateOf parses a date field, which may be a Unix timestamp. It returns 0 for other fields.
 func dateOf(key, value string) int64 {
 	if !slices.Contains(dates, strings.Trim(strings.ToLower(key), "@_")) {
 		return 0
@@ -224,9 +224,8 @@ func dateOf(key, value string) int64 {
 	return lastDate(value)
 }
 
-// lastDate returns the last date with a time of day in a text, in nanoseconds since 1970: where a
-// collector has put its own before a line, that is Kafka's. 0 if there is none. A time of day
-// alone counts as of 1970.
+// lastDate returns the last timestamp in s, in nanoseconds since 1970, or 0 if there is none. If a collector has
+// prefixed its own timestamp, the last one is Kafka's. A time without a date is placed in 1970.
 func lastDate(s string) int64 {
 	alone := int64(0)
 	for at := len(s) - len("15:04:05"); at >= 0; at-- {
@@ -264,7 +263,7 @@ func dayBefore(s string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// afterSeconds returns what the fraction and the zone after a time's seconds add to it.
+// afterSeconds returns the adjustment for the fraction and the time zone that follow a timestamp's seconds.
 func afterSeconds(s string) time.Duration {
 	var d time.Duration
 	if s != "" && (s[0] == ',' || s[0] == '.') {

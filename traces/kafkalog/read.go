@@ -17,20 +17,20 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Hidden is the most unlogged steps between two events of a node: the flush of a leader's append, or of a
-// follower's fetch.
+// Hidden is the maximum number of unlogged steps between two events of a node. These steps are the flushes of a
+// leader's append or of a follower's fetch.
 const Hidden = 2
 
-// MaxEntries is how many lines of the raft layer can be validated together. They take some 3 KB of
-// memory each.
+// MaxEntries is the maximum number of Raft log lines that can be validated together. Each needs about 3 KB of
+// memory.
 const MaxEntries = 4_000_000
 
-// Log is the trace in a cluster's logs.
+// Log is the trace extracted from a cluster's logs.
 type Log struct {
 	Run traces.Run
-	// Events of each node, by id.
+	// Events holds the events of each node, by id.
 	Events map[int32][]event.Event
-	// Lines is how many lines were read, Entries how many of them are of the raft layer.
+	// Lines is the number of lines read. Entries is the number of those that come from the Raft layer.
 	Lines, Entries int64
 	// Unknown counts the unrecognized lines of the protocol's classes, by their first words.
 	Unknown map[string]Unknown
@@ -52,13 +52,13 @@ type Unknown struct {
 	Count int
 }
 
-// Read reads the logs of a cluster as a trace: files, directories or archives, in any order, each of
-// one node or of several. Files may be compressed with gzip, bzip2 or zstd. Lines that are in several
-// files of a node, such as server.log and the console, are read once.
+// Read converts the logs of a cluster to a trace. The paths are files, directories or archives, in any order, and
+// each may hold the logs of one or more nodes. Files may be compressed with gzip, bzip2 or zstd. Lines that are in
+// several files of a node, such as server.log and the console output, are read once.
 //
-// It returns an error if the logs give no trace or a line cannot be parsed. Log.Account is valid even then.
+// Read returns an error if the logs contain no trace or a line cannot be parsed. Log.Account is valid even then.
 func Read(paths ...string) (*Log, error) {
-	r := newReading()
+	r := newLogReader()
 	b, err := bundle.Open(paths, nil)
 	if err == nil {
 		defer b.Close()
@@ -68,18 +68,18 @@ func Read(paths ...string) (*Log, error) {
 	return r.log, r.finish(err)
 }
 
-// reading is the state of reading a Log.
-type reading struct {
+// logReader holds the state of reading a Log.
+type logReader struct {
 	log     *Log
 	nodes   map[int32]*node
 	builder *builder
-	failed  error  // of the first line that cannot be read
+	failed  error  // the error for the first line that cannot be parsed
 	file    string // the current file
-	lines   int64  // its entries of the raft layer so far
+	lines   int64  // Raft entries read so far from the current file
 }
 
-// ReadTimeline reads any part of the logs of controllers, brokers or kraftd, at any level. If it returns
-// an error, the timeline has what could be read.
+// ReadTimeline builds a timeline from any part of the logs of controllers, brokers or kraftd, at any log level. If
+// it returns an error, the timeline covers the input that could be read.
 func ReadTimeline(paths ...string) (*Timeline, error) {
 	b, err := bundle.Open(paths, nil)
 	if err != nil {
@@ -90,9 +90,9 @@ func ReadTimeline(paths ...string) (*Timeline, error) {
 	switch names := strings.Join(paths, ", "); {
 	case err != nil:
 	case lines == 0:
-		err = fmt.Errorf("%s: nothing is in it", names)
+		err = fmt.Errorf("%s: the input is empty", names)
 	case a.Empty():
-		err = fmt.Errorf("%s: no line about a quorum in %d lines, and no error: give a controller's server.log, which has lines with [RaftManager id=1]", names, lines)
+		err = fmt.Errorf("%s: no quorum message or error in %d lines: pass a controller's server.log, which has lines with [RaftManager id=1]", names, lines)
 	}
 	return a, err
 }
@@ -102,13 +102,14 @@ func ReadTimeline(paths ...string) (*Timeline, error) {
 // Deprecated: Use [ReadTimeline].
 func Tell(paths ...string) (*Timeline, error) { return ReadTimeline(paths...) }
 
-// ReadFiles is like [ReadTimeline] for files that quorate has listed already. An empty timeline is no error.
+// ReadFiles is like [ReadTimeline], for files that are already listed in a bundle. An empty timeline is not an
+// error.
 func ReadFiles(b *bundle.Bundle) (*Timeline, error) {
 	a, _, err := readTimeline(b)
 	return a, err
 }
 
-// logName matches the names of logs, and otherLog those of them that other programs write.
+// logName matches the names of log files. otherLog matches the names of logs that other programs write.
 var (
 	logName  = regexp.MustCompile(`(?i)\.(log|out)\b`)
 	otherLog = regexp.MustCompile(`(?i)\bgc\b`)
@@ -131,22 +132,22 @@ func readTimeline(b *bundle.Bundle) (a *Timeline, lines int64, err error) {
 	return a, lines, err
 }
 
-func newReading() *reading {
-	return &reading{
+func newLogReader() *logReader {
+	return &logReader{
 		log:   &Log{Events: map[int32][]event.Event{}, Unknown: map[string]Unknown{}, where: map[int32][]where{}},
 		nodes: map[int32]*node{}, builder: newBuilder(),
 	}
 }
 
-// line adds an entry to the timeline and, until one fails to parse, to the trace.
-func (r *reading) line(l *line) {
+// line adds an entry to the timeline. It also adds the entry to the trace, unless an earlier entry failed to parse.
+func (r *logReader) line(l *line) {
 	if l.file != r.file {
 		r.file, r.lines = l.file, 0
 		for _, n := range r.nodes {
 			n.fresh = true
 		}
 	}
-	entry := *l // which the builder may change
+	entry := *l // copy the line, since the builder may change it
 	r.builder.line(&entry)
 	if l.undated {
 		l.when = 0
@@ -161,12 +162,12 @@ func (r *reading) line(l *line) {
 }
 
 // take adds an entry of the raft layer to the trace.
-func (r *reading) take(l *line) error {
+func (r *logReader) take(l *line) error {
 	if r.log.Entries++; r.log.Entries > MaxEntries {
-		return l.fail("more than %d lines of the raft layer: a log of a shorter time is needed", MaxEntries)
+		return l.fail("more than %d lines of the raft layer: use logs of a shorter period", MaxEntries)
 	}
 	if l.node < 0 {
-		return l.fail("whose line is it? It begins with neither [Node 1] nor [RaftManager id=1]: %.80q", l.text)
+		return l.fail("the line has no node id: it begins with neither [Node 1] nor [RaftManager id=1]: %.80q", l.text)
 	}
 	n := r.nodes[l.node]
 	if n == nil {
@@ -192,8 +193,8 @@ func (r *reading) take(l *line) error {
 	return nil
 }
 
-// finish ends the run, unless something failed.
-func (r *reading) finish(err error) error {
+// finish completes the run, unless there was an error.
+func (r *logReader) finish(err error) error {
 	if err = cmp.Or(err, r.failed); err != nil {
 		return err
 	}
@@ -201,26 +202,26 @@ func (r *reading) finish(err error) error {
 }
 
 // end is called at the end of a file.
-func (r *reading) end(f *file, lines int64) {
+func (r *logReader) end(f *file, lines int64) {
 	r.log.Lines += lines
 	switch {
 	case !f.Named || r.failed != nil:
 	case lines == 0:
 		r.failed = fmt.Errorf("%s: the file is empty", f.Name)
 	case r.file != f.Name || r.lines == 0:
-		r.failed = fmt.Errorf("%s: no line of a controller's raft layer in %d lines: it writes [RaftManager id=1], and is in server.log unless the logger %s has a file of its own", f.Name, lines, raft)
+		r.failed = fmt.Errorf("%s: no line of a controller's raft layer in %d lines: such lines contain [RaftManager id=1], and are in server.log unless the logger %s has its own file", f.Name, lines, raft)
 	}
 	if f.backward && r.lines > 0 {
-		r.failed = fmt.Errorf("%s: its newest line comes first: reverse it with `tac`", f.Name)
+		r.failed = fmt.Errorf("%s: the newest line comes first: reverse the file with `tac`", f.Name)
 	}
 }
 
 func sorted(nodes map[int32]*node) []int32 { return slices.Sorted(maps.Keys(nodes)) }
 
-// leaveOut leaves out nodes whose logs are not usable: observers, and voters as long as one is
-// left. It returns an error if nothing can be validated.
+// leaveOut removes the nodes whose logs are unusable. It removes voters only if at least one voter remains, and
+// returns an error if nothing can be validated.
 func (log *Log) leaveOut(nodes map[int32]*node) error {
-	usable := false // the log of some voter
+	usable := false // whether any voter's log is usable
 	for id, n := range nodes {
 		usable = usable || n.traced && !n.observed(id)
 	}
@@ -257,7 +258,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 		n.stop(never)
 		if n.voters != nil && voters != nil && !slices.Equal(n.voters, voters) {
 			at := n.votersAt
-			at.Err = fmt.Errorf("node %d starts with voters %v, others with %v", id, n.voters, voters)
+			at.Err = fmt.Errorf("node %d starts with voters %v, but other nodes start with %v", id, n.voters, voters)
 			return &at
 		}
 		if n.voters != nil {
@@ -268,7 +269,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 				// Unless the node died before it responded, or the log ends here, lines are missing.
 				if last := n.events[len(n.events)-1]; r.events[0] != last && last.Inc == r.inc {
 					file, at := n.place(r.events[0].at.first)
-					pending = errors.Join(pending, &Error{file, at, errors.New("a request that is never answered: are lines missing?")})
+					pending = errors.Join(pending, &Error{file, at, errors.New("the request is never answered: are lines missing?")})
 				}
 			}
 		}
@@ -277,7 +278,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 		return pending
 	}
 	if len(voters) == 0 {
-		return errors.New(`no line "Starting voters are": the log has to begin with the start of a node`)
+		return errors.New(`no line "Starting voters are": the log must begin with the start of a node`)
 	}
 	log.nodes = nodes
 	for _, n := range nodes {
@@ -307,7 +308,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 			log.Events[id] = append(log.Events[id], e.Event)
 			log.where[id] = append(log.where[id], e.at)
 		}
-		n.events, n.sent, n.received, n.stops = nil, nil, nil, nil // which are large
+		n.events, n.sent, n.received, n.stops = nil, nil, nil, nil // free these large slices
 		if asks {
 			preVote = append(preVote, id)
 		}
@@ -345,7 +346,7 @@ func (log *Log) Inputs() []traces.Input {
 	return list
 }
 
-// source gives the events of a node, with the lines that they are made of.
+// source returns the events of a node, with the log lines that they were built from.
 type source struct {
 	events []event.Event
 	where  []where

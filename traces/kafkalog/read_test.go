@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/traces/kafkalog"
 )
 
-// linesOf are the lines of a log in testdata.
+// linesOf returns the lines of a log in testdata.
 func linesOf(t testing.TB, name string) []string {
 	packed, err := os.ReadFile(filepath.Join("testdata", name+".log.zst"))
 	require.NoError(t, err)
@@ -75,7 +75,7 @@ func TestKafkaIsAccepted(t *testing.T) {
 }
 
 // The specification with Pre-Vote rejects the logs of older releases, at the line where a node becomes a candidate
-// without one.
+// without a pre-vote.
 func TestWithPreVote(t *testing.T) {
 	with := true
 	for _, name := range names {
@@ -88,7 +88,7 @@ func TestWithPreVote(t *testing.T) {
 	}
 }
 
-// find is the index of the first line from one on that contains all of these.
+// find returns the index of the first line, starting at from, that contains all marks.
 func find(t testing.TB, lines []string, from int, marks ...string) int {
 next:
 	for i := from; i < len(lines); i++ {
@@ -107,7 +107,7 @@ func insert(lines []string, at int, line string) []string {
 	return append(append(append([]string{}, lines[:at]...), line), lines[at:]...)
 }
 
-// TestEdited: changes by hand are rejected at the line that was changed.
+// TestEdited checks that an edited log is rejected at the edited line.
 func TestEdited(t *testing.T) {
 	for _, c := range []struct {
 		name, log string
@@ -173,9 +173,9 @@ func TestEdited(t *testing.T) {
 
 var inbound = regexp.MustCompile(`(InboundRequest\([^)]*\), |OutboundResponse\()correlationId=(\d+)`)
 
-// TestClusterOfItsOwn validates the same runs in an operator's form: one file for each node, in Kafka's log4j
-// layout, with correlation ids local to each node. Requests then have to be matched by content.
-func TestClusterOfItsOwn(t *testing.T) {
+// TestPerNodeLogs validates the same runs in the form that an operator has: one file for each node, in Kafka's
+// log4j layout, with correlation ids local to each node. Requests must then be matched by content.
+func TestPerNodeLogs(t *testing.T) {
 	for _, name := range names {
 		files := map[string][]string{}
 		for _, text := range linesOf(t, name) {
@@ -213,23 +213,23 @@ func TestClusterOfItsOwn(t *testing.T) {
 // A parse error names the file and the line.
 func TestFaults(t *testing.T) {
 	for _, c := range []struct {
-		old, new string // in the first line that has the old
+		old, new string // replaced in the first line that contains old
 		want     string
 	}{
 		{"Received inbound message InboundRequest", "Received inbound message InboundQuery", "neither a request nor a response"},
-		{"data=FetchRequestData(", "data=PullRequest(", "PullRequest is no message"},
+		{"data=FetchRequestData(", "data=PullRequest(", "PullRequest is not a known message"},
 		{"currentLeaderEpoch=0", "currentLeaderEpoch=", `no number after "currentLeaderEpoch="`},
 		{"fetchOffset=0", "fetchOffset=99999999999999999999", `no number after "fetchOffset="`},
 		{"candidateEpoch=1", "candidateEpoch=x", "no number after"},
-		{"voteGranted=true", "voteGranted=1", `neither true nor false after "voteGranted="`},
+		{"voteGranted=true", "voteGranted=1", `want true or false after "voteGranted="`},
 		{"Completed transition to Unattached(", "Completed transition to Elder(", `unknown role "Elder"`},
 		{"Completed transition to FollowerState(", "Completed transition to Voted(", "no voted key"},
 		{"Completed transition to Unattached(epoch=0, votedKey=null, voters=[0, 1, 2], electionTimeoutMs=1738, highWatermark=Optional.empty) from null", "Completed transition to Unattached(epoch=0)", "the transition has no previous state"},
-		{"Reading KRaft snapshot and log", "Reading the log", "no start before it"},
+		{"Reading KRaft snapshot and log", "Reading the log", "does not follow a process start"},
 		{"Leader appended records at base offset 0", "Leader appended records at base offset x", "an append: no number"},
 		{"High watermark set to LogOffsetMetadata(offset=1", "High watermark set to 1", "no high watermark in"},
 		{"Follower high watermark updated to 1", "Follower high watermark updated to x", "the high watermark: no number"},
-		{"[Node 0]", "[Somebody]", "whose line is it?"},
+		{"[Node 0]", "[Somebody]", "the line has no node id"},
 		{"data=FetchRequestData(", "data=FetchSnapshotRequestData(", "FetchSnapshot: logs of nodes that fetch snapshots cannot be validated"},
 		{"data=FetchRequestData(", "data=AddRaftVoterRequestData(", "logs of runs in which the voter set changes cannot be read"},
 		{"Starting voters are VoterSet(voters={0=VoterNode(", "Starting voters are VoterSet(voters={(", "node 1 starts with voters"},
@@ -243,7 +243,7 @@ func TestFaults(t *testing.T) {
 			err = errors.Join(log.LeftOut...)
 		}
 		require.ErrorContains(t, err, c.want, c.new)
-		if !strings.Contains(c.want, "starts with voters") && !strings.Contains(c.want, "no start") {
+		if !strings.Contains(c.want, "starts with voters") && !strings.Contains(c.want, "process start") {
 			require.ErrorContains(t, err, fmt.Sprintf("%s:%d: ", path, at+1))
 		}
 	}
@@ -254,14 +254,14 @@ func TestFaults(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
 
-// inKafkasLayout is a line as Kafka's own log4j configuration writes it.
-func inKafkasLayout(t testing.TB, text string) string {
+// inKafkaLayout formats a line as Kafka's default log4j configuration does.
+func inKafkaLayout(t testing.TB, text string) string {
 	m := regexp.MustCompile(`^([A-Z]+) (\S+) - \[Node (\d+)\] (.*)$`).FindStringSubmatch(text)
 	require.NotNil(t, m, text)
 	return fmt.Sprintf("[2025-01-01 12:00:00,000] %s [RaftManager id=%s] %s (%s)", m[1], m[3], m[4], m[2])
 }
 
-// A log without messages cannot be validated, nor can one in which TRACE was enabled later.
+// A log without messages cannot be validated, and neither can a log in which TRACE was enabled after startup.
 func TestWithoutTrace(t *testing.T) {
 	for _, name := range names {
 		var info, debug, kafkas, late []string
@@ -272,7 +272,7 @@ func TestWithoutTrace(t *testing.T) {
 			switch level {
 			case "INFO", "WARN":
 				info = append(info, text)
-				kafkas = append(kafkas, inKafkasLayout(t, text))
+				kafkas = append(kafkas, inKafkaLayout(t, text))
 				debug = append(debug, text)
 			case "DEBUG":
 				debug = append(debug, text)
@@ -284,7 +284,7 @@ func TestWithoutTrace(t *testing.T) {
 		for what, lines := range map[string][]string{"at INFO": info, "at DEBUG": debug, "at INFO, in Kafka's layout": kafkas} {
 			path := write(t, "server.log", lines)
 			_, err := kafkalog.Read(path)
-			require.ErrorContains(t, err, "node 0: no line says which messages it handled, as a log at INFO or DEBUG does not", "%s %s", name, what)
+			require.ErrorContains(t, err, "node 0: the log has no messages, as at level INFO or DEBUG", "%s %s", name, what)
 			var at *kafkalog.Error
 			require.ErrorAs(t, err, &at)
 			require.Contains(t, lines[at.Line-1], "Completed transition to")
@@ -292,7 +292,7 @@ func TestWithoutTrace(t *testing.T) {
 		_, err := kafkalog.Read(write(t, "server.log", late))
 		require.ErrorContains(t, err, "at TRACE from the process's start?", name)
 	}
-	// One such node is left out, with the reason, and the others are validated.
+	// A single node without TRACE is skipped, with the reason, and the others are validated.
 	var lines []string
 	for _, text := range linesOf(t, "initial-election") {
 		if !strings.HasPrefix(text, "TRACE") || !strings.Contains(text, "[Node 1]") {
@@ -304,7 +304,7 @@ func TestWithoutTrace(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []int32{1}, log.Missing)
 	require.Len(t, log.LeftOut, 1)
-	require.ErrorContains(t, log.LeftOut[0], "node 1: no line says which messages")
+	require.ErrorContains(t, log.LeftOut[0], "node 1: the log has no messages")
 	require.Equal(t, traces.Accepted, validate(t, nil, path).Verdict)
 }
 
@@ -330,18 +330,18 @@ func TestGzip(t *testing.T) {
 	}
 }
 
-// TestMissingLines: a request that is handled and never answered, while its node goes on,
-// is a hole in the log.
+// TestMissingLines checks that lines are reported as missing if a node handles a request and continues without
+// responding.
 func TestMissingLines(t *testing.T) {
 	lines := linesOf(t, "initial-election")
 	at := find(t, lines, 0, "Sent response", "VoteResponseData")
 	lines[at] = ""
 	path := write(t, "raft.log", lines)
 	_, err := kafkalog.Read(path)
-	require.ErrorContains(t, err, "a request that is never answered: are lines missing?")
+	require.ErrorContains(t, err, "the request is never answered: are lines missing?")
 }
 
-// TestUnknown: a line of a kind that is not known is counted.
+// TestUnknown checks that lines of an unknown kind are counted.
 func TestUnknown(t *testing.T) {
 	lines := linesOf(t, "initial-election")
 	at := find(t, lines, 0, "Registered the listener")
@@ -365,7 +365,7 @@ func BenchmarkRead(b *testing.B) {
 	}
 }
 
-// TestOneVoter: it counts itself as soon as it has appended.
+// TestOneVoter checks a single voter, which advances the high watermark as soon as it appends.
 func TestOneVoter(t *testing.T) {
 	var lines []string
 	say := func(logger, text string) {
@@ -394,12 +394,12 @@ func TestOneVoter(t *testing.T) {
 	require.EqualValues(t, len(lines), res.Rejection.Line)
 }
 
-// Syslog keeps only so many bytes of a line.
-func TestLinesCutShort(t *testing.T) {
+// Syslog truncates long lines.
+func TestTruncatedLines(t *testing.T) {
 	lines := linesOf(t, released[1])
 	for i, line := range lines {
 		lines[i] = line[:min(len(line), 990)]
 	}
 	_, err := kafkalog.Read(write(t, "syslog", lines))
-	require.ErrorContains(t, err, "the line is cut short")
+	require.ErrorContains(t, err, "the line is truncated")
 }

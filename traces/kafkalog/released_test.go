@@ -46,10 +46,9 @@ func TestReleasedKafka(t *testing.T) {
 	require.Equal(t, traces.Rejected, res.Verdict, "without Pre-Vote nobody is prospective")
 }
 
-// TestOtherReleases: so did earlier releases, whose lines are others, and nodes that were formatted
-// with their voters, find each other by bootstrap servers, and have the voters in the log; and so
-// did controllers that have a broker, which fetches a snapshot. Of three processes the leader is
-// killed and comes back.
+// TestOtherReleases validates logs of earlier releases, whose lines differ. It also validates nodes that were
+// formatted with initial voters and use bootstrap servers, and controllers with a broker that fetches a snapshot.
+// In each run, the leader of three processes is killed and restarted.
 func TestOtherReleases(t *testing.T) {
 	for release, events := range map[string]int{"3.7.2": 521, "3.9.1": 612, "4.4.0-formatted": 781, "4.4.0-broker": 969} {
 		paths, err := filepath.Glob(filepath.Join("testdata", "kafka-"+release+"-?.log.zst"))
@@ -65,8 +64,8 @@ func TestOtherReleases(t *testing.T) {
 	}
 }
 
-// TestReleasedKafkaDiverges: in another such run a leader has nothing of the epoch of a
-// record that a follower has, and the follower cuts its log to nothing.
+// TestReleasedKafkaDiverges validates a run in which the leader has no record of a follower's last epoch, so the
+// follower truncates its whole log.
 func TestReleasedKafkaDiverges(t *testing.T) {
 	var paths []string
 	for i := range 3 {
@@ -81,7 +80,7 @@ func TestReleasedKafkaDiverges(t *testing.T) {
 	require.Equal(t, 1, res.Stats.Crashes)
 }
 
-// TestReleasedKafkaEdited: a change by hand of one node's log is rejected at its line.
+// TestReleasedKafkaEdited checks that an edit of one node's log is rejected at the edited line.
 func TestReleasedKafkaEdited(t *testing.T) {
 	for name, c := range map[string]struct {
 		log       int

@@ -30,7 +30,7 @@ func transition(text string, node int32) (s event.State, from string, err error)
 	}
 	if old, _, _ = strings.Cut(strings.TrimSpace(old), "("); old != "null" {
 		if from = roles[old]; from == "" {
-			return s, "", fmt.Errorf("a transition from an unknown role %q", old)
+			return s, "", fmt.Errorf("transition from unknown role %q", old)
 		}
 	}
 	return s, from, nil
@@ -41,7 +41,7 @@ func stateOf(text string, node int32) (s event.State, err error) {
 	name, body, _ := strings.Cut(text, "(")
 	role, known := roles[name]
 	if !known {
-		return s, fmt.Errorf("a transition to an unknown role %q", name)
+		return s, fmt.Errorf("transition to unknown role %q", name)
 	}
 	f := &fields{text: body}
 	s.Role, s.Epoch, s.Leader, s.Voted = role, f.int32("epoch="), -1, -1
@@ -74,7 +74,7 @@ func stateOf(text string, node int32) (s event.State, err error) {
 			s.Leader = f.int32("leaderId=OptionalInt[")
 		}
 	}
-	if f.has("highWatermark=") { // a resigned leader does not log it
+	if f.has("highWatermark=") { // a resigned leader does not log the high watermark
 		s.Has |= event.HasHighWatermark
 		s.HighWatermark = -1
 		if !f.has("highWatermark=Optional.empty") {

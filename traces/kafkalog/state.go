@@ -23,11 +23,11 @@ func (n *node) starting(l *line, rest string) error {
 		return l.fail("the voters: %w", err)
 	}
 	if len(ids) == 0 {
-		return l.fail("no voters in it: the log has to be of a quorum that was formatted with its voters")
+		return l.fail("the voter set is empty: only logs of a quorum that was formatted with its voters can be validated")
 	}
 	n.addresses = addresses
 	if n.voters != nil && !slices.Equal(n.voters, ids) {
-		return l.fail("node %d starts with voters %v, before with %v", n.id, ids, n.voters)
+		return l.fail("node %d starts with voters %v, but started with %v earlier", n.id, ids, n.voters)
 	}
 	n.voters, n.votersAt = ids, Error{File: l.file, Line: l.at}
 	return nil
@@ -58,22 +58,22 @@ func votersIn(text string) (ids []int32, addresses map[string]int32, err error) 
 	return ids, addresses, nil
 }
 
-// startUnsaid handles the start of a release before 3.9, which shows only in the first transition. That line also
-// lists the voters.
-func (n *node) startUnsaid(l *line) error {
+// startUnlogged handles the start of a process before Kafka 3.9, which is visible only in the first transition.
+// That line also lists the voters.
+func (n *node) startUnlogged(l *line) error {
 	_, list, found := strings.Cut(l.text, "voters=[")
 	if !found {
-		return l.fail("a transition from nothing, and no voters in it")
+		return l.fail("the initial transition lists no voters")
 	}
-	n.unsaid, n.voters, n.votersAt = true, ids(list), Error{File: l.file, Line: l.at}
+	n.startOmitted, n.voters, n.votersAt = true, ids(list), Error{File: l.file, Line: l.at}
 	return n.start(l, "")
 }
 
 func (n *node) transition(l *line, _ string) error {
 	s, from, err := transition(l.text, n.id)
 	started := n.cur != nil && n.cur.Action == kraft.ActionRestart.String()
-	if s.Role != "" && err == nil && from == "" && !started && (n.unsaid || n.voters == nil) {
-		if err := n.startUnsaid(l); err != nil {
+	if s.Role != "" && err == nil && from == "" && !started && (n.startOmitted || n.voters == nil) {
+		if err := n.startUnlogged(l); err != nil {
 			return err
 		}
 		started = true
@@ -110,14 +110,14 @@ func (n *node) transition(l *line, _ string) error {
 	switch {
 	case from == "": // a start
 		if !started {
-			return l.fail("a transition from nothing, and no start before it")
+			return l.fail("the initial transition does not follow a process start")
 		}
 	case own:
 		if _, err := n.begin(l, action); err != nil {
 			return err
 		}
 	case n.cur == nil || started:
-		return l.fail("a transition to %s that no message and no timer explains: was %s at TRACE from the process's start?", s.Role, raft)
+		return l.fail("no message or timer explains the transition to %s: was %s at TRACE from the process's start?", s.Role, raft)
 	}
 	n.cur.at.role = l.row
 	const election = event.HasRole | event.HasEpoch | event.HasLeader | event.HasVoted | event.HasHighWatermark
@@ -132,10 +132,10 @@ func (n *node) highWatermark(l *line, rest string) error {
 	f := fields{text: rest}
 	hw := f.int64("")
 	if f.err != nil {
-		return l.fail("the high watermark: %w", f.err)
+		return l.fail("cannot parse the high watermark: %w", f.err)
 	}
 	if n.cur == nil {
-		return l.fail("the high watermark moves, and nothing moves it")
+		return l.fail("no event explains the change of the high watermark")
 	}
 	if a := n.cur.Action; a == kraft.ActionAppend.String() || a == kraft.ActionAppendLeaderChange.String() {
 		// A sole voter counts its records before it flushes them (docs/divergence.md).
@@ -172,7 +172,7 @@ func (n *node) appended(l *line, rest string) error {
 	}
 	if action == kraft.ActionAppend {
 		if e.Args.Count = end - base; e.Args.Count < 1 {
-			return l.fail("an append of %d records", e.Args.Count)
+			return l.fail("invalid append of %d records", e.Args.Count)
 		}
 	}
 	if action == kraft.ActionAppendLeaderChange && end > base+1 {
@@ -194,7 +194,7 @@ func (n *node) extended(l *line, rest string) error {
 		return l.fail("an append: %w", f.err)
 	}
 	if n.cur == nil {
-		return l.fail("an append, and nothing was received")
+		return l.fail("the append does not follow a received message")
 	}
 	n.logEnd(l, end, last)
 	return nil
@@ -207,7 +207,7 @@ func (n *node) truncated(l *line, rest string) error {
 		return l.fail("a truncation: %w", f.err)
 	}
 	if n.cur == nil {
-		return l.fail("a truncation, and nothing was received")
+		return l.fail("the truncation does not follow a received message")
 	}
 	n.logEnd(l, end, 0)
 	n.known.Has &^= event.HasLastEpoch

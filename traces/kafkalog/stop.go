@@ -16,7 +16,7 @@ import (
 // stop is the end of an incarnation's log.
 type stop struct {
 	inc       int32
-	when      int64     // of its last line
+	when      int64     // time of the last line
 	restarted int64     // when the next incarnation began
 	last      *recorded // the event that may be incomplete, if any
 	completed bool      // a message that was sent but not logged has been added
@@ -59,9 +59,9 @@ func (n *node) addLast(s *stop, action kraft.ActionID) *recorded {
 }
 
 // findUnlogged finds the messages that were sent after their sender's last line. Kafka logs a message after sending
-// it, so one of them is added before each restart. It returns the events that handle messages from beyond the end
-// of a log, about which nothing can be said.
-func findUnlogged(nodes map[int32]*node, clocks skews, order []content, got map[content][]*request, sent map[content][]*sending) (unlogged []*recorded) {
+// it, so one such message may be added before each restart. It returns the events that handle messages sent after
+// the end of a log, which cannot be validated.
+func findUnlogged(nodes map[int32]*node, clocks skews, order []content, got map[content][]*request, sent map[content][]*sentRequest) (unlogged []*recorded) {
 	// missing returns the stop at which a message has to be added, if any.
 	missing := func(from, to int32, arrived int64, handler *recorded) *stop {
 		if nodes[from] == nil {
@@ -107,7 +107,7 @@ func findUnlogged(nodes map[int32]*node, clocks skews, order []content, got map[
 				m.Conn, m.Correlation = event.Conn{From: c.from, To: c.to, Inc: at.inc, N: 1}, math.MaxInt32
 				e.Send = []event.Message{m}
 				name(r, m.Conn, m.Correlation)
-				at.last = nil // a later message shows that it was complete
+				at.last = nil // a later message shows that the event was complete
 			}
 		}
 	}
@@ -125,8 +125,8 @@ func (n *node) addResponse(at *stop, r *request, m event.Message) {
 	r.done, r.answers = true, []*recorded{e}
 }
 
-// trimEnds removes from each incarnation's last event what may be incomplete. Then it removes the unlogged events
-// and all that depend on them, and returns where it did.
+// trimEnds removes the possibly incomplete parts of each incarnation's last event. It then removes the unlogged
+// events and all events that depend on them, and returns the positions of the removals.
 func trimEnds(nodes map[int32]*node, unlogged []*recorded) (leftOut []error) {
 	type position struct {
 		n *node
@@ -192,8 +192,8 @@ func (n *node) addAppend(s *stop) {
 	}
 }
 
-// trimLast deals with an event whose lines may be incomplete. If it had no lasting effect, its message counts as
-// lost. Otherwise only the log end that it logged is compared.
+// trimLast handles an event whose lines may be incomplete. If the event had no lasting effect, its message counts
+// as lost. Otherwise only the log end offset that it logged is compared.
 func (n *node) trimLast(s stop) {
 	i := slices.Index(n.events, s.last)
 	if i < 1 {

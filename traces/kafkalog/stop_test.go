@@ -57,7 +57,7 @@ func TestLogsEndAnywhere(t *testing.T) {
 func TestKilledBeforeLogging(t *testing.T) {
 	whole := releasedLogs(t)
 	restart := find(t, whole[0], find(t, whole[0], 0, "Reading KRaft snapshot")+1, "Reading KRaft snapshot")
-	var responses []int // of the first incarnation, the last one first
+	var responses []int // responses of the first incarnation, last first
 	for i := restart; i > 0; i-- {
 		if strings.Contains(whole[0][i], "Sent response") {
 			responses = append(responses, i)
@@ -71,7 +71,7 @@ func TestKilledBeforeLogging(t *testing.T) {
 	logs[0] = slices.Concat(whole[0][:last], whole[0][restart:])
 	require.Empty(t, requireAccepted(t, logs, "without the last response").LeftOut)
 
-	// An earlier one cannot be missing for that reason.
+	// A missing earlier response cannot be explained by the kill.
 	var paths []string
 	for i, lines := range without(responses[1]) {
 		paths = append(paths, write(t, fmt.Sprint(i+1, ".log"), lines))

@@ -38,7 +38,7 @@ func (t *builder) timeline() *Timeline {
 		}
 	}
 	seen := map[int32]bool{}
-	var before []*fact // the first transition of each node, if it shows the state before
+	var before []*fact // the first transition of each node, if it shows the previous state
 	for _, f := range t.facts {
 		if f.kind == becomes && !seen[f.node] {
 			if seen[f.node] = true; f.before.role != "" {
@@ -86,10 +86,10 @@ func moment(when int64) time.Time {
 	return time.Unix(0, when).UTC()
 }
 
-// sweep processes the facts of all nodes in the order of time.
+// sweep processes the facts of all nodes in time order.
 type sweep struct {
 	timeline *Timeline
-	// gone has, for nodes that cannot be reached at the end, since when their own logs are silent.
+	// gone holds the time of the last log line of each node that is unreachable at the end.
 	gone   map[int32]int64
 	nodes  map[int32]view
 	epochs map[int32]*Election
@@ -97,7 +97,7 @@ type sweep struct {
 	// leader is the leader of epoch, or -1. The other fields track its followers.
 	leader, epoch int32
 	follow        map[int32]bool
-	over          int32          // an epoch whose leader is gone for good
+	over          int32          // an epoch whose leader is permanently gone
 	resigned      map[int32]bool // epochs that a resigned leader began, which are not elections
 	gap           *Leaderless
 	order         int
@@ -116,8 +116,8 @@ func (s *sweep) take(f *fact) {
 			}
 			s.elected = f.when
 		}
-		// A node that has just started, or has lost a pre-vote, may follow a leader that is gone.
-		// That counts only if it does not time out again.
+		// A node that has just started, or has lost a pre-vote, may follow a leader that is gone. The leader counts
+		// as present only if the node does not time out again.
 		again := f.stored || old.role == "Prospective" && old.epoch == f.now.epoch
 		if f.now.role == "Follower" && again && (f.next-f.when <= f.now.patience*3/2 || s.isGone(f.now.leader, f.when)) {
 			break
@@ -141,7 +141,7 @@ func (s *sweep) take(f *fact) {
 		if f.kind == Killed || f.kind == Stopped || f.kind == Resigned || f.fatal {
 			s.see(f.node, view{role: "gone", epoch: s.epoch}, f.when)
 		}
-		if f.kind == Waiting && !f.ongoing { // as at every start
+		if f.kind == Waiting && !f.ongoing { // every start logs this
 			return
 		}
 		at, last := moment(f.when), moment(f.last)
@@ -185,7 +185,7 @@ func (s *sweep) open(f *fact, old view) {
 		return
 	}
 	if f.before.role == "" && old.role == "" && now.role != "Leader" {
-		s.opened = max(s.opened, now.epoch) // read from its disk
+		s.opened = max(s.opened, now.epoch) // the node read the epoch from its disk
 		return
 	}
 	e := s.election(now.epoch, f.when)
@@ -217,7 +217,7 @@ func (s *sweep) see(node int32, now view, when int64) {
 			s.close(when)
 		}
 	case s.leader < 0:
-	case node == s.leader && now.epoch == s.epoch && now.role == "Candidate": // before it won: clocks differ, or count whole seconds
+	case node == s.leader && now.epoch == s.epoch && now.role == "Candidate": // logged before the node won: clocks differ, or have whole seconds
 	case node == s.leader:
 		s.over = s.epoch
 		s.lose(when)
@@ -247,11 +247,11 @@ func (s *sweep) close(when int64) {
 	s.gap = nil
 }
 
-// quick is how long starting nodes may take to find a leader.
+// quick is the time that starting nodes may take to find a leader.
 const quick = time.Minute
 
-// firstSymptom returns the earliest symptom that led to the first period without a leader or, if there
-// is none, the first one that is an error. Connections that fail while nodes start do not count.
+// firstSymptom returns the earliest symptom that led to the first period without a leader. If there is no such
+// period, it returns the first error. Connection failures during startup are ignored.
 func (t *builder) firstSymptom(a *Timeline) *Symptom {
 	led := 0 // when the previous leader was found
 	for i := range a.Leaderless {

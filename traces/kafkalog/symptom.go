@@ -14,8 +14,8 @@ const (
 	otherCluster = "INCONSISTENT_CLUSTER_ID"
 )
 
-// patterns recognize Kafka's lines by their first words. The groups of rest are the other node (peer),
-// its address (at), and the reason (why).
+// patterns recognize Kafka's lines by their first words. The capture groups in rest are the other node (peer), its
+// address (at), and the reason (why).
 var patterns = []struct {
 	kind  Kind
 	start string
@@ -24,7 +24,7 @@ var patterns = []struct {
 	cause diagnosis.Cause
 }{
 	{kind: Stopped, start: "Beginning graceful shutdown"},
-	{kind: Stopped, start: "shutting down"}, // of a ControllerServer
+	{kind: Stopped, start: "shutting down"}, // logged by ControllerServer
 	{kind: Resigned, start: "Received user request to resign"},
 	{kind: Unheard, start: "Become candidate due to fetch timeout"},
 	{kind: Unheard, start: "Transitioning to Prospective state due to fetch timeout"},
@@ -48,7 +48,7 @@ var (
 	blocksUpgrade  = regexp.MustCompile(`Invalid update version \d+ for feature \S+ (?:Broker|Controller) (\d+) only supports`)
 )
 
-// symptom takes an entry of Kafka that is not about roles or votes.
+// symptom processes a Kafka entry that is not about roles or votes.
 func (t *builder) symptom(n *nodeLog, l *line, f *fact) {
 	for i := range patterns {
 		p := &patterns[i]
@@ -88,7 +88,7 @@ func (t *builder) symptom(n *nodeLog, l *line, f *fact) {
 			f.cause = diagnosis.Classify("returned error " + f.text + " " + f.exception)
 		}
 		switch quorum := l.context == "RaftManager" || l.context == "Node" || strings.Contains(l.context, "ControllerChannelManager"); {
-		case f.kind == Unreachable && (f.peer == l.node || !quorum): // it does not listen yet, or the peer is a broker
+		case f.kind == Unreachable && (f.peer == l.node || !quorum): // the node is not listening yet, or the peer is a broker
 		case f.kind != Stopped:
 			t.add(l, f)
 		case !n.stopped && !n.failed && (quorum || l.context == "ControllerServer"):
@@ -100,7 +100,8 @@ func (t *builder) symptom(n *nodeLog, l *line, f *fact) {
 	t.problem(l, &fact{node: l.node, peer: -1})
 }
 
-// problem takes any other entry. It keeps every error, and lower levels if they show a known cause.
+// problem processes any other entry. It keeps every error, and keeps entries at lower levels if they show a known
+// cause.
 func (t *builder) problem(l *line, f *fact) {
 	has := func(parts ...string) bool {
 		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(l.text, part) })
@@ -149,7 +150,7 @@ func (t *builder) problem(l *line, f *fact) {
 // classify returns the cause that an entry and its exception show, or "".
 func classify(l *line) diagnosis.Cause {
 	message := l.text
-	if len(message) > 600 { // a request is printed in the middle
+	if len(message) > 600 { // skip the request that is printed in the middle
 		message = message[:400] + message[len(message)-200:]
 	}
 	all := message + " " + shorten(l.exception) + " " + shorten(l.rootCause)

@@ -19,7 +19,7 @@ type Timeline struct {
 	Elections []Election `json:"elections"`
 	// Leaderless are the periods without a leader.
 	Leaderless []Leaderless `json:"leaderless"`
-	// Leader is the leader at the end: -1 if there is none, or if the logs do not show it.
+	// Leader is the leader at the end of the logs. It is -1 if there is no leader or the logs do not show one.
 	Leader int32 `json:"leader"`
 	// Signs are all symptoms in order, including every ERROR line.
 	Signs []Symptom `json:"signs"`
@@ -28,7 +28,7 @@ type Timeline struct {
 	// First is the first symptom of Findings[0] or, without findings, of the first outage. It is nil
 	// if nothing went wrong.
 	First *Symptom `json:"first,omitempty"`
-	// Unread are the files that were named, or have the name of a log, but have no log entry.
+	// Unread lists the files that have no log entry, although they were named explicitly or are named like logs.
 	Unread []string `json:"unread,omitempty"`
 	// Truncated reports whether events before From were dropped, because there were more than MaxFacts.
 	Truncated bool `json:"truncated,omitempty"`
@@ -59,10 +59,10 @@ func (a *Timeline) Empty() bool { return len(a.Voters)+len(a.Elections)+len(a.Si
 // Deprecated: Use [Timeline.Empty].
 func (a *Timeline) Tells() bool { return !a.Empty() }
 
-// Election is what the logs show of an epoch.
+// Election describes the election for one epoch, according to the logs.
 type Election struct {
 	Epoch int32 `json:"epoch"`
-	// At is when the first node entered it.
+	// At is the time at which the first node entered the epoch.
 	At time.Time `json:"at,omitzero"`
 	// Candidates are the nodes that ran for election. Granted and Refused are the nodes that logged granting or
 	// refusing a vote to another node.
@@ -73,24 +73,24 @@ type Election struct {
 	Leader int32     `json:"leader"`
 	Led    time.Time `json:"led,omitzero"`
 
-	order int // of its result among all facts
+	order int // position of the result among all facts
 }
 
 // Leaderless is a period without a leader.
 type Leaderless struct {
 	From time.Time `json:"from,omitzero"`
 	To   time.Time `json:"to,omitzero"`
-	// Start and End report whether the logs begin or end with it.
+	// Start and End report whether the period includes the start or the end of the logs.
 	Start bool `json:"start,omitempty"`
 	End   bool `json:"end,omitempty"`
-	// PreVotes counts the rounds of pre-votes in it (KIP-996). A node that gets no majority of
-	// pre-votes does not stand, so no epoch begins.
+	// PreVotes counts the rounds of pre-votes in the period (KIP-996). A node that gets no majority of pre-votes
+	// does not become a candidate, so no epoch begins.
 	PreVotes int `json:"preVotes,omitempty"`
 
-	from, to int // among all facts
+	from, to int // positions among all facts
 }
 
-// Long returns its duration.
+// Long returns the duration of the period.
 func (l *Leaderless) Long() time.Duration { return l.To.Sub(l.From) }
 
 // Kind is the kind of a symptom.
@@ -112,7 +112,7 @@ const (
 	Waiting     Kind = "waiting"            // for the high watermark, which only a leader can give
 )
 
-// Symptom is a line that is not about roles or votes, or several lines that repeat it.
+// Symptom is a log line about something other than roles or votes. Repeated lines form one symptom.
 type Symptom struct {
 	At    time.Time `json:"at,omitzero"`
 	Node  int32     `json:"node"` // -1 if unknown
@@ -120,20 +120,21 @@ type Symptom struct {
 	Epoch int32     `json:"epoch,omitempty"`
 	Peer  int32     `json:"peer"` // -1 if there is none, or only its address is known
 	Text  string    `json:"text,omitempty"`
-	// Exception is the exception that was logged with it, and that exception's root cause.
+	// Exception is the exception that was logged with the line, followed by its root cause.
 	Exception string `json:"exception,omitempty"`
-	// Cause is what it points to, if that is known.
+	// Cause is the cause that the symptom indicates, if known.
 	Cause diagnosis.Cause `json:"cause,omitempty"`
-	// Fatal reports whether it ends the process, and Ongoing whether it still holds at the end.
+	// Fatal reports whether the symptom ends the process. Ongoing reports whether it still holds at the end of the
+	// logs.
 	Fatal   bool `json:"fatal,omitempty"`
 	Ongoing bool `json:"ongoing,omitempty"`
-	// Count is the number of lines, the last of them at Last.
+	// Count is the number of lines, and Last is the time of the last line.
 	Count int       `json:"count"`
 	Last  time.Time `json:"last,omitzero"`
 	File  string    `json:"file"`
 	Line  int64     `json:"line"`
 
-	order int // among all facts, since logs may have no times
+	order int // position among all facts, since logs may have no times
 	// address is where the node tried to reach the peer.
 	address string
 }

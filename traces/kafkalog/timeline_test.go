@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/traces/kafkalog"
 )
 
-// TestTimeline: what logs at INFO tell, of several releases. -rewrite writes the accounts anew.
+// TestTimeline compares the timelines of INFO logs from several releases with golden files. The flag -rewrite
+// updates the files.
 func TestTimeline(t *testing.T) {
 	datadriven.Walk(t, "testdata/timeline", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -34,5 +35,5 @@ func TestTimeline(t *testing.T) {
 		})
 	})
 	_, err := kafkalog.ReadTimeline(write(t, "server.log", []string{"INFO nothing of Kafka", ""}))
-	require.ErrorContains(t, err, "no line about a quorum in 2 lines")
+	require.ErrorContains(t, err, "no quorum message or error in 2 lines")
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/quorate/quorate/internal/diagnosis"
 )
 
-// mostRows is the most events that Text lists.
-const mostRows = 24
+// maxRows is the maximum number of events that Text lists.
+const maxRows = 24
 
-// Text returns the timeline for a reader: a summary, the cause and the next step, and the events.
+// Text formats the timeline as a summary, the cause and the next step, and the events.
 func (a *Timeline) Text() string {
 	var b strings.Builder
 	b.WriteString(a.Summary())
 	for _, name := range a.Unread {
-		fmt.Fprintf(&b, "%s is left out: it has no log entry, or is UTF-16 without a byte order mark.\n", name)
+		fmt.Fprintf(&b, "%s is ignored: it has no log entry, or is UTF-16 without a byte order mark.\n", name)
 	}
 	for i, f := range a.Findings {
 		if i == 0 {
@@ -41,10 +41,10 @@ func (a *Timeline) Text() string {
 	}
 	skipped, errors := 0, 0
 	for i, r := range rows {
-		if over := len(rows) - mostRows; i >= mostRows/2 && i < mostRows/2+over && (r.Kind != Fault || errors == mostRows) {
+		if over := len(rows) - maxRows; i >= maxRows/2 && i < maxRows/2+over && (r.Kind != Fault || errors == maxRows) {
 			skipped++
 			continue
-		} else if r.Kind == Fault && errors < mostRows {
+		} else if r.Kind == Fault && errors < maxRows {
 			errors++
 		}
 		if skipped > 0 {
@@ -150,7 +150,7 @@ func (a *Timeline) leaders() string {
 		text = append(text, busy)
 	}
 	if asked > 0 {
-		text = append(text, fmt.Sprintf("At the end, nodes asked %s for pre-votes without getting a majority, so none stood.", times(asked)))
+		text = append(text, fmt.Sprintf("At the end, nodes requested pre-votes %s without getting a majority, so none became a candidate.", times(asked)))
 	}
 	return strings.Join(text, "\n")
 }
@@ -214,34 +214,34 @@ func (s *Symptom) describe(all ...int32) string {
 
 // next returns the next step when there is no finding.
 func (a *Timeline) next() string {
-	const bring = "Give the whole logs of all controllers, with the lines of RaftManager."
+	const bring = "Pass the complete logs of all controllers, including the lines of RaftManager."
 	switch f := a.First; {
 	case f.Kind == Waiting:
 		return "These lines do not show why. " + bring
 	case f.Kind == Unreachable && a.Leader >= 0:
-		return "The quorum has a leader again. Check that the node runs, and its address and the firewall."
+		return "The quorum has a leader again. Check that the node is running, and check its address and the firewall."
 	case f.Ongoing && f.Kind == Unreachable:
-		return "It may only be starting. If this lasts, check that it runs and that its address is right."
+		return "The node may still be starting. If this persists, check that it is running and that its address is correct."
 	case f.Ongoing:
 		return "The cause is not known. " + bring
 	case f.Kind == Killed:
-		return "The lines there, and the system's journal, may show why: no memory, a full disk, a Kubernetes probe?"
+		return "The nearby lines and the system journal may show why, such as low memory, a full disk or a Kubernetes probe."
 	case f.Kind == Stopped, f.Kind == Resigned:
-		return "That was requested. A new leader should follow within seconds if a majority runs."
+		return "This was requested. A new leader should be elected within seconds if a majority is running."
 	case f.Kind == Unheard && f.Peer >= 0 && !slices.Contains(a.Nodes, f.Peer):
-		return fmt.Sprintf("The log of node %d is not among these: look there.", f.Peer)
+		return fmt.Sprintf("The log of node %d is not in the input: check that log.", f.Peer)
 	case f.Kind == Unheard && slices.ContainsFunc(a.Signs, func(s Symptom) bool { return s.Kind == Killed && s.Node == f.Peer }):
 		return fmt.Sprintf("Node %d was killed, or crashed: it starts again later without having logged a shutdown.", f.Peer)
 	case a.Leader < 0:
-		return "These lines do not show a cause that lasts to the end. " + bring
+		return "These lines do not show a cause that persists to the end. " + bring
 	}
-	return "It no longer holds at the end of the logs."
+	return "The problem is resolved by the end of the logs."
 }
 
 // Event is a line of the timeline: a symptom, an elected leader, or elections that failed.
 type Event struct {
 	At time.Time `json:"at,omitzero"`
-	// Kind is that of the symptom, or empty for elections.
+	// Kind is the kind of the symptom, or empty for elections.
 	Kind Kind `json:"kind,omitempty"`
 	// Node is the first node that logged the symptom, or the leader. It is -1 if there is none.
 	Node int32  `json:"node"`
@@ -262,12 +262,13 @@ func (a *Timeline) Events() (list []Event) {
 	return list
 }
 
-// row is an event while it is built.
+// row is an Event under construction.
 type row struct {
 	at time.Time
-	// It has a symptom, or the elections from first to last, of which at most the last has a leader.
+	// A row holds either a symptom or the elections from first to last. Only the last of these elections may have a
+	// leader.
 	symptom     *Symptom
-	nodes       []int32 // that logged the symptom
+	nodes       []int32 // the nodes that logged the symptom
 	first, last *Election
 	count       int
 	until       time.Time
@@ -306,7 +307,7 @@ func (a *Timeline) rows() []*row {
 			s := &signs[0]
 			key := Symptom{Kind: s.Kind, Peer: s.Peer, Text: s.Text, Exception: s.Exception}
 			if !slices.Contains([]Kind{Unheard, Unreachable, Refused, Fault}, s.Kind) {
-				key.order = s.order // each for itself
+				key.order = s.order // do not merge these symptoms
 			}
 			if r := again[key]; r != nil {
 				r.count, r.until = r.count+s.Count, later(r.until, s.Last)

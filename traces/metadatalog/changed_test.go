@@ -19,7 +19,7 @@ const kafkaLog = "../../kafka/records/testdata/kafka-4.4.0.log.zst"
 // logged is a record of a log in memory, which a test may change.
 type logged struct {
 	at     place
-	last   bool // in its batch
+	last   bool // the last record in its batch
 	record records.Record
 }
 
@@ -63,7 +63,7 @@ type edit struct {
 	make       func() records.Record
 }
 
-// edits are all ways to change one leader, one ISR or one epoch in a record.
+// edits returns every way to change one leader, one ISR or one epoch in a record.
 func edits(r records.Record, brokers []int32) (all []edit) {
 	add := func(kind string, f func() records.Record, says string, args ...any) {
 		all = append(all, edit{kind, fmt.Sprintf(says, args...), f})

@@ -8,9 +8,9 @@ import (
 	"github.com/quorate/quorate/internal/bundle"
 )
 
-// Check reads the metadata log of a cluster and validates it. Each name is the log's directory, one
-// above it, a zip or tar archive of either, or a file of the log. Of several copies, the most recent
-// intact one is validated and the others are compared with it. Damage is reported in the result.
+// Check reads the metadata log of a cluster and validates it. Each name is the log's directory, a directory above
+// it, a zip or tar archive of either, or a file of the log. If there are several copies, the most recent intact
+// copy is validated and the others are compared with it. Damage is reported in the result.
 func Check(names ...string) (*Report, error) {
 	b, err := bundle.Open(names, nil)
 	if err != nil {
@@ -44,13 +44,13 @@ func Check(names ...string) (*Report, error) {
 		}
 	}
 	if len(replicas) == 0 {
-		return nil, fmt.Errorf("%s", slices.Concat(unread, []string{"no metadata log was named"})[0])
+		return nil, fmt.Errorf("%s", slices.Concat(unread, []string{"no metadata log was given"})[0])
 	}
 	return check(replicas, unread)
 }
 
-// CheckFiles is like [Check] for the copies among files that quorate has listed already. It returns
-// nil if there is none.
+// CheckFiles is like [Check], for files that are already listed in a bundle. It returns nil if they contain no copy
+// of the log.
 func CheckFiles(files []bundle.File) (*Report, error) {
 	replicas := find(files)
 	if len(replicas) == 0 {
@@ -75,7 +75,7 @@ func check(replicas []*replica, unread []string) (*Report, error) {
 	if err != nil || len(r.Violations)+len(r.Weaknesses) == 0 {
 		return r, err
 	}
-	w := &watch{of: map[key]*history{}} // a second pass records what led to each violation
+	w := &watch{of: map[key]*history{}} // a second pass records the history of each violation
 	for _, v := range slices.Concat(r.Violations, r.Weaknesses) {
 		if v.Topic != "" {
 			w.of[key{v.topic, v.Partition}] = &history{}
@@ -111,7 +111,7 @@ func (j *validator) log(l *replica) error {
 		next = s.base
 	} else if next > 0 {
 		j.blind = true
-		r.Unchecked = append(r.Unchecked, fmt.Sprintf("%s begins at offset %d, and there is no snapshot to go on from: rules are not checked", l.Name, next))
+		r.Unchecked = append(r.Unchecked, fmt.Sprintf("%s begins at offset %d, and there is no snapshot to start from: rules are not checked", l.Name, next))
 	}
 	for s, b := range l.batches(next, ignoreProblem) {
 		if b.End() <= next {
@@ -186,7 +186,7 @@ func (j *validator) load(s *file) error {
 	return nil
 }
 
-// agrees compares a snapshot with the state that the log gives at its end.
+// agrees compares a snapshot with the state that replaying the log gives at the snapshot's end offset.
 func (j *validator) agrees(s *file) error {
 	other := newValidator(&Report{}, nil)
 	if err := other.replaySnapshot(s); err != nil {
@@ -197,7 +197,7 @@ func (j *validator) agrees(s *file) error {
 		j.violate(p, "SnapshotAgrees", "%s: "+format, append([]any{filepath.Base(s.name)}, args...)...)
 	}
 	if other.partitions != j.partitions {
-		differ(nil, "it has %d partitions, the log %d", other.partitions, j.partitions)
+		differ(nil, "the snapshot has %d partitions, but the log has %d", other.partitions, j.partitions)
 	}
 	for id, t := range other.topics {
 		mine := j.topics[id]
@@ -214,7 +214,7 @@ func (j *validator) agrees(s *file) error {
 	}
 	for id, b := range other.brokers {
 		if mine := j.brokers[id]; b.registered && (mine == nil || mine.epoch != b.epoch || mine.fenced != b.fenced) {
-			differ(nil, "broker %d has epoch %d, fenced %t; the log gives something else", id, b.epoch, b.fenced)
+			differ(nil, "broker %d has epoch %d, fenced %t, which differs from the log", id, b.epoch, b.fenced)
 		}
 	}
 	return nil

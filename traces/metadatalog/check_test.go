@@ -18,15 +18,15 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// made is a log that a test writes, an operation of the controller after the other.
-type made struct {
+// testLog is a log that a test builds, one controller operation at a time.
+type testLog struct {
 	bytes []byte
 	end   int64
 	time  int64
 	epoch int32
 }
 
-func (m *made) op(all ...records.Record) *made {
+func (m *testLog) op(all ...records.Record) *testLog {
 	var values [][]byte
 	for _, r := range all {
 		version := int16(0)
@@ -46,7 +46,7 @@ func (m *made) op(all ...records.Record) *made {
 
 var orders = records.UUID{7}
 
-// change is a change of orders-0, with a leader unless that is noChange.
+// change returns a change record for orders-0. It sets the leader unless leader is noChange.
 func change(leader int32, isr ...int32) *records.PartitionChangeRecord {
 	return &records.PartitionChangeRecord{TopicID: orders, Leader: leader, Isr: isr, LeaderRecoveryState: -1}
 }
@@ -55,10 +55,10 @@ func fence(id int32, epoch int64, how int8) *records.BrokerRegistrationChangeRec
 	return &records.BrokerRegistrationChangeRecord{BrokerID: id, BrokerEpoch: epoch, Fenced: how}
 }
 
-// three is a cluster of three brokers, with one partition that all of them have. Their epochs are 0, 1
-// and 2, and the log goes on at offset 8.
-func three() *made {
-	m := &made{}
+// three returns the log of a cluster with three brokers and one partition replicated on all of them. The broker
+// epochs are 0, 1 and 2, and the next offset is 8.
+func three() *testLog {
+	m := &testLog{}
 	for id := range int32(3) {
 		m.op(&records.RegisterBrokerRecord{BrokerID: id + 1, IncarnationID: records.UUID{byte(id)}, BrokerEpoch: int64(id), Fenced: true})
 	}
@@ -76,7 +76,7 @@ func write(t *testing.T, dir, name string, b []byte) string {
 
 const segment = "00000000000000000000.log"
 
-func checked(t *testing.T, m *made) *Report {
+func checked(t *testing.T, m *testLog) *Report {
 	r, err := Check(write(t, t.TempDir(), segment, m.bytes))
 	require.NoError(t, err)
 	return r
@@ -142,8 +142,8 @@ func TestKafkaSnapshots(t *testing.T) {
 	}
 }
 
-// TestSessionsTogether is KAFKA-13173 as its controller wrote it: brokers 1 and 2 die together. The
-// second change was worked out of a state in which broker 1 was there.
+// TestSessionsTogether reproduces the log of KAFKA-13173: brokers 1 and 2 fail together, and the controller
+// computes the second change from a state in which broker 1 is still alive.
 func TestSessionsTogether(t *testing.T) {
 	m := three().op(change(2, 2, 3), fence(1, 0, 1), change(noChange, 1, 3), fence(2, 1, 1))
 	const name = "testdata/KAFKA-13173.log"
@@ -154,14 +154,14 @@ func TestSessionsTogether(t *testing.T) {
 	require.NoError(t, err)
 	kept, err := os.ReadFile(name)
 	require.NoError(t, err)
-	require.Equal(t, m.bytes, kept, "go test -every writes it anew")
+	require.Equal(t, m.bytes, kept, "go test -every rewrites it")
 	require.NotEmpty(t, r.Violations)
 	v := r.Violations[0]
 	assert.EqualValues(t, 10, v.Offset)
 	assert.Contains(t, v.Known, "KAFKA-13173")
 	assert.Equal(t, "orders", v.Topic)
 	require.NotEmpty(t, v.Story)
-	assert.Contains(t, strings.Join(v.Story, "\n"), "broker 1 has gone: leader 2, leader epoch 1, ISR [2 3]\noffset 9, 22:13:28.000: broker 1 is fenced")
+	assert.Contains(t, strings.Join(v.Story, "\n"), "broker 1 left: leader 2, leader epoch 1, ISR [2 3]\noffset 9, 22:13:28.000: broker 1 is fenced")
 	var text bytes.Buffer
 	require.NoError(t, r.WriteText(&text))
 	assert.Contains(t, text.String(), "REJECTED")
@@ -171,7 +171,7 @@ func TestSessionsTogether(t *testing.T) {
 func TestOffline(t *testing.T) {
 	lost := change(-1)
 	lost.Isr, lost.EligibleLeaderReplicas, lost.LastKnownElr = []int32{}, []int32{2, 3}, []int32{3}
-	m := &made{}
+	m := &testLog{}
 	m.op(&records.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
 	two := "2"
 	m.op(&records.ConfigRecord{ResourceType: 4, Name: "min.insync.replicas", Value: &two})
@@ -209,7 +209,7 @@ func TestOffline(t *testing.T) {
 
 func TestBroken(t *testing.T) {
 	for name, c := range map[string]struct {
-		log    *made
+		log    *testLog
 		rule   string
 		offset int64
 		says   string
@@ -218,14 +218,14 @@ func TestBroken(t *testing.T) {
 		"nobody leads":          {three().op(change(-1, 1, 2, 3)), "Change", 8, "leader -1 where the rules give 2"},
 		"the wrong one leads":   {three().op(change(3, 2, 3), fence(1, 0, 1)), "Change", 8, "leader 3 where the rules give"},
 		"a fenced one joins":    {three().op(change(noChange, 1, 2), fence(3, 2, 1)).op(change(noChange, 1, 2, 3)), "Change", 10, "ISR [1 2 3] where the rules give [1 2]"},
-		"another broker's end":  {three().op(fence(1, 9, 1)), "BrokerEpoch", 8, "in epoch 9, whose epoch is 0"},
-		"an earlier epoch": {func() *made {
+		"another broker's end":  {three().op(fence(1, 9, 1)), "BrokerEpoch", 8, "with epoch 9, but the broker's epoch is 0"},
+		"an earlier epoch": {func() *testLog {
 			m := three()
 			m.epoch = 3
 			m.op(&records.NoOpRecord{})
 			m.epoch = 2
 			return m.op(&records.NoOpRecord{})
-		}(), "EpochGrows", 9, "epoch 2, after one of epoch 3"},
+		}(), "EpochGrows", 9, "epoch 2, but the previous batch has epoch 3"},
 	} {
 		r := checked(t, c.log)
 		require.NotEmpty(t, r.Violations, name)
@@ -235,7 +235,7 @@ func TestBroken(t *testing.T) {
 	}
 }
 
-// TestFromZooKeeper: partitions come with the epochs that they had there.
+// TestFromZooKeeper checks that partitions migrated from ZooKeeper may keep their epochs.
 func TestFromZooKeeper(t *testing.T) {
 	moved := &records.PartitionRecord{TopicID: orders, PartitionID: 1, Replicas: []int32{1, 2}, Isr: []int32{2}, Leader: 2, LeaderEpoch: 40, PartitionEpoch: 70}
 	assert.NotEmpty(t, checked(t, three().op(moved)).Violations)
@@ -252,7 +252,7 @@ func TestSnapshots(t *testing.T) {
 	cut := len(whole.bytes)
 	whole.op(change(2, 2, 3), fence(1, 0, 1)) // 8, 9
 	state := func(isr ...int32) []byte {
-		m := &made{}
+		m := &testLog{}
 		for id := range int32(3) {
 			m.op(&records.RegisterBrokerRecord{BrokerID: id + 1, IncarnationID: records.UUID{byte(id)}, BrokerEpoch: int64(id), Fenced: id == 0 && len(isr) == 2})
 		}
@@ -264,7 +264,7 @@ func TestSnapshots(t *testing.T) {
 	write(t, dir, "00000000000000000008.log", whole.bytes[cut:])
 	r, err := Check(dir)
 	require.NoError(t, err)
-	assert.Contains(t, strings.Join(r.Unchecked, ""), "there is no snapshot to go on from")
+	assert.Contains(t, strings.Join(r.Unchecked, ""), "there is no snapshot to start from")
 	write(t, dir, "00000000000000000008-0000000001.checkpoint", state(1, 2, 3))
 	write(t, dir, "00000000000000000010-0000000001.checkpoint", state(2, 3))
 	r, err = Check(dir)
@@ -280,10 +280,10 @@ func TestSnapshots(t *testing.T) {
 	assert.Contains(t, r.Violations[0].Says, "leader 3, leader epoch 1, ISR [2 3]; the log gives partition epoch 1, leader 2")
 }
 
-// TestCopies: a copy may end earlier, and may have records that a later leader replaced.
+// TestCopies checks that a copy may end earlier, and may have records that a later leader replaced.
 func TestCopies(t *testing.T) {
 	dir := t.TempDir()
-	at := func(id, sub string, m *made) { write(t, filepath.Join(dir, id, sub), segment, m.bytes) }
+	at := func(id, sub string, m *testLog) { write(t, filepath.Join(dir, id, sub), segment, m.bytes) }
 	behind, parted, ahead := three(), three(), three()
 	parted.op(change(2, 2, 3))
 	ahead.epoch = 2
@@ -291,7 +291,7 @@ func TestCopies(t *testing.T) {
 	at("1", LogDir, behind)
 	at("2", LogDir, parted)
 	at("3", LogDir, ahead)
-	at("3", "orders-0", &made{bytes: []byte("a partition of a topic")})
+	at("3", "orders-0", &testLog{bytes: []byte("a partition of a topic")})
 	r, err := Check(dir)
 	require.NoError(t, err)
 	assert.Empty(t, r.Violations)
@@ -311,7 +311,7 @@ func TestCopies(t *testing.T) {
 	require.Len(t, r.Violations, 1)
 	assert.Equal(t, "LogMatching", r.Violations[0].Rule)
 
-	at("2", LogDir, (&made{}).op(&records.NoOpRecord{}))
+	at("2", LogDir, (&testLog{}).op(&records.NoOpRecord{}))
 	_, err = Check(dir)
 	assert.ErrorContains(t, err, "they are logs of two clusters")
 }
@@ -332,7 +332,7 @@ func TestFiles(t *testing.T) {
 	_, err = Check(filepath.Join(dir, "nothing"))
 	assert.ErrorContains(t, err, "nothing")
 	_, err = Check(write(t, dir, "server.log", []byte("[2026-12-24 11:46:25,657] INFO Kafka Server started (kafka.server.KafkaRaftServer)")))
-	assert.ErrorContains(t, err, "not a batch")
+	assert.ErrorContains(t, err, "not a metadata log")
 	topic := records.AppendBatch(nil, records.Batch{}, []byte(`{"order": 7}`))
 	_, err = Check(write(t, dir, "00000000000000000000.log", topic))
 	assert.ErrorContains(t, err, "Is it the log of a topic?")
@@ -340,7 +340,7 @@ func TestFiles(t *testing.T) {
 	m.op(&records.NoOpRecord{})
 	r, err := Check(write(t, dir, "copy of the log", m.bytes[:len(m.bytes)-3]))
 	require.NoError(t, err)
-	assert.Contains(t, strings.Join(r.Notes, ""), "the last write was incomplete")
+	assert.Contains(t, strings.Join(r.Notes, ""), "the last write or the copy is incomplete")
 	assert.EqualValues(t, 8, r.To)
 
 	unknown := records.AppendBatch(nil, records.Batch{Base: 9, Epoch: 1}, []byte{1, 77, 0}, []byte{1, 77, 0})

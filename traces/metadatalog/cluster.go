@@ -16,14 +16,15 @@ type cluster struct {
 	byName      map[string]*topic
 	minISR      map[string]int // by topic; "" is the cluster's default
 	features    map[string]int16
-	// placements are shared by the partitions that have them.
+	// placements interns the placements, so that partitions can share them.
 	placements map[string]*placement
 	partitions int
-	// leaderless partitions, and since when.
+	// leaderless maps each partition without a leader to the point at which it lost its leader.
 	leaderless map[*partition]since
 }
 
-// since is where a partition lost its leader. Within a snapshot, the time is unknown and 0.
+// since is the offset and time at which a partition lost its leader. Within a snapshot, the time is unknown and is
+// 0.
 type since struct{ offset, time int64 }
 
 type broker struct {
@@ -46,21 +47,21 @@ type topic struct {
 	id    records.UUID
 	name  string
 	parts []*partition
-	// had is how many replicas partition 0 had before each change in the last batch that changed them.
+	// had holds the replica counts of partition 0 before each change, in the last batch that changed its replicas.
 	had struct {
 		base     int64
 		replicas []int
 	}
 }
 
-// partition is a partition as the specification knows it, over the brokers of its placement.
+// partition is a partition in the specification's form. Brokers are numbered according to its placement.
 type partition struct {
 	topic *topic
 	index int32
-	// wrong are its faults that were reported.
+	// wrong holds the faults that were already reported for the partition.
 	wrong   leadership.Fault
-	unclean bool // it had an unclean election
-	foreign bool // it was assigned to a ForeignDirectory
+	unclean bool // the partition had an unclean election
+	foreign bool // the partition was assigned to a ForeignDirectory
 	on      *placement
 	leadership.Partition
 }
@@ -69,10 +70,10 @@ type partition struct {
 // any others.
 type placement struct {
 	brokers []*broker
-	dirs    []records.UUID // of the replicas
+	dirs    []records.UUID // the replicas' directories
 }
 
-// maxPlacement is how many brokers a set of the specification has room for.
+// maxPlacement is the maximum number of brokers in a set of the specification.
 const maxPlacement = 32
 
 func newCluster() *cluster {
@@ -155,8 +156,8 @@ func (p *placement) id(b int8) int32 {
 	return p.brokers[b].id
 }
 
-// states returns the brokers with a session, and those of them that may lead: not in controlled shutdown, and with
-// a directory that works.
+// states returns the unfenced brokers and the subset that may lead. A broker may lead if it is not in controlled
+// shutdown and its directory is online.
 func (p *placement) states() (unfenced, active leadership.Set) {
 	unfenced, active = p.joining()
 	for i, b := range p.brokers {
@@ -167,7 +168,7 @@ func (p *placement) states() (unfenced, active leadership.Set) {
 	return unfenced, active
 }
 
-// joining returns the brokers with a session, and those of them that may join an ISR.
+// joining returns the unfenced brokers and the subset that may join an ISR.
 func (p *placement) joining() (unfenced, active leadership.Set) {
 	for i, b := range p.brokers {
 		if b.unfenced() {
@@ -194,7 +195,7 @@ func (b *broker) online(d records.UUID) bool {
 	return len(b.dirs) == 0 || slices.Contains(b.dirs, d)
 }
 
-// move gives a partition another placement.
+// move changes the placement of a partition.
 func (p *partition) move(to *placement) {
 	if p.on == to {
 		return
@@ -222,15 +223,15 @@ func (p *partition) move(to *placement) {
 func (p *partition) count(by int) {
 	if p.Leader != leadership.None {
 		p.on.brokers[p.Leader].leads += by
-		for s := p.ISR; s != 0; s &= s - 1 { // without a leader the last ISR of all may stay
+		for s := p.ISR; s != 0; s &= s - 1 { // a partition without a leader may keep its last ISR
 			p.on.brokers[s.First()].inISR += by
 		}
 	}
 }
 
-// minISROf is min.insync.replicas of a topic, which is no more than partition 0 has replicas. There may be
-// several: an operation sees that partition as it was before, and one batch may have several operations.
-// A default of the controller is not in the log; then all or nothing is enough.
+// minISROf returns the possible values of a topic's min.insync.replicas, capped at the replica count of partition
+// 0. There may be several values, because a batch may hold several operations and each sees partition 0 as it was
+// before. If the setting is not in the log, the controller's default is unknown, and the result has both extremes.
 func (j *validator) minISROf(t *topic) (all []int) {
 	n, known := j.minISR[t.name]
 	if !known {

@@ -9,19 +9,19 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// Divergence is a copy with records that the checked copy has replaced by others.
+// Divergence describes a copy whose records differ from those of the checked copy.
 type Divergence struct {
 	Copy string `json:"copy"`
 	// From and To are the first and the last offset of these records.
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	// Lost reports whether they prove that the quorum lost data. Otherwise the files cannot show it.
+	// Lost reports whether the records prove that the quorum lost data. If it is false, the files are inconclusive.
 	Lost bool   `json:"lost"`
 	Text string `json:"text"`
 }
 
-// best returns the copy to check: of the most common cluster id, with an intact log if there is
-// one, and then the one that would win an election.
+// best returns the copy to check. It prefers the most common cluster id, then an intact log, and then the copy that
+// would win an election.
 func best(all []*replica, r *Report) *replica {
 	members := map[string]int{}
 	for _, l := range all {
@@ -29,7 +29,7 @@ func best(all []*replica, r *Report) *replica {
 	}
 	rank := func(l *replica) []int64 {
 		size, intact := members[l.Cluster], int64(1)
-		if l.Cluster == "" { // it may be of any cluster
+		if l.Cluster == "" { // the copy may belong to any cluster
 			for _, other := range all {
 				size = max(size, members[other.Cluster])
 			}
@@ -55,10 +55,10 @@ func (r *Report) compare(ref *replica, all []*replica) error {
 		}
 		mine, theirs, diverged := firstDifference(l, ref)
 		if diverged && mine.Base == 0 && (l.Cluster == "" || ref.Cluster == "") && l.Committed == 0 {
-			return fmt.Errorf("%s and %s differ from their first record on: they are logs of two clusters, or disks were formatted again. "+
+			return fmt.Errorf("%s and %s differ from their first record on: they are logs of two clusters, or disks were reformatted. "+
 				"Name the directories of one cluster, with their meta.properties", ref.Name, l.Name)
 		}
-		// Without common offsets, epochs still show it: ref began a later epoch before l's end.
+		// Even without common offsets, the epochs show a divergence if ref began a later epoch before the end of l.
 		if i := slices.IndexFunc(ref.epochs, func(e epochStart) bool { return e.epoch > l.Epoch }); !diverged && !l.Damaged && i >= 0 && ref.epochs[i].offset < l.End {
 			mine, theirs, diverged = records.Batch{Base: ref.epochs[i].offset, Epoch: l.Epoch}, records.Batch{Epoch: ref.epochs[i].epoch}, true
 		}
@@ -96,10 +96,10 @@ func with(objects string) string {
 	return ", and with them " + objects
 }
 
-// diverges reports that l has the batch mine where ref has theirs.
+// diverges records that l contains the batch mine at the offset at which ref contains the batch theirs.
 func (r *Report) diverges(l, ref *replica, mine, theirs *records.Batch) {
 	d := Divergence{Copy: l.Name, From: mine.Base, To: l.End - 1, Lost: true}
-	const restored = "Disks were restored from a backup or formatted again. Stop the controllers and keep every copy (docs/never.md)"
+	const restored = "Disks were restored from a backup or reformatted. Stop the controllers and keep every copy (docs/never.md)"
 	objects := with(l.contents.without(ref.contents))
 	switch {
 	case l.Committed > d.From:

@@ -25,7 +25,7 @@ var kinds = []string{"topic", "ACL", "setting", "credential", "quota"}
 
 // apply applies an encoded record.
 func (c contents) apply(value []byte) {
-	if len(value) < 2 || uint64(value[1]) == new(records.PartitionChangeRecord).Type() { // the most frequent one
+	if len(value) < 2 || uint64(value[1]) == new(records.PartitionChangeRecord).Type() { // skip the most frequent record type
 		return
 	}
 	set := func(kind, id, name string, present bool) {
@@ -35,7 +35,7 @@ func (c contents) apply(value []byte) {
 			delete(c, object{kind, id})
 		}
 	}
-	record, _, _ := records.Decode(value) // validation reports what is unknown
+	record, _, _ := records.Decode(value) // validation reports unknown records
 	switch r := record.(type) {
 	case *records.TopicRecord:
 		set("topic", r.TopicID.String(), r.Name, true)

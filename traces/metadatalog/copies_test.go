@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// node writes the directory of one of three voters below root, and returns that of its log.
+// node writes the directory of one of three voters under root, and returns the path of its log directory.
 func node(t *testing.T, root string, id int, log []byte) string {
 	dir := filepath.Join(root, fmt.Sprint("node", id), LogDir)
 	write(t, filepath.Dir(dir), "meta.properties", fmt.Appendf(nil, "cluster.id=c\nnode.id=%d\n", id))
@@ -31,8 +31,8 @@ func textOf(t *testing.T, names ...string) (*Report, string) {
 	return r, text.String()
 }
 
-// TestEveryDamagedByte changes each byte of a batch in the middle. That is damage, never a broken
-// rule, and the batches after it are still read.
+// TestEveryDamagedByte changes each byte of a batch in the middle of a log. Each change must be reported as damage,
+// not as a broken rule, and the later batches must still be read.
 func TestEveryDamagedByte(t *testing.T) {
 	m := three()
 	from := len(m.bytes)
@@ -85,7 +85,7 @@ func TestDamagedFiles(t *testing.T) {
 }
 
 // elect begins the next epoch with a control batch.
-func (m *made) elect(epoch int32) *made {
+func (m *testLog) elect(epoch int32) *testLog {
 	m.epoch = epoch
 	m.bytes = records.AppendBatch(m.bytes, records.Batch{Base: m.end, Epoch: epoch, Control: true}, []byte{0})
 	m.end++
@@ -144,5 +144,5 @@ func TestForeignDirectory(t *testing.T) {
 
 func TestTextOfADump(t *testing.T) {
 	_, err := Check(write(t, t.TempDir(), "pasted.txt", []byte("baseOffset: 0 lastOffset: 0 count: 1\n")))
-	assert.ErrorContains(t, err, "printed by kafka-dump-log")
+	assert.ErrorContains(t, err, "text output of kafka-dump-log")
 }

@@ -1,16 +1,17 @@
 package metadatalog
 
-// curve is a number over time, reduced to as many intervals as fit a picture. Each keeps its maximum.
+// curve is a time series, reduced to as many intervals as fit in a picture. Each interval keeps its maximum.
 type curve struct {
 	from, width int64 // milliseconds
 	parts       []int
 	now         int
 }
 
-// maxParts is even: when they are full, two become one.
+// maxParts is the maximum number of intervals. It is even, because adjacent intervals are merged in pairs when the
+// limit is reached.
 const maxParts = 600
 
-// at records that the number is n from a time on.
+// at records that the value is n from the given time on.
 func (c *curve) at(time int64, n int) {
 	if c.parts == nil {
 		c.from, c.width, c.parts = time, 1, []int{c.now}

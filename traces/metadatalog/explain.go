@@ -13,10 +13,10 @@ type cause uint8
 
 const (
 	unexplained cause = iota
-	leaderAsks        // AlterPartition
-	leaves            // fenced, shutting down, unregistered, or its directory has failed
-	cameBack          // after an unclean stop
-	joins             // unfenced, or nothing but another look
+	alterISR          // AlterPartition
+	leaves            // a broker is fenced, shutting down or unregistered, or its directory has failed
+	returned          // a broker returns after an unclean shutdown
+	joins             // a broker is unfenced, or the controller re-examines the partition
 	preferred
 	unclean
 	reassigned
@@ -28,7 +28,7 @@ const (
 type reason struct {
 	cause  cause
 	broker int8
-	// want is the result of the closest cause, for a change that has none.
+	// want is the result of the closest cause, for a change that no cause explains.
 	want leadership.Partition
 	is   leadership.Partition
 }
@@ -51,7 +51,7 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 	try := func(c cause, b int8, target leadership.Target) bool {
 		for i, rules := range j.rules {
 			if i > 0 && target.Adding|target.Removing|(old.Replicas|old.ELR)&^target.Replicas == 0 {
-				break // they differ only in the replica set
+				break // the results differ only in the replica set
 			}
 			for _, target.MinISR = range limits {
 				want := rules.Change(*old, target)
@@ -71,7 +71,7 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 	}
 	ends := old.Adding|old.Removing != 0 && is.Adding|is.Removing == 0
 
-	// The leader asks for another ISR, which may end a reassignment.
+	// The leader requests a new ISR, which may complete a reassignment.
 	ask := base
 	ask.ISR, ask.Recovered = is.ISR, is.Recovering == 0
 	if ends {
@@ -79,12 +79,12 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 	}
 	asked := old.Leader != leadership.None && ask.ISR.Has(old.Leader) && ask.ISR&^joining == 0 && (!moves || ends)
 	if ask.ISR != old.ISR || old.Recovering != is.Recovering || ends {
-		if asked && try(leaderAsks, old.Leader, ask) {
+		if asked && try(alterISR, old.Leader, ask) {
 			return first
 		}
 		if ends && asked { // a removed replica may leave the ISR in the same request
 			ask.ISR = is.ISR
-			if ask.ISR.Has(old.Leader) && try(leaderAsks, old.Leader, ask) {
+			if ask.ISR.Has(old.Leader) && try(alterISR, old.Leader, ask) {
 				return first
 			}
 		}
@@ -100,7 +100,7 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 			}
 		}
 	}
-	// A broker goes.
+	// A broker leaves.
 	for s := old.ISR | old.ELR; s != 0; s &= s - 1 {
 		b := s.First()
 		for _, election := range []leadership.Election{leadership.Online, leadership.Unclean} {
@@ -110,7 +110,7 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 				return first
 			}
 			gone.Stopped = leadership.Of(b)
-			if try(cameBack, b, gone) {
+			if try(returned, b, gone) {
 				return first
 			}
 		}
@@ -149,7 +149,7 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 	return first
 }
 
-// same compares what a change decides. Releases differ in how they record the last leader.
+// same compares the fields that a change determines. Releases differ in how they record the last leader.
 func same(a, b *leadership.Partition) bool {
 	x := *a
 	x.Last, x.Epoch = b.Last, b.Epoch
@@ -160,16 +160,16 @@ func same(a, b *leadership.Partition) bool {
 func (r *reason) text(on *placement) string {
 	id := on.id(r.broker)
 	switch r.cause {
-	case leaderAsks:
-		return fmt.Sprintf("leader %d asks for another ISR", id)
+	case alterISR:
+		return fmt.Sprintf("leader %d requested a new ISR", id)
 	case leaves:
-		return fmt.Sprintf("broker %d has gone", id)
-	case cameBack:
-		return fmt.Sprintf("broker %d has stopped uncleanly", id)
+		return fmt.Sprintf("broker %d left", id)
+	case returned:
+		return fmt.Sprintf("broker %d stopped uncleanly", id)
 	case joins:
-		return "a broker has returned"
+		return "a broker returned"
 	case preferred:
-		return "the preferred replica is to lead"
+		return "a preferred leader election"
 	case unclean:
 		return "an unclean election"
 	case reassigned:
@@ -180,9 +180,9 @@ func (r *reason) text(on *placement) string {
 		return "a replica is assigned to another directory"
 	}
 	if r.want == r.is {
-		return "no event makes a controller write this: it changes nothing"
+		return "no event explains this record: it changes nothing"
 	}
-	return "no event makes a controller write this: " + differences(on, &r.want, &r.is)
+	return "no event explains this record: " + differences(on, &r.want, &r.is)
 }
 
 // short is like text, without the differences.
@@ -226,7 +226,7 @@ func (j *validator) describe(p *partition, f leadership.Fault) string {
 	case leadership.ISRFenced:
 		return fmt.Sprintf("fenced replicas %v are in the ISR %v", on.ids(p.ISR&^unfenced), on.ids(p.ISR))
 	case leadership.NoLeader:
-		return fmt.Sprintf("it has no leader, and %v may lead (ISR %v, ELR %v, last leader %d)", on.ids(p.CouldLead()&active), on.ids(p.ISR), on.ids(p.ELR), on.id(p.Last))
+		return fmt.Sprintf("the partition has no leader, although %v may lead (ISR %v, ELR %v, last leader %d)", on.ids(p.CouldLead()&active), on.ids(p.ISR), on.ids(p.ELR), on.id(p.Last))
 	}
 	if f == leadership.Endless {
 		return fmt.Sprintf("a reassignment can never end: adding %v, removing %v, ISR %v", on.ids(p.Adding), on.ids(p.Removing), on.ids(p.ISR))

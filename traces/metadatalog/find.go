@@ -20,9 +20,10 @@ const LogDir = "__cluster_metadata-0"
 // file is a segment or a snapshot.
 type file struct {
 	path, name string
-	// base is the first offset of a segment, -1 if its name does not give it, or the end offset of a snapshot.
+	// base is the first offset of a segment, or -1 if the file name does not contain it. For a snapshot, base is
+	// the end offset.
 	base  int64
-	epoch int32 // of a snapshot
+	epoch int32 // set only for a snapshot
 }
 
 // replica is one copy of the log.
@@ -31,7 +32,7 @@ type replica struct {
 	segments, snapshots []file
 	// others are the node's other files by base name, such as quorum-state and meta.properties.
 	others map[string]bundle.File
-	// unread are segments and snapshots with a suffix that is not understood.
+	// unread lists the segments and snapshots with an unrecognized suffix.
 	unread []string
 
 	epochs   []epochStart
@@ -46,13 +47,13 @@ var (
 	unreadName   = regexp.MustCompile(`^\d{20}(\.log|-\d{10}\.checkpoint)\.(xz|lz4|7z|rar)$`)
 	// companionName matches the other files that a node keeps in or beside the log.
 	companionName = regexp.MustCompile(`^(\d{20}[-.].*|quorum-state|committed|recovery-point|incarnation|.*-checkpoint|partition\.metadata|meta\.properties|bootstrap\.checkpoint|\.lock|\.kafka_cleanshutdown)(\.tmp)?$`)
-	// replacedDir matches a log that kraftd recover keeps for an undo. No node runs on it.
+	// replacedDir matches the directory of an old log that kraftd recover keeps for undo. No node uses it.
 	replacedDir = regexp.MustCompile(`^` + LogDir + `\.\w+-stray$`)
 	// partitionDir matches the directory of a topic's partition, whose files have the same names.
 	partitionDir = regexp.MustCompile(`-\d+(\.\w+-(delete|stray|future))?$`)
 )
 
-// IsDataFile reports whether name is that of a file which a node keeps in its log directories.
+// IsDataFile reports whether name is one of the files that a node keeps in its log directories.
 func IsDataFile(name string) bool { return companionName.MatchString(filepath.Base(name)) }
 
 // find groups files into copies of the log, one for each directory.
@@ -91,7 +92,7 @@ func find(files []bundle.File) (all []*replica) {
 		if !named && len(r.segments)+len(r.snapshots)+len(r.unread) == 0 {
 			continue
 		}
-		// A copy may have been renamed, but then it is not among partitions.
+		// A copy may have been renamed, but a renamed copy is not located among partition directories.
 		_, amongPartitions := byName[filepath.Join(filepath.Dir(r.Name), "meta.properties")]
 		amongPartitions = amongPartitions || dirs[filepath.Join(filepath.Dir(r.Name), LogDir)] != nil
 		given := first.Named || r.Name == filepath.Clean(first.Arg)
@@ -111,15 +112,15 @@ func find(files []bundle.File) (all []*replica) {
 		}
 		for _, list := range []*[]file{&r.segments, &r.snapshots} {
 			slices.SortStableFunc(*list, func(a, b file) int { return cmp.Or(cmp.Compare(a.base, b.base), cmp.Compare(a.epoch, b.epoch)) })
-			*list = slices.CompactFunc(*list, func(a, b file) bool { return a.base == b.base && a.epoch == b.epoch }) // also kept compressed
+			*list = slices.CompactFunc(*list, func(a, b file) bool { return a.base == b.base && a.epoch == b.epoch }) // a file may also exist in compressed form
 		}
 		all = append(all, r)
 	}
 	return all
 }
 
-// renamed returns the copy that consists of one file with a name of the user's, or an error that
-// says what else the file is.
+// renamed returns a copy that consists of a single renamed file. If the file is not a metadata log, the error
+// describes its actual type.
 func renamed(f bundle.File) (*replica, error) {
 	in, err := bundle.NewReader(f.Path)
 	if err != nil {
@@ -127,20 +128,20 @@ func renamed(f bundle.File) (*replica, error) {
 	}
 	defer in.Close()
 	head, _ := in.Peek(4096)
-	if len(head) > 16 && head[0] == 0 && head[16] == 2 { // the top of an offset, and the magic byte
+	if len(head) > 16 && head[0] == 0 && head[16] == 2 { // the high byte of an offset, and the magic byte
 		return &replica{Copy: Copy{Name: f.Name}, segments: []file{{path: f.Path, name: f.Name, base: -1}}}, nil
 	}
 	narrow := bytes.TrimLeft(bytes.ReplaceAll(head, []byte{0}, nil), "\xff\xfe") // of UTF-16
-	what := "not a batch of a metadata log"
+	what := "the file does not begin with a metadata log batch"
 	switch {
 	case len(head) == 0:
 		what = "the file is empty"
 	case dumpText.Match(narrow):
-		what = "text printed by kafka-dump-log or kraftd dump, which cannot be checked"
+		what = "the file is text output of kafka-dump-log or kraftd dump, which cannot be checked"
 	case len(narrow) > 8 && utf8.Valid(narrow[:len(narrow)-4]):
-		what = "text, not a batch of a metadata log (`quorate kafka-log` reads server logs)"
+		what = "the file is text, not a metadata log (`quorate kafka-log` reads server logs)"
 	}
-	return nil, fmt.Errorf("%s: %s: give the directory %s, or an archive of it", f.Name, what, LogDir)
+	return nil, fmt.Errorf("%s: %s: pass the directory %s, or an archive of it", f.Name, what, LogDir)
 }
 
 var dumpText = regexp.MustCompile(`(?m)^\W*(Dumping |baseOffset: |offset: \d+ )`)

@@ -14,15 +14,15 @@ import (
 // controller writes the log of a cluster with random events, as ReplicationControlManager does. Partition changes
 // follow the specification, which package interop tests against Kafka.
 type controller struct {
-	*made
-	dice    *rand.Rand
+	*testLog
+	random  *rand.Rand
 	rules   *leadership.Rules
 	elr     bool
 	minISR  int
 	unclean bool
 	old     bool // metadata.version is before 3.6
 	parts   []leadership.Partition
-	life    [5]int64 // broker epochs, -1: never registered
+	life    [5]int64 // broker epochs, or -1 if never registered
 	fenced  leadership.Set
 	stops   leadership.Set
 	out     []records.Record
@@ -78,7 +78,7 @@ func (c *controller) change(i int, t leadership.Target) {
 	c.out = append(c.out, r)
 }
 
-// leaves has a broker leave the ISRs that it is in.
+// leaves removes a broker from all of its ISRs.
 func (c *controller) leaves(b int8, stopped leadership.Set) {
 	for i := range c.parts {
 		p := &c.parts[i]
@@ -101,18 +101,18 @@ func (c *controller) flush() {
 	}
 }
 
-// step is something that happens.
+// step applies one random cluster event.
 func (c *controller) step() {
-	b := int8(c.dice.IntN(allBrokers))
+	b := int8(c.random.IntN(allBrokers))
 	of := leadership.Of(b)
-	i := c.dice.IntN(len(c.parts))
+	i := c.random.IntN(len(c.parts))
 	p := &c.parts[i]
 	t := p.Same()
 	t.Active = c.active()
-	switch c.dice.IntN(13) {
-	case 0, 1: // it registers after a stop
+	switch c.random.IntN(13) {
+	case 0, 1: // the broker registers after a shutdown
 		stopped := leadership.Set(0)
-		if c.elr && c.dice.IntN(3) > 0 {
+		if c.elr && c.random.IntN(3) > 0 {
 			stopped = of
 		}
 		epoch := c.end + int64(len(c.out))
@@ -151,7 +151,7 @@ func (c *controller) step() {
 		c.stops |= of
 		c.out = append(c.out, &records.BrokerRegistrationChangeRecord{BrokerID: int32(b), BrokerEpoch: c.life[b], InControlledShutdown: 1})
 		c.leaves(b, 0)
-	case 7, 8, 9: // the leader asks for another ISR
+	case 7, 8, 9: // the leader requests a new ISR
 		if !c.active().Has(p.Leader) || !p.Replicas.Has(b) || p.Leader == b {
 			return
 		}
@@ -163,7 +163,7 @@ func (c *controller) step() {
 		}
 		c.change(i, t)
 	case 10: // other replicas
-		to := leadership.Set(1 + c.dice.IntN(1<<allBrokers-1))
+		to := leadership.Set(1 + c.random.IntN(1<<allBrokers-1))
 		for b, life := range c.life {
 			if life < 0 {
 				to &^= 1 << b
@@ -174,12 +174,12 @@ func (c *controller) step() {
 		}
 		c.change(i, c.rules.Reassign(p, t, to))
 	case 11:
-		if t.Election = leadership.Preferred; c.dice.IntN(4) == 0 && p.Leader == leadership.None {
+		if t.Election = leadership.Preferred; c.random.IntN(4) == 0 && p.Leader == leadership.None {
 			t.Election = leadership.Unclean
 		}
 		c.change(i, t)
 	case 12: // min.insync.replicas
-		c.minISR = 1 + c.dice.IntN(3)
+		c.minISR = 1 + c.random.IntN(3)
 		n := strconv.Itoa(c.minISR)
 		c.out = append(c.out, &records.ConfigRecord{ResourceType: 2, ResourceName: "orders", Name: "min.insync.replicas", Value: &n})
 		if !c.elr {
@@ -198,8 +198,8 @@ func (c *controller) step() {
 // TestHistories checks that the logs of random cluster histories are accepted.
 func TestHistories(t *testing.T) {
 	for seed := range uint64(60) {
-		dice := rand.New(rand.NewPCG(seed, 1))
-		c := &controller{made: &made{}, dice: dice, rules: leadership.ReleasedRules(), elr: seed%3 > 0, unclean: seed%4 == 0, minISR: 2, fenced: 0}
+		random := rand.New(rand.NewPCG(seed, 1))
+		c := &controller{testLog: &testLog{}, random: random, rules: leadership.ReleasedRules(), elr: seed%3 > 0, unclean: seed%4 == 0, minISR: 2, fenced: 0}
 		if c.elr {
 			c.op(&records.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
 		}
@@ -223,12 +223,12 @@ func TestHistories(t *testing.T) {
 		}
 		for range 600 {
 			c.step()
-			if dice.IntN(4) > 0 { // else the next operation is in the same batch
+			if random.IntN(4) > 0 { // otherwise the next operation goes in the same batch
 				c.flush()
 			}
 		}
 		c.flush()
-		r := checked(t, c.made)
+		r := checked(t, c.testLog)
 		for _, v := range r.Violations[:min(1, len(r.Violations))] {
 			t.Errorf("seed %d: offset %d: %s-%d: %s: %s\n%s", seed, v.Offset, v.Topic, v.Partition, v.Rule, v.Says, v.Story)
 		}

@@ -22,7 +22,7 @@ type key struct {
 
 type history struct {
 	lines []string
-	// on has the brokers whose events are included.
+	// on lists the brokers whose events are included.
 	on *placement
 }
 
@@ -64,7 +64,7 @@ func (w *watch) history(p *partition) []string {
 	return slices.Clone(s.lines[max(0, len(s.lines)-maxHistory):])
 }
 
-// text is the state of a partition.
+// text formats the state of a partition.
 func (p *partition) text() string {
 	parts := []string{"no leader"}
 	if p.Leader != leadership.None {

@@ -28,14 +28,13 @@ type span struct {
 	State, Says string
 }
 
-// mark is a line through the picture.
+// mark is a vertical line in the picture.
 type mark struct {
 	X          float64
 	Kind, Says string
 }
 
-// WriteHTML writes a page with a picture: brokers over time, and how many partitions were without a
-// leader. It needs no other file.
+// WriteHTML writes a self-contained page that shows the brokers and the number of leaderless partitions over time.
 func (r *Report) WriteHTML(w io.Writer) error {
 	x := func(time int64) float64 {
 		return pictureLeft + pictureWidth*float64(max(0, time-r.Began))/float64(max(1, r.Ended-r.Began))

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// writeLarge writes the log of a cluster with so many partitions, whose ISRs shrink and grow for so
-// many records.
+// writeLarge writes the log of a cluster with the given numbers of partitions and records. The records shrink and
+// expand ISRs.
 func writeLarge(t testing.TB, name string, partitions, total int) {
 	f, err := os.Create(name)
 	require.NoError(t, err)
@@ -71,8 +71,8 @@ func writeLarge(t testing.TB, name string, partitions, total int) {
 	require.NoError(t, f.Close())
 }
 
-// TestLarge: memory grows with the partitions and not with the records. QUORATE_LARGE has both
-// numbers, to measure more.
+// TestLarge checks that memory grows with the number of partitions, not of records. Set QUORATE_LARGE to both
+// numbers to measure a larger log.
 func TestLarge(t *testing.T) {
 	partitions, total := 2_000, 100_000
 	if s := os.Getenv("QUORATE_LARGE"); s != "" {

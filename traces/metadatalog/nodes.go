@@ -17,13 +17,14 @@ type Registration struct {
 	// State is "voter", "not a voter" or, if the voters are unknown, "registered" for a controller, and
 	// "fenced" or "unfenced" for a broker.
 	State string `json:"state"`
-	// Min and Max are the levels of metadata.version that it supports; 0 if it did not register them.
+	// Min and Max are the range of metadata.version levels that the node supports, or 0 if it did not register
+	// them.
 	Min int16 `json:"minMetadataVersion"`
 	Max int16 `json:"maxMetadataVersion"`
-	// Offset is that of its registration, or the end of the snapshot that has it.
+	// Offset is the offset of the registration, or the end offset of the snapshot that contains it.
 	Offset int64 `json:"offset"`
-	// BlocksUpgrade reports whether it is fenced or not a voter, and supports less than all voters and
-	// unfenced brokers do.
+	// BlocksUpgrade reports whether the node is fenced or not a voter, and supports a lower metadata.version than
+	// all voters and unfenced brokers.
 	BlocksUpgrade bool `json:"blocksUpgrade,omitempty"`
 }
 
@@ -62,7 +63,7 @@ func (j *validator) listRegistrations(voters []Voter) {
 		}
 	}
 	absent := func(r Registration) bool { return r.State == "fenced" || r.State == "not a voter" }
-	var reachable int16 // the highest level that all others support
+	var reachable int16 // the highest level that all other nodes support
 	for _, r := range all {
 		if !absent(r) && r.Max > 0 {
 			reachable = min(cmp.Or(reachable, r.Max), r.Max)
@@ -75,16 +76,16 @@ func (j *validator) listRegistrations(voters []Voter) {
 	j.report.Registrations = all
 }
 
-// ForeignDirectory is a log directory to which a broker's partitions were assigned although the broker
-// never registered it. Controllers accept that from a second process with the broker's id.
+// ForeignDirectory is a log directory to which a broker's partitions were assigned although the broker never
+// registered it. Controllers accept such assignments from a second process that uses the broker's id.
 type ForeignDirectory struct {
 	Broker    int32  `json:"broker"`
 	Directory string `json:"directory"`
-	// Topic, Partition and the offset are those of the first assignment.
+	// Topic, Partition and the offset describe the first assignment.
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	place
-	// Times counts the assignments. LastOffset and LastTime are those of the last one.
+	// Times counts the assignments. LastOffset and LastTime describe the last assignment.
 	Times      int   `json:"times"`
 	LastOffset int64 `json:"lastOffset"`
 	LastTime   int64 `json:"lastTime"`

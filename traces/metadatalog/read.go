@@ -14,11 +14,11 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// maxDamage is the number of damaged places after which the rest of a file is skipped.
+// maxDamage is the number of damaged regions after which the rest of a file is skipped.
 const maxDamage = 5
 
-// batches yields the intact batches of a file, and an error for each place that is not intact. It
-// continues at the next intact batch. Only an error with none after it wraps records.ErrTorn.
+// batches yields the intact batches of a file, and an error for each damaged region. It resumes at the next intact
+// batch. An error wraps records.ErrTorn only if no intact batch follows.
 func (f *file) batches() iter.Seq2[*records.Batch, error] {
 	return func(yield func(*records.Batch, error) bool) {
 		var problem error
@@ -34,7 +34,7 @@ func (f *file) batches() iter.Seq2[*records.Batch, error] {
 				source = bufio.NewReaderSize(in, maxResumedBatch)
 				next, found := seekBatch(source, at+1)
 				if found && errors.Is(problem, records.ErrTorn) {
-					problem = fmt.Errorf("byte %d: not a batch, although another follows at byte %d", at, next)
+					problem = fmt.Errorf("byte %d: invalid batch; the next valid batch is at byte %d", at, next)
 				}
 				if !yield(nil, problem) || !found || n == maxDamage {
 					return
@@ -52,7 +52,7 @@ func (f *file) batches() iter.Seq2[*records.Batch, error] {
 	}
 }
 
-// maxResumedBatch bounds the first batch after damage. Kafka writes at most 8 MiB.
+// maxResumedBatch is the maximum size of the first batch after a damaged region. Kafka writes at most 8 MiB.
 const maxResumedBatch = 9 << 20
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -80,15 +80,15 @@ func seekBatch(r *bufio.Reader, from int64) (at int64, found bool) {
 	return 0, false
 }
 
-// batches yields the intact batches of the segments in order, from the segment that has offset from.
-// It calls problem for everything else; only the end of the last segment is reported as torn.
+// batches yields the intact batches of the segments in order, starting with the segment that contains offset from.
+// It calls problem for all other data. Only the end of the last segment is reported as torn.
 //
-// A batch's checksum covers neither its offset nor its epoch, so these are checked against the batch
-// before: offsets are consecutive, and a new epoch is higher and begins with a control batch.
+// A batch's checksum covers neither its offset nor its epoch, so both are checked against the previous batch.
+// Offsets must be consecutive, and a new epoch must be higher and begin with a control batch.
 func (l *replica) batches(from int64, problem func(f *file, offset int64, err error)) iter.Seq2[*file, *records.Batch] {
 	return func(yield func(*file, *records.Batch) bool) {
 		next, epoch := int64(-1), int32(-1)
-		var refused records.Batch // the last one; it was right after all if the next one follows it
+		var refused records.Batch // the last refused batch; it was valid if the next batch follows it
 		exact := true             // nothing was skipped since the last batch
 		strict := len(l.others) > 0
 		for i := range l.segments {
@@ -144,10 +144,10 @@ func (l *replica) snapshotAfter(offset int64) *file {
 	return nil
 }
 
-// startsWithMetadata reports whether the copy begins like a metadata log and unlike a topic's.
+// startsWithMetadata reports whether the copy begins like a metadata log rather than a topic's log.
 func (l *replica) startsWithMetadata() (is bool) {
 	for _, b := range l.batches(0, ignoreProblem) {
-		b.Records(func(e *records.Entry) bool { // a malformed batch is no metadata
+		b.Records(func(e *records.Entry) bool { // a malformed batch does not count as metadata
 			_, _, err := records.Decode(e.Value)
 			_, elected := e.Elected()
 			is = b.Control && elected || !b.Control && e.Key == nil && err == nil

@@ -30,44 +30,43 @@ type Report struct {
 	Began   int64 `json:"began"`
 	Ended   int64 `json:"ended"`
 	Records int64 `json:"records"`
-	// Features has metadata.version and others, at the end.
+	// Features holds the levels of metadata.version and other features at the end of the log.
 	Features   map[string]int16 `json:"features,omitempty"`
 	Topics     int              `json:"topics"`
 	Partitions int              `json:"partitions"`
 
 	Controllers []Controller `json:"controllers,omitempty"`
-	// Elections counts those of partitions, by how the leader was found.
+	// Elections counts the partition leader elections by kind.
 	Elections Elections `json:"elections"`
-	// Unclean are the first unclean elections.
+	// Unclean lists the first few unclean elections.
 	Unclean            []Election         `json:"uncleanElections,omitempty"`
 	Brokers            []Broker           `json:"brokers,omitempty"`
 	Registrations      []Registration     `json:"registrations,omitempty"`
 	ForeignDirectories []ForeignDirectory `json:"foreignDirectories,omitempty"`
-	// Events are those of brokers, the last ones if there were many; Earlier is how many more.
+	// Events lists the most recent broker events. Earlier is the number of older events that were omitted.
 	Events  []Event `json:"events,omitempty"`
 	Earlier int     `json:"earlierEvents,omitempty"`
-	// Leaderless are the partitions that were longest without a leader; LeaderlessNow how many are at
-	// the end, and LeaderlessTimes how often one was.
+	// Leaderless lists the partitions that were without a leader for the longest time. LeaderlessNow is the number
+	// of leaderless partitions at the end, and LeaderlessTimes counts how often a partition lost its leader.
 	Leaderless      []Gap `json:"leaderless,omitempty"`
 	LeaderlessNow   int   `json:"leaderlessNow"`
 	LeaderlessTimes int   `json:"leaderlessTimes"`
-	// MayHaveLost are all partitions that had an unclean election, Offline all that have no leader at
-	// the end, by topic.
+	// MayHaveLost lists the partitions that had an unclean election, and Offline lists the partitions without a
+	// leader at the end. Both are keyed by topic.
 	MayHaveLost map[string][]int32 `json:"mayHaveLost,omitempty"`
 	Offline     map[string][]int32 `json:"offline,omitempty"`
 
-	// Violations are in the order of the log, the first ones if there are many; Broken counts all,
-	// by rule.
+	// Violations lists the first violations in log order. Broken counts all violations by rule.
 	Violations []Violation    `json:"violations,omitempty"`
 	Broken     map[string]int `json:"broken,omitempty"`
 	// Weaknesses are violations that Kafka's own rules cause. They do not reject a log.
 	Weaknesses []Violation `json:"weaknesses,omitempty"`
 	Weak       int         `json:"weak,omitempty"`
-	// Unknown counts the records and fields that this version does not know.
+	// Unknown counts the records and fields that this version does not recognize.
 	Unknown []Unknown `json:"unknown,omitempty"`
 
 	lastEpoch int32
-	without   curve // partitions without a leader
+	without   curve // number of leaderless partitions over time
 }
 
 // Controller is a leader of the quorum.
@@ -76,12 +75,12 @@ type Controller struct {
 	place
 }
 
-// Elections are counts of leaders found.
+// Elections counts partition leader elections by kind.
 type Elections struct {
 	Clean   int `json:"clean"`
 	FromELR int `json:"fromELR"`
 	Unclean int `json:"unclean"`
-	// Lost: no replica could lead.
+	// Lost counts the elections in which no replica could lead.
 	Lost int `json:"lost"`
 }
 
@@ -98,51 +97,52 @@ type Broker struct {
 	ID            int32 `json:"id"`
 	Registrations int   `json:"registrations"`
 	Fenced        int   `json:"fenced"`
-	// State at the end: unfenced, fenced, stopping or gone.
+	// State is the broker's state at the end of the log: unfenced, fenced, stopping or gone.
 	State string `json:"state"`
 	Leads int    `json:"leads"`
 }
 
-// Event is something that happened to a broker.
+// Event is a change in the state of a broker.
 type Event struct {
 	Broker int32  `json:"broker"`
 	What   string `json:"what"`
 	place
 }
 
-// Gap is a time without a leader.
+// Gap is a period in which a partition has no leader.
 type Gap struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	From      int64  `json:"fromOffset"`
-	// To is 0 if it lasts to the end.
+	// To is 0 if the gap lasts to the end of the log.
 	To     int64 `json:"toOffset,omitempty"`
 	Millis int64 `json:"millis"`
 	// Began is 0 if the gap began before a snapshot. Millis is then a lower bound.
 	Began int64 `json:"began"`
-	// WaitsFor are the brokers of which one must come back, of a partition that has no leader at the end.
+	// WaitsFor lists the brokers that could lead a partition that has no leader at the end. One of them must
+	// return.
 	WaitsFor []int32 `json:"waitsFor,omitempty"`
-	// Running reports whether one of them is unfenced already, so that the partition needs an election.
+	// Running reports whether a broker in WaitsFor is already unfenced, so that the partition needs an election.
 	Running bool `json:"running,omitempty"`
 }
 
-// Violation is a rule that is broken.
+// Violation describes a record that breaks a rule.
 type Violation struct {
 	Rule string `json:"rule"`
 	place
-	// Topic is empty if it is not about a partition.
+	// Topic is empty if the violation does not concern a partition.
 	Topic     string `json:"topic,omitempty"`
 	Partition int32  `json:"partition"`
 	Says      string `json:"says"`
-	// Known names a published bug that does this.
+	// Known names a published bug that causes this violation.
 	Known string `json:"known,omitempty"`
-	// Story lists the events that led to it.
+	// Story lists the events that led to the violation.
 	Story []string `json:"story,omitempty"`
 
 	topic records.UUID
 }
 
-// Unknown is something that the reader does not know.
+// Unknown is a record type or field that the reader does not recognize.
 type Unknown struct {
 	What  string `json:"what"`
 	First int64  `json:"firstOffset"`
@@ -274,7 +274,7 @@ func (r *Report) count(rule string) {
 	r.Broken[rule]++
 }
 
-// Published bugs that leave a trace of their own.
+// Published bugs that can be recognized in a log.
 const (
 	KafkaELR     = "Kafka 4.0 to 4.4 do when a reassignment ends: an eligible leader replica stays that is no replica any more"
 	KafkaMoves   = "Kafka 4.0 to 4.4 do when a reassignment is taken back: it never ends"
@@ -305,7 +305,7 @@ func (j *validator) known(p *partition, rule string) string {
 		case fenced == 0:
 		case p.Recovering == 1:
 			return fencedLast
-		case p.on.brokers[fenced.First()].lastFenced >= j.now.Base: // in this very batch
+		case p.on.brokers[fenced.First()].lastFenced >= j.now.Base: // fenced in the current batch
 			return sessionsBoth
 		default:
 			return fencedISR

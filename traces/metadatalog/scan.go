@@ -19,17 +19,17 @@ import (
 // Copy is one node's copy of the log.
 type Copy struct {
 	Name string `json:"name"`
-	// Node, Cluster and Directory are the ids in meta.properties: -1 and empty if there is none.
+	// Node, Cluster and Directory are the ids in meta.properties. Without that file, Node is -1 and the others are
+	// empty.
 	Node      int32  `json:"node"`
 	Cluster   string `json:"cluster,omitempty"`
 	Directory string `json:"directory,omitempty"`
-	// End is the offset after its last intact record, and Epoch is that record's epoch.
+	// End is the offset after the last intact record, and Epoch is that record's epoch.
 	End   int64 `json:"end"`
 	Epoch int32 `json:"epoch"`
-	// Committed is the offset below which its records are known to be committed: by a snapshot, or by
-	// kraftd's file "committed". More may be.
+	// Committed is a lower bound on the committed offset, taken from a snapshot or from kraftd's file "committed".
 	Committed int64 `json:"committed"`
-	// Voters is the last voter set that it knows.
+	// Voters is the last voter set in the copy.
 	Voters  []Voter `json:"voters,omitempty"`
 	Damaged bool    `json:"damaged,omitempty"`
 }
@@ -41,7 +41,7 @@ type Voter struct {
 	Address   string `json:"address,omitempty"`
 }
 
-// Damage is a file that is not as a node wrote it.
+// Damage describes a corrupt or incomplete file.
 type Damage struct {
 	Copy string `json:"copy"`
 	File string `json:"file"`
@@ -86,7 +86,7 @@ func (l *replica) scan(r *Report, withContents bool) {
 	if withContents {
 		l.contents = contents{}
 	}
-	var base int64 // where the newest snapshot ends
+	var base int64 // end offset of the newest snapshot
 	if n := len(l.snapshots); n > 0 {
 		s := &l.snapshots[n-1]
 		base, l.End, l.Epoch, l.Committed = s.base, s.base, s.epoch, max(l.Committed, s.base)
@@ -117,15 +117,15 @@ func (l *replica) scan(r *Report, withContents bool) {
 		lastFile = l.segments[n-1].name
 	}
 	switch {
-	case l.Damaged && (torn == "" || len(l.snapshots) < snapshots), len(l.unread) > 0: // that explains a short log
+	case l.Damaged && (torn == "" || len(l.snapshots) < snapshots), len(l.unread) > 0: // the damage explains a short log
 	case l.End < l.Committed:
 		damaged("segment", lastFile, fmt.Errorf("the log ends at offset %d, but the file committed shows that it reached %d", l.End, l.Committed))
 	case l.End < promised:
 		damaged("segment", lastFile, fmt.Errorf("the log ends at offset %d, but leader-epoch-checkpoint shows that it reached %d (unless it was copied during an election)", l.End, promised))
 	case len(l.others) > 0 && l.start() > 0 && l.snapshotAfter(l.start()) == nil:
-		damaged("snapshot", l.Name, fmt.Errorf("the log begins at offset %d, and the snapshot of the records before is missing", l.start()))
+		damaged("snapshot", l.Name, fmt.Errorf("the log begins at offset %d, and the snapshot of the earlier records is missing", l.start()))
 	case torn != "":
-		r.Notes = append(r.Notes, torn+": the last write was incomplete, or the copy is")
+		r.Notes = append(r.Notes, torn+": the last write or the copy is incomplete")
 	}
 }
 
@@ -176,7 +176,7 @@ func (l *replica) scanOthers(damaged func(kind, name string, err error)) (lastEp
 			}
 		}
 		if l.Node < 0 {
-			return errors.New("it has no node.id")
+			return errors.New("the file has no node.id")
 		}
 		return nil
 	})
@@ -192,7 +192,7 @@ func (l *replica) scanOthers(damaged func(kind, name string, err error)) (lastEp
 			return fmt.Errorf("not valid JSON: %w", err)
 		}
 		if state.LeaderEpoch == nil {
-			return errors.New("it has no leaderEpoch")
+			return errors.New("the file has no leaderEpoch")
 		}
 		for _, v := range state.CurrentVoters {
 			l.Voters = append(l.Voters, Voter{ID: v.VoterID})
@@ -215,7 +215,7 @@ func (l *replica) scanOthers(damaged func(kind, name string, err error)) (lastEp
 			numbers = append(numbers, n)
 		}
 		if n := len(numbers); n > 1 && int64(n) != 2+2*numbers[1] {
-			return fmt.Errorf("it announces %d epochs, and has %d", numbers[1], n/2-1)
+			return fmt.Errorf("the file declares %d epochs, but has %d", numbers[1], n/2-1)
 		} else if n > 2 {
 			lastEpochStart = numbers[n-1]
 		}
@@ -229,7 +229,7 @@ func (l *replica) scanOthers(damaged func(kind, name string, err error)) (lastEp
 	return lastEpochStart
 }
 
-// take applies a batch to the voters and the contents. Validation reports malformed records.
+// take applies a batch to the voters and the contents. Malformed records are reported later, by validation.
 func (l *replica) take(b *records.Batch) {
 	if !b.Control && l.contents == nil {
 		return
@@ -239,7 +239,7 @@ func (l *replica) take(b *records.Batch) {
 			l.contents.apply(e.Value)
 			return true
 		}
-		_, static := l.others["quorum-state"] // which is newer than the log
+		_, static := l.others["quorum-state"] // quorum-state is newer than the log
 		known := len(l.Voters) > 0 && (static || l.Voters[0].Directory != "")
 		if kind := controlType(e); kind == votersRecord || kind == leaderChange && !known {
 			l.Voters = decodeVoters(kind, e.Value)

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// clock formats a time of day. Events inside a snapshot have none.
+// clock formats a time of day. Events inside a snapshot have no time.
 func clock(ms int64) string {
 	if ms == 0 {
 		return "time unknown"
@@ -25,7 +25,7 @@ func lasted(ms int64) string {
 	return (time.Duration(ms) * time.Millisecond).Round(time.Millisecond).String()
 }
 
-// maxLines is how long a list is in the text; the JSON has more.
+// maxLines is the maximum length of a list in the text output. The JSON output has longer lists.
 const maxLines = 8
 
 // WriteText writes the cluster's history, then the verdict.
@@ -88,7 +88,7 @@ func (r *Report) WriteText(w io.Writer) error {
 		p.flush()
 	}
 	e := r.Elections
-	p.line("\nLeaders of partitions: %s, %d from the eligible leader replicas, %d unclean, %d that found nobody", count(e.Clean, "clean election"), e.FromELR, e.Unclean, e.Lost)
+	p.line("\nLeaders of partitions: %s, %d from the eligible leader replicas, %d unclean, %d without a candidate", count(e.Clean, "clean election"), e.FromELR, e.Unclean, e.Lost)
 	for _, u := range r.Unclean[:min(maxLines, len(r.Unclean))] {
 		p.row(clock(u.Time), fmt.Sprintf("offset %d", u.Offset), fmt.Sprintf("%s-%d", u.Topic, u.Partition), fmt.Sprintf("leader %d, elected uncleanly: messages may be lost", u.Leader))
 	}
@@ -136,7 +136,7 @@ func (r *Report) WriteText(w io.Writer) error {
 		p.violations(r.Violations)
 		p.more(broken, len(r.Violations))
 	case r.Accepted() && len(r.Unchecked) == 0:
-		p.line("\naccepted: a controller that keeps the rules may write this log")
+		p.line("\naccepted: the log follows the controller's rules")
 	default:
 		p.line("\nNo rule is broken in the records of %s that could be checked", r.Checked)
 	}
@@ -164,7 +164,7 @@ func (p *printer) files(r *Report) {
 	}
 }
 
-// warnings prints what needs attention even if no rule is broken.
+// warnings prints problems that need attention even if no rule is broken.
 func (p *printer) warnings(r *Report) {
 	for _, f := range r.ForeignDirectories {
 		p.line("WARNING: %s. Stop that process, then elect leaders (kafka-leader-election.sh)", f.Text())
@@ -214,7 +214,7 @@ func times(n int) string {
 	return fmt.Sprintf("%d times", n)
 }
 
-// printer writes until something fails.
+// printer writes lines and stops at the first error.
 type printer struct {
 	w    io.Writer
 	rows [][]string

@@ -13,22 +13,22 @@ import (
 type validator struct {
 	*cluster
 	report *Report
-	// rules are those of several versions of Kafka, and those of controllers without its faults.
+	// rules holds the rules of several Kafka versions, and the rules of a controller without Kafka's known bugs.
 	rules []*leadership.Rules
-	now   place // of the current record
-	// snapshot: the records describe a state, not changes.
+	now   place // position of the current record
+	// snapshot is set while the records describe a state rather than changes.
 	snapshot bool
-	// blind: earlier records are missing, so no rule can be checked.
+	// blind is set if earlier records are missing, so that no rule can be checked.
 	blind bool
-	// migrates: the records come from ZooKeeper, whose controllers had other rules.
+	// migrates is set while the records come from ZooKeeper, whose controllers had different rules.
 	migrates bool
-	// dataEnd is the offset after the last data record, and runStart its value before the partition
-	// changes that directly precede the current record, or -1. A broker's epoch is dataEnd as of the
-	// start of its registration: controllers do not count control records that were just written.
+	// dataEnd is the offset after the last data record. runStart is the value that dataEnd had before the partition
+	// changes that directly precede the current record, or -1. A broker's epoch is dataEnd at the start of its
+	// registration, because controllers do not count control records that were just written.
 	dataEnd, runStart int64
-	// unled are partitions that may lack a possible leader until the batch ends.
+	// unled holds the partitions that could have a leader but have none. That is allowed until the batch ends.
 	unled map[*partition]place
-	// transaction has the records of the open transaction.
+	// transaction holds the records of the open transaction.
 	transaction []pending
 	open        bool
 	watch       *watch
@@ -58,7 +58,7 @@ func (j *validator) batch(b *records.Batch) error {
 	if !j.snapshot {
 		if b.Epoch < r.lastEpoch {
 			j.now = place{b.Base, b.Base, b.Epoch, b.Time}
-			j.violate(nil, "EpochGrows", "the batch is of leader epoch %d, after one of epoch %d", b.Epoch, r.lastEpoch)
+			j.violate(nil, "EpochGrows", "the batch has leader epoch %d, but the previous batch has epoch %d", b.Epoch, r.lastEpoch)
 		}
 		r.lastEpoch = max(r.lastEpoch, b.Epoch)
 		r.seen(b)
@@ -97,7 +97,8 @@ func (j *validator) batch(b *records.Batch) error {
 	return nil
 }
 
-// fullBatch is the most records that a controller writes in one batch. A larger operation continues in the next.
+// fullBatch is the maximum number of records that a controller writes in one batch. A larger operation continues in
+// the next batch.
 const fullBatch = 10_000
 
 // take replays a record, or holds it back until its transaction ends.
@@ -227,7 +228,7 @@ func (j *validator) register(r *records.RegisterBrokerRecord, first int64) {
 		case !same && (r.BrokerEpoch < first || r.BrokerEpoch > j.now.Offset):
 			j.violate(nil, "BrokerEpoch", "broker %d registers with epoch %d; it must be the offset at which its registration begins, from %d to %d", b.id, r.BrokerEpoch, first, j.now.Offset)
 		case !same && !r.Fenced:
-			j.violate(nil, "FencedFirst", "broker %d registers, and is not fenced", b.id)
+			j.violate(nil, "FencedFirst", "broker %d is not fenced when it registers", b.id)
 		}
 		if !same {
 			b.registrations++
@@ -262,7 +263,7 @@ func (j *validator) present(id int32, epoch int64) *broker {
 		return nil
 	}
 	if b.epoch != epoch {
-		j.violate(nil, "BrokerEpoch", "the record refers to broker %d in epoch %d, whose epoch is %d", id, epoch, b.epoch)
+		j.violate(nil, "BrokerEpoch", "the record refers to broker %d with epoch %d, but the broker's epoch is %d", id, epoch, b.epoch)
 	}
 	return b
 }
@@ -285,7 +286,7 @@ func (j *validator) fence(b *broker, fenced bool) {
 	}
 }
 
-// checkFenced checks that a broker without a session is in no ISR and leads nothing.
+// checkFenced checks that a fenced broker is in no ISR and leads no partition.
 func (j *validator) checkFenced(b *broker) {
 	if b.leads == 0 && b.inISR == 0 {
 		return
@@ -299,7 +300,7 @@ func (j *validator) checkFenced(b *broker) {
 	}
 }
 
-// addPartition replays a new partition, or one of a snapshot.
+// addPartition replays a partition that is new or comes from a snapshot.
 func (j *validator) addPartition(r *records.PartitionRecord) {
 	t := j.topics[r.TopicID]
 	if t == nil {
@@ -308,7 +309,7 @@ func (j *validator) addPartition(r *records.PartitionRecord) {
 	}
 	on := j.place(r.Replicas, r.Directories, slices.Concat(r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr, []int32{r.Leader})...)
 	if on == nil || r.PartitionID < 0 || int(r.PartitionID) >= 1<<20 {
-		j.report.unknown(fmt.Errorf("partition %s-%d has more than %d brokers, or a number beyond a million, and is not checked", t.name, r.PartitionID, maxPlacement), j.now.Offset)
+		j.report.unknown(fmt.Errorf("partition %s-%d is not checked: it has more than %d brokers, or an index above one million", t.name, r.PartitionID, maxPlacement), j.now.Offset)
 		return
 	}
 	p := &partition{topic: t, index: r.PartitionID, on: on}
@@ -338,11 +339,11 @@ func (j *validator) addPartition(r *records.PartitionRecord) {
 	_, active := on.joining()
 	switch want := p.Replicas & active; {
 	case r.LeaderEpoch != 0 || r.PartitionEpoch != 0:
-		j.violate(p, "NewPartition", "it is new, and has leader epoch %d and partition epoch %d in place of 0", r.LeaderEpoch, r.PartitionEpoch)
+		j.violate(p, "NewPartition", "the new partition has leader epoch %d and partition epoch %d, want 0", r.LeaderEpoch, r.PartitionEpoch)
 	case p.ISR != want:
-		j.violate(p, "NewPartition", "it is new, and its ISR is %v; the replicas that may be in it are %v", on.ids(p.ISR), on.ids(want))
+		j.violate(p, "NewPartition", "the new partition has ISR %v, but the eligible replicas are %v", on.ids(p.ISR), on.ids(want))
 	case p.Leader != want.First():
-		j.violate(p, "NewPartition", "it is new, and led by %d; the first of its ISR is %d", r.Leader, on.id(want.First()))
+		j.violate(p, "NewPartition", "the new partition has leader %d, but the first member of its ISR is %d", r.Leader, on.id(want.First()))
 	}
 	j.state(p)
 }
@@ -351,7 +352,7 @@ func (j *validator) addPartition(r *records.PartitionRecord) {
 func (j *validator) changePartition(r *records.PartitionChangeRecord) {
 	t := j.topics[r.TopicID]
 	if t == nil || int(r.PartitionID) >= len(t.parts) || r.PartitionID < 0 || t.parts[r.PartitionID] == nil {
-		j.violate(nil, "TopicFirst", "a change of partition %d of topic %s, which does not exist", r.PartitionID, r.TopicID)
+		j.violate(nil, "TopicFirst", "the record changes partition %d of topic %s, which does not exist", r.PartitionID, r.TopicID)
 		return
 	}
 	p := t.parts[r.PartitionID]
@@ -395,7 +396,7 @@ func (j *validator) changePartition(r *records.PartitionChangeRecord) {
 	p.count(1)
 	why := j.explain(p, &old, r)
 	if same(&old, n) && r.Replicas == nil && r.Directories == nil && r.LastKnownElr == nil {
-		why = reason{} // it changes nothing
+		why = reason{} // the record changes nothing
 	}
 	if same(&old, n) && r.Replicas == nil && r.Directories != nil && why.cause == unexplained {
 		why = reason{cause: assigned} // if the directory is offline, the next record moves the leader
@@ -496,7 +497,8 @@ func (j *validator) settle() {
 	}
 }
 
-// faults reports the faults in f that are new. Faults in others keep their state.
+// faults reports the faults in f that were not reported before. The faults in the set others keep their reported
+// status.
 func (j *validator) faults(p *partition, f, others leadership.Fault) {
 	fresh := f &^ p.wrong
 	p.wrong = p.wrong&others | f

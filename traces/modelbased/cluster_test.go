@@ -11,14 +11,14 @@ import (
 	"github.com/quorate/quorate/traces/modelbased"
 )
 
-// Timeouts of the cores, in ticks: so long that a timer fires only where a step of the
-// graph makes it fire, and that only one does.
+// Timeouts of the cores, in ticks. They are long enough that a timer fires only when a step of the graph triggers
+// it, and only one timer fires at a time.
 const (
 	longTimeout = 1_000_000
 	never       = 1_000_000_000_000
 )
 
-// partBytes is how many bytes of a snapshot a part of the specification is.
+// partBytes is the size in bytes of one snapshot part of the specification.
 const partBytes = 1
 
 // replica is a core, or a test's substitute for one.
@@ -27,7 +27,7 @@ type replica interface {
 	State() core.State
 }
 
-// cluster has cores that are where a graph is.
+// cluster is a set of cores whose states match a state of the graph.
 type cluster struct {
 	g       *modelbased.Graph
 	ctx     kraft.Ctx
@@ -36,19 +36,19 @@ type cluster struct {
 	members []*member
 	network []*wire
 	conn    core.ConnID
-	// wrap, if not nil, is put around cores.
+	// wrap, if not nil, wraps each core.
 	wrap func(replica) replica
 
-	// over: the code has gone where the model does not go.
+	// over is set once the cores have reached a state that is not in the model.
 	over  bool
 	path  []int32 // edges taken
-	asked []int32 // those of them with which a step of a core began
+	asked []int32 // the edges of the path that began a step of a core
 	steps int64   // of cores
 	hit   func(edge int32)
 }
 
-// member is a replica: of the specification, where it has come to within a step, and of
-// the implementation, with its clock and its disk.
+// member pairs a replica of the specification, which may be in the middle of a step, with a core and its clock and
+// disk.
 type member struct {
 	id        kraft.ID
 	spec      kraft.Replica
@@ -57,8 +57,8 @@ type member struct {
 	log, disk kraft.Log
 	stored    core.Election
 	found     bool
-	flush     *core.Op // the last flush that was asked for
-	verify    *core.Op // a snapshot that is to be verified
+	flush     *core.Op // the last requested flush
+	verify    *core.Op // a snapshot that awaits verification
 	snapshots []core.Snapshot
 	logStart  core.Offset
 	received  kraft.Log // contents of the snapshot being received
@@ -70,29 +70,29 @@ type member struct {
 	appends map[core.ClientID]core.Offset
 	read    core.Offset
 	client  core.ClientID
-	// heartbeats is how many it may yet let pass as leader before it gives up.
+	// heartbeats is the number of heartbeat intervals left before the leader resigns.
 	heartbeats int
-	// held are the requests that it has sent and the graph has not, by receiver.
+	// held holds the requests that the core has sent but the graph has not, by receiver.
 	held [kraft.MaxReplicas]*wire
-	// waits are the correlations of the latest requests, 0: none.
+	// waits holds the correlation id of the latest request to each replica, or 0.
 	waits [kraft.MaxReplicas]int32
 	out   core.Effects
 }
 
-// wire is a message on its way.
+// wire is a message in flight.
 type wire struct {
-	msg              kraft.Msg // as the specification has it
+	msg              kraft.Msg // in the specification's form
 	opener, acceptor kraft.ID
-	life, gen        int // of the opener
+	life, gen        int // the opener's counters
 	conn             core.ConnID
 	correlation      int32
 	message          core.Message
-	request          kraft.Msg // that it answers, or that it is
-	records          kraft.Log // of a response
+	request          kraft.Msg // the request that this message is or answers
+	records          kraft.Log // the records of a response
 	parked           bool
 }
 
-// action is an action of a core, with the messages that it sent and the clients that it answered afterwards.
+// action is an action of a core, with the messages that it sent and the client operations that it completed.
 type action struct {
 	event    *event.Event
 	send     *core.Op
@@ -122,7 +122,7 @@ func newCluster(g *modelbased.Graph, wrap func(replica) replica, hit func(int32)
 // emptyFile is an empty quorum-state file.
 var emptyFile = core.Election{Leader: core.NoReplica, Voted: core.NoKey}
 
-// boot starts a core for the first time, which is no step of a model.
+// boot starts a core for the first time. The models have no step for this.
 func (c *cluster) boot(n *member) error {
 	acts, err := c.restart(n)
 	if err != nil {
@@ -132,7 +132,7 @@ func (c *cluster) boot(n *member) error {
 	if err != nil {
 		return err
 	}
-	return c.goOn(n, list, []*member{n})
+	return c.continueStep(n, list, []*member{n})
 }
 
 func (c *cluster) restart(n *member) ([]action, error) {
@@ -269,7 +269,7 @@ func (c *cluster) verify(n *member, a action, incoming *wire, args kraft.Args) e
 	return nil
 }
 
-// readClient is the client of reads; others append.
+// readClient is the client id for reads. All other clients append.
 const readClient core.ClientID = 1
 
 // completed checks a client result. An append is acknowledged with its offset once it is committed, and must not be
@@ -277,7 +277,7 @@ const readClient core.ClientID = 1
 func (n *member) completed(client core.ClientID, r core.Result) error {
 	if client == readClient {
 		if r.Error == core.None && r.Offset != n.read {
-			return fmt.Errorf("%v: a read sees what is below %d, and began when %d was committed", n.id, r.Offset, n.read)
+			return fmt.Errorf("%v: a read sees offsets below %d, but began when %d was committed", n.id, r.Offset, n.read)
 		}
 		return nil
 	}
@@ -289,7 +289,7 @@ func (n *member) completed(client core.ClientID, r core.Result) error {
 	case r.Error == core.None && r.Offset != offset:
 		return fmt.Errorf("%v: an append at offset %d is acknowledged at %d", n.id, offset, r.Offset)
 	case r.Error == core.None && core.Offset(n.spec.HighWatermark) <= offset:
-		return fmt.Errorf("%v: an append at offset %d is acknowledged, and committed is what is below %d", n.id, offset, n.spec.HighWatermark)
+		return fmt.Errorf("%v: an append at offset %d is acknowledged, but the high watermark is %d", n.id, offset, n.spec.HighWatermark)
 	case r.Error != core.None && !r.Unknown:
 		return fmt.Errorf("%v: an append at offset %d has failed for certain, and is in the log", n.id, offset)
 	}
@@ -324,7 +324,7 @@ func (c *cluster) act(n *member, a action, incoming *wire, args kraft.Args) erro
 	case id == kraft.ActionFlush:
 		args = kraft.Args{Count: int64(n.spec.Log.End())}
 		if a.event.Durable == nil || a.event.Durable.LogEnd != args.Count {
-			return fmt.Errorf("%v: a flush of all that the log has is told as %+v", n.id, a.event.Durable)
+			return fmt.Errorf("%v: a flush of the whole log is reported as %+v", n.id, a.event.Durable)
 		}
 	case id == kraft.ActionAppend:
 		args = kraft.Args{Count: a.event.Args.Count}
@@ -333,7 +333,7 @@ func (c *cluster) act(n *member, a action, incoming *wire, args kraft.Args) erro
 		args = kraft.Args{Count: a.event.Args.Snapshot.End}
 	}
 	if a.send != nil && id == kraft.ActionSendVoteRequest && a.send.Message.PreVote && c.ctx.Old.Has(args.Dst) {
-		return nil // the driver learns that it cannot be sent, see tooOld
+		return nil // the driver finds that the request cannot be sent; see tooOld
 	}
 	next := n.spec
 	if !c.ctx.Take(id, &next, m, args, &c.out) {
@@ -401,7 +401,7 @@ func (c *cluster) wire(n *member, op *core.Op, incoming *wire, want *kraft.Msg) 
 	return &w
 }
 
-// batches are the records of a response as batches of one record and one byte each.
+// batches converts the records of a response to batches of one record and one byte each.
 func batches(w *wire) ([]core.BatchInfo, []byte) {
 	var list []core.BatchInfo
 	at := core.Offset(w.message.Offset)

@@ -53,7 +53,8 @@ func id(i kraft.ID) core.ReplicaID {
 	return core.ReplicaID(i)
 }
 
-// votedMatters: see LeaderForgetsVote and OldFollowerNoVote of package traces.
+// votedMatters reports whether the vote must be compared. See LeaderForgetsVote and OldFollowerNoVote in package
+// traces.
 func votedMatters(r *kraft.Replica) bool {
 	return r.Election.Leader != r.ID && (r.Version&kraft.PreVote != 0 || r.Election.Leader == kraft.Nobody)
 }
@@ -86,7 +87,7 @@ func snapshotID(s kraft.Snapshot) core.SnapshotID {
 	return core.SnapshotID{End: core.Offset(s.End), Epoch: core.Epoch(s.Epoch)}
 }
 
-// stored is the quorum-state file. There is none before the first start has written it.
+// stored compares the quorum-state file, which does not exist until the first start writes it.
 func (d *differences) stored(r *kraft.Replica, n *member) {
 	is(d, "stored epoch", core.Epoch(r.Stored.Epoch), n.stored.Epoch)
 	is(d, "stored leader", id(r.Stored.Leader), n.stored.Leader)
@@ -171,14 +172,14 @@ func show(l *kraft.Log) string {
 	return text + "]"
 }
 
-// text shows a replica of the specification.
+// text formats a replica of the specification.
 func text(r *kraft.Replica) string {
 	return fmt.Sprintf("%v of epoch %d, leader %v, vote %v, log %s, flushed %d, high watermark %d, granted %v",
 		r.Role, r.Election.Epoch, r.Election.Leader, r.Election.Voted, show(&r.Log), r.FlushedEnd(), r.HighWatermark, r.Granted)
 }
 
-// apart lists the fields in which two replicas of the specification differ.
-func apart(want, have *kraft.Replica) string {
+// differingFields lists the fields in which two replicas of the specification differ.
+func differingFields(want, have *kraft.Replica) string {
 	var list []string
 	a, b := reflect.ValueOf(want).Elem(), reflect.ValueOf(have).Elem()
 	for i := range a.NumField() {

@@ -11,10 +11,9 @@ import (
 
 const maxBudgets = contract.MaxBudgets
 
-// State is a state of a model: numbers of values that [Graph] has.
+// State is a state of a model. Its fields are indexes into the value tables of [Graph].
 type State struct {
-	// Replicas in the order of their ids, Network in that of the numbers, without
-	// order otherwise.
+	// Replicas is sorted by replica id. Network is a multiset of messages, sorted by index.
 	Replicas [contract.MaxProcesses]int32
 	Network  [contract.MaxMessages]int32
 	Messages uint8
@@ -26,7 +25,7 @@ type State struct {
 type Step struct {
 	Action kraft.ActionID
 	Args   kraft.Args
-	// Next is the replica afterwards, Sends the messages that it sends.
+	// Next is the replica's state after the step. Sends lists the messages that the step sends.
 	Next  int32
 	Sends []int32
 	// Keep leaves the message in flight.
@@ -35,8 +34,8 @@ type Step struct {
 	observe bool
 }
 
-// Link is one of the steps that follow within a step, where messages are delivered at
-// once: Replica takes Step with Message, or, if Step is nil, Message is lost.
+// Link is a follow-up step within an edge, in models that deliver messages immediately. Replica takes Step to
+// handle Message. If Step is nil, Message is lost.
 type Link struct {
 	Replica int8
 	Message int32
@@ -54,7 +53,7 @@ type Edge struct {
 	Chain   []Link
 }
 
-// Graph is all reachable states of a model, and the steps between them.
+// Graph holds all reachable states of a model, and the steps between them.
 type Graph struct {
 	Model    *kraft.Model
 	Replicas []kraft.Replica
@@ -62,31 +61,31 @@ type Graph struct {
 	States   []State
 	Edges    []Edge
 
-	sys    *kraft.System
-	info   *checker.Info
-	first  []int32 // of the edges of a state
-	names  map[State]int32
-	ids    map[kraft.Replica]int32
-	mids   map[kraft.Msg]int32
-	gids   map[kraft.Ghost]int32
-	ghosts []kraft.Ghost
-	local  map[[2]int32][]Step // by replica and budget
-	taken  map[[2]int32][]Step // by replica and message
-	fates  map[int32][]fate
-	limit  int
+	sys        *kraft.System
+	info       *checker.Info
+	first      []int32 // index of each state's first edge
+	names      map[State]int32
+	ids        map[kraft.Replica]int32
+	mids       map[kraft.Msg]int32
+	gids       map[kraft.Ghost]int32
+	ghosts     []kraft.Ghost
+	local      map[[2]int32][]Step // by replica and budget
+	taken      map[[2]int32][]Step // by replica and message
+	deliveries map[int32][]delivery
+	limit      int
 }
 
-type fate struct {
+type delivery struct {
 	step   Step
 	budget contract.Budget
 }
 
-// Explore makes the graph of a model of at most so many states.
+// Explore builds the state graph of a model. It returns an error if the model has more than limit states.
 func Explore(m *kraft.Model, limit int) (*Graph, error) {
 	g := &Graph{
 		Model: m, sys: kraft.NewSystem(m, kraft.Variant{}), limit: limit,
 		names: map[State]int32{}, ids: map[kraft.Replica]int32{}, mids: map[kraft.Msg]int32{}, gids: map[kraft.Ghost]int32{},
-		local: map[[2]int32][]Step{}, taken: map[[2]int32][]Step{}, fates: map[int32][]fate{},
+		local: map[[2]int32][]Step{}, taken: map[[2]int32][]Step{}, deliveries: map[int32][]delivery{},
 	}
 	g.info = g.sys.Info()
 	g.sys.Init(func(replicas []kraft.Replica, _ []kraft.Msg, ghost kraft.Ghost) {
@@ -107,7 +106,7 @@ func Explore(m *kraft.Model, limit int) (*Graph, error) {
 	return g, nil
 }
 
-// number is the number of a value, a new one if it is new.
+// number returns the index of a value in list, and appends the value if it is new.
 func number[T comparable](ids map[T]int32, list *[]T, v T) int32 {
 	id, ok := ids[v]
 	if !ok {
@@ -120,13 +119,13 @@ func number[T comparable](ids map[T]int32, list *[]T, v T) int32 {
 
 func (g *Graph) state(s State) int32 { return number(g.names, &g.States, s) }
 
-// Size is how many replicas there are.
+// Size returns the number of replicas.
 func (g *Graph) Size() int { return len(g.info.Processes) }
 
-// From are the numbers of the edges that leave a state.
+// From returns the index range of the edges that leave a state.
 func (g *Graph) From(s int32) (first, end int32) { return g.first[s], g.first[s+1] }
 
-// InFlight are the messages of a state.
+// InFlight returns the messages in flight in a state.
 func (s *State) InFlight() []int32 { return s.Network[:s.Messages] }
 
 func (g *Graph) expand(from int32) {
@@ -162,7 +161,7 @@ func (g *Graph) expand(from int32) {
 			g.start(Edge{From: from, Replica: int8(dst), Message: m, Step: &list[k]}, t)
 		}
 		for k := range g.environment(m) {
-			f := &g.fates[m][k]
+			f := &g.deliveries[m][k]
 			t := rest
 			if f.budget > 0 {
 				if t.spent[f.budget] >= g.info.Budgets[f.budget].Limit {
@@ -196,7 +195,7 @@ func (s *State) add(sends []int32, most int) bool {
 	return true
 }
 
-// steps are those that a replica may take by itself, at the cost of a budget.
+// steps returns the steps that a replica may take without receiving a message, and that are charged to budget b.
 func (g *Graph) steps(r int32, b contract.Budget) []Step {
 	key := [2]int32{r, int32(b)}
 	list, ok := g.local[key]
@@ -210,7 +209,7 @@ func (g *Graph) steps(r int32, b contract.Budget) []Step {
 	return list
 }
 
-// handled are the ways in which a replica may handle a message.
+// handled returns the steps in which a replica may handle a message.
 func (g *Graph) handled(r, m int32) []Step {
 	key := [2]int32{r, m}
 	list, ok := g.taken[key]
@@ -240,20 +239,20 @@ func (g *Graph) keep(out *contract.Steps[kraft.Replica, kraft.Msg]) []Step {
 	return list
 }
 
-func (g *Graph) environment(m int32) []fate {
-	list, ok := g.fates[m]
+func (g *Graph) environment(m int32) []delivery {
+	list, ok := g.deliveries[m]
 	if !ok {
 		var out contract.Fates[kraft.Msg]
 		message := g.Messages[m]
 		g.sys.Network(&message, &out)
 		for _, f := range out.List {
-			one := fate{step: Step{Action: kraft.ActionID(f.Instance.Action)}, budget: f.Budget}
+			one := delivery{step: Step{Action: kraft.ActionID(f.Instance.Action)}, budget: f.Budget}
 			for _, b := range f.Becomes[:f.N] {
 				one.step.Sends = append(one.step.Sends, number(g.mids, &g.Messages, b))
 			}
 			list = append(list, one)
 		}
-		g.fates[m] = list
+		g.deliveries[m] = list
 	}
 	return list
 }
@@ -272,7 +271,7 @@ func (g *Graph) connectionsFree(s *State, sends []int32) bool {
 	return true
 }
 
-// waiting is a message that is to be delivered at once.
+// waiting is a message that must be delivered immediately.
 type waiting struct {
 	message int32
 	answer  bool

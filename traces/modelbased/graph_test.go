@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/traces/modelbased"
 )
 
-// TestGraphs: a graph has the states that the checker finds.
+// TestGraphs checks that a graph has the same states as the checker finds.
 func TestGraphs(t *testing.T) {
 	for _, name := range []string{"single", "commit", "vote-restart", "truncation", "observer", "snapshot"} {
 		m, ok := models.ModelNamed(name)

@@ -40,7 +40,7 @@ var small = []walked{
 	{kraft.Model{Name: "single-lost-disk", Voters: 1, PreVote: kraft.All(1), Epochs: 3, Records: 1, Crashes: 1, Disks: 1, InFlight: 1}, 390},
 }
 
-// named are models of the specification, by name.
+// named lists models of the specification by name.
 var named = []struct {
 	name    string
 	covered int
@@ -75,8 +75,8 @@ func walkedModels(t *testing.T) []walked {
 	return list
 }
 
-// TestWalk: cores take every step of small models that they can take, and at random some
-// more, and are after each where the specification is.
+// TestWalk drives cores through every step of small models that they can take, and then along random paths. After
+// each step the cores must match the specification.
 func TestWalk(t *testing.T) {
 	var actions [kraft.NumActions]int
 	all, walks := walkedModels(t), 0
@@ -87,7 +87,7 @@ func TestWalk(t *testing.T) {
 			require.NoError(t, err)
 			w := newWalk(g, nil)
 			require.NoError(t, w.all())
-			require.NoError(t, w.wander(1, 200, 200))
+			require.NoError(t, w.walkRandomly(1, 200, 200))
 			t.Log(w.report())
 			counts, total := w.tally(), 0
 			for _, n := range counts {
@@ -103,7 +103,7 @@ func TestWalk(t *testing.T) {
 		})
 	}
 	if walks < len(all) {
-		return // not all were asked for
+		return // only some models were selected
 	}
 	for a, n := range actions {
 		if kraft.ActionID(a).AboutMembership() {
@@ -113,11 +113,11 @@ func TestWalk(t *testing.T) {
 	}
 }
 
-// mutant is a core with something wrong.
+// mutant is a core with an injected bug.
 type mutant struct {
 	replica
 	before func(in *core.Input, s core.State)
-	after  func(op *core.Op, s core.State) bool // false: the effect is left out
+	after  func(op *core.Op, s core.State) bool // returns false to drop the effect
 }
 
 func (m *mutant) Step(now core.Ticks, in *core.Input, out *core.Effects) {
@@ -145,7 +145,7 @@ func request(in *core.Input, kind core.MessageKind) bool {
 	return in.Kind == core.InputRequest && in.Message.Kind == kind
 }
 
-// mutants are bugs, and a model in which the walk must come upon each.
+// mutants lists bugs, each with a model in which the walk must detect it.
 var mutants = []struct {
 	name, model string
 	before      func(in *core.Input, s core.State)
@@ -190,7 +190,7 @@ var mutants = []struct {
 	}},
 }
 
-// TestMutants: the walk finds bugs.
+// TestMutants checks that the walk detects injected bugs.
 func TestMutants(t *testing.T) {
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {

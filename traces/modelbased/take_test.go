@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/traces/modelbased"
 )
 
-// reason is why the code does not take a step of a graph, in the state that it is in.
+// reason explains why the implementation does not take an edge from its current state.
 type reason uint8
 
 // Reasons why an edge is not taken. Each is verified against the core's actual response.
@@ -33,22 +33,22 @@ const (
 
 var reasons = [numReasons]string{
 	taken:         "taken",
-	passedThrough: "the state is within a step of the code, which goes on at once",
+	passedThrough: "the state is in the middle of a step of the code",
 	unreached:     "only steps that the code does not take lead to the state",
 	answersOlder:  "the message answers a request that the replica has given up since, when its role changed; it counts as lost",
 	answersEnded:  "the message answers a request of a process that has ended; it counts as lost",
 	answersLate:   "the message is an answer on a connection that was closed; it counts as lost",
 	asksOnce:      "a voter that has refused is not asked again",
-	announcesOnce: "a leader says that it leads until it is answered, then with each heartbeat, and is at an end with them",
+	announcesOnce: "a leader announces its epoch until it gets a response, then once for each heartbeat, and has no heartbeats left",
 	tellsOnce:     "a voter that knows that the leader has resigned is not told again",
 	fetchesOne:    "a replica has one fetch in flight at most",
 	abandonsBad:   "a snapshot is abandoned only when it proves to be bad",
-	timerStill:    "the timer of a follower stands still while it verifies a snapshot",
-	parksIdle:     "a fetch is parked only if there is nothing to tell it",
-	otherwise:     "whether the code gets there depends on what the state does not show, as who has refused a vote: it did not, on the ways tried",
+	timerStill:    "the timer of a follower is paused while it verifies a snapshot",
+	parksIdle:     "a fetch is parked only if there is no new data",
+	otherwise:     "the edge depends on state that the model omits, such as which voters refused, and no tried path enabled it",
 }
 
-// done is an action that a core has taken, by the specification.
+// done is an action that a core has taken, in the specification's terms.
 type done struct {
 	action  kraft.ActionID
 	message *kraft.Msg
@@ -56,8 +56,8 @@ type done struct {
 	after   kraft.Replica
 }
 
-// take has the cores take an edge that leaves the state where they are. An error is a
-// difference between specification and implementation.
+// take makes the cores take an edge from their current state. An error means that the implementation differs from
+// the specification.
 func (c *cluster) take(k int32) (reason, error) {
 	e := &c.g.Edges[k]
 	if e.Replica < 0 {
@@ -72,8 +72,8 @@ func (c *cluster) take(k int32) (reason, error) {
 	}
 	touched := []*member{n}
 	if len(acts) > 0 && acts[0].action != e.Step.Action {
-		// Something else was due. Where that leads is where the cores are.
-		return otherwise, c.goOn(n, acts, touched)
+		// The core took a different action that was due. Continue from the state that it reached.
+		return otherwise, c.continueStep(n, acts, touched)
 	}
 	last := e.Step
 	var later []deferred
@@ -84,13 +84,13 @@ func (c *cluster) take(k int32) (reason, error) {
 			continue
 		}
 		if len(acts) > 1 {
-			// It goes on at once, and the exchange with it: neither sees the other.
+			// The core continues immediately, and so does the message exchange. The two are independent.
 			later = append(later, deferred{n, acts[1:]})
 		}
 		n, last = c.members[l.Replica], l.Step
 		touched = append(touched, n)
 		if acts, why, err = c.perform(n, l.Step, l.Message); err != nil || why != taken {
-			c.over = true // an exchange of which the code takes a part: that is no state of the graph
+			c.over = true // the core took only part of an exchange, so its state is not in the graph
 			return why, err
 		}
 	}
@@ -99,14 +99,14 @@ func (c *cluster) take(k int32) (reason, error) {
 	}
 	c.arrive(k)
 	for _, d := range later {
-		if err := c.goOn(d.member, d.acts, nil); err != nil || c.over {
+		if err := c.continueStep(d.member, d.acts, nil); err != nil || c.over {
 			return taken, err
 		}
 	}
 	if len(acts) > 0 {
 		acts = acts[1:]
 	}
-	return taken, c.goOn(n, acts, touched)
+	return taken, c.continueStep(n, acts, touched)
 }
 
 // deferred is a core's action in an exchange that continues on another replica.
@@ -115,8 +115,8 @@ type deferred struct {
 	acts   []done
 }
 
-// goOn finds the edges for the further actions of a core in the same step.
-func (c *cluster) goOn(n *member, acts []done, touched []*member) error {
+// continueStep finds the edges for the further actions of a core in the same step.
+func (c *cluster) continueStep(n *member, acts []done, touched []*member) error {
 	for i, a := range acts {
 		if c.merged(a.action) {
 			continue
@@ -163,7 +163,7 @@ func (c *cluster) arrive(k int32) {
 	c.hit(k)
 }
 
-// settle demands that cores and specification are where the graph is.
+// settle checks that the cores and the specification's replicas are in the graph's current state.
 func (c *cluster) settle(touched []*member) error {
 	for _, n := range touched {
 		if err := c.compare(n); err != nil {
@@ -176,7 +176,7 @@ func (c *cluster) settle(touched []*member) error {
 	s := &c.g.States[c.at]
 	for _, n := range touched {
 		if i := n.id - 1; n.spec != c.g.Replicas[s.Replicas[i]] {
-			return fmt.Errorf("%v is not where the graph is: %s", n.id, apart(&c.g.Replicas[s.Replicas[i]], &n.spec))
+			return fmt.Errorf("%v is not where the graph is: %s", n.id, differingFields(&c.g.Replicas[s.Replicas[i]], &n.spec))
 		}
 	}
 	if len(c.network) != len(s.InFlight()) {
@@ -307,13 +307,13 @@ func (c *cluster) follow(n *member, acts []action, incoming *wire, args kraft.Ar
 	return list, nil
 }
 
-// parked is the request of a connection that waits at a leader.
+// parked returns the request that is parked at a leader for a connection.
 func (c *cluster) parked(conn core.ConnID) *wire {
 	at := slices.IndexFunc(c.network, func(w *wire) bool { return w.parked && w.conn == conn })
 	return c.network[at]
 }
 
-// release lets a request leave that a core has sent, or sends now.
+// release puts a held request in flight, or makes the core send the request now.
 func (c *cluster) release(n *member, a kraft.ActionID, want *kraft.Msg) ([]done, reason, error) {
 	dst := want.Dst - 1
 	var all []done
@@ -355,7 +355,7 @@ func (c *cluster) release(n *member, a kraft.ActionID, want *kraft.Msg) ([]done,
 			return nil, otherwise, err
 		}
 		if all = append(all, list...); len(all) > 0 {
-			return all, taken, nil // as time goes by
+			return all, taken, nil // the core took these actions as time passed
 		}
 	}
 	switch a {
@@ -376,7 +376,7 @@ func (c *cluster) underway(n *member, dst kraft.ID) bool {
 	})
 }
 
-// fire lets the timer of a role fire.
+// fire triggers the timer of the core's current role.
 func (c *cluster) fire(n *member, a kraft.ActionID) ([]done, reason, error) {
 	if a == kraft.ActionBecomeCandidate && n.spec.Role == kraft.Prospective {
 		return c.tooOld(n)
@@ -394,7 +394,7 @@ func (c *cluster) fire(n *member, a kraft.ActionID) ([]done, reason, error) {
 	return nil, otherwise, fmt.Errorf("%v does not take %s, however late it is", n.id, a)
 }
 
-// tooOld: a prospective voter finds that another does not know pre-votes.
+// tooOld makes a prospective candidate discover that another voter does not support pre-votes.
 func (c *cluster) tooOld(n *member) ([]done, reason, error) {
 	for i, correlation := range n.waits {
 		if peer := kraft.ID(i + 1); correlation != 0 && c.ctx.Old.Has(peer) {
@@ -430,7 +430,7 @@ func (c *cluster) deliver(n *member, s *modelbased.Step, w *wire) ([]done, reaso
 		ignored = answersOlder
 	}
 	if ignored == answersEnded || ignored == answersLate {
-		// It does not come to the core: its connection is gone.
+		// The message does not reach the core, because its connection is closed.
 		if !changes {
 			c.remove(w)
 			return nil, taken, nil
@@ -443,11 +443,11 @@ func (c *cluster) deliver(n *member, s *modelbased.Step, w *wire) ([]done, reaso
 	case err != nil:
 		return nil, why, err
 	case ignored != taken && (len(list) > 0 || n.core.State() != before):
-		return nil, why, fmt.Errorf("%v takes an answer to what it no longer asks: %s", n.id, w.msg.String())
+		return nil, why, fmt.Errorf("%v accepts a response to an abandoned request: %s", n.id, w.msg.String())
 	case ignored != taken && changes:
 		return nil, ignored, nil
 	case len(list) == 0 && changes:
-		return nil, why, fmt.Errorf("%v does nothing with %s, and by the specification: %s", n.id, w.msg.String(), apart(&c.g.Replicas[s.Next], &n.spec))
+		return nil, why, fmt.Errorf("%v does nothing with %s, and by the specification: %s", n.id, w.msg.String(), differingFields(&c.g.Replicas[s.Next], &n.spec))
 	}
 	c.remove(w)
 	if ignored == taken {
@@ -456,7 +456,7 @@ func (c *cluster) deliver(n *member, s *modelbased.Step, w *wire) ([]done, reaso
 	return list, taken, nil
 }
 
-// answered: nothing is awaited from there, unless it was asked again already.
+// answered clears the pending request to the responder, unless a newer request was already sent.
 func (n *member) answered(w *wire) {
 	if n.waits[w.acceptor-1] == w.correlation {
 		n.waits[w.acceptor-1] = 0
@@ -488,12 +488,12 @@ func (c *cluster) request(n *member, s *modelbased.Step, w *wire) ([]done, reaso
 		if w.parked = s.Args.Park; !w.parked {
 			c.remove(w)
 		}
-		c.silence()
+		c.dropResponses()
 	}
 	return list, why, err
 }
 
-// idle reports whether the leader has nothing new for a fetch.
+// idle reports whether the leader has no new data for a fetch.
 func (c *cluster) idle(n *member, w *wire) bool {
 	r := n.spec
 	if r.Role != kraft.Leader || w.msg.Epoch != r.Election.Epoch || !c.ctx.Take(kraft.ActionHandleFetchRequest, &r, &w.msg, kraft.Args{Park: true}, &c.out) {
@@ -504,7 +504,7 @@ func (c *cluster) idle(n *member, w *wire) bool {
 	return follows && r.Log.End() <= w.msg.Offset && core.Offset(r.HighWatermark) <= w.message.HighWatermark
 }
 
-// parkedWait is how long a fetch that is parked may wait.
+// parkedWait is the maximum wait of a parked fetch, in ticks.
 const parkedWait = 100
 
 func (c *cluster) unpark(n *member, s *modelbased.Step, w *wire) ([]done, reason, error) {
@@ -512,13 +512,13 @@ func (c *cluster) unpark(n *member, s *modelbased.Step, w *wire) ([]done, reason
 	list, why, err := c.input(n, core.Input{Kind: core.InputTick}, nil, s.Args)
 	if err == nil {
 		c.remove(w)
-		c.silence()
+		c.dropResponses()
 	}
 	return list, why, err
 }
 
-// silence loses answers of which the model has none.
-func (c *cluster) silence() {
+// dropResponses drops the responses that the model does not have.
+func (c *cluster) dropResponses() {
 	c.network = slices.DeleteFunc(c.network, func(w *wire) bool {
 		return w.msg.Response && c.g.Model.Silent&kraft.Kinds(w.msg.Kind) != 0
 	})

@@ -10,42 +10,43 @@ import (
 	"github.com/quorate/quorate/traces/modelbased"
 )
 
-// walk goes along all edges of a graph that the code takes.
+// walk traverses all edges of a graph that the implementation takes.
 type walk struct {
 	g    *modelbased.Graph
 	wrap func(replica) replica
 
 	covered []bool
-	why     []reason // of edges that were tried and not taken
+	why     []reason // for each edge that was tried but not taken
 	tries   []uint8
-	// come lists some of the ways in which the cores reached each state: the predecessor and the edge.
-	come  [][]came
-	queue []int32 // states with edges that were not tried, in the order in which they were reached
-	paths int
-	steps int64
-	moved int64
-	// later are states with edges that were not taken, visits how often cores were sent there
-	// for that; missed is how often cores did not get to a state, astray the sum.
+	// arrivals lists some of the ways in which the cores reached each state: the predecessor and the edge.
+	arrivals [][]arrival
+	queue    []int32 // states with untried edges, in the order in which they were reached
+	paths    int
+	steps    int64
+	moved    int64
+	// later lists the states with edges that were not taken, and visits counts the retries of each. missed counts
+	// how often the cores failed to reach each state, and astray is the total of missed.
 	later          []int32
 	visits, missed []int32
 	astray         int
 }
 
-// came is a way to a state: the last edge, or, for all ways but the first, all edges.
-type came struct {
+// arrival is a path to a state. The first path to a state stores only its last edge, and later paths store all
+// edges.
+type arrival struct {
 	from, edge int32
 	depth      int32
 	all        []int32
 }
 
-// maxTries is how often an edge is tried that the code did not take: whether it does
-// may depend on how the state was reached.
+// maxTries is the number of attempts for an edge that the implementation did not take. The result may depend on the
+// path to the state.
 const maxTries = 6
 
 func newWalk(g *modelbased.Graph, wrap func(replica) replica) *walk {
 	w := &walk{
 		g: g, wrap: wrap, covered: make([]bool, len(g.Edges)), why: make([]reason, len(g.Edges)), tries: make([]uint8, len(g.Edges)),
-		come: make([][]came, len(g.States)), visits: make([]int32, len(g.States)), missed: make([]int32, len(g.States)),
+		arrivals: make([][]arrival, len(g.States)), visits: make([]int32, len(g.States)), missed: make([]int32, len(g.States)),
 	}
 	return w
 }
@@ -70,8 +71,7 @@ func (f *failure) Error() string {
 	return b.String()
 }
 
-// all walks until every edge was taken, or tried often enough, in states that were reached
-// in different ways.
+// all walks until every edge has been taken, or has been tried often enough along different paths.
 func (w *walk) all() error {
 	c, err := w.begin()
 	if err != nil {
@@ -112,22 +112,22 @@ func (w *walk) begin() (*cluster, error) {
 	return c, nil
 }
 
-// reach notes that cores have come to a state.
+// reach records that the cores have reached a state.
 func (w *walk) reach(s, from, edge int32, route []int32) {
 	depth := int32(0)
 	if from >= 0 {
-		depth = w.come[from][0].depth + 1
+		depth = w.arrivals[from][0].depth + 1
 	}
-	one, ways := came{from: from, edge: edge, depth: depth}, w.come[s]
+	one, ways := arrival{from: from, edge: edge, depth: depth}, w.arrivals[s]
 	switch {
 	case len(ways) == 0:
 		w.queue = append(w.queue, s)
-		w.come[s] = []came{one}
+		w.arrivals[s] = []arrival{one}
 	case depth < ways[0].depth:
 		ways[0] = one
-	case len(ways) < maxTries && depth > 0 && !slices.ContainsFunc(ways, func(o came) bool { return o.edge == edge }):
+	case len(ways) < maxTries && depth > 0 && !slices.ContainsFunc(ways, func(o arrival) bool { return o.edge == edge }):
 		one.all = slices.Clone(route)
-		w.come[s] = append(ways, one)
+		w.arrivals[s] = append(ways, one)
 	}
 }
 
@@ -144,13 +144,13 @@ func (w *walk) anyOpen(s int32) bool {
 	return false
 }
 
-// next is a state with an edge that was not tried, or was not taken by cores that had come
-// there in another way, and the way to take.
+// next returns a state to visit and the path to take. The state has an untried edge, or an edge that was not taken
+// after a different path.
 func (w *walk) next() (s, way int32, again bool) {
 	for len(w.queue) > 0 {
 		s, n := w.queue[0], w.missed[w.queue[0]]
 		if w.anyOpen(s) && n < maxTries {
-			return s, n % int32(len(w.come[s])), false
+			return s, n % int32(len(w.arrivals[s])), false
 		}
 		w.queue = w.queue[1:]
 		if w.anyRefused(s) {
@@ -159,7 +159,7 @@ func (w *walk) next() (s, way int32, again bool) {
 	}
 	for len(w.later) > 0 {
 		s, n := w.later[0], w.visits[w.later[0]]
-		if w.visits[s]++; n < int32(len(w.come[s])) && w.anyRefused(s) {
+		if w.visits[s]++; n < int32(len(w.arrivals[s])) && w.anyRefused(s) {
 			return s, n, true
 		}
 		w.later = w.later[1:]
@@ -196,20 +196,20 @@ func (w *walk) again(c *cluster) error {
 	return nil
 }
 
-// route is the edges with which cores came to a state.
+// route returns the edges by which the cores reached a state.
 func (w *walk) route(s, way int32) []int32 {
-	if all := w.come[s][way].all; all != nil {
+	if all := w.arrivals[s][way].all; all != nil {
 		return all
 	}
 	var path []int32
-	for at := w.come[s][way]; at.from >= 0; at = w.come[at.from][0] {
+	for at := w.arrivals[s][way]; at.from >= 0; at = w.arrivals[at.from][0] {
 		path = append(path, at.edge)
 	}
 	slices.Reverse(path)
 	return path
 }
 
-// follow has the cores go along edges, as far as they do.
+// follow drives the cores along a route, and stops at the first edge that they do not take.
 func (w *walk) follow(c *cluster, route []int32) error {
 	for _, k := range route {
 		if c.over || c.at != w.g.Edges[k].From {
@@ -222,7 +222,7 @@ func (w *walk) follow(c *cluster, route []int32) error {
 	return nil
 }
 
-// try has the cores take an edge.
+// try makes the cores attempt an edge, and reports whether they took it.
 func (w *walk) try(c *cluster, k int32) (bool, error) {
 	from, steps := c.at, c.steps
 	why, err := c.take(k)
@@ -241,7 +241,7 @@ func (w *walk) try(c *cluster, k int32) (bool, error) {
 	return why == taken, nil
 }
 
-// onward takes edges that were not taken, as long as there are any here or one step ahead.
+// onward takes uncovered edges while there are any in the current state or one step ahead.
 func (w *walk) onward(c *cluster) error {
 	for idle := 0; !c.over && idle < 3; {
 		k := w.pick(c)
@@ -258,8 +258,8 @@ func (w *walk) onward(c *cluster) error {
 	return nil
 }
 
-// wander takes edges at random, n paths of up to so many edges.
-func (w *walk) wander(seed uint64, n, length int) error {
+// walkRandomly walks n random paths of at most length edges.
+func (w *walk) walkRandomly(seed uint64, n, length int) error {
 	rnd := rand.New(rand.NewPCG(seed, 0))
 	for range n {
 		c, err := w.begin()
@@ -287,7 +287,7 @@ func (w *walk) pick(c *cluster) int32 {
 		}
 	}
 	for k := first; k < end; k++ {
-		if w.covered[k] && w.tries[k] < maxTries && w.anyOpen(w.g.Edges[k].To) && len(w.come[w.g.Edges[k].To]) > 0 {
+		if w.covered[k] && w.tries[k] < maxTries && w.anyOpen(w.g.Edges[k].To) && len(w.arrivals[w.g.Edges[k].To]) > 0 {
 			return k
 		}
 	}
@@ -314,10 +314,10 @@ func (w *walk) tally() (counts [numReasons]int) {
 	return counts
 }
 
-// place is a state, between two steps of the code, or within one of a replica.
+// place is a state of the graph, either between two steps of the implementation or within a step of one replica.
 type place struct {
 	state  int32
-	within int8 // its number from 1, 0: between two
+	within int8 // the replica's number from 1, or 0 between steps
 }
 
 // reachable returns the states that the code can reach, under the rule that a replica takes its mandatory actions
@@ -344,7 +344,7 @@ func (w *walk) reachable() (between, inside []bool) {
 	}
 	start := int8(0)
 	if w.g.Model.Voters == 1 {
-		start = 1 // it becomes a candidate immediately
+		start = 1 // the replica becomes a candidate immediately
 	}
 	visit(0, start)
 	for len(list) > 0 {
@@ -355,23 +355,23 @@ func (w *walk) reachable() (between, inside []bool) {
 			e := &w.g.Edges[k]
 			switch {
 			case w.g.Model.Voters == 1 && e.Step.Action == kraft.ActionAbandonPreVote:
-				continue // it has its own vote
+				continue // the replica has its own vote
 			case p.within == 0 && (w.tries[k] == 0 || w.covered[k]):
-			case p.within > 0 && e.Replica == p.within-1 && goesOn(&w.g.Replicas[w.g.States[p.state].Replicas[e.Replica]], e.Step.Action):
+			case p.within > 0 && e.Replica == p.within-1 && continues(&w.g.Replicas[w.g.States[p.state].Replicas[e.Replica]], e.Step.Action):
 			default:
 				continue
 			}
-			visit(e.To, w.goingOn(e, p.within > 0))
+			visit(e.To, w.continuing(e, p.within > 0))
 			if m := e.Message; m >= 0 && e.Step.Action == kraft.ActionHandleVoteResponse && w.g.Messages[m].PreVote && !w.g.Messages[m].Granted {
-				visit(e.To, e.Replica+1) // if that was one refusal too many, it gives up at once
+				visit(e.To, e.Replica+1) // if this refusal loses the election, the replica gives up immediately
 			}
 		}
 	}
 	return between, inside
 }
 
-// goesOn reports whether a replica takes the action directly after another, in the same step.
-func goesOn(r *kraft.Replica, a kraft.ActionID) bool {
+// continues reports whether a replica takes the action directly after another, in the same step.
+func continues(r *kraft.Replica, a kraft.ActionID) bool {
 	switch r.Role {
 	case kraft.Candidate:
 		return a == kraft.ActionBecomeLeader
@@ -385,9 +385,9 @@ func goesOn(r *kraft.Replica, a kraft.ActionID) bool {
 	return a == kraft.ActionBecomeProspective || a == kraft.ActionBecomeCandidate
 }
 
-// goingOn returns the replica that continues after a step regardless of its state. The timer that ends its epoch or
+// continuing returns the replica that continues after a step regardless of its state. The timer that ends its epoch or
 // its pre-vote also starts an election, and a single voter does not wait.
-func (w *walk) goingOn(e *modelbased.Edge, within bool) int8 {
+func (w *walk) continuing(e *modelbased.Edge, within bool) int8 {
 	switch e.Step.Action {
 	case kraft.ActionAbandonPreVote:
 		if !within && w.g.Replicas[e.Step.Next].Role == kraft.Unattached {
@@ -403,8 +403,8 @@ func (w *walk) goingOn(e *modelbased.Edge, within bool) int8 {
 	return 0
 }
 
-// within is the replica that has something to do at once, so that a core is never between
-// two steps in this state; 0: none.
+// within returns the number of a replica that must act immediately, or 0. If there is one, the cores never rest in
+// this state.
 func within(g *modelbased.Graph, s int32) int8 {
 	voters := kraft.All(g.Model.Voters)
 	for i := range g.Size() {

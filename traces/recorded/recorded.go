@@ -1,10 +1,9 @@
-// Package recorded has runs that were recorded, for quorate examples. traces/README.md says what
-// their files are.
+// Package recorded embeds the recorded runs for quorate examples. traces/README.md describes their files.
 package recorded
 
 import "embed"
 
-// Files are the runs, each a directory.
+// Files holds one directory for each run.
 //
 //go:embed */*
 var Files embed.FS

@@ -5,10 +5,10 @@ import (
 	"github.com/quorate/quorate/spec/clusterid"
 )
 
-// The ends of processes.
+// This file handles the end of a process.
 
-// end returns the states possible after the process ends, with or without a power loss, after the allowed number of
-// unrecorded disk steps.
+// end returns the possible states after a process ends, with or without a power loss, and with up to the allowed
+// number of unrecorded disk steps.
 func (v *validator) end(states []*state) (list []*state) {
 	for range v.opt.Hidden {
 		for _, s := range states {
@@ -22,7 +22,7 @@ func (v *validator) end(states []*state) (list []*state) {
 	return fewest(list)
 }
 
-// maxStates bounds the ways in which an end of a process is explained.
+// maxStates is the maximum number of possible states after a process ends.
 const maxStates = 2048
 
 func bounded(states []*state) []*state {
@@ -32,7 +32,7 @@ func bounded(states []*state) []*state {
 	return states
 }
 
-// unrecorded are the states after one more step on disk.
+// unrecorded returns the possible states after one unrecorded disk step.
 func (v *validator) unrecorded(s *state) (list []*state) {
 	try := func(step func(s *state) bool) {
 		if now := s.clone(); step(now) {
@@ -45,7 +45,7 @@ func (v *validator) unrecorded(s *state) (list []*state) {
 			a, ok := v.boot.FormatStep(&s.c)
 			switch d := &s.dirs[0]; a {
 			case bootstrap.RenameZero:
-				s.zeroKnown = false // its contents are unknown
+				s.zeroKnown = false // the contents of the zero checkpoint are unknown
 			case bootstrap.RenameMeta:
 				d.known = false
 			case bootstrap.FlushMetaDirectory:
@@ -78,14 +78,14 @@ func (v *validator) unrecorded(s *state) (list []*state) {
 	return list
 }
 
-// crash returns the states possible after a crash. spec/bootstrap decides for the files, and spec/clusterid for the
+// crash returns the possible states after a crash. spec/bootstrap determines the files, and spec/clusterid the
 // directories.
 func (v *validator) crash(s *state) (list []*state) {
 	formats := s.c.FormatStep > 0
 	for way := range bootstrap.Survivors {
 		now := s.clone()
 		if now.c.Up == 0 && now.c.FormatStep == 0 {
-			now.c.Up = 1 // it has ended, and the machine may yet
+			now.c.Up = 1 // the process has ended, but the machine may still lose power
 		}
 		if !v.boot.Crash(&now.c, way) {
 			continue
@@ -115,11 +115,11 @@ func (v *validator) crash(s *state) (list []*state) {
 	return list
 }
 
-// maxUnflushed bounds the directories that a crash may leave in two ways.
+// maxUnflushed is the maximum number of unflushed directories for which both outcomes of a crash are tried.
 const maxUnflushed = 6
 
-// lost makes the surviving state the disk state. It returns false if the two specifications disagree on the file in
-// the metadata directory, which both model.
+// lost sets the disk state to the state that survived a crash. It returns false if the two specifications disagree
+// on the file in the metadata directory, which both model.
 func (s *state) lost(formats bool) bool {
 	for i := range s.dirs {
 		d := &s.dirs[i]
@@ -139,5 +139,5 @@ func (s *state) lost(formats bool) bool {
 func (s *state) stop() {
 	s.c.Phase, s.claimed, s.once, s.stopped, s.rest = bootstrap.Standby, 0, nil, false, 0
 	s.n = clusterid.Node{Role: s.n.Role, Zero: s.n.Zero, ZeroID: s.n.ZeroID, Draws: s.n.Draws, Ever: s.n.Ever, Endpoints: s.n.Endpoints}
-	s.log = s.log[:s.handed]
+	s.log = s.log[:s.submitted]
 }

@@ -14,9 +14,9 @@ import (
 // maxDirs bounds the number of log directories.
 const maxDirs = 16
 
-// dir is a log directory, of which nothing need be known yet.
+// dir returns log directory d, whose contents may still be unknown.
 func (s *state) dir(d int) *directory {
-	need(d < maxDirs, "log directory %d: at most %d are looked at", d, maxDirs)
+	need(d < maxDirs, "log directory %d: at most %d directories are supported", d, maxDirs)
 	for len(s.dirs) <= d {
 		s.dirs = append(s.dirs, directory{})
 	}
@@ -30,7 +30,7 @@ func (v *validator) meta(s *state, m event.Meta) (out clusterid.Meta) {
 		return clusterid.Meta{}
 	case event.Unreadable:
 		return clusterid.Meta{Form: clusterid.Broken}
-	case event.V0: // with an id, it is equivalent to version 1
+	case event.V0: // version 0 with an id is equivalent to version 1
 		if out.Form = clusterid.V1; m.Cluster == "" {
 			out.Form = clusterid.VersionZero
 		}
@@ -46,8 +46,8 @@ func (v *validator) meta(s *state, m event.Meta) (out clusterid.Meta) {
 	return out
 }
 
-// number returns the number of a directory id, or 0 for none. A new id takes the number of an id that the
-// specification has generated but that was not observed yet, if there is one.
+// number returns the number of a directory id, or 0 for none. If the specification has generated an id that was not
+// observed yet, a new id takes that number.
 func (s *state) number(id string) uint8 {
 	if id == "" {
 		return 0
@@ -64,14 +64,14 @@ func (s *state) number(id string) uint8 {
 	return uint8(i + 1)
 }
 
-// drawn notes that the specification has drawn the next directory id.
+// drawn records that the specification has generated the next directory id.
 func (s *state) drawn() {
 	for len(s.names) < int(s.n.Draws) {
 		s.names = append(s.names, "")
 	}
 }
 
-// metaText is the file in words.
+// metaText describes a meta.properties file.
 func (v *validator) metaText(s *state, m clusterid.Meta) string {
 	form := [...]string{"missing", "unreadable", "V0 without id", "V1 without id", "V1", "V2"}[m.Form]
 	if m.Form != clusterid.V1 && m.Form != clusterid.V2 {
@@ -79,12 +79,12 @@ func (v *validator) metaText(s *state, m clusterid.Meta) string {
 	}
 	name := ""
 	if m.Dir > 0 {
-		name = cmp.Or(s.names[m.Dir-1], "a new one")
+		name = cmp.Or(s.names[m.Dir-1], "a new id")
 	}
 	return form + " cluster " + show(v.clusterName(m.ID)) + " directory " + show(name)
 }
 
-// formatted keeps the controller's side of the metadata directory up to date.
+// formatted copies the state of the metadata directory to the controller of spec/bootstrap.
 func (s *state) formatted() {
 	if s.c.FormatStep > 0 {
 		return // format records its own event for this
@@ -104,19 +104,19 @@ func (v *validator) beginFormat(_ *node, s *state, e *event.Event) {
 	v.enabled(e, v.boot.BeginFormat(&s.c, 0xff))
 }
 
-// formatStep is a step on disk of format, in its order.
+// formatStep validates a disk step of the format command, and the order of these steps.
 func (v *validator) formatStep(_ *node, s *state, e *event.Event) {
-	need(s.c.FormatStep != 0, "no run of format is under way")
+	need(s.c.FormatStep != 0, "no format command is in progress")
 	next := v.rules.Bootstrap.FormatSteps[s.c.FormatStep-1].String()
 	need(next == e.Action, "the next step of format is %s", next)
 	_, ok := v.boot.FormatStep(&s.c)
 	v.enabled(e, ok)
 	switch d := &s.dirs[0]; e.Action {
 	case bootstrap.RenameZero.String():
-		need(e.Zero != nil, "the event does not say what is in the zero checkpoint")
+		need(e.Zero != nil, "the event lacks the contents of the zero checkpoint")
 		s.c.Zero = v.zero(e.Zero)
 	case bootstrap.RenameMeta.String():
-		need(e.Meta != nil, "the event does not say what is in meta.properties")
+		need(e.Meta != nil, "the event lacks the contents of meta.properties")
 		meta := v.meta(s, *e.Meta)
 		agree(e.Action, "meta.unflushed", false, e.Meta.Unflushed)
 		d.now = meta
@@ -125,7 +125,7 @@ func (v *validator) formatStep(_ *node, s *state, e *event.Event) {
 	}
 }
 
-// zero is the zero checkpoint as the specification has it.
+// zero converts a zero checkpoint to the specification's form.
 func (v *validator) zero(f *event.File) bootstrap.ZeroFile {
 	switch {
 	case f.Unusable:
@@ -136,11 +136,10 @@ func (v *validator) zero(f *event.File) bootstrap.ZeroFile {
 	return bootstrap.ZeroWith(v.content(*f))
 }
 
-// format is a directory that format has given its file: one of data, or of a node that is no
-// controller.
+// format validates the formatting of a data directory, or of a directory of a node that is not a controller.
 func (v *validator) format(_ *node, s *state, e *event.Event) {
 	d := s.dir(e.Dir)
-	need(e.Meta != nil, "the event does not say what is in meta.properties")
+	need(e.Meta != nil, "the event lacks the contents of meta.properties")
 	meta := v.meta(s, *e.Meta)
 	n := s.n
 	v.enabled(e, v.ids.Format(&n, meta.ID))
@@ -153,7 +152,7 @@ func (v *validator) format(_ *node, s *state, e *event.Event) {
 
 func (v *validator) writeMeta(_ *node, s *state, e *event.Event) {
 	d := s.dir(e.Dir)
-	need(e.Meta != nil, "the event does not say what is in meta.properties")
+	need(e.Meta != nil, "the event lacks the contents of meta.properties")
 	if d.now.ID != clusterid.NoID && d.now.Dir == 0 && d.now.Form != clusterid.Missing {
 		// Adding a missing directory id does not involve cluster ids.
 		meta := v.meta(s, *e.Meta)
@@ -162,7 +161,7 @@ func (v *validator) writeMeta(_ *node, s *state, e *event.Event) {
 	}
 	missing := d.now.Form == clusterid.Missing
 	if missing && slices.Contains(s.names, e.Meta.Directory) && e.Meta.Directory != "" {
-		agree(e.Action, "meta.directory", "a new one", e.Meta.Directory)
+		agree(e.Action, "meta.directory", "a new id", e.Meta.Directory)
 	}
 	v.enabled(e, s.nodes(e.Dir, func(n *clusterid.Node) bool { return v.ids.WriteMeta(n, min(e.Dir, 1)) }))
 	s.drawn()
@@ -177,7 +176,7 @@ func (v *validator) writeMeta(_ *node, s *state, e *event.Event) {
 
 func (v *validator) flushMeta(_ *node, s *state, e *event.Event) {
 	d := s.dir(e.Dir)
-	if s.n.Stage == clusterid.Down || s.n.Stage == clusterid.Exited || d.now == d.disk { // format, or nothing to flush
+	if s.n.Stage == clusterid.Down || s.n.Stage == clusterid.Exited || d.now == d.disk { // the flush belongs to format, or there is nothing to flush
 		s.idle = d.now == d.disk
 		d.disk = d.now
 		return
@@ -197,31 +196,31 @@ func (v *validator) failMeta(_ *node, s *state, e *event.Event) {
 	}
 }
 
-// setMemory: the node's memory is in two places, the requests of its replica and its state
-// machine, which follow each other.
+// setMemory validates a change of the cluster id in the node's memory. The id is kept in two places, which are
+// updated one after the other: the replica's requests and the state machine.
 func (v *validator) setMemory(_ *node, s *state, e *event.Event) {
-	need(e.ID != nil, "the event does not say which id")
+	need(e.ID != nil, "the event lacks the id")
 	id := v.cluster(*e.ID)
 	if s.n.Stage == clusterid.Known && id == s.n.Mem {
 		s.idle = true
 		return
 	}
-	need(len(s.dirs) != 0, "nothing is known of the log directories")
+	need(len(s.dirs) != 0, "the log directories are unknown")
 	v.enabled(e, s.nodes(0, v.ids.SetMemory))
 	agree(e.Action, "clusterId", v.clusterName(s.n.Mem), *e.ID)
 }
 
 func (v *validator) adopt(_ *node, s *state, e *event.Event) {
-	need(e.ID != nil, "the event does not say which id")
-	need(len(s.dirs) != 0, "nothing is known of the log directories")
+	need(e.ID != nil, "the event lacks the id")
+	need(len(s.dirs) != 0, "the log directories are unknown")
 	v.enabled(e, s.nodes(0, func(n *clusterid.Node) bool { return v.ids.Adopt(n, &n.Log, n.HighWatermark, clusterid.NoID) }))
 	agree(e.Action, "clusterId", v.clusterName(s.n.Target), *e.ID)
 }
 
-// fetch is the first fetch from another leader, for which a node that does not know its
-// cluster drops its log. The others are the replica's.
+// fetch validates the first fetch from a new leader, before which a node that does not know its cluster drops its
+// log. Other fetches are in the replica's trace.
 func (v *validator) fetch(_ *node, s *state, e *event.Event) {
-	need(e.Drops, "an event of a fetch that drops nothing")
+	need(e.Drops, "a Fetch event must drop the log")
 	s.n.Endpoints = 3
 	ok := s.nodes(0, func(n *clusterid.Node) bool {
 		if n.Stage != clusterid.Unknown {
@@ -230,25 +229,24 @@ func (v *validator) fetch(_ *node, s *state, e *event.Event) {
 		v.ids.Fetch(n, &clusterid.Cluster{}, 1, clusterid.NoID)
 		return true
 	})
-	need(ok, "Fetch drops no log: the node knows its cluster")
+	need(ok, "Fetch must not drop the log: the node knows its cluster")
 	s.n.Endpoints = 1
 	s.forget()
-	s.c.Up, s.c.Phase, s.c.Image, s.claimed = 0, bootstrap.Standby, bootstrap.Image{}, 0 // another state machine
+	s.c.Up, s.c.Phase, s.c.Image, s.claimed = 0, bootstrap.Standby, bootstrap.Image{}, 0 // the state machine is replaced
 	s.c.Zero, s.c.ZeroPending = bootstrap.NoZero, 0
 }
 
-// register: the active controller knows the id that its log has, or, below the metadata.version
-// that has ids, that of its own directories.
+// register validates a registration. The active controller uses the cluster id in its log or, if metadata.version
+// is too old to have one, the id in its own directories.
 func (v *validator) register(_ *node, s *state, e *event.Event) {
-	need(e.ID != nil, "the event does not say with which id")
+	need(e.ID != nil, "the event lacks the id")
 	id := v.cluster(*e.ID)
 	own := s.ownID(id)
 	v.enabled(e, len(s.dirs) > 0 && s.nodes(0, func(n *clusterid.Node) bool { return v.ids.Register(n, own) }))
 	agree(e.Action, "clusterId", v.clusterName(s.n.Mem), *e.ID)
 }
 
-// ownID is the cluster id that the leader has: that of the log, or, if there is none in it, one
-// of which nothing is known but this.
+// ownID returns the cluster id in the log. If the log has none, it returns the given fallback.
 func (s *state) ownID(otherwise clusterid.ID) clusterid.ID {
 	_, ids := s.applied()
 	if id := ids.Stable().ID; id != clusterid.NoID {
@@ -257,11 +255,11 @@ func (s *state) ownID(otherwise clusterid.ID) clusterid.ID {
 	return otherwise
 }
 
-// join: the node finds itself among the voters, as it has asked for or an operator has.
+// join validates the event in which a node finds that it is a voter, at its own or an operator's request.
 func (v *validator) join(_ *node, s *state, e *event.Event) {
 	own := s.ownID(s.n.Mem)
 	ok := len(s.dirs) > 0 && s.nodes(0, func(n *clusterid.Node) bool {
-		if n.Log[0] == 0 { // it has read the voters, which are no records of the machine
+		if n.Log[0] == 0 { // the node has read the voter set, which is not a state machine record
 			n.Log[0] = clusterid.NewRecord(clusterid.LeaderChange, 1, 0, clusterid.NoID)
 		}
 		if e.Action == "AutoJoin" {

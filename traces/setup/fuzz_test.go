@@ -57,11 +57,11 @@ func TestOutOfBudget(t *testing.T) {
 	require.Contains(t, res.Rejection.Text(), "exceeds the capacity of the specification's state")
 }
 
-// A process may have been killed between a step and its event: with a budget the step is
-// looked for, and counted.
+// A process may be killed between a step and its event. If hidden steps are allowed, the step is inferred and
+// counted.
 func TestHidden(t *testing.T) {
 	for name, cut := range map[string]func(r *run) (hidden int){
-		"a flush": func(r *run) int { // the second process finds both directories as they were to be
+		"a flush": func(r *run) int { // the second process finds both directories fully written
 			at := r.find(4, "SetMemory", 1)
 			r.cutTo(4, at-1)
 			return 0
@@ -91,7 +91,7 @@ func TestHidden(t *testing.T) {
 				res = r.validate(Options{})
 				require.Equal(t, traces.Rejected, res.Verdict)
 				require.Equal(t, "Start", res.Rejection.Action)
-				require.True(t, strings.HasPrefix(res.Rejection.Why, "a crash does not leave what was found"), res.Rejection.Why)
+				require.True(t, strings.HasPrefix(res.Rejection.Why, "the files that were found cannot result from a crash"), res.Rejection.Why)
 			}
 		})
 	}

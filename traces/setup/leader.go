@@ -29,14 +29,14 @@ func (v *validator) claim(n *node, s *state, e *event.Event) {
 	w.put(bootstrap.LeaderChange, current, bootstrap.NoContent)
 	v.enabled(e, v.boot.Claim(&w.Controller, w.at))
 	s.loaded = hw
-	s.log = s.log[:s.handed]
+	s.log = s.log[:s.submitted]
 	s.take(w.Controller)
 	v.image(s, w, e)
 }
 
 // activate validates the records that a leader has decided to write.
 func (v *validator) activate(_ *node, s *state, e *event.Event) {
-	need(e.Epoch == s.claimed, "the machine was not told that it leads epoch %d", e.Epoch)
+	need(e.Epoch == s.claimed, "the state machine was not notified that it leads epoch %d", e.Epoch)
 	w := s.controller()
 	source := v.file(w.Source)
 	if w.Source == bootstrap.Default && e.Source != nil {
@@ -51,7 +51,7 @@ func (v *validator) activate(_ *node, s *state, e *event.Event) {
 	if w.Writes == 1 && v.rules.NeedsID && source.Level >= idLevel && source.Cluster == "" && known != "" {
 		v.boot.Fail(&w.Controller)
 	}
-	if e.Fatal != "" { // for reasons of its own, too: it writes nothing
+	if e.Fatal != "" { // activation may also fail for reasons outside the specification; it then writes nothing
 		v.boot.Fail(&w.Controller)
 		s.take(w.Controller)
 		s.stopped = true
@@ -76,7 +76,7 @@ func (v *validator) activate(_ *node, s *state, e *event.Event) {
 // written compares the written records with their source. A leader adds derived records: the configuration for
 // eligible leader replicas, and the cluster id that it generated.
 func (v *validator) written(s *state, w *view, e *event.Event, source event.File) {
-	need(e.Source != nil, "the event does not say where the bootstrap is from")
+	need(e.Source != nil, "the event lacks the source of the bootstrap")
 	from := event.FromDefault
 	switch w.Source {
 	case w.Zero.Content():
@@ -105,18 +105,18 @@ func (v *validator) written(s *state, w *view, e *event.Event, source event.File
 // mayAppend checks that the node was notified of its leadership of the epoch.
 func (v *validator) mayAppend(s *state, e *event.Event) (late bool) {
 	if slices.Contains(s.once, e.Epoch) && e.Epoch != s.claimed {
-		return true // too late: its replica refuses an append in that epoch
+		return true // too late: the replica refuses an append in that epoch
 	}
 	p := composed.Process{Replica: kraft.Replica{Election: kraft.Election{Epoch: kraft.Epoch(current)}}, Claimed: current}
 	if e.Epoch != s.claimed {
 		p.Claimed = earlier
 	}
-	need(v.rules.MayAppend(&p), "the machine was not told that it leads epoch %d", e.Epoch)
+	need(v.rules.MayAppend(&p), "the state machine was not notified that it leads epoch %d", e.Epoch)
 	return false
 }
 
-// appendChunk is a batch that activation hands over: some records of the bootstrap, of which
-// the specification has the metadata.version and the others, each at once.
+// appendChunk validates a batch of bootstrap records that activation submits. The specification writes the
+// metadata.version record in one step, and all other records in another.
 func (v *validator) appendChunk(_ *node, s *state, e *event.Event) {
 	if s.idle = v.mayAppend(s, e); s.idle {
 		return
@@ -124,7 +124,7 @@ func (v *validator) appendChunk(_ *node, s *state, e *event.Event) {
 	before := s.c.Phase
 	v.boot.Transactions = s.transactions
 	w := s.controller()
-	w.handedOver(s)
+	w.appendSubmitted(s)
 	take := func(want bootstrap.Kind, r record) {
 		v.enabled(e, v.boot.AppendChunk(&w.Controller))
 		made := w.Log[w.at]
@@ -148,11 +148,11 @@ func (v *validator) appendChunk(_ *node, s *state, e *event.Event) {
 				agree(e.Action, "clusterId", s.writes.Cluster, one.Cluster)
 			}
 			s.rest -= max(one.Count, 1)
-			need(s.rest >= 0, "more records are handed over than the bootstrap has")
+			need(s.rest >= 0, "the leader submitted more records than the bootstrap has")
 		default:
 			take(kinds[one.Kind], record{})
 		}
-		// The specification has one record in the place of the rest, which may be none.
+		// The specification represents the remaining records, even if there are none, by one record.
 		if one.Kind == event.MetaVersion {
 			s.resting = v.boot.Transactions
 		}
@@ -181,8 +181,8 @@ func (v *validator) appendOrdinary(_ *node, s *state, e *event.Event) {
 	v.enabled(e, v.boot.AppendOrdinary(&w.Controller))
 }
 
-// upgradeFeatures validates a client's change of features. A metadata.version that has a cluster id
-// must be followed by the node's.
+// upgradeFeatures validates a client's change of features. A metadata.version that supports cluster ids must be
+// followed by the node's cluster id.
 func (v *validator) upgradeFeatures(n *node, s *state, e *event.Event) {
 	v.appendOrdinary(n, s, e)
 	if s.idle {
@@ -215,7 +215,7 @@ func (v *validator) stepDown(_ *node, s *state, e *event.Event) {
 	w := s.controller()
 	v.boot.StepDown(&w.Controller)
 	s.once, s.claimed = append(s.once, s.claimed), 0
-	s.log = s.log[:s.handed]
+	s.log = s.log[:s.submitted]
 	s.take(w.Controller)
 	v.image(s, w, e)
 }

@@ -12,15 +12,15 @@ import (
 
 // This file handles the events of the state machine: its initial state, applied records and snapshots.
 
-// begin is the start of the state machine.
+// begin validates the start of the state machine.
 func (v *validator) begin(_ *node, s *state, e *event.Event) {
 	if e.Snap == nil {
 		agree(e.Action, "snapshot", s.snapshot, 0)
 	} else {
-		if s.n.Stage == clusterid.Down && s.snapshot == 0 { // nothing was recorded of the process before
+		if s.n.Stage == clusterid.Down && s.snapshot == 0 { // nothing was recorded about the previous process
 			s.snapshot = e.Snap.End
 		}
-		if e.Snap.End > s.snapshot { // installed since, or in the process before
+		if e.Snap.End > s.snapshot { // the snapshot was installed since the start, or by the previous process
 			s.snapshot, s.loaded = e.Snap.End, e.Snap.End
 			s.base, s.baseIDs = bootstrap.Image{}, clusterid.Image{}
 		}
@@ -59,7 +59,7 @@ func (v *validator) load(s *state, m event.Image) {
 // files compares the bootstrap files with those in the specification's state.
 func (v *validator) files(s *state, e *event.Event) {
 	switch {
-	case e.Old && e.Image != nil: // the state machine has it in a snapshot's place
+	case e.Old && e.Image != nil: // the state machine loaded the file as if it were a snapshot
 		s.c.Zero = v.zero(&event.File{Records: 1, Level: e.Image.Level})
 	case e.Zero != nil && s.c.Zero == bootstrap.NoZero && s.zeroKnown:
 		agree(e.Action, "zero checkpoint", "none", "loaded")
@@ -90,7 +90,7 @@ func (v *validator) fileText(f event.File) string {
 	return fmt.Sprintf("%d records, metadata.version %d, cluster %s, digest %s", f.Records, f.Level, show(f.Cluster), f.Digest)
 }
 
-// replay is records that matter, and those before them that do not.
+// replay validates the application of relevant records, and of any irrelevant records before them.
 func (v *validator) replay(n *node, s *state, e *event.Event) {
 	if e.Base < s.loaded || e.End <= e.Base {
 		agree(e.Action, "base", fmt.Sprintf("at least %d", s.loaded), e.Base)
@@ -105,18 +105,18 @@ func (v *validator) replay(n *node, s *state, e *event.Event) {
 	leads := s.claimed > 0 && e.Epoch == s.claimed
 	for _, one := range v.batch(s, e) {
 		if leads {
-			need(s.handed < len(s.log) && one.same(s.log[s.handed]), "a record of its own epoch is applied that this leader has not handed over: %s", one.text)
-			one.record = s.log[s.handed]
+			need(s.submitted < len(s.log) && one.same(s.log[s.submitted]), "the leader applied a record of its own epoch that it never submitted: %s", one.text)
+			one.record = s.log[s.submitted]
 		} else {
-			s.log = slices.Insert(s.log, s.handed, one.record)
+			s.log = slices.Insert(s.log, s.submitted, one.record)
 		}
-		s.handed++
+		s.submitted++
 		if one.kind != bootstrap.NoRecord {
 			w.put(one.kind, earlier, one.content)
 		}
 	}
 	to := w.at
-	if to == w.Loaded { // nothing that spec/bootstrap knows of
+	if to == w.Loaded { // no record that spec/bootstrap models
 		w.others(earlier)
 		to++
 	}
@@ -131,7 +131,7 @@ func (v *validator) replay(n *node, s *state, e *event.Event) {
 	v.rightID(s, e)
 }
 
-// part is a record of a batch as the specification has it.
+// part is a record of a batch in the specification's form.
 type part struct {
 	record
 	text string
@@ -141,8 +141,8 @@ func (p part) same(r record) bool {
 	return p.kind == r.kind && p.level == r.level && p.id == r.id && p.isID == r.isID
 }
 
-// batch are the records of an event that matter. In a bootstrap without a transaction the
-// first is all of it.
+// batch returns the relevant records of an event. In a bootstrap without a transaction, the first record stands for
+// the whole bootstrap.
 func (v *validator) batch(s *state, e *event.Event) (list []part) {
 	boot, ids := s.applied()
 	for _, one := range e.Records {
@@ -170,7 +170,7 @@ func (v *validator) batch(s *state, e *event.Event) (list []part) {
 // tie checks that the state machine has not applied beyond the replica's high watermark.
 func (v *validator) tie(n *node, e *event.Event, end int64) {
 	if n.replica.tied(e.Inc, e.After) && end > n.replica.committed {
-		because("the machine has applied the log up to %d, and its replica knew it to be committed up to %d", end, n.replica.committed).raise("NoUncommittedReplay")
+		because("the state machine has applied the log up to %d, but its replica's high watermark is %d", end, n.replica.committed).raise("NoUncommittedReplay")
 	}
 }
 
@@ -180,7 +180,7 @@ func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) {
 	w := s.controller()
 	later := max(s.loaded, e.End)
 	if n.replica.tied(e.Inc, e.After) {
-		later = n.replica.committed // records of Raft are not the machine's to count
+		later = n.replica.committed // the state machine does not count Raft control records
 	}
 	if later > s.snapshot && w.Loaded == w.Snap || e.End > s.loaded {
 		w.others(earlier)
@@ -190,7 +190,7 @@ func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) {
 	v.image(s, w, e, "SnapshotStable")
 	s.older = append(s.older, taken{s.snapshot, s.base, s.baseIDs})
 	s.base, s.baseIDs = s.applied()
-	s.log, s.handed = slices.Clone(s.log[s.handed:]), 0
+	s.log, s.submitted = slices.Clone(s.log[s.submitted:]), 0
 	s.loaded = max(s.loaded, e.End)
 	s.snapshot = e.End
 	s.take(w.Controller)
@@ -198,7 +198,7 @@ func (v *validator) takeSnapshot(n *node, s *state, e *event.Event) {
 
 // installSnapshot replaces the state with another node's snapshot.
 func (v *validator) installSnapshot(_ *node, s *state, e *event.Event) {
-	need(e.Snap != nil && e.Image != nil, "the event does not say which snapshot, and what it has")
+	need(e.Snap != nil && e.Image != nil, "the event lacks the snapshot's id or contents")
 	if e.Snap.End <= s.loaded {
 		agree(e.Action, "snapshot.end", fmt.Sprintf("above %d", s.loaded), e.Snap.End)
 	}
@@ -212,7 +212,7 @@ func (v *validator) installSnapshot(_ *node, s *state, e *event.Event) {
 	v.rightID(s, e)
 }
 
-// deleteZero: the snapshot that has replaced it is the one at which the log starts.
+// deleteZero validates the deletion of the zero checkpoint. The log must start at the snapshot that replaced it.
 func (v *validator) deleteZero(n *node, s *state, e *event.Event) {
 	w := s.controller()
 	if n.replica.tied(e.Inc, e.After) && n.replica.logStart == 0 {

@@ -11,23 +11,23 @@ import (
 
 // This file merges the committed records that all nodes reported.
 
-// told is a record that a node applied, with the event that reports it.
-type told struct {
+// reported is a record that a node applied, with the event that reports it.
+type reported struct {
 	event.Record
 	epoch int32
 	node  *node
 	line  int
 }
 
-// records holds the relevant records by offset. If nodes disagree, it keeps the majority's version, and judge
-// reports the others.
+// records holds the relevant records by offset. If nodes disagree, it keeps the majority's version, and
+// checkRecords reports the other versions.
 type records struct {
-	at map[int64]told
+	at map[int64]reported
 	// mentioned holds the offsets that any node reported.
 	mentioned map[int64]bool
-	// handed are those that leaders have handed over, by epoch, in order.
-	handed map[int32][]told
-	// claimed are the epochs of which a leader has recorded that it led.
+	// submitted holds the records that leaders submitted, by epoch and in order.
+	submitted map[int32][]reported
+	// claimed holds the epochs whose leader recorded that it became the leader.
 	claimed map[int32]bool
 	// applied holds the offset ranges that nodes applied.
 	applied []interval
@@ -61,7 +61,7 @@ func (r *records) collect(n *node) {
 		case "AppendChunk", "UpgradeFeatures":
 			for _, one := range e.Records {
 				if one.Kind != event.Data {
-					r.handed[e.Epoch] = append(r.handed[e.Epoch], told{one, e.Epoch, n, i})
+					r.submitted[e.Epoch] = append(r.submitted[e.Epoch], reported{one, e.Epoch, n, i})
 				}
 			}
 		case "Replay":
@@ -79,36 +79,36 @@ func (r *records) collect(n *node) {
 	}
 }
 
-// opinion is a node's version of the record at an offset. It is empty if the node applied the record without
+// recordVersion is a node's version of the record at an offset. It is empty if the node applied the record without
 // reporting it.
-type opinion struct {
-	told
+type recordVersion struct {
+	reported
 	interval
 	none bool
 }
 
-func (o opinion) same(other opinion) bool {
+func (o recordVersion) same(other recordVersion) bool {
 	return o.none == other.none && (o.none || o.Record == other.Record && o.epoch == other.epoch)
 }
 
-func (o opinion) text() string {
+func (o recordVersion) text() string {
 	if o.none {
-		return "none that matters"
+		return "no relevant record"
 	}
 	return fmt.Sprintf("%s of epoch %d", text(o.Record), o.epoch)
 }
 
-// opinions returns all versions of the record at an offset, and the most common one.
-func (r *records) opinions(at int64) (all []opinion, most opinion) {
+// recordVersions returns all versions of the record at an offset, and the most common one.
+func (r *records) recordVersions(at int64) (all []recordVersion, most recordVersion) {
 	for _, i := range r.applied {
 		if at < i.from || at >= i.to {
 			continue
 		}
-		o := opinion{interval: i, none: true}
+		o := recordVersion{interval: i, none: true}
 		e := &i.node.lines[i.line].Event
 		for offset, one := range offsets(e) {
 			if offset == at {
-				o.told, o.none = told{one, e.Epoch, i.node, i.line}, false
+				o.reported, o.none = reported{one, e.Epoch, i.node, i.line}, false
 			}
 		}
 		all = append(all, o)
@@ -131,13 +131,13 @@ func (r *records) opinions(at int64) (all []opinion, most opinion) {
 // settle chooses the most common version of each record.
 func (r *records) settle() {
 	for at := range r.mentioned {
-		if _, most := r.opinions(at); !most.none {
-			r.at[at] = most.told
+		if _, most := r.recordVersions(at); !most.none {
+			r.at[at] = most.reported
 		}
 	}
 }
 
-// offsets are the records of a Replay that matter.
+// offsets yields the relevant records of a Replay event, with their offsets.
 func offsets(e *event.Event) func(yield func(int64, event.Record) bool) {
 	return func(yield func(int64, event.Record) bool) {
 		at := e.Base
@@ -200,11 +200,11 @@ func (r *records) image(end int64) (m event.Image, ok bool) {
 	return m, true
 }
 
-// judge checks the committed records across nodes: all nodes report the same records, the leaders submitted them in
+// checkRecords checks the committed records across nodes: all nodes report the same records, the leaders submitted them in
 // this order, and exactly one complete bootstrap takes effect.
-func (v *validator) judge() *Rejection {
+func (v *validator) checkRecords() *Rejection {
 	for _, at := range slices.Sorted(maps.Keys(v.records.mentioned)) {
-		all, most := v.records.opinions(at)
+		all, most := v.records.recordVersions(at)
 		for _, o := range all {
 			if o.same(most) {
 				continue
@@ -215,39 +215,39 @@ func (v *validator) judge() *Rejection {
 			return v.reject(o.interval.node, o.interval.line, r)
 		}
 	}
-	if r := v.judgeHanded(); r != nil {
+	if r := v.checkSubmitted(); r != nil {
 		return r
 	}
-	return v.judgeEffect()
+	return v.checkEffect()
 }
 
-// judgeHanded checks that each epoch's leader submitted its committed records in this order. Not every submitted
+// checkSubmitted checks that each epoch's leader submitted its committed records in this order. Not every submitted
 // record was appended.
-func (v *validator) judgeHanded() *Rejection {
+func (v *validator) checkSubmitted() *Rejection {
 	next := map[int32]int{}
 	for _, at := range slices.Sorted(maps.Keys(v.records.at)) {
 		one := v.records.at[at]
 		if !v.records.claimed[one.epoch] {
 			continue // the leader recorded no events
 		}
-		handed, n := v.records.handed[one.epoch], next[one.epoch]
-		for n < len(handed) && handed[n].Record != one.Record {
+		submitted, n := v.records.submitted[one.epoch], next[one.epoch]
+		for n < len(submitted) && submitted[n].Record != one.Record {
 			n++
 		}
-		if next[one.epoch] = n + 1; n < len(handed) {
+		if next[one.epoch] = n + 1; n < len(submitted) {
 			continue
 		}
 		r := violated("LogContent")
-		r.why = fmt.Sprintf("the leader of epoch %d has handed over no such record there: %s (offset %d)", one.epoch, text(one.Record), at)
+		r.why = fmt.Sprintf("the leader of epoch %d did not submit this record at this position: %s (offset %d)", one.epoch, text(one.Record), at)
 		return v.reject(one.node, one.line, r)
 	}
 	return nil
 }
 
-// judgeEffect checks the properties of spec/bootstrap on the committed records.
-func (v *validator) judgeEffect() *Rejection {
+// checkEffect checks the properties of spec/bootstrap on the committed records.
+func (v *validator) checkEffect() *Rejection {
 	if len(v.records.at) == 0 || !v.records.covered(slices.Max(slices.Collect(maps.Keys(v.records.at)))+1) {
-		return nil // not all of it is known
+		return nil // part of the log is unknown
 	}
 	var log bootstrap.Log
 	n := 0
@@ -256,7 +256,7 @@ func (v *validator) judgeEffect() *Rejection {
 		one := v.records.at[at]
 		kind := kinds[one.Kind]
 		if kind == bootstrap.NoRecord || kind == bootstrap.Version && level > 0 && n > 0 && log[n-1].Kind() != bootstrap.Begin {
-			continue // an id, or an upgrade
+			continue // a cluster id or an upgrade
 		}
 		if kind == bootstrap.Version {
 			level = one.Level
@@ -267,7 +267,7 @@ func (v *validator) judgeEffect() *Rejection {
 		if n == bootstrap.MaxLog-1 {
 			return nil // longer than the specification's logs; each node's steps were still validated
 		}
-		if n == 0 { // as any log begins; a record before the voters is another matter
+		if n == 0 { // every log begins with the voter set
 			log[0] = bootstrap.NewRecord(bootstrap.LeaderChangeVoters, 1, bootstrap.NoContent)
 			n++
 		}
@@ -288,7 +288,8 @@ func (v *validator) judgeEffect() *Rejection {
 	return nil
 }
 
-// kinds of records by their names in events; any other is bootstrap.NoRecord.
+// kinds maps the names of record kinds in events to the specification's kinds. Other names map to
+// bootstrap.NoRecord.
 var kinds = map[string]bootstrap.Kind{
 	event.Begin: bootstrap.Begin, event.EndOfTx: bootstrap.End, event.Abort: bootstrap.Abort, event.MetaVersion: bootstrap.Version,
 }

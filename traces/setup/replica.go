@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// replica is where the trace of a replica has come. A nil one knows nothing.
+// replica is the state of a replica at the current position in its trace. It is nil if there is no trace.
 type replica struct {
 	source traces.Source
 	next   event.Event
@@ -16,11 +16,11 @@ type replica struct {
 	inc       int32
 	seq       int64
 	committed int64           // the highest high watermark that this incarnation knew
-	logStart  int64           // where the log starts
-	led       map[int32]int64 // epochs that it has led with the high watermark in them, and where they begin
-	leading   int32           // the epoch that it leads; -1: none
-	begins    int64           // where that epoch begins
-	runs      []placed        // of the log
+	logStart  int64           // the log start offset
+	led       map[int32]int64 // start offsets of the epochs in which it led and committed a record
+	leading   int32           // the epoch that the replica leads, or -1
+	begins    int64           // the start offset of that epoch
+	runs      []placed        // the records in the log
 }
 
 // placed is a run of records at an offset.
@@ -58,7 +58,7 @@ func (r *replica) read() error {
 	return err
 }
 
-// advance goes on to an event.
+// advance reads the trace up to the given event.
 func (r *replica) advance(inc int32, seq int64) error {
 	if r == nil || inc == 0 {
 		return nil
@@ -72,12 +72,12 @@ func (r *replica) advance(inc int32, seq int64) error {
 	return nil
 }
 
-// tied reports whether the trace contains that event.
+// tied reports whether the trace contains the given event.
 func (r *replica) tied(inc int32, seq int64) bool {
 	return r != nil && inc > 0 && r.inc == inc && seq > 0 && r.seq <= seq
 }
 
-// take takes an event into account.
+// take applies an event to the replica's state.
 func (r *replica) take(e *event.Event) {
 	if e.Inc != r.inc {
 		r.inc, r.committed, r.led, r.leading = e.Inc, -1, map[int32]int64{}, -1

@@ -17,28 +17,28 @@ type Rejection struct {
 	Seq     int64  `json:"seq"`
 	Concern string `json:"concern"`
 	Action  string `json:"action"`
-	// Why in one sentence.
+	// Why states the reason in one sentence.
 	Why string `json:"why"`
-	// Guard that failed, if the action was not enabled.
+	// Guard is the guard that disabled the action, if any.
 	Guard string `json:"guard,omitempty"`
-	// Properties that do not hold.
+	// Properties lists the violated properties.
 	Properties []string `json:"properties,omitempty"`
-	// Differences between the step and the event.
+	// Differences lists the fields in which the step and the event differ.
 	Differences []Difference `json:"differences,omitempty"`
-	// Before is the node before the event, as the specification has it.
+	// Before is the node's state in the specification before the event.
 	Before string `json:"before,omitempty"`
-	// Past are the events of the node that led here, the latest first.
+	// Past lists the node's preceding events, latest first.
 	Past []string `json:"past,omitempty"`
 }
 
-// Difference is a field that the specification has otherwise.
+// Difference is a field in which the specification and the event differ.
 type Difference struct {
 	Field    string `json:"field"`
 	Spec     string `json:"spec"`
 	Recorded string `json:"recorded"`
 }
 
-// refusal is why an event is no step.
+// refusal is the reason why an event is not a step of the specification.
 type refusal struct {
 	why, guard, before string
 	properties         []string
@@ -49,7 +49,7 @@ func because(format string, args ...any) *refusal {
 	return &refusal{why: fmt.Sprintf(format, args...)}
 }
 
-// raise ends the step with a refusal, if there is one, which violates the properties.
+// raise aborts the step with r, and records the violated properties. It does nothing if r is nil.
 func (r *refusal) raise(properties ...string) {
 	if r != nil {
 		r.properties = properties
@@ -63,7 +63,7 @@ func violated(properties ...string) *refusal {
 	return r
 }
 
-// past is how many events before are shown.
+// past is the number of preceding events in a report.
 const past = 4
 
 func (v *validator) reject(n *node, i int, r *refusal) *Rejection {
@@ -79,7 +79,7 @@ func (v *validator) reject(n *node, i int, r *refusal) *Rejection {
 	return out
 }
 
-// Text is the rejection in lines.
+// Text formats the rejection on several lines.
 func (r *Rejection) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s:%d: node %d, process %d, event %d: %s (%s)\n", r.File, r.Line, r.Node, r.Process, r.Seq, r.Action, r.Concern)
@@ -105,7 +105,7 @@ func (r *Rejection) Text() string {
 
 var stages = [...]string{clusterid.Down: "down", clusterid.Writing: "writing", clusterid.Unknown: "looking for its cluster id", clusterid.Known: "knowing its cluster id", clusterid.Exited: "ended"}
 
-// describe is a node in words.
+// describe formats a node's state.
 func (v *validator) describe(s *state) string {
 	parts := []string{stages[s.n.Stage]}
 	add := func(format string, args ...any) { parts = append(parts, fmt.Sprintf(format, args...)) }

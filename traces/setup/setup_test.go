@@ -15,8 +15,8 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// recorded is a run of real processes with all five concerns: three controllers and two
-// observers that learned their cluster id, the first by Fetch and the second by FetchSnapshot.
+// recorded is a run of real processes that covers all five specifications. It has three controllers and two
+// observers. One observer learned its cluster id by Fetch, and the other by FetchSnapshot.
 const recorded = "../recorded/five-1"
 
 // run holds the recorded events of a run by node, for editing.
@@ -24,7 +24,7 @@ type run struct {
 	t      *testing.T
 	events map[int32][]event.Event
 	inputs map[int32]Input
-	alone  bool // without the traces of replicas
+	alone  bool // validate without the replicas' traces
 }
 
 // replicas are the traces of the run, read once.
@@ -82,7 +82,7 @@ func open(t *testing.T) *run {
 	return r
 }
 
-// find is the place of the n-th event of an action.
+// find returns the index of a node's n-th event with the given action.
 func (r *run) find(node int32, action string, n int) int {
 	r.t.Helper()
 	for i, e := range r.events[node] {
@@ -96,13 +96,13 @@ func (r *run) find(node int32, action string, n int) int {
 	return -1
 }
 
-// of is the first event of an action.
+// of returns a node's first event with the given action.
 func (r *run) of(node int32, action string) *event.Event {
 	r.t.Helper()
 	return &r.events[node][r.find(node, action, 0)]
 }
 
-// move puts an event of a node to another place.
+// move moves an event of a node to another index.
 func (r *run) move(node int32, from, to int) {
 	e := r.events[node][from]
 	r.events[node] = slices.Insert(slices.Delete(r.events[node], from, from+1), to, e)
@@ -164,7 +164,7 @@ func TestRecorded(t *testing.T) {
 	r := open(t)
 	r.alone = true
 	require.Equal(t, traces.Accepted, r.validate(Options{}).Verdict, "without the traces of the replicas")
-	for node := range open(t).events { // any of them may be missing
+	for node := range open(t).events { // any node's file may be missing
 		r := open(t)
 		delete(r.events, node)
 		require.Nil(t, r.validate(Options{}).Rejection, "without node %d", node)
@@ -174,7 +174,7 @@ func TestRecorded(t *testing.T) {
 // An edited run is rejected, and the rejection names the event, the action and the problem.
 func TestEdited(t *testing.T) {
 	for name, c := range map[string]struct {
-		edit func(r *run) (node int32, at int) // and where it must be rejected
+		edit func(r *run) (node int32, at int) // returns the event that must be rejected
 		why  string
 		text string
 	}{
@@ -204,22 +204,22 @@ func TestEdited(t *testing.T) {
 			other := "B"
 			r.of(4, "Adopt").ID = &other
 			return 4, r.find(4, "Adopt", 0)
-		}, "Adopt is possible with another effect", "clusterId: specification A, recorded B"},
+		}, "Adopt is possible, but with a different effect", "clusterId: specification A, recorded B"},
 		"another id is written": {func(r *run) (int32, int) {
 			at := r.find(4, "Adopt", 0) + 1
 			r.events[4][at].Meta.Cluster = "B"
 			return 4, at
-		}, "WriteMeta is possible with another effect", "recorded V2 cluster B directory"},
+		}, "WriteMeta is possible, but with a different effect", "recorded V2 cluster B directory"},
 		"another directory id": {func(r *run) (int32, int) {
 			at := r.find(4, "Adopt", 0) + 1
 			r.events[4][at].Meta.Directory = "AAAAAAAAAAAAAAAAAAAAAA"
 			return 4, at
-		}, "WriteMeta is possible with another effect", "recorded V2 cluster A directory AAAAAAAAAAAAAAAAAAAAAA"},
+		}, "WriteMeta is possible, but with a different effect", "recorded V2 cluster A directory AAAAAAAAAAAAAAAAAAAAAA"},
 		"written in place": {func(r *run) (int32, int) {
 			at := r.find(4, "Adopt", 0) + 1
 			r.events[4][at].Meta.Unflushed = true
 			return 4, at
-		}, "WriteMeta is possible with another effect", "meta.unflushed: specification false, recorded true"},
+		}, "WriteMeta is possible, but with a different effect", "meta.unflushed: specification false, recorded true"},
 		"the metadata directory first": {func(r *run) (int32, int) {
 			at := r.find(4, "Adopt", 0) + 1
 			r.events[4][at].Dir, r.events[4][at].Meta.Directory = 0, r.events[4][at+2].Meta.Directory
@@ -230,7 +230,7 @@ func TestEdited(t *testing.T) {
 			require.Equal(r.t, event.ClusterID, r.events[4][at].Concern)
 			r.events[4][at].Found.Dirs[0].Cluster = ""
 			return 4, at
-		}, "a crash does not leave what was found", "meta.properties: specification V2 cluster A"},
+		}, "the files that were found cannot result from a crash", "meta.properties: specification V2 cluster A"},
 		"end without begin": {func(r *run) (int32, int) {
 			at := r.find(2, "Replay", 0)
 			e := &r.events[2][at]
@@ -265,28 +265,28 @@ func TestEdited(t *testing.T) {
 				}
 			}
 			return -1, -1
-		}, "Activate is possible with another effect", "writes: specification false, recorded true"},
+		}, "Activate is possible, but with a different effect", "writes: specification false, recorded true"},
 		"nobody aborts": {func(r *run) (int32, int) {
 			first, at := r.leader()
 			r.events[first][at-1].Aborts = true
 			return first, at - 1
-		}, "Activate is possible with another effect", "aborts: specification false, recorded true"},
+		}, "Activate is possible, but with a different effect", "aborts: specification false, recorded true"},
 		"another bootstrap than that of the zero checkpoint": {func(r *run) (int32, int) {
 			first, at := r.leader()
 			e := &r.events[first][at-1]
 			e.Source.File.Digest, e.Source.From = "0123456789abcdef", event.FromLegacy
 			return first, at - 1
-		}, "Activate is possible with another effect", "source: specification zero, recorded legacy"},
+		}, "Activate is possible, but with a different effect", "source: specification zero, recorded legacy"},
 		"active before all is handed over": {func(r *run) (int32, int) {
 			first, at := r.leader()
 			r.events[first][at].Active = true
 			return first, at
-		}, "AppendChunk is possible with another effect", "active: specification false, recorded true"},
+		}, "AppendChunk is possible, but with a different effect", "active: specification false, recorded true"},
 		"activated and not claimed": {func(r *run) (int32, int) {
 			first, at := r.leader()
 			r.drop(first, at-2)
 			return first, at - 2
-		}, "the machine was not told that it leads epoch 1", ""},
+		}, "the state machine was not notified that it leads epoch 1", ""},
 		"claimed and never elected": {func(r *run) (int32, int) {
 			first, at := r.leader()
 			r.events[first][at-2].Epoch = 7
@@ -297,7 +297,7 @@ func TestEdited(t *testing.T) {
 			require.Equal(r.t, "Replay", r.events[first][at+1].Action)
 			r.events[first][at+1].After = r.events[first][at].After
 			return first, at + 1
-		}, "the machine has applied the log up to 11, and its replica knew it to be committed up to", "NoUncommittedReplay"},
+		}, "the state machine has applied the log up to 11, but its replica's high watermark is", "NoUncommittedReplay"},
 		"applied of another epoch": {func(r *run) (int32, int) {
 			at := r.find(2, "Replay", 0)
 			r.events[2][at].Epoch = 9
@@ -308,12 +308,12 @@ func TestEdited(t *testing.T) {
 			require.Equal(r.t, event.Bootstrap, r.events[2][at].Concern)
 			r.events[2][at].Image.Level = 35
 			return 2, at
-		}, "Start is possible with another effect", "image.level: specification 0, recorded 35"},
+		}, "Start is possible, but with a different effect", "image.level: specification 0, recorded 35"},
 		"another zero checkpoint than format has written": {func(r *run) (int32, int) {
 			at := r.find(2, "Start", 1)
 			r.events[2][at].Zero.Digest = "0123456789abcdef"
 			return 2, at
-		}, "Start is possible with another effect", "digest 0123456789abcdef"},
+		}, "Start is possible, but with a different effect", "digest 0123456789abcdef"},
 		"named before it is flushed": {func(r *run) (int32, int) {
 			at := r.find(3, "RenameZero", 0)
 			r.move(3, at, at-1)
@@ -333,12 +333,12 @@ func TestEdited(t *testing.T) {
 			at := r.find(1, "TakeSnapshot", 0)
 			r.events[1][at].Image.Cluster = ""
 			return 1, at
-		}, "TakeSnapshot is possible with another effect", "image.clusterId: specification A, recorded none"},
+		}, "TakeSnapshot is possible, but with a different effect", "image.clusterId: specification A, recorded none"},
 		"a snapshot that lacks the id": {func(r *run) (int32, int) {
 			at := r.find(5, "InstallSnapshot", 0)
 			r.events[5][at].Image.Cluster = ""
 			return 5, at
-		}, "InstallSnapshot is possible with another effect", "SnapshotCarriesID"},
+		}, "InstallSnapshot is possible, but with a different effect", "SnapshotCarriesID"},
 		"two nodes apply different records": {func(r *run) (int32, int) {
 			at := r.find(3, "Replay", 0)
 			r.events[3][at].Records[1].Level = 34
@@ -356,7 +356,7 @@ func TestEdited(t *testing.T) {
 			other := "B"
 			r.of(4, "Register").ID = &other
 			return 4, r.find(4, "Register", 0)
-		}, "Register is possible with another effect", "clusterId: specification A, recorded B"},
+		}, "Register is possible, but with a different effect", "clusterId: specification A, recorded B"},
 		"registered twice": {func(r *run) (int32, int) {
 			at := r.find(4, "Register", 0)
 			r.events[4] = slices.Insert(r.events[4], at, r.events[4][at])
@@ -368,11 +368,11 @@ func TestEdited(t *testing.T) {
 			e.Seq++
 			r.events[4] = append(r.events[4], e)
 			return 4, at + 1
-		}, "the process has said that it ends", ""},
+		}, "the process has already recorded its shutdown", ""},
 		"an action that there is not": {func(r *run) (int32, int) {
 			r.of(4, "Adopt").Action = "Elect"
 			return 4, r.find(4, "Elect", 0)
-		}, "there is no action of this name that a node takes", ""},
+		}, "the specification has no node action with this name", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := open(t)

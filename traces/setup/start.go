@@ -10,16 +10,16 @@ import (
 
 // This file handles the start events: the files found and the decision.
 
-// roles by their names in events.
+// roles maps the role names in events to the specification's roles.
 var roles = map[string]clusterid.Role{
 	event.Broker: clusterid.Broker, event.Observer: clusterid.Observer, event.StaticVoter: clusterid.StaticVoter, event.DynamicVoter: clusterid.DynamicVoter,
 }
 
-// start checks the files that a process found against the possible states after a crash, and its decision against
-// the table of starts.
+// start checks the files that a process found against the possible states after a crash, and checks its decision
+// against the specification's start table.
 func (v *validator) start(_ *node, s *state, e *event.Event) {
 	f := e.Found
-	need(f != nil, "the event does not say what was found")
+	need(f != nil, "the event lacks the files that were found")
 	v.find(s, f)
 	snapID, zeroID := v.cluster(f.SnapID), v.cluster(f.ZeroID)
 	s.n.Role = roles[f.Role]
@@ -38,7 +38,7 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	v.enabled(e, ok)
 	exits := s.n.Stage == clusterid.Exited
 	if e.Fatal != "" {
-		// For a reason that the specification does not have, too: to it that is a crash.
+		// The process may also exit for a reason that the specification does not model. That counts as a crash.
 		s.n.Stage, s.stopped = clusterid.Exited, true
 		return
 	}
@@ -51,7 +51,7 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 	agree(e.Action, "fatal", exits, false, "clusterId", v.clusterName(target), id, "drops", drops, e.Drops)
 	if e.Drops {
 		s.forget()
-		s.c.Zero, s.c.ZeroPending = bootstrap.NoZero, 0 // it is below the directory of the log
+		s.c.Zero, s.c.ZeroPending = bootstrap.NoZero, 0 // the zero checkpoint is inside the log's directory
 	}
 	s.formatted()
 }
@@ -60,12 +60,12 @@ func (v *validator) start(_ *node, s *state, e *event.Event) {
 func (v *validator) find(s *state, f *event.Found) {
 	need(len(f.Dirs) != 0, "no log directory was found")
 	s.dir(len(f.Dirs) - 1)
-	need(len(s.dirs) <= len(f.Dirs), "%d log directories were found, and there were %d", len(f.Dirs), len(s.dirs))
+	need(len(s.dirs) <= len(f.Dirs), "found %d log directories, but the node had %d", len(f.Dirs), len(s.dirs))
 	var fields []any
 	for i := range f.Dirs {
 		d := &s.dirs[i]
 		if d.known {
-			was := v.metaText(s, d.now) // in the words of before, or the one would get the name of the other
+			was := v.metaText(s, d.now) // format the old file first, or a new id would be given the old id's name
 			name := "meta.properties"
 			if i > 0 {
 				name = "meta.properties of a data directory"
@@ -76,8 +76,8 @@ func (v *validator) find(s *state, f *event.Found) {
 			continue
 		}
 		meta := v.meta(s, f.Dirs[i])
-		if i == 0 && s.c.FormatRun > 0 { // it was being formatted
-			fields = append(fields, "meta.properties is there", s.c.Meta != 0, meta.Form != clusterid.Missing)
+		if i == 0 && s.c.FormatRun > 0 { // the directory was being formatted
+			fields = append(fields, "meta.properties exists", s.c.Meta != 0, meta.Form != clusterid.Missing)
 		}
 		*d = directory{now: meta, disk: meta, known: true}
 	}
@@ -85,7 +85,7 @@ func (v *validator) find(s *state, f *event.Found) {
 	case s.zeroKnown:
 		fields = append(fields, "zero checkpoint", s.c.Zero != bootstrap.NoZero, f.Zero)
 	case f.Zero:
-		s.c.Zero, s.c.HadZero = bootstrap.ControlOnly, 1 // until it is loaded
+		s.c.Zero, s.c.HadZero = bootstrap.ControlOnly, 1 // assumed until the file is loaded
 	default:
 		s.c.Zero = bootstrap.NoZero
 	}
@@ -93,7 +93,7 @@ func (v *validator) find(s *state, f *event.Found) {
 		fields = append(fields, "bootstrap.checkpoint", s.c.Legacy != bootstrap.NoContent, f.Legacy)
 	}
 	if r := differ("Start", fields...); r != nil {
-		r.why = "a crash does not leave what was found"
+		r.why = "the files that were found cannot result from a crash"
 		panic(r)
 	}
 	v.findSnapshot(s, f)
@@ -102,12 +102,12 @@ func (v *validator) find(s *state, f *event.Found) {
 	}
 }
 
-// findSnapshot: a start finds the latest snapshot that was taken, or one that was not whole
-// before is not there; or one that was installed, as its replica has recorded.
+// findSnapshot checks the snapshot that a starting process found. It must be the latest snapshot taken, an older
+// one if the latest was incomplete, or a snapshot that the replica installed.
 func (v *validator) findSnapshot(s *state, f *event.Found) {
 	id := v.cluster(f.SnapID)
 	all := append(slices.Clone(s.older), taken{s.snapshot, s.base, s.baseIDs})
-	s.log, s.handed, s.older, s.loaded = nil, 0, nil, 0
+	s.log, s.submitted, s.older, s.loaded = nil, 0, nil, 0
 	s.base, s.baseIDs, s.snapshot = bootstrap.Image{}, clusterid.Image{}, f.Snapshot
 	if f.Snapshot == 0 {
 		if !slices.ContainsFunc(all, func(t taken) bool { return t.end == 0 }) && s.zeroKnown {

@@ -10,14 +10,14 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// Levels of metadata.version: from transactionLevel on there are transactions (KIP-868,
-// 3.6-IV1), from idLevel on there is a cluster id in the log (KIP-1262).
+// Levels of metadata.version. transactionLevel introduces transactions (KIP-868, 3.6-IV1), and idLevel introduces
+// the cluster id in the log (KIP-1262).
 const (
 	transactionLevel = 13
 	idLevel          = 35
 )
 
-// firstContent is the first bootstrap.Content that stands for records that were recorded.
+// firstContent is the first bootstrap.Content value that is assigned to recorded records.
 const firstContent = bootstrap.Empty + 1
 
 // state is a node's state in spec/bootstrap and spec/clusterid, with a summary in place of the log.
@@ -29,32 +29,33 @@ type state struct {
 	// names holds the directory ids, indexed by the specification's number minus one. An empty entry was generated
 	// but not observed yet.
 	names []string
-	// zeroKnown: it is known whether there is a zero checkpoint, and with it legacyKnown.
+	// zeroKnown and legacyKnown are set once it is known whether the zero checkpoint and the legacy bootstrap file
+	// exist.
 	zeroKnown, legacyKnown bool
 
-	// log are the records that matter behind base: those that the machine has applied, and
-	// behind those, from handed on, those that activation has handed over.
-	log    []record
-	handed int
+	// log holds the relevant records after base. The records before index submitted have been applied by the state
+	// machine, and the rest have been submitted by activation.
+	log       []record
+	submitted int
 	// base is the effect of the records below the log, from a snapshot or from fold.
 	base     bootstrap.Image
 	baseIDs  clusterid.Image
-	loaded   int64 // up to where the machine has applied the log
-	snapshot int64 // where the latest snapshot ends, 0 if there is none
-	// older are snapshots that may be the latest one still, as the process may end before a
-	// later one is whole.
+	loaded   int64 // offset up to which the state machine has applied the log
+	snapshot int64 // end offset of the latest snapshot, or 0
+	// older lists the snapshots that may still be the latest, because the process may end before a newer snapshot
+	// is complete.
 	older []taken
 
 	// claimed is the epoch that the state machine currently leads, or 0. once lists the earlier ones in this
 	// process.
 	claimed int32
 	once    []int32
-	// rest is how many records of the bootstrap are still to be handed over behind its
-	// metadata.version; resting: that was, and the rest as a whole was not.
+	// rest is the number of bootstrap records that remain to be submitted after the metadata.version record.
+	// resting is set from the submission of that record until the rest is complete.
 	rest    int
 	resting bool
 	writes  event.File
-	// transactions: the metadata.version that counts for activation has them.
+	// transactions is set if the metadata.version used for activation supports transactions.
 	transactions bool
 	stopped      bool // the process recorded its shutdown
 
@@ -75,11 +76,11 @@ type taken struct {
 	ids  clusterid.Image
 }
 
-// record is one that matters, or the set of the other records of a bootstrap.
+// record is a relevant record, or stands for all other records of a bootstrap.
 type record struct {
 	kind    bootstrap.Kind
 	content bootstrap.Content
-	id      clusterid.ID // of a ClusterIdRecord
+	id      clusterid.ID // the id in a ClusterIdRecord
 	isID    bool
 	level   int16
 }
@@ -105,7 +106,7 @@ var errBounds = errors.New("the run exceeds the capacity of the specification's 
 // maxContents is the maximum number of distinct bootstrap contents.
 const maxContents = 200
 
-// content gives records of a bootstrap a number.
+// content returns the number assigned to the records of a bootstrap.
 func (v *validator) content(f event.File) bootstrap.Content {
 	i := slices.Index(v.contents, f)
 	if i < 0 {
@@ -125,7 +126,7 @@ func (v *validator) file(c bootstrap.Content) event.File {
 	return v.contents[c-firstContent]
 }
 
-// ofLevel is the content of a metadata.version of which nothing more is known.
+// ofLevel returns the content number of a bootstrap of which only the metadata.version is known.
 func (v *validator) ofLevel(level int16) bootstrap.Content {
 	if level == 0 {
 		return bootstrap.NoContent
@@ -138,9 +139,9 @@ func (v *validator) numbers(id string) bool {
 	return id == "" || slices.Contains(v.clusters, id) || len(v.clusters) < int(clusterid.Drawn4)
 }
 
-// cluster gives a cluster id a number.
+// cluster returns the number assigned to a cluster id.
 func (v *validator) cluster(id string) clusterid.ID {
-	need(v.numbers(id), "cluster id %q is one more than the %d that the specification can tell apart", id, len(v.clusters))
+	need(v.numbers(id), "too many cluster ids: %q exceeds the specification's limit of %d", id, len(v.clusters))
 	if id == "" {
 		return clusterid.NoID
 	}
@@ -157,25 +158,25 @@ func (v *validator) clusterName(id clusterid.ID) string {
 	return v.clusters[id-1]
 }
 
-// most is the maximum number of records in a view of the log before the applied ones are folded.
-const most = 12
+// maxViewRecords is the maximum number of records in a view of the log before the applied records are folded.
+const maxViewRecords = 12
 
 // fold replaces the applied records by their effect, unless a transaction is open.
 func (v *validator) fold(s *state) {
-	if s.handed < most {
+	if s.submitted < maxViewRecords {
 		return
 	}
 	boot, ids := s.applied()
 	if boot.Tx == 0 {
 		s.base, s.baseIDs = boot, ids
-		s.log, s.handed = slices.Clone(s.log[s.handed:]), 0
+		s.log, s.submitted = slices.Clone(s.log[s.submitted:]), 0
 	}
 }
 
 // applied returns the effect of all applied records.
 func (s *state) applied() (bootstrap.Image, clusterid.Image) {
 	boot, ids := s.base, s.baseIDs
-	for _, r := range s.log[:s.handed] {
+	for _, r := range s.log[:s.submitted] {
 		boot, ids = r.apply(boot, ids)
 	}
 	return boot, ids
@@ -217,8 +218,8 @@ func (r record) ofIDs(m clusterid.Image) clusterid.Record {
 	return clusterid.NewRecord(kind, 1, 0, r.id)
 }
 
-// view is a controller whose log keeps the relevant records, one placeholder for others, and a snapshot or
-// equivalent records for the prefix.
+// view is a controller with an abridged log. The log keeps the relevant records, has a placeholder for other
+// records, and represents the prefix by a snapshot or equivalent records.
 type view struct {
 	bootstrap.Controller
 	at uint8 // the end of the log so far
@@ -235,16 +236,16 @@ func (w *view) put(k bootstrap.Kind, epoch uint8, c bootstrap.Content) {
 // reserved is the log space for the records that one action appends.
 const reserved = 5
 
-// others puts one record in the place of those that do not matter.
+// others appends one placeholder for irrelevant records.
 func (w *view) others(epoch uint8) { w.put(bootstrap.Ordinary, epoch, bootstrap.NoContent) }
 
-// Epochs of a view: that in which the node leads, and any other.
+// Epochs of a view: the epoch in which the node leads, and one that stands for all other epochs.
 const (
 	earlier uint8 = 1
 	current uint8 = 2
 )
 
-// controller is the view of a node, of which Loaded is up to date.
+// controller returns the node's view, with Loaded up to date.
 func (s *state) controller() *view {
 	w := &view{Controller: s.c}
 	w.Epoch = current
@@ -260,7 +261,7 @@ func (s *state) controller() *view {
 		w.put(bootstrap.Version, earlier, s.base.Version)
 		w.put(bootstrap.Rest, earlier, s.base.Rest)
 	}
-	for _, r := range s.log[:s.handed] {
+	for _, r := range s.log[:s.submitted] {
 		if r.kind != bootstrap.NoRecord {
 			w.put(r.kind, earlier, r.content)
 		}
@@ -272,9 +273,9 @@ func (s *state) controller() *view {
 	return w
 }
 
-// handedOver appends the submitted records to the view.
-func (w *view) handedOver(s *state) {
-	for _, r := range s.log[s.handed:] {
+// appendSubmitted appends the submitted records to the view.
+func (w *view) appendSubmitted(s *state) {
+	for _, r := range s.log[s.submitted:] {
 		if r.kind != bootstrap.NoRecord {
 			w.put(r.kind, current, r.content)
 		}
@@ -315,11 +316,11 @@ func (s *state) nodes(only int, step func(n *clusterid.Node) bool) bool {
 	return true
 }
 
-// seen gives a node the log that its machine has applied, all of which is committed.
+// seen sets n's log to the records that its state machine has applied, all of which are committed.
 func (s *state) seen(n *clusterid.Node) {
 	n.Log, n.SnapVersion, n.SnapID, n.LogStart = clusterid.Log{}, s.baseIDs.Version, s.baseIDs.ID, 0
 	at, image := uint8(0), s.baseIDs
-	for _, r := range s.log[:s.handed] {
+	for _, r := range s.log[:s.submitted] {
 		if one := r.ofIDs(image); one != 0 {
 			if at == clusterid.MaxLog {
 				panic(errBounds)
@@ -346,6 +347,6 @@ func (s *state) keep(n clusterid.Node, d int) {
 
 // forget empties the log.
 func (s *state) forget() {
-	s.log, s.handed, s.base, s.baseIDs = nil, 0, bootstrap.Image{}, clusterid.Image{}
+	s.log, s.submitted, s.base, s.baseIDs = nil, 0, bootstrap.Image{}, clusterid.Image{}
 	s.loaded, s.snapshot, s.older = 0, 0, nil
 }

@@ -19,9 +19,9 @@ func (v *validator) step(n *node, s *state, e *event.Event) (r *refusal) {
 			panic(p)
 		}
 	}()
-	need(!s.stopped, "the process has said that it ends")
+	need(!s.stopped, "the process has already recorded its shutdown")
 	take := v.actions()[e.Concern][e.Action]
-	need(take != nil, "there is no action of this name that a node takes")
+	need(take != nil, "the specification has no node action with this name")
 	if e.Concern == event.Bootstrap && len(s.dirs) == 0 && e.Action == "Start" {
 		s.dirs = []directory{{now: clusterid.Meta{Form: clusterid.V1}, known: false}}
 	}
@@ -52,7 +52,7 @@ func (v *validator) actions() map[string]map[string]action {
 	}
 }
 
-// need refuses the event unless something holds.
+// need rejects the event unless the condition holds.
 func need(holds bool, format string, args ...any) {
 	if !holds {
 		panic(because(format, args...))
@@ -76,7 +76,7 @@ func (v *validator) enabled(e *event.Event, taken bool) {
 	panic(r)
 }
 
-// agree refuses the event if fields differ.
+// agree rejects the event if any of the fields differ.
 func agree(action string, fields ...any) { differ(action, fields...).raise() }
 
 // differ reports the fields that differ. Each field is three arguments: its name, the specification's value and the
@@ -91,7 +91,7 @@ func differ(action string, fields ...any) *refusal {
 	if list == nil {
 		return nil
 	}
-	r := because("%s is possible with another effect", action)
+	r := because("%s is possible, but with a different effect", action)
 	r.differences = list
 	return r
 }
@@ -106,10 +106,10 @@ func show(x any) string {
 // image compares the state machine's expected image with the observed one. A difference violates the properties.
 func (v *validator) image(s *state, w *view, e *event.Event, properties ...string) {
 	if e.Image == nil {
-		because("the event does not say what the state machine has").raise(properties...)
+		because("the event lacks the state machine's image").raise(properties...)
 	}
 	if s.c.Old == 1 || w.Old == 1 {
-		return // no log records which data software before KIP-1170 loads as committed
+		return // before KIP-1170, no log records which data is loaded as committed
 	}
 	m := w.ImageAt(w.Loaded)
 	_, ids := s.applied()

@@ -18,24 +18,24 @@ import (
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// Source gives the events of one node in order, io.EOF at the end. [event.Reader] is one.
+// Source returns the events of one node in order, and then io.EOF. [event.Reader] is a Source.
 type Source interface {
 	Read(e *event.Event) error
-	// Line is where the event last read stands, from 1.
+	// Line returns the line of the last event read, from 1.
 	Line() int64
 }
 
 // Input holds the recorded events of one node.
 type Input struct {
-	// Name is for reports: a file.
+	// Name is the file name for reports.
 	Name string
 	// Open starts reading from the beginning. A Source that is an io.Closer is closed.
 	Open func() (Source, error)
-	// Replica is the trace of its replica, nil if there is none.
+	// Replica is the trace of the node's replica, or nil.
 	Replica *traces.Input
 }
 
-// Events is an input from memory.
+// Events returns an input that reads events from memory.
 func Events(name string, events []event.Event) Input {
 	return Input{Name: name, Open: func() (Source, error) { return &traces.Memory[event.Event]{Events: events}, nil }}
 }
@@ -60,7 +60,7 @@ func Find(inputs []traces.Input) (list []Input, err error) {
 			}
 			in := File(name)
 			for i := range inputs {
-				of := filepath.Join(dir, fmt.Sprintf("node-%d.", node)) // in any encoding
+				of := filepath.Join(dir, fmt.Sprintf("node-%d.", node)) // match any file extension
 				if strings.HasPrefix(filepath.Clean(inputs[i].Name), of) {
 					in.Replica = &inputs[i]
 				}
@@ -71,7 +71,7 @@ func Find(inputs []traces.Input) (list []Input, err error) {
 	return list, nil
 }
 
-// File is an input from a file.
+// File returns an input that reads a file.
 func File(name string) Input {
 	return Input{Name: name, Open: func() (Source, error) {
 		r, err := event.Open(name)
@@ -82,30 +82,31 @@ func File(name string) Input {
 	}}
 }
 
-// Options of a validation.
+// Options configures Validate.
 type Options struct {
-	// Hidden is how many steps on disk a process may have taken, at each of its ends, that it
-	// had no time to record.
+	// Hidden is the number of unrecorded disk steps that a process may have taken just before it ended.
 	Hidden int
-	// Rules are those of the specification; nil: composed.CleanRules.
+	// Rules are the specification's rules. Nil means composed.CleanRules.
 	Rules *composed.Rules
 }
 
-// Result of a validation.
+// Result is the result of Validate.
 type Result struct {
 	Verdict traces.Verdict `json:"verdict"`
 	// Events counts the validated events by concern and action.
 	Events map[string]map[string]int `json:"events"`
-	// Processes that ran, and how many of their ends a later process has seen.
+	// Processes is the number of processes that ran. Ends is the number of process ends that a later process
+	// observed.
 	Processes, Ends int
 	// Tied counts the events that were also checked against the replica's trace.
 	Tied int `json:"tied"`
-	// Hidden steps that were needed, and events that change nothing to the specification.
+	// Hidden is the number of hidden steps that were needed. Idle is the number of events that left the
+	// specification's state unchanged.
 	Hidden, Idle int
 	Rejection    *Rejection `json:"rejection,omitempty"`
 }
 
-// Of is how many events of a concern there were.
+// Of returns the number of events of a concern.
 func (r *Result) Of(concern string) (n int) {
 	for _, k := range r.Events[concern] {
 		n += k
@@ -113,17 +114,17 @@ func (r *Result) Of(concern string) (n int) {
 	return n
 }
 
-// Text is the result in a line.
+// Text formats the result on one line.
 func (r *Result) Text() string {
 	hidden := ""
 	if r.Hidden > 0 {
 		hidden = fmt.Sprintf(", %d hidden steps", r.Hidden)
 	}
-	return fmt.Sprintf("%d events of bootstrap and %d of cluster ids (%d held against the log of their replica too), %d processes%s",
+	return fmt.Sprintf("%d events of bootstrap and %d of cluster ids (%d also checked against the replica's log), %d processes%s",
 		r.Of(event.Bootstrap), r.Of(event.ClusterID), r.Tied, r.Processes, hidden)
 }
 
-// line is an event with its place.
+// line is an event and its line number.
 type line struct {
 	event.Event
 	number int64
@@ -144,8 +145,8 @@ type validator struct {
 	ids      clusterid.Ctx
 	refused  module.Refusal
 	nodes    []*node
-	clusters []string     // cluster ids, by clusterid.ID less one
-	contents []event.File // bootstraps, by bootstrap.Content less firstContent
+	clusters []string     // cluster ids, indexed by clusterid.ID minus one
+	contents []event.File // bootstraps, indexed by bootstrap.Content minus firstContent
 	records  records
 	res      Result
 }
@@ -154,7 +155,7 @@ type validator struct {
 // [*traces.MalformedError] or a read error.
 func Validate(inputs []Input, opt Options) (*Result, error) {
 	v := &validator{opt: opt, rules: opt.Rules}
-	v.records = records{at: map[int64]told{}, handed: map[int32][]told{}, claimed: map[int32]bool{}, mentioned: map[int64]bool{}}
+	v.records = records{at: map[int64]reported{}, submitted: map[int32][]reported{}, claimed: map[int32]bool{}, mentioned: map[int64]bool{}}
 	if v.rules == nil {
 		v.rules = composed.CleanRules()
 	}
@@ -186,7 +187,7 @@ func Validate(inputs []Input, opt Options) (*Result, error) {
 			return &v.res, nil
 		}
 	}
-	if v.res.Rejection = v.judge(); v.res.Rejection != nil {
+	if v.res.Rejection = v.checkRecords(); v.res.Rejection != nil {
 		v.res.Verdict = traces.Rejected
 	}
 	return &v.res, nil
@@ -279,8 +280,7 @@ func (v *validator) run(n *node) (err error) {
 	return nil
 }
 
-// fewest are the states that differ, and of those that do not the one with the fewest hidden
-// steps.
+// fewest removes duplicate states. Among equal states, it keeps the one with the fewest hidden steps.
 func fewest(list []*state) (kept []*state) {
 	slices.SortStableFunc(list, func(a, b *state) int { return cmp.Compare(a.hidden, b.hidden) })
 	seen := map[string]bool{}

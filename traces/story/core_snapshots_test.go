@@ -14,7 +14,7 @@ type snapshotDisk struct {
 	held     []core.Snapshot
 	start    kraft.Offset
 	received kraft.Log // contents of the snapshot being received
-	verify   *core.Op  // asked for and not answered
+	verify   *core.Op  // a requested verification without a result yet
 }
 
 func specSnapshot(id core.SnapshotID) kraft.Snapshot {
@@ -83,7 +83,7 @@ func (s *coreCast) Verified(id kraft.ID, good bool) error {
 	m := s.at(id)
 	v := m.disks.verify
 	if v == nil {
-		return fmt.Errorf("%s verifies no snapshot", id)
+		return fmt.Errorf("%s is not verifying a snapshot", id)
 	}
 	m.disks.verify = nil
 	in := core.Input{Kind: core.InputSnapshotVerified, SnapshotID: v.SnapshotID, Transfer: v.Transfer}

@@ -9,15 +9,14 @@ import (
 	"github.com/quorate/quorate/traces/story"
 )
 
-// Timeouts of the replicas, in ticks: so long that a timer fires only where a
-// command makes it fire, and that only one does.
+// Timeouts of the replicas, in ticks. They are long enough that a timer fires only when a command triggers it, and
+// only one timer fires at a time.
 const (
 	longTimeout = 1_000_000
 	never       = 1_000_000_000_000
 )
 
-// coreCast plays with replicas of the implementation, on a disk and a network that
-// are a few slices.
+// coreCast implements story.Cast with replicas of the implementation, an in-memory disk and an in-memory network.
 type coreCast struct {
 	cluster  story.Cluster
 	machines []*machine
@@ -34,24 +33,24 @@ type machine struct {
 	log, disk kraft.Log
 	stored    core.Election
 	found     bool
-	flush     *core.Op // the last flush that was asked for
+	flush     *core.Op // the last requested flush
 	waits     map[kraft.ID]wire
 	incoming  *wire // the message being handled
 	served    []kraft.Offset
 	out       core.Effects
 	disks     snapshotDisk
 	checks    bool           // the leader must query a new voter's supported versions
-	refused   core.ErrorCode // the last change of the voter set
+	refused   core.ErrorCode // the result of the last voter set change
 }
 
-// wire is a message on its way.
+// wire is a message in flight.
 type wire struct {
 	opener, acceptor kraft.ID
 	conn             core.ConnID
 	correlation      int32
 	message          core.Message
 	records          kraft.Log
-	offset           kraft.Offset // that the request asked for
+	offset           kraft.Offset // the offset in the request
 	preVote          bool
 	read             int64
 }
@@ -158,7 +157,7 @@ func (s *coreCast) carryOut(m *machine, before core.State) {
 			m.waits[w.acceptor] = w
 			looking := w.message.Kind == core.Fetch && m.core.State().Role != core.Follower
 			if looking && (int(m.id) <= s.cluster.Voters || setOf(m.core.VoterSet().Voters).Has(m.id)) {
-				continue // voters look for a leader; left out of stories
+				continue // stories omit the requests with which voters look for a leader
 			}
 			s.network = append(s.network, w)
 		case core.OpReceiveSnapshot, core.OpVerifySnapshot, core.OpAbandonSnapshot, core.OpInstallSnapshot, core.OpAdvanceLogStart:
@@ -207,7 +206,7 @@ func (s *coreCast) respond(m *machine, op *core.Op) {
 
 func (s *coreCast) waited(w wire) bool { return s.at(w.opener).waits[w.acceptor].conn == w.conn }
 
-// msg is a message in the words of the specification.
+// msg converts a message to the specification's form.
 func (s *coreCast) msg(w wire) kraft.Msg {
 	m := w.message
 	out := kraft.Msg{
@@ -316,7 +315,7 @@ func (s *coreCast) Deliver(msg kraft.Msg) error {
 	return nil
 }
 
-// batches are the records of a response as batches of a byte each.
+// batches converts the records of a response to batches of one byte each.
 func batches(w wire) ([]core.BatchInfo, []byte) {
 	var list []core.BatchInfo
 	at := core.Offset(w.message.Offset)

@@ -7,8 +7,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Voters that are in the log: a replica of the specification is one with a disk here, and
-// listens somewhere.
+// voter converts a replica id of the specification to a voter with a directory id and an endpoint.
 
 func voter(id kraft.ID) core.Voter {
 	return core.Voter{Key: core.ReplicaKey{ID: core.ReplicaID(id), Directory: core.DirectoryID{byte(id)}}, Info: fmt.Sprint("host-", id)}

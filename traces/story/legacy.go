@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// LegacyCast is [Cast] as the first release had it, without Refused. Use [Adapt] to play with one.
+// LegacyCast is the [Cast] interface of the first release, which lacks Refused. [Adapt] converts it to a Cast.
 type LegacyCast interface {
 	Line(id kraft.ID) Line
 	Messages() []kraft.Msg
@@ -40,5 +40,5 @@ func Adapt(c LegacyCast) Cast {
 type adapter struct{ LegacyCast }
 
 func (a adapter) Refused(kraft.ID) error {
-	return fmt.Errorf("%T has no method Refused, which the command refused needs: %w", a.LegacyCast, errors.ErrUnsupported)
+	return fmt.Errorf("%T lacks the method Refused, which the \"refused\" command needs: %w", a.LegacyCast, errors.ErrUnsupported)
 }

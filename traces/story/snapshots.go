@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// SnapshotParts is in how many parts snapshots are transferred, one after the other.
+// SnapshotParts is the number of parts in which a snapshot is transferred.
 const SnapshotParts = 2
 
 // Snapshots is the printed snapshot state of a replica.
@@ -55,13 +55,13 @@ func (s *specCast) Verified(id kraft.ID, good bool) error {
 		a = kraft.ActionAbandonSnapshot
 	}
 	if s.at(id).Fetching.Position != SnapshotParts || !s.take(a, id, nil, kraft.Args{}) {
-		return fmt.Errorf("%s verifies no snapshot", id)
+		return fmt.Errorf("%s is not verifying a snapshot", id)
 	}
 	s.calm()
 	return nil
 }
 
-// handleFetchSnapshot answers with the next part.
+// handleFetchSnapshot responds with the next part of the snapshot.
 func (s *specCast) handleFetchSnapshot(id kraft.ID, m kraft.Msg) {
 	if !s.take(kraft.ActionHandleFetchSnapshotRequest, id, &m, kraft.Args{Count: 1, Size: SnapshotParts}) {
 		s.take(kraft.ActionHandleFetchSnapshotRequest, id, &m, kraft.Args{Size: SnapshotParts})

@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// specCast plays with replicas of the specification. It adds the steps that scripts leave out: a replica
-// takes its due actions at once.
+// specCast implements Cast with replicas of the specification. It adds the steps that scripts omit: a replica
+// immediately takes the actions that are due.
 type specCast struct {
 	ctx      kraft.Ctx
 	cluster  Cluster
@@ -27,14 +27,14 @@ type wants struct {
 	// asked holds the replicas that a candidate has asked for votes, or that a leader has notified of its epoch or
 	// resignation.
 	asked kraft.Set
-	// confirm: asked to confirm the present read.
+	// confirm holds the replicas that were asked to confirm the current read.
 	confirm kraft.Set
 	reads   int
-	// successor of a resigned leader: it need not wait.
+	// successor is the preferred successor of a resigned leader, which need not wait for a timeout.
 	successor kraft.ID
 }
 
-// NewSpec is a cast of specification replicas.
+// NewSpec returns a Cast of specification replicas.
 func NewSpec(c Cluster) (Cast, error) {
 	if c.Voters < 1 || c.Voters+c.Observers > kraft.MaxReplicas {
 		return nil, fmt.Errorf("cluster of %d voters and %d observers", c.Voters, c.Observers)
@@ -63,11 +63,11 @@ func (s *specCast) Line(id kraft.ID) Line {
 		Log: r.Log, Flushed: r.FlushedEnd(), HighWatermark: r.HighWatermark, Voters: s.ctx.VotersOf(r), Served: s.served[id-1], Snapshots: s.snapshots(r),
 	}
 	if r.Voters == 0 && int(id) > s.cluster.Voters {
-		l.Voters = 0 // it has no zero checkpoint, so knows of none
+		l.Voters = 0 // the replica has no zero checkpoint, so it knows no voters
 	}
 	if l.Leader == id || l.Leader != kraft.Nobody && !s.cluster.PreVote {
-		// Kafka forgets a leader's vote for itself, and before Pre-Vote every vote beside
-		// a leader; nothing depends on it.
+		// Kafka forgets a leader's vote for itself and, before Pre-Vote, forgets any vote once the leader is known.
+		// Nothing depends on these votes.
 		l.Voted = kraft.Nobody
 	}
 	s.served[id-1] = nil
@@ -96,8 +96,8 @@ func (s *specCast) take(a kraft.ActionID, id kraft.ID, m *kraft.Msg, args kraft.
 	return true
 }
 
-// reset closes the connections that a replica opened, when its role changes; and
-// those that others opened to it, when its process ends.
+// reset closes the connections that a replica opened, after its role changes. If its process has ended, reset also
+// closes the connections from other replicas.
 func (s *specCast) reset(id kraft.ID, process bool) {
 	kept := s.network[:0]
 	for _, m := range s.network {
@@ -107,8 +107,8 @@ func (s *specCast) reset(id kraft.ID, process bool) {
 		}
 		if process && (opener == id || acceptor == id) {
 			if w := &s.wants[opener-1]; opener != id && !m.Late {
-				// Its request has failed, and it asks again; but a leader that announced
-				// itself waits for its next heartbeat.
+				// The request has failed and is retried, except that a leader's BeginQuorumEpoch waits for the next
+				// heartbeat.
 				w.confirm &^= kraft.SetOf(id)
 				if w.role != kraft.Leader {
 					w.asked &^= kraft.SetOf(id)
@@ -154,7 +154,8 @@ func (s *specCast) calm() {
 	}
 }
 
-// command takes a script's action and those that must follow. The error explains why the replica cannot.
+// command takes a script's action and the actions that must follow it. It returns an error if the replica cannot
+// take the action.
 func (s *specCast) command(a kraft.ActionID, id kraft.ID, count int64, cannot string) error {
 	if !s.take(a, id, nil, kraft.Args{Count: count}) {
 		return fmt.Errorf("%s %s", id, cannot)
@@ -163,7 +164,7 @@ func (s *specCast) command(a kraft.ActionID, id kraft.ID, count int64, cannot st
 	return nil
 }
 
-// duty does one thing that a replica has to do.
+// duty takes one action that is due at a replica, and reports whether there was one.
 func (s *specCast) duty(id kraft.ID) bool {
 	r, w := s.at(id), &s.wants[id-1]
 	if w.role != r.Role || w.epoch != r.Election.Epoch {
@@ -246,7 +247,7 @@ func (s *specCast) serve(id kraft.ID, w *wants) bool {
 	return false
 }
 
-// unpark answers a parked fetch that has something to learn, or whose leader has stepped down.
+// unpark responds to a parked fetch if there is new data or the leader has stepped down.
 func (s *specCast) unpark(id kraft.ID) bool {
 	r := s.at(id)
 	for i, m := range s.parked {
@@ -264,7 +265,7 @@ func (s *specCast) unpark(id kraft.ID) bool {
 	return false
 }
 
-// handleFetch answers with everything there is.
+// handleFetch responds with all available records.
 func (s *specCast) handleFetch(id kraft.ID, m kraft.Msg) {
 	if !s.take(kraft.ActionHandleFetchRequest, id, &m, kraft.Args{Count: int64(s.at(id).Log.End() - m.Offset)}) {
 		s.take(kraft.ActionHandleFetchRequest, id, &m, kraft.Args{})
@@ -299,8 +300,8 @@ func (s *specCast) Deliver(m kraft.Msg) error {
 	return nil
 }
 
-// parks: a valid fetch with nothing to learn waits, but one that looks for the
-// leader does not.
+// parks reports whether a fetch is parked. A valid fetch without new data is parked, unless it only looks for the
+// leader.
 func (s *specCast) parks(r *kraft.Replica, m *kraft.Msg) bool {
 	if r.Role != kraft.Leader || m.Epoch != r.Election.Epoch || m.Offset < r.Log.End() || s.at(m.Src).Role != kraft.Follower || s.ctx.Rules.BelowLog(r, m) {
 		return false
@@ -309,8 +310,7 @@ func (s *specCast) parks(r *kraft.Replica, m *kraft.Msg) bool {
 	return m.Offset == 0 || epoch == m.LastEpoch && m.Offset <= end
 }
 
-// fire lets the timer of a replica fire. One that leaves Resigned keeps the timer,
-// which has just fired.
+// fire triggers a replica's timer. A replica that leaves Resigned keeps its expired timer.
 func (s *specCast) fire(id kraft.ID) bool {
 	if s.take(kraft.ActionAbandonPreVote, id, nil, kraft.Args{}) {
 		return true
@@ -324,10 +324,10 @@ func (s *specCast) fire(id kraft.ID) bool {
 		!s.cluster.PreVote && s.take(kraft.ActionBecomeCandidate, id, nil, kraft.Args{}) || left
 }
 
-// alone reports whether a replica is the only voter of the set in force.
+// alone reports whether a replica is the only voter in the current voter set.
 func (s *specCast) alone(id kraft.ID) bool { return s.ctx.VotersOf(s.at(id)) == kraft.SetOf(id) }
 
-// leaves reports whether a leader has taken itself out of the voter set, and that is committed.
+// leaves reports whether a leader has removed itself from the voter set, and the removal is committed.
 func (s *specCast) leaves(r *kraft.Replica) bool {
 	return r.Role == kraft.Leader && !s.ctx.VotersOf(r).Has(r.ID) && r.HighWatermark == r.Log.End()
 }
@@ -346,7 +346,7 @@ func (s *specCast) change(a kraft.ActionID, id, voter kraft.ID) error {
 	if !s.take(a, id, nil, kraft.Args{Voter: voter}) {
 		return fmt.Errorf("%s refuses", id)
 	}
-	s.wants[id-1].asked = s.wants[id-1].asked.With(voter) // it fetches, so it knows the leader
+	s.wants[id-1].asked = s.wants[id-1].asked.With(voter) // the new voter is fetching, so it knows the leader
 	s.calm()
 	return nil
 }
@@ -378,8 +378,8 @@ func (s *specCast) resign(a kraft.ActionID, id kraft.ID, cannot string) error {
 	return nil
 }
 
-// Refused implements Cast. The replica only fires its fetch timer and then its pre-vote timer at once;
-// the specification lets a timer fire at any time.
+// Refused implements Cast. The replica fires its fetch timer and then its pre-vote timer immediately. The
+// specification allows a timer to fire at any time.
 func (s *specCast) Refused(id kraft.ID) error {
 	if s.at(id).Role != kraft.Follower || !s.take(kraft.ActionBecomeProspective, id, nil, kraft.Args{}) ||
 		!s.take(kraft.ActionAbandonPreVote, id, nil, kraft.Args{}) {

@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Cluster is the setting of a story.
+// Cluster describes the cluster that a script runs against.
 type Cluster struct {
 	Voters, Observers int
 	PreVote           bool
-	// Dynamic: the voters are in the log, and may change (KIP-853).
+	// Dynamic is set if the voter set is stored in the log and may change (KIP-853).
 	Dynamic bool
 }
 
@@ -26,14 +26,14 @@ type Line struct {
 	Flushed       kraft.Offset
 	HighWatermark kraft.Offset
 	Snapshots     Snapshots
-	// Voters are those of the set in force, shown where they are in the log.
+	// Voters is the current voter set. It is printed only for a dynamic quorum.
 	Voters kraft.Set
-	// Served are the reads answered since the last call, by the offset that they must see.
+	// Served lists the reads served since the last call, each as the offset up to which it must see the log.
 	Served []kraft.Offset
 }
 
-// Cast is a cluster that a script can play with. Replicas are named 1 to n.
-// Messages are those in flight, parked fetches not included.
+// Cast is a cluster that a script controls. Replicas are numbered 1 to n. Messages returns the messages in flight,
+// excluding parked fetches.
 //
 // Cast gained Refused after the first release: pass an older implementation to [Adapt]. It will
 // not gain more methods.
@@ -43,7 +43,7 @@ type Cast interface {
 	Parked() []kraft.Msg
 
 	Timeout(id kraft.ID) error
-	// Refused: a follower's connection to its leader is refused.
+	// Refused simulates a refused connection from a follower to its leader.
 	Refused(id kraft.ID) error
 	Deliver(m kraft.Msg) error
 	Flush(id kraft.ID) error
@@ -53,21 +53,21 @@ type Cast interface {
 	CheckQuorum(id kraft.ID) error
 	Resign(id kraft.ID) error
 
-	// AddVoter and RemoveVoter ask a leader for a change of the voter set.
+	// AddVoter and RemoveVoter request a change of the voter set from a leader.
 	AddVoter(id, voter kraft.ID) error
 	RemoveVoter(id, voter kraft.ID) error
 
-	// Snapshot: the state machine has written a snapshot of all below end.
+	// Snapshot reports that the state machine has written a snapshot of the records below end.
 	Snapshot(id kraft.ID, end kraft.Offset) error
 	// AdvanceLogStart moves the log start to the end of a snapshot.
 	AdvanceLogStart(id kraft.ID, to kraft.Offset) error
-	// Verified: the check of a snapshot that was received has ended.
+	// Verified reports the result of verifying a received snapshot.
 	Verified(id kraft.ID, good bool) error
 }
 
-// Play runs commands on one cast after the other.
+// Play runs the commands of a script. Each cluster command starts a new Cast.
 type Play struct {
-	// New makes a cast.
+	// New creates a Cast.
 	New func(Cluster) (Cast, error)
 
 	cast    Cast
@@ -75,13 +75,13 @@ type Play struct {
 	shown   map[kraft.ID]string
 }
 
-// Command carries out one command and returns the changes.
+// Command executes one command and returns the changes.
 func (p *Play) Command(name string, args []string) (string, error) {
 	if name == "cluster" {
 		return p.start(args)
 	}
 	if p.cast == nil {
-		return "", fmt.Errorf("a story begins with the command cluster, not %s", name)
+		return "", fmt.Errorf("a story must begin with the command cluster, not %s", name)
 	}
 	if err := p.carryOut(name, args); err != nil {
 		return "", fmt.Errorf("%s %s: %w", name, strings.Join(args, " "), err)
@@ -184,7 +184,7 @@ func (p *Play) carryOut(name string, args []string) error {
 		}
 		n, err := strconv.Atoi(args[1])
 		if err != nil {
-			return fmt.Errorf("%q is no offset", args[1])
+			return fmt.Errorf("%q is not an offset", args[1])
 		}
 		if name == "snapshot" {
 			return p.cast.Snapshot(id, kraft.Offset(n))
@@ -235,10 +235,10 @@ func (p *Play) message(args []string) (kraft.Msg, error) {
 	case 0:
 		return kraft.Msg{}, fmt.Errorf("no such message in flight")
 	}
-	return kraft.Msg{}, fmt.Errorf("%d such messages in flight: say which kind, or epoch=n", len(found))
+	return kraft.Msg{}, fmt.Errorf("%d matching messages are in flight: specify the kind, or epoch=n", len(found))
 }
 
-// settle flushes and delivers, in a fixed order, until nothing is left.
+// settle flushes logs and delivers messages, in a fixed order, until there is nothing left to do.
 func (p *Play) settle(args []string) error {
 	var without kraft.Set
 	for _, a := range args {

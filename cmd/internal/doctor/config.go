@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/diagnosis"
 )
 
-// configuration is a node's properties file. It is not validated as kraftd's would be, since Kafka
-// accepts more.
+// configuration is a node's properties file. It is not validated with kraftd's rules, because Kafka accepts more
+// settings.
 type configuration struct {
 	file    string
 	node    int32
@@ -32,7 +32,7 @@ const (
 // rolesLine matches the setting that every KRaft node has. In Kafka's logs, settings follow a tab.
 var rolesLine = regexp.MustCompile(`(?m)^ *process\.roles *[=:]`)
 
-// readConfiguration adds f to the configurations, and reports whether it is one.
+// readConfiguration reports whether f is a configuration file, and if so adds it to the report.
 func (r *Report) readConfiguration(f bundle.File) bool {
 	if f.Size > maxConfiguration {
 		return false
@@ -67,7 +67,7 @@ func (c *configuration) has(role string) bool {
 	return strings.Contains(c.value("process.roles"), role)
 }
 
-// evidence returns the line of a setting. It must not be a secret.
+// evidence returns the line that defines a setting. The setting must not be a secret.
 func (c *configuration) evidence(key string) diagnosis.Evidence {
 	return diagnosis.Evidence{File: c.file, Line: int64(c.entries[key].Line), Text: key + "=" + c.value(key)}
 }
@@ -111,12 +111,12 @@ func (r *Report) checkConfigurations() {
 				evidence := []diagnosis.Evidence{other.evidence("node.id"), c.evidence("node.id")}
 				if slices.ContainsFunc(r.Findings, func(f diagnosis.Finding) bool { return f.Cause == diagnosis.DuplicateBroker }) {
 					r.add(diagnosis.DuplicateBroker, "", evidence...)
-				} else { // one may be an old version of the other
+				} else { // one file may be an old version of the other
 					r.Notes = append(r.Notes, fmt.Sprintf("%s and %s have the same node.id but different listeners", other.file, c.file))
 				}
 			}
 		}
-		if r.leader < 0 && c.has("controller") { // with a leader, these settings evidently work
+		if r.leader < 0 && c.has("controller") { // if there is a leader, these settings work
 			r.checkController(c, dynamic)
 		}
 	}
@@ -142,6 +142,6 @@ func (r *Report) checkController(c *configuration, dynamic bool) {
 		moved = port != "" && !strings.HasSuffix(expected, ":"+port)
 	}
 	if moved && expected != "" && !strings.Contains(actual+expected, "${") {
-		r.add(diagnosis.AddressMoved, fmt.Sprintf("node %d is configured with %s, but the voter set has it at %s", c.node, actual, expected), c.evidence(key))
+		r.add(diagnosis.AddressMoved, fmt.Sprintf("node %d is configured with %s, but its address in the voter set is %s", c.node, actual, expected), c.evidence(key))
 	}
 }

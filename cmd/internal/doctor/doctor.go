@@ -1,8 +1,8 @@
 // Package doctor diagnoses a KRaft cluster from any mix of logs, configurations, data directories
 // and live nodes.
 //
-// It reads nothing by itself: [Examine] passes the files to traces/kafkalog and traces/metadatalog,
-// asks the nodes (probe.go), turns the results into findings (metadata.go, config.go) and orders them.
+// The package does not parse logs itself. [Examine] passes the files to traces/kafkalog and traces/metadatalog,
+// queries the nodes (probe.go), converts the results to findings (metadata.go, config.go) and sorts the findings.
 package doctor
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 
-// Verdict is the kind of answer.
+// Verdict is the overall result of a diagnosis.
 type Verdict string
 
 // Verdicts.
@@ -30,9 +30,9 @@ const (
 // Report is the result of an examination.
 type Report struct {
 	Verdict Verdict `json:"verdict"`
-	// Summary is the answer in one sentence, without the final period.
+	// Summary states the result in one sentence, without the final period.
 	Summary string `json:"summary"`
-	// Findings are the causes that hold at the end, the likely root cause first.
+	// Findings are the problems that are still present at the end of the input, with the likely root cause first.
 	Findings []diagnosis.Finding `json:"findings"`
 	// Unexplained are current errors without a known cause. Bring lists the evidence that is missing.
 	Unexplained []diagnosis.Evidence `json:"unexplained,omitempty"`
@@ -46,15 +46,15 @@ type Report struct {
 	Copies         []metadatalog.Copy `json:"copies,omitempty"`
 	Unread         []string           `json:"unread,omitempty"`
 	Ignored        int                `json:"ignored,omitempty"`
-	// Live has the responses of the nodes that were asked.
+	// Live holds the responses of the queried nodes.
 	Live []Response `json:"live,omitempty"`
-	// Timeline has the events of the logs, the last maxEvents if there are more.
+	// Timeline holds the events in the logs, limited to the last maxEvents.
 	Timeline []kafkalog.Event `json:"timeline,omitempty"`
 
 	logs    *kafkalog.Timeline
 	configs []*configuration
-	voters  []metadatalog.Voter // of the metadata log
-	// leader is the leader according to the probe or else the logs, or -1.
+	voters  []metadatalog.Voter // voters according to the metadata log
+	// leader is the leader's id according to the probe or, failing that, the logs. It is -1 if there is no leader.
 	leader int32
 }
 
@@ -81,7 +81,7 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 		r.Unread = append(r.Unread, strings.Split(err.Error(), "\n")...)
 	}
 	for _, name := range logs.Unread {
-		r.Unread = append(r.Unread, name+": no log entry, configuration or metadata was recognized in it")
+		r.Unread = append(r.Unread, name+": contains no recognizable log entry, configuration or metadata")
 	}
 	r.logs, r.Logs, r.leader = logs, logs.Logs, logs.Leader
 	r.Ignored = max(0, len(b.Files)-len(r.Logs)-len(r.Unread))
@@ -99,10 +99,10 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 		}
 	}
 	if past > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("Errors that no longer hold at the end were logged %s. `quorate kafka-log` lists them", count(past, "time")))
+		r.Notes = append(r.Notes, fmt.Sprintf("Errors that are resolved by the end of the logs were logged %s. `quorate kafka-log` lists them", count(past, "time")))
 	}
 	if missing := r.missingLogs(); len(missing) > 0 {
-		r.Notes = append(r.Notes, "There is no log of "+diagnosis.Nodes(missing...))
+		r.Notes = append(r.Notes, "The input has no log for "+diagnosis.Nodes(missing...))
 	}
 }
 
@@ -119,7 +119,7 @@ func (r *Report) add(cause diagnosis.Cause, summary string, evidence ...diagnosi
 // conclude orders the findings and sets the verdict.
 func (r *Report) conclude() {
 	const maxUnexplained = 8
-	// The files show better than a log which of them is damaged.
+	// Prefer damage found in the files to damage reported in a log, which is less precise.
 	if slices.ContainsFunc(r.Findings, func(f diagnosis.Finding) bool {
 		return f.Cause == diagnosis.DamagedSnapshot || f.Cause == diagnosis.DamagedSegment
 	}) {
@@ -141,20 +141,20 @@ func (r *Report) conclude() {
 		r.Unexplained = slices.DeleteFunc(r.Unexplained, func(e diagnosis.Evidence) bool { return !strings.Contains(e.Text, "logs an error") })
 		return
 	}
-	const logs = "the whole logs of all controllers, from their last start (server.log and controller.log, or kubectl logs, also with --previous)"
+	const logs = "the complete logs of all controllers since their last start (server.log and controller.log, or kubectl logs with and without --previous)"
 	r.Verdict = Inconclusive
 	switch {
 	case len(r.Unexplained) > 0 && r.leader >= 0:
-		r.Summary = fmt.Sprintf("node %d leads the quorum, but the logs end with problems that show no known cause", r.leader)
-		r.Bring = append(r.Bring, "the same logs a minute later, to see whether these problems last")
+		r.Summary = fmt.Sprintf("node %d leads the quorum, but the logs end with problems of unknown cause", r.leader)
+		r.Bring = append(r.Bring, "the same logs a minute later, to see whether these problems persist")
 	case len(r.Unexplained) > 0:
 		r.Summary = "the logs end with problems, but do not show their cause"
 		r.Bring = append(r.Bring, logs)
 	case len(r.Unread) > 0:
 		r.Summary = "no cause was found, but some input could not be read"
-		r.Bring = append(r.Bring, "readable copies of the input that was not read")
+		r.Bring = append(r.Bring, "readable copies of the unreadable input")
 	case len(r.Bring) > 0 && r.leader < 0:
-		r.Summary = "no node that was asked leads the quorum or says why there is no leader"
+		r.Summary = "none of the queried nodes is the leader or reports why there is no leader"
 		r.Bring = append(r.Bring, logs)
 	case r.leader >= 0:
 		r.Verdict, r.Summary, r.Bring = Healthy, fmt.Sprintf("node %d leads the quorum", r.leader), nil
@@ -165,10 +165,10 @@ func (r *Report) conclude() {
 			r.Summary += ", and the metadata files are intact"
 		}
 	case len(r.logs.Leaderless) > 0:
-		r.Summary = "there is no leader at the end of the logs, but no lasting cause: the nodes were shut down, or an election is under way"
+		r.Summary = "there is no leader at the end of the logs, but no persistent cause: the nodes were shut down, or an election is in progress"
 		r.Bring = append(r.Bring, logs)
 	case len(r.Copies) > 0:
-		r.Summary = "the metadata files are intact, but they cannot show whether the nodes run"
+		r.Summary = "the metadata files are intact, but they do not show whether the nodes are running"
 		r.Bring = append(r.Bring, logs)
 	default:
 		r.Summary = "the input does not show whether the quorum has a leader"

@@ -22,7 +22,7 @@ const (
 	pictureWidth = 1000
 	laneHeight   = 28
 	maxLanes     = 30
-	maxShapes    = 2000 // of each kind, the latest
+	maxShapes    = 2000 // the latest shapes of each kind are kept
 )
 
 // picture is a timeline with a lane for the quorum and one for each node.
@@ -100,7 +100,7 @@ func draw(logs *kafkalog.Timeline) *picture {
 
 func last[T any](list []T) []T { return list[max(0, len(list)-maxShapes):] }
 
-// WriteHTML writes the report as one page that needs no other file.
+// WriteHTML writes the report as a self-contained HTML page.
 func (r *Report) WriteHTML(w io.Writer) error {
 	return page.Execute(w, struct {
 		*Report

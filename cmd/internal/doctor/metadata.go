@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 
-// readMetadata adds the findings in the copies of the metadata log.
+// readMetadata checks the copies of the metadata log and adds the findings to the report.
 func (r *Report) readMetadata(files []bundle.File) {
 	m, err := metadatalog.CheckFiles(files)
 	if err != nil {
@@ -22,7 +22,7 @@ func (r *Report) readMetadata(files []bundle.File) {
 	}
 	if m == nil {
 		if i := slices.IndexFunc(files, func(f bundle.File) bool { return f.Named && metadatalog.IsDataFile(f.Name) }); i >= 0 && err == nil {
-			r.Unread = append(r.Unread, files[i].Name+": give the whole directory that has it")
+			r.Unread = append(r.Unread, files[i].Name+": pass the whole directory that contains this file")
 		}
 		return
 	}
@@ -42,7 +42,7 @@ func (r *Report) readMetadata(files []bundle.File) {
 		}
 		c := m.Copies[slices.IndexFunc(m.Copies, func(c metadatalog.Copy) bool { return c.Name == d.Copy })]
 		r.add(cause, fmt.Sprintf("%s has a damaged %s", diagnosis.Nodes(c.Node), d.Kind), diagnosis.Evidence{File: d.File, Text: d.Problem})
-		for i := range r.Findings { // this advice knows the other copies
+		for i := range r.Findings { // this advice takes the other copies into account
 			if f := &r.Findings[i]; f.Cause == cause {
 				if f.Advice = d.Remedy + "."; cause != diagnosis.DamagedFile {
 					f.Command = "kraftd recover -config CONFIG"
@@ -60,7 +60,8 @@ func (r *Report) readMetadata(files []bundle.File) {
 	r.checkCluster(m)
 }
 
-// compareIDs reports copies with the wrong cluster id or directory id, and whether cluster ids differ.
+// compareIDs adds a finding for each copy with the wrong cluster id or directory id. It reports whether the cluster
+// ids differ.
 func (r *Report) compareIDs(m *metadatalog.Report) (differ bool) {
 	properties := func(c metadatalog.Copy) string { return filepath.Join(filepath.Dir(c.Name), "meta.properties") }
 	clusters := map[string][]int32{}
@@ -79,7 +80,7 @@ func (r *Report) compareIDs(m *metadatalog.Report) (differ bool) {
 		}
 	}
 	if len(replaced) > 0 {
-		r.add(diagnosis.DirectoryID, "the voter set has another directory id for "+diagnosis.Nodes(replaced...)+": disks were replaced or formatted again", disks...)
+		r.add(diagnosis.DirectoryID, "the voter set has a different directory id for "+diagnosis.Nodes(replaced...)+": disks were replaced or reformatted", disks...)
 	}
 	if len(clusters) < 2 {
 		return false
@@ -133,7 +134,7 @@ func (r *Report) checkCluster(m *metadatalog.Report) {
 	}
 }
 
-// inArchive reports whether a name is that of an unpacked file, which a command cannot open.
+// inArchive reports whether name refers to a file inside an archive, which a suggested command could not open.
 func inArchive(name string) bool {
 	_, err := os.Stat(name)
 	return err != nil

@@ -29,25 +29,25 @@ type Probe struct {
 	TLS *ssl.TLS
 	// Login is zero without SASL.
 	Login sasl.Login
-	// Timeout bounds the wait for a leader, or for a node to say why there is none.
+	// Timeout bounds the wait for a leader, or for a node to report why there is no leader.
 	Timeout time.Duration
 }
 
-// Response is what one node answered.
+// Response is one node's response to the probe.
 type Response struct {
 	Address string `json:"address"`
-	// Text is the answer or the error.
+	// Text describes the response or the error.
 	Text string `json:"text"`
 
 	answered bool
-	// quorum is the answer of a leader, and nil from other nodes.
+	// quorum is the DescribeQuorum response of a leader. It is nil for other nodes.
 	quorum *kmsg.DescribeQuorumResponseTopicPartition
 	// trouble is kraftd's own diagnosis, and others are the addresses of the voters.
 	trouble string
 	others  []string
 }
 
-// describe asks one node.
+// describe sends DescribeQuorum to one node.
 func (p *Probe) describe(ctx context.Context, address string) Response {
 	r := Response{Address: address}
 	response, err := p.request(ctx, address)
@@ -56,7 +56,7 @@ func (p *Probe) describe(ctx context.Context, address string) Response {
 		return r
 	}
 	if response.ErrorCode != 0 || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		r.Text = fmt.Sprintf("it refuses to describe the quorum: %v", kerr.ErrorForCode(response.ErrorCode))
+		r.Text = fmt.Sprintf("the node refused DescribeQuorum: %v", kerr.ErrorForCode(response.ErrorCode))
 		return r
 	}
 	for _, n := range response.Nodes {
@@ -65,7 +65,7 @@ func (p *Probe) describe(ctx context.Context, address string) Response {
 		}
 	}
 	q := &response.Topics[0].Partitions[0]
-	if r.answered, r.Text = true, "it is not the leader"; q.ErrorCode == 0 {
+	if r.answered, r.Text = true, "the node is not the leader"; q.ErrorCode == 0 {
 		r.quorum, r.Text = q, fmt.Sprintf("node %d leads epoch %d, with the high watermark %d", q.LeaderID, q.LeaderEpoch, q.HighWatermark)
 	}
 	if q.ErrorMessage != nil && diagnosis.Classify(*q.ErrorMessage) != "" {
@@ -100,11 +100,12 @@ func (p *Probe) dial(ctx context.Context, network, address string) (net.Conn, er
 	if p.TLS == nil {
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}
-	host, _, _ := net.SplitHostPort(address) // dialing reports a bad address
+	host, _, _ := net.SplitHostPort(address) // a bad address is reported when dialing
 	return (&tls.Dialer{Config: p.TLS.Client(host)}).DialContext(ctx, network, address)
 }
 
-// round asks the given nodes and, if none of them leads, the voters that they name.
+// round queries the given nodes. If none of them is the leader, it also queries the voters listed in their
+// responses.
 func (p *Probe) round(ctx context.Context) (all []Response) {
 	const maxNodes = 50
 	for next := p.Addresses; len(next) > 0 && len(all) < maxNodes; {
@@ -128,7 +129,8 @@ func (p *Probe) round(ctx context.Context) (all []Response) {
 	return all
 }
 
-// ask adds the findings of the live nodes. They take precedence over logs, which may be old.
+// ask queries the live nodes and adds the findings. These take precedence over findings from logs, which may be
+// old.
 func (r *Report) ask(ctx context.Context, p *Probe) {
 	for deadline := time.Now().Add(p.Timeout); ; time.Sleep(500 * time.Millisecond) {
 		r.Live = p.round(ctx)
@@ -149,7 +151,7 @@ func (r *Report) ask(ctx context.Context, p *Probe) {
 			continue
 		}
 		if leader != nil && leader.quorum.LeaderID != l.quorum.LeaderID && !slices.ContainsFunc(l.quorum.CurrentVoters, func(v replicaState) bool { return v.ReplicaID == leader.quorum.LeaderID }) {
-			live.add(diagnosis.VotersDiffer, "two nodes each lead a quorum of their own", diagnosis.Evidence{File: leader.Address, Text: leader.Text}, evidence)
+			live.add(diagnosis.VotersDiffer, "two nodes lead separate quorums", diagnosis.Evidence{File: leader.Address, Text: leader.Text}, evidence)
 		}
 		leader = &r.Live[i]
 	}
@@ -168,7 +170,7 @@ func (r *Report) ask(ctx context.Context, p *Probe) {
 		r.Findings = slices.DeleteFunc(r.Findings, func(f diagnosis.Finding) bool {
 			over := slices.Contains([]diagnosis.Cause{diagnosis.LostMajority, diagnosis.NoVoters, diagnosis.DirectoryID}, f.Cause)
 			if over {
-				r.Notes = append(r.Notes, "All voters follow a leader now, so this is over: "+f.Summary)
+				r.Notes = append(r.Notes, "This problem is resolved, since all voters now follow a leader: "+f.Summary)
 			}
 			return over
 		})
@@ -200,7 +202,7 @@ func (r *Report) checkVoters(leader *Response) {
 		cause, summary := diagnosis.Unreachable, fmt.Sprintf("voter %d does not fetch from the leader, node %d", v.ReplicaID, q.LeaderID)
 		if i := slices.IndexFunc(q.Observers, func(o replicaState) bool { return o.ReplicaID == v.ReplicaID }); i >= 0 {
 			cause, summary = diagnosis.DirectoryID, diagnosis.Nodes(v.ReplicaID)+" "+diagnosis.DirectoryID.Problem()
-			text += fmt.Sprintf("; its directory id is %s, and an observer of that id has %s", records.UUID(v.ReplicaDirectoryID), records.UUID(q.Observers[i].ReplicaDirectoryID))
+			text += fmt.Sprintf("; its directory id is %s, but an observer with the same node id has %s", records.UUID(v.ReplicaDirectoryID), records.UUID(q.Observers[i].ReplicaDirectoryID))
 		}
 		r.add(cause, summary, diagnosis.Evidence{File: leader.Address, Text: text})
 	}

@@ -12,7 +12,7 @@ func (r *Report) Headline() string {
 	return map[Verdict]string{Healthy: "Nothing is wrong", Broken: "Cause", Inconclusive: "Not enough evidence"}[r.Verdict] + ": " + r.Summary + "."
 }
 
-// Input describes what was read.
+// Input returns a description of the input that was read.
 func (r *Report) Input() string {
 	var parts []string
 	for _, kind := range []struct {
@@ -41,10 +41,10 @@ func (r *Report) History() string {
 	return r.logs.Summary()
 }
 
-// WriteText writes the cause, the evidence and the next step, then what was examined.
+// WriteText writes the cause, the evidence and the next step, followed by a list of the examined input.
 func (r *Report) WriteText(w io.Writer) error {
 	var b strings.Builder
-	line := func(format string, args ...any) { // names and messages must not control the terminal
+	line := func(format string, args ...any) { // file names and messages may contain terminal control characters
 		b.WriteString(strings.Map(func(c rune) rune {
 			if c != '\n' && unicode.IsControl(c) {
 				return ' '

@@ -37,7 +37,7 @@ func TestBootstrapSeeds(t *testing.T) {
 		r.Seeds = seed
 		for _, blind := range []bool{false, true} {
 			if blind && len(r.Found) == 0 && *out == "" {
-				break // nothing that would have ended the run
+				break // the checks did not end the run
 			}
 			c, err := bootstrapRun(seed, blind)
 			if err != nil && !blind {
@@ -71,8 +71,8 @@ func TestBootstrapSeeds(t *testing.T) {
 	}
 }
 
-// Voters are formatted. The other nodes discover the cluster id, except the stranger, which was formatted for
-// another cluster.
+// Voters are formatted. The other nodes discover the cluster id, except for the node named stranger, which was
+// formatted for another cluster.
 const (
 	voters   = 3
 	learners = 2
@@ -80,30 +80,30 @@ const (
 	nodes    = stranger + 1
 )
 
-// cluster is a run.
+// cluster is the state of one simulated run.
 type cluster struct {
 	rng     *rand.Rand
 	log     [][]byte // all records, committed or not
 	parsed  []metadata.Record
 	texts   []string
-	batches []int // ends of batches in it
+	batches []int // end positions of the batches in log
 	hw      int
 	nodes   [nodes]*member
 	epoch   int32
-	want    []string // the bootstrap, as text
-	id      string   // of the cluster, empty if it has none
+	want    []string // the expected bootstrap records, as text
+	id      string   // the cluster id, or empty if there is none
 	version metadata.Version
 	legacy  controller.Legacy
 	zero    [][]byte
 	epochs  []int32 // of batches
-	// blind: a property that does not hold does not end the run.
+	// blind makes the run continue after a violated property.
 	blind bool
 
 	mu     sync.Mutex
 	events [nodes][]concern.Event // guarded by mu
 }
 
-// record is the recorder of a process of a node.
+// record returns the recorder for a node's current process.
 func (c *cluster) record(m *member) *recorder.Recorder {
 	m.process++
 	process, seq := m.process, int64(0)
@@ -111,7 +111,7 @@ func (c *cluster) record(m *member) *recorder.Recorder {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if m.process != process {
-			return nil // a goroutine of a process that is gone
+			return nil // called from a goroutine of a crashed process
 		}
 		seq++
 		e.V, e.Node, e.Process, e.Seq = concern.Version, m.id, process, seq
@@ -151,17 +151,17 @@ func (c *cluster) broken(format string, args ...any) error {
 	return fmt.Errorf(format, args...)
 }
 
-// member is a node: its disk, and its process.
+// member is a node with its disk and its process.
 type member struct {
 	c       *cluster
 	id      int32
 	disk    *fs.Double
 	dirs    []string
-	known   string // cluster id that it has acted on
+	known   string // the cluster id that the node has used
 	control *controller.Controller
 	set     metaprops.Set
 	applied int
-	refused bool // it has ended, because it is of another cluster
+	refused bool // the node exited because it belongs to another cluster
 	leads   int32
 	process int32
 	trace   *recorder.Recorder
@@ -207,7 +207,7 @@ func (c *cluster) run() error {
 			}
 		}
 	}
-	// At last nothing goes wrong.
+	// Finish with a term that has no faults.
 	if err := c.lead(c.nodes[c.rng.IntN(voters)], true); err != nil {
 		return err
 	}
@@ -250,7 +250,7 @@ func (c *cluster) draw() {
 	switch {
 	case c.version >= metadata.ClusterIDVersion || c.rng.IntN(2) == 0:
 		if c.zero = bootstrap; c.rng.IntN(2) == 0 {
-			c.legacy = legacy // there are both: the zero checkpoint counts
+			c.legacy = legacy // if both files exist, the zero checkpoint takes precedence
 		}
 	default:
 		legacy.Records = bootstrap
@@ -299,7 +299,7 @@ func (c *cluster) format(i int) error {
 	return m.start()
 }
 
-// start is a process: it reads its directories, and begins with an empty state.
+// start starts a process, which reads its directories and begins with an empty state.
 func (m *member) start() error {
 	set, err := metaprops.Load(m.disk, m.dirs)
 	if err != nil {
@@ -351,7 +351,7 @@ func (m *member) start() error {
 	return nil
 }
 
-// recordStart records the findings and decision of a start, as the daemon does.
+// recordStart records the files that a starting process found and its decision, as kraftd does.
 func (m *member) recordStart(set metaprops.Set, d metaprops.Decision, err error) {
 	f := &concern.Found{Role: concern.Broker, Legacy: m.c.legacy.Name != ""}
 	if m.id <= voters {
@@ -372,7 +372,7 @@ func (m *member) fails(d metaprops.Dir, _ error) {
 	m.trace.Record(concern.Event{Concern: concern.ClusterID, Action: "FailMeta", Dir: slices.Index(m.dirs, d.Path)})
 }
 
-// remembers records that a node uses its cluster id, or looks for it.
+// remembers records that a node starts to use its cluster id, or starts to discover it.
 func (m *member) remembers(id string) {
 	m.trace.Record(concern.Event{Concern: concern.ClusterID, Action: "SetMemory", ID: &id})
 }
@@ -422,7 +422,7 @@ func (m *member) learn(id string) error {
 
 var errFailing = errors.New("the disk failed")
 
-// crash ends process and machine.
+// crash simulates a power loss on the node.
 func (m *member) crash() {
 	m.disk = m.disk.Crash(fs.KeepRandom(m.c.rng.Uint64()))
 	m.control = nil
@@ -474,8 +474,8 @@ func (m *member) apply(to int) error {
 	return nil
 }
 
-// effective are the places of the records below one that count: not markers, and nothing
-// of a transaction that is open or aborted.
+// effective returns the positions, below a limit, of the records that take effect. It omits transaction markers and
+// the records of open or aborted transactions.
 func (c *cluster) effective(below int) (list []int) {
 	begun := -1
 	for i := range below {
@@ -509,7 +509,7 @@ func (c *cluster) append(records [][]byte) {
 	c.batches, c.epochs = append(c.batches, len(c.log)), append(c.epochs, c.epoch)
 }
 
-// epochOf is the epoch of the record at a place.
+// epochOf returns the epoch of the record at a position.
 func (c *cluster) epochOf(at int) int32 {
 	for i, end := range c.batches {
 		if at < end {
@@ -539,7 +539,7 @@ func (c *cluster) idWithin(below int) (id string) {
 	return id
 }
 
-// committedID counts the batch that is being applied, which is committed.
+// committedID returns the cluster id in the committed log, including the batch that is being applied.
 func (c *cluster) committedID() string { return c.idWithin(c.hw) }
 
 // bootstrapped reports whether exactly one bootstrap, and nothing else, is committed.
@@ -561,10 +561,10 @@ func (c *cluster) bootstrapped() (bool, error) {
 	return true, c.broken("BootstrapChosen: another one is committed")
 }
 
-// lead has a voter lead until it is active, or until it is lost.
+// lead makes a voter the leader until it becomes active or loses leadership.
 func (c *cluster) lead(m *member, calm bool) error {
 	if m.control != nil && m.leads > 0 {
-		m.crash() // a term is one process here
+		m.crash() // this simulation uses a new process for each term
 	}
 	if m.control == nil {
 		if err := m.start(); err != nil {
@@ -588,7 +588,7 @@ func (c *cluster) lead(m *member, calm bool) error {
 	control := m.control
 	control.LeaderChange(node.Leadership{Epoch: c.epoch, Leader: core.ReplicaID(m.id), Self: true})
 	asked := make(chan struct{})
-	go func() { // it answers when activation has ended, and reads if it went well
+	go func() { // the call returns when activation ends, and reads if activation succeeded
 		control.Handle(context.Background(), kmsg.NewPtrIncrementalAlterConfigsRequest())
 		close(asked)
 	}()
@@ -612,7 +612,7 @@ func (c *cluster) lead(m *member, calm bool) error {
 			if done, err := c.bootstrapped(); err != nil {
 				return err
 			} else if !done {
-				// It may keep reading and writing and never respond, so end the run.
+				// The controller may keep reading and writing without ever responding, so end the run.
 				return early
 			}
 			<-asked
@@ -624,7 +624,7 @@ func (c *cluster) lead(m *member, calm bool) error {
 			return nil
 		case p := <-m.proposals:
 			c.append(p.records)
-			if !calm && c.rng.IntN(3) == 0 { // it is deposed, with an append that may yet be committed
+			if !calm && c.rng.IntN(3) == 0 { // the leader is deposed while its append may still be committed
 				p.answer <- node.ErrUnknown
 				err := ended()
 				m.crash()

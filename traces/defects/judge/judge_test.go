@@ -21,8 +21,8 @@ import (
 
 var (
 	last = flag.Uint64("judge.seeds", 5, "the last seed")
-	more = flag.Uint64("judge.more", 0, "how many seeds to go on after the first finding, for the checks that have found nothing")
-	out  = flag.String("judge.out", "", "file to write the report to, as JSON; then what is found is no failure")
+	more = flag.Uint64("judge.more", 0, "number of seeds to run after the first finding, for the checks that have found nothing")
+	out  = flag.String("judge.out", "", "file to write the report to, as JSON; findings then do not fail the test")
 )
 
 // TestSeeds applies each check separately to simulated runs.
@@ -51,8 +51,8 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// enough: so many seeds after the first finding. The history of the clients is given
-// less time, since most defects do not show in it.
+// enough reports whether enough seeds have run since the first finding. The history check gets fewer seeds, because
+// most defects do not show in the history.
 func enough(r *defects.Report, since uint64) bool {
 	if r.By(defects.Simulation) == nil || r.By(defects.Trace) == nil {
 		return since >= *more
@@ -73,10 +73,10 @@ func judge(r *defects.Report, seed uint64) error {
 	return err
 }
 
-// run makes a run and gives it to every check. broken: it broke a property of the
-// cluster, and so did not go to its end.
+// run performs one run and applies every check to it. broken reports that the run stopped early at a violated
+// cluster property.
 func run(r *defects.Report, seed uint64, blind bool) (broken bool, err error) {
-	cfg := sim.Config{Seed: seed, Snapshots: seed%2 == 0} // half of the runs have logs that begin at 0 for good
+	cfg := sim.Config{Seed: seed, Snapshots: seed%2 == 0} // half of the runs take no snapshots
 	setup, err := cfg.Setup()
 	if err != nil {
 		return false, err
@@ -99,7 +99,7 @@ func run(r *defects.Report, seed uint64, blind bool) (broken bool, err error) {
 	}
 	if r.By(defects.History) == nil {
 		if failed != nil || blind {
-			rec.committed = nil // not known, or not the whole
+			rec.committed = nil // the committed log is unknown or incomplete
 		}
 		if err := rec.check(r, seed, &stats); err != nil {
 			return false, err
@@ -159,7 +159,7 @@ func validate(r *defects.Report, seed uint64, events map[int32][]event.Event, se
 	return nil
 }
 
-// reason is a rejection in a few words.
+// reason returns a short description of a rejection.
 func reason(j *traces.Rejection) string {
 	switch {
 	case len(j.Properties) > 0:

@@ -30,8 +30,8 @@ func TestKernel(t *testing.T) {
 	}
 }
 
-// TestNodeDirectory: a node that makes its directory flushes the directory above,
-// here one that cannot be.
+// TestNodeDirectory checks that a node flushes the parent of the directory that it creates. The test uses a parent
+// whose flush fails.
 func TestNodeDirectory(t *testing.T) {
 	t.Chdir(t.TempDir())
 	cfg := config(t)

@@ -1,5 +1,5 @@
-// Package calls is the format of calls-N.ndjson, in which a node records what it tells its users: the calls
-// of its state machine, and the results of appends. Package traces/calls validates it.
+// Package calls defines the format of calls-N.ndjson, in which a node records the calls of its state machine and
+// the results of appends. Package traces/calls validates these files.
 package calls
 
 import (
@@ -60,7 +60,8 @@ type Writer struct {
 	err  error // the first
 }
 
-// Open continues a file, and records the start of a process. It first ends a line that a crash may have torn.
+// Open opens a file for appending and records the start of a process. It first terminates any line that a crash
+// left incomplete.
 func Open(path string) (*Writer, error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {

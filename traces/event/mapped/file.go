@@ -11,7 +11,7 @@ import (
 const (
 	// Head is the number of bytes at the start of a file that stay mapped. They hold its header fields.
 	Head = 4096
-	// window is the least size of the mapped window.
+	// window is the minimum size of the mapped window.
 	window = 1 << 18
 )
 
@@ -24,7 +24,7 @@ const (
 type File struct {
 	f    *os.File
 	size int64
-	head []byte // nil if the file is written and not mapped
+	head []byte // nil if the file uses writes instead of a mapping
 	win  []byte // mapped at position at, nil before the first Store
 	at   int64
 }
@@ -95,7 +95,7 @@ func (m *File) guarded(b []byte, pos int64, head int, v uint64) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = &os.PathError{Op: "store", Path: m.f.Name(), Err: fmt.Errorf("the file is shorter than it was, or its disk is full: %v", p)}
+			err = &os.PathError{Op: "store", Path: m.f.Name(), Err: fmt.Errorf("the file was truncated, or its disk is full: %v", p)}
 		}
 	}()
 	copy(m.win[pos-m.at:], b)
@@ -105,8 +105,8 @@ func (m *File) guarded(b []byte, pos int64, head int, v uint64) (err error) {
 	return nil
 }
 
-// put is a single store, which the compiler does not move before earlier ones. No other processor reads it, and a
-// killed process has completed its stores in order, so a slower atomic store is not needed.
+// put performs a single store, which the compiler does not move before earlier stores. A slower atomic store is not
+// needed: no other processor reads the value, and a killed process has completed its stores in order.
 //
 //go:noinline
 func put(at []byte, v uint64) { binary.NativeEndian.PutUint64(at, v) }

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// opened is a new file, mapped or, as where there is no mmap, written.
+// opened returns a new file that is mapped or, as on systems without mmap, uses writes.
 func opened(t *testing.T, mapped bool) (*File, string) {
 	path := filepath.Join(t.TempDir(), "file")
 	m, err := Open(path, os.O_CREATE, 0o644)
@@ -21,7 +21,7 @@ func opened(t *testing.T, mapped bool) (*File, string) {
 	return m, path
 }
 
-// Stored bytes are in the file at once, at any position, and Close leaves the given size.
+// Stored bytes appear in the file immediately, at any position, and Close truncates the file to the given size.
 func TestStore(t *testing.T) {
 	for _, mapped := range []bool{true, false} {
 		m, path := opened(t, mapped)
@@ -41,7 +41,7 @@ func TestStore(t *testing.T) {
 				require.True(t, bytes.Equal(want, file[Head:end]))
 			}
 		}
-		// Back to the beginning, in place of other bytes.
+		// Overwrite the bytes at the start.
 		require.NoError(t, m.Replace([]byte("again"), Head, 16, 5))
 		copy(want, "again")
 		require.NoError(t, m.Close(end))
@@ -63,7 +63,7 @@ func TestFileIsCut(t *testing.T) {
 	require.NoError(t, os.Truncate(path, 0))
 	err := m.Store(make([]byte, 3*window/4), Head+window/8, 8, 2)
 	if m.head != nil {
-		require.ErrorContains(t, err, "the file is shorter than it was")
+		require.ErrorContains(t, err, "the file was truncated")
 	}
 }
 

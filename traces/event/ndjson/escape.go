@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// unescape resolves the escapes of a string that starts at a byte of the line.
+// unescape resolves the escapes in raw, a string that starts at offset start of the line.
 func (s *Scanner) unescape(raw []byte, start int) []byte {
 	out := s.scratch[:0]
 	for i := 0; i < len(raw); i++ {
@@ -41,7 +41,7 @@ func (s *Scanner) unescape(raw []byte, start int) []byte {
 			}
 			out = utf8.AppendRune(out, r)
 		default:
-			s.failAt(at, "an unknown escape")
+			s.failAt(at, "unknown escape sequence")
 			return nil
 		}
 	}

@@ -18,8 +18,7 @@ type FileError struct {
 	Name string
 	// Line is the number of the line, from 1.
 	Line int64
-	// Offset is the position of the fault in the file, in bytes from 0, after
-	// decompression.
+	// Offset is the byte offset of the error in the file, after decompression.
 	Offset int64
 	Err    error
 }
@@ -29,7 +28,7 @@ func (e *FileError) Error() string {
 	return fmt.Sprintf("%s:%d: byte %d: %v", e.Name, e.Line, e.Offset, e.Err)
 }
 
-// Unwrap returns the fault.
+// Unwrap returns the underlying error.
 func (e *FileError) Unwrap() error { return e.Err }
 
 // Lines reads a file line by line in constant memory.
@@ -39,7 +38,7 @@ type Lines struct {
 	close      []func() error
 	long       []byte
 	line       int64
-	start      int64 // of the current line
+	start      int64 // offset of the current line
 	next       int64
 	ending     bool // the current line ended in a newline
 	compressed bool
@@ -69,7 +68,7 @@ func (l *Lines) Peek(n int) ([]byte, error) { return l.in.Peek(n) }
 // Read reads the bytes of a file that turned out not to consist of lines. Do not use both Read and Next.
 func (l *Lines) Read(b []byte) (int, error) { return l.in.Read(b) }
 
-// SkipZeros skips the next zero bytes, and reports whether there were no more than most.
+// SkipZeros skips the next zero bytes, and reports whether their number was within the given limit.
 func (l *Lines) SkipZeros(most int64) bool {
 	for from := l.next; l.next-from <= most; {
 		if first, _ := l.in.Peek(1); len(first) == 0 || first[0] != 0 { // Next will return the same error
@@ -128,7 +127,7 @@ func (l *Lines) any() ([]byte, error) {
 	l.next += int64(len(b))
 	switch {
 	case len(b) > MaxLine:
-		return nil, l.Wrap(fmt.Errorf("a line of more than %d bytes", MaxLine))
+		return nil, l.Wrap(fmt.Errorf("the line is longer than %d bytes", MaxLine))
 	case err != nil && err != io.EOF && l.compressed && err != errTooDense && err != errWindow:
 		l.start = l.next
 		return nil, l.Wrap(fmt.Errorf("the compressed stream is damaged after line %d: %w", l.line-1, err))

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Blank lines, as editors leave them, are no lines; a torn one is.
+// Blank lines, which editors may leave, are skipped. A torn line is not.
 func TestBlankLines(t *testing.T) {
 	l, err := NewLines(strings.NewReader("\r\n{}\n \t\n{\"a\":1}\n\n"), "f")
 	require.NoError(t, err)

@@ -86,7 +86,7 @@ func (o Object[T]) Tuple(s *Scanner, v *T) {
 	for i := range o {
 		if o[i].must(v) {
 			if !s.Element(i == 0) && !s.Failed() {
-				s.Fail("want %s, found fewer", o.shape(v))
+				s.Fail("want %s, found too few elements", o.shape(v))
 			}
 			o[i].read(s, v)
 			n++

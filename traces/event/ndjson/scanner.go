@@ -10,7 +10,7 @@ import (
 type Error struct {
 	// Field is the path of the field, as in recv.conn.from; empty for the line.
 	Field string
-	// Offset is the position of the fault in the line, in bytes from 0.
+	// Offset is the byte offset of the error in the line.
 	Offset int
 	// Msg describes the expected and the actual input.
 	Msg string
@@ -78,7 +78,7 @@ func (s *Scanner) failAt(at int, format string, args ...any) {
 
 func (s *Scanner) torn() {
 	if s.err == nil {
-		s.err = &Error{Offset: len(s.b), Msg: "the line ends too soon", Torn: true}
+		s.err = &Error{Offset: len(s.b), Msg: "unexpected end of line", Torn: true}
 	}
 }
 
@@ -182,7 +182,7 @@ func (s *Scanner) Key(first bool) []byte {
 			s.i++
 			return s.b[start:j]
 		case c == '\\' || c < ' ':
-			s.failAt(j, "a field name with %q in it", rune(c))
+			s.failAt(j, "the field name contains %q", rune(c))
 			return nil
 		}
 	}
@@ -217,15 +217,15 @@ func (s *Scanner) more(end byte, first bool) bool {
 // Once marks a field as read and fails if it was read before.
 func (s *Scanner) Once(seen *uint32, bit uint32) {
 	if *seen&bit != 0 {
-		s.Fail("a duplicate field")
+		s.Fail("duplicate field")
 	}
 	*seen |= bit
 }
 
 // Unknown records an error for a field that is not in the schema.
-func (s *Scanner) Unknown() { s.Fail("a field that the schema does not have") }
+func (s *Scanner) Unknown() { s.Fail("unknown field") }
 
-// Need fails unless a field was read.
+// Need records an error if a required field was not read.
 func (s *Scanner) Need(seen, bit uint32, name string) {
 	if seen&bit == 0 {
 		s.failAt(max(s.i-1, 0), "the field %q is missing", name)
@@ -269,7 +269,7 @@ func (s *Scanner) Int(min, max int64) int64 {
 		s.torn()
 		return 0
 	case s.b[digits] == '0' && i > digits+1:
-		s.failAt(start, "a number with a leading zero")
+		s.failAt(start, "the number has a leading zero")
 		return 0
 	case s.b[i] == '.' || s.b[i]|0x20 == 'e':
 		s.failAt(start, "want an integer, without fraction or exponent")
@@ -291,7 +291,7 @@ func (s *Scanner) Int(min, max int64) int64 {
 // Natural reads an integer that is not negative.
 func (s *Scanner) Natural() int64 { return s.Int(0, math.MaxInt64) }
 
-// Int32 reads an integer of 32 bits, least or more.
+// Int32 reads a 32-bit integer that is greater than or equal to least.
 func (s *Scanner) Int32(least int32) int32 { return int32(s.Int(int64(least), math.MaxInt32)) }
 
 // Bool reads true or false.
@@ -338,7 +338,7 @@ func (s *Scanner) Text() []byte {
 			raw := s.b[start:j]
 			s.i = j + 1
 			if wide && !utf8.Valid(raw) {
-				s.failAt(start, "a string that is not UTF-8")
+				s.failAt(start, "the string is not valid UTF-8")
 				return nil
 			}
 			if escaped {
@@ -349,7 +349,7 @@ func (s *Scanner) Text() []byte {
 			escaped = true
 			j++
 		case c < ' ':
-			s.failAt(j, "a control character in a string")
+			s.failAt(j, "the string contains a control character")
 			return nil
 		case c >= utf8.RuneSelf:
 			wide = true
@@ -362,7 +362,7 @@ func (s *Scanner) Text() []byte {
 // Version reads a schema version, and fails unless it is want.
 func (s *Scanner) Version(want int64) {
 	if got := s.Int(math.MinInt64, math.MaxInt64); got != want && !s.Failed() {
-		s.Fail("the version of the schema is %d, this program reads version %d only", got, want)
+		s.Fail("unsupported schema version %d: this program reads only version %d", got, want)
 	}
 }
 
@@ -424,12 +424,12 @@ func (s *Scanner) Hex() uint64 {
 	return v
 }
 
-// End fails if anything but space is left.
+// End records an error if anything other than white space remains.
 func (s *Scanner) End() {
 	if s.err != nil {
 		return
 	}
 	if s.space(); s.i < len(s.b) {
-		s.Fail("something follows the object")
+		s.Fail("unexpected data after the object")
 	}
 }

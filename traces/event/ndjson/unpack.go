@@ -19,12 +19,12 @@ import (
 const (
 	MostUnpacked = 32 << 20
 	MostRatio    = 250
-	maxWindow    = 128 << 20 // of zstd: --long=27
+	maxWindow    = 128 << 20 // largest zstd window, as with --long=27
 )
 
 var (
-	errTooDense = fmt.Errorf("it unpacks to more than %d MiB and more than %d times its size, which no recording does. If it is one, unpack it first", MostUnpacked>>20, MostRatio)
-	errWindow   = fmt.Errorf("it was compressed with a window of more than %d MiB (zstd --long=28 and above): compress it again with --long=27, or without", maxWindow>>20)
+	errTooDense = fmt.Errorf("the file expands to more than %d MiB and more than %d times its size, which is unlikely for a recording: if it is one, unpack it first", MostUnpacked>>20, MostRatio)
+	errWindow   = fmt.Errorf("the zstd window is larger than %d MiB (--long=28 and above): compress the file again with --long=27 or without --long", maxWindow>>20)
 )
 
 // expanding counts the input and output of a decompressor.
@@ -45,10 +45,10 @@ func (e *expanding) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// taken is the decompressor's input.
-type taken struct{ *expanding }
+// countingInput counts the bytes that the decompressor reads.
+type countingInput struct{ *expanding }
 
-func (t taken) Read(b []byte) (int, error) {
+func (t countingInput) Read(b []byte) (int, error) {
 	n, err := t.packed.Read(b)
 	t.in += int64(n)
 	return n, err
@@ -56,9 +56,9 @@ func (t taken) Read(b []byte) (int, error) {
 
 // others lists unsupported formats by their first bytes, with the tool that unpacks each.
 var others = []struct{ magic, what string }{
-	{"\xfd7zXZ\x00", "compressed by xz: unpack it with unxz"},
-	{"PK\x03\x04", "a zip archive: unpack it with unzip"},
-	{"\x04\x22\x4d\x18", "compressed by lz4: unpack it with unlz4"},
+	{"\xfd7zXZ\x00", "xz compression is not supported: unpack it with unxz"},
+	{"PK\x03\x04", "zip archives are not supported: unpack it with unzip"},
+	{"\x04\x22\x4d\x18", "lz4 compression is not supported: unpack it with unlz4"},
 	{"SQLite format", "a database"},
 }
 
@@ -72,18 +72,18 @@ func (l *Lines) text(r io.Reader) (io.Reader, error) {
 	var err error
 	switch {
 	case is("\x1f\x8b"):
-		x.unpacked, err = gzip.NewReader(taken{x})
+		x.unpacked, err = gzip.NewReader(countingInput{x})
 	case is("BZh"):
-		x.unpacked = bzip2.NewReader(taken{x})
+		x.unpacked = bzip2.NewReader(countingInput{x})
 	case is("\x28\xb5\x2f\xfd"), strings.HasSuffix(l.name, ".zst"):
 		var z *zstd.Decoder
-		if z, err = zstd.NewReader(taken{x}, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow)); err == nil {
+		if z, err = zstd.NewReader(countingInput{x}, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow)); err == nil {
 			x.unpacked = z
 			l.close = append(l.close, func() error { z.Close(); return nil })
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("compressed, and cannot be read: %w", err)
+		return nil, fmt.Errorf("cannot decompress the file: %w", err)
 	}
 	if l.compressed = x.unpacked != nil; l.compressed {
 		in = bufio.NewReaderSize(x, 1<<16)
@@ -96,7 +96,7 @@ func (l *Lines) text(r io.Reader) (io.Reader, error) {
 	}
 	switch {
 	case len(head) >= 262 && string(head[257:262]) == "ustar":
-		return nil, errors.New("a tar archive: unpack it, and name its folder")
+		return nil, errors.New("tar archives are not supported: unpack it, and pass its directory")
 	case is("\xff\xfe"), is("\xfe\xff"):
 		low := int(^head[0] & 1)
 		in.Discard(2) // never fails after Peek

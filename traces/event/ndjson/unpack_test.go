@@ -39,7 +39,7 @@ func packed(t testing.TB, text string) string {
 	return b.String()
 }
 
-// saved16 is a text in UTF-16, as PowerShell writes it.
+// saved16 encodes text in UTF-16, as PowerShell does.
 func saved16(text string) string {
 	var b []byte
 	for _, unit := range utf16.Encode([]rune("\ufeff" + text)) {
@@ -48,7 +48,7 @@ func saved16(text string) string {
 	return string(b)
 }
 
-// A character of two units stays whole, wherever the reader pauses.
+// A surrogate pair is decoded correctly wherever a read ends.
 func TestUTF16Pairs(t *testing.T) {
 	for _, before := range []string{"", "a"} {
 		text := before + strings.Repeat("😀", 5000)
@@ -59,7 +59,7 @@ func TestUTF16Pairs(t *testing.T) {
 }
 
 // A file reads the same in every encoding and compression, whatever its name.
-func TestSavedAgain(t *testing.T) {
+func TestEncodings(t *testing.T) {
 	const text = "{\"a\":\"é\"}\n{}\n"
 	var zipped bytes.Buffer
 	z := gzip.NewWriter(&zipped)
@@ -76,7 +76,7 @@ func TestSavedAgain(t *testing.T) {
 		}
 		assert.Equal(t, []string{`{"a":"é"}`, "{}"}, list, name)
 	}
-	for magic, want := range map[string]string{"\xfd7zXZ\x00": "f: compressed by xz: unpack it with unxz", "PK\x03\x04": "a zip archive"} {
+	for magic, want := range map[string]string{"\xfd7zXZ\x00": "f: xz compression is not supported: unpack it with unxz", "PK\x03\x04": "zip archives are not supported"} {
 		_, _, err := all(strings.NewReader(magic+" and more"), "f")
 		assert.ErrorContains(t, err, want)
 	}
@@ -85,11 +85,11 @@ func TestSavedAgain(t *testing.T) {
 // Both the unpacked size and the decompressor's memory are limited.
 func TestUnpackingLimits(t *testing.T) {
 	_, l, err := all(strings.NewReader(packed(t, strings.Repeat("{\"type\":\"read\",\"client\":1}\n", 1_500_000))), "f.zst")
-	require.ErrorContains(t, err, "it unpacks to more than 32 MiB and more than 250 times its size")
+	require.ErrorContains(t, err, "the file expands to more than 32 MiB and more than 250 times its size")
 	assert.Less(t, l.Offset(), int64(MostUnpacked+1<<20), "and no more is read")
 
-	// A frame with one block, as is, whose head asks for a window of 2^(10+21) bytes.
+	// A frame with one raw block, whose header requests a window of 2^(10+21) bytes.
 	const long = "\x28\xb5\x2f\xfd\x00" + "\xa8" + "\x11\x00\x00{}"
 	_, _, err = all(strings.NewReader(long), "f.zst")
-	require.ErrorContains(t, err, "a window of more than 128 MiB (zstd --long=28 and above): compress it again")
+	require.ErrorContains(t, err, "the zstd window is larger than 128 MiB (--long=28 and above): compress the file again")
 }

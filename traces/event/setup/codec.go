@@ -14,7 +14,7 @@ import (
 )
 
 // ErrTorn is wrapped by the error for a truncated line, as when its writer was killed.
-var ErrTorn = errors.New("the line ends too soon")
+var ErrTorn = errors.New("unexpected end of line")
 
 // AppendJSON appends an event as a line, without a newline.
 func AppendJSON(dst []byte, e *Event) []byte {
@@ -22,7 +22,7 @@ func AppendJSON(dst []byte, e *Event) []byte {
 	w := json.NewEncoder(&b)
 	w.SetEscapeHTML(false)
 	if err := w.Encode(e); err != nil {
-		panic(err) // an event has only texts and numbers
+		panic(err) // an event has only strings and numbers
 	}
 	return append(dst, bytes.TrimSuffix(b.Bytes(), []byte("\n"))...)
 }
@@ -39,7 +39,7 @@ func Decode(line []byte, e *Event) error {
 		return err
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return errors.New("something follows the object")
+		return errors.New("unexpected data after the object")
 	}
 	if err := check(reflect.ValueOf(e).Elem()); err != nil {
 		return err
@@ -54,7 +54,7 @@ func Decode(line []byte, e *Event) error {
 		return err
 	}
 	if field := difference(given, want); field != "" {
-		return fmt.Errorf("the field %q is missing, there twice, or not written as the schema has it", field)
+		return fmt.Errorf("the field %q is missing, duplicated, or does not match the schema", field)
 	}
 	return nil
 }
@@ -136,7 +136,7 @@ func checkField(f reflect.Value, tag reflect.StructTag) error {
 		}
 	case reflect.String:
 		if list := tag.Get("enum"); list != "" && !slices.Contains(strings.Fields(list), f.String()) {
-			return fmt.Errorf("%q is none of %s", f.String(), list)
+			return fmt.Errorf("%q is not one of %s", f.String(), list)
 		}
 		if p := tag.Get("pattern"); p != "" && !regexp.MustCompile(p).MatchString(f.String()) {
 			return fmt.Errorf("%q is not of the form %s", f.String(), p)

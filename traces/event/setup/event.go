@@ -28,40 +28,40 @@ type Event struct {
 	Seq     int64  `json:"seq" min:"1" doc:"Numbers the events of a process, from 1, without gaps."`
 	Inc     int32  `json:"inc" min:"0" doc:"The incarnation of the replica in this process, as in its trace. 0: there is none yet."`
 	After   int64  `json:"after" min:"0" doc:"Number of the latest event of that trace when this one was written. 0: none, or there is no trace."`
-	Concern string `json:"concern" enum:"bootstrap cluster-id" doc:"Whose action it is: of spec/bootstrap or of spec/clusterid."`
+	Concern string `json:"concern" enum:"bootstrap cluster-id" doc:"The specification that defines the action: spec/bootstrap or spec/clusterid."`
 	Action  string `json:"action" doc:"The name of the action in the specification."`
 
-	Dir   int     `json:"dir,omitempty" min:"0" doc:"Log directory that is written or flushed. 0: that of the metadata log; the others as they are configured."`
-	Meta  *Meta   `json:"meta,omitempty" doc:"Its meta.properties after that."`
-	Found *Found  `json:"found,omitempty" doc:"What a process finds when it starts (Start of cluster-id)."`
+	Dir   int     `json:"dir,omitempty" min:"0" doc:"Log directory that is written or flushed. 0 is the metadata log's directory; the others follow in configuration order."`
+	Meta  *Meta   `json:"meta,omitempty" doc:"The directory's meta.properties after the action."`
+	Found *Found  `json:"found,omitempty" doc:"The files that a process finds when it starts (Start of cluster-id)."`
 	ID    *string `json:"clusterId,omitempty" doc:"The cluster id that a start decides on, that is adopted, set in memory, or written by an upgrade. Empty: not known."`
-	Drops bool    `json:"drops,omitempty" doc:"A start drops the log, as nobody can say whose it is."`
+	Drops bool    `json:"drops,omitempty" doc:"A start drops the log, because the log's cluster is unknown."`
 	Fatal string  `json:"fatal,omitempty" doc:"The process ends with this error."`
 
 	Old    bool   `json:"old,omitempty" doc:"The zero checkpoint is loaded as software before KIP-1170 does."`
-	Zero   *File  `json:"zero,omitempty" doc:"The zero checkpoint: as it was loaded (Start of bootstrap), or as it is under its name (RenameZero)."`
+	Zero   *File  `json:"zero,omitempty" doc:"The zero checkpoint: as loaded (Start of bootstrap), or as renamed (RenameZero)."`
 	Legacy *File  `json:"legacy,omitempty" doc:"bootstrap.checkpoint, as it was read (Start of bootstrap)."`
 	Snap   *Snap  `json:"snapshot,omitempty" doc:"The snapshot that was loaded (Start of bootstrap, InstallSnapshot), or is made (TakeSnapshot)."`
-	Image  *Image `json:"image,omitempty" doc:"What the state machine has after the action, outside of an open transaction."`
-	Memory string `json:"memory,omitempty" doc:"The cluster id that the state machine takes for that of the node, after the action. Empty: none."`
+	Image  *Image `json:"image,omitempty" doc:"The state machine's image after the action, excluding any open transaction."`
+	Memory string `json:"memory,omitempty" doc:"The node's cluster id according to the state machine, after the action. Empty: none."`
 
-	Epoch   int32    `json:"epoch,omitempty" min:"0" doc:"In which the node leads (Claim, Activate, AppendChunk, AppendOrdinary, UpgradeFeatures, StepDown), or of the records (Replay)."`
-	Base    int64    `json:"base,omitempty" min:"0" doc:"Replay: where the batch with these records begins. Between the last event and it are only records that are none of them."`
-	End     int64    `json:"end,omitempty" min:"0" doc:"Up to where the state machine has applied the log, exclusive."`
-	Records []Record `json:"records,omitempty" doc:"Records in their order: handed over (AppendChunk, UpgradeFeatures), or applied (Replay)."`
-	Source  *Source  `json:"source,omitempty" doc:"Activate: where the bootstrap is from that is written."`
-	Writes  *File    `json:"writes,omitempty" doc:"Activate: what of it is written, without markers of a transaction. Absent: nothing is."`
-	Aborts  bool     `json:"aborts,omitempty" doc:"Activate: a transaction of a leader before is aborted."`
+	Epoch   int32    `json:"epoch,omitempty" min:"0" doc:"The epoch that the node leads (Claim, Activate, AppendChunk, AppendOrdinary, UpgradeFeatures, StepDown), or the epoch of the records (Replay)."`
+	Base    int64    `json:"base,omitempty" min:"0" doc:"Replay: the base offset of the batch with these records. Any records since the previous event are irrelevant."`
+	End     int64    `json:"end,omitempty" min:"0" doc:"The offset up to which the state machine has applied the log, exclusive."`
+	Records []Record `json:"records,omitempty" doc:"The records in order, as submitted (AppendChunk, UpgradeFeatures), or applied (Replay)."`
+	Source  *Source  `json:"source,omitempty" doc:"Activate: the source of the bootstrap that is written."`
+	Writes  *File    `json:"writes,omitempty" doc:"Activate: the bootstrap records that are written, without transaction markers. Absent if none are written."`
+	Aborts  bool     `json:"aborts,omitempty" doc:"Activate: a previous leader's transaction is aborted."`
 	Total   int      `json:"total,omitempty" min:"0" doc:"Activate: how many records are to be written, with markers."`
 	Active  bool     `json:"active,omitempty" doc:"The node serves clients as active controller, after the action."`
 }
 
-// Meta is meta.properties of a log directory.
+// Meta is the meta.properties file of a log directory.
 type Meta struct {
-	Form      string `json:"form" enum:"missing unreadable V0 V1 V2" doc:"Version of the file, or why there is none that counts."`
+	Form      string `json:"form" enum:"missing unreadable V0 V1 V2" doc:"Version of the file, or the reason why there is no usable file."`
 	Cluster   string `json:"cluster,omitempty" doc:"cluster.id. Empty: it has none."`
 	Directory string `json:"directory,omitempty" doc:"directory.id. Empty: it has none."`
-	Unflushed bool   `json:"unflushed,omitempty" doc:"The bytes were not flushed before they got their name, or were written in place."`
+	Unflushed bool   `json:"unflushed,omitempty" doc:"The file was not flushed before it was renamed, or was written in place."`
 }
 
 // Forms of meta.properties.
@@ -75,15 +75,15 @@ const (
 
 // Found describes the files that a process finds at startup.
 type Found struct {
-	Role     string `json:"role" enum:"broker observer static-voter dynamic-voter" doc:"What the node is configured as."`
+	Role     string `json:"role" enum:"broker observer static-voter dynamic-voter" doc:"The node's configured role."`
 	R2       bool   `json:"r2,omitempty" doc:"Voters of a static quorum need no format (the second revision of KIP-1262)."`
 	Dirs     []Meta `json:"dirs" doc:"meta.properties of each log directory, that of the metadata log first."`
 	Zero     bool   `json:"zero,omitempty" doc:"There is a file with the name of the zero checkpoint."`
 	ZeroID   string `json:"zeroClusterId,omitempty" doc:"The cluster id in the zero checkpoint, if that is the latest snapshot."`
 	Legacy   bool   `json:"legacy,omitempty" doc:"There is a bootstrap.checkpoint."`
-	SnapID   string `json:"snapshotClusterId,omitempty" doc:"The cluster id in the latest snapshot of what was committed."`
-	Snapshot int64  `json:"snapshot,omitempty" min:"0" doc:"Where that snapshot ends, exclusive. 0: there is none."`
-	Log      bool   `json:"log,omitempty" doc:"There is a log, a snapshot of one, or the state of a replica."`
+	SnapID   string `json:"snapshotClusterId,omitempty" doc:"The cluster id in the latest snapshot of committed records."`
+	Snapshot int64  `json:"snapshot,omitempty" min:"0" doc:"The end offset of the latest snapshot, exclusive. 0: there is none."`
+	Log      bool   `json:"log,omitempty" doc:"A log, a snapshot or replica state exists."`
 }
 
 // Roles.
@@ -96,10 +96,10 @@ const (
 
 // File holds the metadata records of a bootstrap.
 type File struct {
-	Unusable bool   `json:"unusable,omitempty" doc:"It cannot be read, or not be written by this software."`
-	Records  int    `json:"records,omitempty" min:"0" doc:"How many records. 0: it has only records of Raft."`
+	Unusable bool   `json:"unusable,omitempty" doc:"This software cannot read the file, or cannot write its records."`
+	Records  int    `json:"records,omitempty" min:"0" doc:"The number of records. 0 if the file has only Raft control records."`
 	Level    int16  `json:"level,omitempty" min:"0" doc:"Level of metadata.version."`
-	Cluster  string `json:"cluster,omitempty" doc:"Cluster id in it."`
+	Cluster  string `json:"cluster,omitempty" doc:"The cluster id in the records."`
 	Digest   string `json:"digest,omitempty" pattern:"^([0-9a-f]{16})?$" doc:"64 bits of the SHA-256 of the values of its records, one after the other."`
 }
 
@@ -118,8 +118,8 @@ type Image struct {
 
 // Source is the origin of a bootstrap.
 type Source struct {
-	From string `json:"from" enum:"zero legacy default" doc:"The zero checkpoint, bootstrap.checkpoint, or what software makes up that finds neither."`
-	File File   `json:"file" doc:"What is in it."`
+	From string `json:"from" enum:"zero legacy default" doc:"The zero checkpoint, bootstrap.checkpoint, or the software's default records if neither exists."`
+	File File   `json:"file" doc:"The contents of the source."`
 }
 
 // Sources of a bootstrap.
@@ -134,7 +134,7 @@ type Record struct {
 	Kind    string `json:"kind" enum:"Begin End Abort Version ClusterID Data" doc:"BeginTransactionRecord, EndTransactionRecord, AbortTransactionRecord, FeatureLevelRecord of metadata.version, ClusterIdRecord; Data is any other."`
 	Level   int16  `json:"level,omitempty" min:"0" doc:"Version: the level."`
 	Cluster string `json:"cluster,omitempty" doc:"ClusterID: the id."`
-	Count   int    `json:"count,omitempty" min:"0" doc:"Data: how many."`
+	Count   int    `json:"count,omitempty" min:"0" doc:"Data: the number of records."`
 }
 
 // Kinds of records.

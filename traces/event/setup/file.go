@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
-// FileName returns the name of a node's file, which lies beside its trace.
+// FileName returns the name of a node's file, which is in the same directory as its trace.
 func FileName(node int32) string { return fmt.Sprintf("concerns-%d.ndjson", node) }
 
-// IsFileName reports whether a name is that of a node's file, possibly compressed, and returns the node.
+// IsFileName reports whether name is the name of a node's file, possibly compressed, and returns the node id.
 func IsFileName(name string) (node int32, ok bool) {
 	text, ok := strings.CutPrefix(strings.TrimSuffix(filepath.Base(name), ".zst"), "concerns-")
 	if !ok {
@@ -75,9 +75,9 @@ func (w *Writer) resume() error {
 			torn++
 			continue
 		case err != nil:
-			return fmt.Errorf("line %d: not a trace that can be continued: %w", i+1, err)
+			return fmt.Errorf("line %d: cannot append to the trace: %w", i+1, err)
 		case last.Node != w.node:
-			return fmt.Errorf("line %d: of node %d, not of node %d", i+1, last.Node, w.node)
+			return fmt.Errorf("line %d: the event belongs to node %d, not to node %d", i+1, last.Node, w.node)
 		}
 		w.process = last.Process
 		break
@@ -128,7 +128,7 @@ func Open(name string) (*Reader, error) {
 	return &Reader{lines: lines, node: -1}, nil
 }
 
-// NewReader reads from r; the name is for errors.
+// NewReader returns a reader of r. The name appears in errors.
 func NewReader(r io.Reader, name string) (*Reader, error) {
 	lines, err := ndjson.NewLines(r, name)
 	if err != nil {
@@ -154,7 +154,7 @@ func (r *Reader) read(e *Event) error {
 		err = Decode(line, e)
 		switch {
 		case len(line) == 0:
-			return r.lines.Wrap(errors.New("an empty line"))
+			return r.lines.Wrap(errors.New("the line is empty"))
 		case errors.Is(err, ErrTorn):
 			if r.torn == nil {
 				r.torn = r.lines.Wrap(err)
@@ -177,13 +177,13 @@ func (r *Reader) admit(e *Event) error {
 	}
 	switch {
 	case e.Node != r.node:
-		return fmt.Errorf("an event of node %d among those of node %d", e.Node, r.node)
+		return fmt.Errorf("event of node %d in the file of node %d", e.Node, r.node)
 	case e.Process < r.process:
 		return fmt.Errorf("process %d after process %d", e.Process, r.process)
 	case e.Process > r.process+1 && r.torn == nil && r.process > 0:
-		return fmt.Errorf("process %d after process %d, and no torn line between them", e.Process, r.process)
+		return fmt.Errorf("process %d follows process %d without a torn line between them", e.Process, r.process)
 	case e.Process == r.process && r.torn != nil:
-		return fmt.Errorf("%w; and process %d goes on behind it, so it was no crash", r.torn, e.Process)
+		return fmt.Errorf("%w; a crash cannot explain this, because process %d continues after the line", r.torn, e.Process)
 	case e.Process > r.process:
 		r.process, r.seq, r.inc, r.after = e.Process, 0, 0, 0
 	}
@@ -191,7 +191,7 @@ func (r *Reader) admit(e *Event) error {
 		return fmt.Errorf("event %d of process %d after event %d", e.Seq, e.Process, r.seq)
 	}
 	if e.Inc < r.inc || e.Inc == r.inc && e.After < r.after {
-		return fmt.Errorf("after event %d of incarnation %d, which is before event %d of incarnation %d", e.After, e.Inc, r.after, r.inc)
+		return fmt.Errorf("the event follows replica event %d of incarnation %d, but the previous one followed event %d of incarnation %d", e.After, e.Inc, r.after, r.inc)
 	}
 	r.seq, r.inc, r.after, r.torn = e.Seq, e.Inc, e.After, nil
 	return nil

@@ -18,9 +18,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var update = flag.Bool("update", false, "write schema.json anew")
+var update = flag.Bool("update", false, "rewrite schema.json")
 
-// schemaOf makes the JSON Schema of a type.
+// schemaOf returns the JSON Schema of a type.
 func schemaOf(t reflect.Type, tag reflect.StructTag) map[string]any {
 	s := map[string]any{}
 	if doc := tag.Get("doc"); doc != "" {
@@ -171,12 +171,12 @@ func TestDecodeRefuses(t *testing.T) {
 		{`"node":1`, `"node":1.5`, "1.5"},
 		{`"node":1`, `"node":null`, `"node"`},
 		{`"seq":1`, `"seq":0`, "seq: 0 is less than 1"},
-		{`"bootstrap"`, `"election"`, `"election" is none of bootstrap cluster-id`},
+		{`"bootstrap"`, `"election"`, `"election" is not one of bootstrap cluster-id`},
 		{`"epoch":3`, `"epochs":3`, "epochs"},
-		{`"epoch":3`, `"epoch":0`, `"epoch"`}, // one that is left out
+		{`"epoch":3`, `"epoch":0`, `"epoch"`}, // a zero value must be omitted
 		{`"epoch":3`, `"zero":{"records":1,"digest":"xyz"}`, "zero: digest: "},
-		{`"epoch":3`, `"records":[{"kind":"Begin"},{"kind":"Bogus"}]`, `records: [1]: kind: "Bogus" is none of`},
-		{`}`, `}{}`, "something follows"},
+		{`"epoch":3`, `"records":[{"kind":"Begin"},{"kind":"Bogus"}]`, `records: [1]: kind: "Bogus" is not one of`},
+		{`}`, `}{}`, "unexpected data after"},
 	} {
 		bad := strings.Replace(good, c.old, c.new, 1)
 		err := Decode([]byte(bad), &e)
@@ -239,7 +239,7 @@ func TestFile(t *testing.T) {
 	write(1, 2)
 	write(2, 1)
 	tear(`{"v":1,"node":7,"pro`)
-	write(4, 1) // the torn line may have been the first of a third
+	write(4, 1) // the torn line may have been the first line of a third process
 	want := [][2]int64{{1, 1}, {1, 2}, {2, 1}, {4, 1}}
 	got, err := read()
 	require.ErrorIs(t, err, io.EOF)
@@ -249,7 +249,7 @@ func TestFile(t *testing.T) {
 	require.ErrorIs(t, err, io.EOF, "a crash")
 	require.Equal(t, want, got)
 	_, err = Append(name, 8)
-	require.ErrorContains(t, err, "of node 7, not of node 8")
+	require.ErrorContains(t, err, "belongs to node 7, not to node 8")
 	for text, says := range map[string]string{
 		"x": "invalid character",
 	} {
@@ -266,13 +266,13 @@ func TestReaderRefuses(t *testing.T) {
 		return string(AppendJSON(nil, &e)) + "\n"
 	}
 	for name, c := range map[string]struct{ data, says string }{
-		"another node":         {line(1, 1, 1) + line(2, 1, 2), ":2: byte 95: an event of node 2 among those of node 1"},
+		"another node":         {line(1, 1, 1) + line(2, 1, 2), ":2: byte 95: event of node 2 in the file of node 1"},
 		"a gap":                {line(1, 1, 1) + line(1, 1, 3), "event 3 of process 1 after event 1"},
 		"not from 1":           {line(1, 1, 2), "event 2 of process 1 after event 0"},
 		"back":                 {line(1, 2, 1) + line(1, 1, 1), "process 1 after process 2"},
-		"a process is gone":    {line(1, 1, 1) + line(1, 3, 1), "no torn line between"},
-		"back in the trace":    {strings.Replace(line(1, 1, 1), `"after":0`, `"after":2`, 1) + line(1, 1, 2), "after event 0 of incarnation 0, which is before event 2"},
-		"torn, and it goes on": {line(1, 1, 1) + "{\"v\"\n" + line(1, 1, 2), "so it was no crash"},
+		"a process is gone":    {line(1, 1, 1) + line(1, 3, 1), "without a torn line between"},
+		"back in the trace":    {strings.Replace(line(1, 1, 1), `"after":0`, `"after":2`, 1) + line(1, 1, 2), "follows replica event 0 of incarnation 0, but the previous one followed event 2"},
+		"torn, and it goes on": {line(1, 1, 1) + "{\"v\"\n" + line(1, 1, 2), "a crash cannot explain this"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := NewReader(bytes.NewBufferString(c.data), "f")

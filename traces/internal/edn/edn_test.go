@@ -22,7 +22,7 @@ func read(text string) (list []string, err error) {
 	}
 }
 
-// Forms as Clojure prints them and as people write them, and the one text that they have here.
+// TestForms checks that forms printed by Clojure and forms written by hand have the same canonical text.
 func TestForms(t *testing.T) {
 	for text, want := range map[string][]string{
 		"":                                       nil,
@@ -44,20 +44,20 @@ func TestForms(t *testing.T) {
 
 func TestFaults(t *testing.T) {
 	for text, want := range map[string]string{
-		"{:a 1}\n{:a":                   "f:2: byte 7: the file ends within the form that begins here",
-		"({:a 1}\n":                     `f:2: byte 7: the file ends, and ')' is missing`,
-		"({:a 1}) {}":                   `something follows the last ')'`,
-		"{:a}":                          "a map whose last key has no value",
+		"{:a 1}\n{:a":                   "f:2: byte 7: unexpected end of file in the form that begins here",
+		"({:a 1}\n":                     `f:2: byte 7: unexpected end of file: missing ')'`,
+		"({:a 1}) {}":                   `unexpected data after the final ')'`,
+		"{:a}":                          "the last key of the map has no value",
 		"{:a 1]":                        `f:1: byte 5: want a form, found ']'`,
-		`{:a "b`:                        "within a string of the form",
-		`"\q"`:                          `an unknown escape: \q`,
-		`"\u12"`:                        `a \u that is no character`,
-		`"\ud83d\ude00"`:                `a \u that is no character`,
-		"\"\xe9\"":                      "a text that is not UTF-8",
-		"1 " + strings.Repeat("[", 1e6): "more than 100 forms within each other",
-		strings.Repeat("a", 2e6):        "a form of more than 1048576 bytes",
-		`"` + strings.Repeat("a", 2e6):  "a form of more than 1048576 bytes",
-		"{" + strings.Repeat("1 ", 1e6): "a form of more than 1048576 bytes",
+		`{:a "b`:                        "in a string of the form",
+		`"\q"`:                          `unknown escape sequence: \q`,
+		`"\u12"`:                        `invalid \u escape`,
+		`"\ud83d\ude00"`:                `invalid \u escape`,
+		"\"\xe9\"":                      "the text is not valid UTF-8",
+		"1 " + strings.Repeat("[", 1e6): "forms are nested more than 100 deep",
+		strings.Repeat("a", 2e6):        "the form is longer than 1048576 bytes",
+		`"` + strings.Repeat("a", 2e6):  "the form is longer than 1048576 bytes",
+		"{" + strings.Repeat("1 ", 1e6): "the form is longer than 1048576 bytes",
 	} {
 		_, err := read(text)
 		assert.ErrorContains(t, err, want, "%.30s", text)

@@ -16,14 +16,14 @@ import (
 // Limits of one form.
 const (
 	MaxForm  = 1 << 20 // bytes
-	MaxDepth = 100     // forms within forms
+	MaxDepth = 100     // maximum nesting of forms
 )
 
 // Reader reads the forms of a file.
 type Reader struct {
 	in       *bufio.Reader
 	name     string
-	at, line int64 // of the next byte
+	at, line int64 // offset and line of the next byte
 	begin    int64 // the offset and line of the current form
 	beginsAt int64
 	end      byte // the bracket that closes the list or vector around all forms, or 0
@@ -31,7 +31,7 @@ type Reader struct {
 	room     []byte
 }
 
-// NewReader reads from r; the name is for errors.
+// NewReader returns a reader of r. The name appears in errors.
 func NewReader(r io.Reader, name string) *Reader {
 	return &Reader{in: bufio.NewReader(r), name: name, line: 1}
 }
@@ -55,12 +55,12 @@ func (r *Reader) Next() (Value, error) {
 		r.begin, r.beginsAt = r.at-1, r.line
 		switch {
 		case err == io.EOF && r.end > 0:
-			return Value{}, r.Wrap(fmt.Errorf("the file ends, and %q is missing", r.end))
+			return Value{}, r.Wrap(fmt.Errorf("unexpected end of file: missing %q", r.end))
 		case err != nil:
 			return Value{}, err
 		case r.end > 0 && c == r.end:
 			if _, err := r.skip(); err != io.EOF {
-				return Value{}, r.fault("something follows the last %q", c)
+				return Value{}, r.fault("unexpected data after the final %q", c)
 			}
 			return Value{}, io.EOF
 		case !r.some && (c == '(' || c == '['):
@@ -140,9 +140,9 @@ func (r *Reader) skip() (byte, error) {
 func (r *Reader) form(c byte, depth int) (Value, error) {
 	switch {
 	case depth > MaxDepth:
-		return Value{}, r.fault("more than %d forms within each other", MaxDepth)
+		return Value{}, r.fault("forms are nested more than %d deep", MaxDepth)
 	case r.at-r.begin > MaxForm:
-		return Value{}, r.fault("a form of more than %d bytes", MaxForm)
+		return Value{}, r.fault("the form is longer than %d bytes", MaxForm)
 	}
 	switch c {
 	case '(':
@@ -152,7 +152,7 @@ func (r *Reader) form(c byte, depth int) (Value, error) {
 	case '{':
 		v, err := r.items(Map, '}', depth)
 		if err == nil && len(v.Items)%2 > 0 {
-			err = r.fault("a map whose last key has no value")
+			err = r.fault("the last key of the map has no value")
 		}
 		return v, err
 	case '"':
@@ -207,7 +207,7 @@ func (r *Reader) items(kind Kind, end byte, depth int) (Value, error) {
 func (r *Reader) within() (byte, error) {
 	c, err := r.skip()
 	if err == io.EOF {
-		err = r.Wrap(errors.New("the file ends within the form that begins here"))
+		err = r.Wrap(errors.New("unexpected end of file in the form that begins here"))
 	}
 	return c, err
 }
@@ -263,7 +263,7 @@ func (r *Reader) word(c byte) (string, error) {
 			r.back(c)
 			return r.valid(b)
 		case len(b) > MaxForm:
-			return "", r.fault("a form of more than %d bytes", MaxForm)
+			return "", r.fault("the form is longer than %d bytes", MaxForm)
 		}
 		b = append(b, c)
 	}
@@ -271,7 +271,7 @@ func (r *Reader) word(c byte) (string, error) {
 
 func (r *Reader) valid(b []byte) (string, error) {
 	if !utf8.Valid(b) {
-		return "", r.fault("a text that is not UTF-8")
+		return "", r.fault("the text is not valid UTF-8")
 	}
 	return string(b), nil
 }
@@ -283,11 +283,11 @@ func (r *Reader) text() (string, error) {
 		c, err := r.byte()
 		switch {
 		case err == io.EOF:
-			return "", r.Wrap(errors.New("the file ends within a string of the form that begins here"))
+			return "", r.Wrap(errors.New("unexpected end of file in a string of the form that begins here"))
 		case err != nil:
 			return "", err
 		case len(b) > MaxForm:
-			return "", r.fault("a form of more than %d bytes", MaxForm)
+			return "", r.fault("the form is longer than %d bytes", MaxForm)
 		case c == '"':
 			return r.valid(b)
 		case c != '\\':
@@ -295,22 +295,22 @@ func (r *Reader) text() (string, error) {
 			continue
 		}
 		if c, err = r.byte(); err != nil {
-			continue // it is seen again
+			continue // the byte is read again
 		}
 		at := strings.IndexByte(`tnrbf"\`, c)
 		if c != 'u' && at < 0 {
-			return "", r.fault(`an unknown escape: \%c`, c)
+			return "", r.fault(`unknown escape sequence: \%c`, c)
 		} else if c != 'u' {
 			b = append(b, "\t\n\r\b\f\"\\"[at])
 			continue
 		}
 		var hex [4]byte
 		for i := range hex {
-			hex[i], _ = r.byte() // at the end of the file this is no digit, which is an error below
+			hex[i], _ = r.byte() // at the end of the file, the invalid digit causes an error below
 		}
 		n, err := strconv.ParseUint(string(hex[:]), 16, 16)
 		if err != nil || utf16.IsSurrogate(rune(n)) {
-			return "", r.fault(`a \u that is no character`)
+			return "", r.fault(`invalid \u escape`)
 		}
 		b = append(b, string(rune(n))...)
 	}

@@ -17,11 +17,11 @@ const (
 	Vector
 	Set
 	Map
-	// Tagged has one item, the value, and the tag as its text.
+	// Tagged is a tagged value. Text holds the tag, and the only item is the value.
 	Tagged
 )
 
-// Value is a form.
+// Value is a parsed EDN form.
 type Value struct {
 	Kind Kind
 	// Text is the text of a value without items. A string has no quotes or escapes, and a keyword keeps its colon.

@@ -12,14 +12,14 @@ type Sender interface {
 	// Sent reports whether the message that node n receives next has been sent. With again, that includes a message
 	// that another event has already received.
 	Sent(n int, again bool) bool
-	// Send tries hidden steps that send a message that one of the nodes waits for, and reports whether it found
-	// any.
+	// Send tries hidden steps that send a message which one of the nodes is waiting for. It reports whether it
+	// found such steps.
 	Send(waiting []int) bool
 }
 
-// Choose returns a node whose next event can be taken, because the message that it receives has been sent. It stays
-// with one node as long as it can. If hidden steps are allowed, it delays a restart until no other node can
-// continue, since they may be needed before it.
+// Choose returns a node whose next event can be taken, because the message that the event receives has been sent.
+// It keeps choosing the same node while possible. If hidden steps are allowed, it delays a restart until no other
+// node can continue, since hidden steps may be needed before the restart.
 func (q *Queue) Choose() int {
 	if len(q.Unlogged) > 0 {
 		return q.chooseHidden()
@@ -27,18 +27,18 @@ func (q *Queue) Choose() int {
 	if q.CanTake(q.at, false) {
 		return q.at
 	}
-	if n := q.able(false); n >= 0 {
+	if n := q.firstReady(false); n >= 0 {
 		return n
 	}
 	if n := q.ending(); n >= 0 {
 		return n
 	}
-	return q.able(true)
+	return q.firstReady(true)
 }
 
-// able returns the first node whose next event can be taken.
-func (q *Queue) able(again bool) int {
-	for n := range q.Who.IDs {
+// firstReady returns the first node whose next event can be taken.
+func (q *Queue) firstReady(again bool) int {
+	for n := range q.Members.IDs {
 		if q.CanTake(n, again) {
 			q.at = n
 			return n
@@ -47,10 +47,10 @@ func (q *Queue) able(again bool) int {
 	return -1
 }
 
-// ending returns a node whose next event ends its recording. That is taken only when no other node can continue,
-// since the node's state is unknown afterwards.
+// ending returns a node whose next event ends its recording. Such an event is taken only when no other node can
+// continue, since the node's state is unknown afterwards.
 func (q *Queue) ending() int {
-	for n := range q.Who.IDs {
+	for n := range q.Members.IDs {
 		if d := &q.Nodes[n]; d.Ready && d.Event.Detach != nil {
 			return n
 		}
@@ -64,11 +64,11 @@ func (q *Queue) CanTake(n int, again bool) bool {
 	return d.Ready && d.Event.Detach == nil && (!step.Receives(&d.Event) || q.By.Sent(n, again))
 }
 
-// chooseHidden is Choose for runs in which some received messages have no sending event. A process most likely sent
-// those just before it died, so restarts are delayed until no other node can continue.
+// chooseHidden is like Choose, for runs in which some received messages have no sending event. A process most
+// likely sent these messages just before it died, so restarts are delayed until no other node can continue.
 func (q *Queue) chooseHidden() int {
 	for {
-		for n := range q.Who.IDs {
+		for n := range q.Members.IDs {
 			if q.CanTake(n, false) && !q.Restarts(n) {
 				return n
 			}
@@ -82,14 +82,14 @@ func (q *Queue) chooseHidden() int {
 	}
 	owing := func(n int) bool {
 		for id := range q.Unlogged {
-			if id.Sender() == q.Who.IDs[n] {
+			if id.Sender() == q.Members.IDs[n] {
 				return true
 			}
 		}
 		return false
 	}
 	last := -1
-	for n := range q.Who.IDs {
+	for n := range q.Members.IDs {
 		if q.CanTake(n, false) {
 			if !owing(n) {
 				return n
@@ -110,12 +110,12 @@ func (q *Queue) Restarts(n int) bool {
 // incarnation has no more events.
 func (q *Queue) findHidden(ending bool) bool {
 	var waiting []int
-	for n := range q.Who.IDs {
+	for n := range q.Members.IDs {
 		d := &q.Nodes[n]
 		if !d.Ready || !step.Receives(&d.Event) || q.CanTake(n, false) {
 			continue
 		}
-		s := q.Who.Index(step.IDOf(d.Event.Recv).Sender())
+		s := q.Members.Index(step.IDOf(d.Event.Recv).Sender())
 		if s >= 0 && (!ending || q.Nodes[s].Ended || q.Restarts(s)) {
 			waiting = append(waiting, n)
 		}

@@ -10,14 +10,14 @@ import (
 // MalformedError reports a malformed trace, with the position and the cause.
 type MalformedError struct {
 	Name string
-	Line int64 // 0: the whole
+	Line int64 // 0 if the error concerns the whole file
 	Err  error
 }
 
 func (e *MalformedError) Error() string {
 	var f *ndjson.FileError
 	if errors.As(e.Err, &f) {
-		return e.Err.Error() // it already has the position
+		return e.Err.Error() // Err already includes the position
 	}
 	if e.Line == 0 {
 		return fmt.Sprintf("%s: %v", e.Name, e.Err)
@@ -25,5 +25,5 @@ func (e *MalformedError) Error() string {
 	return fmt.Sprintf("%s:%d: %v", e.Name, e.Line, e.Err)
 }
 
-// Unwrap returns the fault.
+// Unwrap returns the underlying error.
 func (e *MalformedError) Unwrap() error { return e.Err }

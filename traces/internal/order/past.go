@@ -10,13 +10,14 @@ type Past struct {
 	Node, Inc int32
 	Line, Seq int64
 	Action    string
-	From      int32 // the sender of the message that it received
+	From      int32 // the sender of the message that the event received
 	FromIndex int64
 	Recv      bool
-	Send      string // the kind of message that it sent
+	Send      string // the kind of message that the event sent
 	Answers   bool
 	To        int32
-	// For diagrams: its position among all events, the observed state, and its messages.
+	// The following fields are for diagrams: the event's position among all events, the observed state, and the
+	// messages.
 	Order         int64
 	State         event.State
 	GotID, SentID step.MessageID
@@ -26,7 +27,7 @@ type Past struct {
 // PastOf returns the summary of node n's next event.
 func (q *Queue) PastOf(n int, e *event.Event) Past {
 	d := &q.Nodes[n]
-	p := Past{Node: q.Who.IDs[n], Inc: e.Inc, Line: d.Source.Line(), Seq: e.Seq, Action: e.Action, Order: q.Stats.Events, State: e.State}
+	p := Past{Node: q.Members.IDs[n], Inc: e.Inc, Line: d.Source.Line(), Seq: e.Seq, Action: e.Action, Order: q.Stats.Events, State: e.State}
 	switch {
 	case e.Action != "":
 	case e.Attach != nil:

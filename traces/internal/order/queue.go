@@ -15,11 +15,11 @@ import (
 // Queue holds the remaining events of all nodes, and orders them so that each message is sent before it is
 // received.
 type Queue struct {
-	Who    *step.Members
-	Inputs []Input
-	Nodes  [kraft.MaxReplicas]Node
-	By     Sender
-	at     int // the node that took the last event
+	Members *step.Members
+	Inputs  []Input
+	Nodes   [kraft.MaxReplicas]Node
+	By      Sender
+	at      int // the node that took the last event
 	// Unlogged holds the received messages that no event sends, and Missing lists them by node. Awaited counts how
 	// often the remaining events receive each message. InOrder is set if correlation ids increase in the order of
 	// sending.
@@ -29,7 +29,7 @@ type Queue struct {
 	InOrder  bool
 	Leaders  map[int32]int32                 // the leader of each epoch, according to any event
 	Ends     [kraft.MaxReplicas]*event.Event // each node's Detach event, once it is taken
-	LastFrom int64                           // the position in its trace of the event that sent the last received message
+	LastFrom int64                           // the trace position of the event that sent the last received message
 	Every    int64                           // the number of events between two prunings
 	Stats    counters
 }
@@ -45,7 +45,8 @@ type Source interface {
 type Input struct {
 	Name string
 	Open func() (Source, error)
-	// Where, for a source made from several files, maps one of its lines to a file and a line in it.
+	// Where maps a line of the source to a file and a line in that file. It is used for a source built from several
+	// files.
 	Where func(line int64) (file string, at int64)
 }
 
@@ -57,7 +58,7 @@ func (in *Input) At(line int64) (file string, at int64) {
 	return in.Where(line)
 }
 
-// Each reads the trace from its beginning. The event is only valid within see.
+// Each calls see for every event of the trace. The event is valid only during the call.
 func (in *Input) Each(see func(e *event.Event)) error {
 	s, err := in.Open()
 	if err != nil {
@@ -81,7 +82,7 @@ type Node struct {
 	Input  Input
 	Source Source
 	Event  event.Event // the next
-	Ready  bool        // event is set
+	Ready  bool        // Event holds the next event
 	Ended  bool
 	// Inc, seq and step are those of the last event taken, or 0.
 	Inc       int32
@@ -93,7 +94,7 @@ type Node struct {
 	Incs  int
 }
 
-// RingSize is how many events of a node are remembered.
+// RingSize is the number of past events that are kept for each node.
 const RingSize = 32
 
 // OpenAll reads the first event of each trace.
@@ -113,7 +114,7 @@ func OpenAll(inputs []Input) (first []Node, err error) {
 		switch err := source.Read(&d.Event); {
 		case err == io.EOF:
 			if t, ok := source.(interface{ Torn() int }); ok && t.Torn() > 0 {
-				return first, &MalformedError{in.Name, 1, fmt.Errorf("no events: from here on every line is torn (%d)", t.Torn())}
+				return first, &MalformedError{in.Name, 1, fmt.Errorf("the trace has no events: all remaining lines are torn (%d)", t.Torn())}
 			}
 			return first, &MalformedError{Name: in.Name, Err: errors.New("no events")}
 		case err != nil:
@@ -121,10 +122,10 @@ func OpenAll(inputs []Input) (first []Node, err error) {
 		}
 		d.ID = d.Event.Node
 		if k := slices.IndexFunc(first, func(o Node) bool { return o.ID.ID == d.ID.ID }); k < len(first)-1 {
-			return first, &MalformedError{in.Name, source.Line(), fmt.Errorf("node %d has another trace, %s", d.ID.ID, inputs[k].Name)}
+			return first, &MalformedError{in.Name, source.Line(), fmt.Errorf("node %d already has a trace, %s", d.ID.ID, inputs[k].Name)}
 		}
 		if len(first) > kraft.MaxReplicas {
-			return first, &MalformedError{Name: in.Name, Err: fmt.Errorf("one of %d traces, the specification has room for %d replicas", len(inputs), kraft.MaxReplicas)}
+			return first, &MalformedError{Name: in.Name, Err: fmt.Errorf("too many traces: found %d, but the specification supports %d replicas", len(inputs), kraft.MaxReplicas)}
 		}
 	}
 	return first, nil
@@ -139,17 +140,17 @@ func CloseAll(nodes []Node) {
 
 // Place assigns opened traces to their nodes' positions.
 func (q *Queue) Place(first []Node) error {
-	for n := range q.Who.IDs {
+	for n := range q.Members.IDs {
 		q.Nodes[n].Ended = true
 	}
 	for _, d := range first {
 		id, line := d.ID, d.Source.Line()
-		n := q.Who.Index(id.ID)
+		n := q.Members.Index(id.ID)
 		if n < 0 {
-			return &MalformedError{d.Input.Name, line, fmt.Errorf("node %d takes no part in the run (replicas %v)", id.ID, q.Who.IDs)}
+			return &MalformedError{d.Input.Name, line, fmt.Errorf("node %d is not in the run (replicas %v)", id.ID, q.Members.IDs)}
 		}
-		if want := q.Who.Dirs[id.ID]; want != "" && id.Dir != "" && id.Dir != want {
-			return &MalformedError{d.Input.Name, line, fmt.Errorf("node %d has directory %q, in the description of the run %q", id.ID, id.Dir, want)}
+		if want := q.Members.Dirs[id.ID]; want != "" && id.Dir != "" && id.Dir != want {
+			return &MalformedError{d.Input.Name, line, fmt.Errorf("node %d has directory %q, but the run's description has %q", id.ID, id.Dir, want)}
 		}
 		q.Nodes[n] = d
 	}
@@ -203,7 +204,7 @@ func NeverSent(inputs []Input, see func(e *event.Event)) (map[step.MessageID]boo
 
 // Load checks the first events, which OpenAll has read.
 func (q *Queue) Load() error {
-	for n := range q.Who.IDs {
+	for n := range q.Members.IDs {
 		if q.Nodes[n].Ready {
 			if err := q.Admit(n); err != nil {
 				return err
@@ -232,15 +233,15 @@ func (q *Queue) Next(n int) error {
 func (q *Queue) Admit(n int) error {
 	d := &q.Nodes[n]
 	e := &d.Event
-	err := q.Who.Check(e)
+	err := q.Members.Check(e)
 	switch {
 	case err != nil:
 	case e.Node != d.ID:
-		err = fmt.Errorf("node %d (directory %q) in the trace of node %d (directory %q)", e.Node.ID, e.Node.Dir, d.ID.ID, d.ID.Dir)
+		err = fmt.Errorf("event of node %d (directory %q) in the trace of node %d (directory %q)", e.Node.ID, e.Node.Dir, d.ID.ID, d.ID.Dir)
 	case e.Inc < d.Inc || e.Inc < 1:
 		err = fmt.Errorf("incarnation %d after incarnation %d", e.Inc, d.Inc)
 	case e.Inc == d.Inc && e.Seq != d.seq+1, e.Inc > d.Inc && e.Seq != 1:
-		err = fmt.Errorf("incarnation %d, event %d after incarnation %d, event %d: a gap", e.Inc, e.Seq, d.Inc, d.seq)
+		err = fmt.Errorf("events are missing: incarnation %d, event %d follows incarnation %d, event %d", e.Inc, e.Seq, d.Inc, d.seq)
 	case e.Attach != nil && d.Inc != 0:
 		err = errors.New("a recording begins after earlier events")
 	case q.Ends[n] != nil:
@@ -256,7 +257,7 @@ func (q *Queue) Admit(n int) error {
 
 // Left reads the rest of the traces and counts their events. ok is false if they are unreadable.
 func (q *Queue) Left() (events int64, ok bool) {
-	for n := range q.Who.IDs {
+	for n := range q.Members.IDs {
 		d := &q.Nodes[n]
 		if !d.Ready {
 			continue
@@ -299,8 +300,8 @@ func (q *Queue) Done(n int) {
 	q.Stats.event(e, step.Receives(e) && !e.Args.Park, len(e.Send))
 }
 
-// Foresee reads all traces in advance, to find the received messages and those of them that no event sends.
-func (q *Queue) Foresee() error {
+// Prescan reads all traces in advance, to find the received messages and the received messages that no event sends.
+func (q *Queue) Prescan() error {
 	q.Awaited, q.InOrder = map[step.MessageID]int32{}, true
 	first := map[step.MessageID]*event.Message{}
 	type at struct {
@@ -343,7 +344,7 @@ func (q *Queue) Foresee() error {
 		}
 	})
 	for id := range q.Unlogged {
-		if n := q.Who.Index(id.Sender()); n >= 0 {
+		if n := q.Members.Index(id.Sender()); n >= 0 {
 			q.Missing[n] = append(q.Missing[n], Owed{Message: first[id], ID: id})
 		}
 	}
@@ -365,11 +366,11 @@ func (q *Queue) NoteLeader(e *event.Event) {
 // Lost reports whether a node has no trace.
 func (q *Queue) Lost(n int) bool { return q.Nodes[n].Source == nil }
 
-// Owed is a message that some event receives, but no event sends.
+// Owed is a message that some event receives but no event sends, so its sender must send it in a hidden step.
 type Owed struct {
 	*event.Message
 	ID step.MessageID
-	At int // its index among all owed messages
+	At int // index among all owed messages
 }
 
 // Owed returns node n's owed messages that are still to be received. Requests are in the order of sending, if their

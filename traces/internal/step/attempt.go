@@ -11,18 +11,18 @@ import (
 
 // Verifier finds the ways in which an event is a step of its replica in the specification.
 type Verifier struct {
-	Who      *Members
+	Members  *Members
 	Ctx      kraft.Ctx
 	outbox   kraft.Outbox
 	Outcomes []Outcome // the results
-	// Unsaid describes the unlogged data, and Free the nodes that may take hidden steps of any kind.
-	Unsaid    Unsaid
+	// Omitted describes the unlogged data. Free lists the nodes that may take hidden steps of any kind.
+	Omitted   Omitted
 	Free      [kraft.MaxReplicas]bool
 	Begins    [kraft.MaxReplicas]*event.Event // each node's Attach event, if it has one
-	flushTo   int64                           // the end of a flush that does not log it; 0 means the log end
-	AnyDisk   bool                            // try a lost disk even where it is not needed
+	flushTo   int64                           // end offset of a flush whose event omits it; 0 means the log end
+	AnyDisk   bool                            // try a lost disk even if it is not needed
 	Tolerated map[Tolerated]int
-	Muted     bool // do not count tolerated differences
+	Quiet     bool // do not count tolerated differences
 }
 
 // Act takes an action of a replica, and reports whether it was enabled.
@@ -43,14 +43,14 @@ type Outcome struct {
 	Sent    kraft.Msg
 	// SentRead is the number of the read that the sent message confirms, and Read that of the read in progress.
 	SentRead, Read int64
-	Mute           bool
+	OmittedSend    bool
 	Forgets        bool          // see ResignedForgets
 	Reached        checker.Props // the properties that the action itself reached
 	Hidden         []Hidden      // before it
 }
 
-// Apply adds to v.Outcomes each way in which event e of node n is a step from base. If there is none, c explains
-// why. first is set for the first event of an incarnation.
+// Apply adds to v.Outcomes each way in which event e of node n is a step from base. If there is none, c holds the
+// differences. first is set for the first event of an incarnation.
 func (v *Verifier) Apply(w *View, n int, base *kraft.Replica, first bool, e *event.Event, c *Comparison) {
 	switch {
 	case e.Attach != nil || e.Detach != nil: // nothing happens
@@ -62,8 +62,8 @@ func (v *Verifier) Apply(w *View, n int, base *kraft.Replica, first bool, e *eve
 		v.restart(w, n, base, e, c)
 	case first:
 		Same(c, "action", kraft.ActionRestart.String(), e.Action)
-	case w.Mute[n]:
-		c.Differ("send", "the message of the event before", "nothing, and the incarnation goes on")
+	case w.OmittedSend[n]:
+		c.Differ("send", "the message of the previous event", "nothing, but the incarnation continues")
 	case servesOutsider(e):
 		if v.unchanged(c, w, n, base, e) {
 			v.Tolerate(OutsiderFetched)
@@ -86,7 +86,7 @@ func servesOutsider(e *event.Event) bool {
 			m.Kind == event.FetchSnapshot && e.Action == kraft.ActionHandleFetchSnapshotRequest.String())
 }
 
-// unchanged adds the outcome in which nothing happens, and reports true, if the event shows no change.
+// unchanged reports whether the event shows no change. If so, it adds the outcome in which nothing happens.
 func (v *Verifier) unchanged(c *Comparison, w *View, n int, base *kraft.Replica, e *event.Event) bool {
 	before := c.N
 	v.State(c, base, &e.State)
@@ -99,10 +99,10 @@ func (v *Verifier) unchanged(c *Comparison, w *View, n int, base *kraft.Replica,
 	return c.N == before
 }
 
-// attemptOne tries the action that an event names, or all of them.
+// attemptOne tries the action that an event names, or every action if the event has no name.
 func (v *Verifier) attemptOne(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
 	if e.Action == "" {
-		v.anything(w, n, base, e, c)
+		v.attemptAll(w, n, base, e, c)
 		return
 	}
 	a, _ := kraft.ActionNamed(e.Action)
@@ -114,8 +114,8 @@ func MayBe(e *event.Event, a kraft.ActionID) bool {
 	return a.Handles() == Receives(e) && a != kraft.ActionCrash && a != kraft.ActionLoseDisk && a != kraft.ActionRestart && a != kraft.ActionAbandonSnapshot
 }
 
-// anything tries every action that an unnamed event could be.
-func (v *Verifier) anything(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
+// attemptAll tries every action that an unnamed event could be.
+func (v *Verifier) attemptAll(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
 	least := Comparison{N: 1 << 30}
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
 		if !MayBe(e, a) {
@@ -165,22 +165,22 @@ func Sends(e *event.Event) []event.Message {
 	return e.Send
 }
 
-// Attempt takes one action from base and compares everything.
+// Attempt takes one action from base and compares the result with the event.
 func (v *Verifier) Attempt(w *View, n int, base *kraft.Replica, a kraft.ActionID, e *event.Event, c *Comparison) {
 	switch {
 	case a == kraft.ActionCrash || a == kraft.ActionLoseDisk:
-		c.Differ("action", "absent: a crash leaves no event, a new incarnation shows it", e.Action)
+		c.Differ("action", "no event: a crash is shown by a new incarnation", e.Action)
 	case a == kraft.ActionAbandonSnapshot:
-		c.Differ("action", "absent: what was received is forgotten without an event, the next one shows it", e.Action)
+		c.Differ("action", "no event: an abandoned snapshot is shown by the next event", e.Action)
 	case a == kraft.ActionRestart:
-		c.Differ("action", "anything else: a restart begins an incarnation", e.Action)
+		c.Differ("action", "another action: Restart must begin an incarnation", e.Action)
 	case a.Handles() && !Receives(e):
 		c.Differ("recv", "a message", "none")
 	case a.Handles():
 		v.handle(w, n, base, a, e, c)
 	case Receives(e):
 		c.Differ("recv", "none: "+a.String()+" handles no message", Describe(e.Recv))
-	case a == kraft.ActionFlush && v.Unsaid.Durable && e.Durable == nil && e.State.Has&event.HasFlushed == 0:
+	case a == kraft.ActionFlush && v.Omitted.Durable && e.Durable == nil && e.State.Has&event.HasFlushed == 0:
 		v.flushSomewhere(w, n, base, e, c)
 	default:
 		v.attemptWith(w, n, base, a, nil, e, c)
@@ -204,7 +204,7 @@ func (v *Verifier) handle(w *View, n int, base *kraft.Replica, a kraft.ActionID,
 		for k := from; k <= to; k++ {
 			part := l
 			if l.Open {
-				part = &Letter{Msg: l.Msg, Read: l.Read}
+				part = &SentMessage{Msg: l.Msg, Read: l.Read}
 				part.Msg.Records = l.Msg.Records.Slice(0, k)
 			}
 			try := Comparison{Verbose: c.Verbose}
@@ -216,23 +216,23 @@ func (v *Verifier) handle(w *View, n int, base *kraft.Replica, a kraft.ActionID,
 	*c = least
 }
 
-// mostFlushes is the most end offsets that are tried for a flush that does not log its own.
-const mostFlushes = 16
+// maxFlushes is the maximum number of end offsets that are tried for a flush whose event omits the offset.
+const maxFlushes = 16
 
-// flushSomewhere attempts a flush with an unlogged end: up to the log end or, if there are few, up to each earlier
-// offset.
+// flushSomewhere attempts a flush whose end offset is not logged. It tries the log end and, if there are few, each
+// earlier offset.
 func (v *Verifier) flushSomewhere(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
 	defer func() { v.flushTo = 0 }()
 	end := int64(base.Log.End())
 	v.attemptWith(w, n, base, kraft.ActionFlush, nil, e, c)
-	for v.flushTo = max(int64(base.FlushedEnd())+1, end-mostFlushes); v.flushTo < end; v.flushTo++ {
+	for v.flushTo = max(int64(base.FlushedEnd())+1, end-maxFlushes); v.flushTo < end; v.flushTo++ {
 		v.attemptWith(w, n, base, kraft.ActionFlush, nil, e, &Comparison{})
 	}
 }
 
-// partsOf returns the range of record counts that a message may have had, given the event that handles it. That is
-// a single count unless the event shows neither the log change nor the log end.
-func partsOf(l *Letter, e *event.Event) (from, to kraft.Offset) {
+// partsOf returns the range of record counts that a message may have had, given the event that handles it. The
+// range is a single count unless the event omits both the log change and the log end.
+func partsOf(l *SentMessage, e *event.Event) (from, to kraft.Offset) {
 	if !l.Open {
 		return 0, 0
 	}
@@ -253,7 +253,7 @@ func partsOf(l *Letter, e *event.Event) (from, to kraft.Offset) {
 }
 
 // attemptWith is Attempt with a specific received message, which may be nil.
-func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.ActionID, l *Letter, e *event.Event, c *Comparison) {
+func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.ActionID, l *SentMessage, e *event.Event, c *Comparison) {
 	before := c.N
 	var m *kraft.Msg
 	if l != nil {
@@ -263,7 +263,7 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 			Same(c, "action", h.String(), a.String())
 			return
 		}
-		Same(c, "recv.conn", v.Who.Node(m.Dst), v.Who.IDs[n])
+		Same(c, "recv.conn", v.Members.Node(m.Dst), v.Members.IDs[n])
 		v.Message(c, "recv", m, e.Recv)
 		v.readNumber(c, "recv.read", l.Read, e.Recv, !e.Recv.Response)
 	}
@@ -271,14 +271,14 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 		return
 	}
 	args := v.args(a, base, e, c)
-	if sends := Sends(e); a == kraft.ActionHandleFetchRequest && len(sends) > 0 && v.Untold(&sends[0]) {
+	if sends := Sends(e); a == kraft.ActionHandleFetchRequest && len(sends) > 0 && v.RecordsOmitted(&sends[0]) {
 		if args.Count = 0; sends[0].Bytes > 0 {
 			args.Count = max(0, int64(base.Log.End()-m.Offset))
 		}
 	}
 	o := v.outcome()
 	o.Replica, o.Action = *base, a
-	o.Crashed, o.Hidden, o.Stutter, o.HasSent, o.Mute, o.Forgets, o.SentRead = nil, nil, false, false, false, false, 0
+	o.Crashed, o.Hidden, o.Stutter, o.HasSent, o.OmittedSend, o.Forgets, o.SentRead = nil, nil, false, false, false, false, 0
 	if !v.Act(a, &o.Replica, m, args) {
 		v.Outcomes = v.Outcomes[:len(v.Outcomes)-1]
 		c.Blocked = true
@@ -312,7 +312,7 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 	switch a {
 	case kraft.ActionSendVoteRequest, kraft.ActionSendBeginQuorumEpoch, kraft.ActionSendEndQuorumEpoch, kraft.ActionSendFetch, kraft.ActionSendFetchSnapshot:
 		if len(sends) > 0 {
-			args.Dst, _ = v.Who.Spec(IDOf(&sends[0]).Receiver())
+			args.Dst, _ = v.Members.Spec(IDOf(&sends[0]).Receiver())
 		}
 	case kraft.ActionAppend:
 		args.Count, want.Count = e.Args.Count, e.Args.Count
@@ -332,7 +332,7 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 			args.Count = v.flushTo
 		case e.Durable != nil && e.Durable.LogEnd >= 0:
 			args.Count = e.Durable.LogEnd
-		case (e.Durable != nil || v.Unsaid.Durable) && e.State.Has&event.HasFlushed != 0:
+		case (e.Durable != nil || v.Omitted.Durable) && e.State.Has&event.HasFlushed != 0:
 			args.Count = e.State.Flushed
 		}
 	case kraft.ActionHandleFetchRequest:
@@ -349,7 +349,7 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 		args.WithVoters = base.Voters != 0 && e.Log != nil && HasVoters(e.Log.Appended)
 	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
 		want.Voter = e.Args.Voter
-		args.Voter = v.Who.subject(e, c)
+		args.Voter = v.Members.subject(e, c)
 	default:
 		args, want.Snapshot = snapshotArgs(a, base, e, sends)
 	}
@@ -378,8 +378,8 @@ func Count(runs []event.Run) int64 {
 	return n
 }
 
-// readNumber compares the number of the read that a BeginQuorumEpoch confirms. It is not on the wire, so the
-// receiver may omit it.
+// readNumber compares the number of the read that a BeginQuorumEpoch confirms. The number is not on the wire, so
+// the receiver may omit it.
 func (v *Verifier) readNumber(c *Comparison, field string, want int64, m *event.Message, answering bool) {
 	if answering && m.Read == 0 && want != 0 {
 		v.Tolerate(ReadNotOnWire)
@@ -389,7 +389,7 @@ func (v *Verifier) readNumber(c *Comparison, field string, want int64, m *event.
 }
 
 // compare compares all fields of an event with the step that was taken.
-func (v *Verifier) compare(c *Comparison, w *View, n int, base *kraft.Replica, o *Outcome, l *Letter, e *event.Event) {
+func (v *Verifier) compare(c *Comparison, w *View, n int, base *kraft.Replica, o *Outcome, l *SentMessage, e *event.Event) {
 	if o.Action == kraft.ActionServeRead {
 		Same(c, "args.read", w.Reading[n], e.Args.Read)
 	}
@@ -410,7 +410,7 @@ func (v *Verifier) compare(c *Comparison, w *View, n int, base *kraft.Replica, o
 	switch {
 	case len(out) == 0 && len(sends) == 0:
 	case len(out) > 0 && len(sends) == 0 && l != nil:
-		o.Mute = true
+		o.OmittedSend = true
 	case len(out) != len(sends):
 		want := "nothing"
 		if len(out) > 0 {
@@ -445,24 +445,24 @@ func (v *Verifier) compare(c *Comparison, w *View, n int, base *kraft.Replica, o
 		id := IDOf(s)
 		if m.Response {
 			if id != IDOf(e.Recv).Other() {
-				c.Differ("send identity", "that of the request "+Describe(e.Recv), Describe(s))
+				c.Differ("send identity", "the id of the request "+Describe(e.Recv), Describe(s))
 			}
 		} else {
-			Same(c, "send.conn.from", v.Who.IDs[n], s.Conn.From)
-			Same(c, "send.conn.to", v.Who.Node(m.Dst), s.Conn.To)
+			Same(c, "send.conn.from", v.Members.IDs[n], s.Conn.From)
+			Same(c, "send.conn.to", v.Members.Node(m.Dst), s.Conn.To)
 			Same(c, "send.conn.inc", e.Inc, s.Conn.Inc)
 			if b := v.Begins[n]; b != nil && b.Inc == e.Inc && s.Correlation <= b.Attach.Correlation {
-				c.Differ("send.corr", fmt.Sprintf("above %d, that of the last request before recording began", b.Attach.Correlation), fmt.Sprint(s.Correlation))
+				c.Differ("send.corr", fmt.Sprintf("above %d, the id of the last request before recording began", b.Attach.Correlation), fmt.Sprint(s.Correlation))
 			}
 		}
 		if w.Bag[id] != nil && !m.Response {
-			c.Differ("send identity", "a new one", Describe(s)+" was sent before")
+			c.Differ("send identity", "a new id", Describe(s)+" was sent before")
 		}
 	}
 }
 
-// digest compares an event's digests with those that other logs have at the same records. commit stores a digest
-// for a record that has none yet.
+// digest compares an event's digests with the digests of other logs at the same records. If a record has no digest
+// yet, the engine stores one when it commits the outcome.
 func (v *Verifier) digest(c *Comparison, w *View, n int, base, now *kraft.Replica, e *event.Event) {
 	inState := e.State.Has&event.HasDigest != 0
 	if !inState && e.Log == nil {
@@ -470,7 +470,7 @@ func (v *Verifier) digest(c *Comparison, w *View, n int, base, now *kraft.Replic
 	}
 	inLog := e.Log != nil && !e.Log.NoDigest
 	if e.Log != nil && e.Log.NoDigest && (e.Log.Digest != 0 || e.Log.Reset == 0 && !w.Digestless[n]) {
-		c.Differ("log.digest", "one: only that of a log that began with a snapshot may be unknown", "unknown")
+		c.Differ("log.digest", "a digest: it may be unknown only if the log began with a snapshot", "unknown")
 	}
 	if inLog && inState && e.Log.Digest != e.State.Digest {
 		c.Digests++
@@ -517,7 +517,7 @@ func (v *Verifier) restart(w *View, n int, base *kraft.Replica, e *event.Event, 
 // restartFrom is restart for a process that crashed in state base.
 func (v *Verifier) restartFrom(w *View, n int, base *kraft.Replica, e *event.Event, c *Comparison) {
 	before := c.N
-	if base.Role == kraft.Down { // its first start
+	if base.Role == kraft.Down { // the node's first start
 		v.revive(c, w, n, base, nil, e)
 		return
 	}
@@ -537,7 +537,7 @@ func (v *Verifier) restartFrom(w *View, n int, base *kraft.Replica, e *event.Eve
 			least = try
 		}
 	}
-	if v.Free[n] || !v.Who.MayVote(base) {
+	if v.Free[n] || !v.Members.MayVote(base) {
 		was := len(v.Outcomes)
 		// Try a replaced disk last, as the least likely hidden step. Observers may lose their disks freely, since
 		// nothing depends on them. In a dynamic quorum, a node with a new disk is a different replica.

@@ -9,14 +9,15 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// MaxRecords is the most records in one event. It keeps offsets from overflowing in a trace of any length.
+// MaxRecords is the maximum number of records in one event. It keeps offsets from overflowing in a trace of any
+// length.
 const MaxRecords = math.MaxInt32
 
 // ErrStatic is wrapped by the error of an event that shows a voter set in a static run.
 var ErrStatic = errors.New("a run whose voter set is static (kraftVersion 0)")
 
-// Check refuses events that are malformed under any specification: empty ones, unknown names, impossible record
-// counts, and nodes that are not in the run.
+// Check returns an error for an event that is malformed under any specification: an empty event, an unknown name,
+// an impossible record count, or a node that is not in the run.
 func (m *Members) Check(e *event.Event) error {
 	if e.Attach != nil || e.Detach != nil {
 		if err := m.checkEnds(e); err != nil {
@@ -35,7 +36,7 @@ func (m *Members) Check(e *event.Event) error {
 		return err
 	}
 	if e.Args.Count > MaxRecords {
-		return fmt.Errorf("args.count %d: an event appends at most %d records", e.Args.Count, MaxRecords)
+		return fmt.Errorf("args.count %d: an event may append at most %d records", e.Args.Count, MaxRecords)
 	}
 	if e.Log != nil {
 		if err := m.checkRuns(e.Log.Appended); err != nil {
@@ -78,7 +79,7 @@ func (m *Members) checkMessage(msg *event.Message) error {
 	}
 	for _, id := range [...]int32{msg.Conn.From, msg.Conn.To} {
 		if m.Index(id) < 0 {
-			return fmt.Errorf("node %d takes no part in the run (replicas %v)", id, m.IDs)
+			return fmt.Errorf("node %d is not in the run (replicas %v)", id, m.IDs)
 		}
 	}
 	return m.checkRuns(msg.Records)
@@ -91,7 +92,7 @@ func (m *Members) checkRuns(runs []event.Run) error {
 			return err
 		}
 		if r.Count > MaxRecords-n {
-			return fmt.Errorf("%d records and %d before them: an event has at most %d", r.Count, n, MaxRecords)
+			return fmt.Errorf("too many records: %d after %d, but an event may have at most %d", r.Count, n, MaxRecords)
 		}
 		n += r.Count
 	}
@@ -151,13 +152,13 @@ func (m *Members) checkVoters(e *event.Event) error {
 func (m *Members) checkNodes(nodes []event.Node) error {
 	for _, n := range nodes {
 		if m.Index(n.ID) < 0 {
-			return fmt.Errorf("node %d takes no part in the run (replicas %v)", n.ID, m.IDs)
+			return fmt.Errorf("node %d is not in the run (replicas %v)", n.ID, m.IDs)
 		}
 		if n.Dir == "" {
 			continue
 		}
 		if had, ok := m.Dirs[n.ID]; ok && had != n.Dir {
-			return fmt.Errorf("node %d has directory %q, and had %q: a new directory is a new replica, which needs its own id for validation", n.ID, n.Dir, had)
+			return fmt.Errorf("node %d has directory %q, but had %q earlier: a new directory is a new replica, which needs its own id for validation", n.ID, n.Dir, had)
 		}
 		m.Dirs[n.ID] = n.Dir
 	}

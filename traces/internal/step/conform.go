@@ -21,7 +21,7 @@ import (
 //	durable.logEnd      the offset of Flush
 //	error               Error                         see errorCodes
 //	read                ReadRound                     by identity, see below
-//	digest              the record before it          one digest for each, see digestKey
+//	digest              the record before it          one digest for each, see DigestKey
 //
 // [Differences] lists the tolerated differences, which concern only names and irrelevant values.
 
@@ -51,19 +51,19 @@ const (
 
 // Differences are the tolerated differences with the reasons.
 var Differences = map[Tolerated]string{
-	LeaderForgetsVote: "A replica that leads, or led, its epoch keeps its vote for itself in the specification and drops it in Kafka " +
-		"(LeaderState.election). It will not vote in that epoch either way: who leads never grants.",
-	OldFollowerNoVote: "Before Kafka 4.0 a follower's quorum-state file has no vote beside a leader. It will not vote in that epoch: who knows a leader does not grant.",
+	LeaderForgetsVote: "A current or former leader of an epoch keeps its vote for itself in the specification, and drops it in Kafka " +
+		"(LeaderState.election). In both cases it grants no vote in that epoch.",
+	OldFollowerNoVote: "Before Kafka 4.0, a follower's quorum-state file has no vote once it has a leader. This is safe, because a replica that knows the leader grants no vote in that epoch.",
 	ParkedFetchRefused: "A parked fetch that ends because its leader has stepped down is refused with NOT_LEADER_OR_FOLLOWER, as in Kafka; the specification, " +
-		"which looks at the epoch first, says FENCED_LEADER_EPOCH if there is a newer one. Who is answered does the same with both.",
-	ReadNotOnWire: "The number of a read is not in BeginQuorumEpoch; only who sent the request knows it, from the correlation id. The answering side may say 0.",
-	DiedBeforeSending: "An action that took effect on disk may be the last of a process, before its answer left: to have sent nothing then is to have sent a message that is lost. " +
-		"Only the last event of an incarnation may leave its message out.",
-	OutsiderFetched: "A node that does not name its connections, such as a Kafka broker, is no replica of the run. Its fetches must change nothing " +
+		"which checks the epoch first, returns FENCED_LEADER_EPOCH if there is a newer epoch. The follower handles both errors in the same way.",
+	ReadNotOnWire: "The number of a read is not in BeginQuorumEpoch. Only the sender knows it, from the correlation id, so the responder may record 0.",
+	DiedBeforeSending: "A process may die after an action took effect on disk but before its response was sent, which is equivalent to a lost message. " +
+		"Only the last event of an incarnation may omit its message.",
+	OutsiderFetched: "A node that does not identify its connections, such as a Kafka broker, is not a replica of the run. Its fetches must change nothing " +
 		"at the node that handles them. The responses are not checked.",
 	ElectionRewritten: "A process writes the quorum-state file when it starts, even if nothing has changed.",
-	ResignedForgets: "A leader that resigns keeps its high watermark in the specification; in Kafka it knows none until it learns it again (ResignedState.highWatermark). " +
-		"To know less of what is committed is always safe: every start does so. The specification is made to forget it there too, and goes on from that.",
+	ResignedForgets: "A leader that resigns keeps its high watermark in the specification, but forgets it in Kafka (ResignedState.highWatermark). " +
+		"Forgetting the high watermark is always safe, and happens at every start. Validation then continues with the high watermark unknown.",
 	ObserverRefuses: "An observer that has fetched from its leader refuses pre-votes in Kafka, and grants them in the specification. " +
 		"A refusal is always safe, but this one can leave a quorum without a leader (docs/findings.md).",
 }
@@ -93,15 +93,14 @@ type Comparison struct {
 	Verbose bool
 	N       int
 	List    []Difference
-	Blocked bool // a guard kept the action from being taken
+	Blocked bool // a guard disabled the action
 	Taken   bool // the action was enabled, whatever its result
 	// Guard is the guard that blocked the action, if known, and Values are its inputs.
 	Guard  kraft.Guard
 	Values string
-	// Digests counts the differences in digests, and Seen is the event that first had a digest for the same
-	// records.
+	// Digests counts the differing digests. Seen is the first event that had a digest for the same records.
 	Digests int
-	Seen    Noted
+	Seen    NotedDigest
 	// forgets skips the high watermark: see ResignedForgets.
 	forgets bool
 }
@@ -115,7 +114,7 @@ func Same[T comparable](c *Comparison, field string, want, seen T) {
 	}
 }
 
-// sameAt is like same for a field of a message. It builds the field's name only on a difference.
+// sameAt is like Same, for a field of a message. It builds the field's name only if the values differ.
 func sameAt[T comparable](c *Comparison, at, field string, want, seen T) {
 	if want != seen {
 		Same(c, at+field, want, seen)
@@ -136,7 +135,7 @@ func (v *Verifier) Message(c *Comparison, at string, m *kraft.Msg, e *event.Mess
 	sameAt(c, at, ".epoch", int32(m.Epoch), e.Epoch)
 	leader, code := int32(0), int16(0)
 	if m.Response {
-		leader, code = v.Who.Node(m.Leader), ErrorCodes[m.Error]
+		leader, code = v.Members.Node(m.Leader), ErrorCodes[m.Error]
 	}
 	sameAt(c, at, ".leader", leader, e.Leader)
 	sameAt(c, at, ".error", code, e.Error)
@@ -165,7 +164,7 @@ func (v *Verifier) Message(c *Comparison, at string, m *kraft.Msg, e *event.Mess
 		sameAt(c, at, ".diverging.endOffset", int64(m.DivergingEnd), e.Diverging.EndOffset)
 	}
 	v.snapshotMessage(c, at, m, e)
-	if v.Untold(e) {
+	if v.RecordsOmitted(e) {
 		sameAt(c, at, ".records", m.Records.End() > 0, e.Bytes > 0)
 		return
 	}
@@ -184,14 +183,14 @@ func Direction(response bool) string {
 }
 
 // IsSame reports whether a sent message equals a recorded one.
-func (v *Verifier) IsSame(l *Letter, m *event.Message) bool {
+func (v *Verifier) IsSame(l *SentMessage, m *event.Message) bool {
 	var c Comparison
 	v.Message(&c, "", &l.Msg, m)
 	return c.N == 0
 }
 
 // WasSent reports whether a message is in a bag. It also tries the responses to copies of the request.
-func (v *Verifier) WasSent(bag map[MessageID]*Letter, m *event.Message) bool {
+func (v *Verifier) WasSent(bag map[MessageID]*SentMessage, m *event.Message) bool {
 	for l := bag[IDOf(m)]; l != nil; l = l.Next {
 		if !m.Response || v.IsSame(l, m) {
 			return true
@@ -200,8 +199,8 @@ func (v *Verifier) WasSent(bag map[MessageID]*Letter, m *event.Message) bool {
 	return false
 }
 
-// runs compares records. The specification's runs distinguish the records' origins, and a trace's do not and may be
-// split anywhere.
+// runs compares two lists of records. Runs in the specification also record which leader wrote them. Runs in a
+// trace do not, and may be split anywhere.
 func (v *Verifier) runs(c *Comparison, at, field string, want []kraft.Run, seen []event.Run) {
 	i, j, left, right := 0, 0, int64(0), int64(0)
 	for {
@@ -216,11 +215,11 @@ func (v *Verifier) runs(c *Comparison, at, field string, want []kraft.Run, seen 
 		}
 		ok := i < len(want) && j < len(seen) && right > 0 &&
 			int32(want[i].Epoch) == seen[j].Epoch && RecordKinds[want[i].Kind] == seen[j].Kind &&
-			(want[i].Kind != kraft.KRaftVoters || want[i].Voters == v.Who.VoterSet(seen[j].Voters))
+			(want[i].Kind != kraft.KRaftVoters || want[i].Voters == v.Members.VoterSet(seen[j].Voters))
 		if !ok {
 			c.N++
 			if c.Verbose {
-				c.List = append(c.List, Difference{at + field, RunsText(v.Who.RecordedAs(want)), RunsText(seen)})
+				c.List = append(c.List, Difference{at + field, RunsText(v.Members.RecordedAs(want)), RunsText(seen)})
 			}
 			return
 		}
@@ -243,17 +242,17 @@ func (v *Verifier) State(c *Comparison, r *kraft.Replica, s *event.State) {
 		Same(c, "state.epoch", int32(r.Election.Epoch), s.Epoch)
 	}
 	if s.Has&event.HasLeader != 0 {
-		Same(c, "state.leader", v.Who.Node(r.Election.Leader), s.Leader)
+		Same(c, "state.leader", v.Members.Node(r.Election.Leader), s.Leader)
 	}
 	if s.Has&event.HasVoted != 0 {
-		// Where the vote no longer matters, it may be absent, but must not be different.
+		// A vote that no longer matters may be absent, but must not be different.
 		switch gone := s.Voted == -1 && r.Election.Voted != kraft.Nobody; {
 		case gone && r.Election.Leader == r.ID:
 			v.Tolerate(LeaderForgetsVote)
 		case gone && r.Version&kraft.PreVote == 0 && r.Election.Leader != kraft.Nobody:
 			v.Tolerate(OldFollowerNoVote)
 		default:
-			Same(c, "state.voted", v.Who.Node(r.Election.Voted), s.Voted)
+			Same(c, "state.voted", v.Members.Node(r.Election.Voted), s.Voted)
 		}
 	}
 	if s.Has&event.HasHighWatermark != 0 && !c.forgets {
@@ -283,7 +282,7 @@ func (v *Verifier) logChange(c *Comparison, a kraft.ActionID, old, now *kraft.Re
 		truncated = int64(common)
 	}
 	changed := truncated >= 0 || common < now.Log.End()
-	if l == nil && v.Unsaid.Log {
+	if l == nil && v.Omitted.Log {
 		return
 	}
 	if changed != (l != nil) {
@@ -327,13 +326,13 @@ func (v *Verifier) durable(c *Comparison, a kraft.ActionID, old, now *kraft.Repl
 		logEnd = -1 // nothing was written, so the log is as it was found
 	}
 	seen := event.Durable{LogEnd: -1}
-	if d == nil && v.Unsaid.Durable {
+	if d == nil && v.Omitted.Durable {
 		return
 	}
 	if d != nil {
 		seen = *d
 		if seen == (event.Durable{LogEnd: -1}) {
-			c.Differ("durable", "something or absent", "nothing")
+			c.Differ("durable", "a non-empty object, or no field", "nothing")
 		}
 	}
 	Same(c, "durable.election", election, seen.Election)
@@ -341,9 +340,9 @@ func (v *Verifier) durable(c *Comparison, a kraft.ActionID, old, now *kraft.Repl
 	Same(c, "durable.snapshot", snapshot, seen.Snapshot)
 }
 
-// Untold reports whether a message is a Fetch response whose records are not logged.
-func (v *Verifier) Untold(m *event.Message) bool {
-	return v.Unsaid.Records && m.Kind == event.Fetch && m.Response && m.Records == nil
+// RecordsOmitted reports whether a message is a Fetch response whose records are not logged.
+func (v *Verifier) RecordsOmitted(m *event.Message) bool {
+	return v.Omitted.Records && m.Kind == event.Fetch && m.Response && m.Records == nil
 }
 
 // subject returns the voter that an action adds, removes or updates.
@@ -356,38 +355,39 @@ func (m *Members) subject(e *event.Event, c *Comparison) kraft.ID {
 	return id
 }
 
-// votersState compares the current voter set with the observed one. A replica that was formatted to join has none
-// until it fetches one, which is equivalent to the initial set as long as it is not in that set.
+// votersState compares the current voter set with the observed set. A replica that was formatted to join a quorum
+// has no voter set until it fetches one. That is equivalent to the initial set, as long as the replica is not an
+// initial voter.
 func (v *Verifier) votersState(c *Comparison, r *kraft.Replica, s *event.State) {
 	if s.Has&event.HasVoters == 0 {
 		return
 	}
-	want, seen := v.Ctx.VotersOf(r), v.Who.VoterSet(s.Voters)
+	want, seen := v.Ctx.VotersOf(r), v.Members.VoterSet(s.Voters)
 	if want == seen || r.Voters == 0 && seen == 0 && !want.Has(r.ID) {
 		return
 	}
-	c.Differ("state.voters", fmt.Sprint(v.Who.nodeIDs(want)), fmt.Sprint(v.Who.nodeIDs(seen)))
+	c.Differ("state.voters", fmt.Sprint(v.Members.nodeIDs(want)), fmt.Sprint(v.Members.nodeIDs(seen)))
 }
 
-// Round maps the leader's number for the read that a message confirms to the specification's: the read in progress,
-// or an earlier one.
-func (v *Verifier) Round(w *View, l *Letter, e *event.Message) uint32 {
+// Round converts the leader's number for the read that a message confirms to the specification's number, which
+// identifies either the read in progress or an earlier read.
+func (v *Verifier) Round(w *View, l *SentMessage, e *event.Message) uint32 {
 	if e.Kind != event.BeginQuorumEpoch {
 		return 0
 	}
-	leader := v.Who.Index(e.Conn.From)
+	leader := v.Members.Index(e.Conn.From)
 	r := &w.Replicas[leader]
 	if e.Response && e.Read != 0 && r.Reading && e.Read == w.Reading[leader] {
 		return r.ReadRound
 	}
 	if !e.Response {
-		l.Unread = true // it is not on the wire, so the receiver may omit it
+		l.Unread = true // the number is not on the wire, so the receiver may omit it
 	}
 	return 0
 }
 
-// known returns the message with the read number filled in, which only its leader knows.
-func (v *Verifier) known(w *View, l *Letter, e *event.Message) *Letter {
+// known returns the message with the read number filled in. Only the leader knows that number.
+func (v *Verifier) known(w *View, l *SentMessage, e *event.Message) *SentMessage {
 	if !l.Unread || !e.Response {
 		return l
 	}
@@ -398,7 +398,7 @@ func (v *Verifier) known(w *View, l *Letter, e *event.Message) *Letter {
 }
 
 func (v *Verifier) Tolerate(t Tolerated) {
-	if v.Muted {
+	if v.Quiet {
 		return
 	}
 	if v.Tolerated == nil {

@@ -10,11 +10,11 @@ import (
 )
 
 // Members maps node ids to the specification's replicas, in ascending order. The specification identifies a replica
-// by its id, and a trace by its id and directory (KIP-853). So each id must have one directory in a run, and a run
-// in which a node returns with another is refused.
+// by its id, whereas a trace uses the id and the directory id (KIP-853). Each node must therefore keep one
+// directory id, and a run in which a node restarts with a different one is refused.
 type Members struct {
 	IDs    []int32   // by index
-	Voters kraft.Set // in the beginning
+	Voters kraft.Set // the initial voters
 	Pre    [kraft.MaxReplicas]bool
 	// Dynamic is set if the voters may change. dirs holds the nodes' directory ids, where known.
 	Dynamic bool
@@ -42,15 +42,15 @@ func (m *Members) Node(id kraft.ID) int32 {
 	return m.IDs[id-1]
 }
 
-// Unsaid is traces.Unlogged in the form that the validator uses.
-type Unsaid struct {
+// Omitted is traces.Unlogged in the form that the validator uses.
+type Omitted struct {
 	Actions               [kraft.NumReplicaActions]bool
 	Log, Durable, Records bool
-	Node                  bool // all of a node
+	Node                  bool // a node's whole trace is missing
 }
 
 // Handles reports whether handling a message may leave no event.
-func (u *Unsaid) Handles() bool {
+func (u *Omitted) Handles() bool {
 	for a, is := range u.Actions {
 		if is && kraft.ActionID(a).Handles() {
 			return true
@@ -118,7 +118,7 @@ func (m *Members) RecordedAs(runs []kraft.Run) []event.Run {
 	var list []event.Run
 	for _, r := range runs {
 		run := event.Run{Epoch: int32(r.Epoch), Kind: RecordKinds[r.Kind], Count: r.Count}
-		if r.Kind == kraft.KRaftVoters { // each is a run of its own
+		if r.Kind == kraft.KRaftVoters { // each KRaftVoters record is a separate run
 			run.Count, run.Voters = 1, m.RecordedVoters(r.Voters)
 			for range r.Count - 1 {
 				list = append(list, run)
@@ -129,7 +129,7 @@ func (m *Members) RecordedAs(runs []kraft.Run) []event.Run {
 	return list
 }
 
-// RunsText prints runs as they stand in a file.
+// RunsText formats runs as they appear in a trace file.
 func RunsText(runs []event.Run) string {
 	list := make([]string, len(runs))
 	for i, r := range runs {

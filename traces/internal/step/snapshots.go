@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// This file compares snapshots. The specification transfers a snapshot in parts and a trace in bytes, but in both
-// the position and size are counts.
+// This file compares snapshots. The specification measures a transfer in parts and a trace measures it in bytes. In
+// both, the position and the size are plain counts.
 
 func NameOf(s kraft.Snapshot) event.SnapshotID {
 	return event.SnapshotID{End: int64(s.End), Epoch: int32(s.Epoch)}
@@ -18,7 +18,7 @@ func NameOf(s kraft.Snapshot) event.SnapshotID {
 func (v *Verifier) snapshotMessage(c *Comparison, at string, m *kraft.Msg, e *event.Message) {
 	sameAt(c, at, ".snapshot", NameOf(m.Snapshot), e.Snapshot)
 	sameAt(c, at, ".position", m.Position, e.Position)
-	if !v.Untold(e) {
+	if !v.RecordsOmitted(e) {
 		sameAt(c, at, ".bytes", m.Bytes, e.Bytes)
 	}
 	sameAt(c, at, ".size", m.Size, e.Size)
@@ -74,7 +74,7 @@ func snapshotArgs(a kraft.ActionID, base *kraft.Replica, e *event.Event, sends [
 	return args, name
 }
 
-// snapshotSeen returns the snapshot that an event shows the replica to have.
+// snapshotSeen returns the replica's snapshot according to an event.
 func snapshotSeen(e *event.Event) event.SnapshotID {
 	if e.Durable != nil && e.Durable.Snapshot.End > 0 {
 		return e.Durable.Snapshot
@@ -82,8 +82,8 @@ func snapshotSeen(e *event.Event) event.SnapshotID {
 	return e.State.Snapshot
 }
 
-// abandoned applies an event after abandoning a snapshot transfer, if the event shows that this happened.
-// Abandoning leaves no event of its own.
+// abandoned applies an event after abandoning a snapshot transfer, if the event shows that the transfer was
+// abandoned. Abandoning a transfer has no event of its own.
 func (v *Verifier) abandoned(w *View, n int, base *kraft.Replica, e *event.Event) {
 	if e.State.Has&event.HasFetching == 0 || e.State.Fetching != (event.Fetching{}) {
 		return
@@ -97,8 +97,8 @@ func (v *Verifier) abandoned(w *View, n int, base *kraft.Replica, e *event.Event
 	v.Precede(was, Hidden{Action: kraft.ActionAbandonSnapshot, After: after})
 }
 
-// interrupted returns the disk steps that a restart shows to have happened, although the process was killed before
-// recording them: taking or installing a snapshot, and moving the log start.
+// interrupted infers from a restart the disk steps that the previous process took but did not record before it was
+// killed: taking or installing a snapshot, and moving the log start.
 func (v *Verifier) interrupted(base *kraft.Replica, e *event.Event) []Hidden {
 	var steps []Hidden
 	at := *base

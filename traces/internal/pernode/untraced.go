@@ -1,4 +1,4 @@
-package scenes
+package pernode
 
 import (
 	"reflect"
@@ -7,19 +7,20 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/internal/global"
 	"github.com/quorate/quorate/traces/internal/order"
 	"github.com/quorate/quorate/traces/internal/step"
-	"github.com/quorate/quorate/traces/internal/worlds"
 )
 
-// An untraced node is validated separately. Its messages are taken as they were received, so the other nodes can be
-// validated without it. It then remains to find a behaviour in which it sends those messages, and handles each
-// incoming message only after sending all that the message causally depends on. The search is for its own order of
-// steps, and does not depend on the order in which the others' events were taken.
+// An untraced node is validated separately. Its messages are assumed to have been sent as they were received, so
+// the other nodes can be validated without it. A search then looks for a behaviour in which the node sends those
+// messages, and handles each incoming message only after sending everything that the message causally depends on.
+// The search chooses the node's own order of steps, independently of the order in which the other nodes' events
+// were taken.
 
-// mostOwed is the most messages that an untraced node may owe for that. With more, or if their records are not
-// logged, it is tracked together with the other nodes (scene.go).
-const mostOwed = 4096
+// maxOwed is the maximum number of owed messages for an untraced node to be validated separately. If there are
+// more, or if their records are not logged, the node is tracked together with the other nodes (group.go).
+const maxOwed = 4096
 
 // bits is an immutable set of numbers.
 type bits []uint64
@@ -57,8 +58,8 @@ func (b bits) all(o bits) bool {
 
 func (b bits) same(o bits) bool { return b.all(o) && o.all(b) }
 
-// silence holds the constraints on an untraced node that is validated separately.
-type silence struct {
+// untracedNode holds the constraints on an untraced node that is validated separately.
+type untracedNode struct {
 	owed  []order.Owed
 	index map[step.MessageID]int // of owed
 	// taken holds the number of the event that received each message, or 0.
@@ -67,11 +68,11 @@ type silence struct {
 	knows [kraft.MaxReplicas]bits
 	// sent maps a message id to the events that sent it. Responses to copies of a request share an id.
 	sent map[step.MessageID][]sending
-	// never is a set that it can never have sent, so a message that depends on it is never available.
+	// never is a set of messages that the node cannot send. A message that depends on this set is never available.
 	never bits
 	// best is the furthest state of the last search.
 	best *reach
-	// path is its behaviour, once found.
+	// path is the node's behaviour, once found.
 	path *reach
 }
 
@@ -79,14 +80,14 @@ type silence struct {
 type sending struct {
 	message *event.Message
 	event   int64
-	knew    bits
+	pastOf  bits
 }
 
-// hush selects the node to validate separately, if exactly one node has no trace.
-func (ss *Engine) hush() {
-	ss.Silent = -1
+// selectUntraced selects the node to validate separately, if exactly one node has no trace.
+func (ss *Engine) selectUntraced() {
+	ss.Untraced = -1
 	at := -1
-	for n := range ss.who.IDs {
+	for n := range ss.members.IDs {
 		if ss.queue.Lost(n) {
 			if at >= 0 {
 				return
@@ -94,13 +95,13 @@ func (ss *Engine) hush() {
 			at = n
 		}
 	}
-	if at < 0 || !ss.step.Free[at] || !ss.budget.Clean || ss.step.Unsaid.Records || len(ss.queue.Missing[at]) > mostOwed {
+	if at < 0 || !ss.step.Free[at] || !ss.budget.Clean || ss.step.Omitted.Records || len(ss.queue.Missing[at]) > maxOwed {
 		return
 	}
-	s := silence{index: map[step.MessageID]int{}, sent: map[step.MessageID][]sending{}}
+	s := untracedNode{index: map[step.MessageID]int{}, sent: map[step.MessageID][]sending{}}
 	for i, m := range ss.queue.Missing[at] {
 		if m.Kind == event.FetchSnapshot && m.Response {
-			return // its records are not logged
+			return // the message's records are not logged
 		}
 		m.At = i
 		s.owed = append(s.owed, m)
@@ -108,13 +109,13 @@ func (ss *Engine) hush() {
 	}
 	s.never = bits{}.with(len(s.owed))
 	s.taken = make([]int64, len(s.owed))
-	ss.Silent, ss.silence = at, &s
+	ss.Untraced, ss.untracedNode = at, &s
 }
 
-// believed returns a scene that has the message which node n receives next, as it was received.
-func (ss *Engine) believed(s *scene, n int) []*scene {
+// assumeSent returns a group that contains the message which node n receives next, as it was received.
+func (ss *Engine) assumeSent(s *group, n int) []*group {
 	want := ss.queue.Nodes[n].Event.Recv
-	l := ss.worlds.LetterOf(ss.asWorld(s, n, s.nodes[n].list[0]), n, ss.Silent, want)
+	l := ss.global.SentMessageOf(ss.asView(s, n, s.nodes[n].list[0]), n, ss.Untraced, want)
 	if l == nil {
 		return nil
 	}
@@ -127,15 +128,15 @@ func (ss *Engine) believed(s *scene, n int) []*scene {
 		c = s.clone()
 	}
 	c.Bag[step.IDOf(want)] = l
-	return []*scene{c}
+	return []*group{c}
 }
 
-// learn updates a node's causal past with an event.
-func (ss *Engine) learn(n int, e *event.Event) {
-	if ss.Silent < 0 {
+// updatePast updates a node's causal past with an event.
+func (ss *Engine) updatePast(n int, e *event.Event) {
+	if ss.Untraced < 0 {
 		return
 	}
-	s := ss.silence
+	s := ss.untracedNode
 	if step.Receives(e) {
 		id := step.IDOf(e.Recv)
 		if i, is := s.index[id]; is {
@@ -143,7 +144,7 @@ func (ss *Engine) learn(n int, e *event.Event) {
 				s.taken[i] = ss.queue.Stats.Events + 1
 			}
 		} else {
-			s.knows[n] = s.knows[n].or(s.knew(e.Recv))
+			s.knows[n] = s.knows[n].or(s.pastOf(e.Recv))
 		}
 	}
 	sends := step.Sends(e)
@@ -153,25 +154,25 @@ func (ss *Engine) learn(n int, e *event.Event) {
 	}
 }
 
-// knew returns the causal past of a message's first sending.
-func (s *silence) knew(m *event.Message) bits {
+// pastOf returns the causal past of a message's first sending.
+func (s *untracedNode) pastOf(m *event.Message) bits {
 	sent := s.sent[step.IDOf(m)]
 	for _, at := range sent {
 		if len(sent) == 1 || reflect.DeepEqual(at.message, m) {
-			return at.knew
+			return at.pastOf
 		}
 	}
 	if len(sent) > 0 {
-		return sent[0].knew
+		return sent[0].pastOf
 	}
 	return nil
 }
 
-// seek searches for a behaviour of the untraced node that explains the given number of first events. It returns nil
-// if there is none.
-func (ss *Engine) seek(sc *scene, events int64) *reach {
-	n, all := ss.Silent, ss.silence
-	to := &aim{epoch: noBound, answered: map[step.MessageID]bits{}}
+// searchUntraced searches for a behaviour of the untraced node that explains a prefix of the run with the given
+// number of events. It returns nil if there is none.
+func (ss *Engine) searchUntraced(sc *group, events int64) *reach {
+	n, all := ss.Untraced, ss.untracedNode
+	to := &goal{epoch: noBound, answered: map[step.MessageID]bits{}}
 	want := bits{}
 	for i := range all.owed {
 		if t := all.taken[i]; t > 0 && t <= events {
@@ -184,19 +185,19 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 	for _, p := range ss.inbox(sc, n) {
 		sent := all.sent[p.id]
 		k := len(sent) - 1
-		for l := sc.Bag[p.id]; l != p.letter; l = l.Next {
-			k-- // prefer the latest
+		for l := sc.Bag[p.id]; l != p.sentMsg; l = l.Next {
+			k-- // prefer the latest state
 		}
 		if k >= 0 && sent[k].event <= events {
-			to.inbox, to.past = append(to.inbox, p), append(to.past, sent[k].knew)
+			to.inbox, to.past = append(to.inbox, p), append(to.past, sent[k].pastOf)
 			if _, is := to.answered[p.id]; is {
-				to.answered[p.id] = sent[k].knew
+				to.answered[p.id] = sent[k].pastOf
 			}
 		}
 	}
-	to.ask()
+	to.collect()
 	l := sc.nodes[n].list[0]
-	ss.asWorld(sc, n, l)
+	ss.asView(sc, n, l)
 	ss.budget.Tries = 0
 	first := &reach{r: l.replica, done: make(bits, (len(all.owed)+63)/64)}
 	seen := reaches{}
@@ -237,7 +238,7 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 		}
 		// A message that needs no change of state can be sent at once, without loss of generality.
 		free := false
-		ss.pay(sc, n, s, to, func(from *reach, last *step.Hidden, sent *post) bool {
+		ss.sendOwed(sc, n, s, to, func(from *reach, last *step.Hidden, sent *sentEntry) bool {
 			if free = from == s && step.SameReplica(s.r, &last.After); free {
 				add(s.after(from, last, sent), last)
 			}
@@ -246,7 +247,7 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 		if free {
 			continue
 		}
-		ss.onward(sc, n, s, to, func(from *reach, step *step.Hidden, sent *post) {
+		ss.successors(sc, n, s, to, func(from *reach, step *step.Hidden, sent *sentEntry) {
 			if sent != nil || s.gap < ss.budget.Hidden {
 				add(s.after(from, step, sent), step)
 			}
@@ -257,15 +258,15 @@ func (ss *Engine) seek(sc *scene, events int64) *reach {
 // searchesForNode multiplies the search budget for an untraced node's whole behaviour.
 const searchesForNode = 10
 
-// JudgeSilent checks that the untraced node can have sent the received messages. If not, it returns the number of
-// the first event that receives a message which the furthest search could not send.
-func (ss *Engine) JudgeSilent() (first int64) {
-	if ss.Silent < 0 {
+// CheckUntraced checks that the untraced node could have sent the messages that other nodes received from it. If
+// not, it returns the number of the first event that receives a message which the search could not send.
+func (ss *Engine) CheckUntraced() (first int64) {
+	if ss.Untraced < 0 {
 		return 0
 	}
 	try := func(events int64) bool {
 		for i, sc := range ss.list {
-			if ss.silence.path = ss.seek(sc, events); ss.silence.path != nil {
+			if ss.untracedNode.path = ss.searchUntraced(sc, events); ss.untracedNode.path != nil {
 				ss.list[0], ss.list[i] = ss.list[i], ss.list[0]
 				return true
 			}
@@ -278,17 +279,17 @@ func (ss *Engine) JudgeSilent() (first int64) {
 	if try(ss.queue.Stats.Events) {
 		return 0
 	}
-	for i := range ss.silence.owed {
-		if m := &ss.silence.owed[i]; ss.silence.taken[i] > 0 && !ss.silence.best.has(m) && (first == 0 || ss.silence.taken[i] < first) {
-			first = ss.silence.taken[i]
+	for i := range ss.untracedNode.owed {
+		if m := &ss.untracedNode.owed[i]; ss.untracedNode.taken[i] > 0 && !ss.untracedNode.best.has(m) && (first == 0 || ss.untracedNode.taken[i] < first) {
+			first = ss.untracedNode.taken[i]
 		}
 	}
 	return first
 }
 
-// interleave applies the moves of the traced nodes and of the untraced one, in a possible order.
-func (ss *Engine) interleave(w *worlds.World, chains [kraft.MaxReplicas][]*move) checker.Props {
-	s := ss.silence
+// interleave applies the moves of the traced nodes and of the untraced node in a possible order.
+func (ss *Engine) interleave(w *global.State, chains [kraft.MaxReplicas][]*move) checker.Props {
+	s := ss.untracedNode
 	var steps []*reach
 	for at := s.path; at != nil && at.up != nil; at = at.up {
 		steps = append(steps, at)
@@ -302,21 +303,21 @@ func (ss *Engine) interleave(w *worlds.World, chains [kraft.MaxReplicas][]*move)
 			if id := at.step.Recv; id != nil && !sent[*id] {
 				break
 			}
-			if bad := ss.stride(w, ss.Silent, []step.Hidden{at.step}, nil); bad != 0 {
+			if bad := ss.applyMove(w, ss.Untraced, []step.Hidden{at.step}, nil); bad != 0 {
 				return bad
 			}
-			if at.post != nil {
-				sent[*at.post] = true
+			if at.sentEntry != nil {
+				sent[*at.sentEntry] = true
 			}
 			steps, more = steps[1:], true
 		}
-		for n := range ss.who.IDs {
+		for n := range ss.members.IDs {
 			for len(chains[n]) > 0 {
 				m := chains[n][0]
 				if m.recv != nil && !sent[*m.recv] {
 					break
 				}
-				if bad := ss.stride(w, n, m.hidden, m.outcome); bad != 0 {
+				if bad := ss.applyMove(w, n, m.hidden, m.outcome); bad != 0 {
 					return bad
 				}
 				for _, id := range m.sent {
@@ -328,7 +329,7 @@ func (ss *Engine) interleave(w *worlds.World, chains [kraft.MaxReplicas][]*move)
 	}
 	for _, c := range chains {
 		if len(c) > 0 || len(steps) > 0 {
-			ss.Tangled = true // they wait for each other
+			ss.Unordered = true // the nodes wait for each other
 		}
 	}
 	return 0

@@ -1,4 +1,4 @@
-package worlds
+package global
 
 import (
 	"github.com/quorate/quorate/checker"
@@ -6,20 +6,20 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// World is a state of the specification that agrees with all events so far.
-type World struct {
+// State is a global state of the specification that agrees with all events so far.
+type State struct {
 	step.View
 	ptrs    [kraft.MaxReplicas]*kraft.Replica
 	ghost   kraft.Ghost
 	Hidden  [kraft.NumReplicaActions]int32
-	Reached checker.Props // the sometimes properties reached so far
+	Reached checker.Props // the "sometimes" properties reached so far
 	key     uint64        // see keyOf
 }
 
-func newWorld(m *step.Members) *World {
-	w := &World{
+func newState(m *step.Members) *State {
+	w := &State{
 		ghost: kraft.NewLargeGhost(),
-		View:  step.View{Shared: step.Shared{Bag: map[step.MessageID]*step.Letter{}, Digests: map[step.DigestKey]step.Noted{{}: {}}, Sizes: map[step.SizeOf]int64{}}},
+		View:  step.View{Shared: step.Shared{Bag: map[step.MessageID]*step.SentMessage{}, Digests: map[step.DigestKey]step.NotedDigest{{}: {}}, Sizes: map[step.SizeOf]int64{}}},
 	}
 	for i := range m.IDs {
 		w.Replicas[i] = m.Fresh(i)
@@ -28,25 +28,25 @@ func newWorld(m *step.Members) *World {
 	return w
 }
 
-func (w *World) link() {
+func (w *State) link() {
 	for i := range w.Replicas {
 		w.ptrs[i] = &w.Replicas[i]
 	}
 }
 
 // Clone returns an independent copy.
-func (w *World) Clone() *World {
+func (w *State) Clone() *State {
 	c := *w
 	c.Shared = w.Copy()
 	c.link()
 	return &c
 }
 
-// keyOf returns a hash of a world.
-func (ws *Engine) keyOf(w *World) uint64 {
+// keyOf returns a hash of a global state.
+func (ws *Engine) keyOf(w *State) uint64 {
 	h := uint64(len(w.Bag))
 	add := func(x uint64) { h = (h ^ x) * 0x9e3779b97f4a7c15; h ^= h >> 29 }
-	for i := range ws.Who.IDs {
+	for i := range ws.Members.IDs {
 		r := &w.Replicas[i]
 		add(uint64(r.Role) | uint64(r.Election.Leader)<<8 | uint64(r.Election.Voted)<<24 | uint64(r.Granted)<<40)
 		add(uint64(r.Election.Epoch)<<32 ^ uint64(r.HighWatermark))
@@ -57,7 +57,7 @@ func (ws *Engine) keyOf(w *World) uint64 {
 
 // Move takes replica n to its next state and returns the properties that the new
 // cut violates.
-func (ws *Engine) Move(w *World, n int, a kraft.ActionID, next *kraft.Replica) checker.Props {
+func (ws *Engine) Move(w *State, n int, a kraft.ActionID, next *kraft.Replica) checker.Props {
 	old := w.Replicas[n]
 	w.Replicas[n] = *next
 	w.Reached |= kraft.ReachStep(a, &old, &w.Replicas[n])
@@ -67,8 +67,8 @@ func (ws *Engine) Move(w *World, n int, a kraft.ActionID, next *kraft.Replica) c
 	now := &w.Replicas[n]
 	bad := kraft.CheckStep(a, &old, now)
 	ws.Queue.Stats.Checked++
-	others := w.ptrs[:len(ws.Who.IDs)]
-	all := ws.Cut.judging()
+	others := w.ptrs[:len(ws.Members.IDs)]
+	all := ws.Cut.checkingCuts()
 	if !all {
 		w.ghost.NoteStarts(now)
 	} else if kraft.Concerns(&old, now) {
@@ -87,7 +87,7 @@ func (ws *Engine) Move(w *World, n int, a kraft.ActionID, next *kraft.Replica) c
 	if all && (logs || snapshots || old.HighWatermark != now.HighWatermark || old.Role != now.Role || old.Election != now.Election) {
 		bad |= kraft.CheckOne(now, &w.ghost)
 	}
-	if !ws.Cut.blurred && (logs || old.HighWatermark != now.HighWatermark) {
+	if !ws.Cut.placeholderCopied && (logs || old.HighWatermark != now.HighWatermark) {
 		for i, r := range others {
 			if i != n {
 				bad |= kraft.CheckPair(now, r)
@@ -97,7 +97,8 @@ func (ws *Engine) Move(w *World, n int, a kraft.ActionID, next *kraft.Replica) c
 	return bad
 }
 
-// A copy of a request may arrive up to this many events, of all nodes, after the request was handled.
+// A duplicate of a request may arrive up to this many events after the request was handled, counting the events of
+// all nodes.
 const (
 	PruneEvery      = 1 << 15
 	condenseEvery   = 1 << 12 // the interval of Condense, in events
@@ -107,11 +108,11 @@ const (
 	KeepUnreceived = 32
 )
 
-// Prune drops data that no later event can need: digests below the prefix that all replicas keep permanently, and
+// Prune drops data that no later event can need: digests within the prefix that all replicas keep permanently, and
 // messages whose connection is closed at both ends.
-func (ws *Engine) Prune(w *World) {
+func (ws *Engine) Prune(w *State) {
 	committed, flushed := kraft.Unknown, w.Replicas[0].FlushedEnd()
-	for i := range ws.Who.IDs {
+	for i := range ws.Members.IDs {
 		committed, flushed = max(committed, w.Replicas[i].HighWatermark), min(flushed, w.Replicas[i].FlushedEnd())
 	}
 	floor := min(committed, flushed)
@@ -122,7 +123,7 @@ func (ws *Engine) Prune(w *World) {
 	}
 	for id, l := range w.Bag {
 		switch age := ws.Queue.Generation() - l.Gen; {
-		case l.Parked, ws.Budget.Hidden > 0: // a hidden step may handle it
+		case l.Parked, ws.Budget.Hidden > 0: // a hidden step may handle the message
 		case !l.Handled && age > KeepUnreceived:
 			if ws.Forgotten == nil {
 				ws.Forgotten = map[uint64]bool{}
@@ -136,7 +137,7 @@ func (ws *Engine) Prune(w *World) {
 			delete(w.Bag, id)
 			continue
 		}
-		opener, receiver := ws.Who.Index(id.Conn.From), ws.Who.Index(id.Receiver())
+		opener, receiver := ws.Members.Index(id.Conn.From), ws.Members.Index(id.Receiver())
 		if ws.Queue.Nodes[opener].Inc > id.Conn.Inc+1 && ws.Queue.Nodes[receiver].Inc > l.Inc+1 {
 			delete(w.Bag, id)
 			if !l.Handled && !l.Parked {

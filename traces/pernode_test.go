@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// less returns a short run of three nodes with some fields unlogged, and perhaps one node untraced. Three of four
-// runs also have one value changed.
-func less(t testing.TB, seed uint64) (inputs []Input, opt Options, changed bool) {
+// degradedRun returns a short run of three nodes with some fields unlogged, and possibly one node untraced. Three
+// in four runs also have one value changed.
+func degradedRun(t testing.TB, seed uint64) (inputs []Input, opt Options, changed bool) {
 	rng := rand.New(rand.NewPCG(seed, 99))
 	events := map[int32][]event.Event{}
 	for _, list := range read(t, generate(seed, three, 20+rng.IntN(30), rng.IntN(2) == 0)) {
@@ -41,7 +41,7 @@ func less(t testing.TB, seed uint64) (inputs []Input, opt Options, changed bool)
 	return write(all), Options{Run: run, Hidden: 1 + rng.IntN(2), MaxWorlds: 400, MaxSearch: 5000}, changed
 }
 
-// changeOne changes one thing in one of the events.
+// changeOne changes one value in a random event.
 func changeOne(rng *rand.Rand, all [][]event.Event) bool {
 	for range 200 {
 		list := all[rng.IntN(len(all))]
@@ -68,17 +68,17 @@ func changeOne(rng *rand.Rand, all [][]event.Event) bool {
 	return false
 }
 
-// TestApartAgrees compares the per-node search with the search over global states. The latter rejects some true
-// runs, because it tries only one order of an untraced node's messages. So if only it rejects a run, the run's real
-// validity decides.
-func TestApartAgrees(t *testing.T) {
+// TestPerNodeAgrees compares the per-node search with the global search. The global search rejects some valid runs,
+// because it tries only one order of an untraced node's messages. If only the global search rejects a run, the
+// expected verdict is the run's known validity.
+func TestPerNodeAgrees(t *testing.T) {
 	cases := uint64(400)
 	if testing.Short() {
 		cases = 150
 	}
 	verdicts := map[[2]Verdict]int{}
 	for seed := range cases {
-		inputs, opt, changed := less(t, seed)
+		inputs, opt, changed := degradedRun(t, seed)
 		a, err := validate(inputs, opt, apart)
 		require.NoError(t, err, "seed %d", seed)
 		w, err := validate(inputs, opt, together)

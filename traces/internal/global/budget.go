@@ -1,11 +1,11 @@
-package worlds
+package global
 
 import "github.com/quorate/quorate/spec/kraft"
 
 // Budget bounds the search for hidden steps.
 type Budget struct {
 	Hidden, MaxWorlds, MaxSearch int
-	Each                         [kraft.MaxReplicas]int // the most hidden steps between two events of each node
+	Each                         [kraft.MaxReplicas]int // the maximum number of hidden steps between two events of each node
 	NoInvariants                 bool
 	Clean                        bool // the protocol is unmodified, and the voter set is static
 	Tries                        int

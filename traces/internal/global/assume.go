@@ -1,4 +1,4 @@
-package worlds
+package global
 
 import (
 	"slices"
@@ -9,19 +9,19 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// assumed adds the message that an event receives to the sent messages, if its sender may have sent it before or
-// after its recording. It reports whether it did.
+// assumed reports whether the message that an event receives may have been sent while its sender was not recording.
+// If so, it adds the message to the sent messages.
 func (ws *Engine) assumed(n int, m *event.Message, again bool) bool {
 	c, id := &ws.Cut, step.IDOf(m)
-	s := ws.Who.Index(id.Sender())
-	if !c.Partial || !c.unsent[id] && !again || s < 0 || ws.Who.Index(id.Receiver()) != n {
+	s := ws.Members.Index(id.Sender())
+	if !c.Partial || !c.unsent[id] && !again || s < 0 || ws.Members.Index(id.Receiver()) != n {
 		return false
 	}
 	d := &ws.Queue.Nodes[s]
 	ended := d.Source != nil && d.Ended && ws.Queue.Ends[s] != nil
 	begun := ws.Step.Begins[s]
 	switch {
-	case d.Source == nil: // it never records
+	case d.Source == nil: // the sender has no trace
 	case !id.Response:
 		before := begun != nil && (id.Conn.Inc < begun.Inc || id.Conn.Inc == begun.Inc && id.Corr <= begun.Attach.Correlation)
 		after := ended && (id.Conn.Inc > ws.Queue.Ends[s].Inc || id.Conn.Inc == ws.Queue.Ends[s].Inc && id.Corr > ws.Queue.Ends[s].Detach.Correlation)
@@ -39,7 +39,7 @@ func (ws *Engine) assumed(n int, m *event.Message, again bool) bool {
 		}
 	}
 	for _, w := range ws.List {
-		l := ws.LetterOf(&w.View, n, s, m)
+		l := ws.SentMessageOf(&w.View, n, s, m)
 		if l == nil {
 			return false
 		}
@@ -49,18 +49,18 @@ func (ws *Engine) assumed(n int, m *event.Message, again bool) bool {
 	delete(c.unsent, id)
 	c.AssumedBy[m.Kind+" "+step.Direction(m.Response)]++
 	if m.Kind == event.Fetch && len(m.Records) > 0 && kraft.Offset(m.Offset) < c.gapEnd {
-		c.blurred = true
+		c.placeholderCopied = true
 	}
 	return true
 }
 
-// LetterOf converts a received message, or returns nil if the specification has no such message.
-func (ws *Engine) LetterOf(w *step.View, n, s int, e *event.Message) *step.Letter {
+// SentMessageOf converts a received message, or returns nil if the specification has no such message.
+func (ws *Engine) SentMessageOf(w *step.View, n, s int, e *event.Message) *step.SentMessage {
 	m := kraft.Msg{
 		Src: kraft.ID(s + 1), Dst: kraft.ID(n + 1), Response: e.Response, Epoch: kraft.Epoch(e.Epoch), PreVote: e.PreVote, Granted: e.Granted,
 		Snapshot: snapshotOf(e.Snapshot), Position: e.Position, Bytes: e.Bytes, Size: e.Size,
 	}
-	l := &step.Letter{Read: e.Read, Assumed: true, By: step.Origin{Node: ws.Who.IDs[s], Index: -1}, Inc: ws.Queue.Nodes[n].Inc}
+	l := &step.SentMessage{Read: e.Read, Assumed: true, By: step.Origin{Node: ws.Members.IDs[s], Index: -1}, Inc: ws.Queue.Nodes[n].Inc}
 	for kind := kraft.Vote; kind <= kraft.FetchSnapshot; kind++ {
 		if kind.String() == e.Kind {
 			m.Kind = kind
@@ -68,7 +68,7 @@ func (ws *Engine) LetterOf(w *step.View, n, s int, e *event.Message) *step.Lette
 	}
 	if m.Response {
 		code := slices.Index(step.ErrorCodes[:], e.Error)
-		leader, known := ws.Who.Spec(e.Leader)
+		leader, known := ws.Members.Spec(e.Leader)
 		if code < 0 || !known {
 			return nil
 		}
@@ -87,8 +87,8 @@ func (ws *Engine) LetterOf(w *step.View, n, s int, e *event.Message) *step.Lette
 	return l
 }
 
-// fetchResponse fills in the fields of a Fetch response that echo its request. A replica ignores a response that
-// does not match, so they are taken from its state.
+// fetchResponse fills in the fields of a Fetch response that echo the request. A replica ignores a response that
+// does not match its request, so the values are taken from the replica's state.
 func (ws *Engine) fetchResponse(w *step.View, n int, m *kraft.Msg, e *event.Message) {
 	r := &w.Replicas[n]
 	m.Offset, m.LastEpoch = r.Log.End(), r.Log.LastEpoch()
@@ -103,8 +103,8 @@ func (ws *Engine) fetchResponse(w *step.View, n int, m *kraft.Msg, e *event.Mess
 	if e.Diverging != nil {
 		m.Diverging, m.DivergingEpoch, m.DivergingEnd = true, kraft.Epoch(e.Diverging.Epoch), kraft.Offset(e.Diverging.EndOffset)
 	}
-	if ws.Step.Untold(e) && e.Bytes > 0 {
-		m.Records = ws.untold(w, n, m.Offset)
+	if ws.Step.RecordsOmitted(e) && e.Bytes > 0 {
+		m.Records = ws.inferRecords(w, n, m.Offset)
 	} else if len(e.Records) > 0 {
 		m.Records = kraft.NewLargeLog()
 		for _, run := range e.Records {
@@ -113,17 +113,18 @@ func (ws *Engine) fetchResponse(w *step.View, n int, m *kraft.Msg, e *event.Mess
 	}
 }
 
-// untold infers the records of a Fetch response that logs only its size. They reach node n's next log end, and are
-// copied from another log that has the last of them. If no log has it, they form one run.
-func (ws *Engine) untold(w *step.View, n int, from kraft.Offset) kraft.Log {
+// inferRecords infers the records of a Fetch response that logs only its size. The records extend to node n's next
+// log end, and are copied from another log that contains the last record. If there is no such log, they form a
+// single run.
+func (ws *Engine) inferRecords(w *step.View, n int, from kraft.Offset) kraft.Log {
 	s := &ws.Queue.Nodes[n].Event.State
 	end, epoch := kraft.Offset(s.LogEnd), kraft.Epoch(s.LastEpoch)
-	for i := range ws.Who.IDs {
+	for i := range ws.Members.IDs {
 		if r := &w.Replicas[i]; i != n && r.Log.End() >= end && r.EpochBefore(end) == epoch {
 			return r.Log.Slice(from, end)
 		}
 	}
-	ws.Cut.blurred = true
+	ws.Cut.placeholderCopied = true
 	l := kraft.NewLargeLog()
 	l.Append(ws.runOf(event.Run{Count: max(0, int64(end-from)), Epoch: int32(epoch), Kind: event.Data}))
 	return l
@@ -131,7 +132,7 @@ func (ws *Engine) untold(w *step.View, n int, from kraft.Offset) kraft.Log {
 
 // contents returns a snapshot's records, taken from a log that has its last record.
 func (ws *Engine) contents(w *step.View, s kraft.Snapshot) kraft.Log {
-	for n := range ws.Who.IDs {
+	for n := range ws.Members.IDs {
 		r := &w.Replicas[n]
 		if s.End > 0 && r.Log.End() >= s.End && r.EpochBefore(s.End) == s.Epoch {
 			return r.Log.Slice(0, s.End)
@@ -143,19 +144,19 @@ func (ws *Engine) contents(w *step.View, s kraft.Snapshot) kraft.Log {
 	return l
 }
 
-// heard merges the causal past of a received message into node n's.
-func (ws *Engine) heard(n int) {
-	if c := &ws.Cut; c.Partial && c.past[n]|ws.news != c.past[n] {
-		c.past[n] |= ws.news
-		ws.judge()
+// mergePast merges the causal past of a received message into the causal past of node n.
+func (ws *Engine) mergePast(n int) {
+	if c := &ws.Cut; c.Partial && c.past[n]|ws.newInPast != c.past[n] {
+		c.past[n] |= ws.newInPast
+		ws.startCutChecks()
 	}
 }
 
-// Detached stops the checking of properties that span several replicas.
+// Detached handles the end of node n's recording. Properties that span several replicas are no longer checked.
 func (ws *Engine) Detached(n int) error {
 	c := &ws.Cut
 	e := ws.Queue.Nodes[n].Event
-	ws.Queue.Ends[n], c.over, c.judged = &e, true, false
+	ws.Queue.Ends[n], c.over, c.checking = &e, true, false
 	if c.Partial {
 		return nil
 	}
@@ -165,22 +166,22 @@ func (ws *Engine) Detached(n int) error {
 	return err
 }
 
-// judging reports whether properties that span several replicas are being checked.
-func (c *recordings) judging() bool { return !c.Partial || c.judged }
+// checkingCuts reports whether properties that span several replicas are being checked.
+func (c *recordings) checkingCuts() bool { return !c.Partial || c.checking }
 
-// judge starts checking properties that span several replicas, once their states form a consistent cut.
-func (ws *Engine) judge() {
+// startCutChecks starts checking properties that span several replicas, once their states form a consistent cut.
+func (ws *Engine) startCutChecks() {
 	c := &ws.Cut
-	if !c.Partial || c.judged || c.over || !c.whole {
+	if !c.Partial || c.checking || c.over || !c.whole {
 		return
 	}
-	for n := range ws.Who.IDs {
+	for n := range ws.Members.IDs {
 		if c.past[n]&c.All != c.All {
 			return
 		}
 	}
-	c.judged, c.First = true, ws.Queue.Stats.Events
+	c.checking, c.First = true, ws.Queue.Stats.Events
 	for _, w := range ws.List {
-		w.ghost.Resume(w.ptrs[:len(ws.Who.IDs)])
+		w.ghost.Resume(w.ptrs[:len(ws.Members.IDs)])
 	}
 }

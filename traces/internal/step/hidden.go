@@ -8,21 +8,21 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Hidden is an action that no event shows.
+// Hidden is an action that has no event.
 type Hidden struct {
 	Action kraft.ActionID
-	Recv   *MessageID // the message that it handled
+	Recv   *MessageID // the message that the action handled
 	Parks  bool       // the request is parked, to be answered later
 	After  kraft.Replica
 	// Reached holds the properties that the action itself reached.
 	Reached checker.Props
 }
 
-// Unseen tries, from state r, node n's actions that handle no message and may leave no event.
-func (v *Verifier) Unseen(n int, r *kraft.Replica, e *event.Event, want *event.Message, try func(kraft.ActionID, *MessageID, *kraft.Msg, kraft.Args)) {
+// TryHidden tries, from state r, each action of node n that handles no message and may have no event.
+func (v *Verifier) TryHidden(n int, r *kraft.Replica, e *event.Event, want *event.Message, try func(kraft.ActionID, *MessageID, *kraft.Msg, kraft.Args)) {
 	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
 		switch {
-		case !v.Free[n] && !v.Unsaid.Actions[a]:
+		case !v.Free[n] && !v.Omitted.Actions[a]:
 		case a.Handles():
 		case a == kraft.ActionSendVoteRequest, a == kraft.ActionSendBeginQuorumEpoch, a == kraft.ActionSendEndQuorumEpoch,
 			a == kraft.ActionSendFetch, a == kraft.ActionSendFetchSnapshot, a == kraft.ActionCrash, a == kraft.ActionLoseDisk:
@@ -77,8 +77,8 @@ func appendCounts(r *kraft.Replica, e *event.Event, want *event.Message) []int64
 }
 
 // flushEnds returns the offsets to try for a hidden flush: the log end, and the offset that the next event
-// requires. Others need not be tried: a flush affects only a leader's high watermark, which is recorded, and the
-// log after a crash, which may end anywhere beyond it.
+// requires. Other offsets need not be tried. A flush affects only a leader's high watermark, which is recorded, and
+// the log after a crash, which may end anywhere beyond the flushed offset.
 func flushEnds(r *kraft.Replica, e *event.Event, want *event.Message) []int64 {
 	ends := []int64{int64(r.Log.End())}
 	add := func(end int64) {

@@ -1,4 +1,4 @@
-package scenes
+package pernode
 
 import (
 	"slices"
@@ -8,18 +8,18 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// An untraced node may append and flush at any time, and nothing shows when. So the search does both as late and as
-// little as possible: just before a step that needs them, or after which they would be impossible. Under the
-// unmodified protocol this loses no behaviour. A longer log or flushed prefix matters only for the node's messages
-// and when it loses leadership, and delaying it disables no other step, because:
+// An untraced node may append and flush at any time, and no event shows when. The search therefore appends and
+// flushes as late and as little as possible: just before a step that needs it, or that would make it impossible.
+// Under the unmodified protocol this loses no behaviour. A longer log or flushed prefix matters only for the node's
+// messages and when the node loses leadership. Delaying an append or a flush disables no other step, because:
 //
-//   - an answer without records needs a log that is not longer, and one with records one
-//     that is long enough;
-//   - who leads does not grant votes, so its log is not compared;
-//   - a flush may move a high watermark, which is seen in answers only, and exactly there;
-//   - what a crash may leave of a log of which less is flushed is more.
+//   - a response without records requires an upper bound on the log end, and a response with
+//     records requires a lower bound;
+//   - a leader grants no votes, so its log is never compared with a candidate's;
+//   - a flush may advance the high watermark, which is visible only in responses, with its exact value;
+//   - a shorter flushed prefix allows more states after a crash.
 //
-// The same holds for reads, which show only in the requests that confirm them.
+// Reads are delayed in the same way, since they are visible only in the requests that confirm them.
 //
 // These steps do not count against the bound on hidden steps, so their position between messages does not matter.
 
@@ -60,7 +60,7 @@ func (ss *Engine) grown(s *reach, to int64) *reach {
 }
 
 // ready returns the state with the appends and flushes that sending m requires.
-func (ss *Engine) ready(sc *scene, s *reach, m *event.Message) *reach {
+func (ss *Engine) ready(sc *group, s *reach, m *event.Message) *reach {
 	switch {
 	case !m.Response && m.Kind == event.BeginQuorumEpoch:
 		if m.Read != 0 && !s.r.Reading { // nothing else shows the read's number
@@ -86,7 +86,7 @@ func (ss *Engine) ready(sc *scene, s *reach, m *event.Message) *reach {
 }
 
 // lazily tries a step, both directly and after the appends and flushes that it may need.
-func (ss *Engine) lazily(s *reach, a kraft.ActionID, m *kraft.Msg, to *aim, try func(*reach) (enabled bool)) {
+func (ss *Engine) lazily(s *reach, a kraft.ActionID, m *kraft.Msg, to *goal, try func(*reach) (enabled bool)) {
 	r := s.r
 	end := int64(r.Log.End())
 	enabled := try(s)
@@ -101,7 +101,7 @@ func (ss *Engine) lazily(s *reach, a kraft.ActionID, m *kraft.Msg, to *aim, try 
 		}
 	case kraft.ActionHandleFetchRequest:
 		if r.Role == kraft.Leader && m.Offset < r.End[m.Src-1] {
-			// Its flushed offset may count towards a high watermark that it reports later.
+			// The node's flushed offset may count towards a high watermark that it sends later.
 			for _, hw := range to.highWatermarks(s) {
 				if at := ss.flushed(s, hw); at != s {
 					try(at)
@@ -129,7 +129,7 @@ func mayEndEpoch(s *reach, a kraft.ActionID, m *kraft.Msg) bool {
 }
 
 // highWatermarks returns the higher high watermarks that a leader has yet to send.
-func (a *aim) highWatermarks(s *reach) []int64 {
+func (a *goal) highWatermarks(s *reach) []int64 {
 	var list []int64
 	for _, m := range a.owed {
 		if m.Response && m.Kind == event.Fetch && m.Error == 0 && m.HighWatermark > int64(s.r.HighWatermark) && !slices.Contains(list, m.HighWatermark) {
@@ -139,9 +139,9 @@ func (a *aim) highWatermarks(s *reach) []int64 {
 	return list
 }
 
-// ends returns the relevant log end offsets at which a leader may have lost its epoch: those in its later messages,
-// those beyond a candidate's log, and those beyond its current end.
-func (a *aim) ends(s *reach) []int64 {
+// ends returns the log end offsets to try for a leader that loses its epoch: the offsets in its later messages,
+// offsets beyond a candidate's log, and offsets beyond its current log end.
+func (a *goal) ends(s *reach) []int64 {
 	end := int64(s.r.Log.End())
 	list := []int64{end + 1}
 	for _, m := range a.owed {
@@ -163,11 +163,11 @@ type fetcher struct {
 	epoch kraft.Epoch
 }
 
-// ask collects the vote requests to the node, and the other nodes' fetch offsets.
-func (a *aim) ask() {
+// collect collects the vote requests to the node, and the other nodes' fetch offsets.
+func (a *goal) collect() {
 	a.fetched = map[fetcher]kraft.Offset{}
 	for _, p := range a.inbox {
-		switch m := &p.letter.Msg; {
+		switch m := &p.sentMsg.Msg; {
 		case m.Response:
 		case m.Kind == kraft.Vote:
 			a.asked = append(a.asked, int64(m.Offset))

@@ -1,4 +1,4 @@
-package worlds
+package global
 
 import (
 	"github.com/quorate/quorate/spec/kraft"
@@ -7,11 +7,11 @@ import (
 )
 
 // If an event has several explanations that leave its node in different states, one more logged field could have
-// distinguished them. undecided counts, for each field that events omit, the events after which the remaining
-// explanations differ in it.
+// distinguished them. This file counts, for each omitted field, the events after which the remaining explanations
+// differ in that field.
 
-// tellers maps the state's fields to their names in a trace.
-var tellers = []struct {
+// comparedFields maps the state's fields to their names in a trace.
+var comparedFields = []struct {
 	name string
 	has  event.StateFields
 	same func(a, b *kraft.Replica) bool
@@ -32,8 +32,8 @@ var tellers = []struct {
 	}},
 }
 
-// memoryOnly stands for state that no event field has: a leader's or nominee's knowledge of other nodes. Logging
-// action names and handled messages determines it.
+// memoryOnly stands for state that has no event field, such as a leader's or candidate's knowledge of other nodes.
+// Logging action names and handled messages determines this state.
 const memoryOnly = "what is in no field"
 
 // Undecided counts the fields in which a node's possible states differ after an event.
@@ -53,7 +53,7 @@ func (ws *Engine) Undecided(e *event.Event, count int, state func(i int) *kraft.
 		return false
 	}
 	some := false
-	for _, f := range tellers {
+	for _, f := range comparedFields {
 		if e.State.Has&f.has == 0 && differ(f.same) {
 			ws.Queue.Stats.Undecided[f.name]++
 			some = true

@@ -1,4 +1,4 @@
-package scenes
+package pernode
 
 import (
 	"github.com/quorate/quorate/spec/kraft"
@@ -6,13 +6,14 @@ import (
 	"github.com/quorate/quorate/traces/internal/step"
 )
 
-// This file prunes states from which a node cannot send the messages that it owes. The rules below follow from the
-// unmodified protocol, and are not used with mutations. Epochs never decrease. A node that has not voted for itself
-// in an epoch never leads it, and its leader never follows in it. A node votes once in an epoch. A leader's high
-// watermark never decreases, its log is never truncated, and a majority has fetched up to the high watermark.
+// This file prunes states from which a node cannot send its owed messages (see order.Owed). It relies on these
+// rules of the unmodified protocol, and is not used with mutations. Epochs never decrease. A node that has not
+// voted for itself in an epoch never leads that epoch, and the leader of an epoch never follows in it. A node votes
+// once in an epoch. A leader's high watermark never decreases, its log is never truncated, and a majority has
+// fetched up to its high watermark.
 
-// deadEnd reports whether a node can no longer send the messages that it owes.
-func (ss *Engine) deadEnd(sc *scene, s *reach, to *aim) bool {
+// deadEnd reports whether a node can no longer send its owed messages.
+func (ss *Engine) deadEnd(sc *group, s *reach, to *goal) bool {
 	if !ss.budget.Clean {
 		return false
 	}
@@ -31,13 +32,13 @@ func (ss *Engine) deadEnd(sc *scene, s *reach, to *aim) bool {
 
 // contradicts reports whether a replica, which is in a message's epoch, can no longer reach the state in which it
 // would send that message.
-func (ss *Engine) contradicts(sc *scene, r *kraft.Replica, m *event.Message, to *aim) bool {
+func (ss *Engine) contradicts(sc *group, r *kraft.Replica, m *event.Message, to *goal) bool {
 	led := r.Election.Leader == r.ID
-	// It leads, is a candidate, or was one and may be again after a crash.
+	// The node is the leader or a candidate, or was a candidate and may be one again after a crash.
 	stands := r.Election.Voted == r.ID && (r.Election.Leader == kraft.Nobody || r.Role == kraft.Leader)
-	self := ss.who.Node(r.ID)
+	self := ss.members.Node(r.ID)
 	if m.Response {
-		switch leader, _ := ss.who.Spec(m.Leader); {
+		switch leader, _ := ss.members.Spec(m.Leader); {
 		case m.Leader == self && !stands && !led:
 			return true
 		case m.Leader >= 0 && m.Leader != self && (led || r.Election.Leader != kraft.Nobody && r.Election.Leader != leader):
@@ -50,7 +51,7 @@ func (ss *Engine) contradicts(sc *scene, r *kraft.Replica, m *event.Message, to 
 	case event.Vote:
 		switch {
 		case m.Response && m.Granted && !m.PreVote:
-			to, _ := ss.who.Spec(step.IDOf(m).Receiver())
+			to, _ := ss.members.Spec(step.IDOf(m).Receiver())
 			return r.Election.Voted != kraft.Nobody && r.Election.Voted != to
 		case m.Response:
 			return false
@@ -89,16 +90,16 @@ func (ss *Engine) contradicts(sc *scene, r *kraft.Replica, m *event.Message, to 
 
 // mayCommit reports whether a leader can reach a high watermark: enough other voters must fetch from that offset at
 // some time in its epoch.
-func (ss *Engine) mayCommit(r *kraft.Replica, hw kraft.Offset, to *aim) bool {
+func (ss *Engine) mayCommit(r *kraft.Replica, hw kraft.Offset, to *goal) bool {
 	if hw <= 0 || r.Role == kraft.Leader && r.HighWatermark >= hw {
 		return true
 	}
 	others := 0
-	for i := range ss.who.IDs {
+	for i := range ss.members.IDs {
 		id := kraft.ID(i + 1)
-		if id != r.ID && ss.who.Voters.Has(id) && max(r.End[i], to.fetched[fetcher{id, r.Election.Epoch}]) >= hw {
+		if id != r.ID && ss.members.Voters.Has(id) && max(r.End[i], to.fetched[fetcher{id, r.Election.Epoch}]) >= hw {
 			others++
 		}
 	}
-	return others+1 >= ss.who.Voters.Len()/2+1
+	return others+1 >= ss.members.Voters.Len()/2+1
 }

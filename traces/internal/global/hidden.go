@@ -1,4 +1,4 @@
-package worlds
+package global
 
 import (
 	"slices"
@@ -9,8 +9,8 @@ import (
 )
 
 // search looks for the fewest hidden steps of node n after which goal holds. It calls goal with each state and the
-// steps to it. Once goal returns true, it still tries all other states at that depth.
-func (ws *Engine) search(w *World, n, budget int, e *event.Event, goal func(r *kraft.Replica, steps []step.Hidden) bool) {
+// steps that lead to it. After goal returns true, search still tries the remaining states at that depth.
+func (ws *Engine) search(w *State, n, budget int, e *event.Event, goal func(r *kraft.Replica, steps []step.Hidden) bool) {
 	type state struct {
 		r     *kraft.Replica
 		steps []step.Hidden
@@ -49,7 +49,7 @@ func (ws *Engine) search(w *World, n, budget int, e *event.Event, goal func(r *k
 
 // successors yields the hidden steps that change a replica. Their messages count as lost, unless hiddenSend needs
 // them.
-func (ws *Engine) successors(w *World, n int, r *kraft.Replica, steps []step.Hidden, e *event.Event, yield func(kraft.ActionID, *step.MessageID, *kraft.Replica)) {
+func (ws *Engine) successors(w *State, n int, r *kraft.Replica, steps []step.Hidden, e *event.Event, yield func(kraft.ActionID, *step.MessageID, *kraft.Replica)) {
 	try := func(a kraft.ActionID, id *step.MessageID, m *kraft.Msg, args kraft.Args) {
 		ws.Budget.Tries++
 		next := *r
@@ -57,23 +57,23 @@ func (ws *Engine) successors(w *World, n int, r *kraft.Replica, steps []step.Hid
 			yield(a, id, &next)
 		}
 	}
-	ws.Step.Unseen(n, r, e, nil, try)
-	if !ws.Step.Free[n] && !ws.Step.Unsaid.Handles() {
+	ws.Step.TryHidden(n, r, e, nil, try)
+	if !ws.Step.Free[n] && !ws.Step.Omitted.Handles() {
 		return
 	}
 	for _, id := range ws.Addressed(w, n) {
 		m := &w.Bag[id].Msg
-		if a := kraft.HandlerOf(m); !usedUp(id, steps) && (ws.Step.Free[n] || ws.Step.Unsaid.Actions[a]) {
+		if a := kraft.HandlerOf(m); !usedUp(id, steps) && (ws.Step.Free[n] || ws.Step.Omitted.Actions[a]) {
 			try(a, &id, m, kraft.Args{Park: a == kraft.ActionHandleFetchRequest})
 		}
 	}
 }
 
 // Addressed lists the messages in flight to node n, in a fixed order.
-func (ws *Engine) Addressed(w *World, n int) []step.MessageID {
+func (ws *Engine) Addressed(w *State, n int) []step.MessageID {
 	var ids []step.MessageID
 	for id, l := range w.Bag {
-		if id.Receiver() == ws.Who.IDs[n] && !(l.Handled && !id.Response) {
+		if id.Receiver() == ws.Members.IDs[n] && !(l.Handled && !id.Response) {
 			ids = append(ids, id)
 		}
 	}
@@ -86,7 +86,7 @@ func usedUp(id step.MessageID, steps []step.Hidden) bool {
 }
 
 // applyHidden finds outcomes of an event after hidden steps.
-func (ws *Engine) applyHidden(w *World, n int, e *event.Event) {
+func (ws *Engine) applyHidden(w *State, n int, e *event.Event) {
 	ws.Budget.Tries = 0
 	ws.search(w, n, ws.Budget.Each[n], e, func(r *kraft.Replica, steps []step.Hidden) bool {
 		if step.Receives(e) && usedUp(step.IDOf(e.Recv), steps) {
@@ -99,8 +99,8 @@ func (ws *Engine) applyHidden(w *World, n int, e *event.Event) {
 	})
 }
 
-// Send tries hidden steps that send an awaited message: the first one possible or, in an exhaustive search, each of
-// them.
+// Send tries hidden steps that send an awaited message. It stops at the first message that can be sent, unless the
+// search is exhaustive.
 func (ws *Engine) Send(waiting []int) bool {
 	if ws.Exhaustive {
 		return ws.anyHidden(waiting)
@@ -108,9 +108,9 @@ func (ws *Engine) Send(waiting []int) bool {
 	return slices.ContainsFunc(waiting, ws.hiddenSend)
 }
 
-// anyHidden keeps a world for each awaited message that hidden steps could send first.
+// anyHidden keeps a global state for each awaited message that hidden steps could send first.
 func (ws *Engine) anyHidden(waiting []int) bool {
-	var all []*World
+	var all []*State
 	before := ws.List
 	for _, n := range waiting {
 		if ws.List = before; ws.hiddenSend(n) {
@@ -131,15 +131,15 @@ func (ws *Engine) anyHidden(waiting []int) bool {
 	return true
 }
 
-// hiddenSend looks for hidden steps that send the message which node n receives next, and which no event sends. It
+// hiddenSend looks for hidden steps that send the message which node n receives next, if no event sends it. It
 // reports whether the message now exists.
 func (ws *Engine) hiddenSend(n int) bool {
 	id := step.IDOf(ws.Queue.Nodes[n].Event.Recv)
-	s := ws.Who.Index(id.Sender())
+	s := ws.Members.Index(id.Sender())
 	if s < 0 || !ws.Queue.Unlogged[id] || !ws.Step.Free[s] {
 		return false
 	}
-	var kept []*World
+	var kept []*State
 	for _, w := range ws.List {
 		kept = ws.produce(kept, w, s, n)
 		if ws.Budget.Exhausted && ws.Exhaustive {
@@ -154,9 +154,9 @@ func (ws *Engine) hiddenSend(n int) bool {
 	return true
 }
 
-// produce appends the worlds in which node s, after hidden steps in w, has sent the message that node n receives
-// next. It stops at the first unless the search is exhaustive.
-func (ws *Engine) produce(list []*World, w *World, s, n int) []*World {
+// produce appends the global states in which node s, after hidden steps in w, has sent the message that node n
+// receives next. It stops at the first unless the search is exhaustive.
+func (ws *Engine) produce(list []*State, w *State, s, n int) []*State {
 	want := ws.Queue.Nodes[n].Event.Recv
 	id := step.IDOf(want)
 	ws.Budget.Tries = 0
@@ -187,10 +187,10 @@ func (ws *Engine) produce(list []*World, w *World, s, n int) []*World {
 }
 
 // SendOf takes the action of node s, from state r, that sends the wanted message.
-func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Message) (step.Hidden, *step.Letter) {
+func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Message) (step.Hidden, *step.SentMessage) {
 	last := step.Hidden{After: *r}
 	var m *kraft.Msg
-	n := ws.Who.Index(step.IDOf(want).Receiver())
+	n := ws.Members.Index(step.IDOf(want).Receiver())
 	args := kraft.Args{Dst: kraft.ID(n + 1), Count: step.Count(want.Records) + want.Bytes, Size: want.Size, From: step.PipelinedFrom(want)}
 	read := w.Reading[s]
 	if want.Response {
@@ -202,7 +202,7 @@ func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Mess
 		m, last.Recv, read = &l.Msg, &id, l.Read
 		last.Action = kraft.HandlerOf(m)
 		args.Dst = kraft.Nobody
-		if ws.Step.Untold(want) {
+		if ws.Step.RecordsOmitted(want) {
 			if args.Count = 0; want.Bytes > 0 {
 				args.Count = max(0, int64(r.Log.End()-m.Offset))
 			}
@@ -214,15 +214,15 @@ func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Mess
 		return last, nil
 	}
 	last.Reached = ws.Step.Ctx.Reached
-	l := &step.Letter{Msg: ws.Step.Sent()[0], Gen: ws.Queue.Generation(), Inc: ws.Queue.Nodes[n].Inc, By: step.Origin{Node: ws.Who.IDs[s], Index: -1}}
+	l := &step.SentMessage{Msg: ws.Step.Sent()[0], Gen: ws.Queue.Generation(), Inc: ws.Queue.Nodes[n].Inc, By: step.Origin{Node: ws.Members.IDs[s], Index: -1}}
 	if l.Msg.Read != 0 {
 		if l.Read = read; ws.Queue.Nodes[s].Source == nil {
 			l.Read = want.Read // nothing else shows the read's number
 		}
 	}
-	l.Open = ws.Step.Untold(want) && want.Bytes > 0
+	l.Open = ws.Step.RecordsOmitted(want) && want.Bytes > 0
 	if ws.Queue.Lost(s) && l.Msg.Kind == kraft.Fetch && l.Msg.Error == kraft.FencedLeaderEpoch && want.Error == step.ErrorCodes[kraft.NotLeaderOrFollower] {
-		ws.Step.Tolerate(step.ParkedFetchRefused) // it may have been
+		ws.Step.Tolerate(step.ParkedFetchRefused) // the fetch may have been parked
 		l.Msg.Error = kraft.NotLeaderOrFollower
 	}
 	if !ws.Step.IsSame(l, want) {

@@ -1,4 +1,4 @@
-package worlds
+package global
 
 import (
 	"github.com/quorate/quorate/checker"
@@ -10,33 +10,33 @@ import (
 
 // Engine tracks the possible global states.
 type Engine struct {
-	Who        *step.Members
+	Members    *step.Members
 	Step       *step.Verifier
 	Queue      *order.Queue
 	Budget     *Budget
-	List       []*World
+	List       []*State
 	Exhaustive bool // try hidden steps even where none are needed
 	Cut        recordings
-	news       step.NodeSet    // the late-starting recordings that the last event added to its node's causal past
-	Forgotten  map[uint64]bool // hashes of the messages that were dropped after staying unreceived for long
+	newInPast  step.NodeSet    // the late-starting recordings that the last event added to its node's causal past
+	Forgotten  map[uint64]bool // hashes of the messages that were dropped because they stayed unreceived for too long
 }
 
-// New returns an engine with one world, in which no node has started.
-func New(who *step.Members, step *step.Verifier, q *order.Queue, b *Budget) *Engine {
+// New returns an engine with one global state, in which no node has started.
+func New(members *step.Members, step *step.Verifier, q *order.Queue, b *Budget) *Engine {
 	q.Stats.MaxWorlds = 1
-	return &Engine{Who: who, Step: step, Queue: q, Budget: b, List: []*World{newWorld(who)}}
+	return &Engine{Members: members, Step: step, Queue: q, Budget: b, List: []*State{newState(members)}}
 }
 
-// Failure is the reason why an event leaves no explanation of the run: a violated property, too many explanations,
-// or else a mismatch in every world.
+// Failure is the reason why an event cannot be taken: a violated property, too many explanations, or a mismatch in
+// every global state.
 type Failure struct {
-	World *World
+	State *State
 	Bad   checker.Props
 	Ways  int
 }
 
-// Sent reports whether some world has the message that node n receives next. It assumes the message if that is
-// allowed.
+// Sent reports whether some global state contains the message that node n receives next. If allowed, it assumes
+// that the message was sent outside the recording.
 func (ws *Engine) Sent(n int, again bool) bool {
 	want := ws.Queue.Nodes[n].Event.Recv
 	for _, w := range ws.List {
@@ -47,7 +47,7 @@ func (ws *Engine) Sent(n int, again bool) bool {
 	return ws.assumed(n, want, again)
 }
 
-// Take applies node n's next event to every world. It returns a failure if no world remains.
+// Take applies node n's next event to every global state. It returns a failure if no global state remains.
 func (ws *Engine) Take(n int) *Failure {
 	e := &ws.Queue.Nodes[n].Event
 	old := ws.List
@@ -58,12 +58,12 @@ func (ws *Engine) Take(n int) *Failure {
 		ws.Step.Apply(&w.View, n, &w.Replicas[n], ws.Queue.NewInc(n), e, &c)
 		if len(ws.Step.Outcomes) == 1 {
 			if bad := ws.commit(w, n, &ws.Step.Outcomes[0], e); bad != 0 {
-				return &Failure{World: w, Bad: bad}
+				return &Failure{State: w, Bad: bad}
 			}
 			return nil
 		}
 	}
-	var next []*World
+	var next []*State
 	var dead *Failure
 	hidden := ws.Exhaustive
 	if ws.Exhaustive && step.Receives(e) && ws.Queue.Unlogged[step.IDOf(e.Recv)] {
@@ -83,7 +83,7 @@ func (ws *Engine) Take(n int) *Failure {
 			for i := range ws.Step.Outcomes {
 				to := w.Clone()
 				if bad := ws.commit(to, n, &ws.Step.Outcomes[i], e); bad != 0 {
-					dead = &Failure{World: to, Bad: bad}
+					dead = &Failure{State: to, Bad: bad}
 					continue
 				}
 				next = ws.join(next, to)
@@ -109,13 +109,13 @@ func (ws *Engine) Take(n int) *Failure {
 	return nil
 }
 
-// withMessage adds the hidden steps that send node n's next message to the worlds that lack it, where they may have
-// sent another one first.
-func (ws *Engine) withMessage(worlds []*World, n int) []*World {
+// withMessage applies hidden steps that send node n's next message in each global state that lacks the message.
+// Hidden steps may have sent a different message first in those states.
+func (ws *Engine) withMessage(states []*State, n int) []*State {
 	id := step.IDOf(ws.Queue.Nodes[n].Event.Recv)
-	s := ws.Who.Index(id.Sender())
-	var list []*World
-	for _, w := range worlds {
+	s := ws.Members.Index(id.Sender())
+	var list []*State
+	for _, w := range states {
 		if w.Bag[id] != nil {
 			list = ws.join(list, w)
 		} else if s >= 0 {
@@ -125,11 +125,11 @@ func (ws *Engine) withMessage(worlds []*World, n int) []*World {
 	return list
 }
 
-// join adds a world unless an equal one is there.
-func (ws *Engine) join(list []*World, w *World) []*World {
+// join adds a global state to list unless list contains an equal state.
+func (ws *Engine) join(list []*State, w *State) []*State {
 	w.key = ws.keyOf(w)
 	for _, o := range list {
-		if o.key == w.key && ws.sameWorld(o, w) {
+		if o.key == w.key && ws.sameState(o, w) {
 			if Sum(o.Hidden[:]) > Sum(w.Hidden[:]) {
 				o.Hidden, o.Reached = w.Hidden, w.Reached
 			}
@@ -147,11 +147,11 @@ func Sum(list []int32) (n int32) {
 	return n
 }
 
-func (ws *Engine) sameWorld(a, b *World) bool {
-	if a.Reading != b.Reading || a.Mute != b.Mute || a.Digestless != b.Digestless || len(a.Bag) != len(b.Bag) || len(a.Digests) != len(b.Digests) {
+func (ws *Engine) sameState(a, b *State) bool {
+	if a.Reading != b.Reading || a.OmittedSend != b.OmittedSend || a.Digestless != b.Digestless || len(a.Bag) != len(b.Bag) || len(a.Digests) != len(b.Digests) {
 		return false
 	}
-	for n := range ws.Who.IDs {
+	for n := range ws.Members.IDs {
 		if !step.SameReplica(&a.Replicas[n], &b.Replicas[n]) {
 			return false
 		}
@@ -163,8 +163,8 @@ func (ws *Engine) sameWorld(a, b *World) bool {
 	return a.Same(&b.Shared)
 }
 
-// commit applies an event's outcome to its world.
-func (ws *Engine) commit(w *World, n int, o *step.Outcome, e *event.Event) checker.Props {
+// commit applies an event's outcome to its global state.
+func (ws *Engine) commit(w *State, n int, o *step.Outcome, e *event.Event) checker.Props {
 	if bad := ws.Walk(w, n, o.Hidden); bad != 0 {
 		return bad
 	}
@@ -173,16 +173,16 @@ func (ws *Engine) commit(w *World, n int, o *step.Outcome, e *event.Event) check
 			return bad
 		}
 	}
-	w.Mute[n], w.Reading[n] = o.Mute, o.Read
+	w.OmittedSend[n], w.Reading[n] = o.OmittedSend, o.Read
 	w.Reached |= o.Reached
-	if o.Mute {
+	if o.OmittedSend {
 		ws.Step.Tolerate(step.DiedBeforeSending)
 	}
 	var bad checker.Props
-	ws.news = 0
+	ws.newInPast = 0
 	if step.Receives(e) {
 		l := w.Bag[step.IDOf(e.Recv)]
-		if ws.news = l.Past; l.Assumed {
+		if ws.newInPast = l.Past; l.Assumed {
 			w.ghost.NoteStarts(&o.Replica)
 		}
 	}
@@ -193,13 +193,13 @@ func (ws *Engine) commit(w *World, n int, o *step.Outcome, e *event.Event) check
 		ws.Step.Tolerate(step.ResignedForgets)
 		w.Replicas[n].HighWatermark = kraft.Unknown
 	}
-	if step.Receives(e) && ws.Queue.Handle(w.Bag, n, o.Action == kraft.ActionHandleFetchRequest && !o.HasSent && !o.Mute) {
+	if step.Receives(e) && ws.Queue.Handle(w.Bag, n, o.Action == kraft.ActionHandleFetchRequest && !o.HasSent && !o.OmittedSend) {
 		ws.Queue.Stats.Copies++
 	}
 	if o.HasSent {
 		s := step.Sends(e)
-		id, l := ws.Queue.Letter(ws.Step, w.Bag, n, o)
-		l.Past = ws.Cut.past[n] | ws.news
+		id, l := ws.Queue.SentMessage(ws.Step, w.Bag, n, o)
+		l.Past = ws.Cut.past[n] | ws.newInPast
 		if q := w.Bag[id.Other()]; id.Response && q != nil {
 			l.Unread = q.Unread
 		}
@@ -217,10 +217,10 @@ func (ws *Engine) commit(w *World, n int, o *step.Outcome, e *event.Event) check
 	return bad
 }
 
-func (ws *Engine) note(w *World, n int, digest uint64) {
+func (ws *Engine) note(w *State, n int, digest uint64) {
 	k := step.DigestKeyOf(&w.Replicas[n].Log)
 	if _, known := w.Digests[k]; !known {
-		w.Digests[k] = step.Noted{Digest: digest, Node: ws.Who.IDs[n], Line: ws.Queue.Nodes[n].Source.Line()}
+		w.Digests[k] = step.NotedDigest{Digest: digest, Node: ws.Members.IDs[n], Line: ws.Queue.Nodes[n].Source.Line()}
 	}
 }
 
@@ -233,8 +233,8 @@ func SendsOnly(a kraft.ActionID) bool {
 	return false
 }
 
-// Walk takes hidden steps.
-func (ws *Engine) Walk(w *World, n int, steps []step.Hidden) checker.Props {
+// Walk applies hidden steps of node n to w, and returns the violated properties.
+func (ws *Engine) Walk(w *State, n int, steps []step.Hidden) checker.Props {
 	for i := range steps {
 		w.Hidden[steps[i].Action]++
 		w.Reached |= steps[i].Reached
@@ -242,7 +242,7 @@ func (ws *Engine) Walk(w *World, n int, steps []step.Hidden) checker.Props {
 			return bad
 		}
 		if steps[i].Action == kraft.ActionInstallSnapshot {
-			w.Digestless[n] = true // no event has given a digest for it
+			w.Digestless[n] = true // no event has reported a digest for this log
 		}
 		if steps[i].Recv != nil && !steps[i].Parks {
 			delete(w.Bag, *steps[i].Recv)
@@ -253,7 +253,7 @@ func (ws *Engine) Walk(w *World, n int, steps []step.Hidden) checker.Props {
 
 // Settle drops data that is no longer needed.
 func (ws *Engine) Settle(n int) {
-	ws.heard(n)
+	ws.mergePast(n)
 	ws.Condense()
 	if ws.Queue.Pruning() {
 		for _, w := range ws.List {
@@ -268,6 +268,6 @@ func (ws *Engine) Condense() {
 		return
 	}
 	for _, w := range ws.List {
-		kraft.Condense(&w.ghost, w.ptrs[:len(ws.Who.IDs)])
+		kraft.Condense(&w.ghost, w.ptrs[:len(ws.Members.IDs)])
 	}
 }

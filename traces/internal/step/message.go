@@ -35,22 +35,22 @@ func (id MessageID) Receiver() int32 {
 
 func (id MessageID) Other() MessageID { id.Response = !id.Response; return id }
 
-// Letter is a sent message, and is immutable. A response is removed when it is handled. A request is kept for a
-// while, since a copy of it may arrive.
-type Letter struct {
+// SentMessage is an immutable message that has been sent. A response is removed when it is handled. A request is
+// kept for a while, since a duplicate may arrive.
+type SentMessage struct {
 	Msg kraft.Msg
-	// Next is another message with the same id: the response to a copy of the request.
-	Next *Letter
+	// Next is another message with the same id: the response to a duplicate of the request.
+	Next *SentMessage
 	// Read is the sender's number for the read that the message confirms.
 	Read int64
-	// Parked and Handled are the request's status, and Gen the generation in which it was set.
+	// Parked and Handled are the request's status. Gen is the generation in which the status was set.
 	Parked, Handled bool
 	Gen             int64
 	// Open is set if an unknown prefix of the records was sent. The message then holds all available records.
 	Open bool
-	// Inc is the incarnation of the receiver when it was sent.
+	// Inc is the receiver's incarnation at the time the message was sent.
 	Inc int32
-	// By is the event that sent it.
+	// By is the event that sent the message.
 	By Origin
 	// Past holds the late-starting recordings in the sender's causal past. Assumed is set if no event sends the
 	// message, and Unread if the read's number is unknown.
@@ -64,8 +64,8 @@ type Origin struct {
 	Index, Line int64
 }
 
-// DigestKey identifies a record by its leader, epoch and offset. Logs that hold it are equal up to it, so they have
-// the same digest there.
+// DigestKey identifies a record by its leader, epoch and offset. Logs that contain the record are equal up to that
+// offset, so they have the same digest there.
 type DigestKey struct {
 	End    kraft.Offset
 	epoch  kraft.Epoch
@@ -73,8 +73,8 @@ type DigestKey struct {
 	life   uint8
 }
 
-// Noted is a digest and the first event that had it. Node is 0 if no event was needed.
-type Noted struct {
+// NotedDigest is a digest and the first event that reported it. Node is 0 if the digest did not come from an event.
+type NotedDigest struct {
 	Digest uint64
 	Node   int32
 	Line   int64
@@ -111,23 +111,23 @@ func CompareID(a, b MessageID) int {
 		cmp.Compare(a.Conn.N, b.Conn.N), cmp.Compare(a.Corr, b.Corr), cmp.Compare(Direction(a.Response), Direction(b.Response)))
 }
 
-// View is the context, beyond its own replica, in which an event is validated.
+// View is the state outside an event's own replica that is needed to validate the event.
 type View struct {
 	Replicas [kraft.MaxReplicas]kraft.Replica
 	// Reading is the number of the read that a leader has in progress.
 	Reading [kraft.MaxReplicas]int64
-	// Mute is set if a node's last event omitted a message that it should have sent, so that it must be the last of
-	// its incarnation.
-	Mute [kraft.MaxReplicas]bool
+	// OmittedSend is set if a node's last event omitted a message that the action sends. That event must be the
+	// last of its incarnation.
+	OmittedSend [kraft.MaxReplicas]bool
 	// Digestless is set if a node's log began with a snapshot whose digest it does not know.
 	Digestless [kraft.MaxReplicas]bool
 	Shared
 }
 
-// Shared is the data that events leave for later events of any node.
+// Shared is the data that events produce and that later events of any node may use.
 type Shared struct {
-	Bag     map[MessageID]*Letter
-	Digests map[DigestKey]Noted
+	Bag     map[MessageID]*SentMessage
+	Digests map[DigestKey]NotedDigest
 	Sizes   map[SizeOf]int64 // the sizes that processes reported for their snapshots
 }
 
@@ -138,7 +138,7 @@ func (s *Shared) Copy() Shared {
 
 // Same reports whether the messages and digests are equal, ignoring which events recorded them.
 func (s *Shared) Same(o *Shared) bool {
-	return maps.EqualFunc(s.Bag, o.Bag, SameLetter) && maps.EqualFunc(s.Digests, o.Digests, func(x, y Noted) bool { return x.Digest == y.Digest })
+	return maps.EqualFunc(s.Bag, o.Bag, SameMessage) && maps.EqualFunc(s.Digests, o.Digests, func(x, y NotedDigest) bool { return x.Digest == y.Digest })
 }
 
 // SameReplica reports whether two replicas are in the same state.
@@ -174,8 +174,8 @@ type SizeOf struct {
 	Name event.SnapshotID
 }
 
-// SameLetter reports whether two messages with one id are indistinguishable to their receiver.
-func SameLetter(a, b *Letter) bool {
+// SameMessage reports whether two messages with one id are indistinguishable to their receiver.
+func SameMessage(a, b *SentMessage) bool {
 	if a == b {
 		return true
 	}

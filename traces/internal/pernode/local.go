@@ -1,4 +1,4 @@
-package scenes
+package pernode
 
 import (
 	"math"
@@ -7,46 +7,46 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/internal/global"
 	"github.com/quorate/quorate/traces/internal/order"
 	"github.com/quorate/quorate/traces/internal/step"
-	"github.com/quorate/quorate/traces/internal/worlds"
 )
 
-// This file tracks all choices of hidden steps at once. Global states would multiply, with one for each combination
-// of node states. But an action depends only on its own node and one recorded message, so each node's possible
-// states can be kept separately. If they do depend on each other, because a node's messages are not fully recorded
-// and differ, there are several scenes. Properties are checked on one remaining behaviour (scene.go).
+// This file tracks all choices of hidden steps at once. That would need one global state for each combination of
+// node states. But an action depends only on its own node and one recorded message, so each node's possible states
+// can be kept separately. If a node's messages are not fully recorded and differ between its states, the states are
+// split into several groups. Properties are checked on one remaining behaviour (group.go).
 
 // local is a possible state of one node. It is immutable.
 type local struct {
-	replica    *kraft.Replica
-	reading    int64
-	mute       bool
-	digestless bool
+	replica     *kraft.Replica
+	reading     int64
+	omittedSend bool
+	digestless  bool
 	// used lists the messages that hidden steps have handled, sorted by id.
 	used []step.MessageID
 	// sent lists the messages that hidden steps have sent, and that an event will receive.
-	sent []post
+	sent []sentEntry
 	// For an untraced node, inc is the incarnation in the last request that it sent since its start, or 0. earlier
 	// is the incarnation in a request before that start.
 	inc, earlier int32
-	// steps is how many hidden steps led here.
+	// steps is the number of hidden steps that led to this state.
 	steps int32
 	key   uint64
-	from  *local // nil: the first
+	from  *local // the previous state, or nil for the first state
 	by    *move
 }
 
-// post is a sent message and its id.
-type post struct {
-	id     step.MessageID
-	letter *step.Letter
-	at     int // its index if it is owed, as in order.Owed
+// sentEntry is a sent message and its id.
+type sentEntry struct {
+	id      step.MessageID
+	sentMsg *step.SentMessage
+	at      int // index among the owed messages, as in order.Owed
 }
 
 // move is the transition from one local state to the next.
 type move struct {
-	order   int64 // its position among the moves of all nodes
+	order   int64 // position among the moves of all nodes
 	hidden  []step.Hidden
 	outcome *step.Outcome // the event's outcome, or nil if the move consists of hidden steps that send a message
 	// recv is the message that the event receives. sent lists the messages of the event and its hidden steps that
@@ -103,29 +103,29 @@ func (l *local) hash() {
 	}
 }
 
-// covers reports whether every continuation of b is possible from l: they are equal, except that b's hidden steps
-// may have handled more messages.
+// covers reports whether every continuation of b is also possible from l. That is the case if the states are equal,
+// except that b's hidden steps may have handled more messages.
 func (l *local) covers(b *local) bool {
-	if l.key != b.key || l.reading != b.reading || l.mute != b.mute || l.digestless != b.digestless ||
-		l.inc != b.inc || l.earlier != b.earlier || !samePosts(l.sent, b.sent) {
+	if l.key != b.key || l.reading != b.reading || l.omittedSend != b.omittedSend || l.digestless != b.digestless ||
+		l.inc != b.inc || l.earlier != b.earlier || !sameSent(l.sent, b.sent) {
 		return false
 	}
 	return subset(l.used, b.used) && step.SameReplica(l.replica, b.replica)
 }
 
-// samePosts reports whether two sorted lists have the same messages.
-func samePosts(a, b []post) bool {
-	return slices.EqualFunc(a, b, func(x, y post) bool { return x.id == y.id && step.SameLetter(x.letter, y.letter) })
+// sameSent reports whether two sorted lists have the same messages.
+func sameSent(a, b []sentEntry) bool {
+	return slices.EqualFunc(a, b, func(x, y sentEntry) bool { return x.id == y.id && step.SameMessage(x.sentMsg, y.sentMsg) })
 }
 
-// posted returns a message's position in a sorted list, and whether it is there.
-func posted(list []post, id step.MessageID) (at int, is bool) {
-	return slices.BinarySearchFunc(list, id, func(p post, id step.MessageID) int { return step.CompareID(p.id, id) })
+// findSent returns a message's position in a sorted list, and whether the list contains it.
+func findSent(list []sentEntry, id step.MessageID) (at int, is bool) {
+	return slices.BinarySearchFunc(list, id, func(p sentEntry, id step.MessageID) int { return step.CompareID(p.id, id) })
 }
 
-// withPost returns a copy of a sorted list with one more message.
-func withPost(list []post, p post) []post {
-	at, _ := posted(list, p.id)
+// withSent returns a copy of a sorted list with one more message.
+func withSent(list []sentEntry, p sentEntry) []sentEntry {
+	at, _ := findSent(list, p.id)
 	return slices.Insert(slices.Clip(slices.Clone(list)), at, p)
 }
 
@@ -161,14 +161,14 @@ type reach struct {
 	step step.Hidden // the last hidden step, which holds the resulting state
 	r    *kraft.Replica
 	used []step.MessageID
-	sent []post
+	sent []sentEntry
 	// gap is the number of steps since the last event, or since the last sent message that an event receives.
 	gap          int
 	inc, earlier int32
-	// In the search for an untraced node's whole behaviour (silent.go), done replaces sent. post is the last of
-	// those messages, if the last step sent it.
-	done bits
-	post *step.MessageID
+	// done replaces sent in the search for an untraced node's whole behaviour (untraced.go). sentEntry is the
+	// message that the last step sent, if any.
+	done      bits
+	sentEntry *step.MessageID
 }
 
 // has reports whether an owed message has been sent.
@@ -176,13 +176,13 @@ func (s *reach) has(m *order.Owed) bool {
 	if s.done != nil {
 		return s.done.has(m.At)
 	}
-	_, is := posted(s.sent, m.ID)
+	_, is := findSent(s.sent, m.ID)
 	return is
 }
 
-// leads reports whether every state reachable from b is reachable from s.
-func (s *reach) leads(b *reach) bool {
-	return s.gap <= b.gap && s.inc == b.inc && s.earlier == b.earlier && s.done.same(b.done) && subset(s.used, b.used) && samePosts(s.sent, b.sent) && step.SameReplica(s.r, b.r)
+// subsumes reports whether every state reachable from b is reachable from s.
+func (s *reach) subsumes(b *reach) bool {
+	return s.gap <= b.gap && s.inc == b.inc && s.earlier == b.earlier && s.done.same(b.done) && subset(s.used, b.used) && sameSent(s.sent, b.sent) && step.SameReplica(s.r, b.r)
 }
 
 // steps returns the hidden steps that led to s.
@@ -202,9 +202,9 @@ func (s *reach) steps() []step.Hidden {
 	return list
 }
 
-// aim is the goal of a search for hidden steps.
-type aim struct {
-	e *event.Event // the event that they precede, or nil if they must send want
+// goal is the goal of a search for hidden steps.
+type goal struct {
+	e *event.Event // the event that the steps precede, or nil if they must send want
 	// owed lists the node's messages that no event sends, and that later events receive.
 	owed []order.Owed
 	// want is a message that the steps must send.
@@ -213,18 +213,18 @@ type aim struct {
 	// epoch is an upper bound on the node's epoch.
 	epoch kraft.Epoch
 	// inbox lists the messages that the steps may handle.
-	inbox []post
+	inbox []sentEntry
 	// asked lists the log end offsets in vote requests to the node.
 	asked []int64
-	// fetched holds the other nodes' fetch offsets in each epoch. Only silent.go uses it.
+	// fetched holds the other nodes' fetch offsets in each epoch. Only untraced.go uses it.
 	fetched map[fetcher]kraft.Offset
 	// past holds, for each message in inbox, the messages that the node must have sent before receiving it.
-	// answered is the same for requests whose responses are owed. Only silent.go uses them.
+	// answered is the same for requests whose responses are owed. Only untraced.go uses these fields.
 	past     []bits
 	answered map[step.MessageID]bits
 }
 
-// noBound is an epoch above all real ones.
+// noBound is an epoch higher than any real epoch.
 const noBound = kraft.Epoch(math.MaxInt32)
 
 // epochAt returns the node's epoch after an event. Under the unmodified protocol, epochs decrease only when a disk
@@ -244,24 +244,24 @@ func (ss *Engine) epochAt(e *event.Event) kraft.Epoch {
 	return noBound
 }
 
-// inbox returns the messages that node n's hidden steps may handle: those addressed to it that no later event
-// handles. A request whose response is still to be received is handled when that response is sent, and may be
-// parked before.
-func (ss *Engine) inbox(sc *scene, n int) []post {
-	var list []post
+// inbox returns the messages that node n's hidden steps may handle, which are the messages to n that no later event
+// handles. If the response to a request is still to be received, the request is handled when that response is sent,
+// and may be parked earlier.
+func (ss *Engine) inbox(sc *group, n int) []sentEntry {
+	var list []sentEntry
 	for id, l := range sc.Bag {
-		if id.Receiver() == ss.who.IDs[n] && ss.queue.Awaited[id] == 0 && (id.Response || !l.Handled) {
+		if id.Receiver() == ss.members.IDs[n] && ss.queue.Awaited[id] == 0 && (id.Response || !l.Handled) {
 			for ; l != nil; l = l.Next {
-				list = append(list, post{id: id, letter: l})
+				list = append(list, sentEntry{id: id, sentMsg: l})
 			}
 		}
 	}
-	slices.SortStableFunc(list, func(a, b post) int { return step.CompareID(a.id, b.id) })
+	slices.SortStableFunc(list, func(a, b sentEntry) int { return step.CompareID(a.id, b.id) })
 	return list
 }
 
 // explore yields all states that node n can reach from l within budget hidden steps.
-func (ss *Engine) explore(sc *scene, n int, l *local, budget int, to *aim, show func(s *reach)) {
+func (ss *Engine) explore(sc *group, n int, l *local, budget int, to *goal, show func(s *reach)) {
 	ss.budget.Tries = 0
 	first := &reach{r: l.replica, used: l.used, sent: l.sent, inc: l.inc, earlier: l.earlier}
 	seen := reaches{replicaKey(first.r): {first}}
@@ -269,14 +269,14 @@ func (ss *Engine) explore(sc *scene, n int, l *local, budget int, to *aim, show 
 		s := queue[0]
 		if to.e != nil {
 			show(s)
-		} else if _, is := posted(s.sent, to.id); is {
+		} else if _, is := findSent(s.sent, to.id); is {
 			show(s)
 			continue
 		}
 		if s.gap == budget {
 			continue
 		}
-		ss.onward(sc, n, s, to, func(from *reach, step *step.Hidden, sent *post) {
+		ss.successors(sc, n, s, to, func(from *reach, step *step.Hidden, sent *sentEntry) {
 			at := s.after(from, step, sent)
 			if kept := ss.keep(sc, to, seen, &at, step); kept != nil {
 				queue = append(queue, kept)
@@ -291,7 +291,7 @@ func (ss *Engine) explore(sc *scene, n int, l *local, budget int, to *aim, show 
 
 // after sets s to the result of a step, and keeps a reference to the step. sent is the step's message if an event
 // receives it.
-func (s *reach) after(from *reach, step *step.Hidden, sent *post) reach {
+func (s *reach) after(from *reach, step *step.Hidden, sent *sentEntry) reach {
 	at := reach{up: from, r: &step.After, used: s.used, sent: s.sent, done: s.done, gap: s.gap + 1, inc: s.inc, earlier: s.earlier}
 	if step.Action == kraft.ActionCrash && s.inc > 0 {
 		at.inc, at.earlier = 0, s.inc
@@ -306,9 +306,9 @@ func (s *reach) after(from *reach, step *step.Hidden, sent *post) reach {
 		at.inc = sent.id.Conn.Inc
 	}
 	if s.done == nil {
-		at.sent = withPost(s.sent, *sent)
+		at.sent = withSent(s.sent, *sent)
 	} else {
-		at.done, at.post = s.done.with(sent.at), &sent.id
+		at.done, at.sentEntry = s.done.with(sent.at), &sent.id
 	}
 	return at
 }
@@ -316,9 +316,9 @@ func (s *reach) after(from *reach, step *step.Hidden, sent *post) reach {
 // reaches holds the states that a search has visited, by hash.
 type reaches map[uint64][]*reach
 
-// keep adds a copy of a state and its step. It returns nil if the state is a dead end or is covered by a visited
-// one.
-func (ss *Engine) keep(sc *scene, to *aim, seen reaches, at *reach, step *step.Hidden) *reach {
+// keep adds a copy of a state and its step to seen. It returns nil if the state is a dead end or is covered by a
+// visited state.
+func (ss *Engine) keep(sc *group, to *goal, seen reaches, at *reach, step *step.Hidden) *reach {
 	if ss.deadEnd(sc, at, to) {
 		return nil
 	}
@@ -326,7 +326,7 @@ func (ss *Engine) keep(sc *scene, to *aim, seen reaches, at *reach, step *step.H
 	for _, w := range at.done {
 		key = (key ^ w) * 0x9e3779b97f4a7c15
 	}
-	if slices.ContainsFunc(seen[key], func(o *reach) bool { return o.leads(at) }) {
+	if slices.ContainsFunc(seen[key], func(o *reach) bool { return o.subsumes(at) }) {
 		return nil
 	}
 	kept := *at
@@ -335,9 +335,9 @@ func (ss *Engine) keep(sc *scene, to *aim, seen reaches, at *reach, step *step.H
 	return &kept
 }
 
-// onward yields node n's hidden steps that change its state or send a message that an event receives. Uncounted
+// successors yields node n's hidden steps that change its state or send a message that an event receives. Uncounted
 // steps before such a step are yielded as a separate reach.
-func (ss *Engine) onward(sc *scene, n int, s *reach, to *aim, yield func(*reach, *step.Hidden, *post)) {
+func (ss *Engine) successors(sc *group, n int, s *reach, to *goal, yield func(*reach, *step.Hidden, *sentEntry)) {
 	next := &ss.spare
 	answers := func(id *step.MessageID) bool {
 		if to.answered != nil {
@@ -363,7 +363,7 @@ func (ss *Engine) onward(sc *scene, n int, s *reach, to *aim, yield func(*reach,
 	}
 	try := func(a kraft.ActionID, id *step.MessageID, m *kraft.Msg, args kraft.Args) {
 		switch {
-		case a == kraft.ActionStartRead || a == kraft.ActionServeRead: // they affect nothing recorded, except as in ready
+		case a == kraft.ActionStartRead || a == kraft.ActionServeRead: // reads affect nothing that is recorded, except as handled in ready
 		case !lazy:
 			take(s, a, id, m, args)
 		case a == kraft.ActionAppend || a == kraft.ActionFlush:
@@ -372,7 +372,7 @@ func (ss *Engine) onward(sc *scene, n int, s *reach, to *aim, yield func(*reach,
 		}
 	}
 	r := s.r
-	ss.step.Unseen(n, r, to.e, to.want, try)
+	ss.step.TryHidden(n, r, to.e, to.want, try)
 	if r.Role == kraft.Down {
 		return
 	}
@@ -386,26 +386,26 @@ func (ss *Engine) onward(sc *scene, n int, s *reach, to *aim, yield func(*reach,
 		if hasID(s.used, *id) || to.past != nil && !s.done.all(to.past[i]) {
 			continue
 		}
-		m := &to.inbox[i].letter.Msg
+		m := &to.inbox[i].sentMsg.Msg
 		a := kraft.HandlerOf(m)
 		if answers(id) && a != kraft.ActionHandleFetchRequest {
 			continue
 		}
-		if ss.step.Free[n] || ss.step.Unsaid.Actions[a] {
+		if ss.step.Free[n] || ss.step.Omitted.Actions[a] {
 			try(a, id, m, kraft.Args{Park: a == kraft.ActionHandleFetchRequest})
 		}
 	}
 	if !ss.step.Free[n] {
 		return
 	}
-	ss.pay(sc, n, s, to, func(from *reach, step *step.Hidden, sent *post) bool {
+	ss.sendOwed(sc, n, s, to, func(from *reach, step *step.Hidden, sent *sentEntry) bool {
 		yield(from, step, sent)
 		return true
 	})
 }
 
-// pay tries to send each message that node n owes, until yield returns false.
-func (ss *Engine) pay(sc *scene, n int, s *reach, to *aim, yield func(*reach, *step.Hidden, *post) (more bool)) {
+// sendOwed tries to send each of node n's owed messages, until yield returns false.
+func (ss *Engine) sendOwed(sc *group, n int, s *reach, to *goal, yield func(*reach, *step.Hidden, *sentEntry) (more bool)) {
 	asked := false // only the first unsent request can be next
 	for i := range to.owed {
 		m := &to.owed[i]
@@ -424,15 +424,16 @@ func (ss *Engine) pay(sc *scene, n int, s *reach, to *aim, yield func(*reach, *s
 			from = ss.ready(sc, s, m.Message)
 		}
 		ss.budget.Tries++
-		if step, sent := ss.worlds.SendOf(&ss.shown, n, from.r, m.Message); sent != nil {
-			if ss.spare = step; !yield(from, &ss.spare, &post{m.ID, sent, m.At}) {
+		if step, sent := ss.global.SendOf(&ss.shown, n, from.r, m.Message); sent != nil {
+			if ss.spare = step; !yield(from, &ss.spare, &sentEntry{m.ID, sent, m.At}) {
 				return
 			}
 		}
 	}
 }
 
-// mayEnd reports whether an untraced process may stop: it owes no more requests of its current incarnation.
+// mayEnd reports whether an untraced process may stop, which requires that its current incarnation has no owed
+// requests left.
 func (s *reach) mayEnd(list []order.Owed) bool {
 	for i := range list {
 		if m := &list[i]; !s.has(m) && !m.Response && m.Conn.Inc == s.inc {
@@ -455,36 +456,36 @@ func (s *reach) maySend(id step.MessageID, q *order.Queue, n int) bool {
 	return id.Conn.Inc > s.earlier
 }
 
-// replay applies the moves that led to one state of each node to a world, and checks the properties.
-func (ss *Engine) replay(w *worlds.World, choice [kraft.MaxReplicas]*local) checker.Props {
+// replay applies the moves that led to one state of each node to a global state, and checks the properties.
+func (ss *Engine) replay(w *global.State, choice [kraft.MaxReplicas]*local) checker.Props {
 	var chains [kraft.MaxReplicas][]*move
-	for n := range ss.who.IDs {
+	for n := range ss.members.IDs {
 		for at := choice[n]; at.by != nil; at = at.from {
 			chains[n] = append(chains[n], at.by)
 		}
 		slices.Reverse(chains[n])
 	}
-	if ss.Silent >= 0 {
+	if ss.Untraced >= 0 {
 		return ss.interleave(w, chains)
 	}
-	return ss.inTurn(w, chains)
+	return ss.applyInOrder(w, chains)
 }
 
-// show builds a world from one state of each node.
-func (ss *Engine) show(w *worlds.World, sc *scene, choice [kraft.MaxReplicas]*local) {
+// show builds a global state from one state of each node.
+func (ss *Engine) show(w *global.State, sc *group, choice [kraft.MaxReplicas]*local) {
 	w.Shared = sc.Shared
-	for n := range ss.who.IDs {
-		if n == ss.Silent {
+	for n := range ss.members.IDs {
+		if n == ss.Untraced {
 			continue
 		}
 		c := choice[n]
-		w.Reading[n], w.Mute[n], w.Digestless[n] = c.reading, c.mute, c.digestless
+		w.Reading[n], w.OmittedSend[n], w.Digestless[n] = c.reading, c.omittedSend, c.digestless
 		w.Replicas[n] = *c.replica
 	}
 }
 
-// inTurn applies moves in the order in which they were found.
-func (ss *Engine) inTurn(w *worlds.World, chains [kraft.MaxReplicas][]*move) checker.Props {
+// applyInOrder applies moves in the order in which they were found.
+func (ss *Engine) applyInOrder(w *global.State, chains [kraft.MaxReplicas][]*move) checker.Props {
 	for {
 		n := -1
 		for i := range chains {
@@ -495,7 +496,7 @@ func (ss *Engine) inTurn(w *worlds.World, chains [kraft.MaxReplicas][]*move) che
 		if n < 0 {
 			return 0
 		}
-		if bad := ss.stride(w, n, chains[n][0].hidden, chains[n][0].outcome); bad != 0 {
+		if bad := ss.applyMove(w, n, chains[n][0].hidden, chains[n][0].outcome); bad != 0 {
 			return bad
 		}
 		chains[n] = chains[n][1:]

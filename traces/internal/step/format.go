@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Describe prints a message with node ids.
+// Describe formats a message, using node ids.
 func Describe(m *event.Message) string {
 	id := IDOf(m)
 	name := m.Kind
@@ -35,7 +35,7 @@ func Describe(m *event.Message) string {
 
 func hex(d uint64) string { return fmt.Sprintf("%016x", d) }
 
-// Replica prints a replica with node ids.
+// Replica formats a replica's state, using node ids.
 func (m *Members) Replica(r *kraft.Replica) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s epoch %d leader %d voted %d, log end %d last epoch %d flushed %d hw %d", r.Role, r.Election.Epoch,
@@ -97,15 +97,15 @@ func (v *Verifier) guarded(g kraft.Guard, r *kraft.Replica, args kraft.Args, m *
 	case kraft.IsUp, kraft.MayStand, kraft.IsProspective, kraft.IsNominee, kraft.IsCandidate, kraft.IsLeader, kraft.IsResigned, kraft.IsFetcher, kraft.IsFollower:
 		return "role " + r.Role.String()
 	case kraft.IsVoter, kraft.OthersVote:
-		return fmt.Sprintf("voters %v", v.Who.nodeIDs(v.Ctx.VotersOf(r)))
+		return fmt.Sprintf("voters %v", v.Members.nodeIDs(v.Ctx.VotersOf(r)))
 	case kraft.HasMajority, kraft.HasPreVotes:
-		return fmt.Sprintf("granted by %v, voters %v", v.Who.nodeIDs(r.Granted), v.Who.nodeIDs(v.Ctx.VotersOf(r)))
+		return fmt.Sprintf("granted by %v, voters %v", v.Members.nodeIDs(r.Granted), v.Members.nodeIDs(v.Ctx.VotersOf(r)))
 	case kraft.NotGranted:
-		return fmt.Sprintf("to %d, granted by %v", v.Who.Node(args.Dst), v.Who.nodeIDs(r.Granted))
+		return fmt.Sprintf("to %d, granted by %v", v.Members.Node(args.Dst), v.Members.nodeIDs(r.Granted))
 	case kraft.ToOther, kraft.ToOtherVoter:
-		return fmt.Sprintf("to %d, voters %v", v.Who.Node(args.Dst), v.Who.nodeIDs(v.Ctx.VotersOf(r)))
+		return fmt.Sprintf("to %d, voters %v", v.Members.Node(args.Dst), v.Members.nodeIDs(v.Ctx.VotersOf(r)))
 	case kraft.ToLeader:
-		return fmt.Sprintf("to %d, leader %d", v.Who.Node(args.Dst), v.Who.Node(r.Election.Leader))
+		return fmt.Sprintf("to %d, leader %d", v.Members.Node(args.Dst), v.Members.Node(r.Election.Leader))
 	case kraft.SnapshotIsLater, kraft.SnapshotInLog, kraft.BelowHighWatermark, kraft.BelowFlushed:
 		return fmt.Sprintf("snapshot ends at %d, log start %d, latest snapshot %s, hw %d, flushed %d, log end %d",
 			args.Count, r.LogStart, r.Snapshots.Latest(), r.HighWatermark, r.FlushedEnd(), r.Log.End())
@@ -116,11 +116,11 @@ func (v *Verifier) guarded(g kraft.Guard, r *kraft.Replica, args kraft.Args, m *
 	case kraft.IsReceiving, kraft.SnapshotReceived, kraft.SnapshotWanted:
 		return fmt.Sprintf("fetching %s of %d, log start %d, log end %d, hw %d", r.Fetching.String(), r.Fetching.Size, r.LogStart, r.Log.End(), r.HighWatermark)
 	case kraft.NoUncommittedChange, kraft.NotInVoterSet, kraft.InVoterSet, kraft.NotLastVoter, kraft.IsStatic, kraft.IsDynamic:
-		return fmt.Sprintf("voter %d, voters %v, hw %d, log %s", v.Who.Node(args.Voter), v.Who.nodeIDs(v.Ctx.VotersOf(r)), r.HighWatermark, RunsText(v.Who.RecordedAs(r.Log.Runs())))
+		return fmt.Sprintf("voter %d, voters %v, hw %d, log %s", v.Members.Node(args.Voter), v.Members.nodeIDs(v.Ctx.VotersOf(r)), r.HighWatermark, RunsText(v.Members.RecordedAs(r.Log.Runs())))
 	case kraft.EpochCommitted:
 		return fmt.Sprintf("hw %d, epoch start %d", r.HighWatermark, r.EpochStart)
 	case kraft.ReadConfirmed:
-		return fmt.Sprintf("confirmed by %v, voters %v", v.Who.nodeIDs(r.Confirmed), v.Who.nodeIDs(v.Ctx.VotersOf(r)))
+		return fmt.Sprintf("confirmed by %v, voters %v", v.Members.nodeIDs(r.Confirmed), v.Members.nodeIDs(v.Ctx.VotersOf(r)))
 	}
 	return ""
 }

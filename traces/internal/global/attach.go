@@ -1,4 +1,4 @@
-package worlds
+package global
 
 import (
 	"cmp"
@@ -13,55 +13,54 @@ import (
 
 // A recording may begin and end while its replica runs. The consequences are:
 //
-//   - Its first event has all of the replica, so that from there on every step is held
-//     against the specification as in any trace.
-//   - A message that was sent before its sender began to record, or after it ended, is in
-//     no event. One that could be such a message is assumed to have been sent, and counted.
-//     Of a request that is exact: events that begin or end a recording have the correlation
-//     id of the last one. A response is assumed only if its request was sent by a replica
-//     that knew nothing yet of what the other recorded, directly or by others.
-//   - Recordings do not begin at one moment. Properties of several replicas are judged from
-//     where each has heard, directly or by others, of the beginnings of all (only then is
-//     what they are together a state that there can have been), and until the first ends;
-//     not at all if a replica has no trace. That logs match, and that what is known to be
-//     committed is the same, holds of replicas at different times too, and is judged always.
-//   - What a log holds below its start is taken from the others, or, where none has it, to
-//     be one run of records of the epoch of the last.
+//   - The first event holds the replica's whole state, so every later step is validated as in
+//     any other trace.
+//   - No event sends a message that was sent before or after its sender's recording. A received
+//     message that could be of this kind is assumed to have been sent, and is counted. For requests
+//     the test is exact, because Attach and Detach events hold the last correlation id. A response
+//     is assumed only if its request does not causally follow the start of the responder's recording.
+//   - Recordings do not begin at the same time. The replicas' states form a consistent cut only once
+//     every replica causally follows the start of all recordings. Properties that span several
+//     replicas are checked from then until the first recording ends, and never if a replica has no
+//     trace. Log matching and agreement on committed records also hold between replicas at
+//     different times, so they are always checked.
+//   - The records below a log's start are copied from other logs. If no log has them, they are
+//     assumed to be one run with the epoch of the last record.
 
 // recordings tracks where the recordings of a run begin and end.
 type recordings struct {
-	Partial bool                            // a recording begins late, or is missing
-	whole   bool                            // every replica has a trace
-	All     step.NodeSet                    // whose recordings begin late
-	past    [kraft.MaxReplicas]step.NodeSet // the recordings whose beginnings are in each node's causal past
-	unsent  map[step.MessageID]bool
-	starts  [kraft.MaxReplicas]kraft.Replica // as recordings begin
-	judged  bool                             // properties of several replicas are being checked
-	over    bool                             // one of the recordings has ended
-	First   int64                            // the event from which those properties are checked
-	// Below gapEnd, some log has a placeholder run for a snapshot's unknown contents. blurred is set if such
+	Partial  bool                            // a recording begins late, or is missing
+	whole    bool                            // every replica has a trace
+	All      step.NodeSet                    // the nodes whose recordings begin late
+	past     [kraft.MaxReplicas]step.NodeSet // the recordings whose start is in each node's causal past
+	unsent   map[step.MessageID]bool
+	starts   [kraft.MaxReplicas]kraft.Replica // each replica's state at the start of its recording
+	checking bool                             // properties that span several replicas are being checked
+	over     bool                             // one of the recordings has ended
+	First    int64                            // the first event at which those properties are checked
+	// Below gapEnd, some log has a placeholder run for a snapshot's unknown contents. placeholderCopied is set if
 	// placeholder records were copied to another log.
-	gapEnd    kraft.Offset
-	blurred   bool
-	AssumedBy map[string]int // how many messages
+	gapEnd            kraft.Offset
+	placeholderCopied bool
+	AssumedBy         map[string]int // number of assumed messages, by kind
 }
 
-// Survey checks whether any recording begins late. If so, it reads all traces to find each epoch's leader, and the
+// ScanRecordings checks whether any recording begins late. If so, it reads all traces to find each epoch's leader, and the
 // messages that are received but never sent.
-func (ws *Engine) Survey() error {
+func (ws *Engine) ScanRecordings() error {
 	c := &ws.Cut
-	for n := range ws.Who.IDs {
+	for n := range ws.Members.IDs {
 		if d := &ws.Queue.Nodes[n]; d.Ready && d.Event.Attach != nil {
 			e := d.Event
 			ws.Step.Begins[n], c.All, c.Partial = &e, c.All.With(n), true
 			c.past[n] = c.past[n].With(n)
 		}
 	}
-	if c.Partial = c.Partial || ws.Step.Unsaid.Node; !c.Partial {
+	if c.Partial = c.Partial || ws.Step.Omitted.Node; !c.Partial {
 		return nil
 	}
 	c.whole, c.AssumedBy, ws.Queue.Leaders = true, map[string]int{}, map[int32]int32{}
-	for n := range ws.Who.IDs {
+	for n := range ws.Members.IDs {
 		c.whole = c.whole && ws.Queue.Nodes[n].Source != nil
 	}
 	var err error
@@ -69,12 +68,12 @@ func (ws *Engine) Survey() error {
 	return err
 }
 
-// Begin adds the replicas whose recordings begin late to the world, in the states of their first events. If a state
-// is invalid, it returns the node and the differences.
+// Begin adds the replicas whose recordings begin late to the global state, in the states of their first events. If
+// a state is invalid, it returns the node and the differences.
 func (ws *Engine) Begin() (n int, wrong []step.Difference) {
 	c := &ws.Cut
 	var order []int
-	for n := range ws.Who.IDs {
+	for n := range ws.Members.IDs {
 		if ws.Step.Begins[n] != nil {
 			order = append(order, n)
 		}
@@ -116,8 +115,8 @@ func (ws *Engine) attached(n int, earlier []int, c *step.Comparison) {
 		c.Differ("state", "every field", "some are missing")
 		return
 	}
-	r := ws.Who.Fresh(n)
-	id := ws.Who.IDs[n]
+	r := ws.Members.Fresh(n)
+	id := ws.Members.IDs[n]
 	ws.attachElection(&r, id, s, c)
 	r.LogStart, r.HighWatermark = kraft.Offset(s.LogStart), kraft.Offset(s.HighWatermark)
 	ws.attachLog(&r, n, earlier, c)
@@ -164,13 +163,13 @@ func snapshotOf(id event.SnapshotID) kraft.Snapshot {
 // attachElection copies the epoch, leader and vote, which are durable at the end of a step. A current or former
 // leader has voted for itself (see LeaderForgetsVote).
 func (ws *Engine) attachElection(r *kraft.Replica, id int32, s *event.State, c *step.Comparison) {
-	leader, ok := ws.Who.Spec(s.Leader)
+	leader, ok := ws.Members.Spec(s.Leader)
 	if !ok {
-		c.Differ("state.leader", fmt.Sprintf("one of %v", ws.Who.IDs), fmt.Sprint(s.Leader))
+		c.Differ("state.leader", fmt.Sprintf("one of %v", ws.Members.IDs), fmt.Sprint(s.Leader))
 	}
-	voted, ok := ws.Who.Spec(s.Voted)
+	voted, ok := ws.Members.Spec(s.Voted)
 	if !ok {
-		c.Differ("state.voted", fmt.Sprintf("one of %v", ws.Who.IDs), fmt.Sprint(s.Voted))
+		c.Differ("state.voted", fmt.Sprintf("one of %v", ws.Members.IDs), fmt.Sprint(s.Voted))
 	}
 	if s.Leader == id && s.Voted == -1 {
 		voted = leader
@@ -178,11 +177,11 @@ func (ws *Engine) attachElection(r *kraft.Replica, id int32, s *event.State, c *
 	r.Election = kraft.Election{Epoch: kraft.Epoch(s.Epoch), Leader: leader, Voted: voted}
 	r.Stored = r.Election
 	for role := kraft.Unattached; role < kraft.Down; role++ {
-		if role.String() == s.Role { // one is: see Check
+		if role.String() == s.Role { // Check has verified that one role matches
 			r.Role = role
 		}
 	}
-	self, voter := leader == r.ID, ws.Who.MayVote(r)
+	self, voter := leader == r.ID, ws.Members.MayVote(r)
 	good := true
 	switch r.Role {
 	case kraft.Leader:
@@ -199,7 +198,7 @@ func (ws *Engine) attachElection(r *kraft.Replica, id int32, s *event.State, c *
 		good = !self
 	}
 	if !good || s.Epoch == 0 && (leader != kraft.Nobody || voted != kraft.Nobody) {
-		c.Differ("state", fmt.Sprintf("role, leader and vote that go together, at node %d", id),
+		c.Differ("state", fmt.Sprintf("a consistent role, leader and vote at node %d", id),
 			fmt.Sprintf("%s in epoch %d, leader %d, vote for %d", s.Role, s.Epoch, s.Leader, s.Voted))
 	}
 }
@@ -216,7 +215,7 @@ func (ws *Engine) attachLog(r *kraft.Replica, n int, earlier []int, c *step.Comp
 			c.Differ("attach.snapshots", fmt.Sprintf("one that ends at the log start %d", s.LogStart), fmt.Sprint(a.Snapshots))
 			return
 		}
-		ws.below(r, kraft.Offset(s.LogStart), epoch, earlier)
+		ws.addPrefix(r, kraft.Offset(s.LogStart), epoch, earlier)
 	}
 	for _, run := range a.Log {
 		if kraft.Epoch(run.Epoch) < epoch || run.Epoch < 1 || run.Epoch > s.Epoch {
@@ -243,17 +242,17 @@ func (ws *Engine) runOf(run event.Run) kraft.Run {
 			out.Kind = kraft.RecordKind(kind)
 		}
 	}
-	out.Voters = ws.Who.VoterSet(run.Voters)
+	out.Voters = ws.Members.VoterSet(run.Voters)
 	if leader, ok := ws.Queue.Leaders[run.Epoch]; ok {
-		out.Origin, _ = ws.Who.Spec(leader)
+		out.Origin, _ = ws.Members.Spec(leader)
 	}
 	return ws.Step.Ctx.MarkUpgrade(out)
 }
 
-// below adds the records below a log's start, whose last record has the given epoch. It copies them from another
-// log that has or will have that record, or an earlier one of that epoch, which only records of the same epoch can
-// follow. Failing that, it uses the known committed prefix and a placeholder run.
-func (ws *Engine) below(r *kraft.Replica, start kraft.Offset, epoch kraft.Epoch, earlier []int) {
+// addPrefix adds the records below a log's start. The last of them has the given epoch. It copies the records from
+// another log that has, or will have, that record or an earlier record of the same epoch. If there is no such log,
+// it uses the known committed prefix and a placeholder run.
+func (ws *Engine) addPrefix(r *kraft.Replica, start kraft.Offset, epoch kraft.Epoch, earlier []int) {
 	rest := ws.runOf(event.Run{Epoch: int32(epoch), Kind: event.Data})
 	var longest, known kraft.Log // the longest log in that epoch, and the committed prefix
 	for _, m := range earlier {
@@ -266,7 +265,7 @@ func (ws *Engine) below(r *kraft.Replica, start kraft.Offset, epoch kraft.Epoch,
 		}
 	}
 	if longest.End() < start {
-		if l, ok := ws.later(start, epoch, earlier); ok {
+		if l, ok := ws.findInFuture(start, epoch, earlier); ok {
 			longest = l
 		}
 	}
@@ -278,13 +277,13 @@ func (ws *Engine) below(r *kraft.Replica, start kraft.Offset, epoch kraft.Epoch,
 			known = kraft.Log{} // impossible; a property will report it
 		}
 		for _, m := range earlier {
-			ws.Cut.blurred = ws.Cut.blurred || ws.Cut.starts[m].Log.End() > known.End()
+			ws.Cut.placeholderCopied = ws.Cut.placeholderCopied || ws.Cut.starts[m].Log.End() > known.End()
 		}
 		ws.Cut.gapEnd = max(ws.Cut.gapEnd, start)
 	}
 	r.Log.AppendAll(&known)
 	rest.Count = int64(start - known.End())
-	voters := ws.Who.VoterSet(ws.Step.Begins[int(r.ID)-1].Attach.Voters)
+	voters := ws.Members.VoterSet(ws.Step.Begins[int(r.ID)-1].Attach.Voters)
 	if voters != 0 && rest.Count > 0 { // the placeholder's last record carries the snapshot's voter set
 		rest.Count--
 	}
@@ -295,10 +294,10 @@ func (ws *Engine) below(r *kraft.Replica, start kraft.Offset, epoch kraft.Epoch,
 	}
 }
 
-// later looks for the records below a log's start in other nodes' future events. Their recordings may have begun
-// before those records were written.
-func (ws *Engine) later(start kraft.Offset, epoch kraft.Epoch, earlier []int) (kraft.Log, bool) {
-	for n := range ws.Who.IDs {
+// findInFuture looks for the records below a log's start in the future events of other nodes, whose recordings may
+// have begun before the records were written.
+func (ws *Engine) findInFuture(start kraft.Offset, epoch kraft.Epoch, earlier []int) (kraft.Log, bool) {
+	for n := range ws.Members.IDs {
 		log := kraft.NewLargeLog()
 		switch d := &ws.Queue.Nodes[n]; {
 		case d.Source == nil:
@@ -308,16 +307,16 @@ func (ws *Engine) later(start kraft.Offset, epoch kraft.Epoch, earlier []int) (k
 		case ws.Step.Begins[n] != nil:
 			continue
 		}
-		if ws.becomes(n, nil, start, epoch) && ws.becomes(n, &log, start, epoch) {
+		if ws.appendsRecord(n, nil, start, epoch) && ws.appendsRecord(n, &log, start, epoch) {
 			return log.Slice(0, start), true
 		}
 	}
 	return kraft.Log{}, false
 }
 
-// becomes reports whether a node's events append the record of an epoch just before an offset. It applies the
-// events up to then to log, if that is not nil.
-func (ws *Engine) becomes(n int, log *kraft.Log, start kraft.Offset, epoch kraft.Epoch) bool {
+// appendsRecord reports whether a node's events append a record with the given epoch just before offset start. If
+// log is not nil, it applies the events up to that point to log.
+func (ws *Engine) appendsRecord(n int, log *kraft.Log, start kraft.Offset, epoch kraft.Epoch) bool {
 	s, err := ws.Queue.Nodes[n].Input.Open()
 	if err != nil {
 		return false
@@ -356,9 +355,9 @@ func (ws *Engine) becomes(n int, log *kraft.Log, start kraft.Offset, epoch kraft
 // attachRole copies the fields that only some roles have.
 func (ws *Engine) attachRole(r *kraft.Replica, id int32, a *event.Attach, c *step.Comparison) {
 	nominee := r.Role == kraft.Candidate || r.Role == kraft.Prospective
-	granted, ok := ws.Who.SetOf(a.Granted)
-	if !ok || nominee != granted.Has(r.ID) || !nominee && granted != 0 || granted&^ws.Who.MayVoters() != 0 {
-		c.Differ("attach.granted", "voters, the nominee itself among them; none in another role", fmt.Sprint(a.Granted))
+	granted, ok := ws.Members.SetOf(a.Granted)
+	if !ok || nominee != granted.Has(r.ID) || !nominee && granted != 0 || granted&^ws.Members.MayVoters() != 0 {
+		c.Differ("attach.granted", "a set of voters that includes the candidate, or empty in other roles", fmt.Sprint(a.Granted))
 	}
 	r.Granted = granted
 	if a.Fetched && r.Role != kraft.Follower {
@@ -376,14 +375,14 @@ func (ws *Engine) attachRole(r *kraft.Replica, id int32, a *event.Attach, c *ste
 	known := r.EpochStart >= r.LogStart // records below the log start are placeholders
 	if start := min(r.EpochStart, r.Log.End()); r.EpochStart > r.Log.End() || known && r.EpochBefore(start) >= r.Election.Epoch ||
 		l.LeaderChange != (r.Log.LastEpoch() == r.Election.Epoch) || l.LeaderChange && known && r.EpochBefore(start+1) != r.Election.Epoch {
-		c.Differ("attach.leading.epochStart", fmt.Sprintf("where epoch %d begins in the log", r.Election.Epoch), fmt.Sprint(l.EpochStart))
+		c.Differ("attach.leading.epochStart", fmt.Sprintf("the start offset of epoch %d in the log", r.Election.Epoch), fmt.Sprint(l.EpochStart))
 	}
 	for i := range r.End {
 		r.End[i] = kraft.Unknown
 	}
 	for _, end := range l.Ends {
-		i := ws.Who.Index(end.ID)
-		if i < 0 || end.ID == id || !ws.Who.MayVoters().Has(kraft.ID(i+1)) || end.Offset > int64(r.Log.End()) {
+		i := ws.Members.Index(end.ID)
+		if i < 0 || end.ID == id || !ws.Members.MayVoters().Has(kraft.ID(i+1)) || end.Offset > int64(r.Log.End()) {
 			c.Differ("attach.leading.ends", fmt.Sprintf("other voters, and offsets up to the log end %d", r.Log.End()), fmt.Sprintf("node %d at %d", end.ID, end.Offset))
 			continue
 		}
@@ -396,8 +395,8 @@ func (ws *Engine) attachRole(r *kraft.Replica, id int32, a *event.Attach, c *ste
 		return
 	}
 	r.Reading, r.ReadRound, r.ReadOffset = true, 1, kraft.Offset(l.ReadOffset)
-	if r.Confirmed, ok = ws.Who.SetOf(l.Confirmed); !ok || !r.Confirmed.Has(r.ID) || r.Confirmed&^ws.Who.MayVoters() != 0 {
-		c.Differ("attach.leading.confirmed", "voters, the leader among them", fmt.Sprint(l.Confirmed))
+	if r.Confirmed, ok = ws.Members.SetOf(l.Confirmed); !ok || !r.Confirmed.Has(r.ID) || r.Confirmed&^ws.Members.MayVoters() != 0 {
+		c.Differ("attach.leading.confirmed", "a set of voters that includes the leader", fmt.Sprint(l.Confirmed))
 	}
 	if r.ReadOffset > r.HighWatermark || r.ReadOffset <= r.EpochStart {
 		c.Differ("attach.leading.readOffset", fmt.Sprintf("above the epoch start %d and up to the high watermark %d", r.EpochStart, r.HighWatermark), fmt.Sprint(l.ReadOffset))

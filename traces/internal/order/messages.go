@@ -1,0 +1,35 @@
+package order
+
+import "github.com/quorate/quorate/traces/internal/step"
+
+// SentMessage returns the message that node n's next event sends in a given outcome.
+func (q *Queue) SentMessage(v *step.Verifier, bag map[step.MessageID]*step.SentMessage, n int, o *step.Outcome) (step.MessageID, *step.SentMessage) {
+	d := &q.Nodes[n]
+	m := &step.Sends(&d.Event)[0]
+	id := step.IDOf(m)
+	l := &step.SentMessage{
+		Msg: o.Sent, Read: o.SentRead, By: step.Origin{Node: q.Members.IDs[n], Index: d.Taken, Line: d.Source.Line()},
+		Gen: q.Generation(), Open: v.RecordsOmitted(m) && m.Bytes > 0, Next: bag[id],
+	}
+	if r := q.Members.Index(id.Receiver()); r >= 0 {
+		l.Inc = q.Nodes[r].Inc
+	}
+	return id, l
+}
+
+// Handle records that node n's next event handles or parks its message. It reports whether the message had been
+// handled before.
+func (q *Queue) Handle(bag map[step.MessageID]*step.SentMessage, n int, parks bool) (again bool) {
+	id := step.IDOf(q.Nodes[n].Event.Recv)
+	l := *bag[id]
+	q.LastFrom = l.By.Index
+	if id.Response {
+		delete(bag, id)
+		return false
+	}
+	again = l.Handled && !parks
+	l.Parked, l.Handled = l.Parked || parks, l.Handled || !parks
+	l.Gen = q.Generation()
+	bag[id] = &l
+	return again
+}
