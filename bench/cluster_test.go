@@ -16,35 +16,34 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// voters of a cluster; replicas with a higher id are observers.
+// voters is the number of voters in a cluster. Replicas with a higher id are observers.
 const voters = 3
 
-// cluster is replicas in one goroutine: cores, drivers and logs without sockets.
-// Time stands still while there is work, and jumps to the next timer when there is
-// none. Disks are flushed when no message is under way, so one flush serves all that
-// was written since the last.
+// cluster runs replicas (cores, drivers and logs, without sockets) in one goroutine. Time stands still while there
+// is work, and jumps to the next timer when there is none. Disks are flushed when no message is in flight, so one
+// flush covers all writes since the previous flush.
 type cluster struct {
 	tb    testing.TB
 	disk  fs.FS
 	dir   string
-	all   []*member // by id - 1
+	all   []*member // indexed by replica id - 1
 	now   core.Ticks
 	queue []packet
 	next  int      // in queue
-	spare [][]byte // memory of records that have arrived
+	spare [][]byte // reusable buffers of delivered records
 
 	steps, flushes, jumps int64
-	// fetches counts responses with records that have arrived.
+	// fetches counts the delivered fetch responses that contain records.
 	fetches int64
 
-	// Of a client.
+	// The counters below track the client's appends.
 	outstanding int
 	ops         core.ClientID
 	completed   int64
 	last        core.Offset // acknowledged
 }
 
-// packet is a message on its way.
+// packet is a message in flight.
 type packet struct {
 	from, to    *member
 	correlation int32
@@ -62,7 +61,7 @@ type member struct {
 	batches []core.BatchInfo
 	fetches int64
 
-	// The pending request to each replica, for the fields that a response omits.
+	// asked holds the pending request to each replica, which supplies the fields that a response omits.
 	asked map[core.ReplicaID]core.Message
 
 	flush    bool
@@ -72,7 +71,7 @@ type member struct {
 
 var _ driver.Hooks = (*member)(nil)
 
-// stores are where a cluster may keep its files.
+// stores lists the file systems on which the benchmarks run a cluster.
 var stores = []struct {
 	name string
 	open func(testing.TB) (fs.FS, string)
@@ -99,7 +98,7 @@ func newCluster(tb testing.TB, disk fs.FS, dir string) *cluster {
 	return c
 }
 
-// open adds a replica, with its files in a directory.
+// open adds a replica that keeps its files in dir.
 func (c *cluster) open(dir string) *member {
 	id := core.ReplicaID(len(c.all) + 1)
 	cfg := core.Config{ID: id, PreVote: true, Seed: uint64(id)}
@@ -150,7 +149,7 @@ func (c *cluster) discard() {
 	}
 }
 
-// leader is the replica that leads, nil if none does.
+// leader returns the current leader, or nil if there is none.
 func (c *cluster) leader() *member {
 	for _, m := range c.all {
 		if m.state().Role == core.Leader {
@@ -169,10 +168,10 @@ func (c *cluster) until(done func() bool) {
 		}
 		c.turn()
 	}
-	c.tb.Fatal("the cluster does not get there")
+	c.tb.Fatal("the cluster did not reach the expected state")
 }
 
-// turn does one thing: a message, else flushes, else the passing of time.
+// turn delivers one message. If none is queued, it completes the pending flushes or, failing that, advances time.
 func (c *cluster) turn() {
 	if c.next < len(c.queue) {
 		p := c.queue[c.next]
@@ -206,7 +205,7 @@ func (c *cluster) jump() {
 		wake = min(wake, m.out.Wake)
 	}
 	if wake == core.Never {
-		c.tb.Fatal("nothing will ever happen")
+		c.tb.Fatal("the cluster is stuck: no message, flush or timer is pending")
 	}
 	c.now = max(c.now, wake)
 	for _, m := range c.all {
@@ -262,7 +261,7 @@ func (c *cluster) send(from, to *member, correlation int32, m *core.Message) {
 	c.queue = append(c.queue, p)
 }
 
-// append is one more append of a client to the leader.
+// append submits one client append to the leader.
 func (c *cluster) append(leader *member, records [][]byte) {
 	c.ops++
 	c.outstanding++
@@ -289,12 +288,12 @@ func (m *member) Flush(id core.FlushID, end core.Offset) error {
 
 // VerifySnapshot implements driver.Hooks. These benchmarks take no snapshots.
 func (m *member) VerifySnapshot(core.SnapshotID, int64) error {
-	return errors.New("a snapshot was received")
+	return errors.New("unexpected snapshot")
 }
 
 // CheckVoter implements driver.Hooks.
 func (m *member) CheckVoter(core.ClientID, core.Voter) error {
-	return errors.New("a voter is to be added")
+	return errors.New("unexpected voter addition")
 }
 
 // SendRequest implements driver.Hooks.

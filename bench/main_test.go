@@ -17,7 +17,7 @@ var profiles = map[string]func(*profile.Profile){
 	"mutex": profile.MutexProfile, "block": profile.BlockProfile, "goroutine": profile.GoroutineProfile, "trace": profile.TraceProfile,
 }
 
-// TestMain adds -profile, which writes one profile of everything that runs.
+// TestMain adds the -profile flag, which writes one profile of the whole run.
 func TestMain(m *testing.M) {
 	known := strings.Join(slices.Sorted(maps.Keys(profiles)), ", ")
 	kind := flag.String("profile", "", "write a profile: "+known)
@@ -37,13 +37,12 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// rate reports how often a second, of the time measured so far. It is called right
-// after the loop.
+// rate reports n per second of measured time. Call it right after the benchmark loop.
 func rate(b *testing.B, n int64, unit string) {
 	b.ReportMetric(float64(n)/b.Elapsed().Seconds(), unit+"/s")
 }
 
-// must fails the benchmark if its result is wrong.
+// must fails the benchmark unless ok is true.
 func must(b *testing.B, ok bool, format string, args ...any) {
 	if !ok {
 		b.Helper()

@@ -17,14 +17,14 @@ import (
 // result: it tracks flushes and copies growing files. Like a cluster, it is for one goroutine.
 type memory struct {
 	files map[string]*memoryFile
-	spare []*block // of files that were removed: memory that is new costs page faults
+	spare []*block // blocks of removed files, reused because new memory costs page faults
 }
 
 var _ fs.FS = (*memory)(nil)
 
 func newMemory() *memory { return &memory{files: map[string]*memoryFile{}} }
 
-// block is a part of a file, so that nothing moves when it grows.
+// block is a fixed-size part of a file, so that a growing file is never copied.
 type block [blockBytes]byte
 
 const blockBytes = 1 << 16
@@ -93,8 +93,7 @@ func (m *memory) Mkdir(string) error { return nil }
 // SyncDir implements [fs.FS].
 func (m *memory) SyncDir(string) error { return nil }
 
-// each calls do with the parts of blocks that [off, off+len(p)) covers, and the
-// parts of p that belong there.
+// each calls do for each block segment that [off, off+len(p)) covers, with the corresponding part of p.
 func (f *memoryFile) each(p []byte, off int64, do func(part, p []byte)) {
 	for len(p) > 0 {
 		part := f.blocks[off/blockBytes][off%blockBytes:]
@@ -160,7 +159,7 @@ func (f *memoryFile) Sync() error { return nil }
 // Close implements [io.Closer].
 func (f *memoryFile) Close() error { return nil }
 
-// TestMemory compares files with byte slices.
+// TestMemory checks that in-memory files behave like byte slices.
 func TestMemory(t *testing.T) {
 	m := newMemory()
 	f, err := m.Create("/a")

@@ -25,8 +25,8 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// nodeVariable in the environment makes the test binary one node. It ends with its
-// standard input, which is when the benchmark is gone, however that came about.
+// nodeVariable is the environment variable that makes the test binary run as one node. The node exits when its
+// standard input closes, so it never outlives the benchmark.
 const nodeVariable = "QUORATE_BENCH_NODE"
 
 func init() {
@@ -40,8 +40,8 @@ func init() {
 	os.Exit(kraftd.Start("node", os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// BenchmarkIdle starts three processes with Kafka's timeouts and leaves them alone: CPU
-// in percent of a core and resident memory of the average node, over five seconds.
+// BenchmarkIdle starts three idle processes with Kafka's timeouts. It reports the average node's CPU use, in
+// percent of a core, and resident memory over five seconds.
 func BenchmarkIdle(b *testing.B) {
 	for b.Loop() {
 		cpu, memory := idle(b)
@@ -52,7 +52,7 @@ func BenchmarkIdle(b *testing.B) {
 
 func idle(b *testing.B) (cpu, memory float64) {
 	var voters []string
-	var held []net.Listener // all until the end, so that they differ
+	var held []net.Listener // keep every listener open so that the ports differ
 	for id := range 3 {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		require.NoError(b, err)
@@ -84,11 +84,11 @@ func idle(b *testing.B) (cpu, memory float64) {
 	for _, pid := range pids {
 		memory += resident(b, pid) / float64(len(pids))
 	}
-	const perSecond = 100 // USER_HZ of Linux
+	const perSecond = 100 // Linux's USER_HZ
 	return 100 * float64(used) / perSecond / span.Seconds() / float64(len(pids)), memory
 }
 
-// ticksOf is the time that processes have used, in clock ticks.
+// ticksOf returns the total CPU time of the processes in clock ticks.
 func ticksOf(b *testing.B, pids []int) (sum int64) {
 	for _, pid := range pids {
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
@@ -103,7 +103,7 @@ func ticksOf(b *testing.B, pids []int) (sum int64) {
 	return sum
 }
 
-// resident is the resident memory of a process, in MiB.
+// resident returns the resident memory of a process in MiB.
 func resident(b *testing.B, pid int) float64 {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
 	require.NoError(b, err)
@@ -112,7 +112,7 @@ func resident(b *testing.B, pid int) float64 {
 	return float64(n) * float64(os.Getpagesize()) / (1 << 20)
 }
 
-// cells is a state machine of a fixed size: a record sets one of a thousand cells.
+// cells is a fixed-size state machine in which each record sets one of 1,000 cells.
 type cells struct{ of [1000][]byte }
 
 func (c *cells) Apply(b node.Batch) error {
@@ -162,7 +162,7 @@ func BenchmarkMillionAppends(b *testing.B) {
 					value := make([]byte, size)
 					for n := next.Add(1); n <= until; n = next.Add(1) {
 						binary.BigEndian.PutUint64(value, uint64(n))
-						// The last buffer was taken over by the log when its append was committed.
+						// The log took ownership of the previous buffer when its append was committed.
 						if _, _, err := leader.Propose(context.Background(), [][]byte{value}); err != nil {
 							failed.Add(1)
 							return
@@ -194,7 +194,7 @@ func BenchmarkMillionAppends(b *testing.B) {
 	}
 }
 
-// startCells starts three nodes in this process and returns the one that leads.
+// startCells starts three nodes in this process and returns the leader.
 func startCells(b *testing.B, dir string) *node.Node {
 	var listeners []net.Listener
 	var quorum []node.Voter

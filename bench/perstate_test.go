@@ -78,11 +78,11 @@ func perState(b *testing.B, model func() checker.Runnable, opt checker.Options, 
 // resetPeak resets the peak resident set to the current size.
 func resetPeak(b *testing.B) {
 	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil {
-		b.Skipf("the peak of the resident set cannot be had here: %v", err)
+		b.Skipf("cannot measure the peak resident set on this system: %v", err)
 	}
 }
 
-// residentSet reads a line of /proc/self/status, in bytes.
+// residentSet returns the value of a field of /proc/self/status in bytes.
 func residentSet(b *testing.B, name string) int64 {
 	status, err := os.ReadFile("/proc/self/status")
 	require.NoError(b, err)

@@ -27,8 +27,8 @@ func values(n int) [][]byte {
 	return list
 }
 
-// BenchmarkCommit appends single records to a leader with two followers, in one
-// goroutine. At any time so many appends are not acknowledged.
+// BenchmarkCommit appends single records to a leader with two followers, in one goroutine. Each sub-benchmark keeps
+// a fixed number of appends outstanding.
 func BenchmarkCommit(b *testing.B) {
 	for _, store := range stores {
 		for _, window := range []int{1, 64} {
@@ -74,13 +74,13 @@ func (c *cluster) sameLogs(b *testing.B) {
 	want := c.leader().driver.Log()
 	for _, m := range c.all {
 		l := m.driver.Log()
-		must(b, l.EndOffset() == want.EndOffset() && l.Digest() == want.Digest(), "replica %d has another log than the leader", m.id)
+		must(b, l.EndOffset() == want.EndOffset() && l.Digest() == want.Digest(), "the log of replica %d differs from the leader's", m.id)
 	}
 }
 
-// BenchmarkFetch lets an observer catch up with a leader, one batch of 100 records a
-// fetch: request, read of the leader's log, response, check of the records, append,
-// flush. When it has all it begins again with an empty disk, which is not measured.
+// BenchmarkFetch measures an observer that catches up with a leader, one batch of 100 records per fetch. Each fetch
+// includes the request, the read of the leader's log, the response, record validation, the append and the flush.
+// Once it has caught up, the observer restarts with an empty disk; the restart is not measured.
 func BenchmarkFetch(b *testing.B) {
 	const batches, records = 500, 100
 	for _, store := range stores {
@@ -131,15 +131,15 @@ func BenchmarkFetch(b *testing.B) {
 			rate(b, fetches, "fetches")
 			rate(b, received, "records")
 			rate(b, flushes, "flushes")
-			must(b, fetches == int64(b.N), "%d fetches with records, and not %d", fetches, b.N)
+			must(b, fetches == int64(b.N), "got %d fetches with records, want %d", fetches, b.N)
 			must(b, received == records*fetches, "%d records with %d fetches", received, fetches)
 			must(b, jumps == 0, "waited %d times for a timer", jumps)
 		})
 	}
 }
 
-// BenchmarkNodes appends through the leader of three nodes: goroutines, sockets on
-// loopback, the wire format of Kafka, and flushes of a temporary directory.
+// BenchmarkNodes appends through the leader of three nodes. It includes goroutines, loopback sockets, Kafka's wire
+// format, and flushes to a temporary directory.
 func BenchmarkNodes(b *testing.B) {
 	for _, clients := range []int{1, 64} {
 		b.Run(fmt.Sprintf("clients=%d", clients), func(b *testing.B) {
@@ -176,13 +176,13 @@ func BenchmarkNodes(b *testing.B) {
 			after := leader.State()
 			must(b, after.Epoch == before.Epoch && after.Role == core.Leader, "another leader")
 			must(b, done.Load() == int64(b.N) && begun.Load() == int64(b.N), "%d of %d appends acknowledged", done.Load(), b.N)
-			// The state is published after the answers.
+			// The node publishes its state after it sends the responses.
 			require.Eventually(b, func() bool { return leader.State().HighWatermark == before.LogEnd+core.Offset(b.N) }, 10*time.Second, time.Millisecond)
 		})
 	}
 }
 
-// startNodes starts three nodes in this process and returns the one that leads, and all.
+// startNodes starts three nodes in this process and returns the leader and all nodes.
 func startNodes(b *testing.B) (leader *node.Node, nodes []*node.Node) {
 	return startNodesWith(b, func(*node.Config) {})
 }
@@ -200,7 +200,7 @@ func startNodesWith(b *testing.B, change func(*node.Config)) (leader *node.Node,
 	for i, l := range listeners {
 		cfg := node.Config{
 			ID: quorum[i].ID, Dir: filepath.Join(dir, fmt.Sprint(quorum[i].ID)), Voters: quorum, Listener: l, ClusterID: "bench",
-			// Elect soon, and then be patient: the machine may be busy.
+			// Elect quickly, then use long timeouts because the machine may be busy.
 			Core: core.Config{ElectionTimeout: 100, ElectionBackoffMax: 50, FetchTimeout: 10_000, RequestTimeout: 10_000},
 		}
 		change(&cfg)

@@ -46,12 +46,12 @@ func BenchmarkTraceCost(b *testing.B) {
 const (
 	costPairs   = 240
 	costClients = 256
-	costAppends = 1 << 12 // of a turn
-	// quantile is that of Student's t for 97.5 % and costPairs - 1 degrees of freedom.
+	costAppends = 1 << 12 // appends per turn
+	// quantile is the 97.5 % quantile of Student's t distribution with costPairs - 1 degrees of freedom.
 	quantile = 1.970
 )
 
-// turn has the clients of a quorum make costAppends appends.
+// turn makes the clients of a quorum perform costAppends appends.
 type turn func()
 
 func traceCost(b *testing.B, who string, load func(*testing.B, *node.Node) turn) {
@@ -105,7 +105,7 @@ func traceCost(b *testing.B, who string, load func(*testing.B, *node.Node) turn)
 	b.ReportMetric(0, "ns/op")
 }
 
-// callers call the leader in this process.
+// callers returns a turn whose clients call the leader directly in this process.
 func callers(b *testing.B, leader *node.Node) turn {
 	value := values(1)[0]
 	return func() {
@@ -124,8 +124,8 @@ func callers(b *testing.B, leader *node.Node) turn {
 	}
 }
 
-// clientsVariable in the environment makes the test binary the clients of a node at this
-// address. Each line on standard input is a turn, which a line on standard output ends.
+// clientsVariable is the environment variable that makes the test binary run as the clients of the node at the
+// given address. Each line on standard input starts a turn, and a line on standard output reports its end.
 const clientsVariable = "QUORATE_BENCH_CLIENTS"
 
 func init() {
@@ -177,7 +177,7 @@ func serveTurns(addr string) error {
 	return nil
 }
 
-// connections are clients in another process, each with a connection to the leader.
+// connections returns a turn whose clients run in another process, each with its own connection to the leader.
 func connections(b *testing.B, leader *node.Node) turn {
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), clientsVariable+"="+leader.ClientAddr().String())
@@ -208,8 +208,7 @@ func processorTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// interval is the mean of costPairs numbers, and half the width of its confidence
-// interval of 95 %.
+// interval returns the mean of costPairs values and the half-width of its 95 % confidence interval.
 func interval(of []float64) (mean, half float64) {
 	for _, x := range of {
 		mean += x / float64(len(of))

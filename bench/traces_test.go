@@ -19,10 +19,10 @@ import (
 	"github.com/quorate/quorate/traces/history"
 )
 
-// simulated is a run of three voters with crashes, a bad network and four clients.
+// simulated configures a run of three voters with crashes, an unreliable network and four clients.
 var simulated = sim.Config{Seed: 15, Voters: 3, Observers: -1, Clients: 4, Duration: 60_000_000}
 
-// recording is that run in memory.
+// recording holds the simulated run in memory.
 type recording struct {
 	run       *traces.Run
 	byNode    [3][]event.Event
@@ -59,7 +59,7 @@ var recorded = sync.OnceValues(func() (*recording, error) {
 	return r, err
 })
 
-// pad fills the committed log with records of the protocol.
+// pad extends the committed log to end with protocol records.
 func (r *recording) pad(end int64) {
 	for int64(len(r.committed)) < end {
 		r.committed = append(r.committed, history.Record{Internal: true})
@@ -86,7 +86,7 @@ func record(b *testing.B) *recording {
 	r, err := recorded()
 	require.NoError(b, err)
 	s := &r.stats
-	must(b, s.Events == r.events && s.Crashes > 0 && s.Truncations > 0 && s.AppendsAcked > 0 && s.Reads > 0, "a run without much in it: %+v", s)
+	must(b, s.Events == r.events && s.Crashes > 0 && s.Truncations > 0 && s.AppendsAcked > 0 && s.Reads > 0, "the simulated run has too little activity: %+v", s)
 	return r
 }
 
@@ -107,7 +107,7 @@ func BenchmarkValidate(b *testing.B) {
 	rate(b, events, "events")
 }
 
-// encode writes a trace as a file has it.
+// encode writes a trace in the trace file format.
 func encode(b *testing.B, buf *bytes.Buffer, events []event.Event) {
 	w := event.NewWriter(buf, events[0].Node)
 	for i := range events {
@@ -118,7 +118,7 @@ func encode(b *testing.B, buf *bytes.Buffer, events []event.Event) {
 	require.NoError(b, w.Close())
 }
 
-// BenchmarkDecode reads the traces of the run, from memory.
+// BenchmarkDecode decodes the run's traces from memory.
 func BenchmarkDecode(b *testing.B) {
 	r := record(b)
 	var plain, compressed [][]byte
@@ -140,7 +140,7 @@ func BenchmarkDecode(b *testing.B) {
 		files [][]byte
 	}{{"ndjson", plain}, {"ndjson.zst", compressed}} {
 		b.Run(c.ext, func(b *testing.B) {
-			b.SetBytes(int64(size)) // of text, not compressed
+			b.SetBytes(int64(size)) // uncompressed size
 			var events int64
 			for b.Loop() {
 				before := events
@@ -205,7 +205,7 @@ func BenchmarkEncode(b *testing.B) {
 	}
 	rate(b, events, "events")
 	b.SetBytes(size / int64(b.N))
-	must(b, decode(b, buf.Bytes(), "node.ndjson") == int64(len(r.byNode[2])), "a trace that does not say what was written")
+	must(b, decode(b, buf.Bytes(), "node.ndjson") == int64(len(r.byNode[2])), "the decoded trace differs from the encoded one")
 }
 
 // BenchmarkHistory checks the run's client history: by offsets with the committed log, and by a search for a
@@ -215,7 +215,7 @@ func BenchmarkHistory(b *testing.B) {
 	b.Run("log", func(b *testing.B) {
 		var ops int64
 		for b.Loop() {
-			// One operation for the register: next to nothing.
+			// The register check gets only one operation, so its cost is negligible.
 			rep, err := history.Check(&r.history, r.committed, history.Options{Whole: true, Register: linear.Limits{Ops: 1}})
 			require.NoError(b, err)
 			must(b, rep.Verdict == linear.Linearizable && rep.Log.Placed > 0, "%v", rep)
@@ -236,7 +236,7 @@ func BenchmarkHistory(b *testing.B) {
 	})
 }
 
-// registerOps is a history without offsets.
+// registerOps converts a history to register operations, without offsets.
 func registerOps(h *history.History) (ops []linear.RegisterOp, values int) {
 	ids := map[string]uint64{"": 0}
 	for i := range h.Ops {
@@ -254,15 +254,15 @@ func registerOps(h *history.History) (ops []linear.RegisterOp, values int) {
 	return ops, len(ids) - 1
 }
 
-// BenchmarkSimulation makes the run again: replicas, disks, network, faults, and the
-// checks of the simulator after each event.
+// BenchmarkSimulation repeats the simulated run, including replicas, disks, network, faults, and the simulator's
+// checks after each event.
 func BenchmarkSimulation(b *testing.B) {
 	r := record(b)
 	var steps, events, virtual int64
 	for b.Loop() {
 		stats, err := sim.Run(simulated, sim.Sinks{})
 		require.NoError(b, err)
-		must(b, stats == r.stats, "another run: %+v", stats)
+		must(b, stats == r.stats, "the run differs from the recorded run: %+v", stats)
 		steps += stats.Steps
 		events += stats.Events
 		virtual += int64(stats.VirtualTime)

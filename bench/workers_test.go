@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// BenchmarkWorkers explores models by one worker and by two, in turn, and reports how
-// many times faster the two were: the fastest run of each, over at least three.
+// BenchmarkWorkers explores models alternately with one worker and with two, and reports the speedup. It compares
+// the fastest of at least three runs each.
 func BenchmarkWorkers(b *testing.B) {
 	elect34 := func() checker.Runnable {
 		m, err := elect.New(3, 4)

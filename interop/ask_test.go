@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ask sends a request to a node of either kind, and reads the response.
+// ask sends a request to a kraftd or Kafka node and returns the response.
 func ask(addr string, q kmsg.Request) (kmsg.Response, error) {
 	return askWithin(10*time.Second, addr, q)
 }
@@ -43,7 +43,7 @@ func askWithin(limit time.Duration, addr string, q kmsg.Request) (kmsg.Response,
 	}
 	r := q.ResponseKind()
 	r.SetVersion(q.GetVersion())
-	return r, r.ReadFrom(frame[5:]) // all versions asked for are flexible
+	return r, r.ReadFrom(frame[5:]) // every request uses a flexible version
 }
 
 // status is a leader's description of its quorum.
@@ -53,8 +53,8 @@ type status struct {
 	ends          map[int32]int64 // by voter
 }
 
-// describe asks all that run; ok is false if no leader answers that has committed
-// something in its epoch.
+// describe queries all running members. ok is false unless a leader that has committed a record in its epoch
+// responds.
 func describe(members []*member) (s status, ok bool) {
 	q := kmsg.NewPtrDescribeQuorumRequest()
 	q.Version = 2
@@ -65,7 +65,7 @@ func describe(members []*member) (s status, ok bool) {
 		}
 		resp, err := ask(m.addr, q)
 		if err != nil {
-			continue // it may be starting
+			continue // the member may still be starting
 		}
 		r := resp.(*kmsg.DescribeQuorumResponse)
 		if r.ErrorCode != 0 || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
@@ -97,12 +97,11 @@ func awaitLeader(t *testing.T, members []*member) (*member, status) {
 			return m, s
 		}
 	}
-	t.Fatalf("leader %d is none of the cluster", s.leader)
+	t.Fatalf("leader %d is not a member of the cluster", s.leader)
 	return nil, s
 }
 
-// setConfig sets a configuration of all brokers on a node that leads, of either kind
-// (IncrementalAlterConfigs).
+// setConfig sets a cluster-wide broker configuration on a kraftd or Kafka leader with IncrementalAlterConfigs.
 func (m *member) setConfig(t *testing.T, name, value string) {
 	t.Helper()
 	const broker, set = 4, 0
@@ -118,7 +117,7 @@ func (m *member) setConfig(t *testing.T, name, value string) {
 	require.Zero(t, r[0].ErrorCode, "%s %d: %v", m.kind(), m.id, r[0].ErrorMessage)
 }
 
-// setConfigs sets a configuration n times, each a record and a batch.
+// setConfigs sets a configuration n times. Each change writes one batch with one record.
 func (m *member) setConfigs(t *testing.T, n int) {
 	t.Helper()
 	for i := range n {

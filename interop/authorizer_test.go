@@ -23,11 +23,11 @@ var authorizer = map[string]string{
 	"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
 }
 
-// forward asks a controller as a broker does for a client.
+// forward sends a request to a controller as a broker forwards it for a client.
 func (m *member) forward(t *testing.T, user, host string, q kmsg.Request) kmsg.Response {
 	t.Helper()
 	const length, header = 4, 5
-	r, err := askWithin(patience, m.addr, &kmsg.EnvelopeRequest{
+	r, err := askWithin(waitTimeout, m.addr, &kmsg.EnvelopeRequest{
 		RequestData:       kmsg.NewRequestFormatter(kmsg.FormatterClientID(user)).AppendRequest(nil, q, 1)[length:],
 		RequestPrincipal:  (&kmsg.DefaultPrincipalData{Type: "User", Name: user}).AppendTo(nil),
 		ClientHostAddress: netip.MustParseAddr(host).AsSlice(),
@@ -39,9 +39,9 @@ func (m *member) forward(t *testing.T, user, host string, q kmsg.Request) kmsg.R
 	return inner
 }
 
-// gist removes from a response the parts in which two controllers may differ: messages, random ids, configuration
-// defaults, and list order.
-func gist(t *testing.T, answer any) string {
+// normalize removes the parts of a response in which two controllers may differ: messages, random ids,
+// configuration defaults, and list order.
+func normalize(t *testing.T, answer any) string {
 	var plain func(any) string
 	plain = func(v any) string {
 		var parts []string
@@ -70,15 +70,15 @@ func gist(t *testing.T, answer any) string {
 	return plain(tree)
 }
 
-// acls are those that a controller applies now.
+// acls returns the ACLs that a controller currently enforces.
 func (m *member) acls(t *testing.T) string {
-	r, err := askWithin(patience, m.addr, &kmsg.DescribeACLsRequest{Version: 3, ResourceType: 1, ResourcePatternType: 1, Operation: 1, PermissionType: 1})
+	r, err := askWithin(waitTimeout, m.addr, &kmsg.DescribeACLsRequest{Version: 3, ResourceType: 1, ResourcePatternType: 1, Operation: 1, PermissionType: 1})
 	require.NoError(t, err)
-	return gist(t, r)
+	return normalize(t, r)
 }
 
-// TestAuthorizer forwards the same random requests of three clients to a controller of each kind, while
-// the ACLs change. Both give the same answers.
+// TestAuthorizer forwards the same random requests from three clients to kraftd and to Kafka while the ACLs change.
+// Both controllers must return the same responses.
 func TestAuthorizer(t *testing.T) {
 	t.Run("closed", func(t *testing.T) { sameAnswers(t, false) })
 	if os.Getenv("CI") == "" {
@@ -95,7 +95,7 @@ func sameAnswers(t *testing.T, open bool) {
 	ours.formatKraftd(t, stubCluster)
 	theirs.formatKraftd(t, stubCluster)
 	ours.startKraftd(t)
-	theirs.startBusy(t) // it logs refusals as errors
+	theirs.startBusy(t) // Kafka logs refused requests as errors
 	theirs.awaitKafka(t)
 	for _, m := range []*member{ours, theirs} {
 		broker := &stub{id: 4, addr: m.addr}
@@ -112,19 +112,19 @@ func sameAnswers(t *testing.T, open bool) {
 		if i%20 == 0 {
 			user, q = "ANONYMOUS", r.onACLs()
 		}
-		want := gist(t, theirs.forward(t, user, host, q))
-		require.Equal(t, want, gist(t, ours.forward(t, user, host, q)), "request %d, of %s at %s: %T%+[4]v", i, user, host, q)
+		want := normalize(t, theirs.forward(t, user, host, q))
+		require.Equal(t, want, normalize(t, ours.forward(t, user, host, q)), "request %d, of %s at %s: %T%+[4]v", i, user, host, q)
 		answers[want] = true
-		if key := kmsg.Key(q.Key()); key == kmsg.CreateACLs || key == kmsg.DeleteACLs { // Kafka applies them after it has answered
+		if key := kmsg.Key(q.Key()); key == kmsg.CreateACLs || key == kmsg.DeleteACLs { // Kafka applies ACL changes after it has responded
 			eventually(t, "both have the same ACLs", func() bool { return ours.acls(t) == theirs.acls(t) })
 		}
 	}
 	t.Logf("%d requests were answered alike, in %d ways", n, len(answers))
-	judge(t, ours)
+	validateMetadataLog(t, ours)
 }
 
-// TestSecuredBroker has Kafka's tools secure a broker on a kraftd: a user gets a password, a quota, and the
-// right to topics of her own.
+// TestSecuredBroker uses Kafka's tools to secure a broker whose controller is kraftd. A user gets a password, a
+// quota, and access to their own topics.
 func TestSecuredBroker(t *testing.T) {
 	if os.Getenv("CI") != "" {
 		t.Skip("it starts Java ten times; TestAuthorizer has the same requests")
@@ -164,5 +164,5 @@ func TestSecuredBroker(t *testing.T) {
 	require.Contains(t, creates("bob-1"), "The ACLs do not allow User:alice the operation CREATE")
 	admin(aclTool, "--remove --force --topic alice- --resource-pattern-type prefixed")
 	require.Contains(t, creates("alice-2"), "The ACLs do not allow User:alice the operation CREATE")
-	judge(t, controller)
+	validateMetadataLog(t, controller)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Tools of Kafka that work through brokers.
+// Kafka tools that connect through brokers.
 const (
 	topicTool    = "org.apache.kafka.tools.TopicCommand"
 	electionTool = "org.apache.kafka.tools.LeaderElectionCommand"
@@ -19,8 +19,8 @@ const (
 	reassignTool = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
 )
 
-// TestBrokers has three brokers of Kafka on a quorum of three kraftd: a producer and a consumer group
-// go on while a broker and the active controller are killed, and lose nothing.
+// TestBrokers runs three Kafka brokers on a quorum of three kraftd nodes. A producer and a consumer group keep
+// working and lose no messages while a broker and the active controller are killed.
 func TestBrokers(t *testing.T) {
 	const name = "interop-brokers"
 	all := cluster(t, 6)
@@ -46,7 +46,8 @@ func TestBrokers(t *testing.T) {
 		brokers[0].startBusy(t)
 		l.write("the broker is back", l.inSync(3))
 		throughBrokers(t, strings.Join([]string{brokers[0].addr, brokers[1].addr}, ","))
-		// Two sessions expire within half a second: the changes for one must not undo those for the other.
+		// Two sessions expire within half a second. The changes for one broker must not undo the changes for the
+		// other.
 		brokers[0].process.kill()
 		brokers[1].process.kill()
 		l.write("two brokers were killed", l.inSync(1))
@@ -55,7 +56,7 @@ func TestBrokers(t *testing.T) {
 	for _, m := range all {
 		m.process.kill()
 	}
-	judge(t, next)
+	validateMetadataLog(t, next)
 }
 
 // throughBrokers runs the usual commands of Kafka's tools through the brokers.

@@ -41,7 +41,7 @@ func TestPartitionChanges(t *testing.T) {
 			return list
 		}
 		number := func(text string) int { return ids(text)[0] }
-		order := ids(f[12]) // the replicas that there are to be, in their order, and then all others
+		order := ids(f[12]) // the target replicas in order, followed by all other brokers
 		for b := range 5 {
 			if !slices.Contains(order, b) {
 				order = append(order, b)
@@ -75,7 +75,7 @@ func TestPartitionChanges(t *testing.T) {
 		}
 		got := rules.Change(old, target)
 		if !slices.Equal(f[1:6], f[22:27]) {
-			got.Epoch = want.Epoch // for another order alone, too, which sets do not have
+			got.Epoch = want.Epoch // Kafka also raises the epoch for a reordering, which sets cannot represent
 		}
 		require.Equal(t, want, got, "seed %d: %s\n%+v", seed, line, old)
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Classes of Kafka.
+// Kafka's main classes.
 const (
 	kafkaServer    = "kafka.Kafka"
 	storageTool    = "kafka.tools.StorageTool"
@@ -29,7 +29,7 @@ const (
 	metadataLogDir = "__cluster_metadata-0"
 )
 
-// member is a node of a cluster, which kraftd and Kafka can run, one after the other.
+// member is a cluster node that kraftd and Kafka can take turns running.
 type member struct {
 	id       int
 	addr     string
@@ -43,8 +43,8 @@ type member struct {
 	trace    string // the log file of Kafka's raft layer; empty for none
 }
 
-// cluster makes members with directories that are not formatted yet. Times are short,
-// but Kafka's in proportion.
+// cluster returns n members with unformatted directories. Their timeouts are short but keep the ratios of Kafka's
+// defaults.
 func cluster(t *testing.T, n int, settings ...map[string]string) []*member {
 	root := t.TempDir()
 	var all []*member
@@ -64,7 +64,7 @@ func cluster(t *testing.T, n int, settings ...map[string]string) []*member {
 	return all
 }
 
-// config writes the configuration file, for either kind.
+// config writes the member's configuration file, which both kraftd and Kafka accept.
 func (m *member) config(t *testing.T) string {
 	all := map[string]string{
 		"node.id": strconv.Itoa(m.id), "process.roles": "controller", "controller.listener.names": "CONTROLLER",
@@ -115,7 +115,8 @@ func (m *member) startKafka(t *testing.T) {
 	m.awaitKafka(t)
 }
 
-// launchKafka starts it, and awaitKafka waits until it serves: a quorum starts as one.
+// launchKafka starts Kafka without waiting, so that all members of a quorum can start together. awaitKafka waits
+// until it serves.
 func (m *member) launchKafka(t *testing.T) {
 	t.Helper()
 	m.starts++
@@ -149,8 +150,8 @@ func (m *member) awaitKafka(t *testing.T) {
 	})
 }
 
-// awaitRegistered waits until a Kafka controller has found itself in the log, to which the
-// leader has written it.
+// awaitRegistered waits until a Kafka controller has replayed its own registration, which the leader writes to the
+// log.
 func (m *member) awaitRegistered(t *testing.T) {
 	t.Helper()
 	if !m.java {

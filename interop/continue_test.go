@@ -9,9 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestContinueKafka: a directory that kafka-storage formatted and a Kafka controller
-// filled is opened and continued by kraftd, and then by Kafka again, and so on. Each is
-// killed, or stopped, in turn.
+// TestContinueKafka checks that kraftd and Kafka can alternately resume a directory that kafka-storage formatted
+// and a Kafka controller filled. The processes are alternately killed and stopped cleanly.
 func TestContinueKafka(t *testing.T) {
 	m := cluster(t, 1)[0]
 	m.formatKafka(t, "interop-continue-kafka")
@@ -19,7 +18,7 @@ func TestContinueKafka(t *testing.T) {
 	continued(t, m)
 }
 
-// TestContinueKraftd is the same of a directory that kraftd formatted and filled.
+// TestContinueKraftd is like TestContinueKafka for a directory that kraftd formatted and filled.
 func TestContinueKraftd(t *testing.T) {
 	m := cluster(t, 1)[0]
 	m.formatKraftd(t, "interop-continue-kraftd")
@@ -27,19 +26,19 @@ func TestContinueKraftd(t *testing.T) {
 	continued(t, m)
 }
 
-// continued has a node that runs fill its log, and the others go on with it, in turn.
+// continued writes records to a running node's log, then resumes the directory alternately with Kafka and kraftd.
 func continued(t *testing.T, m *member) {
 	all := []*member{m}
-	var before []byte // the log so far
+	var before []byte // the log after the previous round
 	for i := range 4 {
 		_, s := awaitLeader(t, all)
-		m.setConfigs(t, 10+i) // they differ from those before
+		m.setConfigs(t, 10+i) // use different values than in earlier rounds
 		_, after := awaitLeader(t, all)
 		require.Equal(t, s.epoch, after.epoch)
 		require.Greater(t, after.highWatermark, s.highWatermark)
 		now := bytesBelow(t, m, after.highWatermark)
 		require.Greater(t, len(now), len(before))
-		require.True(t, bytes.Equal(before, now[:len(before)]), "%s has changed what was committed", m.kind())
+		require.True(t, bytes.Equal(before, now[:len(before)]), "%s changed committed records", m.kind())
 		before = now
 		t.Logf("%s led epoch %d up to offset %d", m.kind(), s.epoch, after.highWatermark)
 		if i == 3 {
@@ -59,7 +58,7 @@ func continued(t *testing.T, m *member) {
 	}
 }
 
-// bytesBelow is the log below an offset.
+// bytesBelow returns the bytes of the log below offset end.
 func bytesBelow(t *testing.T, m *member, end int64) (b []byte) {
 	for _, batch := range batchesOf(t, m.dir) {
 		if batch.Base < end {

@@ -20,8 +20,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDefinitions generates the configuration definitions from this Kafka. impl/configdef/kafka.txt must have
-// the same ones for its release. Of a release that the file does not know, only the passwords are checked.
+// TestDefinitions generates the configuration definitions from the Kafka under test. impl/configdef/kafka.txt must
+// have the same definitions for that release. For a release that the file lacks, only the password keys are
+// checked.
 func TestDefinitions(t *testing.T) {
 	generated, err := exec.Command("go", "run", "../impl/configdef/generate", kafka.dir).Output()
 	require.NoError(t, err)
@@ -49,8 +50,9 @@ func TestDefinitions(t *testing.T) {
 	}
 }
 
-// TestValuesLoad gives random values of every key to the parsers of this Kafka's brokers. They must load each value
-// that the rules for their release accept. For topics, the rules must also accept each value that they load.
+// TestValuesLoad passes random values for every key to the broker's parsers of the Kafka under test. Kafka must
+// load each value that our rules for its release accept. For topics, our rules must also accept each value that
+// Kafka loads.
 func TestValuesLoad(t *testing.T) {
 	level, err := metadata.ParseVersion(kafka.version)
 	if err != nil {
@@ -68,7 +70,7 @@ func TestValuesLoad(t *testing.T) {
 	for _, of := range []struct {
 		name     string
 		resource int8
-		values   int // for each key
+		values   int // number of values for each key
 	}{{"topic", configdef.Topic, 500}, {"group", configdef.Group, 500}, {"metrics", configdef.Metrics, 20_000}, {"broker", configdef.Broker, 200}} {
 		for _, name := range rules.Keys(of.resource, func(string) (string, bool) { return "", true }) {
 			if of.resource == configdef.Broker && !configdef.Inherited(name) {

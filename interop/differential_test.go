@@ -32,7 +32,7 @@ func TestDifferential(t *testing.T) {
 	table := differential.Table{}
 	for i, p := range differential.Profiles {
 		if i >= 2 && os.Getenv("CI") != "" {
-			break // TestRecorded replays the others
+			break // TestRecorded replays the remaining episodes
 		}
 		t.Run(p.Name, func(t *testing.T) { compareControllers(t, p, table) })
 	}
@@ -111,8 +111,9 @@ func compareControllers(t *testing.T, p differential.Profile, table differential
 
 // requireBrokerStarts starts a real broker on a controller's log. It must report no metadata fault.
 func requireBrokerStarts(t *testing.T, controller *member) {
-	// Only a broker can validate these keys against its directories, buffers and listeners. A real one does before it forwards.
-	_, err := askWithin(patience, controller.addr, &kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+	// Only a broker can validate these keys against its directories, buffers and listeners. A real broker does so
+	// before it forwards the request.
+	_, err := askWithin(waitTimeout, controller.addr, &kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeBroker, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "cordoned.log.dirs", Op: 1}, {Name: "log.cleaner.threads", Op: 1},
 			{Name: "listener.name.other.ssl.keystore.password", Op: 1}},
 	}}})
@@ -128,7 +129,7 @@ func requireBrokerStarts(t *testing.T, controller *member) {
 	t.Logf("a broker started on kraftd's log: %s", regexp.MustCompile(`Publishing initial metadata at offset .*`).Find(log))
 }
 
-// startSide starts a controller of either kind with a profile.
+// startSide starts a kraftd or Kafka controller with a profile.
 func startSide(t *testing.T, p differential.Profile, java bool) (*member, *differential.Side) {
 	voters := 1
 	if p.Follower {
@@ -142,7 +143,7 @@ func startSide(t *testing.T, p differential.Profile, java bool) (*member, *diffe
 		}
 		kraftdRun(t, append(args, "-config", m.config(t))...)
 		if java && i == 0 {
-			t.Setenv("INTEROP_LEVEL", "error") // it logs each request at INFO
+			t.Setenv("INTEROP_LEVEL", "error") // Kafka logs each request at INFO
 			m.startBusy(t)
 		} else {
 			m.startKraftd(t)

@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
-// scenarios break a cluster, each in the way that quorate doctor should name. The first two do not.
+// scenarios maps each cause that quorate doctor should diagnose to a function that breaks a cluster in that way.
+// The first two scenarios leave the cluster healthy.
 var scenarios = map[string]func(r *incident){
 	"healthy": func(r *incident) {
 		r.quorum()
@@ -116,10 +117,10 @@ var scenarios = map[string]func(r *incident){
 		m := r.single(nil)
 		name := filepath.Join(m.dir, []string{"", metadataLogDir, metadataLogDir + "/00000000000000000000.log", "meta.properties"}[r.IntN(4)])
 		require.NoError(r, os.Chmod(name, 0))
-		r.launch(m, "unshare", "--user") // without the privileges that root has
+		r.launch(m, "unshare", "--user") // drop root's privileges
 		r.await(m)
 		r.linger(8)
-		require.NoError(r, os.Chmod(name, 0o755)) // as in a copy
+		require.NoError(r, os.Chmod(name, 0o755)) // make the files readable again, as they would be in a copy
 	},
 	"disk-full": func(r *incident) {
 		m := r.single(nil)
@@ -132,7 +133,7 @@ var scenarios = map[string]func(r *incident){
 	},
 	"authentication": func(r *incident) {
 		members := r.static(3)
-		for _, m := range members[:2] { // each trusts only its own authority
+		for _, m := range members[:2] { // each member trusts only its own certificate authority
 			r.secure(m, tlstest.NewAuthority(r, r.name(m)))
 		}
 		r.format(members[:2])
@@ -214,7 +215,7 @@ func (r *incident) quorum() []*member {
 	return members
 }
 
-// single returns the stopped only voter of a quorum that has a history.
+// single returns the stopped voter of a single-voter quorum whose log already has records.
 func (r *incident) single(settings map[string]string) *member {
 	members := r.static(1)
 	maps.Copy(members[0].settings, settings)
@@ -223,7 +224,7 @@ func (r *incident) single(settings map[string]string) *member {
 	return members[0]
 }
 
-// damaged starts a controller after the last of its files that match pattern was changed.
+// damaged modifies the last controller file that matches pattern, then starts the controller.
 func (r *incident) damaged(pattern string, settings map[string]string, change func([]byte) []byte) {
 	m := r.single(settings)
 	names, err := filepath.Glob(filepath.Join(m.dir, metadataLogDir, pattern))

@@ -32,8 +32,8 @@ var (
 	doctorRuns  = flag.Int("doctor.runs", 5, "runs of each scenario")
 )
 
-// TestDoctorRecord breaks real clusters in known ways and keeps what an operator would collect. It
-// skips runs that exist, so an interrupted campaign can be continued.
+// TestDoctorRecord breaks real clusters in known ways and saves the files that an operator would collect. It skips
+// existing runs, so an interrupted campaign can be resumed.
 func TestDoctorRecord(t *testing.T) {
 	if *doctorDir == "" {
 		t.Skip("needs -doctor.dir")
@@ -146,7 +146,7 @@ type incident struct {
 	*rand.Rand
 	dir     string
 	seed    int
-	java    bool // the controllers are Kafka's
+	java    bool // whether the controllers run Kafka
 	members []*member
 }
 
@@ -187,7 +187,7 @@ func (r *incident) format(members []*member, args ...string) {
 	}
 }
 
-// broker returns a formatted broker. Its name tells two brokers of one id apart.
+// broker returns a formatted broker. name distinguishes two brokers with the same id.
 func (r *incident) broker(id int, name string, controllers []*member) *member {
 	m := &member{id: id, addr: loopback.Addr(r.T), logs: filepath.Join(r.dir, "files", name), voters: votersOf(controllers)}
 	m.dir = filepath.Join(m.logs, "data")
@@ -208,7 +208,7 @@ func (r *incident) name(m *member) string {
 	return fmt.Sprintf("node%d", m.id)
 }
 
-// launch starts a member, below the command wrapper if there is one.
+// launch starts a member, under the wrapper command if one is given.
 func (r *incident) launch(m *member, wrapper ...string) {
 	args := []string{kraftd, "start", "-log-format", []string{"text", "json"}[r.seed%2], "-config", m.config(r.T)}
 	if m.java = r.java || m.settings["process.roles"] == "broker"; m.java {
@@ -225,7 +225,7 @@ func (r *incident) launch(m *member, wrapper ...string) {
 	defer console.Close()
 	p := &process{Cmd: exec.Command(args[0], args[1:]...), name: r.name(m), exited: make(chan struct{})}
 	p.Stdout, p.Stderr = console, console
-	endWithUs(p.Cmd)
+	killWithParent(p.Cmd)
 	require.NoError(r, p.Start())
 	go func() {
 		p.Wait()
@@ -236,17 +236,17 @@ func (r *incident) launch(m *member, wrapper ...string) {
 	m.starts++
 }
 
-// logged counts a text in the log of a member.
+// logged returns the number of occurrences of text in a member's log.
 func (r *incident) logged(m *member, text string) int {
 	name := filepath.Join(r.dir, "console", r.name(m)+".out")
 	if m.java {
 		name = filepath.Join(r.dir, "layout-kafka", r.name(m)+".log")
 	}
-	b, _ := os.ReadFile(name) // it may not exist yet
+	b, _ := os.ReadFile(name) // the file may not exist yet
 	return strings.Count(string(b), text)
 }
 
-// run starts members a moment apart, and waits until each serves or has ended.
+// run starts the members at short intervals, and waits until each one serves or has exited.
 func (r *incident) run(members ...*member) {
 	for _, m := range members {
 		r.launch(m)
@@ -262,7 +262,7 @@ func (r *incident) await(members ...*member) {
 	}
 }
 
-// linger lets the cluster run for about this many seconds, unless all members have ended.
+// linger lets the cluster run for about the given number of seconds, or until all members have exited.
 func (r *incident) linger(seconds int) {
 	for end := time.Now().Add(time.Duration(seconds*1000+r.IntN(2000)) * time.Millisecond); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		if !slices.ContainsFunc(r.members, func(m *member) bool { return m.process != nil && m.process.running() }) {
@@ -271,7 +271,7 @@ func (r *incident) linger(seconds int) {
 	}
 }
 
-// freeze ends all members at one instant, so that their logs end as if they had been copied then.
+// freeze stops all members at the same instant, so that their logs look as if they had been copied at that moment.
 func (r *incident) freeze() {
 	for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} {
 		for _, m := range r.members {
@@ -287,7 +287,7 @@ func (r *incident) freeze() {
 	}
 }
 
-// history gives formatted members a log with some records, written by kraftd. It leaves no log file.
+// history uses kraftd to write some records to the logs of formatted members. It leaves no process log behind.
 func (r *incident) history(members ...*member) {
 	for _, m := range members {
 		m.startKraftd(r.T)

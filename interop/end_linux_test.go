@@ -7,5 +7,7 @@ import (
 	"syscall"
 )
 
-// endWithUs has the system kill a process when this one ends, also if it is killed.
-func endWithUs(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
+// killWithParent makes the system kill cmd when this process exits, even if this process is killed.
+func killWithParent(cmd *exec.Cmd) {
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+}

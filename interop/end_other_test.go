@@ -4,5 +4,5 @@ package interop
 
 import "os/exec"
 
-// endWithUs does nothing: only Linux can. Processes end with their tests.
-func endWithUs(*exec.Cmd) {}
+// killWithParent does nothing, because only Linux supports it. Each test still stops its own processes.
+func killWithParent(*exec.Cmd) {}

@@ -18,10 +18,10 @@ type finding struct {
 	topicID [16]byte
 }
 
-// onBothControllers runs a finding of docs/findings.md on kraftd and on Kafka's controller.
+// onBothControllers reproduces a finding from docs/findings.md on kraftd and on Kafka's controller.
 func onBothControllers(t *testing.T, run func(*testing.T, finding)) {
 	if os.Getenv("CI") != "" {
-		t.Skip("it shows what Kafka does; unit tests cover kraftd")
+		t.Skip("this test demonstrates Kafka's behaviour; unit tests cover kraftd")
 	}
 	for name, begin := range map[string]func(*member, *testing.T){"kraftd": (*member).startKraftd, "kafka": (*member).startBusy} {
 		t.Run(name, func(t *testing.T) {
@@ -42,7 +42,7 @@ func onBothControllers(t *testing.T, run func(*testing.T, finding)) {
 }
 
 func (f finding) admin(t *testing.T, q kmsg.Request) kmsg.Response {
-	r, err := askWithin(patience, f.addr, q)
+	r, err := askWithin(waitTimeout, f.addr, q)
 	require.NoError(t, err)
 	return r
 }
@@ -51,7 +51,7 @@ func (f finding) deleteTopic(t *testing.T) {
 	f.admin(t, &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 60_000, TopicNames: []string{"t"}})
 }
 
-// requireCode requires one error code of Kafka, and another of kraftd.
+// requireCode requires code to equal kafka on a Kafka controller, and kraftd on a kraftd controller.
 func (f finding) requireCode(t *testing.T, code int16, kafka, kraftd error) {
 	t.Helper()
 	if !f.java {
@@ -60,7 +60,8 @@ func (f finding) requireCode(t *testing.T, code int16, kafka, kraftd error) {
 	require.Equal(t, kafka, kerr.ErrorForCode(code))
 }
 
-// TestSecondBrokerWithTheSameID sends what such a process sends: the healthy broker's epoch, and its own directory.
+// TestSecondBrokerWithTheSameID sends the request of a second process with a healthy broker's id: that broker's
+// epoch, and the second process's directory.
 func TestSecondBrokerWithTheSameID(t *testing.T) {
 	onBothControllers(t, func(t *testing.T, f finding) {
 		require.NoError(t, f.brokers[1].beat(true))
@@ -92,7 +93,7 @@ func TestBrokerRegistersAfterClearedELR(t *testing.T) {
 			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "min.insync.replicas", Value: new("1")}},
 		}}})
 		f.deleteTopic(t)
-		f.process.kill() // which ends broker 5's session
+		f.process.kill() // this ends broker 5's session
 		if f.java {
 			f.startBusy(t)
 		} else {

@@ -34,7 +34,7 @@ var static = "controller.quorum.voters=1@127.0.0.1:9091"
 
 var dynamic = "controller.quorum.bootstrap.servers=127.0.0.1:9091"
 
-// formatCases are formatted by both. lines are of the configuration.
+// formatCases lists the cases that both kafka-storage and kraftd format. lines holds extra configuration lines.
 var formatCases = []struct {
 	name  string
 	lines []string
@@ -54,7 +54,7 @@ var formatCases = []struct {
 	{"broker", []string{dynamic, "process.roles=broker", "listeners=PLAINTEXT://127.0.0.1:9092"}, nil},
 	{"broker with initial controllers", []string{dynamic, "process.roles=broker", "listeners=PLAINTEXT://127.0.0.1:9092"}, []string{"--initial-controllers", initialControllers}},
 
-	// Refused by both, and nothing is written.
+	// Both tools refuse these cases and write nothing.
 	{"refused: static and standalone", []string{static}, []string{"--standalone"}},
 	{"refused: nothing said", []string{dynamic}, nil},
 	{"refused: broker and standalone", []string{dynamic, "process.roles=broker", "listeners=PLAINTEXT://127.0.0.1:9092"}, []string{"--standalone"}},
@@ -64,8 +64,8 @@ var formatCases = []struct {
 	{"refused: needs", []string{static}, []string{"--release-version", "3.9", "--feature", "eligible.leader.replicas.version=1"}},
 }
 
-// TestFormat formats directories with kafka-storage and with kraftd: they have the same
-// files, and the same bytes in them but for times and for directory ids that are drawn.
+// TestFormat formats directories with kafka-storage and with kraftd. Both must write the same files with the same
+// bytes, except for timestamps and random directory ids.
 func TestFormat(t *testing.T) {
 	for _, c := range formatCases {
 		t.Run(c.name, func(t *testing.T) {
@@ -125,7 +125,7 @@ func masked(t *testing.T, root string) map[string]string {
 			content = maskedBatches(t, content, ids)
 		default:
 			lines := strings.Split(strings.TrimSpace(comment.ReplaceAllString(content, "")), "\n")
-			slices.Sort(lines) // Kafka writes them in no order
+			slices.Sort(lines) // Kafka writes the lines in arbitrary order
 			content = strings.Join(lines, "\n")
 			for _, id := range ids {
 				content = strings.ReplaceAll(content, id, "(drawn)")
@@ -136,8 +136,8 @@ func masked(t *testing.T, root string) map[string]string {
 	return all
 }
 
-// maskedBatches is a dump of batches without their times, checksums and drawn directory
-// ids. That a checksum is right is checked first.
+// maskedBatches verifies the checksums of batches, then dumps the batches without timestamps, checksums and random
+// directory ids.
 func maskedBatches(t *testing.T, content string, ids []string) string {
 	b := []byte(content)
 	for at := 0; at < len(b); {
@@ -195,7 +195,7 @@ func TestDynamicQuorum(t *testing.T) {
 	require.Equal(t, want, recordsOf(t, batches[1]))
 }
 
-// recordsOf are the records of a batch in words.
+// recordsOf returns a description of each record in a batch.
 func recordsOf(t *testing.T, b log.Batch) (list []string) {
 	require.NoError(t, b.Records(func(r log.Record) error {
 		if b.Control {

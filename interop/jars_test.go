@@ -23,10 +23,10 @@ const (
 	versionVar = "QUORATE_KAFKA_VERSION"
 )
 
-// fetchTimeout bounds how long Maven may take the first time.
+// fetchTimeout limits Maven's first download.
 const fetchTimeout = 150 * time.Second
 
-// distribution is Apache Kafka as jars.
+// distribution is an Apache Kafka release, as a set of jars.
 type distribution struct {
 	version     string
 	dir         string
@@ -40,27 +40,26 @@ type missingError struct{ what string }
 
 func (e *missingError) Error() string { return e.what }
 
-// pom asks for artifacts. Maven resolves them as everywhere: with the repositories,
-// mirrors and proxies of its settings.
+// pom is the template of a Maven project that requests artifacts. Maven resolves them with the repositories,
+// mirrors and proxies in the user's settings.
 const pom = `<project xmlns="http://maven.apache.org/POM/4.0.0">
 <modelVersion>4.0.0</modelVersion><groupId>quorate</groupId><artifactId>interop</artifactId><version>1</version>
 <dependencies>%s</dependencies></project>
 `
 
-// newest asks for the newest Kafka, and nothing that it needs: Maven would read the
-// dependencies of all versions.
+// newest requests the newest Kafka without its dependencies. Otherwise Maven would read the dependencies of every
+// version.
 const newest = `<dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>[4.0.0,4.999]</version>
 <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>`
 
-// all asks for a version with its tools, but without Kafka Connect, and for the logging
-// that its distribution comes with.
+// all requests a Kafka version with its tools and its distribution's logging libraries, but without Kafka Connect.
 const all = `<dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>%[1]s</version></dependency>
 <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-tools</artifactId><version>%[1]s</version>
 <exclusions><exclusion><groupId>org.apache.kafka</groupId><artifactId>connect-runtime</artifactId></exclusion></exclusions></dependency>
 <dependency><groupId>org.apache.logging.log4j</groupId><artifactId>log4j-slf4j-impl</artifactId><version>2.25.5</version></dependency>`
 
-// resolve finds Java and the jars, in the cache or by Maven. The error is a
-// missingError if this machine lacks something.
+// resolve finds Java and Kafka's jars, in the cache or through Maven. It returns a missingError if this machine
+// lacks a prerequisite.
 func resolve() (*distribution, error) {
 	d := new(distribution)
 	if err := d.findJava(); err != nil {
@@ -70,7 +69,7 @@ func resolve() (*distribution, error) {
 	if cache == "" {
 		base, err := os.UserCacheDir()
 		if err != nil {
-			return nil, &missingError{fmt.Sprintf("no place for jars: %v; %s names one", err, cacheVar)}
+			return nil, &missingError{fmt.Sprintf("no cache directory for Kafka's jars: %v; set %s", err, cacheVar)}
 		}
 		cache = filepath.Join(base, "quorate", "interop")
 	}
@@ -84,7 +83,7 @@ func resolve() (*distribution, error) {
 			return d, nil
 		}
 		if !errors.Is(err, os.ErrNotExist) {
-			fmt.Printf("interop: fetching anew: %v\n", err)
+			fmt.Printf("interop: downloading the jars again: %v\n", err)
 		}
 	}
 	if err := d.fetch(cache); err != nil {
@@ -100,7 +99,7 @@ func (d *distribution) findJava() error {
 	}
 	var err error
 	if d.java, err = exec.LookPath(java); err != nil {
-		return &missingError{"there is no java"}
+		return &missingError{"java was not found"}
 	}
 	out, err := exec.Command(d.java, "-version").CombinedOutput()
 	m := regexp.MustCompile(`version "(\d+)[^"]*"`).FindStringSubmatch(string(out))
@@ -116,10 +115,10 @@ func (d *distribution) findJava() error {
 
 var versionDir = regexp.MustCompile(`^4\.\d+\.\d+$`)
 
-// newestIn is the newest version in the cache, empty if there is none. A newer one is
-// looked for when the cache is removed.
+// newestIn returns the newest version in the cache, or "" if there is none. Remove the cache to look for a newer
+// version.
 func newestIn(cache string) string {
-	entries, _ := os.ReadDir(cache) // none: nothing was fetched
+	entries, _ := os.ReadDir(cache) // a missing cache has no entries
 	var found []string
 	for _, e := range entries {
 		if versionDir.MatchString(e.Name()) {
@@ -141,10 +140,10 @@ func newestIn(cache string) string {
 	})
 }
 
-// sums has the checksum of each jar, as sha256sum prints it.
+// sums names the file with each jar's checksum, in sha256sum format.
 const sums = "SHA256SUMS"
 
-// load checks the jars of the cache.
+// load verifies the jars in the cache.
 func (d *distribution) load(cache string) error {
 	d.dir = filepath.Join(cache, d.version)
 	text, err := os.ReadFile(filepath.Join(d.dir, sums))
@@ -173,12 +172,11 @@ func (d *distribution) load(cache string) error {
 	return nil
 }
 
-// fetch has Maven copy the jars into the cache. The directory gets its name when it is
-// whole.
+// fetch runs Maven to copy the jars into the cache. The directory is renamed into place once it is complete.
 func (d *distribution) fetch(cache string) error {
 	mvn, err := exec.LookPath("mvn")
 	if err != nil {
-		return &missingError{fmt.Sprintf("Kafka's jars are not in %s, and there is no mvn to fetch them", cache)}
+		return &missingError{fmt.Sprintf("Kafka's jars are not in %s, and mvn is not installed to download them", cache)}
 	}
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return &missingError{err.Error()}
@@ -213,7 +211,7 @@ func (d *distribution) fetch(cache string) error {
 		}
 		found, err := filepath.Glob(filepath.Join(tmp, "newest", "kafka_2.13-*.jar"))
 		if err != nil || len(found) != 1 {
-			return fmt.Errorf("the newest Kafka is one jar, not %q (%v)", found, err)
+			return fmt.Errorf("want exactly one jar of the newest Kafka, got %q (%v)", found, err)
 		}
 		d.version = strings.TrimSuffix(strings.TrimPrefix(filepath.Base(found[0]), "kafka_2.13-"), ".jar")
 	}

@@ -24,7 +24,7 @@ func TestLeadership(t *testing.T) {
 	const brokers, partitions, moved = 3, 40, 20
 	const lasts = time.Minute
 	if os.Getenv("CI") != "" {
-		t.Skip("it takes three minutes; traces/metadatalog judges logs that it left")
+		t.Skip("this test takes three minutes; traces/metadatalog validates its recorded logs")
 	}
 	members := cluster(t, 1+brokers)
 	controller := members[0]
@@ -52,7 +52,7 @@ func TestLeadership(t *testing.T) {
 	require.NoError(t, err)
 	defer client.Close()
 	admin := kadm.NewClient(client)
-	ctx, cancel := context.WithTimeout(context.Background(), lasts+2*patience)
+	ctx, cancel := context.WithTimeout(context.Background(), lasts+2*waitTimeout)
 	defer cancel()
 	two, yes := "2", "true"
 	eventually(t, "topics", func() bool {
@@ -62,7 +62,7 @@ func TestLeadership(t *testing.T) {
 	_, err = admin.CreateTopic(ctx, partitions, 2, map[string]*string{"unclean.leader.election.enable": &yes}, "clicks")
 	require.NoError(t, err)
 
-	takeBack(t, ctx, admin)
+	revertReassignment(t, ctx, admin)
 	seed := uint64(time.Now().UnixNano())
 	dice := rand.New(rand.NewPCG(seed, 0))
 	t.Logf("seed %d", seed)
@@ -104,11 +104,11 @@ func TestLeadership(t *testing.T) {
 			m.startBusy(t)
 		}
 	}
-	for end := time.Now().Add(patience / 3); time.Now().Before(end); time.Sleep(time.Second) { // Kafka may never elect some (docs/findings.md)
+	for end := time.Now().Add(waitTimeout / 3); time.Now().Before(end); time.Sleep(time.Second) { // Kafka may never elect a leader for some partitions (docs/findings.md)
 		topics, err := admin.ListTopics(ctx)
-		led := err == nil && len(topics) == 4
-		topics.EachPartition(func(p kadm.PartitionDetail) { led = led && p.Leader >= 0 })
-		if led {
+		allLed := err == nil && len(topics) == 4
+		topics.EachPartition(func(p kadm.PartitionDetail) { allLed = allLed && p.Leader >= 0 })
+		if allLed {
 			break
 		}
 	}
@@ -126,9 +126,9 @@ func TestLeadership(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// takeBack reassigns a partition and immediately reassigns it back. With Kafka 4.4 that may never complete
-// (docs/findings.md); the log shows whether it did.
-func takeBack(t *testing.T, ctx context.Context, admin *kadm.Client) {
+// revertReassignment reassigns a partition and immediately reassigns it back. With Kafka 4.4 that may never
+// complete (docs/findings.md); the log shows whether it did.
+func revertReassignment(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	_, err := admin.CreateTopic(ctx, 1, 2, nil, "back")
 	require.NoError(t, err)
 	var was []int32
@@ -147,7 +147,8 @@ func takeBack(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	}
 }
 
-// startBusy starts Kafka where it may log errors: others die, and the machine is busy.
+// startBusy starts Kafka without checking its log for errors, which are expected when peers die or the machine is
+// busy.
 func (m *member) startBusy(t *testing.T) {
 	m.starts++
 	m.java = true

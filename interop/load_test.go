@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// startBrokers makes brokers of Kafka for a quorum, and launches them.
+// startBrokers creates and launches Kafka brokers for a quorum.
 func startBrokers(t *testing.T, cluster string, brokers, controllers []*member) {
 	voters := votersOf(controllers)
 	for _, m := range brokers {
@@ -39,7 +39,7 @@ func votersOf(members []*member) string {
 	return strings.Join(voters, ",")
 }
 
-// load is an idempotent producer, and a consumer group that must read all that was acknowledged.
+// load is an idempotent producer and a consumer group that must read every acknowledged message.
 type load struct {
 	*testing.T
 	ctx     context.Context
@@ -49,9 +49,9 @@ type load struct {
 	read    sync.Map
 }
 
-// newLoad makes the topic orders, with a replica on each broker, as soon as they are there.
+// newLoad waits for the brokers, then creates the topic "orders" with a replica on each broker.
 func newLoad(t *testing.T, brokers []*member, minISR string) *load {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*patience)
+	ctx, cancel := context.WithTimeout(context.Background(), 10*waitTimeout)
 	t.Cleanup(cancel)
 	var seeds []string
 	for _, m := range brokers {
@@ -80,14 +80,14 @@ func newLoad(t *testing.T, brokers []*member, minISR string) *load {
 	return l
 }
 
-// write has messages written, 50 at least, until something is so.
+// write produces at least 50 messages, and continues until the condition holds.
 func (l *load) write(what string, until func() bool) {
 	l.Helper()
-	end := time.Now().Add(patience)
+	end := time.Now().Add(waitTimeout)
 	for n := 0; n < 50 || !until(); n++ {
 		require.NoError(l, l.client.ProduceSync(l.ctx, kgo.StringRecord(fmt.Sprint(l.written))).FirstErr(), what)
 		l.written++
-		require.True(l, time.Now().Before(end), "still not so: %s", what)
+		require.True(l, time.Now().Before(end), "timed out waiting until %s", what)
 	}
 }
 
@@ -105,15 +105,15 @@ func (l *load) allRead() {
 	l.Helper()
 	n := 0
 	defer func() { l.Logf("%d messages were acknowledged, and %d read", l.written, n) }()
-	eventually(l.T, "the group has read all that was acknowledged", func() bool {
+	eventually(l.T, "the group has read every acknowledged message", func() bool {
 		n = 0
 		l.read.Range(func(any, any) bool { n++; return true })
 		return n >= l.written
 	})
 }
 
-// judge validates a controller's metadata log against the leadership specification.
-func judge(t *testing.T, m *member) {
+// validateMetadataLog validates a controller's metadata log against the leadership specification.
+func validateMetadataLog(t *testing.T, m *member) {
 	t.Helper()
 	program, err := quorate()
 	require.NoError(t, err)

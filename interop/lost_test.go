@@ -15,18 +15,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestKafkaCandidateThatLost confirms a finding on a running Kafka ("A candidate that has
-// already lost comes back", docs/findings.md). Node 3 voted for itself in epoch 1, lost to
-// node 1 and fetched a record of it. After a restart it is a candidate again, and the
-// answer of a voter that knows no leader, INVALID_REQUEST as Kafka's own would be, ends its
-// process. kraftd in its place follows node 1.
+// TestKafkaCandidateThatLost confirms a finding on a running Kafka ("A candidate that has already lost comes back",
+// docs/findings.md). Node 3 voted for itself in epoch 1, lost to node 1 and fetched a record from it. After a
+// restart, node 3 is a candidate again. A voter that knows no leader responds with INVALID_REQUEST, as Kafka would,
+// and that response makes node 3 exit. In the same situation, kraftd follows node 1.
 func TestKafkaCandidateThatLost(t *testing.T) {
 	const timeout = "controller.quorum.election.timeout.ms"
 	members := cluster(t, 3, nil, map[string]string{timeout: "600000"}, map[string]string{timeout: "20000"})
 	answers, lost := members[1], members[2]
 	for _, m := range members[1:] {
 		m.formatKraftd(t, "interop-lost-candidate")
-		require.NoError(t, os.MkdirAll(filepath.Join(m.dir, metadataLogDir), 0o755)) // format may have
+		require.NoError(t, os.MkdirAll(filepath.Join(m.dir, metadataLogDir), 0o755)) // format may already have created the directory
 	}
 	dir := filepath.Join(lost.dir, metadataLogDir)
 	l, _, err := log.Open(fs.OS{}, dir, log.Config{})
@@ -46,7 +45,7 @@ func TestKafkaCandidateThatLost(t *testing.T) {
 		b, _ := os.ReadFile(lost.kafkaLog())
 		return string(b)
 	}
-	eventually(t, "Kafka ends, or gives up to be elected", func() bool {
+	eventually(t, "Kafka exits or stops being a candidate", func() bool {
 		return !lost.process.running() || strings.Contains(says(), "Completed transition to ProspectiveState")
 	})
 	require.Contains(t, says(), "Completed transition to CandidateState(localId=3")
@@ -65,7 +64,7 @@ func TestKafkaCandidateThatLost(t *testing.T) {
 	require.NotContains(t, lost.process.out.String(), `msg="is Candidate"`)
 }
 
-// writeElection makes a quorum-state file by hand, of epoch 1.
+// writeElection writes a quorum-state file for epoch 1.
 func writeElection(t *testing.T, m *member, leader, voted int32) {
 	t.Helper()
 	name := filepath.Join(m.dir, metadataLogDir, quorumstate.FileName)

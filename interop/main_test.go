@@ -19,7 +19,7 @@ var (
 	kraftd string
 )
 
-// quorate builds the program once, beside kraftd.
+// quorate builds the quorate program once, in kraftd's directory.
 var quorate = sync.OnceValues(func() (string, error) {
 	name := filepath.Join(filepath.Dir(kraftd), "quorate")
 	out, err := exec.Command("go", "build", "-o", name, "../cmd/quorate").CombinedOutput()
@@ -34,13 +34,14 @@ func TestMain(m *testing.M) {
 	os.Exit(prepare(m))
 }
 
-// prepare returns an exit code. A missing prerequisite is reported and is not a failure.
+// prepare sets up and runs the tests, and returns the exit code. A missing prerequisite is reported but is not a
+// failure.
 func prepare(m *testing.M) int {
 	var err error
 	if kafka, err = resolve(); err != nil {
 		var missing *missingError
 		if errors.As(err, &missing) {
-			fmt.Printf("interop: SKIPPED: everything: %v\n", err)
+			fmt.Printf("interop: SKIPPED: all tests: %v\n", err)
 			return 0
 		}
 		fmt.Printf("interop: %v\n", err)

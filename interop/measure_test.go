@@ -16,14 +16,14 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 )
 
-// measureVar is how many partitions TestMeasure makes, in topics of 1,000. Without it the test is
-// skipped. onlyVar, if set, leaves Kafka out.
+// measureVar sets the number of partitions that TestMeasure creates, in topics of 1,000. If it is unset, the test
+// is skipped. If onlyVar is set, Kafka is not measured.
 const (
 	measureVar = "QUORATE_INTEROP_PARTITIONS"
 	onlyVar    = "QUORATE_INTEROP_ONLY_KRAFTD"
 )
 
-// stubCluster is the cluster id that stubs have.
+// stubCluster is the cluster id that stub brokers use.
 const stubCluster = "interop-measure"
 
 // stub is a broker without data: it only sends a broker's requests to the controller.
@@ -63,11 +63,11 @@ func (b *stub) register() error {
 	return nil
 }
 
-// beat sends a heartbeat, of a broker that has read everything.
+// beat sends the heartbeat of a broker that has read the whole log.
 func (b *stub) beat(fence bool) error {
 	q := kmsg.NewPtrBrokerHeartbeatRequest()
 	q.Version, q.BrokerID, q.BrokerEpoch, q.CurrentMetadataOffset, q.WantFence = 1, b.id, b.epoch, 1<<40, fence
-	r, err := askWithin(patience, b.addr, q)
+	r, err := askWithin(waitTimeout, b.addr, q)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (p *process) cpu(t *testing.T) float64 {
 	return float64(ticks) / 100
 }
 
-// resident is the memory of a process, in MB.
+// resident returns the resident memory of a process in MB.
 func (p *process) resident(t *testing.T) int {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Process.Pid))
 	require.NoError(t, err)
@@ -101,7 +101,7 @@ func (p *process) resident(t *testing.T) int {
 	return kb * 1024 / 1e6
 }
 
-// TestMeasure holds a controller of ours beside one of Kafka's, with three brokers that are in every
+// TestMeasure compares the performance of kraftd and Kafka's controller, with three brokers that replicate every
 // partition.
 func TestMeasure(t *testing.T) {
 	partitions, err := strconv.Atoi(os.Getenv(measureVar))
@@ -139,11 +139,11 @@ func TestMeasure(t *testing.T) {
 		since = time.Now()
 		for i := range partitions / 1000 {
 			q := kmsg.NewPtrCreateTopicsRequest()
-			q.Version, q.TimeoutMillis = 7, int32(patience.Milliseconds())
+			q.Version, q.TimeoutMillis = 7, int32(waitTimeout.Milliseconds())
 			topic := kmsg.NewCreateTopicsRequestTopic()
 			topic.Topic, topic.NumPartitions, topic.ReplicationFactor = fmt.Sprintf("topic-%d", i), 1000, 3
 			q.Topics = append(q.Topics, topic)
-			r, err := askWithin(patience, m.addr, q)
+			r, err := askWithin(waitTimeout, m.addr, q)
 			require.NoError(t, err)
 			require.Zero(t, r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
 		}
@@ -162,8 +162,8 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
-// failover is how long it takes from the death of the active controller of three until a broker is
-// answered by another.
+// failover kills the active controller of a three-node quorum, and returns the time until another controller
+// responds to a broker.
 func failover(t *testing.T, kind string) time.Duration {
 	members := cluster(t, 3)
 	for _, m := range members {

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// dynamicMembers are nodes that find their quorum at the addresses of all.
+// dynamicMembers returns n members that use each other's addresses as bootstrap servers.
 func dynamicMembers(t *testing.T, n int) []*member {
 	members := cluster(t, n)
 	var addrs []string
@@ -42,7 +42,7 @@ func awaitVoters(t *testing.T, running []*member, voters ...*member) (*member, s
 	var leader *member
 	var s status
 	var out string
-	eventually(t, "the voters are as they should be", func() bool {
+	eventually(t, "the leader reports the expected voters", func() bool {
 		leader, s = awaitLeader(t, running)
 		out = kraftdRun(t, "quorum", "describe", "-status", "-bootstrap-controller", leader.addr)
 		_, list, _ := strings.Cut(out, "CurrentVoters:")
@@ -92,7 +92,7 @@ func TestMembership(t *testing.T) {
 	_, s = awaitLeader(t, all[:3])
 	requireSameLogs(t, all[:3], s.highWatermark)
 
-	// Until Kafka leads, leaders are removed, and come back as voters.
+	// Remove the leader and add it back as a voter until Kafka leads.
 	for range 6 {
 		if leader, _ = awaitLeader(t, all[:3]); leader.java {
 			break
@@ -108,7 +108,7 @@ func TestMembership(t *testing.T) {
 		}
 		awaitVoters(t, rest, rest...)
 		// The current leader refuses until the replica has caught up.
-		eventually(t, "who was removed is added", func() bool {
+		eventually(t, "the removed voter is added again", func() bool {
 			b, err := exec.Command(kraftd, "quorum", "add-controller", "-bootstrap-controller", kafka.addr, "-command-config", leader.config(t)).CombinedOutput()
 			out = string(b)
 			return err == nil

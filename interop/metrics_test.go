@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// left are metrics of a controller that a node of ours does not have: it does not count
-// heartbeats, and has no event queue.
-var left = strings.Fields(`
+// omittedMetrics lists the controller metrics that kraftd lacks, because it does not count heartbeats and has no
+// event queue.
+var omittedMetrics = strings.Fields(`
 kafka_controller_controllereventmanager_
 kafka_controller_kafkacontroller_eventqueueoperations
 kafka_controller_kafkacontroller_timedoutbrokerheartbeatcount kafka_controller_kafkacontroller_controlledshutdownbrokercount
@@ -48,7 +48,7 @@ func TestMetrics(t *testing.T) {
 	names := 0
 	for name := range strings.FieldsSeq(string(out)) {
 		known := false
-		for _, prefix := range left {
+		for _, prefix := range omittedMetrics {
 			known = known || strings.HasPrefix(name, prefix)
 		}
 		if !known {

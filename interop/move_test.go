@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// TestMoveControllers replaces the controllers of a running cluster one at a time: Kafka's by kraftd, and
-// back, each in the directory of the other. Clients write and read all along.
+// TestMoveControllers replaces the Kafka controllers of a running cluster with kraftd one at a time, and then back,
+// reusing each data directory. Clients write and read throughout.
 func TestMoveControllers(t *testing.T) {
 	if os.Getenv("CI") != "" {
-		t.Skip("it takes two minutes; TestMixedQuorum and TestBrokers are parts of it")
+		t.Skip("this test takes two minutes; TestMixedQuorum and TestBrokers cover parts of it")
 	}
 	const name = "interop-move"
 	all := cluster(t, 5)
@@ -41,7 +41,7 @@ func TestMoveControllers(t *testing.T) {
 		}
 		_, s := awaitLeader(t, controllers)
 		t.Logf("all controllers are %s; %d leads epoch %d", controllers[0].kind(), s.leader, s.epoch)
-		brokers[0].process.kill() // the controllers must detect this
+		brokers[0].process.kill() // the controllers must detect the dead broker
 		l.write("a broker was killed", l.inSync(1))
 		brokers[0].startBusy(t)
 		l.write("it is back", l.inSync(2))
@@ -50,5 +50,5 @@ func TestMoveControllers(t *testing.T) {
 	for _, m := range all {
 		m.process.kill()
 	}
-	judge(t, controllers[0])
+	validateMetadataLog(t, controllers[0])
 }

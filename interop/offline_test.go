@@ -16,7 +16,7 @@ import (
 // keeps an offline partition offline", docs/findings.md).
 func TestMinISRWhileOffline(t *testing.T) {
 	if os.Getenv("CI") != "" {
-		t.Skip("it shows what Kafka does, and guards nothing of ours")
+		t.Skip("this test only demonstrates Kafka's behaviour")
 	}
 	for _, begin := range []func(*member, *testing.T){(*member).startKraftd, (*member).startBusy} {
 		m := cluster(t, 1, map[string]string{"broker.session.timeout.ms": "3600000"})[0]

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 )
 
-// TestPreflight runs each configuration of testdata/preflight on Kafka, checks it, and then swaps in kraftd. The
-// verdict must be the file's first line, and match what happens. The files imitate the distributions they are named for.
+// TestPreflight runs each configuration in testdata/preflight on Kafka, runs the preflight check, and then swaps in
+// kraftd. The verdict must match both the file's first line and the actual outcome. Each file imitates the
+// distribution that it is named after.
 func TestPreflight(t *testing.T) {
 	if os.Getenv("CI") != "" {
 		t.Skip("it starts Java 20 times")
@@ -76,7 +77,8 @@ func TestPreflight(t *testing.T) {
 	}
 }
 
-// setVariables sets the variables of an env file, and returns the properties file that Kafka's image makes of them.
+// setVariables sets the variables of an env file, and returns the properties file that Kafka's container image
+// generates from them.
 func setVariables(t *testing.T, dir, text string) (file string) {
 	var properties strings.Builder
 	for line := range strings.Lines(text) {

@@ -20,11 +20,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// patience bounds every wait. It is long, since Java starts slowly on a busy machine.
-const patience = 90 * time.Second
+// waitTimeout limits every wait. It is long because Java starts slowly on a busy machine.
+const waitTimeout = 90 * time.Second
 
-// process is a node that runs. It is killed when the test ends, and its output shown
-// if the test failed.
+// process is a running node. It is killed when the test ends, and its output is shown if the test failed.
 type process struct {
 	*exec.Cmd
 	name   string
@@ -52,7 +51,7 @@ func (b *lockedBuffer) String() string {
 func start(t *testing.T, name string, cmd *exec.Cmd) *process {
 	p := &process{Cmd: cmd, name: name, exited: make(chan struct{})}
 	p.Stdout, p.Stderr = &p.out, &p.out
-	endWithUs(p.Cmd)
+	killWithParent(p.Cmd)
 	require.NoError(t, p.Start())
 	go func() {
 		p.Wait()
@@ -67,7 +66,7 @@ func start(t *testing.T, name string, cmd *exec.Cmd) *process {
 	return p
 }
 
-// kill is kill -9.
+// kill sends SIGKILL to the process.
 func (p *process) kill() {
 	p.Process.Kill()
 	<-p.exited
@@ -79,7 +78,7 @@ func (p *process) stop(t *testing.T) {
 	require.NoError(t, p.Process.Signal(syscall.SIGTERM), p.name)
 	select {
 	case <-p.exited:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatalf("%s does not stop", p.name)
 	}
 }
@@ -93,10 +92,10 @@ func (p *process) running() bool {
 	}
 }
 
-// javaFlags keep a process small, and its start short.
+// javaFlags reduce the JVM's memory use and startup time.
 var javaFlags = []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}
 
-// javaCommand runs a class of Kafka, which logs to a file.
+// javaCommand returns a command that runs a Kafka class and logs to a file.
 func javaCommand(ctx context.Context, t *testing.T, log, class string, args ...string) *exec.Cmd {
 	settings, err := filepath.Abs("testdata/log4j2.properties")
 	require.NoError(t, err)
@@ -115,17 +114,17 @@ func tool(t *testing.T, class string, args ...string) string {
 
 func tryTool(t *testing.T, class string, args ...string) (string, error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	log := filepath.Join(t.TempDir(), "tool.log")
 	cmd := javaCommand(ctx, t, log, class, args...)
-	endWithUs(cmd)
+	killWithParent(cmd)
 	out, err := cmd.CombinedOutput()
 	requireNoErrors(t, log)
 	return string(out), err
 }
 
-// kraftdRun runs a command of kraftd to its end.
+// kraftdRun runs a kraftd command to completion and returns its output.
 func kraftdRun(t *testing.T, args ...string) string {
 	t.Helper()
 	out, err := exec.Command(kraftd, args...).CombinedOutput()
@@ -133,7 +132,7 @@ func kraftdRun(t *testing.T, args ...string) string {
 	return string(out)
 }
 
-// errorLine is a line at ERROR or above, with the exception that the next one names.
+// errorLine matches a log line at level ERROR or above, with the exception named on the next line.
 var errorLine = regexp.MustCompile(`(?m)^\S+ (?:ERROR|FATAL) .*(?:\n[\w.$]+Exception: .*)?`)
 
 // notActiveYet reports whether an error comes from a Kafka controller that is elected but not yet active. It
@@ -143,7 +142,7 @@ func notActiveYet(text string) bool {
 		strings.Contains(text, "NotControllerException: The active controller appears to be node")
 }
 
-// requireNoErrors holds a log of Kafka to having nothing at ERROR or above.
+// requireNoErrors fails the test if a Kafka log has an entry at level ERROR or above.
 func requireNoErrors(t *testing.T, log string) {
 	t.Helper()
 	b, err := os.ReadFile(log)
@@ -168,9 +167,9 @@ func lastLines(s string, n int) string {
 // eventually waits until a condition holds. what describes the condition.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !ok(); time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); !ok(); time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", patience, what)
+			t.Fatalf("not within %v: %s", waitTimeout, what)
 		}
 	}
 }

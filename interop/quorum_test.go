@@ -16,7 +16,7 @@ import (
 // between is the setting for the number of record bytes between snapshots.
 const between = "metadata.log.max.record.bytes.between.snapshots"
 
-// mixed is two kraftd and a Kafka controller, which are called 1, 2 and 3.
+// mixed is a quorum of two kraftd nodes and one Kafka controller, with ids 1, 2 and 3.
 type mixed struct {
 	members []*member
 	kills   map[string]int
@@ -31,8 +31,7 @@ func (q *mixed) start(t *testing.T, m *member) {
 	}
 }
 
-// kill is kill -9 of one, and not the end of it: then it is started again. In between
-// the others must go on.
+// kill sends SIGKILL to a member and later restarts it. The other members must make progress in between.
 func (q *mixed) kill(t *testing.T, m *member) {
 	t.Helper()
 	q.kills[m.kind()]++
@@ -45,8 +44,8 @@ func (q *mixed) kill(t *testing.T, m *member) {
 	m.awaitRegistered(t)
 }
 
-// led kills leaders until one of a kind leads.
-func (q *mixed) led(t *testing.T, java bool) (*member, status) {
+// killUntilLedBy kills leaders until a node of the given kind leads.
+func (q *mixed) killUntilLedBy(t *testing.T, java bool) (*member, status) {
 	t.Helper()
 	for range 8 {
 		leader, s := awaitLeader(t, q.members)
@@ -56,13 +55,12 @@ func (q *mixed) led(t *testing.T, java bool) (*member, status) {
 		}
 		q.kill(t, leader)
 	}
-	t.Fatal("none of this kind was elected")
+	t.Fatal("no node of this kind was elected")
 	return nil, status{}
 }
 
-// lose has a follower lose its log, and get a snapshot of the leader, which has taken
-// one.
-func (q *mixed) lose(t *testing.T, leader, m *member) {
+// loseLog deletes a follower's log, so that the follower must fetch the leader's existing snapshot.
+func (q *mixed) loseLog(t *testing.T, leader, m *member) {
 	t.Helper()
 	taken := func(m *member) (all []string) {
 		return slices.DeleteFunc(files(t, m, "*.checkpoint"), func(name string) bool { return strings.HasPrefix(filepath.Base(name), strings.Repeat("0", 20)) })
@@ -86,15 +84,15 @@ func (q *mixed) lose(t *testing.T, leader, m *member) {
 	require.NoError(t, err)
 	require.True(t, bytes.Equal(want, have), "%s is not the leader's", got)
 	t.Logf("%s %d lost its log, and got %s, %d bytes, from %s %d", m.kind(), m.id, filepath.Base(got), len(have), leader.kind(), leader.id)
-	leader.setConfigs(t, 3) // the snapshot may have had all, and logs are compared behind it
+	leader.setConfigs(t, 3) // the snapshot may cover the whole log, and logs are compared only after it
 }
 
-// TestMixedQuorum: two kraftd and a Kafka controller elect leaders of both kinds,
-// replicate, survive kill -9 of both, send each other snapshots, and keep the same logs.
-// Kafka logs no error.
+// TestMixedQuorum checks that two kraftd nodes and a Kafka controller elect leaders of both kinds, replicate,
+// survive SIGKILL of either kind, send each other snapshots, and keep identical logs. Kafka must log no error.
 func TestMixedQuorum(t *testing.T) {
-	// Kafka is mostly elected, but for the epoch in which it was killed: it stands first
-	// without a leader, and last when one is gone, when the other grants pre-votes again.
+	// The timeouts make Kafka win most elections, except the one after it was killed. Kafka's short election
+	// timeout makes it stand first when there is no leader. Its long fetch timeout makes it stand last after a
+	// leader fails, when the other voter grants pre-votes again.
 	last := func() map[string]string {
 		return map[string]string{"controller.quorum.election.timeout.ms": "2000", "controller.quorum.fetch.timeout.ms": "1000", between: "2000"}
 	}
@@ -110,24 +108,24 @@ func TestMixedQuorum(t *testing.T) {
 	}
 
 	q.members[2].awaitRegistered(t) // before any leader is killed
-	kafka, _ := q.led(t, true)
+	kafka, _ := q.killUntilLedBy(t, true)
 	kafka.setConfigs(t, 50)
-	q.lose(t, kafka, q.members[0])
+	q.loseLog(t, kafka, q.members[0])
 	_, s := awaitLeader(t, q.members)
 	requireSameLogs(t, q.members, s.highWatermark)
 	q.kill(t, kafka)
 
-	leader, _ := q.led(t, false)
+	leader, _ := q.killUntilLedBy(t, false)
 	before := s.highWatermark
 	leader.setConfigs(t, 50)
 	_, s = awaitLeader(t, q.members)
 	require.GreaterOrEqual(t, s.highWatermark, before+50)
-	q.lose(t, leader, kafka)
+	q.loseLog(t, leader, kafka)
 	_, s = awaitLeader(t, q.members)
 	requireSameLogs(t, q.members, s.highWatermark)
 	q.kill(t, leader)
 
-	kafka, _ = q.led(t, true)
+	kafka, _ = q.killUntilLedBy(t, true)
 	kafka.setConfigs(t, 5)
 	_, s = awaitLeader(t, q.members)
 	requireSameLogs(t, q.members, s.highWatermark)

@@ -62,14 +62,14 @@ func TestRecoverForKafka(t *testing.T) {
 		require.Greater(t, s.epoch, 1000)
 		require.Len(t, s.ends, 1)
 		r.kill()
-		judge(t, m)
+		validateMetadataLog(t, m)
 		require.Equal(t, strings.Contains(plan, "snapshot"), !strings.Contains(r.dump(m), `"controllerId":2`))
 	}
 }
 
 const recoveredCluster = "4L6g3nShT-eMCtK--X86sw"
 
-// recovery is a cluster with a dynamic quorum.
+// recovery is a test cluster with a dynamic quorum.
 type recovery struct {
 	*testing.T
 	kind                 string
@@ -96,7 +96,7 @@ func (r *recovery) formatControllers() {
 		voters = append(voters, fmt.Sprintf("%d@%s:%s", m.id, m.addr, strings.TrimSpace(kraftdRun(r.T, "random-uuid"))))
 	}
 	for _, m := range r.controllers {
-		// At 4.1 no record drops a controller.
+		// At version 4.1, there is no record that unregisters a controller.
 		kraftdRun(r.T, "format", "-config", m.config(r.T), "-cluster-id", recoveredCluster, "-release-version", "4.1", "-initial-controllers", strings.Join(voters, ","))
 	}
 }
@@ -136,7 +136,7 @@ func (r *recovery) recover(m *member, flags ...string) string {
 	return plan
 }
 
-// resume starts the cluster as a plan says, reads every topic, and writes a new one.
+// resume starts the cluster according to a recovery plan, reads every topic, and writes a new topic.
 func (r *recovery) resume(plan, topic string) {
 	for _, m := range r.brokers {
 		_, step, found := strings.Cut(plan, fmt.Sprintf("Broker %d: ", m.id))
@@ -163,12 +163,12 @@ func (r *recovery) connect(opts ...kgo.Opt) *kgo.Client {
 func (r *recovery) produce(topic string) {
 	client := r.connect(kgo.DefaultProduceTopic(topic), kgo.UnknownTopicRetries(-1))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(r.Context(), 3*patience)
+	ctx, cancel := context.WithTimeout(r.Context(), 3*waitTimeout)
 	defer cancel()
 	for ready := false; !ready; time.Sleep(200 * time.Millisecond) {
-		require.NoError(r, ctx.Err(), "topic %s has no two replicas in sync", topic)
+		require.NoError(r, ctx.Err(), "topic %s does not have two in-sync replicas", topic)
 		admin := kadm.NewClient(client)
-		admin.CreateTopic(ctx, 1, 2, nil, topic) // It may exist after a timeout.
+		admin.CreateTopic(ctx, 1, 2, nil, topic) // The topic may already exist after a timeout.
 		topics, _ := admin.ListTopics(ctx, topic)
 		ready = len(topics[topic].Partitions[0].ISR) == 2
 	}
@@ -181,7 +181,7 @@ func (r *recovery) produce(topic string) {
 func (r *recovery) consume() {
 	for topic := range r.messages {
 		client := r.connect(kgo.ConsumeTopics(topic))
-		ctx, cancel := context.WithTimeout(r.Context(), patience)
+		ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
 		for n := 0; n < messagesPerTopic; {
 			require.NoError(r, ctx.Err(), "only %d messages of %s were read", n, topic)
 			for _, message := range client.PollFetches(ctx).Records() {
@@ -239,5 +239,5 @@ func (r *recovery) loseAllControllers() {
 	delete(r.messages, "late")
 	r.resume(plan, "last")
 	r.kill()
-	judge(r.T, m)
+	validateMetadataLog(r.T, m)
 }

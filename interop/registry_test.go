@@ -20,7 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// journalTopic is the topic that is the journal.
+// journalTopic is the topic that holds the registry's journal.
 const journalTopic = "kafkasql-journal"
 
 // TestRegistry keeps the registry's journal in a topic of a Kafka node that is broker and controller. Instances and
@@ -96,18 +96,18 @@ func TestRegistry(t *testing.T) {
 	d.requireFrom(t, first, next)
 	require.EqualValues(t, 1, d.metric(t, `images_rejected_total{reason="damaged"}`))
 
-	// Without the deleted data, an instance must not start.
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	// An instance must refuse to start without the deleted data.
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	refused := exec.CommandContext(ctx, command, run()...)
-	endWithUs(refused)
+	killWithParent(refused)
 	said, err := refused.CombinedOutput()
 	require.Error(t, err)
 	require.Equal(t, 3, refused.ProcessState.ExitCode(), "%s", said)
 	require.Contains(t, string(said), fmt.Sprintf("the journal begins at offset %d: the first missing offset is", first.Offset))
 }
 
-// broker is a Kafka that is a broker and a controller.
+// broker is a Kafka node with both the broker and the controller role.
 type broker struct {
 	*member
 	bootstrap string
@@ -139,7 +139,7 @@ func (b *broker) offset(t *testing.T, which string) int64 {
 	return offset
 }
 
-// instance is a registry that runs.
+// instance is a running registry process.
 type instance struct {
 	process *process
 	url     string
@@ -147,7 +147,7 @@ type instance struct {
 
 var listening = regexp.MustCompile(`(?m)^listening on (\S+)$`)
 
-// startRegistry starts one, and waits until it serves.
+// startRegistry starts a registry instance and waits until it serves.
 func startRegistry(t *testing.T, name, command string, args []string) *instance {
 	t.Helper()
 	i := &instance{process: start(t, "registry "+name, exec.Command(command, args...))}
@@ -170,7 +170,7 @@ func startRegistry(t *testing.T, name, command string, args []string) *instance 
 	return i
 }
 
-// registryRun runs a command of the registry to its end.
+// registryRun runs a registry command to completion and returns its output.
 func registryRun(t *testing.T, command string, args ...string) string {
 	t.Helper()
 	out, err := exec.Command(command, args...).CombinedOutput()
@@ -178,12 +178,12 @@ func registryRun(t *testing.T, command string, args ...string) string {
 	return string(out)
 }
 
-// ask sends a request, which must be answered with 200.
+// ask sends an HTTP request and requires status 200.
 func (i *instance) ask(t *testing.T, method, path string, body any) []byte {
 	t.Helper()
 	b, err := json.Marshal(body)
 	require.NoError(t, err)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, i.url+path, bytes.NewReader(b))
 	require.NoError(t, err)
@@ -218,7 +218,7 @@ func (i *instance) fill(t *testing.T, from, count int) {
 	}
 }
 
-// digest of all rows after a record was applied.
+// digest is a hash of all rows at a journal offset.
 type digest struct {
 	Offset int64  `json:"offset"`
 	Digest string `json:"stateDigest"`
@@ -231,7 +231,7 @@ func (i *instance) digest(t *testing.T) (d digest) {
 	return d
 }
 
-// epoch of the last record that was applied.
+// epoch returns the epoch of the last applied record.
 func (i *instance) epoch(t *testing.T) int32 {
 	var d struct {
 		Epoch int32 `json:"leaderEpoch"`
@@ -240,7 +240,7 @@ func (i *instance) epoch(t *testing.T) int32 {
 	return d.Epoch
 }
 
-// awaitDigest waits until an instance has applied the others' writes.
+// awaitDigest waits until an instance has applied the writes of the other instances.
 func (i *instance) awaitDigest(t *testing.T, want digest) {
 	t.Helper()
 	var have digest
@@ -251,7 +251,7 @@ func (i *instance) awaitDigest(t *testing.T, want digest) {
 	require.Equal(t, want, have, i.process.name)
 }
 
-// image is a checkpoint.
+// image describes a checkpoint of the registry.
 type image struct {
 	ID     string `json:"checkpointId"`
 	Key    string `json:"objectKey"`
@@ -268,7 +268,7 @@ func (i *instance) checkpoints(t *testing.T, count int) (all []image) {
 	return all
 }
 
-// metric is one of the registry's.
+// metric returns the value of a registry metric.
 func (i *instance) metric(t *testing.T, name string) float64 {
 	t.Helper()
 	metrics := i.ask(t, http.MethodGet, "/metrics", nil)

@@ -46,11 +46,11 @@ func relay(t *testing.T, to *atomic.Pointer[string]) uint16 {
 	return uint16(l.Addr().(*net.TCPAddr).Port)
 }
 
-// TestAddedVoterRefusesPreVotes: A adds C to A and B, and stops for good before C has fetched that. If C is
-// Kafka, there is no leader until C restarts.
+// In TestAddedVoterRefusesPreVotes, leader A adds C to the voters A and B, and stops permanently before C has
+// fetched the change. If C is Kafka, there is no leader until C restarts.
 func TestAddedVoterRefusesPreVotes(t *testing.T) {
 	if os.Getenv("CI") != "" {
-		t.Skip("it shows what Kafka does, by waiting in vain")
+		t.Skip("this test demonstrates Kafka's behaviour by waiting for a timeout")
 	}
 	all := dynamicMembers(t, 3)
 	a, b, c := all[0], all[1], all[2]
@@ -69,7 +69,7 @@ func TestAddedVoterRefusesPreVotes(t *testing.T) {
 		q.ClusterID, q.TimeoutMillis, q.VoterID, q.VoterDirectoryID = new(id), 30_000, int32(m.id), p.Directory
 		q.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: "CONTROLLER", Host: "127.0.0.1", Port: port}}
 		eventually(t, "a voter is added", func() bool {
-			r, err := askWithin(patience, a.addr, q)
+			r, err := askWithin(waitTimeout, a.addr, q)
 			return err == nil && r.(*kmsg.AddRaftVoterResponse).ErrorCode == 0
 		})
 	}
@@ -99,10 +99,10 @@ func TestAddedVoterRefusesPreVotes(t *testing.T) {
 }
 
 // TestFailoverWhileUnfencing unfences a broker with 12,000 leaderless partitions. It then removes the last batch
-// from the controller's log, which leaves the log of a successor that had fetched all but that one.
+// from the controller's log, to imitate a successor that had fetched every batch but the last.
 func TestFailoverWhileUnfencing(t *testing.T) {
 	if os.Getenv("CI") != "" {
-		t.Skip("it shows what Kafka does")
+		t.Skip("this test only demonstrates Kafka's behaviour")
 	}
 	m := cluster(t, 1, map[string]string{
 		"broker.session.timeout.ms": "3600000", "auto.leader.rebalance.enable": "false", "metadata.max.idle.interval.ms": "0",
@@ -141,7 +141,7 @@ func TestFailoverWhileUnfencing(t *testing.T) {
 			q.Topics[0].Partitions = append(q.Topics[0].Partitions, p)
 		}
 		for _, p := range f.admin(t, q).(*kmsg.ElectLeadersResponse).Topics[0].Partitions {
-			if p.ErrorCode == 0 { // with a leader, it is ELECTION_NOT_NEEDED
+			if p.ErrorCode == 0 { // a partition that has a leader returns ELECTION_NOT_NEEDED
 				leaderless++
 			}
 		}

@@ -16,7 +16,7 @@ func oneOf[T any](r requests, of ...T) T { return of[r.IntN(len(of))] }
 
 func (r requests) name() string { return oneOf(r, "a", "ab", "abc", "b") }
 
-// maybe is a text, or nil.
+// maybe returns either text or nil, at random.
 func (r requests) maybe(text string) *string { return oneOf(r, nil, &text) }
 
 func (r requests) acl() kmsg.CreateACLsRequestCreation {
@@ -46,7 +46,7 @@ func (r requests) filter() kmsg.DeleteACLsRequestFilter {
 	}
 }
 
-// onACLs changes the ACLs.
+// onACLs returns a request that changes the ACLs.
 func (r requests) onACLs() kmsg.Request {
 	if r.IntN(2) == 0 {
 		return &kmsg.DeleteACLsRequest{Version: 3, Filters: []kmsg.DeleteACLsRequestFilter{r.filter(), r.filter()}}
@@ -64,7 +64,7 @@ func (r requests) onQuotas() kmsg.Request {
 		Key:   oneOf(r, "producer_byte_rate", "consumer_byte_rate", "request_percentage", "connection_creation_rate", "other"),
 		Value: oneOf(r, 10, 20, 1e10, 0.5, 0, math.Inf(1)), Remove: r.IntN(4) == 0,
 	}}
-	return &kmsg.AlterClientQuotasRequest{Version: 1, Entries: []kmsg.AlterClientQuotasRequestEntry{entry}, ValidateOnly: name == nil} // a default would hold for the test too
+	return &kmsg.AlterClientQuotasRequest{Version: 1, Entries: []kmsg.AlterClientQuotasRequestEntry{entry}, ValidateOnly: name == nil} // a default quota would also apply to the test's own requests
 }
 
 func (r requests) onCredentials() kmsg.Request {
@@ -82,7 +82,7 @@ func (r requests) onCredentials() kmsg.Request {
 	return q
 }
 
-// next is a request of any kind.
+// next returns a random request of any kind.
 func (r requests) next() kmsg.Request {
 	const timeout = 60_000
 	set := func(kind kmsg.ConfigResourceType, name, key string) kmsg.Request {

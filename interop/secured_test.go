@@ -82,7 +82,7 @@ listener.name.controller.plain.sasl.jaas.config=`+plainModule+` username="broker
 		out, _ := exec.Command(kraftd, "quorum", "describe", "-replication", "-bootstrap-controller", bootstrap, "-command-config", file).CombinedOutput()
 		return string(out)
 	}
-	// An idle leader writes twice a second, so a lag of one digit counts as none.
+	// An idle leader writes twice a second, so a single-digit lag counts as no lag.
 	noLag := regexp.MustCompile(`(?m)^\d\s+\S+\s+\d+\s+\d\s.*(Leader|Follower|Observer)`)
 	require.Contains(t, tool(t, quorumTool, "--bootstrap-controller", bootstrap, "--command-config", admin, "describe", "--status"), name)
 	for _, m := range brokers {
@@ -133,5 +133,5 @@ listener.name.controller.plain.sasl.jaas.config=`+plainModule+` username="broker
 	for _, m := range all {
 		m.process.kill()
 	}
-	judge(t, controllers[0])
+	validateMetadataLog(t, controllers[0])
 }

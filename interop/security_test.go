@@ -56,8 +56,9 @@ func writeFile(t *testing.T, dir, name, content string) string {
 	return filepath.Join(dir, name)
 }
 
-// TestSecuritySyntax compares random principal mapping rules and JAAS settings. If both accept one, they must
-// read it alike. Only a rule that names a missing group may be refused at once, and by Kafka only when it matches.
+// TestSecuritySyntax compares how kraftd and Kafka parse random principal mapping rules and JAAS settings. If both
+// accept an input, they must interpret it alike. The only allowed difference is a rule that names a missing group:
+// kraftd may reject it immediately, and Kafka rejects it only when it matches.
 func TestSecuritySyntax(t *testing.T) {
 	r, dir := requests{rand.New(rand.NewPCG(1, 1))}, t.TempDir()
 	var all []question
@@ -147,7 +148,7 @@ func keytoolStores(t *testing.T) (dir string) {
 	return dir
 }
 
-// TestKeytoolStores reads keytool's files, and trusts the same certificates in them as Java.
+// TestKeytoolStores checks that kraftd reads keytool's files and trusts the same certificates in them as Java.
 func TestKeytoolStores(t *testing.T) {
 	if os.Getenv("CI") != "" {
 		t.Skip("it starts Java 15 times")

@@ -19,7 +19,7 @@ import (
 // TestTools queries a quorum of three kraftd with Kafka's tools, and reads their files with the dump tool.
 func TestTools(t *testing.T) {
 	small := func() map[string]string {
-		return map[string]string{between: "3000", "metadata.max.idle.interval.ms": "0"} // offsets are compared
+		return map[string]string{between: "3000", "metadata.max.idle.interval.ms": "0"} // the test compares offsets, so the log must not grow while idle
 	}
 	members := cluster(t, 3, small(), small(), small())
 	for _, m := range members {
@@ -43,7 +43,7 @@ func TestTools(t *testing.T) {
 	require.Error(t, err, "a value out of range is refused")
 	require.Contains(t, out, "InvalidConfigurationException")
 
-	// The rest is enough for a snapshot.
+	// These additional records trigger a snapshot.
 	leader.setConfigs(t, 60)
 	for _, m := range members {
 		eventually(t, fmt.Sprintf("node %d has taken a snapshot", m.id), func() bool { return len(files(t, m, "*.checkpoint")) > 0 })
@@ -77,7 +77,7 @@ func TestTools(t *testing.T) {
 		segments := files(t, m, "*.log")
 		require.NotEmpty(t, files(t, m, "*.index"))
 		if i > 0 {
-			continue // Java starts slowly, and the others are the same
+			continue // Java starts slowly, and the other members have the same files
 		}
 		all := slices.Concat(segments, checkpoints, files(t, m, "*.index"), files(t, m, "*.timeindex"))
 		requireDump(t, m, tool(t, dumpTool, "--cluster-metadata-decoder", "--files", strings.Join(all, ",")))
@@ -92,7 +92,7 @@ func TestTools(t *testing.T) {
 	require.Regexp(t, complaints, out)
 }
 
-// TestPadding: Kafka reads all of a segment that an embedded node still writes to.
+// TestPadding checks that Kafka can read a whole segment that an embedded node is still writing.
 func TestPadding(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), metadataLogDir)
 	l, _, err := log.Open(fs.OS{}, dir, log.Config{PadBytes: 4096})

@@ -33,7 +33,7 @@ func TestKafkaTrace(t *testing.T) {
 	}
 	for _, m := range members {
 		m.awaitKafka(t)
-		m.awaitRegistered(t) // one that loses its leader before logs an error
+		m.awaitRegistered(t) // a controller that loses its leader before it is registered logs an error
 	}
 	leader := ledBy(t, members, nil)
 	t.Logf("node %d leads; it is killed", leader.id)
@@ -41,7 +41,7 @@ func TestKafkaTrace(t *testing.T) {
 	next := ledBy(t, members, leader)
 	t.Logf("node %d leads", next.id)
 	leader.startKafka(t)
-	eventually(t, "who was killed follows", func() bool {
+	eventually(t, "the killed node follows the new leader", func() bool {
 		b, _ := os.ReadFile(leader.trace)
 		_, since, _ := cutLast(string(b), "Reading KRaft snapshot and log")
 		return strings.Contains(since, "Completed transition to FollowerState") && strings.Contains(since, "Follower high watermark updated")
@@ -74,10 +74,9 @@ func cutLast(s, sep string) (before, after string, found bool) {
 	return s, "", false
 }
 
-// ledBy waits until one of the members, not the one that was killed, leads as the last of
-// all, and another follows it.
+// ledBy waits until a member other than killed is the most recent leader and another member follows it.
 func ledBy(t *testing.T, members []*member, killed *member) (leader *member) {
-	eventually(t, "a leader, and who follows it", func() bool {
+	eventually(t, "a leader and a follower", func() bool {
 		epoch := -1
 		leader = nil
 		follows := map[string]bool{}

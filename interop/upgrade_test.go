@@ -79,7 +79,7 @@ func TestUpgradeOfMixedQuorum(t *testing.T) {
 			const id = "interop-upgrade-00000B"
 			for _, m := range members {
 				m.settings["controller.quorum.fetch.timeout.ms"] = "4000"
-				if (m.id == 3) != (kind == "kafka") { // it does not stand during the test
+				if (m.id == 3) != (kind == "kafka") { // this member does not stand for election during the test
 					m.settings["controller.quorum.election.timeout.ms"] = "600000"
 				}
 				m.formatKraftd(t, id)

@@ -1,5 +1,5 @@
-// Package spec lists KRaft as the commands know it ([Module]). The protocol is package kraft;
-// its models, liveness and proofs are in packages below that.
+// Package spec registers KRaft with the quorate commands ([Module]). Package kraft specifies the protocol, and its
+// subpackages hold the models, liveness properties and proofs.
 //
-// names.go has the names of those packages, for programs that know them from here.
+// names.go keeps deprecated aliases for programs that still import those names from this package.
 package spec

@@ -15,7 +15,7 @@ import (
 // Module lists the models and mutations of KRaft.
 func Module() *module.Module { return module.Of(&listing) }
 
-// listing has a Variant for rules: which rule, on which replicas.
+// listing uses a Variant as its rules, which selects the overridden rule and the affected replicas.
 var listing = module.Listing[kraft.Model, kraft.Variant]{
 	Name: "election", Doc: "KRaft: elections, commits, snapshots and changes of the voter set",
 	Actions: kraft.ActionNames(), Guards: kraft.GuardNames[:], GuardsOf: guardsOfAction, Example: "BecomeLeader.HasMajority", Properties: kraft.Properties,
@@ -32,7 +32,7 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 	Mutations: listedMutations(), Lives: listedLives(), Pins: models.Pins, Pinned: "spec/kraft/models/pins.go", LivePinned: "spec/kraft/live/models.go",
 	On: func(m *kraft.Model, v *kraft.Variant, replicas string) (err error) {
 		if v.On, err = m.ReplicaSet(replicas); err == nil && v.On == 0 {
-			err = errors.New("the changed software runs on no replica")
+			err = errors.New("no replica runs the mutated software")
 		}
 		return err
 	},
@@ -50,7 +50,7 @@ func Subject(sys contract.System[kraft.Replica, kraft.Msg, kraft.Ghost]) module.
 	return module.Interned(sys)
 }
 
-// Without is the protocol without a guard, which is named as Action.Guard.
+// Without returns the variant of the protocol that drops a guard, named as Action.Guard.
 func Without(guard string) (kraft.Variant, error) {
 	d, err := listing.GuardNamed(guard)
 	return kraft.Variant{DropAction: kraft.ActionID(d.Action), DropGuard: kraft.Guard(d.Guard)}, err
@@ -63,7 +63,7 @@ func guardsOfAction(a uint8) (list []module.Guard) {
 	return list
 }
 
-// listedMutations are those of safety, and behind them those that only live models catch.
+// listedMutations returns the safety mutations, followed by the mutations that only liveness models catch.
 func listedMutations() (list []module.Mutated[kraft.Variant]) {
 	add := func(mu *kraft.Mutation, model, property string) {
 		list = append(list, module.Mutated[kraft.Variant]{

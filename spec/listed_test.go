@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/spec"
 )
 
-// Every live model can be made, as it is and with a constant set.
+// Every liveness model can be built, both unchanged and with a constant set.
 func TestLiveModelsAreMade(t *testing.T) {
 	for _, l := range spec.Module().Lives {
 		_, err := l.New(nil, "")

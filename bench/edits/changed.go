@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// changed tries all edits of the lines that differ from a commit, and reports the check that detects each. A change
-// that passes the models is only tested if the models detect mistakes in the same lines.
+// changed runs every edit of the lines that changed since a commit, and reports which check detects each edit.
+// Passing the models means little for a change unless the models also detect bugs in the same lines.
 func changed(since, out string, parallel int) error {
 	found := false
 	for _, of := range subjects {
@@ -49,8 +49,8 @@ func changed(since, out string, parallel int) error {
 
 var hunk = regexp.MustCompile(`^@@ -\S+ \+(\d+)(?:,(\d+))? @@`)
 
-// linesOf are the lines that a diff without context adds, as file:line. Where it only takes some away,
-// they are the two around the gap.
+// linesOf returns the lines that a zero-context diff adds, as file:line. For a hunk that only deletes lines, it
+// returns the two lines around the deletion.
 func linesOf(diff string) map[string]bool {
 	lines, file := map[string]bool{}, ""
 	for line := range strings.Lines(diff) {
@@ -67,7 +67,7 @@ func linesOf(diff string) map[string]bool {
 	return lines
 }
 
-// nearby checks the edits of some lines of a specification.
+// nearby runs the edits that affect the given lines of a specification.
 func (r *run) nearby(of subject, lines map[string]bool) error {
 	s, all, err := of.edits()
 	if err != nil {
@@ -78,7 +78,7 @@ func (r *run) nearby(of subject, lines map[string]bool) error {
 	if len(r.edits) == 0 {
 		return nil
 	}
-	fmt.Print("They are built and tried in the standing models, which takes some minutes.\n\n")
+	fmt.Print("Building the edits and checking them in the default models. This takes a few minutes.\n\n")
 	verdicts, err := r.verdicts(of, s)
 	if err != nil {
 		return err
@@ -95,9 +95,9 @@ func (r *run) nearby(of subject, lines map[string]bool) error {
 	if err := table.Flush(); err != nil {
 		return err
 	}
-	fmt.Printf("\n%d of %d are noticed.\n", noticed, len(verdicts))
+	fmt.Printf("\n%d of %d edits were detected.\n", noticed, len(verdicts))
 	if noticed < len(verdicts) {
-		fmt.Println("Look at the others. If one is a mistake, the models may have missed yours too.")
+		fmt.Println("Review the undetected edits. If one of them is a bug, the models may also miss a bug in your change.")
 	}
 	return nil
 }

@@ -21,13 +21,13 @@ import (
 
 const path = "github.com/quorate/quorate/"
 
-// source is a package, and the files of which functions are edited.
+// source is a parsed package and the list of its files whose functions are edited.
 type source struct {
 	dir        string
-	rules, but []string // the files with protocol decisions, and the functions in them to skip
+	rules, but []string // the files with protocol rules, and the functions in them that are not edited
 	fset       *token.FileSet
 	files      []*ast.File
-	text       map[string]string // by name of the file
+	text       map[string]string // source text by file name
 	types      types.Importer
 }
 
@@ -64,7 +64,7 @@ func load(dir string, rules, but []string) (*source, error) {
 	return s, nil
 }
 
-// check parses the files as text has them, and checks types. It returns where they are wrong.
+// check parses and type-checks the given file contents. It returns the type information and any type errors.
 func (s *source) check(text map[string]string) (*types.Info, []token.Position, error) {
 	s.fset, s.files = token.NewFileSet(), nil
 	for _, name := range sorted(text) {
@@ -82,7 +82,7 @@ func (s *source) check(text map[string]string) (*types.Info, []token.Position, e
 			wrong = append(wrong, s.fset.Position(at.Pos))
 		}
 	}}
-	_, _ = conf.Check(path+s.dir, s.fset, s.files, info) // each error was handed on
+	_, _ = conf.Check(path+s.dir, s.fset, s.files, info) // the error handler has collected every error
 	return info, wrong, nil
 }
 
@@ -95,7 +95,7 @@ func sorted[V any](m map[string]V) []string {
 	return list
 }
 
-// edits are all that the operators find and that compile, in the order of the source.
+// edits returns every edit that the operators find and that compiles, in source order.
 func (s *source) edits() ([]edit, error) {
 	info, wrong, err := s.check(s.text)
 	if err != nil || len(wrong) > 0 {
@@ -145,13 +145,13 @@ func (s *source) edits() ([]edit, error) {
 	}
 }
 
-// copied is where the body of an edit stands in the edited file.
+// copied is the position of an edit's copy of a function body in the edited file.
 type copied struct {
 	file     string
 	from, to int
 }
 
-// edited is the text of the package with all edits, each behind its number from 1.
+// edited returns the package source with all edits included. Each edit is selected by its number, starting at 1.
 func (s *source) edited(edits []edit) (map[string]string, []copied) {
 	text, where := map[string]string{}, make([]copied, len(edits))
 	for name, was := range s.text {
@@ -193,7 +193,7 @@ func (s *source) edited(edits []edit) (map[string]string, []copied) {
 	return text, where
 }
 
-// turns counts the turns of loops.
+// turns inserts an iteration counter into each loop of a function body.
 func turns(body string) string {
 	lines := strings.Split(body, "\n")
 	for i, l := range lines {

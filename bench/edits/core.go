@@ -28,15 +28,16 @@ var replica = subject{"core", "impl/core",
 		"snapshot_leader.go", "snapshots.go", "times.go", "voters.go"},
 	[]string{"event", "String", "State", "random"}}
 
-// The fixed budgets for the replica: the number of short runs of `make simulate`, alternating between static and
-// changing voters, and the CPU seconds for work that takes less than 3 without an edit.
+// These are the fixed budgets for the replica: the number and length of the short `make simulate` runs, which
+// alternate between static and changing voters, and the CPU limit in seconds for work that takes under 3 s without
+// an edit.
 const (
 	simulated = 30
-	short     = 3_000_000 // microseconds with faults
+	short     = 3_000_000 // simulated microseconds during which faults are injected
 	seconds   = 60
 )
 
-// How an edit of the replica is noticed, the cheapest first.
+// The checks that can detect an edit of the replica, cheapest first.
 const (
 	byTest       = "a test"
 	bySimulation = "the simulator"
@@ -47,7 +48,7 @@ const (
 
 var replicaWays = []string{byTest, bySimulation, byTrace, bySteps, byNoRun}
 
-// replica tries the edits, with the cheapest check first.
+// replica runs the edits of the replica core, starting with the cheapest check.
 func (r *run) replica(s *source) error {
 	if err := r.build(s); err != nil {
 		return err
@@ -57,7 +58,7 @@ func (r *run) replica(s *source) error {
 		return err
 	}
 	if v, err := r.test(tests, s.dir, 0, "-test.run=."); err != nil || v.By != "" {
-		return fmt.Errorf("tests of %s fail without an edit: %s %w", s.dir, v.What, err)
+		return fmt.Errorf("the tests of %s fail on the unedited source: %s %w", s.dir, v.What, err)
 	}
 	clean, err := do[[]string](r, "runs", job{Module: replica.module})
 	if err != nil {
@@ -77,7 +78,7 @@ func (r *run) replica(s *source) error {
 			if was.noticed() {
 				return nil
 			}
-			v, err := kept(r, fmt.Sprint(try.name, "-", i+1), func() (verdict, error) { return try.by(i + 1) })
+			v, err := cached(r, fmt.Sprint(try.name, "-", i+1), func() (verdict, error) { return try.by(i + 1) })
 			if v.Seconds += was.Seconds; v.By == "" {
 				v.By, v.What, v.Model = was.By, was.What, was.Model
 			}
@@ -93,14 +94,14 @@ func (r *run) replica(s *source) error {
 	return writeList(listOf(replica), r.edits, verdicts)
 }
 
-// limited runs a program that an edit may have made endless, or greedy. An error that is no exit
-// is one of ours.
+// limited returns a command with resource limits, because an edit may make the program loop forever or exhaust
+// memory. Any error other than an exit status is a failure of this tool.
 func limited(program string, args ...string) *exec.Cmd {
 	script := fmt.Sprintf(`ulimit -t %d && ulimit -v 4000000 && exec "$0" "$@"`, seconds)
 	return exec.Command("sh", append([]string{"-c", script, program}, args...)...)
 }
 
-// failed reports whether a program failed by itself or hit its limits. A program that was killed from outside gives
+// failed reports whether a program failed on its own or hit its limits. A program that was killed externally gives
 // no result for the edit.
 func failed(err error) bool {
 	var exit *exec.ExitError
@@ -112,17 +113,17 @@ func failed(err error) bool {
 	return by != syscall.SIGINT && by != syscall.SIGTERM && by != syscall.SIGHUP
 }
 
-// ofTests is how the go command makes a program of tests.
+// ofTests holds the go command's arguments for building a test binary.
 var ofTests = []string{"test", "-c", "-vet=off"}
 
-// test runs tests of the package under an edit. By is empty if they pass.
+// test runs the package's tests with an edit enabled. The verdict's By field is empty if they pass.
 func (r *run) test(tests, dir string, edit int, which string) (verdict, error) {
 	cmd := limited(tests, which, "-test.failfast", "-test.timeout=0")
 	cmd.Dir = dir
 	return underEdit(cmd, edit)
 }
 
-// underEdit runs a program with an edit in force. By is empty if it ends well.
+// underEdit runs a program with an edit enabled. The verdict's By field is empty if the program succeeds.
 func underEdit(cmd *exec.Cmd, edit int) (v verdict, err error) {
 	cmd.Env = append(os.Environ(), fmt.Sprint(on.Variable, "=", edit), "GOGC=500")
 	out, err := cmd.CombinedOutput()
@@ -146,7 +147,7 @@ func cpu(cmd *exec.Cmd) float64 {
 	return (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
 }
 
-// simulate makes runs under an edit, in a process of their own.
+// simulate runs the simulations with an edit enabled, in a separate process.
 func (r *run) simulate(edit int, clean []string) (v verdict, err error) {
 	in, err := json.Marshal(job{Module: replica.module, Edit: edit, Runs: clean})
 	if err != nil {
@@ -164,12 +165,12 @@ func (r *run) simulate(edit int, clean []string) (v verdict, err error) {
 	return v, err
 }
 
-// runOf is one of the runs of `make simulate`.
+// runOf returns the configuration of run i of `make simulate`.
 func runOf(i int) sim.Config {
 	return sim.Config{Seed: uint64(i/2 + 1), Duration: short, Snapshots: true, Pauses: true, Members: i%2 == 1}
 }
 
-// runs records the runs without an edit, or checks an edit with them.
+// runs records the simulations of the unedited source, or checks an edit against those recordings.
 func (j *job) runs() (any, error) {
 	on.Edit = j.Edit
 	var sums []string

@@ -38,7 +38,7 @@ func Handle(r *Replica, m *Message) *Message {
 }
 `
 
-// alone imports the one package that edited copies need.
+// alone is an importer for the only package that edited copies import.
 type alone struct{}
 
 func (alone) Import(path string) (*types.Package, error) {
@@ -57,7 +57,7 @@ func (alone) Import(path string) (*types.Package, error) {
 	return p, nil
 }
 
-// Every operator finds its places, and all edits compile side by side.
+// Every operator finds code to edit, and all edits compile together.
 func TestOperators(t *testing.T) {
 	s := &source{
 		dir: "p", rules: []string{"p.go"}, text: map[string]string{"p.go": small},
@@ -94,16 +94,16 @@ func TestOperators(t *testing.T) {
 	assert.Empty(t, wrong)
 }
 
-// The file through which all modules except KRaft emit steps has a place for the step observer.
+// The step hook can be inserted into the file through which all modules except KRaft emit their steps.
 func TestWatchedSteps(t *testing.T) {
 	was, err := os.ReadFile("../../" + stepsFile)
 	require.NoError(t, err)
-	text, err := watched(string(was))
+	text, err := withStepHook(string(was))
 	require.NoError(t, err)
 	_, err = parser.ParseFile(token.NewFileSet(), stepsFile, text, 0)
 	assert.NoError(t, err)
-	_, err = watched(text[:100])
-	assert.ErrorContains(t, err, "has no place")
+	_, err = withStepHook(text[:100])
+	assert.ErrorContains(t, err, "cannot add the step hook")
 }
 
 func TestChangedLines(t *testing.T) {
@@ -122,14 +122,14 @@ func TestList(t *testing.T) {
 	assert.Equal(t, []edit{edits[1], edits[3]}, again)
 	edits[3].New = "c"
 	_, err = listed(file, edits)
-	assert.ErrorContains(t, err, "older than the source")
+	assert.ErrorContains(t, err, "is out of date")
 }
 
-// A run that is ended leaves no verdict of a test that was under way, or in half a file.
-func TestEnded(t *testing.T) {
+// An interrupted run caches neither the verdict of an unfinished test nor a partly written result.
+func TestInterruptedRun(t *testing.T) {
 	r := &run{dir: t.TempDir()}
 	try := func(script string) (verdict, error) {
-		return kept(r, "edit", func() (verdict, error) { return underEdit(exec.Command("sh", "-c", script), 1) })
+		return cached(r, "edit", func() (verdict, error) { return underEdit(exec.Command("sh", "-c", script), 1) })
 	}
 	_, err := try("kill -TERM $$")
 	require.Error(t, err)
@@ -139,14 +139,14 @@ func TestEnded(t *testing.T) {
 	assert.Equal(t, byTest, v.By)
 }
 
-// An edit in a function that no model calls is not equivalent for that.
+// An edit is not classified as equivalent merely because no model calls its function.
 func TestNotCalled(t *testing.T) {
 	r := &run{dir: t.TempDir(), parallel: 1, module: &module.Module{}, edits: make([]edit, 3)}
 	for i := range r.edits {
-		_, err := kept(r, fmt.Sprint("edit-", i+1), func() (verdict, error) { return verdict{By: byNothing}, nil })
+		_, err := cached(r, fmt.Sprint("edit-", i+1), func() (verdict, error) { return verdict{By: byNothing}, nil })
 		require.NoError(t, err)
 	}
-	verdicts, err := r.judge(map[string]*reach{"m": {Called: []int{1, 2}, Differ: []int{2}}})
+	verdicts, err := r.checkEdits(map[string]*reach{"m": {Called: []int{1, 2}, Differ: []int{2}}})
 	require.NoError(t, err)
 	assert.Equal(t, []verdict{{By: byWalks}, {By: byNothing}, {By: byNothing}}, verdicts)
 }

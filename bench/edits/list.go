@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// lists is where the unsettled edits are kept, a file for each module.
+// lists is the directory of the unsettled edits, with one file for each module.
 const lists = "bench/edits/unsettled"
 
 const heading = "number\twhere\tfunction\toperator\twas\tis\tverdict\tmodel\n"
@@ -19,7 +19,7 @@ func (e edit) row() string {
 	return fmt.Sprintf("%d\t%s\t%s\t%s\t%s\t%s", e.number, e.Where, e.Func, e.Operator, oneLine(e.Old), oneLine(e.New))
 }
 
-// writeList lists the edits that are unsettled.
+// writeList writes the unsettled edits to file.
 func writeList(file string, edits []edit, verdicts []verdict) error {
 	text := []byte(heading)
 	for i, v := range verdicts {
@@ -30,8 +30,8 @@ func writeList(file string, edits []edit, verdicts []verdict) error {
 	return os.WriteFile(file, text, 0o644)
 }
 
-// listed returns the edits of a sample that appear in a list. The list does not apply to the sample of a different
-// source.
+// listed returns the edits of the sample that appear in file. It fails if the file was written for a different
+// version of the source.
 func listed(file string, sample []edit) (edits []edit, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -40,7 +40,7 @@ func listed(file string, sample []edit) (edits []edit, err error) {
 	for line := range strings.Lines(strings.TrimPrefix(string(text), heading)) {
 		i := slices.IndexFunc(sample, func(e edit) bool { return strings.HasPrefix(line, e.row()+"\t") })
 		if i < 0 {
-			return nil, fmt.Errorf("%s is older than the source, whose sample lacks %q: run without -again", file, oneLine(line))
+			return nil, fmt.Errorf("%s is out of date: the current sample has no edit %q; run without -again", file, oneLine(line))
 		}
 		edits = append(edits, sample[i])
 	}

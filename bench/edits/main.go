@@ -1,4 +1,4 @@
-// Command edits generates small mistakes in the specifications and checks whether the standing models detect them.
+// Command edits injects small bugs into the specifications and checks whether the default models detect them.
 // README.md explains the columns.
 //
 //	go run ./bench/edits -module election
@@ -32,17 +32,17 @@ import (
 // These budgets are fixed, so that scores are comparable.
 const (
 	seed   = 1
-	number = 300 // edits of a module
-	// enough states are explored under an edit, unless a property fails before.
+	number = 300 // sample size for each module
+	// enough is the number of states explored for an edit, unless a property fails first.
 	enough  = 1_000_000
 	longest = time.Minute
 )
 
-// subject is a module, with the files that have its rules and actions.
+// subject is a module to edit, with the files that contain its rules and actions.
 type subject struct {
 	module, dir string
 	rules       []string
-	// but are functions in them that are no part of a protocol.
+	// but lists the functions in those files that are not part of the protocol.
 	but []string
 }
 
@@ -52,12 +52,12 @@ var subjects = []subject{
 	{"bootstrap", "spec/bootstrap", []string{"rules.go", "disk.go", "activation.go"}, nil},
 	{"clusterid", "spec/clusterid", []string{"rules.go", "node.go"}, nil},
 	{"kafkasql", "spec/kafkasql", []string{"rules.go", "instance.go", "checkpoint.go", "journal.go", "lock.go"}, nil},
-	{"leadership", "spec/leadership", []string{"rules.go", "broker.go", "controller.go", "change.go", "holds.go", "partition.go"}, nil},
+	{"leadership", "spec/leadership", []string{"rules.go", "broker.go", "controller.go", "change.go", "faults.go", "partition.go"}, nil},
 	replica,
 }
 
-// wide are models of KRaft that have everything at once: too large to be explored, and
-// walked at random by an edit that no standing model notices.
+// wide lists KRaft models that enable all features at once. They are too large to explore exhaustively, so edits
+// that no default model detects are checked on random walks through them.
 var wide = []kraft.Model{
 	{Name: "wide", Voters: 3, Observers: 1, PreVote: kraft.All(4), Epochs: 4, Records: 2, Crashes: 2, Reads: 2, Resigns: 2, Late: 2, Snapshots: 3, Parts: 2, InFlight: 4, StaysDown: true, Park: true, Bootstrap: true},
 	{Name: "wide, dynamic", Voters: 3, Observers: 1, Epochs: 4, Records: 1, Crashes: 2, Reads: 1, Resigns: 1, Late: 1, Snapshots: 2, Adds: 1, Removes: 1, Updates: 1, InFlight: 4, StaysDown: true, CheckQuorum: true},
@@ -72,12 +72,12 @@ func main() {
 		}
 		return
 	}
-	out := flag.String("out", "out/edits", "where copies and results go; a run goes on from there")
-	only := flag.String("module", "", "one module; default: all")
-	list := flag.Bool("list", false, "list the edits and do nothing else")
-	again := flag.Bool("again", false, "try only the edits that are listed in "+lists)
-	parallel := flag.Int("parallel", 2, "edits that are tried at once")
-	since := flag.String("changed", "", "try all edits of the lines that differ from this commit, as HEAD, and no others")
+	out := flag.String("out", "out/edits", "directory for source copies and results; an interrupted run resumes from it")
+	only := flag.String("module", "", "edit only this module (default: all modules)")
+	list := flag.Bool("list", false, "list the edits without running them")
+	again := flag.Bool("again", false, "run only the edits that are listed in "+lists)
+	parallel := flag.Int("parallel", 2, "number of edits to run in parallel")
+	since := flag.String("changed", "", "run every edit of the lines that changed since this commit (for example HEAD), instead of a sample")
 	flag.Parse()
 	if *since != "" {
 		if err := changed(*since, *out, *parallel); err != nil {
@@ -100,22 +100,22 @@ func main() {
 		}
 	}
 	if !*list {
-		fmt.Printf("\nThe edits that are not settled are listed in %s.\n", lists)
+		fmt.Printf("\nThe unsettled edits are listed in %s.\n", lists)
 	}
 }
 
-// run tries the edits of one module. Results are cached in dir, whose name is derived from the program, so a
-// changed specification or model starts a new cache.
+// run holds the state for checking the edits of one module. Results are cached in dir, whose name is derived from
+// the program, so a changed specification or model starts a new cache.
 type run struct {
 	dir      string
 	program  string
-	overlay  string // the file that gives the go command the edited copies
+	overlay  string // the go build overlay file that substitutes the edited copies
 	parallel int
 	module   *module.Module
 	edits    []edit
 }
 
-// edits are the source of a subject, and all edits of it.
+// edits loads the subject's source and returns it with all of its edits.
 func (of subject) edits() (*source, []edit, error) {
 	s, err := load(of.dir, of.rules, of.but)
 	if err != nil {
@@ -149,14 +149,14 @@ func (r *run) all(subject subject, list, again bool) error {
 	if err != nil {
 		return err
 	}
-	if err := r.hear(witnesses[subject.module], verdicts); err != nil {
+	if err := r.runWitnesses(witnesses[subject.module], verdicts); err != nil {
 		return err
 	}
 	printRow(subject.module, verdicts, ways)
 	return writeList(listOf(subject), r.edits, verdicts)
 }
 
-// verdicts are those of the standing models of a specification on the edits.
+// verdicts checks the edits against the specification's default models and returns a verdict for each edit.
 func (r *run) verdicts(subject subject, s *source) ([]verdict, error) {
 	r.module = audit.Modules[slices.IndexFunc(audit.Modules, func(m *module.Module) bool { return m.Name == subject.module })]
 	if err := r.build(s); err != nil {
@@ -166,12 +166,12 @@ func (r *run) verdicts(subject subject, s *source) ([]verdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.judge(clean)
+	return r.checkEdits(clean)
 }
 
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-// sample takes as many edits of each operator, as far as there are so many.
+// sample picks the same number of edits from each operator, or all of an operator's edits if it has fewer.
 func sample(all []edit) []edit {
 	by := map[string][]int{}
 	for i, e := range all {
@@ -199,7 +199,7 @@ func sample(all []edit) []edit {
 	return list
 }
 
-// build makes one program with all edits of the module.
+// build compiles one program that contains all edits of the module.
 func (r *run) build(s *source) error {
 	if err := os.MkdirAll(r.dir, 0o755); err != nil {
 		return err
@@ -238,7 +238,7 @@ func (r *run) build(s *source) error {
 	return os.MkdirAll(r.dir, 0o755)
 }
 
-// compile makes a program of a package, or of its tests, with the edits.
+// compile builds a package's program or test binary with the edits included.
 func (r *run) compile(dir string, how ...string) (program, hash string, err error) {
 	if program, err = filepath.Abs(filepath.Join(filepath.Dir(r.overlay), filepath.Base(dir))); err != nil {
 		return "", "", err
@@ -252,9 +252,9 @@ func (r *run) compile(dir string, how ...string) (program, hash string, err erro
 	return program, fmt.Sprintf("%x", sha256.Sum256(b))[:12], err
 }
 
-// do runs a job in a process with the edits, unless its result is cached.
+// do runs a job in a child process that contains the edits, unless the job's result is cached.
 func do[T any](r *run, name string, j job) (T, error) {
-	return kept(r, name, func() (out T, err error) {
+	return cached(r, name, func() (out T, err error) {
 		in, _ := json.Marshal(j)
 		cmd := exec.Command(r.program, "child")
 		cmd.Stdin, cmd.Stderr = bytes.NewReader(in), os.Stderr
@@ -271,10 +271,10 @@ func do[T any](r *run, name string, j job) (T, error) {
 	})
 }
 
-// kept returns the cached result, or computes and caches it.
-func kept[T any](r *run, name string, find func() (T, error)) (out T, err error) {
+// cached returns the cached result, or computes and caches it.
+func cached[T any](r *run, name string, find func() (T, error)) (out T, err error) {
 	file := filepath.Join(r.dir, strings.ReplaceAll(name, " ", "-")+".json")
-	if b, err := os.ReadFile(file); err == nil && json.Valid(b) { // not cut short
+	if b, err := os.ReadFile(file); err == nil && json.Valid(b) { // ignore a truncated file
 		return out, json.Unmarshal(b, &out)
 	}
 	if out, err = find(); err != nil {
@@ -284,7 +284,7 @@ func kept[T any](r *run, name string, find func() (T, error)) (out T, err error)
 	return out, errors.Join(err, os.WriteFile(file, b, 0o644))
 }
 
-// each runs f for 0 to n-1, some at once.
+// each calls f for 0 to n-1, with limited parallelism.
 func (r *run) each(n int, f func(int) error) error {
 	errs := make([]error, n)
 	var wg sync.WaitGroup
@@ -300,11 +300,11 @@ func (r *run) each(n int, f func(int) error) error {
 	return errors.Join(errs...)
 }
 
-// The steps of a model with more than large states are compared under a share of the edits at a time,
-// so that a run that is ended loses little.
+// In a model with more than large states, edits are compared in batches of size share, so that an interrupted run
+// loses little work.
 const large, share = 400_000, 50
 
-// clean explores the standing models without an edit in force.
+// clean explores the default models with no edit enabled.
 func (r *run) clean() (map[string]*reach, error) {
 	var jobs []job
 	for _, m := range r.module.Models {
@@ -326,8 +326,8 @@ func (r *run) clean() (map[string]*reach, error) {
 	}
 	clean := map[string]*reach{}
 	for _, found := range results {
-		if found.Violated != "" { // then every edit would seem to be noticed
-			return nil, fmt.Errorf("%s is violated without any edit: quorate check -model %s", found.Violated, found.Model)
+		if found.Violated != "" { // every edit would appear to be detected
+			return nil, fmt.Errorf("%s is violated by the unedited source: run quorate check -model %s", found.Violated, found.Model)
 		}
 		if before := clean[found.Model]; before != nil {
 			found.Differ, found.Called = slices.Concat(before.Differ, found.Differ), before.Called
@@ -337,9 +337,9 @@ func (r *run) clean() (map[string]*reach, error) {
 	return clean, nil
 }
 
-// judge tries each edit in the models in which it changes a step, smallest first. If there is none, it uses the
-// models that call the edit's function.
-func (r *run) judge(clean map[string]*reach) ([]verdict, error) {
+// checkEdits checks each edit in the models in which it changes a step, smallest first. If there are none, it uses
+// the models that call the edited function.
+func (r *run) checkEdits(clean map[string]*reach) ([]verdict, error) {
 	verdicts, standing := make([]verdict, len(r.edits)), sorted(clean)
 	slices.SortStableFunc(standing, func(a, b string) int { return cmp.Compare(clean[a].Distinct, clean[b].Distinct) })
 	err := r.each(len(r.edits), func(i int) (err error) {

@@ -9,34 +9,34 @@ import (
 	"slices"
 )
 
-// edit is a change of a few characters of a function.
+// edit is a small change to the source of one function.
 type edit struct {
-	// Operator is one of those below.
+	// Operator names the mutation operator that produced the edit.
 	Operator string
-	// Where is the file and line, Func the function.
+	// Where is the edit's file and line, and Func is the edited function.
 	Where, Func string
 	Old, New    string
-	number      int // in the sample, from 1
+	number      int // position in the sample, starting at 1
 
-	// The body that is edited, from its brace on, and the part of it, as offsets in the file.
+	// These fields locate the edited function body, from its opening brace, and the changed range, as file offsets.
 	file        string
 	begin, end  int
 	first, last int
 	void        bool // the function returns nothing
 }
 
-// finder finds the places of one package where the operators apply.
+// finder finds the code in one package to which the operators apply.
 type finder struct {
 	fset    *token.FileSet
 	info    *types.Info
 	text    func(from, to token.Pos) string
 	random  *rand.Rand
-	readers map[string][]reader // by type of the root
+	readers map[string][]reader // keyed by the type of the root variable
 	fn      *ast.FuncDecl
 	edits   []edit
 }
 
-// reader is how a value is read: a selector, or a call without arguments, behind a variable.
+// reader is an expression suffix that reads a value from a variable: a selector, or a call without arguments.
 type reader struct {
 	behind string
 	of     types.Type
@@ -75,7 +75,7 @@ func (f *finder) replace(operator string, from, to token.Pos, text string) {
 	})
 }
 
-// root is the variable in front of a chain of selectors and calls without arguments.
+// root returns the variable at the start of a chain of selectors and calls without arguments.
 func (f *finder) root(e ast.Expr) *ast.Ident {
 	for {
 		switch x := e.(type) {
@@ -108,7 +108,7 @@ func name(t types.Type) string {
 	return s
 }
 
-// read notes how values are read in a function, for other places.
+// read collects the readers that a function uses, so that they can be substituted elsewhere.
 func (f *finder) read(fn *ast.FuncDecl) {
 	ast.Inspect(fn.Body, func(n ast.Node) bool {
 		e, ok := n.(ast.Expr)
@@ -142,7 +142,7 @@ func (f *finder) isValue(e ast.Expr) bool {
 	return !slices.Contains(ignored, name(tv.Type))
 }
 
-// constant is a constant of a type of its own, by its name.
+// constant returns the name of e if e is a constant of a named type.
 func (f *finder) constant(e ast.Expr) (string, bool) {
 	id, ok := e.(*ast.Ident)
 	if !ok {
@@ -156,7 +156,7 @@ func (f *finder) constant(e ast.Expr) (string, bool) {
 	return id.Name, named
 }
 
-// pick is one of the ways to read a value of that type, but for the one that there is.
+// pick returns a random reader, other than than, that yields a value of type t.
 func (f *finder) pick(of, than string, t types.Type) (string, bool) {
 	var list []string
 	for _, r := range f.readers[of] {
@@ -170,7 +170,7 @@ func (f *finder) pick(of, than string, t types.Type) (string, bool) {
 	return list[f.random.IntN(len(list))], true
 }
 
-// variables are the parameters of the function, but for contexts.
+// variables returns the function's receiver and parameters, except contexts.
 func (f *finder) variables() (list []*types.Var) {
 	sig := f.info.Defs[f.fn.Name].Type().(*types.Signature)
 	if sig.Recv() != nil {
@@ -182,7 +182,8 @@ func (f *finder) variables() (list []*types.Var) {
 	return list
 }
 
-// operands: another field of the same value, another constant, or that of another value.
+// operands replaces an operand with another field of the same value, another constant, or the same field of another
+// value.
 func (f *finder) operands(e ast.Expr) {
 	t := f.info.TypeOf(e)
 	if c, ok := f.constant(e); ok {
@@ -245,7 +246,7 @@ var other = map[token.Token][2]string{
 	token.LSS: {"<=", ">"}, token.LEQ: {"<", ">="}, token.GTR: {">=", "<"}, token.GEQ: {">", "<="},
 }
 
-// conditions: turned, made strict or not, negated, or half of them.
+// conditions reverses a comparison, changes its strictness, negates a condition, or drops half of it.
 func (f *finder) conditions(e ast.Expr) {
 	b, ok := f.info.TypeOf(e).Underlying().(*types.Basic)
 	if !ok || b.Info()&types.IsBoolean == 0 || f.info.Types[e].Value != nil {
@@ -264,7 +265,7 @@ func (f *finder) conditions(e ast.Expr) {
 		return
 	}
 	if call, ok := e.(*ast.CallExpr); ok && f.silent(call) {
-		return // its condition is an argument
+		return // the condition is an argument of the call
 	}
 	if u, ok := e.(*ast.UnaryExpr); ok && u.Op == token.NOT {
 		return
@@ -278,7 +279,7 @@ func (f *finder) silent(call *ast.CallExpr) bool {
 	return ok && slices.Contains(ignored, s.Sel.Name)
 }
 
-// statements: left out, or before the one in front.
+// statements deletes a statement, or swaps it with the previous one.
 func (f *finder) statements(list []ast.Stmt) {
 	for i, s := range list {
 		if asserts(s) {
@@ -373,7 +374,7 @@ func (f *finder) find(fn *ast.FuncDecl) {
 				f.values(e)
 			}
 			if f.root(e) != nil {
-				return false // the whole of it is one operand
+				return false // the whole expression is one operand
 			}
 		}
 		return true

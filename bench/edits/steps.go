@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// The modules other than KRaft hand their steps to checker/module. In the program with the edits it
-// shows each state to on.Beside first. Left out are steps that do nothing, and how arguments are numbered.
+// stepsFile is the file through which all modules except KRaft emit their steps. The edited program patches it to
+// pass each state to on.Beside first. The comparison ignores steps without effect and the numbering of arguments.
 const stepsFile = "checker/module/subject.go"
 
 var watch = [][2]string{
@@ -41,24 +41,24 @@ var watch = [][2]string{
 	l.Spec.Next(s,`},
 }
 
-// watched is the text of that file with this in it.
-func watched(text string) (string, error) {
+// withStepHook returns the text of stepsFile with the step hook inserted.
+func withStepHook(text string) (string, error) {
 	for _, w := range watch {
 		if strings.Count(text, w[0]) != 1 {
-			return "", fmt.Errorf("%s has no place, or several, for what watches steps: %q", stepsFile, w[0])
+			return "", fmt.Errorf("cannot add the step hook: %s must contain %q exactly once", stepsFile, w[0])
 		}
 		text = strings.Replace(text, w[0], w[1], 1)
 	}
 	return text, nil
 }
 
-// watchSteps adds it to an overlay.
+// watchSteps adds the patched stepsFile to an overlay.
 func watchSteps(dir string, overlay map[string]string) error {
 	was, err := os.ReadFile(stepsFile)
 	if err != nil {
 		return err
 	}
-	text, err := watched(string(was))
+	text, err := withStepHook(string(was))
 	if err != nil {
 		return err
 	}
@@ -68,11 +68,11 @@ func watchSteps(dir string, overlay map[string]string) error {
 	return os.WriteFile(to, []byte(text), 0o644)
 }
 
-// oneIn: of so many states the steps of one are compared, beyond the first.
+// oneIn is the sampling interval: after the first states, steps are compared in one state out of oneIn.
 const oneIn = 10
 
-// steps explores a model, and notes which edits stand in functions that it calls, and which of those
-// behind after and up to last change a step.
+// steps explores a model. It records the edits whose functions the model calls, and which of the edits numbered
+// after+1 to last change a step.
 func steps(model *module.Model, after, last int) (*reach, error) {
 	called := map[int]bool{}
 	on.Met = called
@@ -81,7 +81,7 @@ func steps(model *module.Model, after, last int) (*reach, error) {
 		return nil, err
 	}
 	on.Met = nil
-	made, differ := map[int]any{}, map[int]bool{} // the specification as an edit of its rules makes it
+	made, differ := map[int]any{}, map[int]bool{} // the specification built with each edit of its rules
 	under := func(n int, differs func() bool) {
 		if n <= after || n > last || differ[n] {
 			return
@@ -105,7 +105,7 @@ func steps(model *module.Model, after, last int) (*reach, error) {
 	}
 	asked, all := 0, called
 	if after > 0 {
-		all = nil // the first share has noted every call
+		all = nil // the first batch has already recorded every call
 	}
 	on.Met = all
 	on.Beside = func(spec any, take func(spec any) []any) {

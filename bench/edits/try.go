@@ -21,26 +21,26 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// beside takes every step of a model under the edits as well, and notes which take another.
-type beside struct {
+// stepComparer repeats the steps of a model with each edit enabled, and records the edits that change a step.
+type stepComparer struct {
 	*kraft.System
-	same    []int                 // edits that have not differed yet
-	made    map[int]*kraft.System // the model as an edit of its rules makes it
+	same    []int                 // edits that have not changed a step yet
+	made    map[int]*kraft.System // the model built with each edit of its rules
 	asked   int
 	scratch contract.Steps[kraft.Replica, kraft.Msg]
 }
 
-func (b *beside) Local(r *kraft.Replica, of contract.Budget, out *kraft.Steps) {
+func (b *stepComparer) Local(r *kraft.Replica, of contract.Budget, out *kraft.Steps) {
 	b.compare(out, func(s *kraft.System, out *kraft.Steps) { s.Local(r, of, out) })
 }
 
-func (b *beside) Deliver(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps) {
+func (b *stepComparer) Deliver(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps) {
 	b.compare(out, func(s *kraft.System, out *kraft.Steps) { s.Deliver(r, m, out) })
 }
 
-// compare takes steps under the edits too: those of the first replicas that the search meets,
-// and of ever fewer later ones.
-func (b *beside) compare(out *kraft.Steps, take func(*kraft.System, *kraft.Steps)) {
+// compare repeats a step with each edit enabled. It does so for all of the first replica states in the search, and
+// for a decreasing fraction of the later ones.
+func (b *stepComparer) compare(out *kraft.Steps, take func(*kraft.System, *kraft.Steps)) {
 	from := len(out.List)
 	if b.asked++; b.asked%(b.asked/often+1) != 0 {
 		take(b.System, out)
@@ -66,19 +66,19 @@ func (b *beside) compare(out *kraft.Steps, take func(*kraft.System, *kraft.Steps
 	})
 }
 
-// often is how many replicas are asked before there are fewer.
+// often is the number of replica states that are compared before sampling begins.
 const often = 500
 
 // reach holds a model's result without an edit, and the edits that change one of its steps.
 type reach struct {
 	Model    string
 	Differ   []int
-	Called   []int // edits in functions that it calls; not of KRaft
+	Called   []int // edits in functions that the model calls; unused for KRaft
 	Distinct uint64
 	Depth    int
 	Reached  []string
 	Seconds  float64
-	Violated string // a property, if any
+	Violated string // the violated property, if any
 }
 
 func reachOf(m *module.Model, differ []int, res *checker.Result) *reach {
@@ -89,13 +89,13 @@ func reachOf(m *module.Model, differ []int, res *checker.Result) *reach {
 	return r
 }
 
-// whole explores a model of KRaft with all edits beside it.
-func whole(model *module.Model, edits int) (*reach, error) {
+// exploreWithEdits explores a KRaft model exhaustively and compares its steps under all edits.
+func exploreWithEdits(model *module.Model, edits int) (*reach, error) {
 	m, ok := models.ModelNamed(model.Name)
 	if !ok {
 		return nil, fmt.Errorf("no model %q", model.Name)
 	}
-	b := newBeside(m, edits)
+	b := newStepComparer(m, edits)
 	res, err := checker.Run(checker.Interned(b), checker.Options{Workers: 1, KeepGoing: model.Unsafe != ""})
 	if err != nil {
 		return nil, err
@@ -103,10 +103,10 @@ func whole(model *module.Model, edits int) (*reach, error) {
 	return reachOf(model, b.differ(edits), res), nil
 }
 
-func newBeside(m *kraft.Model, edits int) *beside {
+func newStepComparer(m *kraft.Model, edits int) *stepComparer {
 	met := map[int]bool{}
 	on.Met = met
-	b := &beside{System: kraft.NewSystem(m, kraft.Variant{}), made: map[int]*kraft.System{}}
+	b := &stepComparer{System: kraft.NewSystem(m, kraft.Variant{}), made: map[int]*kraft.System{}}
 	on.Met = nil
 	for i := range edits {
 		b.same = append(b.same, i+1)
@@ -118,7 +118,7 @@ func newBeside(m *kraft.Model, edits int) *beside {
 	return b
 }
 
-func (b *beside) differ(edits int) (list []int) {
+func (b *stepComparer) differ(edits int) (list []int) {
 	for i := range edits {
 		if !slices.Contains(b.same, i+1) {
 			list = append(list, i+1)
@@ -127,9 +127,9 @@ func (b *beside) differ(edits int) (list []int) {
 	return list
 }
 
-// walk goes at random through a model that is too large to be explored.
+// walk takes random walks through a model that is too large to explore exhaustively.
 func walk(m *kraft.Model, edits int, long time.Duration) (*reach, error) {
-	b := newBeside(m, edits)
+	b := newStepComparer(m, edits)
 	res, err := simulate.Run(checker.Interned(b), simulate.Options{Workers: 1, Seed: seed, Duration: long, KeepGoing: true})
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func walk(m *kraft.Model, edits int, long time.Duration) (*reach, error) {
 	return &reach{Model: m.Name, Differ: b.differ(edits), Distinct: res.Distinct, Seconds: res.Seconds}, nil
 }
 
-// reached are the sometimes properties that came about, and the actions that were taken.
+// reached returns the Sometimes properties that were reached and the actions that were taken.
 func reached(res *checker.Result) (list []string) {
 	for _, a := range res.Actions {
 		if a.Fired+a.Within > 0 {
@@ -152,7 +152,7 @@ func reached(res *checker.Result) (list []string) {
 	return list
 }
 
-// verdict is the result of the standing models for an edit.
+// verdict is the result of checking an edit against the default models.
 type verdict struct {
 	// By is the kind of detection, and What the property.
 	By, What, Model string
@@ -160,7 +160,7 @@ type verdict struct {
 	Seconds         float64
 }
 
-// How an edit is noticed, the clearest first.
+// The ways in which an edit can be detected, most conclusive first.
 const (
 	byProperty = "a property fails"
 	byEnd      = "never comes about"
@@ -174,15 +174,15 @@ const (
 
 var ways = []string{byProperty, byEnd, byError, byNever, byWitness, byWalks, byCounts, byNothing}
 
-// unsettled: the edit is neither known to be a mistake, nor to be none.
+// unsettled reports whether the edit is known neither to be a bug nor to be harmless.
 func (v verdict) unsettled() bool { return v.By == byCounts || v.By == byNothing || v.By == bySteps }
 
 func (v verdict) noticed() bool {
 	return !v.unsettled() && v.By != "" && v.By != byWalks && v.By != byNoRun
 }
 
-// judge explores the models of a module with an edit until one detects it.
-func judge(m *module.Module, edit int, names []string, clean map[string]*reach) (v verdict) {
+// checkEdit explores a module's models with an edit enabled until one of them detects it.
+func checkEdit(m *module.Module, edit int, names []string, clean map[string]*reach) (v verdict) {
 	on.Edit = edit
 	v.By = byNothing
 	left := map[string]int{} // reachability properties, with the number of models that may still reach each
@@ -207,15 +207,15 @@ func judge(m *module.Module, edit int, names []string, clean map[string]*reach) 
 			v.By, v.What, v.Model = byProperty, res.Violations[0].Property, name
 			return v
 		}
-		whole := res.Status != checker.Limit && v.States < enough && res.Distinct < 2*clean[name].Distinct+1000
-		if v.By == byNothing && (whole || res.Distinct > clean[name].Distinct) && (res.Distinct != clean[name].Distinct || res.Depth != clean[name].Depth) {
+		complete := res.Status != checker.Limit && v.States < enough && res.Distinct < 2*clean[name].Distinct+1000
+		if v.By == byNothing && (complete || res.Distinct > clean[name].Distinct) && (res.Distinct != clean[name].Distinct || res.Depth != clean[name].Depth) {
 			v.By, v.Model = byCounts, name
 		}
 		for _, p := range reached(res) {
 			delete(left, p)
 		}
 		for _, p := range clean[name].Reached {
-			if whole && left[p] > 0 {
+			if complete && left[p] > 0 {
 				if left[p]--; left[p] == 0 {
 					v.By, v.What, v.Model = byNever, p, ""
 					return v
@@ -226,11 +226,12 @@ func judge(m *module.Module, edit int, names []string, clean map[string]*reach) 
 	if len(names) == 0 {
 		knownBugs(m, &v)
 	}
-	inTheEnd(m, &v)
+	checkLiveness(m, &v)
 	return v
 }
 
-// knownBugs asks them of an edit in a function that no model calls: it may be there for one of them.
+// knownBugs checks the module's mutations with an edit enabled. It is used when no model calls the edited function,
+// which may exist only for a mutation.
 func knownBugs(m *module.Module, v *verdict) {
 	for i := range m.Mutations {
 		mu := &m.Mutations[i]
@@ -245,11 +246,11 @@ func knownBugs(m *module.Module, v *verdict) {
 	}
 }
 
-// largest is the number of states of the largest live model that is asked.
+// largest is the state count of the largest liveness model that is checked.
 const largest = 100_000
 
-// inTheEnd asks the live models, the smallest first, of an edit that breaks nothing else.
-func inTheEnd(m *module.Module, v *verdict) {
+// checkLiveness checks the liveness models, smallest first, for an edit that no other check detects.
+func checkLiveness(m *module.Module, v *verdict) {
 	lives := slices.SortedFunc(slices.Values(m.Lives), func(a, b module.Live) int { return cmp.Compare(a.Pin.Distinct, b.Pin.Distinct) })
 	for i := range lives {
 		if lives[i].Pin.Distinct > largest {
@@ -280,24 +281,24 @@ func explore(model *module.Model, most uint64) (*checker.Result, error) {
 	return run.Run(checker.Options{Workers: 1, MaxDistinct: most, Context: ctx, KeepGoing: model.Unsafe != ""})
 }
 
-// job is a piece of work for a process that has the edits.
+// job is a unit of work for a child process that contains the edits.
 type job struct {
 	Module string
-	// Whole is a model to be explored without an edit, with Edits beside it; Walk, from 1, a
-	// wide one to be walked through.
+	// Whole names a model to explore unedited while comparing its steps under Edits edits. Walk is the 1-based
+	// index of a wide model to walk randomly.
 	Whole string
 	Walk  int
 	Edits int
-	After int // so many of them are left out
-	// Edit is checked with Models. Clean has the results of all standing models without it.
+	After int // number of leading edits to skip
+	// Edit is checked with Models. Clean holds the results of all default models without the edit.
 	Edit   int
 	Models []string
 	Clean  map[string]*reach
-	// Runs are those of the replica without an edit.
+	// Runs identifies the simulation runs of the unedited replica.
 	Runs []string
 }
 
-// child does a job.
+// child runs one job in a child process.
 func child() error {
 	var j job
 	if err := json.NewDecoder(os.Stdin).Decode(&j); err != nil {
@@ -312,13 +313,13 @@ func child() error {
 	m := audit.Modules[slices.IndexFunc(audit.Modules, func(m *module.Module) bool { return m.Name == j.Module })]
 	switch model, _ := m.ModelNamed(j.Whole); {
 	case j.Whole != "" && m.Name == "election":
-		out, err = whole(model, j.Edits)
+		out, err = exploreWithEdits(model, j.Edits)
 	case j.Whole != "":
 		out, err = steps(model, j.After, j.Edits)
 	case j.Walk > 0:
 		out, err = walk(&wide[j.Walk-1], j.Edits, longest)
 	default:
-		out = judge(m, j.Edit, j.Models, j.Clean)
+		out = checkEdit(m, j.Edit, j.Models, j.Clean)
 	}
 	return cmp.Or(err, json.NewEncoder(os.Stdout).Encode(out))
 }

@@ -8,10 +8,10 @@ import (
 )
 
 // witness compares a specification with an independent source: the implementation, its recorded runs, or the logs
-// of Apache Kafka. It runs some tests of a package, or its program with arguments.
+// of Apache Kafka. It runs either some tests of a package or the package's program with arguments.
 type witness struct{ dir, tests, args string }
 
-// witnesses of each module, the quickest first.
+// witnesses lists the witnesses of each module, fastest first.
 var witnesses = map[string][]witness{
 	"election": {
 		{dir: "traces/story", tests: "^TestStories$/spec"},
@@ -23,8 +23,9 @@ var witnesses = map[string][]witness{
 	"leadership": {{dir: "traces/metadatalog", tests: "^TestKafka"}, {dir: "impl/brokers", tests: "^TestChangeAgrees$"}},
 }
 
-// hear asks witnesses of the edits that the models let pass, also of those that seem equivalent.
-func (r *run) hear(list []witness, verdicts []verdict) error {
+// runWitnesses runs the witnesses on the edits that the models did not detect, including those that seem
+// equivalent.
+func (r *run) runWitnesses(list []witness, verdicts []verdict) error {
 	for _, w := range list {
 		how := ofTests
 		if w.tests == "" {
@@ -40,15 +41,15 @@ func (r *run) hear(list []witness, verdicts []verdict) error {
 			}
 			return r.test(program, w.dir, edit, "-test.run="+w.tests)
 		}
-		if v, err := ask(0); err != nil || v.By != "" { // then every edit would seem to be noticed
-			return cmp.Or(err, fmt.Errorf("%s fails without an edit: %s", w.dir, w.tests+w.args))
+		if v, err := ask(0); err != nil || v.By != "" { // every edit would appear to be detected
+			return cmp.Or(err, fmt.Errorf("%s fails on the unedited source: %s", w.dir, w.tests+w.args))
 		}
 		err = r.each(len(verdicts), func(i int) error {
 			v := &verdicts[i]
 			if v.noticed() {
 				return nil
 			}
-			said, err := kept(r, fmt.Sprint(filepath.Base(w.dir), "-", hash, "-", i+1), func() (verdict, error) { return ask(i + 1) })
+			said, err := cached(r, fmt.Sprint(filepath.Base(w.dir), "-", hash, "-", i+1), func() (verdict, error) { return ask(i + 1) })
 			if v.Seconds += said.Seconds; said.By != "" {
 				v.By, v.What, v.Model = byWitness, said.What, w.dir
 			}

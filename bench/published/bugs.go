@@ -1,6 +1,7 @@
 package main
 
-// bug is a published bug, as edits of one module's source. Without edits it is not expressible.
+// bug is a published bug, expressed as edits of one module's source. A bug without edits cannot be expressed in the
+// specification.
 type bug struct {
 	id, module string
 	edits      []edit
@@ -15,7 +16,7 @@ var bugs = []bug{
 		{"kraft/election.go", "\tif !c.learn(r, m) {\n\t\treturn true\n\t}\n\ttallies",
 			"\tif BUG && r.Role == Candidate && m.Granted && !m.PreVote {\nc.Rules.Tally(c, r, m.Src)\n}\n\tif !c.learn(r, m) {\n\t\treturn true\n\t}\n\ttallies"},
 	}},
-	// There a pre-vote carries the next epoch; here it carries the present one.
+	// In canonical/raft a pre-vote carries the next epoch; in KRaft it carries the current epoch.
 	{"canonical-raft-196", "election", []edit{
 		{"kraft/election.go", "\tif !c.learn(r, m) {\n\t\treturn true\n\t}\n\ttallies",
 			"\tif BUG && r.Role == Candidate && m.Granted && m.PreVote && m.Epoch+1 == r.Election.Epoch {\nc.Rules.Tally(c, r, m.Src)\n}\n\tif !c.learn(r, m) {\n\t\treturn true\n\t}\n\ttallies"},
@@ -71,7 +72,7 @@ var bugs = []bug{
 	{"KAFKA-13207", "leadership", []edit{
 		{"leadership/follower.go", "if !m.rules.Accepts(n, &r) {", "if !m.rules.Accepts(n, &r) && !(BUG && r.Truncate == 1) {"},
 	}},
-	// Without an answer, the follower falls back on its high watermark.
+	// Without a response, the follower falls back on its high watermark.
 	{"KAFKA-7415", "leadership", []edit{
 		{"leadership/broker.go", "\tif m.rules.Truncates && same < end {",
 			"if BUG && end > 0 && (leader.Log.End() == 0 || n.Log[end-1].Epoch() > leader.Log[leader.Log.End()-1].Epoch()) {\nsame = min(end, n.HighWatermark)\n}\n\tif m.rules.Truncates && same < end {"},

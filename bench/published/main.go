@@ -1,5 +1,5 @@
-// Published puts published bugs into the specifications as edits of their source, and reports
-// what the standing models make of each. Run it from the root of the repository:
+// Command published injects published bugs into the specifications as source edits, and reports whether the default
+// models detect each bug. Run it from the root of the repository:
 //
 //	go run ./bench/published [BUG]...
 package main
@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/spec/audit"
 )
 
-// variable names the bug that is in force in the edited copy of this program.
+// variable is the environment variable that selects the active bug in the edited copy of this program.
 const variable = "QUORATE_BUG"
 
 func main() {
@@ -41,7 +41,7 @@ func main() {
 func run(only []string) error {
 	for _, id := range only {
 		if !slices.ContainsFunc(bugs, func(b bug) bool { return b.id == id }) {
-			return fmt.Errorf("no bug %q: see bench/published/bugs.go", id)
+			return fmt.Errorf("unknown bug %q: see bench/published/bugs.go", id)
 		}
 	}
 	dir, err := os.MkdirTemp("", "published")
@@ -84,7 +84,7 @@ func writeOverlay(root, dir string) (string, error) {
 				texts[path] = string(text)
 			}
 			if n := strings.Count(texts[path], e.old); n != 1 {
-				return "", fmt.Errorf("%s: %s has %q %d times, want once: update bench/published/bugs.go", b.id, path, e.old, n)
+				return "", fmt.Errorf("%s: %s contains %q %d times, want once: update bench/published/bugs.go", b.id, path, e.old, n)
 			}
 			texts[path] = strings.Replace(texts[path], e.old, strings.ReplaceAll(e.new, "BUG", fmt.Sprintf("(publishedBug == %q)", b.id)), 1)
 			pkg := filepath.Dir(path)
@@ -106,7 +106,7 @@ func writeOverlay(root, dir string) (string, error) {
 	return overlay, os.WriteFile(overlay, text, 0o644)
 }
 
-// report prints the score of the bug that is in force.
+// report prints the score of the active bug.
 func report(id string) error {
 	b, _ := module.Named(bugs, func(b *bug) bool { return b.id == id })
 	verdict := "not expressible"
@@ -120,7 +120,7 @@ func report(id string) error {
 	return err
 }
 
-// score explores the standing models of a module, the smallest first, until one violates an outcome.
+// score explores a module's default models, smallest first, until one violates an outcome property.
 func score(m *module.Module) (string, error) {
 	cases, _ := gate.Cases([]*module.Module{m})
 	slices.SortStableFunc(cases, func(a, b *gate.Case) int { return cmp.Compare(a.Distinct, b.Distinct) })

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Each edit still finds its place in the specification.
+// Every edit still matches the source of the specification.
 func TestEditsApply(t *testing.T) {
 	_, err := writeOverlay("../..", t.TempDir())
 	require.NoError(t, err)

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// inTLA reports whether the TLA+ version has a property: all but those that something is reached, and that a
-// snapshot is whole, which there is nothing but its name.
+// inTLA reports whether the TLA+ version has a property. It has all but the reachability properties and
+// SnapshotWhole, because a snapshot in the TLA+ version consists only of its name.
 func inTLA(p checker.Property) bool {
 	return p.Kind != checker.Sometimes && p.Name != "SnapshotWhole"
 }

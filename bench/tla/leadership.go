@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
-// leadershipModel is a model of partition leadership, nil if the TLA+ version has none of this name.
+// leadershipModel returns the named partition leadership model, or nil if the TLA+ version does not have it.
 func leadershipModel(name string) *leadership.Model {
 	for i := range leadership.Models {
 		if m := &leadership.Models[i]; m.Name == name && !m.Followers && !m.Resizes {

@@ -41,7 +41,7 @@ var mutations = []string{
 	"KAFKA-14617", "KAFKA-18635", "KAFKA-19522", "KIP-497",
 }
 
-// rules are the rules that those mutations override.
+// rules maps each of those mutations to the rule that it overrides.
 var rules = map[string]string{
 	"KAFKA-12619": "MayExpose", "figure-8": "MayExpose", "KAFKA-10533": "MayAcknowledge",
 	"candidate-claims-unflushed": "MayClaim", "leader-counts-unflushed": "OwnEnd",
@@ -55,7 +55,7 @@ var rules = map[string]string{
 type comparison struct {
 	tlc     peer.TLC
 	quorate string
-	dir     string // of the modules
+	dir     string // directory of the TLA+ modules
 	scratch string
 	timeout time.Duration
 	failed  bool
@@ -65,17 +65,17 @@ type comparison struct {
 func main() {
 	c := comparison{results: record{Models: map[string]counts{}, Mutations: map[string]int{}}}
 	jar := flag.String("jar", os.Getenv("TLA2TOOLS"), "tla2tools.jar; default: TLA2TOOLS")
-	models := flag.String("models", "", fmt.Sprintf("models, separated by commas; none: -; default: those of up to %d states", small))
-	mutated := flag.String("mutations", "", "mutations, separated by commas; none: -; default: all of the TLA+ version")
-	save := flag.Bool("record", false, "save TLC's results in "+recordFile+" if they equal ours; -models and -mutations default to those saved")
-	dir := flag.String("spec", "docs/tla", "the directory of the modules")
+	models := flag.String("models", "", fmt.Sprintf("comma-separated models to compare, or - for none (default: all models with at most %d states)", small))
+	mutated := flag.String("mutations", "", "comma-separated mutations to compare, or - for none (default: all mutations in the TLA+ version)")
+	save := flag.Bool("record", false, "save TLC's results in "+recordFile+" if they match quorate's; -models and -mutations then default to the saved ones")
+	dir := flag.String("spec", "docs/tla", "directory that contains the TLA+ modules")
 	write := flag.Bool("write", false, "regenerate Models.tla and exit")
-	flag.StringVar(&c.tlc.Java, "java", "java", "the java command")
-	flag.StringVar(&c.tlc.Heap, "heap", "4g", "the largest heap of TLC")
-	flag.IntVar(&c.tlc.Workers, "workers", 1, "workers of TLC and of quorate; mutations always have one")
+	flag.StringVar(&c.tlc.Java, "java", "java", "java executable")
+	flag.StringVar(&c.tlc.Heap, "heap", "4g", "maximum Java heap size for TLC")
+	flag.IntVar(&c.tlc.Workers, "workers", 1, "number of workers for TLC and quorate; mutations always use one worker")
 	flag.StringVar(&c.quorate, "quorate", "bin/quorate", "our command")
-	flag.StringVar(&c.scratch, "out", "out/tla", "a directory for what TLC writes")
-	flag.DurationVar(&c.timeout, "timeout", 30*time.Minute, "the longest that one run of TLC may take")
+	flag.StringVar(&c.scratch, "out", "out/tla", "directory for TLC's output")
+	flag.DurationVar(&c.timeout, "timeout", 30*time.Minute, "time limit for each TLC run")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		usage("unexpected argument %q", flag.Arg(0))
@@ -90,9 +90,9 @@ func main() {
 		usage("-record needs TLC: set -jar or TLA2TOOLS")
 	}
 	if *jar == "" {
-		fmt.Println("tla: SKIPPED: no TLC. Nothing was compared. Give it the jar of the TLA+ tools:\n" +
+		fmt.Println("tla: SKIPPED: TLC was not found, so nothing was compared. Set the path of the TLA+ tools jar:\n" +
 			"  make tla TLA2TOOLS=/path/to/tla2tools.jar\n" +
-			"docs/tla/README.md says where to get it.")
+			"See docs/tla/README.md for where to download it.")
 		return
 	}
 	var err error
@@ -156,7 +156,7 @@ func modelNames(s string) []string {
 	var names []string
 	for i := range models.Models {
 		m := &models.Models[i]
-		if pin, ok := m.Pin(); ok && pin.Distinct <= small && m.Unsafe == "" && beyond(m) == "" {
+		if pin, ok := m.Pin(); ok && pin.Distinct <= small && m.Unsafe == "" && unsupportedFeature(m) == "" {
 			names = append(names, m.Name)
 		}
 	}
@@ -168,7 +168,7 @@ func modelNames(s string) []string {
 	return names
 }
 
-// models compares whole explorations.
+// models compares the counts of exhaustive explorations.
 func (c *comparison) models(names []string) error {
 	if len(names) == 0 {
 		return nil
@@ -192,7 +192,7 @@ func (c *comparison) models(names []string) error {
 		verdict := "equal"
 		switch {
 		case theirs.Violated != "":
-			verdict = fmt.Sprintf("DIFFERENT: TLC says that %s is violated, after %d steps", theirs.Violated, theirs.Trace-1)
+			verdict = fmt.Sprintf("DIFFERENT: TLC reports a violation of %s after %d steps", theirs.Violated, theirs.Trace-1)
 		case theirs.Distinct != ours.Distinct || theirs.Generated != ours.Generated+ours.Initial || theirs.Depth != ours.Depth:
 			verdict = fmt.Sprintf("DIFFERENT: TLC has %d, %d, %d", theirs.Distinct, theirs.Generated-ours.Initial, theirs.Depth)
 		}
@@ -213,10 +213,10 @@ func tlcInput(name, property, override string) (module, text string, err error) 
 	}
 	m, ok := models.ModelNamed(name)
 	if !ok {
-		return "", "", fmt.Errorf("no model %q: see quorate models", name)
+		return "", "", fmt.Errorf("unknown model %q: run quorate models for a list", name)
 	}
-	if f := beyond(m); f != "" {
-		return "", "", fmt.Errorf("model %s has %s, which the TLA+ version does not know", name, f)
+	if f := unsupportedFeature(m); f != "" {
+		return "", "", fmt.Errorf("model %s uses %s, which the TLA+ version does not support", name, f)
 	}
 	if property != "" {
 		return "KRaft", config(name, []string{property}, override), nil
@@ -242,7 +242,7 @@ func (c *comparison) mutations(ids []string) error {
 	for _, id := range ids {
 		model, property := caughtBy(id)
 		if model == "" {
-			return fmt.Errorf("no mutation %q: see quorate bugs", id)
+			return fmt.Errorf("unknown mutation %q: run quorate bugs for a list", id)
 		}
 		rule, ok := rules[id]
 		if !ok {
@@ -270,7 +270,7 @@ func (c *comparison) mutations(ids []string) error {
 		case theirs.Violated == "":
 			verdict = "DIFFERENT: TLC does not catch it"
 		case theirs.Violated != property || theirs.Trace-1 != steps:
-			verdict = fmt.Sprintf("DIFFERENT: TLC says that %s is violated, after %d steps", theirs.Violated, theirs.Trace-1)
+			verdict = fmt.Sprintf("DIFFERENT: TLC reports a violation of %s after %d steps", theirs.Violated, theirs.Trace-1)
 		}
 		c.failed = c.failed || verdict != "equal"
 		fmt.Printf("| %s | %s | %s | %d | %.1f | %.3f | %s |\n", id, model, property, steps, theirs.Run.Seconds, ours.Run.Seconds, verdict)

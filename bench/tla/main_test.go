@@ -25,20 +25,20 @@ func module(t *testing.T, name string) string {
 	return string(text)
 }
 
-// The models that TLC explores are those of spec/kraft/models/models.go.
+// Models.tla matches the models in spec/kraft/models/models.go.
 func TestModels(t *testing.T) {
 	assert.Equal(t, modelsModule(), module(t, "Models"), "go run ./bench/tla -write")
 }
 
-// A field that the TLA+ version does not know keeps a model out of it.
-func TestBeyond(t *testing.T) {
+// A model that sets a field that the TLA+ version lacks is omitted from Models.tla.
+func TestUnsupportedFeature(t *testing.T) {
 	m := models.Models[0]
-	assert.Empty(t, beyond(&m))
+	assert.Empty(t, unsupportedFeature(&m))
 	known := fields
 	defer func() { fields = known }()
 	fields = slices.DeleteFunc(slices.Clone(fields), func(f string) bool { return f == "Records" })
 	require.NotZero(t, m.Records)
-	assert.Equal(t, "Records", beyond(&m))
+	assert.Equal(t, "Records", unsupportedFeature(&m))
 }
 
 var (
@@ -47,7 +47,7 @@ var (
 	label      = regexp.MustCompile(`(\w+)::`)
 )
 
-// definitions are the top-level definitions of a module, by name.
+// definitions returns the top-level definitions of a module by name.
 func definitions(text string) map[string]string {
 	text = comment.ReplaceAllString(text, "")
 	defs := map[string]string{}
@@ -83,7 +83,7 @@ func guards(defs map[string]string, name string) []string {
 	return slices.Compact(found)
 }
 
-// Every action is in the TLA+ version, by its name and with the guards that it has in spec.
+// The TLA+ version has every action of the Go specification, with the same name and guards.
 func TestActionsAndGuards(t *testing.T) {
 	all := map[string]string{}
 	for _, name := range []string{"Transition", "Election", "Commit", "Fetch", "Reads", "Snapshot", "Membership", "Environment"} {
@@ -113,7 +113,7 @@ func TestActionsAndGuards(t *testing.T) {
 	}
 	for name := range all {
 		if len(guards(all, name)) > 0 {
-			assert.True(t, seen[name], "%s of the TLA+ version has guards and is no action of spec", name)
+			assert.True(t, seen[name], "%s has guards in the TLA+ version but is not an action of the Go specification", name)
 		}
 	}
 	for _, fate := range []kraft.ActionID{kraft.ActionDrop, kraft.ActionDuplicate, kraft.ActionCloseConnection} {
@@ -121,8 +121,8 @@ func TestActionsAndGuards(t *testing.T) {
 	}
 }
 
-// Every property but those that something is reached is in the TLA+ version, and so is every
-// mutation that is compared, with the rule that it overrides.
+// The TLA+ version has every property except the reachability properties, and every compared mutation with the rule
+// that it overrides.
 func TestPropertiesAndMutations(t *testing.T) {
 	properties, ours, mutated := definitions(module(t, "Properties")), definitions(module(t, "Rules")), definitions(module(t, "Mutations"))
 	for _, p := range kraft.Properties {
@@ -143,7 +143,7 @@ func TestPropertiesAndMutations(t *testing.T) {
 		assert.True(t, has(mutated, operatorOf(id, rules[id])), "the TLA+ version has no mutation %s", id)
 		delete(mutated, operatorOf(id, rules[id]))
 	}
-	assert.Empty(t, mutated, "mutations of the TLA+ version that nothing runs")
+	assert.Empty(t, mutated, "the TLA+ version has mutations that are never run")
 }
 
 // The TLA+ version of partition leadership has every action and invariant, except those of mutations and of

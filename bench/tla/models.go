@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// fields lists the fields of a spec.Model that Models.tla has, in its order. words lists the fields that do not
+// fields lists the fields of a kraft.Model that Models.tla has, in its order. words lists the fields that do not
 // affect exploration.
 var (
 	fields = []string{
@@ -20,8 +20,8 @@ var (
 	words = []string{"Name", "Why", "Deep", "Unsafe"}
 )
 
-// beyond is what the model has and the TLA+ version does not know.
-func beyond(m *kraft.Model) string {
+// unsupportedFeature returns a feature of the model that the TLA+ version does not support, or "".
+func unsupportedFeature(m *kraft.Model) string {
 	v := reflect.ValueOf(*m)
 	for i := range v.NumField() {
 		name := v.Type().Field(i).Name
@@ -44,22 +44,22 @@ func contains(list []string, name string) bool {
 	return false
 }
 
-// modelsModule is the text of Models.tla: the table of spec/kraft/models/models.go.
+// modelsModule returns the text of Models.tla, generated from the table in spec/kraft/models/models.go.
 func modelsModule() string {
 	var b strings.Builder
 	b.WriteString(`------------------------------- MODULE Models -------------------------------
 (* The models of spec/kraft/models/models.go. Written by ` + "`go run ./bench/tla -write`" + `; a test    *)
-(* holds it to the original.                                                       *)
+(* checks that it is up to date.                                                   *)
 EXTENDS Integers, Sequences, FiniteSets
 
-CONSTANT Model \* the name of one of them
+CONSTANT Model \* the name of the model to check
 
 `)
 	defined := map[string]bool{}
 	for i := range models.Models {
 		m := &models.Models[i]
-		if f := beyond(m); f != "" {
-			fmt.Fprintf(&b, "\\* %s is not here: the twin has no %s.\n\n", m.Name, f)
+		if f := unsupportedFeature(m); f != "" {
+			fmt.Fprintf(&b, "\\* %s is omitted: the TLA+ version does not support %s.\n\n", m.Name, f)
 			continue
 		}
 		defined[m.Name] = true
@@ -116,12 +116,12 @@ Changing    == IF M.changing = {} THEN Replicas ELSE M.changing
 	return b.String()
 }
 
-// operator is the name of a model as a name of TLA+.
+// operator converts a model's name to a TLA+ identifier.
 func operator(name string) string { return "Model_" + strings.ReplaceAll(name, "-", "_") }
 
 func lower(s string) string { return strings.ToLower(s[:1]) + s[1:] }
 
-// value writes a constant of a model in TLA+.
+// value formats a model constant as TLA+.
 func value(v any) string {
 	switch v := v.(type) {
 	case bool:

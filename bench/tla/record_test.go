@@ -30,7 +30,7 @@ func explore(t *testing.T, name, mutation string, properties ...string) *checker
 	return r
 }
 
-// The modules are those that TLC read, and the Go specification has TLC's counts.
+// The TLA+ modules are unchanged since TLC's recorded run, and the Go specification matches the recorded counts.
 func TestRecord(t *testing.T) {
 	r, err := readRecord(modules)
 	require.NoError(t, err)
@@ -51,7 +51,7 @@ func TestRecord(t *testing.T) {
 	}
 }
 
-// The hash changes with a rule or a recorded model, and not with a comment or another model.
+// The hash changes when a rule or a recorded model changes, but not when a comment or another model does.
 func TestHash(t *testing.T) {
 	r := record{Models: map[string]counts{"single": {}}}
 	before, err := r.hash(modules)

@@ -5,6 +5,5 @@
 //
 //	go run ./bench/witness -jar tla2tools.jar -community CommunityModules.jar -specs kafka-tlaplus/kraft
 //
-// Read [runs] first. It exits with 1 if there is a difference without a name, and 2 if it
-// cannot run.
+// Read [runs] first. The command exits with 1 if there is an unexplained difference, and with 2 if it cannot run.
 package main

@@ -16,22 +16,22 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// epochs is the highest epoch that is looked at: the established one and the next.
+// epochs is the highest epoch that is compared: the initial epoch and the next one.
 const epochs = 2
 
-// length of random behaviours.
+// length is the number of steps in a random behaviour.
 const length = 80
 
-// run is one public specification in one size.
+// run is a comparison with one public specification at one size.
 type run struct {
 	name, spec string
 	servers    int
-	// inFlight bounds their messages; unbounded: not at all, and then each difference must
-	// have a name in both directions.
+	// inFlight limits the messages in the public specification. If it is unbounded, differences in both directions
+	// must be explained.
 	inFlight int
-	// behaviours is how many random ones are followed instead of all, 0: all.
+	// behaviours is the number of random behaviours to follow, or 0 for an exhaustive search.
 	behaviours int
-	// disruptive is how often an election begins without need, in kip_996.
+	// disruptive is the number of unnecessary elections that kip_996 may start.
 	disruptive int
 
 	note string
@@ -63,10 +63,10 @@ func (r *run) model() *kraft.Model {
 	return m
 }
 
-// replicas are the role, epoch and vote of each replica of a projected state.
+// replicas matches the role, epoch and vote of each replica in a projected state.
 var replicas = regexp.MustCompile(`<<(\w+), (\d+), (\w+), <<`)
 
-// resigned is a replica that resigned, with its epoch and its log.
+// resigned matches a resigned replica, with its epoch and its log.
 var resigned = regexp.MustCompile(`<<Resigned, (\d+), \w+, <<([\d, ]*)>>>>`)
 
 // named lists the known differences and their reasons. Each is a predicate on a projected state that only our
@@ -75,8 +75,8 @@ var named = []struct {
 	name string
 	is   func(state string) bool
 }{
-	{"the first record of a leader is a step of its own", func(s string) bool { return s == between }},
-	{"a leader gives up before its first record", func(s string) bool {
+	{"a leader appends its first record in a separate step", func(s string) bool { return s == between }},
+	{"a leader resigns before it appends its first record", func(s string) bool {
 		for _, m := range resigned.FindAllStringSubmatch(s, -1) {
 			epoch, _ := strconv.Atoi(m[1])
 			if last := m[2][max(0, len(m[2])-1):]; last != strconv.Itoa(epoch) {
@@ -85,9 +85,9 @@ var named = []struct {
 		}
 		return false
 	}},
-	{"a replica gives up a pre-vote while answers are outstanding", func(s string) bool {
+	{"a replica abandons a pre-vote while responses are outstanding", func(s string) bool {
 		for i, m := range replicas.FindAllStringSubmatch(s, -1) {
-			// Having stood in this very epoch it can have come there in no other way.
+			// An unattached replica that voted for itself in this epoch can only have abandoned a pre-vote.
 			if m[1] == "Unattached" && m[3] == strconv.Itoa(i+1) {
 				return true
 			}
@@ -98,16 +98,16 @@ var named = []struct {
 
 func main() {
 	jar := flag.String("jar", os.Getenv("TLA2TOOLS"), "tla2tools.jar; default: TLA2TOOLS")
-	community := flag.String("community", "", "CommunityModules.jar, which the public specifications need")
-	specs := flag.String("specs", "", "the directory kraft of a copy of kafka-tlaplus")
-	out := flag.String("out", "out/witness", "a directory for what TLC reads and writes")
-	java := flag.String("java", "java", "the java command")
-	only := flag.String("run", "", "one run only: 853-2, 853-3, 853-3-random, 996-2, 996-2-random")
-	list := flag.Bool("list", false, "list states that only one of the two reaches")
-	timeout := flag.Duration("timeout", 20*time.Minute, "the longest that one run of TLC may take")
+	community := flag.String("community", "", "path of CommunityModules.jar, which the public specifications need")
+	specs := flag.String("specs", "", "path of the kraft directory in a checkout of kafka-tlaplus")
+	out := flag.String("out", "out/witness", "directory for TLC's input and output files")
+	java := flag.String("java", "java", "java executable")
+	only := flag.String("run", "", "run only this comparison: 853-2, 853-3, 853-3-random, 996-2 or 996-2-random")
+	list := flag.Bool("list", false, "list the states that only one specification reaches")
+	timeout := flag.Duration("timeout", 20*time.Minute, "time limit for each TLC run")
 	flag.Parse()
 	if *jar == "" || *community == "" || *specs == "" {
-		fmt.Println("witness: SKIPPED: it takes -jar, -community and -specs. Nothing was compared")
+		fmt.Println("witness: SKIPPED: -jar, -community and -specs are required. Nothing was compared")
 		return
 	}
 	for _, p := range []*string{jar, community, specs, out} {
@@ -141,7 +141,7 @@ func main() {
 		fatal("no run %q", *only)
 	}
 	if !same {
-		fmt.Println("\nDIFFERENT: a difference that has no name")
+		fmt.Println("\nDIFFERENT: the specifications have an unexplained difference")
 		os.Exit(1)
 	}
 }
@@ -151,8 +151,8 @@ func fatal(format string, args ...any) {
 	os.Exit(2)
 }
 
-// compare prints the states that both reach and that only one reaches, and reports whether every difference is
-// explained.
+// compare prints how many states both specifications reach and how many only one reaches. It reports whether every
+// difference is explained.
 func compare(r *run, ours, theirs map[string]bool, list bool) bool {
 	both := 0
 	kinds := make([]int, len(named))
@@ -185,9 +185,9 @@ func compare(r *run, ours, theirs map[string]bool, list bool) bool {
 		}
 	}
 	if len(extra) > 0 {
-		why := "without a name"
+		why := "unexplained"
 		if !r.complete() {
-			why = "beyond what TLC was told to look at, or has come across"
+			why = "outside TLC's bounds, or not visited by its random behaviours"
 		}
 		fmt.Printf("  %d only ours: %s\n", len(extra), why)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// established is a model that begins where the public specifications do: A leads
-// epoch 1, and its first record is committed and on every replica.
+// established is a model with the initial state of the public specifications: A leads epoch 1, and its first record
+// is committed and on every replica.
 type established struct {
 	*kraft.System
 	model *kraft.Model
@@ -51,12 +51,12 @@ func (e *established) CheckPair(_, _ *kraft.Replica) checker.Props         { ret
 
 const projection = "projection"
 
-// Env implements checker.System: the only thing that is asked of a state.
+// Env implements checker.System. It is the only view of a state that the comparison needs.
 func (e *established) Env(all []*kraft.Replica, _ []*kraft.Msg, _ *kraft.Ghost) map[string]any {
 	return map[string]any{projection: e.view.ours(all)}
 }
 
-// watched notes the projection of each state.
+// watched records the projection of each state.
 type watched struct {
 	checker.Spec[checker.Tuple]
 	mu   sync.Mutex
@@ -77,7 +77,7 @@ func (w *watched) Fingerprint(s *checker.Tuple) uint64 {
 	return w.Spec.(contract.Fingerprinter[checker.Tuple]).Fingerprint(s)
 }
 
-// explore gives the projections of all states of a model that begins established.
+// explore returns the projections of all states that a model reaches from the established initial state.
 func explore(m *kraft.Model, v view) (map[string]bool, *checker.Result, error) {
 	sys := &established{System: kraft.NewSystem(m, kraft.Variant{}), model: m, view: v}
 	w := &watched{Spec: checker.Interned[kraft.Replica, kraft.Msg, kraft.Ghost](sys), seen: map[string]bool{}}
@@ -85,14 +85,14 @@ func explore(m *kraft.Model, v view) (map[string]bool, *checker.Result, error) {
 	return w.seen, res, err
 }
 
-// view is how a state is projected, so that two specifications can be compared.
+// view projects states so that two specifications can be compared.
 type view struct{ preVote bool }
 
-// between marks a state that the public specifications step over: a leader that has
-// not yet written its first record, which there is one step with becoming the leader.
+// between marks a state that the public specifications skip: a leader that has not yet written its first record.
+// They write that record in the step that elects the leader.
 const between = "between"
 
-// ours writes role, epoch, vote and epochs of the log of each replica as TLC does.
+// ours formats each replica's role, epoch, vote and log epochs as TLC does.
 func (v view) ours(all []*kraft.Replica) string {
 	var parts []string
 	for _, r := range all {

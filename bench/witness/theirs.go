@@ -22,14 +22,13 @@ Emit == ~Bound \/ PrintT("P " \o ToString(Projection))
 ====
 `
 
-// values are the model values that each specification names.
+// values lists the model values that each specification declares.
 var values = map[string]string{
 	"kip_853": "Voter Observer Unattached Follower Candidate Leader Voted Resigned DeadNoState Nil AppendCommand InitClusterCommand AddVoterCommand RemoveVoterCommand LeaderChangeRecord RequestVoteRequest RequestVoteResponse BeginQuorumEpochRequest FetchRequest FetchResponse Ok NotOk Diverging FencedLeaderEpoch NotLeader UnknownLeader UnknownMember AlreadyMember ReconfigInProgress LeaderNotReady IllegalState EqualEpoch AnyEpoch v1",
 	"kip_996": "Unattached Follower Prospective Candidate Leader Resigned DeadNoState Nil AppendCommand InitClusterCommand AddVoterCommand RemoveVoterCommand LeaderChangeRecord RequestVoteRequest RequestVoteResponse BeginQuorumEpochRequest FetchRequest FetchResponse Ok NotOk Diverging FencedLeaderEpoch NotLeader UnknownLeader InvalidRequest UnknownMember AlreadyMember ReconfigInProgress LeaderNotReady IllegalState EqualEpoch AnyEpoch v1",
 }
 
-// numbers are constants that nothing here needs: no crash, restart, client value or
-// change of the voter set.
+// numbers sets the constants that disable unused features: crashes, restarts, client values and voter set changes.
 var numbers = map[string]string{
 	"kip_853": "MaxRestarts=0 MaxCrashes=0 MaxValuesPerEpoch=0 MaxAddReconfigs=0 MaxRemoveReconfigs=0 MaxConnectivityChanges=0 MaxDisconnectedPairs=0 TestLiveness=FALSE",
 	"kip_996": "MaxRestarts=0 MaxPermCrashes=0 MaxValuesPerEpoch=0 MaxAddReconfigs=0 MaxRemoveReconfigs=0 MaxConnectivityChanges=0 MaxDisconnectedPairs=0 TestLiveness=FALSE",
@@ -56,8 +55,8 @@ func (r *run) config() string {
 	return b.String()
 }
 
-// maxEpoch is their own bound on epochs: one more than is looked at in kip_996, whose
-// ConcludePreVote asks for room also where it gives up.
+// maxEpoch returns the public specification's own epoch bound. For kip_996 it is one above the compared epochs,
+// because ConcludePreVote requires room for another epoch even when it gives up.
 func (r *run) maxEpoch() int {
 	if r.spec == "kip_996" {
 		return epochs + 1
@@ -67,14 +66,14 @@ func (r *run) maxEpoch() int {
 
 var emitted = regexp.MustCompile(`(?m)^"P (<<.*>>)"$`)
 
-// theirs gives the projections of the states that TLC reaches.
+// theirs returns the projections of the states that TLC reaches.
 func (r *run) theirs(ctx context.Context, tlc peer.TLC, specs, scratch string) (map[string]bool, error) {
 	if err := peer.Clear(scratch); err != nil {
 		return nil, err
 	}
 	sources, err := filepath.Glob(filepath.Join(specs, r.spec, "*.tla"))
 	if err != nil || len(sources) == 0 {
-		return nil, fmt.Errorf("no modules in %s: %v", filepath.Join(specs, r.spec), err)
+		return nil, fmt.Errorf("no TLA+ modules in %s: %v", filepath.Join(specs, r.spec), err)
 	}
 	for _, s := range sources {
 		text, err := os.ReadFile(s)
@@ -99,7 +98,7 @@ func (r *run) theirs(ctx context.Context, tlc peer.TLC, specs, scratch string) (
 			return nil, err
 		}
 		if res.Violated != "" {
-			return nil, fmt.Errorf("TLC says that %s is violated", res.Violated)
+			return nil, fmt.Errorf("TLC reports a violation of %s", res.Violated)
 		}
 		r.note = fmt.Sprintf("TLC: all of %d states, %d generated, depth %d", res.Distinct, res.Generated, res.Depth)
 		out = res.Output
@@ -116,7 +115,7 @@ func (r *run) theirs(ctx context.Context, tlc peer.TLC, specs, scratch string) (
 		seen[p[1]] = true
 	}
 	if len(seen) == 0 {
-		return nil, fmt.Errorf("TLC told no state")
+		return nil, fmt.Errorf("TLC printed no states")
 	}
 	return seen, nil
 }

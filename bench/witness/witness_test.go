@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// The public specification of KIP-853 reaches 1,952 states with two servers, two epochs and unbounded messages.
-// These are their projections.
+// public853 lists the projections of the 1,952 states that the public specification of KIP-853 reaches with two
+// servers, two epochs and unbounded messages.
 var public853 = []string{
 	"<<<<Candidate, 2, 1, <<1>>>>, <<Candidate, 2, 2, <<1>>>>>>",
 	"<<<<Candidate, 2, 1, <<1>>>>, <<Follower, 1, Nil, <<1>>>>>>",
@@ -29,9 +29,9 @@ func TestEstablished(t *testing.T) {
 	assert.True(t, compare(&runs[0], seen, seen, false))
 	delete(seen, public853[0])
 	theirs := map[string]bool{public853[0]: true}
-	assert.False(t, compare(&runs[0], seen, theirs, false), "a state that only they reach")
-	assert.False(t, compare(&runs[0], seen, nil, false), "states without a name that only we reach")
-	assert.True(t, compare(&runs[1], seen, nil, false), "where they were told not to look")
+	assert.False(t, compare(&runs[0], seen, theirs, false), "only the public specification reaches this state")
+	assert.False(t, compare(&runs[0], seen, nil, false), "only our specification reaches these unexplained states")
+	assert.True(t, compare(&runs[1], seen, nil, false), "states outside the public specification's bounds")
 }
 
 func TestView(t *testing.T) {

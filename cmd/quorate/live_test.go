@@ -42,10 +42,10 @@ func TestLiveByName(t *testing.T) {
 		{"live -model live-kafkasql", exitUsage, []string{`unknown live model "live-kafkasql", did you mean "live-kafkasql-t"`}},
 		{"live -help", exitHolds, []string{"live-kafkasql-writer", "live-bootstrap", "damaged-counts-as-recent", "etcd-8243"}},
 		{"__complete live -model live-c", exitHolds, []string{"live-cluster-id-booting\tthe same of a cluster"}},
-		{"__complete live -mutate mov", exitHolds, []string{"moving-target\tready is whoever"}},
+		{"__complete live -mutate mov", exitHolds, []string{"moving-target\tan instance is ready only when"}},
 		{"check -mutate moving-target", exitUsage, []string{"moving-target breaks only a liveness property; check it with: quorate live -mutate moving-target"}},
 		{"check -mutate moving-target -model kafkasql-t-endless", exitHolds, []string{"kafkasql-t-endless"}}, // no safety property sees it
-		{"bugs show moving-target", exitHolds, []string{"Others write all the time", "RecoveryEnds"}},
+		{"bugs show moving-target", exitHolds, []string{"Other instances write continuously", "RecoveryEnds"}},
 	} {
 		code, stdout, stderr := quorate(strings.Fields(c.args)...)
 		assert.Equal(t, c.code, code, "%s\n%s%s", c.args, stdout, stderr)

@@ -20,8 +20,8 @@ func TestMutationOnSomeReplicas(t *testing.T) {
 		{"check -model vote-restart -mutate vote-forgotten -on all", exitViolated, "violates ElectionSafety"},
 		{"check -model vote-restart -drop-guard BecomeLeader.HasMajority -on A", exitViolated, "without guard BecomeLeader.HasMajority on A only"},
 		{"check -model vote-restart -drop-guard BecomeLeader.HasMajority -on B", exitHolds, "holds"},
-		{"check -model commit -mutate figure-8 -on D", exitUsage, `no replica "D"; there are {ABC}`},
-		{"check -model commit -mutate figure-8 -on none", exitUsage, "on no replica"},
+		{"check -model commit -mutate figure-8 -on D", exitUsage, `unknown replica "D"; the replicas are {ABC}`},
+		{"check -model commit -mutate figure-8 -on none", exitUsage, "no replica runs the mutated software"},
 		{"check -model commit -on A", exitUsage, "needs -mutate or -drop-guard, whose replicas it selects"},
 		{"check -model elect3_2 -mutate vote-twice -on A", exitUsage, "no such variant"},
 	} {

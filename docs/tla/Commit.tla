@@ -1,5 +1,5 @@
 ------------------------------- MODULE Commit -------------------------------
-(* What a leader writes, and how far it exposes it, as spec/kraft/commit.go.             *)
+(* A leader's appends and its high watermark. See spec/kraft/commit.go.               *)
 EXTENDS Transition
 
 OwnRecord(r, kind) == [epoch |-> r.election.epoch, origin |-> r.id, kind |-> kind, voters |-> {}]
@@ -8,8 +8,8 @@ VotersRecord(r, set) == [OwnRecord(r, "KRaftVoters") EXCEPT !.voters = set]
 \* The quorum began static, and the log of r does not have the upgrade.
 AwaitsUpgrade(r) == BeginsStatic /\ r.voters = {}
 
-\* A new leader writes the first record of its epoch; the first one of a quorum that can
-\* change writes who its voters are, in the same batch. KIP-595; KIP-853; KAFKA-12619.
+\* A new leader writes the first record of its epoch. The first leader of a dynamic quorum
+\* writes its voter set in the same batch. KIP-595; KIP-853; KAFKA-12619.
 AppendLeaderChange(r) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ LeaderChangeMissing:: ~r.leaderChangeWritten
@@ -19,16 +19,16 @@ AppendLeaderChange(r) ==
          IN Done(TakeVoters([r EXCEPT !.log = @ \o <<OwnRecord(r, "LeaderChange")>> \o began, !.leaderChangeWritten = TRUE]))
     ELSE {}
 
-\* A client hands a record to the leader: Append in spec/, a name that TLA+ has taken.
+\* A client passes a record to the leader. In Go this is Append, a name that TLA+ already
+\* uses.
 AppendRecord(r) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ LeaderChangePresent:: r.leaderChangeWritten
     THEN Done([r EXCEPT !.log = Append(@, OwnRecord(r, "Data"))])
     ELSE {}
 
-\* The high watermark of a leader moves to the largest offset that a majority of the
-\* voters in force have flushed, if that commits a record of its own epoch, and never
-\* back.
+\* A leader's high watermark moves to the largest offset that a majority of the current
+\* voters have flushed, if that commits a record of its own epoch. It never decreases.
 AdvanceHighWatermark(r) ==
     LET all == VoterSet(r)
         end == [v \in all |-> IF v = r.id THEN OwnEnd(r) ELSE r.end[v]]

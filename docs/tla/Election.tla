@@ -1,9 +1,9 @@
 ------------------------------ MODULE Election ------------------------------
-(* Elections and resignations, as spec/kraft/election.go.                                *)
+(* Elections and resignations. See spec/kraft/election.go.                            *)
 EXTENDS Transition
 
-\* A voter's timer fired, and it asks whether it would be elected before it raises the
-\* epoch. KIP-996.
+\* A voter's timer fires, and the voter requests pre-votes before it raises the epoch.
+\* KIP-996.
 BecomeProspective(r) ==
     IF /\ IsVoter:: Electable(r)
        /\ SupportsPreVote:: r.id \in PreVote
@@ -11,8 +11,8 @@ BecomeProspective(r) ==
     THEN Done([LeaveRole(r) EXCEPT !.role = "Prospective", !.granted = {r.id}])
     ELSE {}
 
-\* A voter raises its epoch and votes for itself, durably. With Pre-Vote it needs a
-\* majority that would elect it, or a voter too old to be asked. KIP-595, KIP-996.
+\* A voter raises its epoch and durably votes for itself. With Pre-Vote it needs a majority
+\* of pre-votes, or a voter that is too old to support them. KIP-595, KIP-996.
 BecomeCandidate(r) ==
     IF /\ IsVoter:: Electable(r)
        /\ IF r.id \in PreVote
@@ -29,7 +29,7 @@ AbandonPreVote(r) ==
     THEN Done([LeaveRole(r) EXCEPT !.role = IF r.election.leader # Nobody THEN "Follower" ELSE "Unattached"])
     ELSE {}
 
-\* A nominee asks a voter that has not granted it yet; what it claims is durable.
+\* A nominee asks a voter that has not granted its vote yet. The claimed log is durable.
 SendVoteRequest(r, dst) ==
     IF /\ IsNominee:: r.role \in {"Candidate", "Prospective"}
        /\ ToOtherVoter:: dst # r.id /\ dst \in VoterSet(r)
@@ -39,8 +39,8 @@ SendVoteRequest(r, dst) ==
     THEN Send(r, VoteRequest(r, dst))
     ELSE {}
 
-\* A replica adopts a newer epoch, and grants by the rules of its role; a vote is
-\* durable before it is answered.
+\* A replica adopts a newer epoch, and grants its vote according to its role. A vote is
+\* durable before the response is sent.
 HandleVoteRequest(r, m) ==
     IF ~(IsUp:: r.role # "Down") THEN {}
     ELSE IF ~(NotStale:: m.epoch >= r.election.epoch)
@@ -51,7 +51,7 @@ HandleVoteRequest(r, m) ==
                         THEN Elect(adopted, [adopted.election EXCEPT !.voted = m.src]) ELSE adopted
          IN Send(voted, VoteResponse(voted, m, "NONE", granted))
 
-\* A nominee counts the grant of a voter, once.
+\* A nominee counts a voter's grant at most once.
 HandleVoteResponse(r, m) ==
     IF ~(IsUp:: r.role # "Down") THEN {}
     ELSE LET l == Learn(r, m)
@@ -60,7 +60,7 @@ HandleVoteResponse(r, m) ==
          IN IF l.further /\ tallies /\ (WasGranted:: m.granted)
             THEN Done(Tally(l.next, m.src)) ELSE Done(l.next)
 
-\* A candidate with votes of a majority leads its epoch, and knows no high watermark.
+\* A candidate with a majority of votes becomes leader, initially without a high watermark.
 BecomeLeader(r) ==
     IF /\ IsCandidate:: r.role = "Candidate"
        /\ HasMajority:: VotesSuffice(r)
@@ -69,7 +69,7 @@ BecomeLeader(r) ==
                       !.end = [j \in Replicas |-> Unknown]])
     ELSE {}
 
-\* A leader tells a voter that it leads, and has a read confirmed.
+\* A leader announces itself to a voter, which also confirms a pending read.
 SendBeginQuorumEpoch(r, dst) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ ToOtherVoter:: dst # r.id /\ dst \in VoterSet(r)
@@ -89,14 +89,14 @@ HandleBeginQuorumEpochResponse(r, m) ==
          IN IF l.further /\ fromReader
             THEN Done([l.next EXCEPT !.confirmed = @ \cup {m.src}]) ELSE Done(l.next)
 
-\* The leader gives up, not having been fetched from: when is a matter of time.
+\* The leader resigns because no majority fetches. Time is not modelled.
 CheckQuorumResign(r) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ OthersVote:: VoterSet(r) \ {r.id} # {}
     THEN Done([LeaveRole(r) EXCEPT !.role = "Resigned"])
     ELSE {}
 
-\* The leader is shut down, or asked to give up.
+\* The leader resigns on shutdown or on request.
 Resign(r) ==
     IF IsLeader:: r.role = "Leader"
     THEN Done([LeaveRole(r) EXCEPT !.role = "Resigned"])
@@ -117,7 +117,7 @@ HandleEndQuorumEpochRequest(r, m) ==
 HandleEndQuorumEpochResponse(r, m) ==
     IF ~(IsUp:: r.role # "Down") THEN {} ELSE Done(Learn(r, m).next)
 
-\* A resigned leader waits for others in the next epoch. KIP-996.
+\* A resigned leader becomes unattached in the next epoch. KIP-996.
 LeaveResigned(r) ==
     IF /\ IsResigned:: r.role = "Resigned"
        /\ SupportsPreVote:: r.id \in PreVote

@@ -1,11 +1,11 @@
 ----------------------------- MODULE Environment -----------------------------
-(* Crashes and restarts of one replica, as spec/kraft/environment.go. What happens to    *)
-(* messages stands in System.                                                      *)
+(* Crashes and restarts of one replica. See spec/kraft/environment.go. Module System  *)
+(* has the network's actions.                                                         *)
 EXTENDS Transition
 
-\* The logs that a crash may leave: of an append that was not flushed any prefix, of a
-\* truncation that was not flushed nothing, all or a part; where something was appended
-\* before a truncation was flushed, the old tail may stand behind the new one.
+\* The logs that a crash may leave. Any prefix of an unflushed append may survive, and an
+\* unflushed truncation may be applied fully, partly or not at all. If records were
+\* appended before a truncation was flushed, the old tail may follow the new records.
 Survivors(r) ==
     LET common == FlushedEnd(r)
         mixed  == {Slice(r.log, 0, o) \o Slice(r.disk, o, Len(r.disk)) : o \in
@@ -14,8 +14,8 @@ Survivors(r) ==
        \cup {Slice(r.disk, 0, o) : o \in {o \in common..Len(r.disk) : ~CutsBatch(r.disk, o)}}
        \cup {l \in mixed : Ascending(l)}
 
-\* The process stops, and the machine may lose power. The quorum-state file is
-\* replaced whole; a snapshot and the log start are durable when they are there.
+\* The process stops, and the machine may lose power. The quorum-state file is replaced
+\* atomically. A snapshot and the log start are durable once they exist.
 Crash(r, kept) ==
     IF /\ IsUp:: r.role # "Down"
        /\ KeepInRange:: kept \in Survivors(r)
@@ -24,7 +24,7 @@ Crash(r, kept) ==
                       !.fetching = NoFetching, !.election = r.stored]), {}, kept, FALSE)}
     ELSE {}
 
-\* The process stops and its directory is gone; it comes back under its old id.
+\* The process stops and loses its directory. It restarts under its old id.
 LoseDisk(r) ==
     IF IsUp:: r.role # "Down"
     THEN Done([NewReplica(r.id) EXCEPT !.role = "Down"])

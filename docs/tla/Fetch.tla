@@ -1,9 +1,10 @@
 -------------------------------- MODULE Fetch --------------------------------
-(* Replication: followers pull, as spec/kraft/fetch.go.                                  *)
+(* Pull-based replication. See spec/kraft/fetch.go.                                   *)
 EXTENDS Commit
 
-\* A follower asks its leader for what comes after its log, and so acknowledges all of
-\* it (KAFKA-10533). A replica without a leader, and an observer, ask whom they know.
+\* A follower requests the records after its log, which acknowledges its whole log
+\* (KAFKA-10533). A replica without a leader, and an observer, fetch from any known
+\* replica.
 SendFetch(r, dst) ==
     IF /\ IsFetcher:: r.role \in {"Follower", "Unattached"}
        /\ ToOther:: dst \notin {r.id, Nobody}
@@ -12,9 +13,9 @@ SendFetch(r, dst) ==
     THEN Send(r, FetchRequest(r, dst))
     ELSE {}
 
-\* A leader answers with any non-empty prefix of the records that follow, with the point
-\* where the logs part, or with the snapshot to fetch instead; a valid fetch acknowledges everything before it. One that
-\* finds nothing new may be parked.
+\* A leader responds with any non-empty prefix of the following records, with the point
+\* where the logs diverge, or with the snapshot to fetch instead. A valid fetch
+\* acknowledges all earlier records. A fetch that finds no new records may be parked.
 HandleFetchRequest(r, m, count, park) ==
     LET error == CASE m.epoch < r.election.epoch -> "FENCED_LEADER_EPOCH"
                    [] m.epoch > r.election.epoch -> "UNKNOWN_LEADER_EPOCH"
@@ -25,7 +26,7 @@ HandleFetchRequest(r, m, count, park) ==
         valid == /\ above /\ m.offset >= r.logStart
                  /\ m.offset = 0 \/ (fork.epoch = m.lastEpoch /\ m.offset <= fork.end)
         most  == IF error = "NONE" /\ valid THEN Len(r.log) - m.offset ELSE 0
-        \* A leader notes what the fetch acknowledges.
+        \* The leader records the acknowledged offset.
         \* An observer that becomes a voter counts at once.
         told  == [r EXCEPT !.end[m.src] = m.offset]
         noted == IF ~(FetchIsValid:: CountsAsProgress(r, m, valid)) THEN r
@@ -42,9 +43,8 @@ HandleFetchRequest(r, m, count, park) ==
                       ELSE [answer EXCEPT !.diverging = TRUE, !.divergingEpoch = fork.epoch, !.divergingEnd = fork.end]},
                      count, FALSE)}
 
-\* A follower cuts its log where it left the leader's, goes for the snapshot that it was
-\* sent to if it needs one, or appends what it was sent, and takes the high watermark as
-\* far as its own log goes.
+\* A follower truncates its log at the divergence, starts fetching the named snapshot if it
+\* needs it, or appends the records. It adopts the high watermark up to its own log end.
 HandleFetchResponse(r, m) ==
     LET l == IF TakesLate(r, m) THEN [next |-> r, further |-> TRUE] ELSE Learn(r, m)
         f == l.next
@@ -65,8 +65,8 @@ HandleFetchResponse(r, m) ==
        ELSE IF MovesForward:: hw > filled.highWatermark THEN Done([filled EXCEPT !.highWatermark = hw])
        ELSE Done(filled)
 
-\* Everything up to an offset becomes durable, a truncation as well; what a leader has
-\* flushed counts as replicated on itself.
+\* The log becomes durable up to an offset, including any truncation. A leader counts its
+\* flushed records as replicated on itself.
 Flush(r, count) ==
     IF /\ IsUp:: r.role # "Down"
        /\ SomethingToFlush:: ~Flushed(r)

@@ -1,18 +1,19 @@
 ------------------------------- MODULE History -------------------------------
-(* What properties remember of the past, as spec/kraft/history.go. No action sees it. It *)
-(* is part of the state, here as there, so that counts are of the same states.     *)
+(* The history variables that properties use. See spec/kraft/history.go. No action    *)
+(* reads them. As in Go, they are part of the state, so that both versions count the  *)
+(* same states.                                                                       *)
 EXTENDS Transition
 
 NewGhost ==
     [\* The records below the highest high watermark that any leader ever had, and for
      \* each the epoch of the leader that exposed it first.
      exposed |-> <<>>, exposedIn |-> <<>>,
-     \* The records that no later leader may lack: a majority of the voters, all of them
-     \* in epoch e, had flushed a record of e behind them; and for each its e.
+     \* The records that every later leader must have, each with the epoch e in which a
+     \* majority of the voters flushed their logs through a record of e at or after it.
      chosen |-> <<>>, chosenIn |-> <<>>,
      \* Where each epoch started, by epoch.
      starts |-> <<>>,
-     \* For each leader with a read under way, how much was exposed when it began.
+     \* For each leader with a pending read, the end of the exposed records when it began.
      readFloor |-> [i \in Replicas |-> 0]]
 
 \* Whether a step of a replica may change the history.
@@ -23,8 +24,8 @@ Concerns(old, now) ==
 
 Repeated(n, e) == [k \in 1..n |-> e]
 
-\* Who leads an epoch, and where it starts. Ordered by epoch, so that the history does
-\* not depend on the order in which leaders of different epochs came up.
+\* Records the leader and the start offset of an epoch. Entries are ordered by epoch, so
+\* that the history does not depend on the order in which the leaders were elected.
 NoteLeader(starts, now) ==
     LET me == [offset |-> now.epochStart, epoch |-> now.election.epoch, leader |-> now.id,
                previous |-> IF now.epochStart > 0 THEN now.log[now.epochStart].epoch ELSE 0]
@@ -32,23 +33,23 @@ NoteLeader(starts, now) ==
        THEN starts
        ELSE SelectSeq(starts, LAMBDA s : s.epoch <= me.epoch) \o <<me>> \o SelectSeq(starts, LAMBDA s : s.epoch > me.epoch)
 
-\* A majority in the epoch of now that have flushed a record of that epoch: the prefix
-\* that they share is chosen. Replicas that are down count: a crash may leave more than
-\* was known to be flushed, and they come back with it.
+\* If a majority in now's epoch have flushed a record of that epoch, their common prefix is
+\* chosen. Replicas that are down count too: a crash may leave more records than were known
+\* to be flushed, and the replica restarts with them.
 NoteChosen(g, all, now) ==
     LET e == now.election.epoch
         holders  == {i \in Voters : all[i].election.epoch = e /\ LastEpoch(all[i].disk) = e}
         majority == Cardinality(Voters) \div 2 + 1
-        \* The holder behind which majority - 1 others have flushed at least as much.
+        \* The holder such that majority - 1 others have flushed at least as much.
         before(i, j) == Len(all[i].disk) > Len(all[j].disk) \/ (Len(all[i].disk) = Len(all[j].disk) /\ i < j)
         by   == all[CHOOSE i \in holders : Cardinality({j \in holders : before(j, i)}) = majority - 1].disk
         from == Len(g.chosen)
     IN IF e = 0 \/ Cardinality(holders) < majority \/ Len(by) <= from THEN g
        ELSE [g EXCEPT !.chosen = @ \o Slice(by, from, Len(by)), !.chosenIn = @ \o Repeated(Len(by) - from, e)]
 
-\* The same where voter sets change: a prefix is chosen by a majority of the set that its
-\* last KRaftVoters record has. So it may end where somebody's disk does, or before a
-\* record that brings another set.
+\* The same for changing voter sets: a prefix is chosen by a majority of the set in its
+\* last KRaftVoters record. It may therefore end at the end of a replica's durable log, or
+\* before a record with a new set.
 NoteChosenBySets(g, all, now) ==
     LET e == now.election.epoch
         holders == {i \in Replicas : all[i].election.epoch = e /\ LastEpoch(all[i].disk) = e}
@@ -57,7 +58,7 @@ NoteChosenBySets(g, all, now) ==
         IsChosen(log, end) ==
             LET set == SetAt(log, end)
             IN Cardinality({i \in holders \cap set : Len(all[i].disk) >= end}) >= Cardinality(set) \div 2 + 1
-        \* Where a disk ends, and before each of its voter sets.
+        \* The end of each durable log, and the offset before each of its voter sets.
         ends(i) == {end \in {Len(all[i].disk)} \cup {k - 1 : k \in VotersAt(all[i].disk)} :
                        end > from /\ all[i].disk[end].epoch = e}
         found   == UNION {{<<i, end>> : end \in {end \in ends(i) : IsChosen(all[i].disk, end)}} : i \in holders}
@@ -81,8 +82,8 @@ Observe(g, all, i, old) ==
        ELSE IF old.reading /\ ~now.reading THEN [shown EXCEPT !.readFloor[i] = 0]
        ELSE shown
 
-\* Whether each epoch in a log begins where its leader began it, behind a record of the
-\* same epoch as there.
+\* Whether each epoch in a log begins where its leader began it, after a record of the same
+\* epoch as in the leader's log.
 Follows(starts, log) ==
     /\ Ascending(log)
     /\ \A k \in 1..Len(log) :
@@ -98,8 +99,8 @@ Follows(starts, log) ==
 Missing(log, epoch, history, in) ==
     \E k \in (CommonPrefix(log, history) + 1)..Len(in) : in[k] <= epoch
 
-\* A majority of the voters has flushed everything below the high watermark of a
-\* leader, and the last of it is of its epoch.
+\* A majority of the voters have flushed every record below a leader's high watermark, and
+\* the last of those records is of the leader's epoch.
 FlushedByMajority(all, leader) ==
     LET hw == leader.highWatermark
         set == IF LastVoters(leader.log) = {} THEN Voters ELSE LastVoters(leader.log)

@@ -1,4 +1,4 @@
 -------------------------------- MODULE KRaft --------------------------------
-(* The twin in TLA+ of the specification in spec/, to be run by TLC: see README.md *)
+(* The TLA+ version of the specification in spec/, for TLC. See README.md.            *)
 EXTENDS Mutations
 =============================================================================

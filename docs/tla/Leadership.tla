@@ -1,7 +1,7 @@
 ------------------------------ MODULE Leadership ------------------------------
-(* Who leads a partition of a topic: the twin of spec/leadership, and no part of   *)
-(* the one of the quorum. The state is one record. Steps(s) has every step from it,*)
-(* with a tag that tells it from others that lead to the same state.               *)
+(* Partition leadership: the TLA+ version of spec/leadership, independent of the      *)
+(* quorum's modules. The state is one record. Steps(s) is the set of steps from s.    *)
+(* Each step has a tag that distinguishes it from other steps to the same state.      *)
 EXTENDS Integers, Sequences, FiniteSets
 
 \* A model of spec/leadership/models.go. Brokers are numbers from 0.
@@ -16,9 +16,9 @@ Min(a, b) == IF a < b THEN a ELSE b
 First(set) == IF set = {} THEN None ELSE CHOOSE b \in set : \A o \in set : b <= o
 
 ---------------------------------------------------------------------------
-\* A partition, as change.go and rules.go
+\* Partitions; see change.go and rules.go
 
-\* A reassignment can end.
+\* Whether a reassignment can complete.
 Completes(t) ==
     LET stay == t.replicas \ t.removing
         rest == t.isr \ t.removing
@@ -29,7 +29,7 @@ Completes(t) ==
 KeepsELR(p, t) == ((p.elr \cup p.isr) \cap t.replicas) \ (t.isr \cup t.stopped)
 LastKnownMayLead(p, t) == p.last \in t.active
 
-\* Who leads then, and whether nothing committed is lost by it.
+\* The new leader, and whether the election loses no committed data.
 Elect(p, t, elr) ==
     LET from == (IF t.isr = {} THEN elr ELSE t.isr) \cap t.active
     IN CASE t.prefers /\ First(t.replicas) \in from -> [leader |-> First(t.replicas), clean |-> TRUE]
@@ -60,9 +60,9 @@ Change(p, target, minISR) ==
         leaderEpoch |-> IF elected \/ ~(p.replicas \subseteq t.replicas) THEN p.leaderEpoch + 1 ELSE p.leaderEpoch]
 
 ---------------------------------------------------------------------------
-\* The brokers, as broker.go
+\* Brokers; see broker.go
 
-\* What is known of another broker's process.
+\* A broker's incarnation, as another party knows it.
 UnknownLife == 0
 EarlierLife == 1
 PresentLife == 2
@@ -76,7 +76,7 @@ NoAlter == [from |-> 0, leaderEpoch |-> 0, isr |-> {}, current |-> FALSE, lives 
 Leads(s, b) == s.b[b].up /\ s.b[b].leader = b
 Numbers(log) == {log[k].number : k \in DOMAIN log}
 
-\* A leader moves its high watermark, and acknowledges what is below it.
+\* A leader advances its high watermark, and acknowledges the messages below it.
 Commit(s, l) ==
     LET n == s.b[l]
         ends == {Len(n.log)} \cup {n.has[f] : f \in (n.isr \cup n.pending) \ {l}}
@@ -95,14 +95,14 @@ Learn(s, b) ==
                                               !.isr = p.isr, !.pending = {}]]
     IN IF ~n.up \/ n.current THEN {} ELSE {IF Leads(t, b) THEN Commit(t, b) ELSE t}
 
-\* Brokers that do not believe that they lead learn at once.
+\* Brokers that do not consider themselves leader read the metadata immediately.
 RECURSIVE Spread(_, _)
 Spread(s, b) ==
     IF b = Brokers THEN s
     ELSE LET learned == IF Late \/ Leads(s, b) THEN {} ELSE Learn(s, b)
          IN Spread(IF learned = {} THEN s ELSE CHOOSE t \in learned : TRUE, b + 1)
 
-\* All brokers from b on learn.
+\* Broker b and all higher brokers read the metadata.
 RECURSIVE LearnAll(_, _)
 LearnAll(s, b) ==
     IF b = Brokers THEN s
@@ -114,7 +114,7 @@ Produce(s, b) ==
        ELSE {Commit([s EXCEPT !.written = @ + 1,
                               !.b[b].log = Append(@, [number |-> s.written + 1, epoch |-> n.leaderEpoch])], b)}
 
-\* A follower asks its leader for what comes next, and says by it what it has.
+\* A follower fetches the next message, which also acknowledges its log.
 Fetch(s, f, l) ==
     LET n == s.b[f]
         theirs == s.b[l].log
@@ -128,7 +128,7 @@ Fetch(s, f, l) ==
           \/ f \notin s.p.replicas \/ f \in s.stopping \/ t.b = s.b
        THEN {} ELSE {t}
 
-\* A leader asks for another ISR: a replica has caught up, or one is too slow.
+\* A leader requests an ISR change because a replica has caught up or is too slow.
 AskISR(s, l, f) ==
     LET n == s.b[l]
         joins == f \notin n.isr
@@ -144,8 +144,8 @@ Crash(s, b, keep) ==
     ELSE {[s EXCEPT !.b[b] = NewBroker(SubSeq(@.log, 1, keep)), !.failed = @ \cup {b}]}
 
 ---------------------------------------------------------------------------
-\* The controller, as controller.go. half leaves the second batch of an operation out: it
-\* was deposed before that was committed.
+\* The controller; see controller.go. half omits the second batch of an operation, as if
+\* the controller were deposed before that batch was committed.
 
 Unfenced(s) == s.registered \ s.fenced
 Active(s)   == Unfenced(s) \ s.stopping
@@ -154,7 +154,7 @@ Same(s) == [isr |-> s.p.isr, replicas |-> s.p.replicas, adding |-> s.p.adding, r
             active |-> Active(s), stopped |-> {}, recovered |-> FALSE, prefers |-> FALSE]
 Without(s, b) == [Same(s) EXCEPT !.isr = @ \ {b}, !.active = @ \ {b}]
 
-\* Who has read the metadata before is not up to date any more.
+\* Brokers that read the metadata earlier become stale.
 Become(s, p) ==
     IF p = s.p THEN s
     ELSE [s EXCEPT !.p = p, !.a.current = FALSE, !.b = [b \in All |-> [s.b[b] EXCEPT !.current = FALSE]]]
@@ -205,7 +205,7 @@ AlterPartition(s) ==
        THEN {Changes([none EXCEPT !.failed = @ \ back], [Same(s) EXCEPT !.isr = a.isr, !.recovered = TRUE])}
        ELSE {IF s.b[a.from].leaderEpoch = a.leaderEpoch THEN [none EXCEPT !.b[a.from].pending = {}] ELSE none}
 
-\* Preferred replicas lead, which a timer sees to.
+\* A timer elects the preferred replica.
 PreferLeader(s) ==
     LET t == Changes(s, [Same(s) EXCEPT !.prefers = TRUE])
     IN IF ~Prefers \/ s.p.leader = First(s.p.replicas) \/ (t.p = s.p /\ ~s.owes) THEN {} ELSE {[t EXCEPT !.owes = FALSE]}
@@ -221,10 +221,10 @@ SetMinISR(s, to) ==
     ELSE {Become([LearnAll(s, 0) EXCEPT !.minISR = to, !.least = Min(@, to)], [s.p EXCEPT !.elr = {}, !.last = None])}
 
 ---------------------------------------------------------------------------
-\* Steps, as system.go
+\* Steps; see system.go
 
-\* An unclean election gives up what the new leader does not have. So does the end of its
-\* recovery: a deposed leader may have acknowledged more meanwhile.
+\* An unclean election loses the messages that the new leader lacks. So does the end of its
+\* recovery, because a deposed leader may have acknowledged more in the meantime.
 GiveUp(s, t) ==
     LET l == t.p.leader
     IN IF \/ /\ t.p.leaderEpoch # s.p.leaderEpoch /\ l \notin {None, s.p.leader}
@@ -236,10 +236,10 @@ Give(s, tag, all) == {[tag |-> tag, next |-> GiveUp(s, Spread(t, 0))] : t \in {t
 Spend(s, tag, all, budget, limit) ==
     IF s.spent[budget] >= limit THEN {} ELSE Give(s, tag, {[t EXCEPT !.spent[budget] = @ + 1] : t \in all})
 
-\* What is done, by whom or to whom, with what, and whether it is cut short.
+\* A step's tag: the action, its broker, its argument, and whether it is interrupted.
 Tag(does, b, arg) == [does |-> does, b |-> b, arg |-> arg, half |-> FALSE]
 
-\* An operation of the controller whole, and one of which it commits the first batch.
+\* A controller operation, both complete and with only its first batch committed.
 Halves(s, tag, whole, half, budget, limit) ==
     LET paid(all) == IF budget = "none" THEN all
                      ELSE IF s.spent[budget] >= limit THEN {} ELSE {[t EXCEPT !.spent[budget] = @ + 1] : t \in all}
@@ -281,10 +281,9 @@ Next == \E step \in Steps(state) : state' = step.next
 Spec == Init /\ [][Next]_state
 
 ---------------------------------------------------------------------------
-\* Properties, as properties.go and holds.go
+\* Properties; see properties.go and faults.go
 
-\* Whoever leads has every message that was acknowledged, unless an unclean election has
-\* given it up.
+\* The leader has every acknowledged message, unless an unclean election has lost it.
 AckedSurvives ==
     LET l == state.p.leader
     IN l # None /\ ~state.p.recovering =>
@@ -294,8 +293,8 @@ LeaderInISR      == state.p.leader # None => state.p.leader \in state.p.isr
 LeaderHasSession == state.p.leader # None => state.p.leader \in Unfenced(state)
 ISRHasSessions   == state.p.leader # None => state.p.isr \ {state.p.leader} \subseteq Unfenced(state)
 
-\* No partition is without a leader while a replica may lead that has everything, or, if
-\* there is none left, that led last.
+\* A partition has a leader whenever an in-sync replica may lead or, if none is left, the
+\* last known leader may.
 LedIfPossible ==
     LET p == state.p
         have == (IF p.isr = {} THEN p.elr ELSE p.isr) \cap p.replicas
@@ -307,21 +306,21 @@ ReplicasOnly ==
 MoveEnds ==
     LET p == state.p IN p.adding \cap p.removing = {} /\ (p.adding \cup p.removing # {} => p.isr # p.replicas)
 
-\* A leader that is up to date waits for a new ISR only while its request is on its way.
+\* An up-to-date leader waits for a new ISR only while its request is in flight.
 NoVainWait == \A b \in All : Leads(state, b) /\ state.b[b].current /\ state.b[b].pending # {} => state.a.leaderEpoch # 0
 
 ---------------------------------------------------------------------------
-\* Bugs put back, each by another operator in the place of one rule, as mutations.go
+\* Mutations, each of which replaces one rule with another operator; see mutations.go
 
-\* A leader brings a replica into the ISR that has lost its log since it caught up.
+\* A leader adds a replica to the ISR although it has lost its log since it caught up.
 KAFKA_14617_MayJoin(s, b, life) == b \in Active(s)
 
-\* A broker that was killed registers as one that stopped cleanly.
+\* A broker that was killed registers as if it had stopped cleanly.
 KAFKA_18635_WasClean(n) == TRUE
 
-\* Who led last is elected though it is not there.
+\* The last known leader is elected although it is fenced.
 KAFKA_19522_LastKnownMayLead(p, t) == TRUE
 
-\* An ISR is accepted that was worked out of an earlier state of the partition.
+\* An ISR that was computed from an earlier state of the partition is accepted.
 KIP_497_IsLatest(p, a) == a.leaderEpoch = p.leaderEpoch
 =============================================================================

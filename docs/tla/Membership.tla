@@ -1,12 +1,12 @@
 ----------------------------- MODULE Membership -----------------------------
-(* Changes of the voter set, as spec/kraft/membership.go. A set is in force at a replica *)
-(* as soon as its record is in its log, committed or not.                          *)
+(* Changes of the voter set. See spec/kraft/membership.go. A set takes effect at a    *)
+(* replica as soon as its record is in the replica's log, committed or not.           *)
 EXTENDS Commit
 
-\* A leader writes a voter set; whom the change is about tells it from others.
+\* A leader writes a voter set. The affected replica distinguishes the step from others.
 Writes(r, set, voter) == {Outcome(TakeVoters([r EXCEPT !.log = Append(@, VotersRecord(r, set))]), {}, voter, FALSE)}
 
-\* A leader adds a replica to the voter set, which decides from this record on.
+\* A leader adds a replica to the voter set. The new set applies from this record on.
 AddVoter(r, voter) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ EpochCommitted:: MayChange(r)
@@ -16,7 +16,7 @@ AddVoter(r, voter) ==
     THEN Writes(r, VoterSet(r) \cup {voter}, voter)
     ELSE {}
 
-\* A leader takes a replica out of it, itself perhaps.
+\* A leader removes a replica, possibly itself, from the voter set.
 RemoveVoter(r, voter) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ EpochCommitted:: MayChange(r)
@@ -27,7 +27,7 @@ RemoveVoter(r, voter) ==
     THEN Writes(r, VoterSet(r) \ {voter}, voter)
     ELSE {}
 
-\* A leader writes anew how a voter is reached; the set stays as it is.
+\* A leader rewrites a voter's endpoints. The voter set does not change.
 UpdateVoter(r, voter) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ EpochCommitted:: MayChange(r)

@@ -1,9 +1,9 @@
 ------------------------------- MODULE Models -------------------------------
 (* The models of spec/kraft/models/models.go. Written by `go run ./bench/tla -write`; a test    *)
-(* holds it to the original.                                                       *)
+(* checks that it is up to date.                                                   *)
 EXTENDS Integers, Sequences, FiniteSets
 
-CONSTANT Model \* the name of one of them
+CONSTANT Model \* the name of the model to check
 
 \* a quorum of one: it elects itself, commits what it has flushed, restarts, reads, resigns.
 Model_single ==
@@ -113,9 +113,9 @@ Model_flush ==
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
      formed |-> FALSE, beginsStatic |-> FALSE]
 
-\* slow-flush is not here: the twin has no SlowFlush.
+\* slow-flush is omitted: the TLA+ version does not support SlowFlush.
 
-\* queue is not here: the twin has no Queue.
+\* queue is omitted: the TLA+ version does not support Queue.
 
 \* KAFKA-13141: a follower with records that its leader never had.
 Model_divergence ==
@@ -459,11 +459,11 @@ Model_update_voter ==
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 1, changing |-> {},
      formed |-> TRUE, beginsStatic |-> FALSE]
 
-\* new-directory is not here: the twin has no directory ids.
+\* new-directory is omitted: the TLA+ version does not support directory ids.
 
-\* replace-disk is not here: the twin has no Rejoins.
+\* replace-disk is omitted: the TLA+ version does not support Rejoins.
 
-\* old-disk is not here: the twin has no OldDisks.
+\* old-disk is omitted: the TLA+ version does not support OldDisks.
 
 \* a voter joins and one leaves, with single messages, two in flight.
 Model_voters_messages ==
@@ -582,13 +582,13 @@ Model_to_dynamic_deep ==
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {3},
      formed |-> TRUE, beginsStatic |-> TRUE]
 
-\* to-dynamic-lost-disk is not here: the twin has no directory ids.
+\* to-dynamic-lost-disk is omitted: the TLA+ version does not support directory ids.
 
-\* pipeline is not here: the twin has no Pipeline.
+\* pipeline is omitted: the TLA+ version does not support Pipeline.
 
-\* pipeline-epochs is not here: the twin has no Pipeline.
+\* pipeline-epochs is omitted: the TLA+ version does not support Pipeline.
 
-\* pipeline-snapshot is not here: the twin has no Pipeline.
+\* pipeline-snapshot is omitted: the TLA+ version does not support Pipeline.
 
 \* conditions of which no other model has each two together.
 Model_voters_1_with_pre_vote_A ==

@@ -1,7 +1,7 @@
 ------------------------------ MODULE Mutations ------------------------------
-(* Bugs put back, each by another operator in the place of one rule, as            *)
-(* spec/kraft/models/mutations.go. The name is that of the mutation, without what TLA+ does not *)
-(* allow in names, and the rule.                                                   *)
+(* Mutations, each of which replaces one rule with another operator. See              *)
+(* spec/kraft/models/mutations.go. An operator's name combines the mutation's id,     *)
+(* without the characters that TLA+ forbids, and the rule's name.                     *)
 EXTENDS Properties
 
 \* The high watermark may move when a majority has only reached the epoch's start offset.
@@ -25,7 +25,7 @@ majority_of_one_less_Majority(n) == (n - 1) \div 2
 \* A majority is half of the voters.
 majority_of_half_Majority(n) == (n + 1) \div 2
 
-\* A fetch response is taken after the follower has become something else.
+\* A fetch response is handled after the follower has changed its role.
 late_response_TakesLate(r, m) == m.error = "NONE" /\ ~m.diverging /\ m.epoch < r.election.epoch
 
 \* A read is served without confirming that the leader still leads.
@@ -34,10 +34,10 @@ unconfirmed_read_IsConfirmed(r) == TRUE
 \* A new leader serves reads before it has committed anything in its epoch.
 read_before_commit_MayRead(r) == TRUE
 
-\* Retention deletes what no snapshot holds.
+\* Retention deletes records that no snapshot covers.
 KAFKA_14238_MayStartAt(r, to) == to <= r.highWatermark
 
-\* A snapshot is taken of what is in the log, committed or not.
+\* A snapshot includes uncommitted records.
 snapshot_above_high_watermark_MaySnapshot(r, end) == end <= FlushedEnd(r)
 
 \* A leader changes the voter set before it has committed a record of its own epoch.

@@ -1,7 +1,6 @@
 ------------------------------ MODULE Properties ------------------------------
-(* The properties of spec/kraft/invariants.go, by the same names. Those that are judged  *)
-(* of steps are action properties here. What must be reached at least once         *)
-(* (Sometimes) has no place in TLA+.                                               *)
+(* The properties of spec/kraft/invariants.go, with the same names. Properties of     *)
+(* steps are action properties here. Reachability (Sometimes) properties are omitted. *)
 EXTENDS System
 
 \* An epoch has at most one leader, ever.
@@ -11,7 +10,7 @@ ElectionSafety ==
 \* Two logs that hold a record of the same epoch at the same offset are equal up to it.
 LogMatching == \A i, j \in Replicas : i < j => Matches(replica[i].log, replica[j].log)
 
-\* A pair (epoch, offset) names one record for ever, and one past of it.
+\* A pair (epoch, offset) always identifies the same record and the same prefix before it.
 UniqueEpochOffset == \A i \in Replicas : Follows(ghost.starts, replica[i].log)
 
 \* A leader holds every record chosen in its epoch or before.
@@ -37,7 +36,7 @@ StateMachineSafety ==
                        Min(Len(replica[i].log), Len(replica[j].log)))
          IN hw > 0 => CommonPrefix(replica[i].log, replica[j].log) >= hw
 
-\* A role fits the election that the replica knows, and what belongs to another role is zero.
+\* A replica's role matches its election state, and the fields of other roles are zero.
 RoleFieldsClear ==
     \A i \in Replicas : LET r == replica[i]
                             e == replica[i].election IN
@@ -52,32 +51,32 @@ RoleFieldsClear ==
         /\ r.role \notin {"Candidate", "Prospective"} => r.granted = {}
         /\ r.role # "Follower" => ~r.hasFetched
 
-\* Whatever is below the start of a log is in a snapshot that its replica holds.
+\* Every record below the log start is in a snapshot that the replica holds.
 SnapshotCovers ==
     \A i \in Replicas : replica[i].logStart > 0 => \E s \in replica[i].snapshots : s.end >= replica[i].logStart
 
-\* A log goes on from each snapshot that its replica holds.
+\* A replica's log continues from each snapshot that the replica holds.
 LogContiguity == \A i \in Replicas : \A s \in replica[i].snapshots : Contains(replica[i], s)
 
-\* A snapshot holds nothing that has not been exposed.
+\* A snapshot holds only exposed records.
 SnapshotCommitted ==
     \A i \in Replicas : \A s \in replica[i].snapshots :
         s.end <= Len(ghost.exposed) /\ ghost.exposed[s.end].epoch = s.epoch
 
-\* The voter set in force is that of the last KRaftVoters record, committed or not.
+\* The current voter set is that of the last KRaftVoters record, committed or not.
 VoterSetFromLog == \A i \in Replicas : replica[i].voters = LastVoters(replica[i].log)
 
 \* The set before a KRaftVoters record, {} if it is the first.
 SetBefore(log, k) == LastVoters(Slice(log, 0, k - 1))
 
-\* Of the records that change the voter set a log has at most one that was never exposed.
+\* A log has at most one voter set change that was never exposed.
 OneChange ==
     \A i \in Replicas :
         LET log == replica[i].log
         IN Cardinality({k \in VotersAt(log) : /\ k > CommonPrefix(log, ghost.exposed)
                                              /\ SetBefore(log, k) \notin {{}, log[k].voters}}) <= 1
 
-\* No voter set in a log is empty, and any majority of one meets any of the next.
+\* No voter set in a log is empty, and the majorities of consecutive sets overlap.
 QuorumOverlap ==
     \A i \in Replicas :
         LET log == replica[i].log
@@ -94,8 +93,8 @@ Invariants ==
     /\ VoterSetFromLog /\ OneChange /\ QuorumOverlap
 
 ---------------------------------------------------------------------------
-\* Of steps. A disk that is lost takes with it what they speak of, and a crash the high
-\* watermark.
+\* Properties of steps. They exempt the loss of a disk, which erases the state that they
+\* constrain, and a crash may lose the high watermark.
 KeptDisk == spent'.disks = spent.disks
 Alive(i) == KeptDisk /\ spent'.crashes = spent.crashes /\ "Down" \notin {replica[i].role, replica'[i].role}
 
@@ -113,18 +112,18 @@ OnlyAppends ==
         => CommonPrefix(replica[i].log, replica'[i].log) = Len(replica[i].log)
 LeaderAppendOnly == [][OnlyAppends]_vars
 
-\* The epoch of a replica never goes back, over restarts too.
+\* A replica's epoch never decreases, even across restarts.
 EpochKept == KeptDisk => \A i \in Replicas : replica'[i].election.epoch >= replica[i].election.epoch
 MonotonicEpoch == [][EpochKept]_vars
 
-\* The high watermark of a replica does not go back while its process lives, but for a
-\* new leader that starts without one.
+\* A replica's high watermark never decreases while its process runs, except that a new
+\* leader starts without one.
 HighWatermarkKept ==
     \A i \in Replicas : Alive(i) /\ ~(replica[i].role # "Leader" /\ replica'[i].role = "Leader")
         => replica'[i].highWatermark >= replica[i].highWatermark
 MonotonicHighWatermark == [][HighWatermarkKept]_vars
 
-\* The start of a log never goes back, over restarts too.
+\* The log start never decreases, even across restarts.
 LogStartKept == KeptDisk => \A i \in Replicas : replica'[i].logStart >= replica[i].logStart
 MonotonicLogStart == [][LogStartKept]_vars
 
@@ -135,7 +134,7 @@ VoteKept ==
         => replica'[i].election.voted = replica[i].election.voted
 VoteOnce == [][VoteKept]_vars
 
-\* A high watermark is on the disks of a majority, behind a record of the leader's epoch.
+\* A majority has flushed the log up to the high watermark, ending in the leader's epoch.
 ExposesFlushed ==
     \A i \in Replicas :
         replica'[i].role = "Leader" /\ replica'[i].highWatermark > replica[i].highWatermark

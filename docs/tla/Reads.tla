@@ -1,8 +1,8 @@
 -------------------------------- MODULE Reads --------------------------------
-(* Linearizable reads by read index, as spec/kraft/reads.go.                             *)
+(* Linearizable reads with a read index. See spec/kraft/reads.go.                     *)
 EXTENDS Transition
 
-\* The leader notes its high watermark, which must be of its own epoch.
+\* The leader records its high watermark, which must be in its own epoch.
 StartRead(r) ==
     IF /\ IsLeader:: r.role = "Leader"
        /\ NotReading:: ~r.reading

@@ -1,14 +1,14 @@
 ------------------------------- MODULE Rules -------------------------------
-(* The decisions of the protocol, by name, as spec/kraft/rules.go. A mutation puts       *)
-(* another operator in the place of one of them, in the configuration of TLC.      *)
+(* The named decisions of the protocol. See spec/kraft/rules.go. A mutation replaces  *)
+(* one of them with another operator in TLC's configuration.                          *)
 EXTENDS State
 
 Majority(n) == n \div 2 + 1
 
 VotesSuffice(r) == Cardinality(r.granted \cap VoterSet(r)) >= Majority(Cardinality(VoterSet(r)))
 
-\* A voter may stand, and so may a replica that a change takes out of the set of which it
-\* does not know that it is committed: it may be the only one that has the record.
+\* A voter may stand. So may a removed replica that does not know that its removal is
+\* committed, because it may hold the only copy of that record.
 Electable(r) ==
     LET at == VotersAt(r.log)
         others == {k \in at : r.log[k].voters # LastVoters(r.log)}
@@ -18,7 +18,8 @@ Electable(r) ==
 
 Tally(r, src) == [r EXCEPT !.granted = @ \cup {src}]
 
-\* EpochState.canGrantVote and canGrantPreVote of each role. The epoch of m is ours.
+\* EpochState.canGrantVote and canGrantPreVote of each role. r has already adopted m's
+\* epoch.
 MayGrant(r, m) ==
     LET upToDate == \/ m.lastEpoch > LastEpoch(r.log)
                     \/ m.lastEpoch = LastEpoch(r.log) /\ m.offset >= Len(r.log)
@@ -30,7 +31,7 @@ MayGrant(r, m) ==
          [] r.role \in {"Candidate", "Resigned"} -> m.preVote /\ upToDate
          [] OTHER -> FALSE
 
-\* What the quorum-state file holds after the election that r knows of changed.
+\* The contents of the quorum-state file after r's election state has changed.
 Persist(r, old) == r.election
 
 RoleAtStart(r) ==
@@ -48,7 +49,7 @@ CountsAsProgress(r, m, valid) == valid
 \* The epoch of the record before an offset of the log, 0 if there is none.
 EpochBefore(r, o) == IF o \in 1..Len(r.log) THEN r.log[o].epoch ELSE 0
 
-\* EndOffsetForEpoch of the log from its start on.
+\* EndOffsetForEpoch for the records from the log start on.
 EndOffset(r, e) ==
     LET found == EndOffsetForEpoch(r.log, e)
     IN IF found.end < r.logStart THEN [epoch |-> EpochBefore(r, r.logStart), end |-> r.logStart] ELSE found
@@ -75,7 +76,7 @@ MayStartAt(r, to)   == \E s \in r.snapshots : s.end = to
 Earliest(r) == IF r.snapshots = {} THEN NoSnapshot ELSE CHOOSE s \in r.snapshots : \A o \in r.snapshots : s.end <= o.end
 Latest(r)   == IF r.snapshots = {} THEN NoSnapshot ELSE CHOOSE s \in r.snapshots : \A o \in r.snapshots : s.end >= o.end
 
-\* Only a snapshot helps who fetches with m: ReplicatedLog.validateOffsetAndEpoch.
+\* Only a snapshot can serve the fetch m. ReplicatedLog.validateOffsetAndEpoch.
 BelowLog(r, m) ==
     LET first == Earliest(r)
     IN IF first.end = 0 THEN FALSE

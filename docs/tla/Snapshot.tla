@@ -1,6 +1,6 @@
 ------------------------------ MODULE Snapshot ------------------------------
-(* Snapshots, as spec/kraft/snapshot.go. The records below the start of a log stand for  *)
-(* what the snapshots hold: no action looks at them, but for the epoch of the last. *)
+(* Snapshots. See spec/kraft/snapshot.go. The records below the log start represent   *)
+(* the snapshots' contents. Actions read only the epoch of the last of those records. *)
 EXTENDS Transition
 
 \* The state machine has written a snapshot of everything below an offset. KIP-630.
@@ -13,7 +13,7 @@ TakeSnapshot(r, end) ==
     THEN Done([r EXCEPT !.snapshots = @ \cup {[end |-> end, epoch |-> EpochBefore(r, end)]}])
     ELSE {}
 
-\* What is below the end of a snapshot leaves the log, and older snapshots go.
+\* The records below the end of a snapshot are deleted, and so are older snapshots.
 AdvanceLogStart(r, to) ==
     IF /\ IsUp:: r.role # "Down"
        /\ LogStartIsLater:: to > r.logStart /\ to <= Len(r.log)
@@ -23,7 +23,7 @@ AdvanceLogStart(r, to) ==
 
 Complete(f) == f.size > 0 /\ f.position = f.size
 
-\* A follower that was sent to a snapshot asks its leader for the next part.
+\* A follower that was redirected to a snapshot requests the next chunk from its leader.
 SendFetchSnapshot(r, dst) ==
     IF /\ IsFollower:: r.role = "Follower"
        /\ ToLeader:: dst = r.election.leader
@@ -32,7 +32,7 @@ SendFetchSnapshot(r, dst) ==
     THEN Send(r, FetchSnapshotRequest(r, dst))
     ELSE {}
 
-\* A leader gives a part of a snapshot that it holds; what it holds goes with the last one.
+\* A leader returns a chunk of a snapshot. The records travel with the last chunk.
 HandleFetchSnapshotRequest(r, m, count, size) ==
     LET error == CASE m.epoch < r.election.epoch -> "FENCED_LEADER_EPOCH"
                    [] m.epoch > r.election.epoch -> "UNKNOWN_LEADER_EPOCH"
@@ -48,8 +48,8 @@ HandleFetchSnapshotRequest(r, m, count, size) ==
        ELSE {Outcome(r, {[answer EXCEPT !.bytes = count, !.size = size,
                                         !.records = IF count = most THEN Slice(r.log, 0, m.snapshot.end) ELSE <<>>]}, count, FALSE)}
 
-\* A follower adds the part to those it has. What does not fit ends the transfer, and so
-\* does a leader that has the snapshot no more.
+\* A follower adds the chunk to those that it has. A chunk that does not fit, or a leader
+\* that no longer has the snapshot, ends the transfer.
 HandleFetchSnapshotResponse(r, m) ==
     LET l == Learn(r, m)
         gone == m.epoch = r.election.epoch /\ m.error \in {"SNAPSHOT_NOT_FOUND", "POSITION_OUT_OF_RANGE"}
@@ -66,8 +66,8 @@ HandleFetchSnapshotResponse(r, m) ==
        ELSE IF m.bytes = 0 THEN Done(got)
        ELSE Done([got EXCEPT !.fetching = IF Complete(part) THEN [part EXCEPT !.contents = m.records] ELSE part])
 
-\* All of a snapshot is there: its follower drops its log for one that begins where the
-\* snapshot ends.
+\* The follower has received the whole snapshot, and replaces its log with an empty one
+\* that starts at the snapshot's end.
 InstallSnapshot(r) ==
     LET s == r.fetching.snapshot
         log == r.fetching.contents
@@ -79,7 +79,7 @@ InstallSnapshot(r) ==
                                       !.highWatermark = s.end, !.fetching = NoFetching]))
        ELSE {}
 
-\* What was received proved to be damaged, or there was no room for it.
+\* The received chunks are damaged or do not fit on the disk.
 AbandonSnapshot(r) ==
     IF IsReceiving:: r.fetching.snapshot.end > 0 THEN Done([r EXCEPT !.fetching = NoFetching]) ELSE {}
 =============================================================================

@@ -1,38 +1,38 @@
 ------------------------------- MODULE State -------------------------------
-(* Replicas and messages, as spec/kraft/state.go and spec/kraft/message.go.                    *)
-(*                                                                                 *)
-(* An action is a function of one replica and at most one message, and gives the   *)
-(* set of what may come of it: empty if a guard refuses. A guard is a label, with  *)
-(* the name that it has in spec/. What a model adds stands in System.              *)
+(* Replicas and messages. See spec/kraft/state.go and spec/kraft/message.go.          *)
+(*                                                                                    *)
+(* An action is a function of one replica and at most one message. It returns the set *)
+(* of possible outcomes, which is empty if a guard fails. A guard is a label with the *)
+(* same name as in spec/. Module System adds the bounds of a model.                   *)
 EXTENDS Log, Models
 
 \* Replicas are numbers: 1 is A, 2 is B, and so on.
 Nobody  == 0
 Unknown == -1
 
-\* A snapshot is its name: it holds all records below its end.
+\* A snapshot is represented by its name. It holds all records below its end.
 NoSnapshot == [end |-> 0, epoch |-> 0]
-\* A snapshot on its way from the leader of an epoch.
+\* A snapshot that is being received from the leader of an epoch.
 NoFetching == [snapshot |-> NoSnapshot, position |-> 0, size |-> 0, contents |-> <<>>]
 
 NewReplica(i) ==
     [id |-> i, role |-> "Unattached",
-     \* Log is what the process reads and writes, disk what would be left of it if the
-     \* machine lost power now and nothing unflushed had reached the disk.
+     \* log is the log that the process reads and writes. disk is the log that would remain
+     \* after a power loss that keeps no unflushed data.
      log |-> <<>>, disk |-> <<>>,
      highWatermark |-> Unknown,
-     \* In memory, and in the quorum-state file.
+     \* The election state in memory, and in the quorum-state file.
      election |-> [epoch |-> 0, leader |-> Nobody, voted |-> Nobody],
      stored   |-> [epoch |-> 0, leader |-> Nobody, voted |-> Nobody],
-     \* The log begins here; its records below stand for what the snapshots hold.
+     \* The log start. The records below it represent the snapshots' contents.
      logStart |-> 0, snapshots |-> {}, fetching |-> NoFetching,
      \* The voter set in force, if the log has one.
      voters |-> {},
-     \* Nominee.
+     \* Fields of a nominee.
      granted |-> {},
-     \* Follower.
+     \* Fields of a follower.
      hasFetched |-> FALSE,
-     \* Leader.
+     \* Fields of a leader.
      epochStart |-> 0, end |-> [j \in Replicas |-> 0], leaderChangeWritten |-> FALSE,
      reading |-> FALSE, readRound |-> 0, readOffset |-> 0, confirmed |-> {}]
 
@@ -44,9 +44,9 @@ FlushedEnd(r) == CommonPrefix(r.log, r.disk)
 TruncationPending(r) == FlushedEnd(r) < Len(r.disk)
 Flushed(r) == r.log = r.disk
 
-\* What comes of an action: the replica after it, what it sends (one message at most),
-\* the parameter that tells it from others of the same action, and whether the message
-\* that it handled stays in flight.
+\* The outcome of an action: the new replica state, at most one sent message, a parameter
+\* that distinguishes it from other outcomes of the action, and whether the handled message
+\* stays in flight.
 Outcome(next, sends, arg, keep) == [next |-> next, sends |-> sends, arg |-> arg, keep |-> keep]
 Done(next)    == {Outcome(next, {}, 0, FALSE)}
 Send(next, m) == {Outcome(next, {m}, 0, FALSE)}
@@ -72,7 +72,7 @@ FetchSnapshotRequest(r, dst) ==
     [kind |-> "FetchSnapshot", response |-> FALSE, src |-> r.id, dst |-> dst, late |-> FALSE,
      epoch |-> r.election.epoch, snapshot |-> r.fetching.snapshot, position |-> r.fetching.position]
 
-\* The answers of r to m, from the state that r is in by now.
+\* The responses of r to m, based on r's current state.
 VoteResponse(r, m, error, granted) ==
     [kind |-> "Vote", response |-> TRUE, src |-> r.id, dst |-> m.src, late |-> m.late,
      epoch |-> r.election.epoch, leader |-> r.election.leader, error |-> error,
@@ -86,7 +86,7 @@ EndQuorumEpochResponse(r, m, error) ==
     [kind |-> "EndQuorumEpoch", response |-> TRUE, src |-> r.id, dst |-> m.src, late |-> m.late,
      epoch |-> r.election.epoch, leader |-> r.election.leader, error |-> error]
 
-\* A Fetch response says what it answers, as a correlation id would.
+\* A Fetch response repeats the request's offset, in place of a correlation id.
 FetchResponse(r, m, error) ==
     [kind |-> "Fetch", response |-> TRUE, src |-> r.id, dst |-> m.src, late |-> m.late,
      epoch |-> r.election.epoch, leader |-> r.election.leader, error |-> error,

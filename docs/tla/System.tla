@@ -1,15 +1,16 @@
 ------------------------------- MODULE System -------------------------------
-(* What a model adds around the actions, as spec/kraft/system.go and the exploration of  *)
-(* checker/flat.go: messages in flight and their connections, exchanges that       *)
-(* happen at once, flushes merged into writes, bounds and budgets. Every bound is  *)
-(* part of a guard, so that no CONSTRAINT is needed and counts mean the same.      *)
+(* The parts that a model adds to the actions: messages in flight and their           *)
+(* connections, single-step exchanges, flushes merged into writes, bounds and         *)
+(* budgets. See spec/kraft/system.go and checker/internal/explore/flat.go. Every      *)
+(* bound is part of a guard, so no CONSTRAINT is needed and the counts are            *)
+(* comparable.                                                                        *)
 EXTENDS Election, Fetch, Reads, Snapshot, Membership, Environment, History
 
 VARIABLES
     replica, \* the replicas, by id
-    network, \* the messages in flight: a bag, as a function to how many
+    network, \* the messages in flight: a bag, as a function from message to count
     ghost,   \* history
-    spent    \* how much of each budget
+    spent    \* the used amount of each budget
 vars == <<replica, network, ghost, spent>>
 
 ---------------------------------------------------------------------------
@@ -25,8 +26,8 @@ SumOf(net, over) == IF over = {} THEN 0
                     ELSE LET m == CHOOSE m \in over : TRUE IN net[m] + SumOf(net, over \ {m})
 InFlightNow(net) == SumOf(net, DOMAIN net)
 
-\* One request, or its response, on each connection. A late message, whose connection
-\* was closed, or a copy, is on none.
+\* Each connection carries one request or its response. A late message, which is a
+\* duplicate or has lost its connection, occupies no connection.
 Connection(m) == IF m.response THEN <<m.dst, m.src>> ELSE <<m.src, m.dst>>
 ConnectionFree(net, m) == m.late \/ \A x \in DOMAIN net : x.late \/ Connection(x) # Connection(m)
 
@@ -35,7 +36,8 @@ IsImmediate(m) == m.kind \in Immediate /\ ~m.late
 ---------------------------------------------------------------------------
 \* Steps
 
-\* What the model merges with a step: a restart after a crash, a flush after a write.
+\* The actions that the model merges into a step: a restart after a crash, a flush after a
+\* write.
 Merged(r) ==
     LET up == IF r.role = "Down" /\ ~StaysDown THEN (CHOOSE o \in Restart(r) : TRUE).next ELSE r
     IN IF MergeFlush /\ up.role # "Down" /\ ~Flushed(up)
@@ -51,17 +53,17 @@ Deliver(r, m) ==
       [] m.kind = "Fetch" /\ m.response -> HandleFetchResponse(r, m)
       [] m.kind = "FetchSnapshot" /\ m.response -> HandleFetchSnapshotResponse(r, m)
       [] m.kind = "FetchSnapshot" /\ ~m.response ->
-            \* Any part that is not empty, or an error.
+            \* Any non-empty chunk, or an error.
             LET parts == UNION {HandleFetchSnapshotRequest(r, m, count, Parts) : count \in 1..Parts}
             IN IF parts # {} THEN parts ELSE HandleFetchSnapshotRequest(r, m, 0, Parts)
       [] OTHER -> UNION {HandleFetchRequest(r, m, count, FALSE) : count \in {k \in 0..Len(r.log) : k = 0 \/ ~CutsBatch(r.log, m.offset + k)}}
-                  \* Parked again: nothing happens.
+                  \* Parking the fetch again has no effect.
                   \cup IF Park THEN {o \in HandleFetchRequest(r, m, 0, TRUE) : o.keep => Merged(o.next) # r} ELSE {}
 
-(* A step under way is w: replicas, network and history so far, and the way that   *)
-(* led there, so that two ways to one state are two steps. Apply carries out what  *)
-(* comes of an action of replica i, and then delivers each immediate message that  *)
-(* it sends, in every way, and that of their answers; an answer may be lost.       *)
+(* w is a step in progress: the replicas, the network, the history, and the path      *)
+(* taken, so that two paths to one state count as two steps. Apply applies an outcome *)
+(* of an action of replica i. It then delivers each immediate message and its         *)
+(* response in every possible way. A response may be lost.                            *)
 RECURSIVE Apply(_, _, _, _), Settle(_, _, _)
 Apply(w, i, o, inner) ==
     LET sends  == {m \in o.sends : ~(m.response /\ m.kind \in Silent)}
@@ -87,26 +89,27 @@ Settle(w, pending, answer) ==
 Now == [replica |-> replica, network |-> network, ghost |-> ghost, way |-> <<>>]
 Becomes(w) == replica' = w.replica /\ network' = w.network /\ ghost' = w.ghost
 
-\* Replica i takes one of some outcomes of an action.
+\* Replica i takes one of the given outcomes of an action.
 By(i, outcomes) == \E o \in outcomes : \E w \in Apply(Now, i, o, FALSE) : Becomes(w)
 Free(i, outcomes) == By(i, outcomes) /\ UNCHANGED spent
 Spend(budget) == spent[budget] < Limit[budget] /\ spent' = [spent EXCEPT ![budget] = @ + 1]
 Paid(i, outcomes, budget) == Spend(budget) /\ By(i, outcomes)
 
-\* What a model adds to guards. These have no \/, of which TLC would make two steps.
+\* The conditions that a model adds to guards. They avoid \/, which TLC would split into
+\* two steps.
 
-\* An action that raises the epoch, if the model has room.
+\* An action that raises the epoch, if the model's bounds allow it.
 Room(i) == replica[i].election.epoch + 1 <= Epochs
 StandsIn(i, e) == IF Stand = <<>> THEN TRUE ELSE e <= Len(Stand) /\ i \in Stand[e]
 
-\* Whom a replica without a leader asks.
+\* The replicas that a leaderless replica fetches from.
 Asks(r, dst) == IF r.role = "Follower" THEN dst = r.election.leader /\ r.fetching = NoFetching
                 ELSE IF Bootstrap THEN TRUE ELSE r.id \notin VoterSet(r)
 
-\* Whom a leader tells: those that have not fetched, and those that are to confirm.
+\* A leader announces itself to voters that have not fetched, or must confirm a read.
 Tells(r, dst) == IF r.end[dst] = Unknown THEN TRUE ELSE r.reading /\ dst \notin r.confirmed
 
-\* A leader has to give up: it is no voter, and that is committed.
+\* A leader must resign once its removal from the voter set is committed.
 Leaves(r) == Dynamic /\ r.role = "Leader" /\ r.id \notin VoterSet(r) /\ r.highWatermark # Unknown /\ ChangeCommitted(r)
 
 \* The offsets at which a log may be cut.
@@ -166,8 +169,8 @@ StepHandleFetchResponse(m)            == m.kind = "Fetch" /\ m.response /\ StepH
 StepHandleFetchSnapshotRequest(m)     == m.kind = "FetchSnapshot" /\ ~m.response /\ StepHandle(m)
 StepHandleFetchSnapshotResponse(m)    == m.kind = "FetchSnapshot" /\ m.response /\ StepHandle(m)
 
-\* What the environment does to a message: it is lost; it is copied, and the copy is
-\* late; its connection is closed, and it is late itself.
+\* The network's actions: a message is lost, is duplicated (the copy is late), or has its
+\* connection closed (the message itself becomes late).
 Late(m) == [m EXCEPT !.late = TRUE]
 Drop(m) == network' = Take(network, m) /\ UNCHANGED <<replica, ghost, spent>>
 Duplicate(m) ==
@@ -183,11 +186,11 @@ CloseConnection(m) ==
     /\ UNCHANGED <<replica, ghost>>
 
 ---------------------------------------------------------------------------
-\* The beginning
+\* Initial states
 
-(* A quorum that has come together: 1 leads epoch 1, and everybody has the records *)
-(* with which it begins, and knows that they are committed. Each step is one of    *)
-(* the actions, and each message arrives at once.                                  *)
+(* A formed quorum: replica 1 leads epoch 1, and every replica has its first records  *)
+(* and knows that they are committed. Each step is one of the actions, and each       *)
+(* message arrives immediately.                                                       *)
 RECURSIVE Form(_, _, _), FormAll(_, _)
 Form(w, i, outcomes) ==
     LET o == CHOOSE o \in outcomes : \A p \in outcomes : p.arg <= o.arg
@@ -213,7 +216,7 @@ Forming ==
     LET others == Cardinality(Replicas) - 1
         votes  == [k \in 1..(Cardinality(Voters) - 1) |-> Does(1, "SendVoteRequest", k + 1)]
         asks   == [k \in 1..others |-> Does(k + 1, "SendFetch", 1)]
-        \* Each learns who leads, fetches, and flushes.
+        \* Each replica learns the leader, fetches, and flushes.
         joins  == [k \in 1..(3 * others) |->
                      LET i == (k - 1) \div 3 + 2
                      IN CASE k % 3 = 1 -> IF i \in Voters THEN Does(1, "SendBeginQuorumEpoch", i) ELSE Does(i, "SendFetch", 1)

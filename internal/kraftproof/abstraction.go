@@ -19,7 +19,7 @@ type abstraction struct {
 	kinds            map[string]int
 	logs             []prefix
 	replicas         [2]replica // before and after
-	messages         []message  // the one received, which may be of kind Other, and those sent
+	messages         []message  // the received message, which may be of kind Other, then the sent messages
 }
 
 // prefix is a value of sort Log: an earlier value followed by one record. Value 0 is the empty log.
@@ -110,7 +110,8 @@ func (a *abstraction) defineMessages(s *logic.Structure) {
 	s.Define("Msg.records", func(m logic.Args) int { return m[0] })
 }
 
-// defineReplica ignores the first argument of each symbol, which is always the replica that acts.
+// defineReplica defines the symbols of a replica's state. It ignores each symbol's first argument, which is always
+// the acting replica.
 func (a *abstraction) defineReplica(s *logic.Structure, r *replica) {
 	for name, field := range map[string]logic.Function{
 		"epoch":       func(logic.Args) int { return int(r.Election.Epoch) },
@@ -226,7 +227,7 @@ func (a *abstraction) addMessage(m *kraft.Msg) {
 	a.messages = append(a.messages, mapped)
 }
 
-// addLog adds all prefixes of a log, and returns the value of the whole.
+// addLog adds all prefixes of a log, and returns the value of the whole log.
 func (a *abstraction) addLog(l *kraft.Log) int {
 	x := 0
 	for _, run := range l.Runs() {

@@ -46,7 +46,7 @@ func TestGuide(t *testing.T) {
 	}
 }
 
-// picture draws which facts the proof of each fact uses, as a matrix with a block for each section.
+// picture draws the dependencies between facts as a matrix, with a block for each section of the proof.
 func picture(facts []*logic.Fact) string {
 	const cell, labels, legend = 13, 170, 130
 	var b strings.Builder

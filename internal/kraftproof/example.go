@@ -64,7 +64,7 @@ func counterexample(ctx context.Context, t *logic.Theory, s logic.Solver, o logi
 		}
 	}
 	fmt.Fprintf(tw, "%s is false for %s.\n", o.Fact.Name, before.values(e, o.Fact.Vars))
-	fmt.Fprintln(tw, "In a log, 2b is a record of epoch 2; the letter tells records apart, and {AB} after it is a new voter set.")
+	fmt.Fprintln(tw, "In a log, 2b is a record of epoch 2. The letter distinguishes records, and a following {AB} is a new voter set.")
 	err = tw.Flush()
 	return b.String(), err
 }
@@ -123,8 +123,8 @@ func (v view) log(x int) string {
 	return "[" + strings.Join(records, " ") + "]"
 }
 
-// where lists the values of a relation's last argument for which it holds. Of logs it lists only
-// those that are not a prefix of another.
+// where lists the values of a relation's last argument for which the relation holds. For logs, it omits those that
+// are a prefix of another listed log.
 func (v view) where(symbol string, args ...int) string {
 	sort := v.theory.Symbol(symbol).Args[len(args)]
 	var values []int

@@ -80,7 +80,8 @@ func TestUnsafeMutationsDoNotRefine(t *testing.T) {
 	assert.GreaterOrEqual(t, caught, 35)
 }
 
-// A model that leaves out behaviour of the specification would be easier to prove safe.
+// The refinement check rejects a model that omits behaviours of the specification, which would be easier to prove
+// safe.
 func TestStricterModelsAreNotRefined(t *testing.T) {
 	r := refine(t, theory(t), "single", kraft.Variant{})
 	assert.Empty(t, r.Failure)

@@ -24,7 +24,7 @@ const (
 	Undecided Status = "undecided"
 )
 
-// Check is one question to a solver, with its answer.
+// Check is one solver query and its result.
 type Check struct {
 	// Group is a section of the proof, GroupEnabled or GroupMutations.
 	Group   string  `json:"group"`
@@ -37,7 +37,7 @@ type Check struct {
 	run        func(context.Context, logic.Solver) (ok bool, detail string, err error)
 }
 
-// The groups of the checks that guard against an empty proof.
+// The groups of checks that guard against a vacuous proof.
 const (
 	GroupEnabled   = "actions enabled"
 	GroupMutations = "mutations caught"
@@ -57,15 +57,15 @@ func ProofChecks(t *logic.Theory, facts []*logic.Fact) []Check {
 	return checks
 }
 
-// SanityChecks returns the checks that the proof is not empty: each action is enabled in some state
-// that satisfies all axioms and invariants, and each mutation fails its obligation in such a state.
+// SanityChecks returns the checks that the proof is not vacuous: each action is enabled in some state that
+// satisfies all axioms and invariants, and each mutation fails its obligation in such a state.
 func SanityChecks(t *logic.Theory) []Check {
 	var checks []Check
 	for _, a := range t.Actions {
 		checks = append(checks, Check{Group: GroupEnabled, Name: a.Name, run: func(ctx context.Context, s logic.Solver) (bool, string, error) {
 			e, err := findExample(t, func(bounds *logic.Structure) (*logic.Example, error) { return s.Enabled(ctx, a, bounds) })
 			if e == nil {
-				return false, "The action is enabled in no small state that satisfies the invariants.", err
+				return false, "The action is not enabled in any small state that satisfies the invariants.", err
 			}
 			return true, "", nil
 		}})
@@ -78,7 +78,7 @@ func SanityChecks(t *logic.Theory) []Check {
 			}
 			text, err := counterexample(ctx, t, s, o)
 			if text == "" {
-				return false, o.Name() + " fails, but in no small state that satisfies the invariants.", err
+				return false, o.Name() + " fails, but not in any small state that satisfies the invariants.", err
 			}
 			return true, "fails " + o.Name(), err
 		}})
@@ -148,7 +148,7 @@ func (r *Run) Explain(ctx context.Context, t *logic.Theory, s logic.Solver, pref
 		text, err := counterexample(ctx, t, s, c.obligation)
 		switch {
 		case err != nil:
-			c.Detail = fmt.Sprintf("The search for a counterexample ended: %v.", err)
+			c.Detail = fmt.Sprintf("The search for a counterexample stopped: %v.", err)
 			return
 		case text != "":
 			c.Detail = c.obligation.Fact.Doc + "\n" + text

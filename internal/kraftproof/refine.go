@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// covered are the constants that a model in scope may set to any value.
+// covered lists the constants that may have any value in a model that the proof covers.
 var covered = []string{
 	"voters", "observers", "pre-vote", "epochs", "stand", "records", "crashes", "reads", "resignations", "late",
 	"adds", "removes", "updates", "changing", "begins-static", "snapshots", "snapshot-parts",
@@ -38,12 +38,12 @@ func OutOfScope(m *kraft.Model) []string {
 // Refinement is the result of checking one model of spec/kraft against the model of the proof.
 type Refinement struct {
 	Model string `json:"model"`
-	// OutOfScope lists the settings because of which the model was not checked.
+	// OutOfScope lists the settings that prevented the model from being checked.
 	OutOfScope []string `json:"out_of_scope,omitempty"`
 	States     uint64   `json:"states"`
 	// Complete reports whether all states of the model were explored.
 	Complete bool `json:"complete"`
-	// Steps counts the distinct steps of replicas, and Stutters those that the proof's model does not see.
+	// Steps counts the distinct replica steps. Stutters counts the steps that leave the proof's model unchanged.
 	Steps    int `json:"steps"`
 	Stutters int `json:"stutters"`
 	// Taken counts the steps in which each action of the proof's model occurs.
@@ -68,7 +68,7 @@ func large(m kraft.Model) *kraft.Model {
 
 // Limits bound the work of Refine.
 type Limits struct {
-	// States limits an exploration, and Behaviours the sample of one of LargeModels.
+	// States limits an exploration. Behaviours limits the sample taken from each of LargeModels.
 	States, Behaviours uint64
 	// Workers is the number of goroutines, or 0 for one for each core.
 	Workers int
@@ -92,7 +92,7 @@ func Refine(ctx context.Context, t *logic.Theory, m *kraft.Model, v kraft.Varian
 	unformed.Formed = false
 	kraft.NewSystem(&unformed, v).Init(w.checkInitial)
 
-	// A faulty variant may go on to exceed the limits of the model, which is no error then.
+	// A faulty variant may exceed the model's limits after a failure was found. That is not an error.
 	if err := w.explore(ctx, limits); err != nil && r.Failure == "" {
 		return nil, fmt.Errorf("model %s: %w", m.Name, err)
 	}
@@ -116,8 +116,8 @@ func (w *watcher) explore(ctx context.Context, limits Limits) error {
 	return err
 }
 
-// watcher checks the steps that the engine requests. The engine requests those of each distinct
-// replica and message once, under a lock.
+// watcher checks the steps that the engine requests. The engine requests the steps of each distinct replica and
+// message once, under a lock.
 type watcher struct {
 	*kraft.System
 	abstraction *abstraction
@@ -174,14 +174,14 @@ func (w *watcher) check(r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kr
 		step := &steps[i]
 		w.result.Steps++
 		if err := w.abstraction.load(r, &step.Next, m, step.Sends[:step.SendN]); err != nil {
-			w.fail("%s\nThe proof's model has no such state: %v.", w.describe(r, m, step), err)
+			w.fail("%s\nThe proof's model cannot represent this state: %v.", w.describe(r, m, step), err)
 			return
 		}
 		actions, ok := w.matcher.Match(r.ID.Index())
 		if !ok || step.Next.ID != r.ID {
 			changed, guards := w.matcher.Explain(r.ID.Index())
 			w.fail("%s\nNo actions of the proof's model make this change to %s.%s", w.describe(r, m, step), strings.Join(changed, ", "),
-				report.Prefixed("\nIt would match without any one of these guards: ", strings.Join(guards, ", ")))
+				report.Prefixed("\nThe step would match if any one of these guards were removed: ", strings.Join(guards, ", ")))
 			return
 		}
 		w.result.Stutters += logic.Truth(len(actions) == 0)

@@ -37,8 +37,8 @@
 //	  for Action using C(n)            likewise, in the obligation of one action
 //	mutation id in Action fails Name   followed by guards to replace and updates to add
 //
-// Every obligation assumes the axioms that contain no "exists". The obligation of an invariant
-// also assumes it in the old state, for the same arguments. Each must be in the decidable fragment
-// of stratified formulas. A fact that would take it outside, such as one with a function from a
-// sort to itself, is used with arguments.
+// Every obligation assumes the axioms that contain no "exists". The obligation of an invariant also assumes that
+// invariant in the old state, for the same arguments. Each obligation must be in the decidable fragment of
+// stratified formulas. A fact that would leave the fragment, such as one with a function from a sort to itself,
+// must be instantiated with explicit arguments.
 package logic

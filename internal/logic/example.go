@@ -36,7 +36,7 @@ func (s Solver) example(ctx context.Context, q query, a *Action, bounds *Structu
 			q.formulas = append(q.formulas, f.closed())
 		}
 	}
-	// A formula about given symbols only is left to the evaluation below.
+	// Formulas that mention only predefined symbols are evaluated below, not by the solver.
 	asked := query{q.constants, slices.DeleteFunc(slices.Clone(q.formulas), func(f *expr) bool {
 		return !f.contains(func(e *expr) bool {
 			return e.op == opApply && given[e.symbol.index] == nil || e.op == opVar && slices.Contains(q.constants, e.v)
@@ -74,7 +74,7 @@ func (s Solver) example(ctx context.Context, q query, a *Action, bounds *Structu
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Name, err)
 	}
-	// This compares the solver's reading of the formulas with the one that a Matcher uses.
+	// Check that the solver interprets the formulas as a Matcher does.
 	if !e.Before.holds(formula(opAnd, q.formulas...)) {
 		return nil, fmt.Errorf("%s returned an example that does not satisfy the query", s.Name)
 	}

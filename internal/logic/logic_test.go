@@ -87,10 +87,10 @@ func TestParseErrors(t *testing.T) {
 		"lemma Started: true":                                        "declared twice",
 		"lemma L: false using L":                                     "depends on itself",
 		"lemma L: false using K theorem K: false using L":            "depends on itself",
-		"axiom A(v): v.round = zero":                                 "reads state",
+		"axiom A(v): v.round = zero":                                 "depends on the state",
 		"state Node.up: Bool":                                        "no initial value",
 		"initially require G: false":                                 "want a declaration",
-		"action A(n) set zero := zero":                               "only state and ghosts",
+		"action A(n) set zero := zero":                               "only state and ghost symbols",
 		"action A(n) require G: started(zero)":                       "depends on ghost started",
 		"action A(n, m) require G: not sent(m)":                      "depends on network sent",
 		"action A(n, m) set sent(m) := false":                        `use "send"`,
@@ -176,7 +176,7 @@ func TestOnlyUnsatIsAProof(t *testing.T) {
 	require.NoError(t, err)
 	for answer, want := range map[string]string{
 		"unsat\n": "true <nil>", "sat\n": "false <nil>", "unknown\n": `false z3 answered "unknown"`, "": `false z3 answered ""`,
-		"(error \"bad\")\nunsat\n": "false z3 answered", "unsat\ncrash": "false z3 failed", "hang": "false z3 gave no answer within",
+		"(error \"bad\")\nunsat\n": "false z3 answered", "unsat\ncrash": "false z3 failed", "hang": "false z3 did not respond within",
 	} {
 		t.Setenv("LOGIC_TEST_ANSWER", answer)
 		s := Solver{Name: "z3", Path: self, Timeout: DefaultTimeout}

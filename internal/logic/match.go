@@ -28,9 +28,10 @@ type Matcher struct {
 
 type plan struct {
 	*Action
-	// guards[i] are those that can be evaluated once parameter i has a value.
+	// guards[i] lists the guards that can be evaluated once parameter i has a value.
 	guards [][]guard
-	// writes is the mask of the symbols that the action writes, later that of it and all after it.
+	// writes is the mask of the symbols that the action writes. later is the union of the masks of this action and
+	// all following ones.
 	writes, later uint64
 	effects       []compiledUpdate // without ghosts
 }
@@ -66,7 +67,7 @@ func NewMatcher(from, to *Structure) *Matcher {
 
 func (m *Matcher) all() uint64 { return 1<<len(m.compared) - 1 }
 
-// differences returns those symbols of a mask that differ between s and the target.
+// differences returns the symbols in mask that differ between s and the target.
 func (m *Matcher) differences(s *Structure, mask uint64) (differ uint64) {
 	for ; mask != 0; mask &= mask - 1 {
 		bit := bits.TrailingZeros64(mask)

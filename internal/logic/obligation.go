@@ -6,12 +6,11 @@ import (
 	"slices"
 )
 
-// Obligation is one question to a solver: it holds if its formulas cannot all be true.
+// Obligation is one solver query. It holds if its formulas cannot all be true.
 type Obligation struct {
 	theory *Theory
 	Fact   *Fact
-	// Action is the one that must preserve an invariant, or the theory's Init. It is nil for a lemma
-	// or theorem.
+	// Action is the action that must preserve an invariant, or the theory's Init. It is nil for a lemma or theorem.
 	Action *Action
 }
 
@@ -23,9 +22,8 @@ func (o Obligation) Name() string {
 	return o.Fact.Name + "/" + o.Action.Name
 }
 
-// Obligations returns those of a fact. An action that writes none of an invariant's symbols
-// preserves it and has none. If the obligations of all facts hold, all facts hold in every
-// reachable state.
+// Obligations returns the obligations of a fact. An action that writes none of an invariant's symbols preserves the
+// invariant and needs no obligation. If the obligations of all facts hold, all facts hold in every reachable state.
 func (t *Theory) Obligations(f *Fact) []Obligation {
 	switch f.Kind {
 	case "axiom":
@@ -42,7 +40,7 @@ func (t *Theory) Obligations(f *Fact) []Obligation {
 	return []Obligation{{t, f, nil}}
 }
 
-// Obligation returns the one in which a mutation must fail.
+// Obligation returns the obligation that the mutation must fail.
 func (m *Mutation) Obligation(t *Theory) Obligation { return Obligation{t, m.Fails, m.Action} }
 
 // query asks for values of the constants and symbols that make all formulas true.
@@ -93,7 +91,7 @@ func (o Obligation) query() query {
 		if u.action != nil && u.action.Name != o.Action.Name {
 			continue
 		}
-		// The remaining variables are renamed, since a fact that uses itself has them as constants.
+		// Rename the remaining variables, because a fact that uses itself already has them as constants.
 		values := map[*Var]*expr{}
 		var open []*Var
 		for i, v := range u.fact.Vars {
@@ -123,7 +121,7 @@ func (o Obligation) Decidable() error {
 	}
 	for _, s := range o.theory.Sorts {
 		if g.reaches(s, s, map[*Sort]bool{}) {
-			return fmt.Errorf("obligation %s is outside the decidable fragment, because sort %s depends on itself: use the responsible fact with arguments", o.Name(), s.Name)
+			return fmt.Errorf("obligation %s is outside the decidable fragment, because sort %s depends on itself: instantiate the fact that causes the cycle with explicit arguments", o.Name(), s.Name)
 		}
 	}
 	return nil

@@ -288,7 +288,7 @@ func (p *parser) update() update {
 	target := p.term()
 	p.unbound = nil
 	if target.op != opApply || target.symbol.Class == Fixed {
-		p.fail("only state and ghosts can be set")
+		p.fail("only state and ghost symbols can be assigned")
 	}
 	u.symbol, u.args = target.symbol, target.args
 	for _, v := range u.free {

@@ -26,7 +26,7 @@ func sortName(s *Sort) string {
 	if s == boolSort {
 		return s.Name
 	}
-	return "$" + s.Name // Set and others are reserved
+	return "$" + s.Name // the prefix avoids reserved names such as Set
 }
 
 func symbolName(s *Symbol) string { return "$" + s.Name }

@@ -20,7 +20,7 @@ type Solver struct {
 	Spent *time.Duration
 }
 
-// DefaultTimeout is far above what a query needs, so that a slow machine gives the same answers.
+// DefaultTimeout is far longer than a query needs, so that a slow machine gives the same results.
 const DefaultTimeout = 5 * time.Minute
 
 // Solvers are the supported programs, the preferred one first.
@@ -58,8 +58,8 @@ func (s Solver) arguments(quantified bool) []string {
 	return []string{"--lang=smt2", fmt.Sprint("--seed=", seed), fmt.Sprint("--sat-random-seed=", seed)}
 }
 
-// run reports whether a script is satisfiable, and returns what the solver wrote after its answer.
-// Anything but a first line "sat" or "unsat" is an error.
+// run reports whether a script is satisfiable, and returns the solver's output after the first line. A first line
+// other than "sat" or "unsat" is an error.
 func (s Solver) run(ctx context.Context, script string, quantified bool) (sat bool, rest string, err error) {
 	limited, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
@@ -76,7 +76,7 @@ func (s Solver) run(ctx context.Context, script string, quantified bool) (sat bo
 	case ctx.Err() != nil:
 		return false, "", ctx.Err()
 	case limited.Err() != nil:
-		return false, "", fmt.Errorf("%s gave no answer within %v", s.Name, s.Timeout)
+		return false, "", fmt.Errorf("%s did not respond within %v", s.Name, s.Timeout)
 	case answer == "unsat" && (err == nil || !quantified): // a request for values fails after "unsat"
 		return false, "", nil
 	case answer == "sat" && err == nil:

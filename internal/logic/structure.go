@@ -55,7 +55,7 @@ func (t *Theory) Value(name string) int {
 	panic("logic: the theory has no value " + name)
 }
 
-// Format returns the name of a value of an enumeration, and the number of any other.
+// Format returns the name of an enumeration value, or the number of a value of any other sort.
 func (s *Sort) Format(value int) string {
 	if s.values != nil {
 		return s.values[value]
@@ -71,7 +71,7 @@ func (s *Structure) Size(sort *Sort) int {
 	return s.Sizes[sort]
 }
 
-// Truth returns the value of a Boolean.
+// Truth converts a bool to a value: 0 for false and 1 for true.
 func Truth(b bool) int {
 	if b {
 		return 1
@@ -121,8 +121,8 @@ func (s *Structure) eval(e *expr) int {
 // Holds reports whether a fact holds for all values of its variables.
 func (s *Structure) Holds(f *Fact) bool { return s.holds(f.closed()) }
 
-// tuples calls f with all arguments of the given sorts whose first n are those of args, until f
-// returns false. It reports whether f never did.
+// tuples calls f for every argument tuple of the given sorts that shares its first n arguments with args, until f
+// returns false. It reports whether all calls returned true.
 func (s *Structure) tuples(sorts []*Sort, args Args, n int, f func(Args) bool) bool {
 	if n == len(sorts) {
 		return f(args)

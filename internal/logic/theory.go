@@ -17,13 +17,13 @@ type Theory struct {
 // Sort is a set of values. In a Structure they are numbered from 0.
 type Sort struct {
 	Name   string
-	values []string // of an enumeration
+	values []string // names of the values, if the sort is an enumeration
 	order  *Symbol
 }
 
 var boolSort = &Sort{Name: "Bool", values: []string{"false", "true"}}
 
-// Class distinguishes symbols by who may read and write them.
+// Class determines which actions may read and write a symbol.
 type Class string
 
 // The classes have the names of the keywords that declare them.
@@ -196,8 +196,8 @@ type Fact struct {
 type use struct {
 	name, position string
 	fact           *Fact
-	args           []*expr // a nil argument stays universally quantified, and so do all if there are none
-	action         *Action // nil: every action
+	args           []*expr // a nil argument stays universally quantified; an empty list quantifies all arguments
+	action         *Action // nil means every action
 }
 
 func (f *Fact) closed() *expr { return forall(f.Vars, f.body) }

@@ -28,7 +28,7 @@ func (t *Theory) validate() error {
 	}
 	for _, f := range t.Facts {
 		if f.Kind == "axiom" && f.body.contains(func(e *expr) bool { return e.op == opApply && e.symbol.Class != Fixed }) {
-			return fmt.Errorf("axiom %s reads state: make it an invariant", f.Name)
+			return fmt.Errorf("axiom %s depends on the state: declare it as an invariant", f.Name)
 		}
 		for i := range f.uses {
 			if err := t.resolve(&f.uses[i]); err != nil {
@@ -38,7 +38,7 @@ func (t *Theory) validate() error {
 	}
 	for _, f := range t.Facts {
 		if restsOn(f, f, map[*Fact]bool{}) {
-			return fmt.Errorf("the proof of %s %s depends on itself: only invariants may", f.Kind, f.Name)
+			return fmt.Errorf("the proof of %s %s depends on itself, which is allowed only for invariants", f.Kind, f.Name)
 		}
 	}
 	return nil
@@ -57,8 +57,8 @@ func (t *Theory) resolve(u *use) error {
 	return nil
 }
 
-// restsOn reports whether f uses target through lemmas and theorems alone. A path through an
-// invariant is no cycle, since an invariant assumes facts only of the previous state.
+// restsOn reports whether f depends on target through lemmas and theorems alone. A path through an invariant is not
+// a cycle, because an invariant assumes facts only about the previous state.
 func restsOn(f, target *Fact, seen map[*Fact]bool) bool {
 	if f.Kind == "invariant" || seen[f] {
 		return false
@@ -67,11 +67,11 @@ func restsOn(f, target *Fact, seen map[*Fact]bool) bool {
 	return slices.ContainsFunc(f.uses, func(u use) bool { return u.fact == target || restsOn(u.fact, target, seen) })
 }
 
-// validateAction checks that a is local: whether it is enabled, and what it does to anything but
-// ghosts, depends only on its parameters and the state of the process that acts.
+// validateAction checks that a is local: its guards, and its effects on everything except ghosts, depend only on
+// its parameters and on the state of the acting process.
 func (t *Theory) validateAction(a *Action) error {
 	if len(a.Params) == 0 {
-		return errors.New("its first parameter must be the process that acts")
+		return errors.New("the first parameter must be the acting process")
 	}
 	var exprs []*expr
 	for _, g := range a.guards {
@@ -92,7 +92,7 @@ func (t *Theory) validateAction(a *Action) error {
 	formula(opAnd, exprs...).contains(func(e *expr) bool {
 		switch {
 		case e.op == opForall || e.op == opExists:
-			// A Matcher sees all processes, but of other sorts only some values and those below them.
+			// A Matcher sees all processes, but for other sorts it sees only some values and the values below them.
 			if !e.bounded && e.v.Sort != process.Sort {
 				err = fmt.Errorf("the quantifier over %s needs a bound", e.v.Name)
 			}
@@ -100,7 +100,7 @@ func (t *Theory) validateAction(a *Action) error {
 		case e.symbol.Class != State:
 			err = fmt.Errorf("a guard or the new state depends on %s %s", e.symbol.Class, e.symbol.Name)
 		case len(e.args) == 0 || e.args[0].op != opVar || e.args[0].v != process:
-			err = fmt.Errorf("it uses %s of a process other than %s", e.symbol.Name, process.Name)
+			err = fmt.Errorf("the action uses %s of a process other than %s", e.symbol.Name, process.Name)
 		}
 		return err != nil
 	})

@@ -13,8 +13,8 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 
 /**
- * Has Kafka's PartitionChangeBuilder change a partition at random, as ReplicationControlManager asks it to, and
- * prints each change: what was, what was asked for, what came of it. A partition is six lists and four numbers.
+ * Applies random partition changes with Kafka's PartitionChangeBuilder, as ReplicationControlManager does, and
+ * prints each change: the old state, the request and the new state. A partition is six lists and four numbers.
  */
 public class PartitionChanges {
     static final int BROKERS = 5;

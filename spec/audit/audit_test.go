@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// Every mutation that has a counterexample leaves the clean protocol just where it
-// says. quorate bugs asks it of those in larger models too.
-func TestCounterexamplesPartWhereTheMutationIs(t *testing.T) {
+// Every mutation with a counterexample first differs from the unmutated protocol at its declared action and guard.
+// quorate bugs also checks this for the mutations in larger models.
+func TestCounterexamplesDivergeAtTheMutation(t *testing.T) {
 	for i := range models.Mutations {
 		mu := &models.Mutations[i]
 		if models.Pins[mu.Model].Distinct > 40_000 {
@@ -44,8 +44,8 @@ func TestCounterexamplesPartWhereTheMutationIs(t *testing.T) {
 
 var elsewhere = regexp.MustCompile(`^caught by (\w+) in the model ([\w-]+),`)
 
-// Reasons speak of what there is; and what is said to be caught in a larger model is
-// caught there.
+// Every listed reason refers to an existing guard or effect, and a deletion that is listed as caught in a larger
+// model is caught there.
 func TestReasonsAreTrue(t *testing.T) {
 	fields := reflect.TypeFor[kraft.Replica]()
 	checked := 0
@@ -78,8 +78,7 @@ func TestReasonsAreTrue(t *testing.T) {
 	assert.NotZero(t, checked)
 }
 
-// TestSizes holds the numbers of models, properties and mutations of each concern to those
-// that are pinned.
+// TestSizes compares the numbers of models, properties and mutations of each concern with the pinned numbers.
 func TestSizes(t *testing.T) {
 	now, _ := sizesNow(&gate.Gate{})
 	assert.Equal(t, sizes, now)

@@ -17,8 +17,8 @@ var (
 	askFollows = regexp.MustCompile(`m\.follows\((\w+), `)
 )
 
-// TestConcernGuardsAreListed compares the guards that a concern lists with those that the
-// text of its actions asks for.
+// TestConcernGuardsAreListed compares the guards that a concern lists with the guards that the source of its
+// actions requires.
 func TestConcernGuardsAreListed(t *testing.T) {
 	for _, c := range listed {
 		t.Run(c.Name, func(t *testing.T) {
@@ -40,9 +40,9 @@ func TestConcernGuardsAreListed(t *testing.T) {
 				}
 			}
 			for _, g := range c.Guards {
-				// The steps of format ask for theirs under the name of the next step.
+				// The steps of format require their guards under the name of the next step.
 				_, guard, _ := strings.Cut(g, ".")
-				assert.True(t, found[g] || found["a."+guard], "%s is listed, and no action asks for it", g)
+				assert.True(t, found[g] || found["a."+guard], "%s is listed, but no action requires it", g)
 			}
 			for g := range found {
 				if action, _, _ := strings.Cut(g, "."); slices.Contains(c.Actions, action) {

@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// size is how much there is of a concern.
+// size counts the models, properties and mutations of a concern.
 type size struct{ models, deep, properties, mutations int }
 
-// sizes are pinned: a model or a property that goes missing shows here.
+// sizes pins the size of each concern, so that a lost model or property is detected.
 var sizes = map[string]size{
 	"election":   {models: 13, deep: 5, properties: 17, mutations: 7},
 	"commit":     {models: 41, deep: 4, properties: 17, mutations: 20},
@@ -28,12 +28,12 @@ var sizes = map[string]size{
 	"sessions":   {models: 2, properties: 7, mutations: 7},
 }
 
-// paired are the concerns of which each two have a composed model. Membership is not among
-// them: its models have elections, commits and snapshots of their own.
+// paired lists the concerns that have a composed model for each pair. Membership is not included, because its own
+// models already have elections, commits and snapshots.
 var paired = []string{"election", "commit", "bootstrap", "snapshot", "cluster-id"}
 
-// whole are the modules that are of one concern; those of KRaft are several.
-var whole = map[string]string{"bootstrap": "bootstrap", "clusterid": "cluster-id", "sessions": "sessions"}
+// moduleConcern maps each single-concern module to its concern. The KRaft module covers several concerns.
+var moduleConcern = map[string]string{"bootstrap": "bootstrap", "clusterid": "cluster-id", "sessions": "sessions"}
 
 // sizesNow counts the items of each concern, and the explored states of its models.
 func sizesNow(g *gate.Gate) (map[string]size, map[string]uint64) {
@@ -63,9 +63,9 @@ func sizesNow(g *gate.Gate) (map[string]size, map[string]uint64) {
 		add(string(models.Mutations[i].Concern()), size{mutations: 1})
 	}
 	for _, m := range Modules {
-		if of := whole[m.Name]; of != "" {
+		if of := moduleConcern[m.Name]; of != "" {
 			for _, x := range m.Models {
-				if x.Base == "" { // TestCover accounts for the generated ones
+				if x.Base == "" { // TestCover accounts for the generated models
 					model(of, x.Name, x.Deep)
 				}
 			}
@@ -96,9 +96,8 @@ func byConcern(g *gate.Gate) error {
 	return tw.Flush()
 }
 
-// pairs prints the table of pairs: for each a model in which both are seen to meet, and a
-// mutation that is caught there, and in the same model without the one or the other is
-// not.
+// pairs prints the table of concern pairs. Each row has a model in which both concerns interact, and a mutation
+// that this model catches only when both concerns are enabled.
 func pairs(g *gate.Gate) error {
 	fmt.Fprintf(g.Out, "\nPairs of concerns\n\n")
 	tw := report.NewColumns(g.Out)
@@ -127,7 +126,7 @@ func pairs(g *gate.Gate) error {
 		for _, y := range paired[i+1:] {
 			if !seen[x+", "+y] {
 				g.Wrong++
-				fmt.Fprintf(g.Out, "\n%s and %s have no mutation that is caught only where they meet\n", x, y)
+				fmt.Fprintf(g.Out, "\n%s and %s have no mutation that only their combined model catches\n", x, y)
 			}
 		}
 	}

@@ -20,14 +20,13 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// listed are the modules but for KRaft, whose models package spec tests, and the examples.
+// listed holds all modules except the examples and KRaft, whose models package spec tests.
 var listed = audit.Specifications[1:]
 
-var updateConcerns = flag.Bool("update-concerns", false, "write the pins of models that are not deep, and of mutations, anew")
+var updateConcerns = flag.Bool("update-concerns", false, "rewrite the pins of the mutations and of all models except the deep ones")
 
-// small is the most states of a model that is explored here. All are by quorate check, which
-// also asks that every action is taken and every sometimes property is reached, and by quorate
-// bugs.
+// small is the state count of the largest model that these tests explore. quorate check and quorate bugs cover all
+// models; quorate check also requires that every action is taken and every Sometimes property is reached.
 const small = 40_000
 
 func runConcern(t *testing.T, c *module.Module, model string, opt checker.Options) *checker.Result {
@@ -41,8 +40,8 @@ func runConcern(t *testing.T, c *module.Module, model string, opt checker.Option
 	return res
 }
 
-// TestConcerns explores the models and compares them with their pins, and, if
-// none is left out, asks that every action is taken and every sometimes property reached.
+// TestConcerns explores the models and compares them with their pins. If no model is skipped, it also requires that
+// every action is taken and every Sometimes property is reached.
 func TestConcerns(t *testing.T) {
 	for _, c := range listed {
 		t.Run(c.Name, func(t *testing.T) {
@@ -51,7 +50,7 @@ func TestConcerns(t *testing.T) {
 			for _, m := range c.Models {
 				pins[m.Name] = m.Pin
 				if m.Base != "" {
-					continue // TestCover pins it, and quorate check explores it
+					continue // TestCover pins this model, and quorate check explores it
 				}
 				if m.Deep || m.Distinct > small && !*updateConcerns {
 					all = all && m.Deep
@@ -69,7 +68,7 @@ func TestConcerns(t *testing.T) {
 						violated = append(violated, p.Name)
 					}
 				}
-				assert.NotContains(t, res.Never(), m.Meets, "%s: the concerns do not meet", m.Name)
+				assert.NotContains(t, res.Never(), m.Meets, "%s: the concerns never interact", m.Name)
 				for _, a := range res.Actions {
 					fired[a.Name] = fired[a.Name] || a.Fired+a.Within > 0
 				}
@@ -94,7 +93,7 @@ func TestConcerns(t *testing.T) {
 	}
 }
 
-// TestConcernMutations puts each bug back. What does no harm must do none.
+// TestConcernMutations enables each mutation in turn. A mutation that is marked harmless must violate no property.
 func TestConcernMutations(t *testing.T) {
 	for _, c := range listed {
 		for _, mu := range c.Mutations {
@@ -110,8 +109,8 @@ func TestConcernMutations(t *testing.T) {
 	}
 }
 
-// TestPairsAlone asks of each mutation of two concerns that the model does not notice it
-// without the one, and not without the other, and that each pair has one.
+// TestPairsAlone checks that a mutation of two concerns goes undetected if either concern is disabled, and that
+// each pair of concerns has such a mutation.
 func TestPairsAlone(t *testing.T) {
 	for _, c := range listed {
 		for _, mu := range c.Mutations {
@@ -123,14 +122,14 @@ func TestPairsAlone(t *testing.T) {
 			for _, without := range m.Of {
 				unnoticed, err := gate.Alone(c, &mu, without, checker.Options{})
 				require.NoError(t, err)
-				assert.True(t, unnoticed, "%s is noticed without %s", mu.ID, without)
+				assert.True(t, unnoticed, "%s is still detected without %s", mu.ID, without)
 			}
 		}
 	}
 }
 
-// TestComposedAddsNothing: where neither bootstrap nor cluster ids are there, a composed
-// model has the states of the one of package spec that it is made of.
+// TestComposedAddsNothing checks that, without bootstrap and cluster ids, a composed model has the same states as
+// its underlying KRaft model.
 func TestComposedAddsNothing(t *testing.T) {
 	pin, ok := (&kraft.Model{Name: "snapshot-transfer"}).Pin()
 	require.True(t, ok)
@@ -145,11 +144,11 @@ func TestComposedAddsNothing(t *testing.T) {
 	t.Error("no model of election and snapshot")
 }
 
-// writePins writes pins.go of a concern, and the steps of its mutations.
+// writePins writes a concern's pins.go and the counterexample lengths of its mutations.
 func writePins(t *testing.T, c *module.Module, pins map[string]module.Pin) {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "package %s\n\nimport \"github.com/quorate/quorate/checker/module\"\n\n", c.Name)
-	fmt.Fprint(&b, "// pins are the distinct states and the depth of each model. Any change of the\n// specification shows here: go test ./spec/audit -run TestConcerns -update-concerns\n")
+	fmt.Fprint(&b, "// pins holds each model's expected distinct states and depth. After changing the specification, update them with:\n// go test ./spec/audit -run TestConcerns -update-concerns\n")
 	fmt.Fprint(&b, "var pins = map[string]module.Pin{\n")
 	for _, m := range c.Models {
 		if m.Base == "" {

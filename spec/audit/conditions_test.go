@@ -109,7 +109,8 @@ var arrays = []*array{
 	},
 }
 
-// merged returns the settings of some conditions. Of two numbers for one constant, the larger counts.
+// merged combines the settings of several conditions. If two conditions set the same constant, the larger number
+// wins.
 func merged(with []*condition) (list []module.Setting) {
 	for _, c := range with {
 		for _, s := range module.Settings(c.set) {
@@ -148,7 +149,7 @@ func is(constant string, values ...string) func(map[string]string) bool {
 	return func(v map[string]string) bool { return slices.Contains(values, v[constant]) }
 }
 
-// late is the condition that a message of one kind is handled after its connection was closed, or twice.
+// late returns the condition that a message of one kind is handled twice, or after its connection was closed.
 func late(kind kraft.Kind, needs string) condition {
 	c := condition{name: "late " + kind.String(), set: "late=1 in-flight=2 " + needs, effect: "late " + kind.String()}
 	plain := c
@@ -198,14 +199,14 @@ var kraftConditions = []condition{
 	{name: "pipelined fetch", set: "pipeline=true in-flight=2", effect: "fetch pipelined"},
 }
 
-// countsInKRaft: with fewer than three voters there is no majority without the old leader, so such a
-// model counts only for its number of voters.
+// countsInKRaft reports whether a model counts as covering a pair. With fewer than three voters, every majority
+// includes the old leader, so such a model counts only for the condition on its number of voters.
 func countsInKRaft(v map[string]string, a, _ *condition) bool {
 	return a.name == "one voter" || a.name == "two voters" || number(v["voters"])+min(number(v["adds"]), number(v["observers"])) >= 3
 }
 
-// buildKRaft returns models in which A leads at first, then the last voter and A by turns. Exchanges
-// are single steps, except for the messages that a condition needs in flight.
+// buildKRaft returns models in which A leads first, and then the last voter and A alternate. Exchanges are single
+// steps, except for the messages that a condition needs in flight.
 func buildKRaft(with []*condition) (list []module.Derived) {
 	base, _ := models.ModelNamed("truncation")
 	// Some conditions take effect together only with one more setting.
@@ -218,10 +219,10 @@ func buildKRaft(with []*condition) (list []module.Derived) {
 		if has("adds") && !has("rejoins") {
 			m.Voters, m.Observers = 2, 1
 		}
-		for _, c := range kraft.Constants { // in their order
+		for _, c := range kraft.Constants { // in declaration order
 			for _, s := range settings {
 				if s.Name == c.Name && c.Set(&m, s.Value) != nil {
-					m.PreVote = kraft.JustA // there is no C
+					m.PreVote = kraft.JustA // the model has no replica C
 				}
 			}
 		}
@@ -240,7 +241,7 @@ func buildKRaft(with []*condition) (list []module.Derived) {
 			return nil // unsafe by design: see the model to-dynamic-lost-disk
 		}
 		if m.Disks > 0 && !m.Dynamic() {
-			m.Updates, m.Changing = 1, kraft.JustA // only a dynamic quorum survives it
+			m.Updates, m.Changing = 1, kraft.JustA // only a dynamic quorum survives a lost disk
 		}
 		if m.Rejoins {
 			m.Changing = kraft.SetOf(kraft.ID(m.Voters))
@@ -270,7 +271,7 @@ func buildKRaft(with []*condition) (list []module.Derived) {
 	return list
 }
 
-// kraftStep is a step of a replica, and the message that it takes, if any.
+// kraftStep is a step of a replica, with the message that it receives, if any.
 type kraftStep struct {
 	*contract.Step[kraft.Replica, kraft.Msg]
 	action kraft.ActionID

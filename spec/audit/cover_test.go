@@ -25,38 +25,39 @@ import (
 
 var (
 	updateCover = flag.Bool("update-cover", false, "TestCover: generate models for the pairs without a witness, pin them, and write the tables")
-	deepCover   = flag.Bool("deep-cover", false, "TestCover: check the tables, and explore a model for each pair that no standing model covers")
+	deepCover   = flag.Bool("deep-cover", false, "TestCover: check the tables, and explore a model for each pair that no default model covers")
 )
 
 // Limits, in states.
 const (
-	witnessLimit = 25_000    // of the search for witnesses in one model
-	deepLimit    = 1_000_000 // of a model that is too large to stand
+	witnessLimit = 25_000    // limit of the witness search in one model
+	deepLimit    = 1_000_000 // limit of a model that is too large for the default set
 )
 
-// condition is something that a bug may need.
+// condition is a precondition that a bug may need, such as a crash or a late message.
 type condition struct {
 	name string
-	// set has the constants that allow it. A model with larger numbers allows it too.
+	// set lists the constants that allow the condition. A model with larger values also allows it.
 	set string
-	// effect names an action or a Sometimes property that shows it taking effect. If it is empty, the
-	// condition holds in every behaviour of a model that allows it.
+	// effect names an action or a Sometimes property that shows the condition taking effect. If effect is empty,
+	// the condition holds in every behaviour of a model that allows it.
 	effect string
 	twice  bool
-	// allowed, if not nil, decides instead of set whether a model allows it.
+	// allowed, if not nil, replaces set in deciding whether a model allows the condition.
 	allowed func(values map[string]string) bool
 }
 
-// array is the covering array of a module: any two conditions must take effect in one behaviour of a standing model.
+// array is the covering array of a module: any two conditions must take effect in one behaviour of a default model.
 type array struct {
 	// The generated models are named with prefix, and written to a variable in a file under spec.
 	module, prefix, file, variable string
 	conditions                     []condition
-	// outside gives the reason for each constant that no condition sets.
+	// outside explains, for each constant that no condition sets, why it is not covered.
 	outside map[string]string
-	// build returns small models with some conditions, the best first.
+	// build returns small models that allow the given conditions, best first.
 	build func(with []*condition) []module.Derived
-	// limit is the most states that a generated standing model may have; half as many more if it has only two conditions.
+	// limit is the maximum state count of a generated default model. A model with only two conditions may be 50 %
+	// larger.
 	limit uint64
 	// counts, if not nil, reports whether a model counts for a pair.
 	counts func(values map[string]string, a, b *condition) bool
@@ -64,7 +65,7 @@ type array struct {
 	observed func(*testing.T, *module.Model) checker.Runnable
 }
 
-// conditionPair has the positions of two conditions, the smaller first.
+// conditionPair holds the indexes of two conditions, smaller first.
 type conditionPair [2]int
 
 func valuesOf(m *module.Model) map[string]string {
@@ -101,7 +102,7 @@ func (a *array) allPairs() (list []conditionPair) {
 	return list
 }
 
-// witnessed returns those of the pairs whose conditions take effect in one behaviour of m.
+// witnessed returns the pairs whose two conditions take effect in one behaviour of m.
 func (a *array) witnessed(t *testing.T, m *module.Model, pairs []conditionPair) (found []conditionPair) {
 	values := valuesOf(m)
 	var allowed, always, wanted uint64
@@ -188,7 +189,7 @@ func (a *array) model(d module.Derived) (*module.Model, error) {
 	return base.Set(module.Settings(d.Set))
 }
 
-// explore checks a model up to a limit, and returns its pin if it ends before.
+// explore checks a model up to a state limit, and returns its pin if the search completes.
 func explore(t *testing.T, m *module.Model, limit uint64) (pin module.Pin, ended bool) {
 	run, err := m.New(module.Variant{})
 	require.NoError(t, err)
@@ -208,7 +209,7 @@ type candidate struct {
 	found []conditionPair
 }
 
-// withWitness returns the models with some conditions that have a witness for the first of the pairs.
+// withWitness returns the models that allow the given conditions and have a witness for the first pair.
 func (a *array) withWitness(t *testing.T, with []*condition, pairs []conditionPair) func(func(candidate) bool) {
 	return func(yield func(candidate) bool) {
 		for _, d := range a.build(with) {
@@ -221,8 +222,8 @@ func (a *array) withWitness(t *testing.T, with []*condition, pairs []conditionPa
 	}
 }
 
-// generate returns a standing model for the first of the pairs. It adds further conditions while they cover
-// more pairs and the model stays small. If possible is false, no model has a witness for the pair.
+// generate returns a default model for the first pair. It adds further conditions while they cover more pairs and
+// the model stays small. If possible is false, no model has a witness for the pair.
 func (a *array) generate(t *testing.T, pairs []conditionPair) (best *candidate, possible bool) {
 	try := func(chosen []int, limit uint64) (*candidate, bool) {
 		var with []*condition
@@ -262,7 +263,7 @@ func (a *array) generate(t *testing.T, pairs []conditionPair) (best *candidate, 
 		}
 		next := slices.MaxFunc(slices.Sorted(maps.Keys(gain)), func(x, y int) int { return gain[x] - gain[y] })
 		tried = append(tried, next)
-		// More states must buy more pairs in proportion.
+		// A larger model must cover proportionally more pairs.
 		if c, _ := try(append(slices.Clone(chosen), next), a.limit); c != nil && c.Pin.Distinct*uint64(len(best.found)) <= max(best.Pin.Distinct, a.limit/4)*uint64(len(c.found)) {
 			best, chosen = c, append(chosen, next)
 		} else {
@@ -284,7 +285,7 @@ const (
 	none     = "-"
 )
 
-// table renders the array in Markdown. Pairs without a cell are covered by a standing model.
+// table renders the array in Markdown. Pairs without a cell are covered by a default model.
 func (a *array) table(cells map[conditionPair]string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s\n\n```text\n", a.module)
@@ -308,7 +309,7 @@ func (a *array) section() *regexp.Regexp {
 	return regexp.MustCompile("(?s)## " + a.module + "\n\n```text\n.*?```\n")
 }
 
-// TestConstantsAreCovered fails if a module has a constant that its covering array does not know.
+// TestConstantsAreCovered fails if a module has a constant that its covering array does not mention.
 func TestConstantsAreCovered(t *testing.T) {
 	for _, a := range arrays {
 		known := slices.Collect(maps.Keys(a.outside))
@@ -322,7 +323,7 @@ func TestConstantsAreCovered(t *testing.T) {
 	}
 }
 
-// TestCover searches the standing models for a witness of each pair, and compares the result with docs/pairs.md.
+// TestCover searches the default models for a witness of each pair, and compares the result with docs/pairs.md.
 func TestCover(t *testing.T) {
 	for _, a := range arrays {
 		t.Run(a.module, func(t *testing.T) {
@@ -361,7 +362,7 @@ func TestCover(t *testing.T) {
 // generatedLine matches a model in a generated file, up to its pin.
 var generatedLine = regexp.MustCompile(`\{Name: "([^"]+)".*Pin: `)
 
-// update pins the generated models again, adds some for the pairs that are left, and writes them and the table.
+// update re-pins the generated models, adds models for the uncovered pairs, and writes the models and the table.
 func (a *array) update(t *testing.T, left []conditionPair) {
 	var lines string
 	var states uint64
@@ -380,7 +381,7 @@ func (a *array) update(t *testing.T, left []conditionPair) {
 		add(match[0], pin)
 	}
 	for todo := slices.Clone(left); len(todo) > 0; {
-		// Pairs that were given up stay in the list, since a later model may cover them.
+		// Pairs without a model stay in the list, because a later model may cover them.
 		c, possible := a.generate(t, slices.Concat(todo, without(left, todo)))
 		if c == nil {
 			cells[todo[0]], todo = map[bool]string{true: deep, false: none}[possible], todo[1:]

@@ -18,16 +18,17 @@ import (
 // Deletion is the result of removing one guard or effect.
 type Deletion struct {
 	Action kraft.ActionID
-	// Guard, or, if it is NoGuard, Field: a field of spec.Replica, or "send".
+	// Guard is the removed guard. If it is NoGuard, Field names the removed effect: a field of kraft.Replica, or
+	// "send".
 	Guard kraft.Guard
 	Field string
-	// Caught by a property, in a model; empty if nothing noticed.
+	// Property and Model name the property and the model that caught the deletion. They are empty if nothing did.
 	Property, Model string
-	// Reason explains why it is redundant in the models tried. It is empty if none is listed.
+	// Reason explains why the guard or effect is redundant in the models tried. It is empty if no reason is listed.
 	Reason string
 }
 
-// Name is Action.Guard or Action.Field.
+// Name returns the deletion's name in the form Action.Guard or Action.Field.
 func (d Deletion) Name() string {
 	if d.Guard != kraft.NoGuard {
 		return d.Action.String() + "." + d.Guard.String()
@@ -114,10 +115,10 @@ func exercised(models []*kraft.Model, workers int) (map[Deletion][]*kraft.Model,
 	return used, clean, nil
 }
 
-// watcher notes which fields each action changes.
+// watcher records which fields each action changes.
 type watcher struct {
 	*kraft.System
-	// merged: an immediate flush by the model is not an effect of the action.
+	// merged is set if the model flushes immediately. Such a flush is not an effect of the action.
 	merged bool
 	used   map[Deletion]bool
 }
@@ -168,7 +169,7 @@ func caughtBy(clean, res *checker.Result, err error) (string, error) {
 		return res.Violations[0].Property, nil
 	}
 	if res.Status == checker.Limit {
-		return "", nil // it is a larger protocol, and so far not a wrong one
+		return "", nil // the protocol has more states, but none of the explored ones is wrong
 	}
 	for _, p := range res.Never() {
 		if !slices.Contains(clean.Never(), p) {

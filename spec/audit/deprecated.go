@@ -25,7 +25,7 @@ var (
 // Deprecated: use gate.Attempt.
 type Attempt = gate.Attempt
 
-// Runnable is a model of a module under a variant.
+// Runnable returns a module's model with a variant applied.
 //
 // Deprecated: use module.Model.New.
 func Runnable(c *module.Module, model string, v concern.Variant) (checker.Runnable, error) {

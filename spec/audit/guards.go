@@ -13,16 +13,15 @@ import (
 
 // GuardDeletion is the result of removing one guard of a module.
 type GuardDeletion struct {
-	// Guard is Action.Guard.
+	// Guard names the guard in the form Action.Guard.
 	Guard string
-	// Property that notices, in Model; empty if none does.
+	// Property and Model name the property and the model that caught the deletion. They are empty if nothing did.
 	Property, Model string
-	// Reason explains why no property needs to detect it. It is empty if none is listed.
+	// Reason explains why no property needs to detect the deletion. It is empty if no reason is listed.
 	Reason string
 }
 
-// DeletionModels are small models of modules, the smallest first: guards are taken
-// away in them.
+// DeletionModels lists, for each module, the small models in which guards are removed, smallest first.
 var DeletionModels = map[string][]string{
 	"bootstrap": {"bootstrap-format", "bootstrap-cases-atomic", "bootstrap-mixed", "bootstrap-reformat"},
 	"clusterid": {"cluster-id-start", "cluster-id-operator", "cluster-id-disks"},
@@ -32,8 +31,8 @@ var DeletionModels = map[string][]string{
 	},
 }
 
-// GuardDeletions takes away each guard of a module that makes a difference in the given
-// models, which are explored one after the other until one notices.
+// GuardDeletions removes, in turn, each guard of a module that affects the given models. It explores the models in
+// order until one detects the removal.
 func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDeletion, error) {
 	clean, refusing := map[string]*checker.Result{}, map[string][]string{}
 	for _, name := range models {
@@ -48,13 +47,13 @@ func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDele
 	}
 	guards := slices.DeleteFunc(slices.Clone(c.Guards), func(g string) bool {
 		action, _, _ := strings.Cut(g, ".")
-		return slices.Contains(c.Mutants, action) // only a mutation takes it
+		return slices.Contains(c.Mutants, action) // only a mutation takes this action
 	})
 	all, err := gate.AtOnce(workers, len(guards), func(i int) (*GuardDeletion, error) {
 		d, differs := &GuardDeletion{Guard: guards[i]}, false
 		for _, m := range models {
 			if !slices.Contains(refusing[m], d.Guard) {
-				continue // the run would be the clean one
+				continue // the run would equal the unmutated run
 			}
 			was := clean[m]
 			opt := checker.Options{Workers: 1, MaxDistinct: 5 * was.Distinct, ExpectedStates: was.Distinct, SkipValidation: true} // the clean model is validated
@@ -72,7 +71,7 @@ func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDele
 			return nil, nil
 		}
 		_, guard, _ := strings.Cut(d.Guard, ".")
-		d.Reason = cmp.Or(unmissed[c.Name+" "+d.Guard], unmissed[c.Name+" *."+guard])
+		d.Reason = cmp.Or(redundantGuards[c.Name+" "+d.Guard], redundantGuards[c.Name+" *."+guard])
 		return d, nil
 	})
 	var differ []GuardDeletion
@@ -84,66 +83,66 @@ func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDele
 	return differ, err
 }
 
-// unmissed explains why removing a guard of a module violates no property in the models tried.
-var unmissed = map[string]string{
+// redundantGuards explains why removing a guard of a module violates no property in the models tried.
+var redundantGuards = map[string]string{
 	// Actions while down, and repeated actions.
-	"bootstrap *.IsUp":                          "what a controller does that is down it could do right after its start: log and files are the same",
-	"bootstrap Elect.VoterIsUp":                 "a vote of who is down is one that it could give right after its start",
-	"bootstrap Elect.NotLeading":                "a leader that is elected again only begins another epoch",
+	"bootstrap *.IsUp":                          "a step of a stopped controller could also happen right after it starts, with the same log and files",
+	"bootstrap Elect.VoterIsUp":                 "a stopped voter could cast the same vote right after it starts",
+	"bootstrap Elect.NotLeading":                "re-electing the leader only begins another epoch",
 	"bootstrap Elect.LogUpToDate":               "shown by CommittedStable in bootstrap-failover-atomic, a larger model",
-	"bootstrap BeginFormat.NotFormatting":       "a run that begins anew replaces all that the one before it has written",
-	"bootstrap Start.NotFormatting":             "meta.properties has its name from the last rename on, and only a flush is left of the run",
-	"bootstrap Start.IsFormatted":               "that who is not formatted does not run is judged in cluster ids (BootstrapNeedsFormat)",
-	"bootstrap Crash.IsRunning":                 "a second loss of power changes nothing",
-	"bootstrap *.IsLeader":                      "what is appended by who does not lead is cut when it follows, and not counted before",
-	"bootstrap *.LeaderChangeMissing":           "a second LeaderChange of an epoch commits what the first does",
-	"bootstrap *.LeaderLeads":                   "records of who has led are cut again when there is a leader",
-	"bootstrap *.NotStale":                      "records of an older leader are cut again when there is a newer one",
-	"bootstrap *.NotBelowLog":                   "records below a log start are kept as ghosts, and are those of the snapshot",
-	"bootstrap Commit.EpochCommitted":           "figure 8, which is shown where elections are real: pair-election-commit, and the models of package spec",
-	"bootstrap *.HasMore":                       "what has been replayed is not replayed again: Loaded does not go back below a snapshot",
-	"bootstrap AdvanceLogStart.SnapshotIsLater": "the log start goes where it is",
-	"bootstrap *.HasFile":                       "removing a file that is not there changes nothing that a property can see",
-	"clusterid Start.IsDown":                    "a second start reads the same directories, and forgets what is in memory",
-	"clusterid WriteMeta.NotWritten":            "the same is written again",
-	"clusterid WriteMeta.DataFirst":             "the order makes it plain that all were tried; PersistFirst asks for all in any order",
-	"clusterid FlushMeta.SomethingToFlush":      "a flush of what is on disk does nothing",
-	"clusterid *.NotWritten":                    "the same is written again",
-	"clusterid Fetch.IsEndpoint":                "whoever is asked compares the id, and a node without one drops its log when it turns to another leader",
-	"clusterid Adopt.IsUnknown":                 "a node that knows its id adopts the same one",
+	"bootstrap BeginFormat.NotFormatting":       "a new run of format overwrites everything that the previous run wrote",
+	"bootstrap Start.NotFormatting":             "meta.properties exists only after the last rename, when format has only a flush left to do",
+	"bootstrap Start.IsFormatted":               "the clusterid module checks that an unformatted controller does not run (BootstrapNeedsFormat)",
+	"bootstrap Crash.IsRunning":                 "a second power loss changes nothing",
+	"bootstrap *.IsLeader":                      "records appended by a non-leader are never counted, and are truncated when it becomes a follower",
+	"bootstrap *.LeaderChangeMissing":           "a second LeaderChange in an epoch commits the same records as the first",
+	"bootstrap *.LeaderLeads":                   "records from a former leader are truncated once there is a new leader",
+	"bootstrap *.NotStale":                      "records from an older leader are truncated once there is a newer leader",
+	"bootstrap *.NotBelowLog":                   "records below the log start are kept as ghost state, and equal the snapshot's records",
+	"bootstrap Commit.EpochCommitted":           "this is figure 8 of the Raft paper, which needs real elections: see pair-election-commit and the KRaft models",
+	"bootstrap *.HasMore":                       "records are not replayed twice: Loaded never moves back below a snapshot",
+	"bootstrap AdvanceLogStart.SnapshotIsLater": "the log start does not move",
+	"bootstrap *.HasFile":                       "no property can observe the removal of a missing file",
+	"clusterid Start.IsDown":                    "a second start reads the same directories and discards the in-memory state",
+	"clusterid WriteMeta.NotWritten":            "the same content is written again",
+	"clusterid WriteMeta.DataFirst":             "the order only shows that every directory was tried; PersistFirst requires all of them, in any order",
+	"clusterid FlushMeta.SomethingToFlush":      "flushing data that is already on disk has no effect",
+	"clusterid *.NotWritten":                    "the same content is written again",
+	"clusterid Fetch.IsEndpoint":                "every receiver compares the id, and a node without an id drops its log when it switches leaders",
+	"clusterid Adopt.IsUnknown":                 "a node that knows its id adopts the same id again",
 	"clusterid Adopt.IDCommitted":               "shown by CommittedOnly in cluster-id-booting-both, a larger model",
 	"clusterid Register.NotRegistered":          "a second registration is refused or changes nothing",
-	"clusterid *.IsObserver":                    "a voter that joins is a voter",
-	"clusterid *.NotVoter":                      "a voter that joins is a voter",
-	"clusterid *.HasLeader":                     "an operator may add a node that nobody leads: it stands only when it knows its id",
-	"clusterid AddVoter.IsReady":                "an operator may add a node that does not run yet: it stands only when it knows its id",
-	"clusterid Stand.NotStanding":               "who stands stands",
-	"clusterid PeerError.IsVoter":               "an error that a peer sends to no voter is ignored as well",
-	"clusterid Timeout.IsWaiting":               "a deadline that passes for nothing ends a process, which is a crash",
-	"clusterid Crash.NotDown":                   "a second loss of power changes nothing",
-	"clusterid LoseDirectory.HasFile":           "a directory that is empty is replaced by another empty one",
-	"clusterid *.LeaderChangePresent":           "records in front of a LeaderChange are committed with it",
-	"clusterid DowngradeFeatures.HasVersion":    "a downgrade of what is down already drops no id",
+	"clusterid *.IsObserver":                    "adding an existing voter changes nothing",
+	"clusterid *.NotVoter":                      "adding an existing voter changes nothing",
+	"clusterid *.HasLeader":                     "an operator may add a node that has no leader: the node stands for election only after it knows its id",
+	"clusterid AddVoter.IsReady":                "an operator may add a node that is not running yet: the node stands for election only after it knows its id",
+	"clusterid Stand.NotStanding":               "a candidate that stands again is still a candidate",
+	"clusterid PeerError.IsVoter":               "non-voters also ignore errors from peers",
+	"clusterid Timeout.IsWaiting":               "a spurious timeout stops the process, which is equivalent to a crash",
+	"clusterid Crash.NotDown":                   "a second power loss changes nothing",
+	"clusterid LoseDirectory.HasFile":           "replacing an empty directory changes nothing",
+	"clusterid *.LeaderChangePresent":           "records that precede a LeaderChange are committed with it",
+	"clusterid DowngradeFeatures.HasVersion":    "a second downgrade does not drop an id",
 
-	"kafkasql Append.NotWaiting":          "a second client's write; the first one is answered when it asks again",
-	"kafkasql Append.NotUnsure":           "as NotWaiting: what was not acknowledged may be there or not",
-	"kafkasql FetchImage.IsChosen":        "what is fetched again is what the store has then, and is judged again",
-	"kafkasql Apply.NotCapturing":         "the copy is of the moment at which it began; with one that shows its end this is dump-beside-applying",
-	"kafkasql Apply.RecordIsThere":        "the model still has what a record said that is trimmed; who goes by it is up to date",
-	"kafkasql BeginCapture.IsReady":       "an instance that replays has a prefix of the journal too, and an image of that is an image",
-	"kafkasql BeginCapture.NoAttempt":     "the attempt before it is lost, as by a crash",
-	"kafkasql *.HasApplied":               "an image of nothing is an image: a start from it replays the journal from its beginning",
-	"kafkasql VerifyUpload.IsUploaded":    "what is not all there is not intact",
-	"kafkasql AbandonAttempt.IsUploaded":  "an attempt may be given up at any time (kafkasql-t-fails)",
-	"kafkasql AbandonAttempt.NotIntact":   "an attempt may be given up at any time (kafkasql-t-fails)",
-	"kafkasql SendRequest.IsReady":        "as BeginCapture: who replays has an image to make as well",
-	"kafkasql SendRequest.LockFree":       "a request too many costs time: quiet-restarts is about that",
+	"kafkasql Append.NotWaiting":          "this is a second client's write; the first client gets its response when it retries",
+	"kafkasql Append.NotUnsure":           "as for NotWaiting: an unacknowledged record may or may not be in the journal",
+	"kafkasql FetchImage.IsChosen":        "a second fetch returns the store's current content, which is validated again",
+	"kafkasql Apply.NotCapturing":         "the copy reflects the state at its start; a copy that reflects its end is the mutation dump-beside-applying",
+	"kafkasql Apply.RecordIsThere":        "the model keeps the content of trimmed records, so an instance that applies them is up to date",
+	"kafkasql BeginCapture.IsReady":       "a replaying instance also has a prefix of the journal, so its image is valid",
+	"kafkasql BeginCapture.NoAttempt":     "the previous attempt is lost, as in a crash",
+	"kafkasql *.HasApplied":               "an empty image is valid: an instance that restores it replays the whole journal",
+	"kafkasql VerifyUpload.IsUploaded":    "an incomplete upload fails the integrity check",
+	"kafkasql AbandonAttempt.IsUploaded":  "an attempt may be abandoned at any time (kafkasql-t-fails)",
+	"kafkasql AbandonAttempt.NotIntact":   "an attempt may be abandoned at any time (kafkasql-t-fails)",
+	"kafkasql SendRequest.IsReady":        "as for BeginCapture: a replaying instance can also make a valid image",
+	"kafkasql SendRequest.LockFree":       "an extra request only costs time, which the mutation quiet-restarts covers",
 	"kafkasql SendRequest.NobodyFirst":    "as LockFree",
 	"kafkasql SendRequest.NoAttempt":      "as LockFree",
-	"kafkasql ConfirmRequest.IsRequested": "who confirms without having asked asks thereby",
-	"kafkasql ConfirmRequest.IsFirst":     "the lock is taken by who has read all, and the others read that",
-	"kafkasql LeaseExpires.IsReady":       "who is restoring judges as well what it has read",
-	"kafkasql LeaseExpires.NotOwn":        "who takes its own request for expired asks again",
-	"kafkasql LeaseExpires.HasReadAll":    "with clocks that can be relied upon IsSilent covers it; without them it is lag-with-leases, which does no harm",
-	"kafkasql Crash.IsUp":                 "what has ended ends again",
+	"kafkasql ConfirmRequest.IsRequested": "a confirmation without a request acts as a request",
+	"kafkasql ConfirmRequest.IsFirst":     "only an instance that has read the whole topic takes the lock, and the others then read its lock record",
+	"kafkasql LeaseExpires.IsReady":       "a restoring instance can also evaluate the lock records that it has read",
+	"kafkasql LeaseExpires.NotOwn":        "an instance that treats its own request as expired sends a new request",
+	"kafkasql LeaseExpires.HasReadAll":    "with bounded clocks, IsSilent covers this guard; without them, this is the harmless mutation lag-with-leases",
+	"kafkasql Crash.IsUp":                 "crashing a stopped instance changes nothing",
 }

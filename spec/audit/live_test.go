@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// TestLives checks liveness, and that each liveness bug keeps a property from
-// holding.
-func TestLives(t *testing.T) {
+// TestLiveness checks the liveness models, and that each liveness mutation violates a property.
+func TestLiveness(t *testing.T) {
 	for _, c := range listed {
 		for i := range c.Lives {
 			l := &c.Lives[i]
@@ -37,9 +36,9 @@ func TestLives(t *testing.T) {
 	}
 }
 
-// TestLockOfCheckpoints: how far one may be behind in the coordination topic decides nothing. (A
-// round of the lock has four records; that who is more than one behind is as who is one behind
-// is TestRoundForgets. make check-deep goes further.)
+// TestLockOfCheckpoints checks that the bound on an instance's lag in the coordination topic does not affect the
+// result. A lock round has four records. TestRoundForgets shows that a lag of more than one round is equivalent to
+// a lag of one. make check-deep checks larger bounds.
 func TestLockOfCheckpoints(t *testing.T) {
 	c := listed[slices.IndexFunc(listed, func(c *module.Module) bool { return c.Name == "kafkasql" })]
 	at := slices.IndexFunc(c.Lives, func(l module.Live) bool { return l.Name == "live-kafkasql-a-lock" })

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// withoutGuard is a guard of a change of the voter set, taken away: in a model where a
-// property notices, or where nothing does for a reason.
+// withoutGuard describes the removal of a guard of a voter set change. It names the model in which a property
+// detects the removal, or the reason why none does.
 type withoutGuard struct {
 	action kraft.ActionID
 	guard  kraft.Guard
@@ -30,17 +30,17 @@ var changesUnguarded = []withoutGuard{
 	{kraft.ActionUpdateVoter, kraft.IsLeader, "update-voter", nil, "UniqueEpochOffset", ""},
 	{kraft.ActionRemoveVoter, kraft.EpochCommitted, "two-changes", nil, "CommittedStable", ""},
 	{kraft.ActionRemoveVoter, kraft.NoUncommittedChange, "remove-two", nil, "CommittedStable", ""},
-	// B and C are a majority of a set that A, alone in the set before, loses again.
+	// B and C form a majority of a new voter set, which A, the only voter of the previous set, then loses.
 	{kraft.ActionAddVoter, kraft.NoUncommittedChange, "voters-crash",
 		[]string{"voters", "1", "observers", "2", "removes", "0", "adds", "2", "records", "0", "changing", "all", "stand", "A/A,B,C"}, "LeaderCompleteness", ""},
 	{kraft.ActionRemoveVoter, kraft.NotLastVoter, "one-of-two", []string{"removes", "2", "changing", "all"}, "QuorumOverlap", ""},
 
-	{kraft.ActionAddVoter, kraft.EpochCommitted, "update-voter", nil, "", "two additions that know nothing of each other have majorities that do not meet only from six replicas on; with a removal, RemoveVoter shows it"},
-	{kraft.ActionAddVoter, kraft.NotInVoterSet, "update-voter", nil, "", "who is a voter already stays one: the same set again"},
-	{kraft.ActionRemoveVoter, kraft.InVoterSet, "remove-two", nil, "", "who is no voter stays none: the same set again"},
-	{kraft.ActionUpdateVoter, kraft.EpochCommitted, "update-voter", nil, "", "the set stays as it is, and so does every majority"},
-	{kraft.ActionUpdateVoter, kraft.NoUncommittedChange, "update-voter", nil, "", "the set stays as it is, and so does every majority"},
-	{kraft.ActionUpdateVoter, kraft.InVoterSet, "update-voter", nil, "", "the set stays as it is, whoever it is about"},
+	{kraft.ActionAddVoter, kraft.EpochCommitted, "update-voter", nil, "", "two concurrent additions have disjoint majorities only with six or more replicas; RemoveVoter shows the bug with a removal"},
+	{kraft.ActionAddVoter, kraft.NotInVoterSet, "update-voter", nil, "", "adding an existing voter writes the same set again"},
+	{kraft.ActionRemoveVoter, kraft.InVoterSet, "remove-two", nil, "", "removing a non-voter writes the same set again"},
+	{kraft.ActionUpdateVoter, kraft.EpochCommitted, "update-voter", nil, "", "the voter set and its majorities do not change"},
+	{kraft.ActionUpdateVoter, kraft.NoUncommittedChange, "update-voter", nil, "", "the voter set and its majorities do not change"},
+	{kraft.ActionUpdateVoter, kraft.InVoterSet, "update-voter", nil, "", "the voter set does not change, whichever replica is updated"},
 	{kraft.ActionAddVoter, kraft.IsDynamic, "to-dynamic-snapshot", nil, "", staticChange},
 	{kraft.ActionRemoveVoter, kraft.IsDynamic, "to-dynamic-shrink", nil, "", staticChange},
 	{kraft.ActionUpdateVoter, kraft.IsDynamic, "to-dynamic-observers", []string{"updates", "1"}, "", staticChange},
@@ -49,8 +49,8 @@ var changesUnguarded = []withoutGuard{
 	{kraft.ActionUpgradeKRaftVersion, kraft.IsStatic, "to-dynamic-shrink", nil, "QuorumOverlap", ""},
 }
 
-// Every guard of a change of the voter set is missed by a property if it is taken away, or
-// there is a reason why none has to; and every one has a line.
+// Removing any guard of a voter set change either violates a property or has a stated reason why it need not. Every
+// such guard must be listed.
 func TestChangesOfVotersNeedTheirGuards(t *testing.T) {
 	left := map[kraft.ActionID][]kraft.Guard{}
 	for _, c := range changesUnguarded {

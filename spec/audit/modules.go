@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/spec/users"
 )
 
-// Specifications are all but examples, in the order of tables. A new one is a line here.
+// Specifications lists all modules except the examples, in table order. Add a new specification here.
 var Specifications = []*module.Module{
 	election(),
 	bootstrap.Module(),
@@ -41,7 +41,7 @@ var Specifications = []*module.Module{
 // Modules lists the modules of the commands: the specifications and the checker's examples.
 var Modules = slices.Concat(Specifications, []*module.Module{elect.Module(), twophase.Module(), lease.Module()})
 
-// election is the module of KRaft, of which counterexamples are replayed on the clean protocol.
+// election returns the KRaft module, whose counterexamples are replayed on the unmutated protocol.
 func election() *module.Module {
 	m := spec.Module()
 	m.Parting = func(mu *module.Mutation, trace []report.TraceStep) (string, error) {
@@ -49,10 +49,10 @@ func election() *module.Module {
 		in, _ := models.ModelNamed(mu.Model)
 		parting, err := Replay(in, known, trace)
 		if err != nil {
-			return "", fmt.Errorf("replayed on the clean protocol: %w", err)
+			return "", fmt.Errorf("replaying the counterexample on the unmutated protocol: %w", err)
 		}
 		if parting.Action != known.Action || parting.Guard != known.Guard {
-			return "", fmt.Errorf("it leaves the clean protocol at %s, and should at %s", parting, Parting{Step: parting.Step, Action: known.Action, Guard: known.Guard})
+			return "", fmt.Errorf("the counterexample first differs from the unmutated protocol at %s, want %s", parting, Parting{Step: parting.Step, Action: known.Action, Guard: known.Guard})
 		}
 		return parting.String(), nil
 	}

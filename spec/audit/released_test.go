@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Checkpoints of released versions have a digest of what properties say of themselves, and are
-// refused where a word of that is another. New properties stand behind these, and are marked as added.
+// Checkpoints of released versions contain a digest of the property texts, and are refused if any word changes. New
+// properties must follow the released ones and be marked as added.
 func TestReleasedProperties(t *testing.T) {
 	released := map[string]uint32{
 		"election": 0x4314fc44, "bootstrap": 0xc8d04553, "clusterid": 0x4c483c60,
@@ -24,7 +24,7 @@ func TestReleasedProperties(t *testing.T) {
 			}
 			text, err := json.Marshal(old)
 			require.NoError(t, err)
-			assert.Equal(t, want, crc32.ChecksumIEEE(text), "%s: put what is new about a property into a comment, and mark a new one as Added", m.Name)
+			assert.Equal(t, want, crc32.ChecksumIEEE(text), "%s: do not change a released property's text; put new details in a comment, and mark new properties as Added", m.Name)
 			delete(released, m.Name)
 		}
 	}

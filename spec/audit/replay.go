@@ -10,13 +10,13 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Parting is the step of a counterexample that the clean protocol does not take.
+// Parting is the first step of a counterexample that the unmutated protocol does not take.
 type Parting struct {
 	// Step is the step of the counterexample, counted from 1.
 	Step   int
 	Action kraft.ActionID
-	// Guard refused the action; NoGuard: the clean protocol takes it with another
-	// effect.
+	// Guard is the guard that refused the action. NoGuard means that the unmutated protocol takes the action with a
+	// different effect.
 	Guard kraft.Guard
 }
 
@@ -27,19 +27,18 @@ func (p Parting) String() string {
 	return fmt.Sprintf("step %d, %s is refused by %s", p.Step, p.Action, p.Guard)
 }
 
-// world is a global state to replay in.
-type world struct {
+// globalState is the state of all replicas and the network during a replay.
+type globalState struct {
 	replicas []kraft.Replica
 	network  []kraft.Msg
 }
 
-// Replay follows a counterexample, found in a model under a mutation, on the clean
-// protocol. It returns an error if the counterexample is not a behaviour of the
-// mutated protocol, or is one of the clean protocol too.
+// Replay runs a mutation's counterexample on the unmutated protocol. It returns an error if the counterexample is
+// not a behaviour of the mutated protocol, or is also a behaviour of the unmutated one.
 func Replay(m *kraft.Model, mu *kraft.Mutation, trace []report.TraceStep) (Parting, error) {
 	mutated := kraft.NewSystem(m, kraft.Variant{Mutation: mu})
 	clean := kraft.NewSystem(m, kraft.Variant{})
-	var w world
+	var w globalState
 	mutated.Init(func(r []kraft.Replica, n []kraft.Msg, _ kraft.Ghost) {
 		w.replicas, w.network = slices.Clone(r), slices.Clone(n)
 	})
@@ -57,17 +56,16 @@ func Replay(m *kraft.Model, mu *kraft.Mutation, trace []report.TraceStep) (Parti
 			}
 		}
 	}
-	return Parting{}, fmt.Errorf("the clean protocol takes all %d steps", len(trace)-1)
+	return Parting{}, fmt.Errorf("the unmutated protocol also allows all %d steps", len(trace)-1)
 }
 
-// take advances by one step of the mutated protocol, and reports whether the clean
-// one does something else there.
-func (w *world) take(mutated, clean *kraft.System, part report.InnerStep) (bool, Parting, error) {
+// take executes one step of the mutated protocol, and reports whether the unmutated protocol behaves differently.
+func (w *globalState) take(mutated, clean *kraft.System, part report.InnerStep) (bool, Parting, error) {
 	var m *kraft.Msg
 	at := -1
 	if part.Message != "" {
 		if at = slices.IndexFunc(w.network, func(m kraft.Msg) bool { return m.String() == part.Message }); at < 0 {
-			return false, Parting{}, fmt.Errorf("no such message in flight among %d", len(w.network))
+			return false, Parting{}, fmt.Errorf("the message is not among the %d messages in flight", len(w.network))
 		}
 		in := w.network[at]
 		m = &in
@@ -101,9 +99,9 @@ func (w *world) take(mutated, clean *kraft.System, part report.InnerStep) (bool,
 	return false, Parting{}, nil
 }
 
-func (w *world) environment(s *kraft.System, at int, i checker.Instance) error {
+func (w *globalState) environment(s *kraft.System, at int, i checker.Instance) error {
 	if at < 0 {
-		return fmt.Errorf("the environment acts on no message")
+		return fmt.Errorf("the network step has no message")
 	}
 	var fates contract.Fates[kraft.Msg]
 	s.Network(&w.network[at], &fates)
@@ -113,10 +111,10 @@ func (w *world) environment(s *kraft.System, at int, i checker.Instance) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the environment cannot do that to %s", w.network[at].String())
+	return fmt.Errorf("the network cannot apply this step to %s", w.network[at].String())
 }
 
-// find returns the step of an instance, ignoring budgets.
+// find returns the step for an action instance, ignoring budgets.
 func find(s *kraft.System, r *kraft.Replica, m *kraft.Msg, i checker.Instance) (contract.Step[kraft.Replica, kraft.Msg], bool) {
 	var steps contract.Steps[kraft.Replica, kraft.Msg]
 	if m != nil {

@@ -18,13 +18,13 @@ func Suite(g *gate.Gate) error {
 		title string
 		run   func(*gate.Gate) error
 	}
-	sections := []section{{"models of " + replication().Name, explored}}
+	sections := []section{{"models of " + replication().Name, exploreKRaft}}
 	for _, m := range Specifications[1:] {
-		sections = append(sections, section{"models of " + m.Name, func(g *gate.Gate) error { return abstract(g, m) }})
+		sections = append(sections, section{"models of " + m.Name, func(g *gate.Gate) error { return exploreModule(g, m) }})
 	}
 	sections = append(sections,
 		section{"pairs of concerns", pairs}, section{"coverage by concern", byConcern}, section{"counts known from other checkers", examples},
-		section{"symmetry", symmetry}, section{"dropped guards and effects", deletions}, section{"liveness", inTheEnd})
+		section{"symmetry", symmetry}, section{"dropped guards and effects", deletions}, section{"liveness", checkLiveness})
 	for _, s := range sections {
 		if err := g.Section(s.title, s.run); err != nil || g.Cut {
 			return err
@@ -33,13 +33,13 @@ func Suite(g *gate.Gate) error {
 	return nil
 }
 
-// replication is the first module; the others of Kafka are those behind it.
+// replication returns the KRaft module, which is the first in Modules.
 func replication() *module.Module { return Modules[0] }
 
-// explored explores the models of KRaft.
-func explored(g *gate.Gate) error {
+// exploreKRaft explores the KRaft models.
+func exploreKRaft(g *gate.Gate) error {
 	wrong := g.Wrong
-	if err := g.Models(replication(), "Models of the specification (voters/epochs and bounds; * differs from what is pinned)", ""); err != nil || g.Cut {
+	if err := g.Models(replication(), "Models of the specification (voters/epochs and bounds; * marks a count that differs from its pin)", ""); err != nil || g.Cut {
 		return err
 	}
 	if g.Wrong == wrong {
@@ -48,8 +48,8 @@ func explored(g *gate.Gate) error {
 	return spill(g)
 }
 
-// abstract explores the models of another module.
-func abstract(g *gate.Gate, m *module.Module) error {
+// exploreModule explores the models of a module other than KRaft.
+func exploreModule(g *gate.Gate, m *module.Module) error {
 	log := "over an abstract log"
 	if slices.Contains(m.Actions, kraft.ActionHandleFetchRequest.String()) {
 		log = "over the log of the specification"
@@ -58,11 +58,11 @@ func abstract(g *gate.Gate, m *module.Module) error {
 	return g.Models(m, fmt.Sprintf("Models of %s: %s, %s", m.Name, m.Doc, log), fmt.Sprintf("%d mutations, see quorate bugs -module %s", len(m.Mutations), m.Name))
 }
 
-// spillModel is explored a second time by `quorate check -deep`, within a quarter of
-// the memory that it took the first time: the same numbers must come out.
+// spillModel is the model that `quorate check -deep` explores a second time with a quarter of the memory. Both runs
+// must produce the same counts.
 const spillModel = "five-epochs"
 
-// spill compares such a second run with the first.
+// spill runs spillModel with limited memory and compares the counts with those of the first run.
 func spill(g *gate.Gate) error {
 	first := g.Results[spillModel]
 	if first == nil {
@@ -79,7 +79,7 @@ func spill(g *gate.Gate) error {
 	if err != nil {
 		return fmt.Errorf("model %s within %d MiB: %w", spillModel, opt.Mem>>20, err)
 	}
-	fmt.Fprintf(g.Out, "\n%s again within %d MiB, a quarter of the %d MiB that it took: %s distinct, %s generated, depth %d in %.1f s, %.0f%% of the rate, %d MiB held\n",
+	fmt.Fprintf(g.Out, "\n%s rerun within %d MiB, a quarter of the %d MiB that it used: %s distinct, %s generated, depth %d in %.1f s, %.0f%% of the rate, %d MiB held\n",
 		spillModel, opt.Mem>>20, needed>>20, gate.Count(again.Distinct), gate.Count(again.Generated), again.Depth, again.Seconds, 100*again.Rate()/first.Rate(), again.Memory.Total()>>20)
 	if again.Status == checker.Limit {
 		g.Cut = true
@@ -104,7 +104,7 @@ type counts struct {
 	distinct, generated uint64
 }
 
-// examples holds the engine to counts known from other checkers.
+// examples compares the engine's counts with counts known from other checkers.
 func examples(g *gate.Gate) error {
 	fmt.Fprintf(g.Out, "\nExamples with counts known from TLC, rumur and Spin\n\n")
 	tw := report.NewColumns(g.Out)
@@ -119,12 +119,12 @@ func examples(g *gate.Gate) error {
 	return tw.Flush()
 }
 
-// largeOrbits is up to how many orbits a model is explored again up to symmetry in
-// `quorate check`; with -deep all are.
+// largeOrbits is the orbit count of the largest model that `quorate check` explores again with symmetry reduction.
+// With -deep, there is no limit.
 const largeOrbits = 1_000_000
 
-// symmetry explores models again, one state of each orbit: as many orbits as are
-// pinned, which stand for all states of the model, and the same verdicts.
+// symmetry explores the models again with one state per orbit. The orbit count must match its pin, the orbits must
+// account for all states of the model, and the verdicts must be unchanged.
 func symmetry(g *gate.Gate) error {
 	fmt.Fprintf(g.Out, "\nUp to symmetry: states that differ only in the names of interchangeable replicas count once\n\n")
 	tw := report.NewColumns(g.Out)
@@ -154,8 +154,8 @@ func symmetry(g *gate.Gate) error {
 	return tw.Flush()
 }
 
-// reducedRun returns a run of a model with symmetry: the one that was made by default, if there is
-// one. With -deep, it explores the model without symmetry too, and compares all counts.
+// reducedRun returns a symmetry-reduced run of a model, reusing the default run if there is one. With -deep, it
+// also explores the model without symmetry and compares all counts.
 func reducedRun(g *gate.Gate, m *gate.Case, opt checker.Options) (*checker.Result, error) {
 	first := g.Results[m.Name]
 	if first == nil || first.Orbits == 0 {
@@ -171,7 +171,7 @@ func reducedRun(g *gate.Gate, m *gate.Case, opt checker.Options) (*checker.Resul
 		}
 		if !sameCounts(first, full) {
 			g.Wrong++
-			fmt.Fprintf(g.Out, "* %s has other counts with symmetry than without\n", m.Name)
+			fmt.Fprintf(g.Out, "* %s has different counts with and without symmetry\n", m.Name)
 		}
 	}
 	reduced := *first
@@ -185,8 +185,8 @@ func sameCounts(a, b *checker.Result) bool {
 		slices.Equal(a.Actions, b.Actions) && slices.Equal(a.Bounds, b.Bounds) && slices.Equal(a.Properties, b.Properties)
 }
 
-// inTheEnd checks liveness.
-func inTheEnd(g *gate.Gate) error {
+// checkLiveness checks the liveness models.
+func checkLiveness(g *gate.Gate) error {
 	fmt.Fprintln(g.Out)
 	return g.InTheEnd(Modules, false)
 }

@@ -2,8 +2,8 @@ package bootstrap
 
 // This file has the actions in which a leader's state machine writes the bootstrap.
 
-// claim: the leader's LeaderChange is committed and everything before it replayed. Until
-// then the change of leader is held back from the state machine.
+// Claim notifies the state machine that it leads, once the leader's LeaderChange is committed and all earlier
+// records are replayed. Until then the state machine does not learn of the leader change.
 func (x *Ctx) Claim(c *Controller, hw uint8) bool {
 	if !x.Require(Claim, IsUp, c.Up != 0) ||
 		!x.Require(Claim, IsLeader, c.Leading != 0) ||
@@ -26,7 +26,7 @@ func (x *Ctx) Activate(c *Controller) bool {
 	}
 	write, abort := x.Rules.MustWrite(c), x.Rules.MustAbort(c)
 	if write && c.Source == Ancient && c.Old == 0 || abort && !x.Transactions {
-		x.Fail(c) // the content cannot be used; a transaction cannot be ended
+		x.Fail(c) // the content is unusable, or a transaction cannot be ended
 		return true
 	}
 	c.Writes, c.Aborts, c.Chunk = bit(write), bit(abort), 0
@@ -44,7 +44,7 @@ func bit(b bool) uint8 {
 	return 0
 }
 
-// chunks is how many batches activation writes; rest is how many are left.
+// chunks returns the batches that activation writes. rest returns the batches that are not yet written.
 func (x *Ctx) chunks(c *Controller) []Kind {
 	if c.Writes == 0 || c.Source == Empty {
 		return nil
@@ -76,7 +76,7 @@ func (x *Ctx) AppendChunk(c *Controller) bool {
 	return true
 }
 
-// appendOrdinary is any write of a client.
+// AppendOrdinary appends a client's record.
 func (x *Ctx) AppendOrdinary(c *Controller) bool {
 	if !x.Require(AppendOrdinary, IsUp, c.Up != 0) ||
 		!x.Require(AppendOrdinary, IsLeader, c.Leading != 0) ||
@@ -99,8 +99,8 @@ func (x *Ctx) StepDown(c *Controller) {
 	c.Phase = Standby
 }
 
-// replay hands committed records to the state machine of a standby, up to the offset.
-// One that is active has replayed them when it wrote them.
+// Replay applies the committed records below offset to to a standby's state machine. An active controller has
+// already replayed its records when it wrote them.
 func (x *Ctx) Replay(c *Controller, to uint8) bool {
 	if !x.Require(Replay, IsUp, c.Up != 0) ||
 		!x.Require(Replay, HasMore, to > c.Loaded) {
@@ -115,7 +115,7 @@ func (x *Ctx) Replay(c *Controller, to uint8) bool {
 	return true
 }
 
-// takeSnapshot writes the state at the last offset that was handed over.
+// TakeSnapshot writes a snapshot at the last offset that the state machine has received.
 func (x *Ctx) TakeSnapshot(c *Controller) bool {
 	if !x.Require(TakeSnapshot, IsUp, c.Up != 0) ||
 		!x.Require(TakeSnapshot, SnapshotIsLater, c.Loaded > c.Snap) {
@@ -129,7 +129,7 @@ func (x *Ctx) TakeSnapshot(c *Controller) bool {
 	return true
 }
 
-// advanceLogStart moves the log start to the snapshot.
+// AdvanceLogStart moves the log start to the end of the snapshot.
 func (x *Ctx) AdvanceLogStart(c *Controller) bool {
 	if !x.Require(AdvanceLogStart, IsUp, c.Up != 0) ||
 		!x.Require(AdvanceLogStart, SnapshotIsLater, c.LogStart != c.Snap) {

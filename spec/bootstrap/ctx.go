@@ -6,14 +6,14 @@ import "github.com/quorate/quorate/checker/module"
 // optional dropped guard.
 type Ctx struct {
 	Rules *Rules
-	// Transactions: the bootstrap's metadata.version allows them. Dynamic: the voters are
-	// in the log.
+	// Transactions is set if the bootstrap's metadata.version allows transactions. Dynamic is set if the voters are
+	// stored in the log.
 	Transactions, Dynamic bool
 	Drop                  module.Drop
 }
 
-// Require is a guard: a condition of an action with a name. All are asked before
-// anything is changed.
+// Require evaluates a guard, which is a named precondition of an action. An action evaluates all guards before it
+// changes any state.
 func (x *Ctx) Require(a Action, g module.Guard, cond bool) bool {
 	return cond || x.Drop.Takes(uint8(a), g)
 }
@@ -51,7 +51,7 @@ const (
 	HasMajority
 )
 
-// GuardName is the name of a guard.
+// GuardName returns the name of a guard.
 func GuardName(g module.Guard) string { return guardNames[g] }
 
 var guardNames = []string{
@@ -60,8 +60,7 @@ var guardNames = []string{
 	"VoterIsUp", "LogUpToDate", "LeaderChangeMissing", "LeaderLeads", "NotStale", "NotBelowLog", "BelowLog", "LogMatches", "ZeroIsSent", "HasMajority",
 }
 
-// guardsOf are the guards that an action asks for, in order; a test compares them with
-// the text of the actions.
+// guardsOf lists the guards of each action in order. A test compares the list with the source of the actions.
 var guardsOf = map[Action][]module.Guard{
 	BeginFormat:        {IsDown, NotFormatted, NotFormatting},
 	WriteZeroPart:      {IsDown},

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// text lists the records of a log, those below start in front of a bar.
+// text formats the records of a log. Records below start are printed before a bar.
 func (l *Log) text(start uint8) string {
 	var out []string
 	for i, r := range l[:l.end()] {
@@ -85,7 +85,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 	return fields
 }
 
-// ControllerView is a controller as a predicate of find sees it.
+// ControllerView is the view of a controller that predicates of `quorate find` use.
 type ControllerView struct {
 	ID      string `expr:"id"`
 	Up      bool   `expr:"up"`

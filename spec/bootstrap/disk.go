@@ -11,8 +11,8 @@ const (
 	tempFlushed
 )
 
-// BeginFormat starts a run of format: the directory has no meta.properties. Each run
-// draws a directory id of its own. StorageTool, Formatter.
+// BeginFormat starts a run of format on a directory without meta.properties. Each run generates its own directory
+// id. See StorageTool and Formatter in Kafka.
 func (x *Ctx) BeginFormat(c *Controller, runs uint8) bool {
 	if c.FormatRun == runs ||
 		!x.Require(BeginFormat, IsDown, c.Up == 0) ||
@@ -30,7 +30,7 @@ func (x *Ctx) BeginFormat(c *Controller, runs uint8) bool {
 	return true
 }
 
-// formatStep is the next disk step of the run.
+// FormatStep takes the next disk step of a run of format.
 func (x *Ctx) FormatStep(c *Controller) (Action, bool) {
 	if c.FormatStep == 0 {
 		return 0, false
@@ -111,7 +111,7 @@ func lose(c *Controller, way int) bool {
 	return true
 }
 
-// crash ends the process, and the machine.
+// Crash models a power loss, which stops the process and the machine.
 func (x *Ctx) Crash(c *Controller, way int) bool {
 	if !x.Require(Crash, IsRunning, c.Up != 0 || c.FormatStep != 0) || !lose(c, way) {
 		return false
@@ -130,16 +130,15 @@ func (x *Ctx) stop(c *Controller) {
 	}
 }
 
-// Fail ends the process with an error, which is no loss of power.
+// Fail stops the process with an error. Unlike a power loss, it does not affect the disk.
 func (x *Ctx) Fail(c *Controller) {
 	x.stop(c)
 	c.Phase = Fatal
 }
 
-// start reads the files and hands the latest snapshot to the state machine: the zero
-// checkpoint through handleLoadBootstrap, any other through handleLoadSnapshot. Whether
-// there is a voter set in the zero checkpoint is Raft's business. QuorumController,
-// KafkaRaftClient.
+// Start reads the files and passes the latest snapshot to the state machine: the zero checkpoint through
+// handleLoadBootstrap, and any other snapshot through handleLoadSnapshot. The Raft layer handles any voter set in
+// the zero checkpoint. See QuorumController and KafkaRaftClient in Kafka.
 func (x *Ctx) Start(c *Controller, old uint8) bool {
 	if !x.Require(Start, IsDown, c.Up == 0) ||
 		!x.Require(Start, NotFormatting, c.FormatStep == 0) ||
@@ -173,8 +172,8 @@ func (x *Ctx) Start(c *Controller, old uint8) bool {
 	return true
 }
 
-// deleteZero removes the zero checkpoint, as any snapshot that a newer one replaces. The
-// removal is not flushed, so that the file may be back after a loss of power.
+// DeleteZero removes the zero checkpoint, like any snapshot that a newer one replaces. The removal is not flushed,
+// so the file may reappear after a power loss.
 func (x *Ctx) DeleteZero(c *Controller) bool {
 	if !x.Require(DeleteZero, IsUp, c.Up != 0) ||
 		!x.Require(DeleteZero, HasFile, c.Zero != NoZero) ||
@@ -186,7 +185,7 @@ func (x *Ctx) DeleteZero(c *Controller) bool {
 	return true
 }
 
-// deleteLegacy removes bootstrap.checkpoint, which KIP-1170 allows once it is not needed.
+// DeleteLegacy removes bootstrap.checkpoint, which KIP-1170 allows once the file is no longer needed.
 func (x *Ctx) DeleteLegacy(c *Controller) bool {
 	if !x.Require(DeleteLegacy, IsUp, c.Up != 0) ||
 		!x.Require(DeleteLegacy, HasFile, c.Legacy != NoContent) ||

@@ -9,7 +9,7 @@ func Module() *module.Module { return module.Of(&listing) }
 func Concern() *module.Module { return Module() }
 
 var listing = module.Listing[Model, Rules]{
-	Name: "bootstrap", Doc: "how the first metadata comes into the log (KIP-1170)",
+	Name: "bootstrap", Doc: "how the initial metadata gets into the log (KIP-1170)",
 	Actions: actionNames, Mutants: []string{InstallZero.String()}, Properties: Properties,
 	Guards: guardNames, GuardsOf: func(a uint8) []module.Guard { return guardsOf[Action(a)] },
 	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/bootstrap/pins.go", Clean: CleanRules, Lives: Lives, LivePinned: "spec/bootstrap/live.go",

@@ -7,7 +7,7 @@ import (
 
 // This file has the liveness properties.
 
-// Atoms of a state.
+// Atomic propositions for the liveness properties.
 const (
 	bootstrapped contract.Atoms = 1 << iota // a bootstrap has taken effect
 	served                                  // a controller is active, with a metadata.version
@@ -47,7 +47,7 @@ var liveProperties = []contract.LivenessProperty{
 	{Name: "LeaderServes", Form: contract.LeadsTo, P: usable, Q: served, Doc: "somebody serves again and again, with a metadata.version"},
 }
 
-// Lives are the live models.
+// Lives lists the liveness models.
 var Lives = []module.Live{
 	{
 		Name: "live-bootstrap", Why: "one controller, whatever files it has, and power that is lost at any point, twice",

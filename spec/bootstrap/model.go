@@ -2,36 +2,36 @@ package bootstrap
 
 import "fmt"
 
-// Files are the sources that a controller has been formatted with.
+// Files describes the bootstrap files that a controller was formatted with.
 type Files struct {
 	Legacy Content
 	Zero   ZeroFile
 }
 
-// Model is a box in which the protocol is explored to the end.
+// Model sets the bounds within which the protocol is explored exhaustively.
 type Model struct {
 	Name, Why   string
 	Controllers int
 	Epochs      int
 	// Stand, if not nil, has a bit set of the possible candidates for each epoch from 1.
 	Stand []uint8
-	// Transactions: the bootstrap's metadata.version allows them. Dynamic: the voters are
-	// in the log.
+	// Transactions is set if the bootstrap's metadata.version allows transactions. Dynamic is set if the voters are
+	// stored in the log.
 	Transactions, Dynamic bool
 	// Files has the controllers' files for each initial state; the last entry applies to the remaining controllers.
 	// All are formatted, unless Runs gives the number of times that format may start.
 	Files [][]Files
 	Runs  uint8
-	// OldSoftware: everybody begins with software before KIP-1170; Upgrades: and may come
-	// back with software of it.
+	// OldSoftware starts every controller with software that predates KIP-1170. Upgrades lets a controller restart
+	// with KIP-1170 software.
 	OldSoftware, Upgrades bool
 	// Budgets for power losses, ordinary records, snapshots, and runs of format on a used directory. With Wipes,
 	// the directory is emptied first.
 	Crashes, Others, Snapshots, Reformats uint8
 	Wipes                                 bool
-	// LazyStandbys replay nothing until they lead.
+	// LazyStandbys makes standbys replay nothing until they lead.
 	LazyStandbys bool
-	// Deletions: both files may be deleted when rules allow.
+	// Deletions allows both bootstrap files to be deleted when the rules permit it.
 	Deletions bool
 	Deep      bool
 	Unsafe    string
@@ -94,7 +94,7 @@ var (
 	bare   = Files{Zero: ControlOnly}
 )
 
-// Models are all models.
+// Models lists the models of this module.
 var Models = []Model{
 	{
 		Name: "bootstrap-format", Why: "each disk step of format, power lost at any of them, format again, start and activate",

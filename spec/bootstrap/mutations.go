@@ -2,24 +2,24 @@ package bootstrap
 
 import "github.com/quorate/quorate/checker/module"
 
-// Mutation is a bug put back: one rule overridden.
+// Mutation is a named bug that overrides one rule.
 type Mutation = module.Mutated[Rules]
 
 var mutation = module.Bug[Rules]
 
-// Mutations are all, in the order of a cluster's life.
+// Mutations lists the mutations in the order of a cluster's life cycle.
 var Mutations = []Mutation{
 	// Format.
 	mutation("meta-before-zero", "format writes meta.properties before the zero checkpoint", "",
-		"Power is lost between the two: the directory counts as formatted and has no bootstrap records, so the default is written.",
+		"Power is lost between the two writes. The directory counts as formatted but has no bootstrap records, so the default bootstrap is written.",
 		"bootstrap-format", "FormatCommit", 5, func(r *Rules) {
 			r.FormatSteps = []Action{
 				WriteMetaTemp, FlushMetaTemp, RenameMeta, FlushMetaDirectory,
 				WriteZeroPart, FlushZeroPart, RenameZero, FlushZeroDirectory,
 			}
 		}),
-	mutation("zero-directory-not-flushed", "format renames the zero checkpoint and does not flush its directory", "the flush of meta.properties is one of another directory",
-		"The name of the zero checkpoint is in the partition's directory, that of meta.properties in the one above. Flushing the latter makes only the latter durable.",
+	mutation("zero-directory-not-flushed", "format renames the zero checkpoint and does not flush its directory", "the flush for meta.properties covers a different directory",
+		"The zero checkpoint is in the partition's directory, and meta.properties is in the parent directory. Flushing the parent makes only meta.properties durable.",
 		"bootstrap-format", "FormatCommit", 8, func(r *Rules) {
 			r.FormatSteps = []Action{
 				WriteZeroPart, FlushZeroPart, RenameZero,
@@ -27,7 +27,7 @@ var Mutations = []Mutation{
 			}
 		}),
 	mutation("zero-renamed-unflushed", "format renames the zero checkpoint before its bytes are flushed", "",
-		"Power is lost after the rename: the name is there, and not the bytes.",
+		"Power is lost after the rename: the file exists, but its content is lost.",
 		"bootstrap-format", "FormatWhole", 4, func(r *Rules) {
 			r.FormatSteps = []Action{
 				WriteZeroPart, RenameZero, FlushZeroDirectory,
@@ -35,27 +35,27 @@ var Mutations = []Mutation{
 			}
 		}),
 	mutation("meta-renamed-unflushed", "format renames meta.properties before its bytes are flushed", "",
-		"Power is lost after the rename: meta.properties is there, and not its bytes, and neither start nor format goes on from there.",
+		"Power is lost after the rename: meta.properties exists without its content, and both start and format then fail.",
 		"bootstrap-format", "FormatWhole", 8, func(r *Rules) {
 			r.FormatSteps = []Action{
 				WriteZeroPart, FlushZeroPart, RenameZero, FlushZeroDirectory,
 				WriteMetaTemp, RenameMeta, FlushMetaDirectory,
 			}
 		}),
-	mutation("format-keeps-zero", "a second run of format leaves a zero checkpoint alone that it finds", "",
-		"The first run was cut off before meta.properties. The second draws another directory id, which the voters in the old zero checkpoint do not have: the controller is no voter of its own quorum.",
+	mutation("format-keeps-zero", "a second run of format keeps an existing zero checkpoint", "",
+		"The first run was interrupted before it wrote meta.properties. The second run generates a new directory id, which is not among the voters in the old zero checkpoint, so the controller is not a voter in its own quorum.",
 		"bootstrap-format", "FormatCommit", 10, func(r *Rules) {
 			r.KeepsZero = func(c *Controller) bool { return c.Zero != NoZero }
 		}),
 
 	// Start, and the choice of the source.
 	mutation("zero-as-committed", "the zero checkpoint is replayed as any other snapshot", "loading before KIP-1170",
-		"A takes what its zero checkpoint holds for committed. As leader it finds a metadata.version and writes none: nobody else ever has one.",
+		"A treats the records of its zero checkpoint as committed. As leader it finds a metadata.version and writes none, so no other controller ever gets one.",
 		"bootstrap-cases", "NoUncommittedReplay", 1, func(r *Rules) {
 			r.LoadsAsCommitted = func(*Controller) bool { return true }
 		}),
 	mutation("legacy-first", "with records in both files bootstrap.checkpoint wins", "",
-		"Case 4: a file that was left behind decides over the one that format has just written.",
+		"Case 4: a leftover file overrides the file that format has just written.",
 		"bootstrap-cases", "SourceOrder", 8, func(r *Rules) {
 			clean := r.SourceOf
 			r.SourceOf = func(legacy Content, zero ZeroFile) Content {
@@ -76,7 +76,7 @@ var Mutations = []Mutation{
 				return clean(legacy, zero)
 			}
 		}),
-	mutation("empty-zero-is-a-bootstrap", "a zero checkpoint without metadata records is a bootstrap without records", "",
+	mutation("empty-zero-is-a-bootstrap", "a zero checkpoint without metadata records counts as an empty bootstrap", "",
 		"Case 2, a directory formatted before KIP-1170: the records of bootstrap.checkpoint are lost, and the leader serves without a metadata.version.",
 		"bootstrap-cases", "ActiveHasVersion", 6, func(r *Rules) {
 			clean := r.SourceOf
@@ -87,30 +87,30 @@ var Mutations = []Mutation{
 				return clean(legacy, zero)
 			}
 		}),
-	mutation("no-warning", "case 4 goes by without a word", "",
-		"Two files disagree and nobody is told.",
+	mutation("no-warning", "case 4 logs no warning", "",
+		"The two files disagree, and the operator is not warned.",
 		"bootstrap-cases", "Warned", 1, func(r *Rules) {
 			r.Warns = func(*Controller) bool { return false }
 		}),
-	mutation("source-kept", "the source of an earlier life is kept over a new format", "",
-		"A had loaded one zero checkpoint, is formatted again, and writes the records of the one before.",
+	mutation("source-kept", "the bootstrap source from before a reformat is kept", "",
+		"A loads a zero checkpoint, is formatted again, and then writes the records of the old checkpoint.",
 		"bootstrap-reformat", "SourceOrder", 11, func(r *Rules) { r.ForgetsSource = false }),
 	mutation("legacy-decoded-at-start", "bootstrap.checkpoint must be usable at start, needed or not", "KAFKA-19192",
-		"The log has had its metadata.version for years. New software refuses to start over a file that nobody has used since the first day.",
+		"The log has had its metadata.version for years. New software refuses to start because of a file that has been unused since the first day.",
 		"bootstrap-upgrade-one", "NoNeedlessFailure", 12, func(r *Rules) { r.DecodesAtStart = true }),
-	mutation("zero-over-snapshot", "the zero checkpoint is loaded though there is a newer snapshot, and decides anew", "",
-		"A directory is formatted again with its log left in place, and the controller writes the new records behind the old ones.",
+	mutation("zero-over-snapshot", "the zero checkpoint is loaded despite a newer snapshot, and triggers another bootstrap", "",
+		"A directory is formatted again with its log left in place, and the controller appends the new records after the old ones.",
 		"bootstrap-reformat", "OneBootstrap", 23, func(r *Rules) {
 			r.LoadsZero = func(c *Controller) bool { return c.Zero != NoZero }
 			r.MustWrite = func(c *Controller) bool { return c.Source == OfOther || c.Image.Stable().Version == NoContent }
 		}),
 	mutation("zero-sent", "a follower at offset 0 is sent the zero checkpoint", "FetchSnapshot of (0, 0)",
-		"B takes over what A was formatted with as if it were committed, though a leader with other records may follow.",
+		"B treats A's bootstrap records as committed, although a later leader may write different records.",
 		"bootstrap-failover", "NoUncommittedReplay", 4, func(r *Rules) {
 			r.AnswersZero = func(*Controller) bool { return true }
 		}),
 	mutation("reported-before-commit", "ApiVersions reports the metadata.version of the zero checkpoint", "",
-		"A client sees as finalized what nobody has committed, and another leader may never commit.",
+		"A client sees an uncommitted version as finalized. The next leader may never commit that version.",
 		"bootstrap-cases", "ApiUnknown", 1, func(r *Rules) {
 			clean := r.Reports
 			r.Reports = func(c *Controller) (Content, bool) {
@@ -123,7 +123,7 @@ var Mutations = []Mutation{
 
 	// Activation.
 	mutation("control-records-count", "a log with control records only counts as written", "",
-		"The first leader's own LeaderChange is in the log, so it takes the bootstrap for done.",
+		"The first leader's own LeaderChange is in the log, so the leader assumes that the bootstrap is done.",
 		"bootstrap-cases", "ActiveHasVersion", 6, func(r *Rules) {
 			r.MustWrite = func(c *Controller) bool { return c.Log.end() == 0 }
 		}),
@@ -144,13 +144,13 @@ var Mutations = []Mutation{
 		"bootstrap-cases", "ActiveHasVersion", 16, func(r *Rules) {
 			r.MustWrite = func(c *Controller) bool { return c.Image.Version == NoContent }
 		}),
-	mutation("no-abort", "a new leader writes its bootstrap without aborting what is open", "",
+	mutation("no-abort", "a new leader writes its bootstrap without aborting the open transaction", "",
 		"A transaction begins within another one.",
 		"bootstrap-cases", "TransactionClosed", 15, func(r *Rules) {
 			r.MustAbort = func(c *Controller) bool { return c.Image.Tx != 0 && c.Image.Stable().Version != NoContent }
 		}),
-	mutation("abort-only", "a new leader aborts what is open and leaves it at that", "",
-		"The cluster serves without a metadata.version until somebody else leads.",
+	mutation("abort-only", "a new leader aborts the open transaction and writes no bootstrap", "",
+		"The cluster serves without a metadata.version until another controller becomes leader.",
 		"bootstrap-cases", "ActiveHasVersion", 15, func(r *Rules) {
 			clean := r.MustWrite
 			r.MustWrite = func(c *Controller) bool { return c.Image.Tx == 0 && clean(c) }
@@ -160,7 +160,7 @@ var Mutations = []Mutation{
 		"bootstrap-cases", "OneBootstrap", 22, func(r *Rules) {
 			r.MustWrite = func(*Controller) bool { return true }
 		}),
-	mutation("no-transaction", "several batches without a transaction, where there could be one", "",
+	mutation("no-transaction", "a bootstrap uses several batches without a transaction, although transactions are available", "",
 		"The leader is lost between two batches: half a bootstrap has taken effect.",
 		"bootstrap-cases", "AllOrNothing", 8, func(r *Rules) {
 			r.Chunks = func(bool) []Kind { return []Kind{Version, Rest} }
@@ -171,22 +171,22 @@ var Mutations = []Mutation{
 			r.Chunks = func(bool) []Kind { return []Kind{Version, Rest} }
 		}),
 	mutation("end-not-written", "an empty last chunk stands for the end of the transaction", "",
-		"The number of records is a multiple of the chunk size. The leader serves with its transaction open: nobody ever sees the bootstrap, and everything after it is inside.",
+		"The number of records is a multiple of the chunk size. The leader serves with its transaction still open, so the bootstrap never takes effect and all later records are inside the transaction.",
 		"bootstrap-cases", "ActiveHasVersion", 9, func(r *Rules) {
 			r.Chunks = func(bool) []Kind { return []Kind{Begin, Version, Rest} }
 		}),
-	mutation("writes-before-activation", "clients are served before activation is through", "",
-		"An ordinary record is in the log in front of the bootstrap.",
+	mutation("writes-before-activation", "clients are served before activation completes", "",
+		"An ordinary record precedes the bootstrap in the log.",
 		"bootstrap-queue", "FirstData", 8, func(r *Rules) {
 			r.MayWrite = func(c *Controller) bool { return c.Leading == 1 && c.lastEpoch() == c.Epoch && c.Phase == Standby }
 		}),
-	mutation("activation-queued-last", "activation stands at the end of the queue", "",
-		"What clients had asked for already is written first.",
+	mutation("activation-queued-last", "activation is queued after client requests", "",
+		"Requests that clients have already sent are written first.",
 		"bootstrap-queue", "FirstData", 10, func(r *Rules) {
 			r.MayWrite = func(c *Controller) bool { return c.Phase == Claimed || c.Phase == Active }
 		}),
-	mutation("image-not-reverted", "who stops leading keeps what was not committed in memory", "",
-		"A writes its bootstrap and loses the leadership before it is committed. C leads and writes none of it yet. A's state machine has a metadata.version that nobody committed.",
+	mutation("image-not-reverted", "a deposed leader keeps uncommitted records in memory", "",
+		"A writes its bootstrap and loses leadership before the bootstrap is committed. C leads and has not written its own yet. A's state machine has an uncommitted metadata.version.",
 		"bootstrap-failover", "NoUncommittedReplay", 13, func(r *Rules) { r.Reverts = false }),
 	mutation("voters-not-written", "the first leader of a dynamic quorum does not write the voters", "KAFKA-16532",
 		"The voters are in the zero checkpoint alone, which is never replicated.",
@@ -201,12 +201,12 @@ var Mutations = []Mutation{
 
 	// Snapshots and deletion.
 	mutation("zero-deleted-when-appended", "the zero checkpoint is deleted once its records are appended", "",
-		"They are truncated, and are nowhere any more.",
+		"The appended records are then truncated, and no copy of them remains.",
 		"bootstrap-retention", "ZeroDeletedSafe", 13, func(r *Rules) {
 			r.MayDeleteZero = func(c *Controller) bool { return c.ImageAt(c.Log.end()).Stable().Version != NoContent }
 		}),
 	mutation("only-snapshot-deleted", "the zero checkpoint is deleted though there is no newer snapshot", "",
-		"Retention by age removes the only snapshot that there is.",
+		"Retention by age removes the only snapshot.",
 		"bootstrap-retention", "ZeroDeletedSafe", 2, func(r *Rules) {
 			r.MayDeleteZero = func(*Controller) bool { return true }
 		}),
@@ -216,12 +216,12 @@ var Mutations = []Mutation{
 			r.MayDeleteLegacy = func(c *Controller) bool { return c.Log.end() > 0 }
 		}),
 	mutation("legacy-deleted-for-zero", "bootstrap.checkpoint is deleted once a checkpoint is loaded, the zero checkpoint too", "",
-		"Case 2: the only file with metadata records goes, because there is one without.",
+		"Case 2: the only file with metadata records is deleted, because a file without them exists.",
 		"bootstrap-retention", "LegacyDeletedSafe", 2, func(r *Rules) {
 			r.MayDeleteLegacy = func(c *Controller) bool { return c.Zero != NoZero || c.Snap > 0 }
 		}),
 	mutation("snapshot-in-transaction", "a snapshot may be taken inside a transaction", "",
-		"Half of the bootstrap is in the snapshot, the marks of its transaction are not: what is aborted later has taken effect there.",
+		"The snapshot has half of the bootstrap but not the transaction markers, so records that are aborted later have already taken effect in it.",
 		"bootstrap-retention-one", "SnapshotStable", 11, func(r *Rules) {
 			r.MaySnapshot = func(m Image) bool { return m.Version != NoContent }
 		}),
@@ -234,13 +234,13 @@ var Mutations = []Mutation{
 	// These mutations violate no property.
 	{Mutation: module.Mutation{
 		ID: "zero-loaded-with-snapshot", Title: "the zero checkpoint is handed over though there is a newer snapshot", Model: "bootstrap-reformat",
-		Harmless: "it only replaces a source that is not used: the snapshot has a metadata.version, and nothing is written over one. It takes a second mistake (zero-over-snapshot)",
+		Harmless: "it only replaces an unused source: the snapshot has a metadata.version, so no bootstrap is written. A failure needs a second bug (zero-over-snapshot)",
 	}, Override: func(r *Rules) {
 		r.LoadsZero = func(c *Controller) bool { return c.Zero != NoZero }
 	}},
 	{Mutation: module.Mutation{
 		ID: "version-counts-when-atomic", Title: "begin, or a version inside a transaction, counts, and there are no transactions", Model: "bootstrap-cases-atomic",
-		Harmless: "one batch is committed as a whole or not at all, so no state has a part of it: both hazards need a transaction, and one that spans batches",
+		Harmless: "a single batch commits atomically, so no state has only part of it; both hazards need a transaction that spans batches",
 	}, Override: func(r *Rules) {
 		r.MustWrite = func(c *Controller) bool { return c.Image.Version == NoContent }
 	}},

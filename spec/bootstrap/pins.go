@@ -2,8 +2,8 @@ package bootstrap
 
 import "github.com/quorate/quorate/checker/module"
 
-// pins are the distinct states and the depth of each model. Any change of the
-// specification shows here: go test ./spec/audit -run TestConcerns -update-concerns
+// pins holds each model's expected distinct states and depth. After changing the specification, update them with:
+// go test ./spec/audit -run TestConcerns -update-concerns
 var pins = map[string]module.Pin{
 	"bootstrap-format":           {Distinct: 3883, Depth: 38},
 	"bootstrap-cases":            {Distinct: 223384, Depth: 48},

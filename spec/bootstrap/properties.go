@@ -47,7 +47,7 @@ const (
 	AncientRefused
 	SoftwareUpgraded
 
-	// Added since the last release, of any kind.
+	// Properties of any kind that were added since the last release.
 
 	FailsOnlyOverAncient
 	NoFalseWarning
@@ -58,7 +58,7 @@ const (
 	LegacyBackAfterCrash
 )
 
-// Properties lists them, in the order of their bits.
+// Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
 	{Name: "OneBootstrap", Doc: "A-I1: at most one set of bootstrap records ever takes effect"},
 	{Name: "AllOrNothing", Doc: "A-I2: what is committed and takes effect is all of one bootstrap, or nothing"},
@@ -197,7 +197,7 @@ func (m *machine) checkOne(s *State, c *Controller, took Image) (bad contract.Pr
 	return bad
 }
 
-// Sets reports whether a record below end sets that metadata.version.
+// Sets reports whether a record below end sets the metadata.version of c.
 func (l *Log) Sets(end uint8, c Content) bool {
 	for _, r := range l[:end] {
 		if k := r.Kind(); (k == Version || k == Whole) && r.Content() == c {
@@ -207,8 +207,8 @@ func (l *Log) Sets(end uint8, c Content) bool {
 	return false
 }
 
-// judge returns the properties that a step violates and reaches.
-func (m *machine) judge(a Action, args, i int, s, t *State) (bad, reached contract.Props) {
+// checkStep returns the properties that a step violates and reaches.
+func (m *machine) checkStep(a Action, args, i int, s, t *State) (bad, reached contract.Props) {
 	old, now := &s.C[i], &t.C[i]
 	switch a {
 	case AppendChunk:

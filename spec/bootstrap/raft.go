@@ -22,8 +22,8 @@ func (m *machine) elect(s *State, c, v int) bool {
 	return true
 }
 
-// appendLeaderChange is the first record of a leader, and of the first leader of a
-// dynamic quorum with the voters that were in its zero checkpoint.
+// appendLeaderChange writes a leader's first record. The first leader of a dynamic quorum also writes the voters
+// from its zero checkpoint.
 func (m *machine) appendLeaderChange(c *Controller) bool {
 	if !m.Require(AppendLeaderChange, IsLeader, c.Leading != 0) ||
 		!m.Require(AppendLeaderChange, LeaderChangeMissing, c.lastEpoch() != c.Epoch) {
@@ -37,7 +37,7 @@ func (m *machine) appendLeaderChange(c *Controller) bool {
 	return true
 }
 
-// follows: f is up, and l leads an epoch that f has not gone beyond.
+// follows reports whether f is up and l leads an epoch that is not older than f's epoch.
 func (m *machine) follows(a Action, f, l *Controller) bool {
 	return m.Require(a, IsUp, f.Up != 0) && m.Require(a, LeaderLeads, l.Leading != 0) && m.Require(a, NotStale, f.Epoch <= l.Epoch)
 }
@@ -55,7 +55,7 @@ func (m *machine) truncate(f, l *Controller) bool {
 	return true
 }
 
-// replicate: f follows l, and takes one batch.
+// replicate makes f follow l and copy one batch from it.
 func (m *machine) replicate(f, l *Controller) bool {
 	n := f.Log.end()
 	if n >= l.Log.end() || !m.follows(Replicate, f, l) ||
@@ -83,7 +83,7 @@ func (m *machine) install(f, l *Controller) bool {
 	return true
 }
 
-// installZero: a leader that has only the zero checkpoint would send that.
+// installZero makes a leader that has only the zero checkpoint send it to f.
 func (m *machine) installZero(f, l *Controller) bool {
 	if l.Snap != 0 || l.Zero.Content() == NoContent || f.Log[0] != 0 || !m.follows(InstallZero, f, l) || !m.Require(InstallZero, ZeroIsSent, m.Rules.AnswersZero(l)) {
 		return false
@@ -97,8 +97,7 @@ func (m *machine) installZero(f, l *Controller) bool {
 	return true
 }
 
-// commit moves the high watermark to the last record of the leader's epoch that a
-// majority has followed it to.
+// commit moves the high watermark to the last record of the leader's epoch that a majority has replicated.
 func (m *machine) commit(s *State, l *Controller) bool {
 	if !m.Require(Commit, IsLeader, l.Leading != 0) {
 		return false

@@ -1,54 +1,56 @@
 package bootstrap
 
-// Rules are the decisions of one controller, by name. A mutation overrides one of them.
+// Rules holds the named decisions of a controller. A mutation overrides one of them.
 type Rules struct {
 	// FormatSteps is the order of the disk steps of format.
 	FormatSteps []Action
-	// KeepsZero: a run of format leaves a zero checkpoint alone that it finds.
+	// KeepsZero reports whether a run of format keeps an existing zero checkpoint.
 	KeepsZero func(c *Controller) bool
-	// LoadsAsCommitted replays the contents of the zero checkpoint as committed state.
+	// LoadsAsCommitted reports whether the zero checkpoint's records are replayed as committed state.
 	LoadsAsCommitted func(c *Controller) bool
-	// LoadsZero: the zero checkpoint is the latest snapshot, and so is handed over.
+	// LoadsZero reports whether the zero checkpoint is the latest snapshot, and is therefore passed to the state
+	// machine.
 	LoadsZero func(c *Controller) bool
 	// SourceOf chooses between bootstrap.checkpoint and the records loaded from the zero checkpoint.
 	SourceOf func(legacy Content, zero ZeroFile) Content
-	// Warns that there are two sources.
+	// Warns reports whether the controller logs a warning that there are two sources.
 	Warns func(c *Controller) bool
-	// ForgetsSource: a process that ends takes its source with it.
+	// ForgetsSource makes a process discard its bootstrap source when it stops.
 	ForgetsSource bool
 	// DecodesAtStart requires a usable bootstrap.checkpoint even if it is not needed.
 	DecodesAtStart bool
-	// WritesVoters: the first leader writes the voters behind its LeaderChange.
+	// WritesVoters reports whether the leader writes the voters after its LeaderChange, as the first leader must.
 	WritesVoters func(c *Controller) bool
-	// Leads: a leader's state machine takes over: its LeaderChange is committed up to hw.
+	// Leads reports whether a leader's state machine may take over, which requires hw to cover the leader's
+	// LeaderChange.
 	Leads func(c *Controller, hw uint8) bool
-	// MustWrite: no bootstrap has been written yet.
+	// MustWrite reports whether no bootstrap has been written yet.
 	MustWrite func(c *Controller) bool
-	// MustAbort reports that an earlier leader's transaction is open.
+	// MustAbort reports whether an earlier leader's transaction is open.
 	MustAbort func(c *Controller) bool
-	// Chunks is how a bootstrap is written: with a transaction, or atomically.
+	// Chunks returns the batches of a bootstrap, written either in a transaction or atomically.
 	Chunks func(transactions bool) []Kind
-	// MayWrite: clients may be served.
+	// MayWrite reports whether the controller may serve clients.
 	MayWrite func(c *Controller) bool
 	// Reverts makes a former leader discard its uncommitted state.
 	Reverts bool
-	// AnswersZero: a follower without records is sent the zero checkpoint.
+	// AnswersZero reports whether the leader sends the zero checkpoint to a follower without records.
 	AnswersZero func(l *Controller) bool
-	// MaySnapshot: the state at an offset may become a snapshot.
+	// MaySnapshot reports whether an image may be written as a snapshot.
 	MaySnapshot func(m Image) bool
-	// MayDeleteZero and MayDeleteLegacy: the file is not needed any more.
+	// MayDeleteZero and MayDeleteLegacy report whether the file is no longer needed.
 	MayDeleteZero, MayDeleteLegacy func(c *Controller) bool
 	// Reports returns the finalized version in ApiVersions, or false if it is not known yet.
 	Reports func(c *Controller) (Content, bool)
 }
 
-// withTransaction and atomically are how a bootstrap is written.
+// withTransaction and atomically are the two batch sequences in which a bootstrap can be written.
 var (
 	withTransaction = []Kind{Begin, Version, Rest, End}
 	atomically      = []Kind{Whole}
 )
 
-// CleanRules are those of KIP-1170, with the predicate of MustWrite as it was meant.
+// CleanRules returns the rules of KIP-1170, with the MustWrite predicate as the KIP intends it.
 func CleanRules() *Rules {
 	return &Rules{
 		FormatSteps: []Action{

@@ -6,22 +6,21 @@ const (
 	MaxLog         = 22
 )
 
-// Content is a set of bootstrap records, named by where it came from. It is two records
-// in the log: the metadata.version and the rest.
+// Content identifies a set of bootstrap records by its source. In the log, a set is two records: the
+// metadata.version and the rest.
 type Content uint8
 
-// Contents. NoContent is the absence of a file, or of a value.
+// Values of Content. NoContent means that the file or value is absent.
 const (
 	NoContent Content = iota
-	// Default is the bootstrap of software without any file: its latest metadata.version.
+	// Default is the bootstrap used when there is no file: the software's latest metadata.version.
 	Default
-	// OfLegacy is in bootstrap.checkpoint, OfZero in the zero checkpoint, OfOther in the
-	// zero checkpoint of another run of format.
+	// OfLegacy comes from bootstrap.checkpoint, OfZero from the zero checkpoint, and OfOther from the zero
+	// checkpoint of another run of format.
 	OfLegacy
 	OfZero
 	OfOther
-	// Ancient is in a bootstrap.checkpoint below the minimum of the software: it cannot
-	// be used.
+	// Ancient comes from a bootstrap.checkpoint whose version is below the software's minimum, so it is unusable.
 	Ancient
 	// Both and Empty result only from mutations, given two files or none.
 	Both
@@ -35,19 +34,19 @@ func (c Content) String() string { return contentNames[c] }
 // ZeroFile is the state of the zero checkpoint file.
 type ZeroFile uint8
 
-// Zero checkpoints. From zeroData on: metadata records of that Content.
+// Values of ZeroFile. A value of zeroData or above also encodes the Content of the metadata records.
 const (
-	// NoZero: there is none.
+	// NoZero means that there is no zero checkpoint.
 	NoZero ZeroFile = iota
 	// ControlOnly has kraft.version and voters and no metadata records, as software before
 	// KIP-1170 writes it.
 	ControlOnly
-	// Torn has its name, and not its bytes.
+	// Torn means that the file exists but its content was lost.
 	Torn
 	zeroData
 )
 
-// ZeroWith is a zero checkpoint with these metadata records.
+// ZeroWith returns a zero checkpoint with the metadata records c.
 func ZeroWith(c Content) ZeroFile { return zeroData + ZeroFile(c) }
 
 // Content returns the metadata records in the checkpoint.
@@ -73,18 +72,18 @@ func (z ZeroFile) String() string {
 // Kind is the type of a record.
 type Kind uint8
 
-// Kinds of records. Each is a batch of its own, the finest that there is.
+// Kinds of records. Each record is its own batch, which is the finest possible granularity.
 const (
 	NoRecord Kind = iota
-	// LeaderChange, and LeaderChange with KRaftVersion and Voters in one control batch.
+	// LeaderChange is a leader's first record. The next kind adds KRaftVersion and Voters in the same control
+	// batch.
 	LeaderChange
 	LeaderChangeVoters
 	// Begin, End and Abort mark a transaction (KIP-868).
 	Begin
 	End
 	Abort
-	// Version is the metadata.version, Rest the other bootstrap records, Whole both in one
-	// batch.
+	// Version is the metadata.version record, Rest is the other bootstrap records, and Whole is both in one batch.
 	Version
 	Rest
 	Whole
@@ -94,7 +93,7 @@ const (
 
 var kindText = [...]string{"", "L", "V", "begin", "end", "abort", "version", "rest", "all", "other"}
 
-// Record is a record with its epoch and, of bootstrap records, its content.
+// Record packs a record's kind, its epoch and, for a bootstrap record, its content.
 type Record uint16
 
 // NewRecord packs a record.
@@ -102,7 +101,7 @@ func NewRecord(k Kind, epoch uint8, c Content) Record {
 	return Record(k) | Record(epoch)<<4 | Record(c)<<8
 }
 
-// Kind, Epoch and Content are the parts of a record.
+// Kind, Epoch and Content return the parts of a record.
 func (r Record) Kind() Kind       { return Kind(r & 0xf) }
 func (r Record) Epoch() uint8     { return uint8(r >> 4 & 0xf) }
 func (r Record) Content() Content { return Content(r >> 8) }
@@ -118,7 +117,7 @@ type Image struct {
 	StableVersion, StableRest Content
 }
 
-// Stable is the image without an open transaction.
+// Stable returns the image without the effects of an open transaction.
 func (m Image) Stable() Image {
 	if m.Tx == 0 {
 		return m
@@ -150,7 +149,7 @@ func (m Image) Apply(r Record) Image {
 // Log holds the records of a controller, without gaps. Entries after the end are zero.
 type Log [MaxLog]Record
 
-// end is the offset of the next record.
+// end returns the offset of the next record.
 func (l *Log) end() uint8 {
 	n := uint8(0)
 	for n < MaxLog && l[n] != 0 {
@@ -159,7 +158,7 @@ func (l *Log) end() uint8 {
 	return n
 }
 
-// common is the length of the common prefix.
+// common returns the length of the common prefix of two logs.
 func common(a, b *Log) uint8 {
 	n := uint8(0)
 	for n < MaxLog && a[n] == b[n] && a[n] != 0 {
@@ -168,19 +167,19 @@ func common(a, b *Log) uint8 {
 	return n
 }
 
-// Phase is how far a leader has come.
+// Phase is a controller's progress through activation.
 type Phase uint8
 
 // Phases of a controller.
 const (
 	Standby Phase = iota
-	// Claimed: its LeaderChange is committed and replayed, activation is next in its queue.
+	// Claimed means that the leader's LeaderChange is committed and replayed, and activation is next in its queue.
 	Claimed
 	// Writing means that some activation records are in the log.
 	Writing
-	// Active: it serves.
+	// Active means that the controller serves clients.
 	Active
-	// Fatal: it ended itself rather than start or become active.
+	// Fatal means that the controller exited with an error instead of starting or becoming active.
 	Fatal
 )
 
@@ -190,7 +189,7 @@ func (p Phase) String() string { return phaseNames[p] }
 
 // Controller is one controller: its disk, its memory, and two ghosts.
 type Controller struct {
-	// Log is flushed with each write; package spec models unflushed records. Records below LogStart are ghosts,
+	// Log is flushed with each write; package kraft models unflushed records. Records below LogStart are ghosts,
 	// whose effect is available only through snapshots.
 	Log      Log
 	LogStart uint8
@@ -204,24 +203,25 @@ type Controller struct {
 	Legacy, LegacyOld           Content
 	ZeroPending, LegacyPending  uint8
 	ZeroUnsynced, MetaUnsynced  uint8
-	Meta, MetaOld, MetaPending  uint8 // meta.properties: 0 missing, else the run of format that wrote it
-	ZeroRun, ZeroRunOld         uint8 // the run that wrote Zero: the directory id among its voters
+	Meta, MetaOld, MetaPending  uint8 // meta.properties: 0 if missing, otherwise the run of format that wrote it
+	ZeroRun, ZeroRunOld         uint8 // the run that wrote Zero, which identifies the directory id in its voters
 	FormatStep, FormatRun, Temp uint8
 
 	Up      uint8
 	Old     uint8 // software before KIP-1170
 	Leading uint8
 	Phase   Phase
-	// Source is the bootstrap that the process would write. Warned records that it has logged finding two.
+	// Source is the bootstrap that the process would write. Warned records that the process logged a warning about
+	// two sources.
 	Source Content
 	Warned uint8
-	// Loaded is up to where committed records were handed to the state machine.
+	// Loaded is the end offset of the committed records that the state machine has received.
 	Loaded uint8
 	Image  Image
 	// Aborts and Writes are the records that activation decided to write, and Chunk the number written.
 	Aborts, Writes, Chunk uint8
 
-	// HadZero and HadLegacy are ghosts: the file was there.
+	// HadZero and HadLegacy are ghosts that record whether each file has ever existed.
 	HadZero, HadLegacy uint8
 }
 
@@ -256,7 +256,7 @@ func (c *Controller) ImageAt(offset uint8) Image {
 
 func (c *Controller) append(r Record) { c.Log[c.Log.end()] = r }
 
-// lastEpoch is the epoch of the last record.
+// lastEpoch returns the epoch of the last record.
 func (c *Controller) lastEpoch() uint8 {
 	if n := c.Log.end(); n > 0 {
 		return c.Log[n-1].Epoch()
@@ -282,15 +282,15 @@ type Effect struct {
 	Image
 	// Bootstraps counts the sets of bootstrap records that took effect.
 	Bootstraps uint8
-	// Early: an ordinary record was committed before the bootstrap took effect.
+	// Early is set if an ordinary record was committed before the bootstrap took effect.
 	Early bool
-	// Bare: a data record was committed before any voters.
+	// Bare is set if a data record was committed before any voter set.
 	Bare bool
-	// Broken: a transaction within a transaction, or the end of none.
+	// Broken is set if transactions are nested, or if one ends without having begun.
 	Broken bool
 }
 
-// EffectOf applies a log.
+// EffectOf returns the effect of the records of l below end.
 func EffectOf(l *Log, end uint8) (e Effect) {
 	open, voters := uint8(0), false
 	for _, r := range l[:end] {

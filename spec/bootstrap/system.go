@@ -12,7 +12,7 @@ import (
 // pad makes the size of a State a multiple of 8.
 const pad = 1
 
-// Action numbers the actions.
+// Action identifies an action.
 type Action uint8
 
 // Actions.
@@ -55,7 +55,7 @@ var actionNames = []string{
 	"Crash", "Reformat",
 }
 
-// String is the name of the action.
+// String returns the name of the action.
 func (a Action) String() string { return actionNames[a] }
 
 // Bounds of a model.
@@ -72,20 +72,20 @@ const (
 
 var boundNames = []string{"epochs", "who may stand", "log length", "crashes", "ordinary records", "snapshots", "reformats", "runs of format"}
 
-// machine is the actions of a model under a mutation.
+// machine implements the actions of a model under a set of rules.
 type machine struct {
 	Ctx
 	model *Model
 	info  *contract.Info
 }
 
-// newMachine is a model under rules, without a guard.
+// newMachine returns the machine for model m with rules r, omitting the guard that d names.
 func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 	x := &machine{Ctx: Ctx{Rules: r, Transactions: m.Transactions, Dynamic: m.Dynamic, Drop: d}, model: m}
 	x.info = &contract.Info{
 		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames,
 		Constants:  []contract.Constant{{Name: "model", Value: m.constants()}},
-		Legend:     "[L1 begin1 version1(zero)] is a log: the LeaderChange of epoch 1, then records of it, with the source of bootstrap records; V is a LeaderChange with the voters; what is below | is only in the snapshot",
+		Legend:     "[L1 begin1 version1(zero)] is a log: the LeaderChange of epoch 1, then records of that epoch, with the source of the bootstrap records; V is a LeaderChange with the voters; records before | are only in the snapshot",
 		FormatStep: formatStep,
 		Hides:      hides,
 	}
@@ -96,9 +96,9 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 }
 
 var hides = []string{
-	"the log is abstract: an election, a fetch with its answer, and a commit are one step each, and what is appended is flushed; package spec has them with messages and flushes",
+	"the log is abstract: an election, a fetch with its response, and a commit are one step each, and appends are flushed at once; spec/kraft models messages and flushes",
 	"a leader learns a commit only while a majority still follows it",
-	"records are batches of their own, and a bootstrap is two of them: its metadata.version and the rest; sizes are not modelled",
+	"each record is its own batch, and a bootstrap has two records: its metadata.version and the rest; sizes are not modelled",
 	"times: a timer may fire whenever its action is enabled",
 }
 
@@ -165,10 +165,10 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	n := m.model.Controllers
 	var t State
 	give := func(i int, a Action, args int) {
-		violated, reached := m.judge(a, args, i, s, &t)
+		violated, reached := m.checkStep(a, args, i, s, &t)
 		yield(module.Step[State]{Process: i, Instance: contract.Instance{Action: contract.ActionID(a), Args: uint32(args)}, Next: &t, Violated: violated, Reached: reached})
 	}
-	// by takes a step of one controller.
+	// by emits a step of one controller.
 	by := func(i int, a Action, args int, step func(c *Controller) bool) bool {
 		t.C[i] = s.C[i]
 		if !step(&t.C[i]) {
@@ -178,7 +178,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		t = *s
 		return true
 	}
-	// budget lists a step of one controller that the model allows so often.
+	// budget emits a step of one controller that the model allows only limit times.
 	budget := func(i int, a Action, args int, used *uint8, limit uint8, b contract.Bound, step func(c *Controller) bool) {
 		if limit == 0 {
 			return
@@ -215,7 +215,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			}
 			by(i, Start, int(old), func(c *Controller) bool { return m.Start(c, old) })
 		}
-		known := min(s.HighWatermark, common(&c.Log, &s.Committed)) // a leader's word is of its own log
+		known := min(s.HighWatermark, common(&c.Log, &s.Committed)) // a leader's high watermark applies only to its own log
 		by(i, Claim, 0, func(c *Controller) bool { return m.Claim(c, known) })
 		by(i, Activate, 0, m.Activate)
 		full := c.Log.end() == MaxLog
@@ -264,7 +264,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	}
 }
 
-// stands lists an election, if the model has room.
+// stands emits an election step if the model's bounds allow it.
 func (m *machine) stands(s, t *State, i, j int, give func(int, Action, int), bounded func(contract.Bound)) {
 	if !m.elect(t, i, j) {
 		return

@@ -40,7 +40,7 @@ func (m *machine) next(c *Cluster, k int, own ID) (Record, bool) {
 	return 0, false
 }
 
-// began is the epoch of the last Begin.
+// began returns the epoch of the last Begin record.
 func (c *Cluster) began() (e uint8) {
 	for _, r := range c.Log[:c.Log.end()] {
 		if r.Kind() == Begin {
@@ -60,7 +60,7 @@ func (c *Cluster) wroteID() bool {
 	return false
 }
 
-// appendNext writes it.
+// appendNext appends the record that next returns.
 func (m *machine) appendNext(c *Cluster, k int, own ID) bool {
 	r, ok := m.next(c, k, own)
 	if !ok || c.Log.end() == MaxLog || !m.Require(AppendNext, HasLeader, c.Leader != Nobody) {
@@ -73,8 +73,8 @@ func (m *machine) appendNext(c *Cluster, k int, own ID) bool {
 	return true
 }
 
-// upgrade is UpdateFeatures: a metadata.version that knows cluster ids, with the id
-// behind it in the same batch.
+// upgrade models UpdateFeatures. It writes a metadata.version that supports cluster ids, followed by the id in the
+// same batch.
 func (m *machine) upgrade(c *Cluster, k int) bool {
 	n := c.Log.end()
 	image := ImageOf(&c.Log, 0, n, Image{})
@@ -93,7 +93,7 @@ func (m *machine) upgrade(c *Cluster, k int) bool {
 	return true
 }
 
-// downgrade goes back, which drops the id.
+// downgrade returns to a metadata.version without cluster ids, which drops the id.
 func (m *machine) downgrade(c *Cluster, k int) bool {
 	n := c.Log.end()
 	image := ImageOf(&c.Log, 0, n, Image{})
@@ -120,7 +120,7 @@ func (m *machine) advance(c *Cluster) bool {
 	return true
 }
 
-// change is another leader, outside of the model, whose log ends at an offset.
+// change replaces the leader with an unmodelled leader whose log ends at end.
 func (m *machine) change(c *Cluster, end uint8) bool {
 	if c.Leader != External || end > c.Log.end() || !m.Require(ChangeLeader, LogUpToDate, end >= c.HighWatermark) {
 		return false
@@ -163,7 +163,7 @@ func (m *machine) lead(s *State, i, k int) bool {
 	return true
 }
 
-// unlead gives a leader that is one no more its log back.
+// unlead moves a former leader's copy of the cluster's log back into its own node.
 func (m *machine) unlead(s *State, i, k int) {
 	if c := &s.K[k]; c.Leader == uint8(i+1) {
 		s.N[i].Log, s.N[i].HighWatermark, c.Leader = c.Log, c.HighWatermark, Nobody

@@ -8,8 +8,8 @@ type Ctx struct {
 	Drop  module.Drop
 }
 
-// Require is a guard: a condition of an action with a name. All are asked before
-// anything is changed.
+// Require evaluates a guard, which is a named precondition of an action. An action evaluates all guards before it
+// changes any state.
 func (x *Ctx) Require(a Action, g module.Guard, cond bool) bool {
 	return cond || x.Drop.Takes(uint8(a), g)
 }
@@ -48,7 +48,7 @@ const (
 	LogUpToDate
 )
 
-// GuardName is the name of a guard.
+// GuardName returns the name of a guard.
 func GuardName(g module.Guard) string { return guardNames[g] }
 
 var guardNames = []string{
@@ -59,8 +59,7 @@ var guardNames = []string{
 	"NotDown", "HasFile", "LeaderChangePresent", "OutsideTransaction", "HasVersion", "LogUpToDate",
 }
 
-// guardsOf are the guards that an action asks for, in order; a test compares them with
-// the text of the actions.
+// guardsOf lists the guards of each action in order. A test compares the list with the source of the actions.
 var guardsOf = map[Action][]module.Guard{
 	Start:                {IsDown},
 	WriteMeta:            {IsWriting, IsOnline, NotWritten, DataFirst},

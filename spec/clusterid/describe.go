@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// text lists the records of a log; those of another cluster than k have its letter.
+// text formats the records of a log. Records from a cluster other than k are prefixed with their cluster's letter.
 func (l *Log) text(k int, start uint8) string {
 	var out []string
 	for i, r := range l[:l.end()] {
@@ -82,7 +82,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 	return fields
 }
 
-// NodeView and ClusterView are the values that a predicate of find sees.
+// NodeView is the view of a node that predicates of `quorate find` use.
 type NodeView struct {
 	ID         string   `expr:"id"`
 	Role       string   `expr:"role"`
@@ -95,7 +95,7 @@ type NodeView struct {
 	Rejected   bool     `expr:"rejected"`
 }
 
-// ClusterView is a cluster.
+// ClusterView is the view of a cluster that predicates of `quorate find` use.
 type ClusterView struct {
 	ID    string `expr:"id"`
 	Log   string `expr:"log"`

@@ -9,7 +9,7 @@ func Module() *module.Module { return module.Of(&listing) }
 func Concern() *module.Module { return Module() }
 
 var listing = module.Listing[Model, Rules]{
-	Name: "clusterid", Doc: "how a node that nobody has formatted learns the id of its cluster (KIP-1262)",
+	Name: "clusterid", Doc: "how an unformatted node learns its cluster id (KIP-1262)",
 	Actions: actionNames, Mutants: []string{SecondProcess.String()}, Properties: Properties,
 	Guards: guardNames, GuardsOf: func(a uint8) []module.Guard { return guardsOf[Action(a)] },
 	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/clusterid/pins.go", Clean: CleanRules, Lives: Lives, LivePinned: "spec/clusterid/live.go",

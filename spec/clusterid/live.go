@@ -7,14 +7,14 @@ import (
 
 // This file has the liveness properties, which concern the first node.
 
-// Atoms of a state.
+// Atomic propositions about the first node.
 const (
-	isKnown    contract.Atoms = 1 << iota // it has an id
-	isUnknown                             // it runs, and has none
-	isOut                                 // it has ended with an error, or never ran
-	isAway                                // it has no vote, and the id of another cluster than its endpoints are of
-	isIntact                              // its meta.properties have the one id that they ever had
-	isReplaced                            // its metadata directory is a new one
+	isKnown    contract.Atoms = 1 << iota // the node has an id
+	isUnknown                             // the node runs without an id
+	isOut                                 // the node has exited with an error, or never ran
+	isAway                                // the node is not a voter, and its endpoints belong to another cluster
+	isIntact                              // the cluster id in its meta.properties files has never changed
+	isReplaced                            // its metadata directory was replaced
 )
 
 var atomNames = []string{"known", "unknown", "out", "away", "intact", "replaced"}
@@ -67,7 +67,7 @@ func steady(bounds []contract.Bound, stop []Action, deadlines bool, properties .
 	return l
 }
 
-// Lives are the live models. Each is of one node.
+// Lives lists the liveness models. Each has one node.
 var Lives = []module.Live{
 	{
 		Name: "live-cluster-id", Why: "a node without id, a cluster that has committed one, snapshots, and power that is lost",

@@ -2,22 +2,22 @@ package clusterid
 
 import "fmt"
 
-// Mode is how far a cluster is when a model begins.
+// Mode is the state of a cluster at the start of a model.
 type Mode uint8
 
 // Modes of a cluster.
 const (
-	// Absent: there is none.
+	// Absent means that the cluster does not exist.
 	Absent Mode = iota
 	// Ready has committed its bootstrap, with its id.
 	Ready
 	// Booting has an empty log, and will write its id.
 	Booting
-	// Low has committed a metadata.version that knows no ids.
+	// Low has committed a metadata.version that does not support ids.
 	Low
 	// BootingLow has an empty log, and will write no id.
 	BootingLow
-	// Unformatted is Booting with no node that has an id (R2).
+	// Unformatted is like Booting, but no node has an id (R2).
 	Unformatted
 )
 
@@ -48,21 +48,21 @@ func newCluster(k int, mode Mode) Cluster {
 	return c
 }
 
-// Model is a box that is explored to the end.
+// Model sets the bounds within which the protocol is explored exhaustively.
 type Model struct {
 	Name, Why string
 	Nodes     int
 	Clusters  [MaxClusters]Mode
 	Epochs    int
-	// Endpoints are the sets of clusters that a node may be started with; to change them
-	// costs of Moves.
+	// Endpoints lists the sets of clusters that a node may be started with. Each change of endpoints counts against
+	// Moves.
 	Endpoints []uint8
-	// Init makes the nodes of each initial state.
+	// Init creates the nodes of each initial state.
 	Init func(s *State, yield func())
 	// Budgets.
 	Crashes, Moves, Losses, Failures, Upgrades, Snapshots uint8
-	// Voters: nodes may become and be voters. Timeouts: deadlines may pass. Formats:
-	// operators format. R2: voters of a static quorum need no format.
+	// Voters lets nodes be and become voters. Timeouts lets deadlines expire. Formats lets operators format nodes.
+	// R2 lets the voters of a static quorum start unformatted.
 	Voters, Timeouts, Formats, R2 bool
 	Deep                          bool
 	Unsafe                        string
@@ -121,7 +121,7 @@ func (n *Node) set(metas ...Meta) {
 	}
 }
 
-// unformatted nodes of a role find nothing.
+// unformatted returns an initializer for nodes of the given roles with empty directories.
 func unformatted(roles ...Role) func(*State, func()) {
 	return func(s *State, yield func()) {
 		for i, r := range roles {
@@ -134,7 +134,7 @@ func unformatted(roles ...Role) func(*State, func()) {
 	}
 }
 
-// each makes an initial state of each of several.
+// each returns an initializer that yields the initial states of all inits.
 func each(inits ...func(*State, func())) func(*State, func()) {
 	return func(s *State, yield func()) {
 		for _, init := range inits {
@@ -143,7 +143,7 @@ func each(inits ...func(*State, func())) func(*State, func()) {
 	}
 }
 
-// formatted is a node of a role that was formatted with an id.
+// formatted returns an initializer for a node of role r that was formatted with id.
 func formatted(r Role, id ID) func(*State, func()) {
 	return func(s *State, yield func()) {
 		n := Node{Role: r}
@@ -156,8 +156,7 @@ func formatted(r Role, id ID) func(*State, func()) {
 	}
 }
 
-// everyStart is every way to find two directories, for each role, with or without a
-// snapshot of the local log.
+// everyStart yields every combination of two directory states and a role, with and without a local snapshot.
 func everyStart(s *State, yield func()) {
 	forms := []Meta{
 		{}, {Form: Broken}, {Form: VersionZero}, {Form: WithoutID},
@@ -188,7 +187,7 @@ func everyStart(s *State, yield func()) {
 // cleaned is a static voter whose zero checkpoint was removed by retention.
 var cleaned = formatted(StaticVoter, OfA)
 
-// Models are all models.
+// Models lists the models of this module.
 var Models = []Model{
 	{
 		Name: "cluster-id-start", Why: "every combination of two directories, four roles and a local snapshot: the table of starts",

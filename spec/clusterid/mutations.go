@@ -2,26 +2,26 @@ package clusterid
 
 import "github.com/quorate/quorate/checker/module"
 
-// Mutation is a bug put back: one rule overridden.
+// Mutation is a named bug that overrides one rule.
 type Mutation = module.Mutated[Rules]
 
 var mutation = module.Bug[Rules]
 
-// Mutations are all.
+// Mutations lists the mutations of this module.
 var Mutations = []Mutation{
 	mutation("memory-first", "the id is used before it is written", "",
-		"The node registers with A, loses power, and has no id on disk: started with endpoints of B it would become a node of B.",
+		"The node registers with A, loses power, and has no id on disk. If restarted with B's endpoints, it would join B.",
 		"cluster-id-discovery", "PersistFirst", 15, func(r *Rules) {
 			r.Persisted = func(*Rules, *Node) bool { return true }
 		}),
 	mutation("memory-first-joins-other", "the id is used before it is written, and the node moves", "",
-		"As memory-first: the second cluster lets in a node that the first has let in, on the same disks.",
+		"As in memory-first: the second cluster admits a node that the first cluster has already admitted, on the same disks.",
 		"cluster-id-wrong", "RightID", 11, func(r *Rules) {
 			r.Persisted = func(_ *Rules, n *Node) bool { return n.Target == NoID || n.Meta[0].usable() }
 			r.Discards = false
 		}),
 	mutation("memory-after-one", "the id is used once one directory has it", "",
-		"The other directory may be what is left after a crash.",
+		"After a crash, only the other directory may be left.",
 		"cluster-id-discovery", "PersistFirst", 19, func(r *Rules) {
 			r.Persisted = func(r *Rules, n *Node) bool {
 				for d := range MaxDirs {
@@ -33,7 +33,7 @@ var Mutations = []Mutation{
 			}
 		}),
 	mutation("directory-not-flushed", "meta.properties is renamed and its directory not flushed", "",
-		"The id is used and the node registered; a loss of power takes the rename back.",
+		"The node uses the id and registers. A power loss then undoes the rename.",
 		"cluster-id-discovery", "PersistFirst", 19, func(r *Rules) {
 			r.Persisted = func(r *Rules, n *Node) bool {
 				for d := range MaxDirs {
@@ -44,34 +44,34 @@ var Mutations = []Mutation{
 				return true
 			}
 		}),
-	mutation("id-uncommitted", "the id is taken from what is in the log, committed or not", "",
+	mutation("id-uncommitted", "the id is taken from the log, whether or not it is committed", "",
 		"The leader is lost, and the record with it.",
 		"cluster-id-discovery", "CommittedOnly", 17, func(r *Rules) {
 			r.Seen = func(n *Node, l *Log, _ uint8, _ ID) ID { return n.image(l, l.end()).Stable().ID }
 		}),
 	mutation("id-uncommitted-r2", "the same in R2, where the next leader draws another id", "",
-		"The node has an id on disk that no cluster has, and is refused for ever by the one that it belongs to.",
+		"The node has an id on disk that no cluster has, and its own cluster refuses it forever.",
 		"cluster-id-r2", "RightID", 31, func(r *Rules) {
 			r.Seen = func(n *Node, l *Log, _ uint8, _ ID) ID { return n.image(l, l.end()).Stable().ID }
 		}),
 	mutation("id-in-transaction", "the id is taken from an open transaction", "",
-		"It is committed, and its transaction is not: the next leader aborts it.",
+		"The record is committed but its transaction is not, and the next leader aborts the transaction.",
 		"cluster-id-discovery", "CommittedOnly", 16, func(r *Rules) {
 			r.Seen = func(n *Node, l *Log, hw uint8, _ ID) ID { return n.image(l, hw).ID }
 		}),
 	mutation("id-from-local-log", "a start takes an id that it finds in the local log", "docs/findings.md",
-		"Nobody stores the high watermark, so a start cannot know whether the record was committed; it may be of a transaction that was aborted.",
+		"The high watermark is not stored, so a starting node cannot know whether the record was committed. The record may belong to an aborted transaction.",
 		"cluster-id-discovery", "CommittedOnly", 16, func(r *Rules) {
 			r.LocalID = func(n *Node) ID { return n.image(&n.Log, n.Log.end()).ID }
 			r.Discards = false
 		}),
 	mutation("connection-keeps-null", "a request carries the id that its connection was built with", "",
-		"The connection is from before the node knew its id, so its requests go on without one, and any cluster answers them.",
+		"The connection was opened before the node knew its id, so its requests still carry no id, and any cluster answers them.",
 		"cluster-id-discovery", "NoForget", 26, func(r *Rules) {
 			r.RequestID = func(n *Node) ID { return n.Conn }
 		}),
 	mutation("snapshot-unchecked", "Fetch is checked for the id and FetchSnapshot is not", "",
-		"The log of B begins behind its first records, so a node of A is sent a snapshot of B.",
+		"B's log starts after its first records, so a node of A receives a snapshot of B.",
 		"cluster-id-wrong", "Reject", 4, func(r *Rules) {
 			clean := r.Accepts
 			r.Accepts = func(own, asked ID, snapshot bool) bool { return snapshot || clean(own, asked, false) }
@@ -82,31 +82,31 @@ var Mutations = []Mutation{
 			clean := r.Accepts
 			r.Accepts = func(own, asked ID, snapshot bool) bool { return !snapshot || clean(own, asked, true) }
 		}),
-	mutation("id-from-response", "the id is taken from what the leader says of itself", "",
-		"The cluster has a metadata.version that knows no ids, or has not written its own yet: nobody may have committed to it.",
+	mutation("id-from-response", "the id is taken from the leader's own claim", "",
+		"The cluster's metadata.version does not support ids, or the cluster has not written its id yet, so the id may never be committed.",
 		"cluster-id-discovery", "CommittedOnly", 8, func(r *Rules) {
 			r.Seen = func(n *Node, l *Log, hw uint8, leader ID) ID { return leader }
 		}),
 	mutation("log-kept-over-clusters", "a node without id keeps its log when it turns to another leader", "",
-		"Its endpoints are of two clusters. The first records of both have the same offsets and epochs, which is all that a fetch compares, so it goes on in B's log behind A's records.",
+		"The node's endpoints belong to two clusters. Their first records have the same offsets and epochs, which is all that a fetch compares, so the node appends B's records after A's.",
 		"cluster-id-booting-both", "NoCrossing", 11, func(r *Rules) { r.Discards = false }),
 	mutation("voter-formats-itself", "a bootstrap controller without meta.properties formats itself", "",
 		"A static voter has lost its disk, starts as if it were new, and votes again in an epoch in which it has voted.",
 		"cluster-id-disks", "BootstrapNeedsFormat", 3, func(r *Rules) {
 			r.IsBootstrap = func(*Node) bool { return false }
 		}),
-	mutation("voter-formats-itself-votes", "the same, and what comes of it", "",
+	mutation("voter-formats-itself-votes", "the same bug, and its consequence", "",
 		"See voter-formats-itself.",
 		"cluster-id-disks", "VoteMemory", 6, func(r *Rules) {
 			r.IsBootstrap = func(*Node) bool { return false }
 		}),
-	mutation("zero-decides", "a bootstrap controller is who has a zero checkpoint", "",
+	mutation("zero-decides", "only a node with a zero checkpoint counts as a bootstrap controller", "",
 		"Retention has removed it long ago. The static voter loses its disk, counts as an observer, formats itself and votes.",
 		"cluster-id-disks", "VoteMemory", 6, func(r *Rules) {
 			r.IsBootstrap = func(n *Node) bool { return n.Zero == 1 }
 		}),
-	mutation("new-directory-without-id", "a new directory beside one with an id is formatted without", "",
-		"It would take the next id that comes by.",
+	mutation("new-directory-without-id", "a new directory is formatted without an id although another directory has one", "",
+		"The new directory would adopt the next id that the node sees.",
 		"cluster-id-disks", "PersistFirst", 5, func(r *Rules) {
 			r.WriteID = func(n *Node, d int) ID {
 				if n.Meta[d].ID == NoID && n.Meta[1-d].ID != NoID {
@@ -115,7 +115,7 @@ var Mutations = []Mutation{
 				return n.Target
 			}
 		}),
-	mutation("first-directory-wins", "of two ids that of the metadata directory counts", "",
+	mutation("first-directory-wins", "if directories have different ids, the metadata directory's id wins", "",
 		"A disk of another cluster is in the machine, and the node runs with both.",
 		"cluster-id-start", "DirectoriesAgree", 2, func(r *Rules) {
 			r.Agree = func(ids []ID) (ID, bool) {
@@ -156,10 +156,10 @@ var Mutations = []Mutation{
 		"cluster-id-upgrade", "UpgradeKeeps", 1, func(r *Rules) {
 			r.UpgradeID = func(int) ID { return Drawn1 }
 		}),
-	mutation("upgrade-in-two-batches", "an upgrade writes the id in a batch behind the metadata.version's", "",
-		"The leader is lost between the two: the version is there, and the id never comes.",
+	mutation("upgrade-in-two-batches", "an upgrade writes the id in a separate batch after the metadata.version", "",
+		"The leader fails between the two batches: the version is committed, but the id is never written.",
 		"cluster-id-upgrade", "IDGate", 2, func(r *Rules) { r.UpgradeAtomic = false }),
-	mutation("id-below-version", "an id is written below the metadata.version that knows it", "",
+	mutation("id-below-version", "an id is written at a metadata.version that does not support ids", "",
 		"Software of that version cannot read the log.",
 		"cluster-id-low", "IDGate", 6, func(r *Rules) { r.WritesOldID = true }),
 	mutation("id-rewritten", "every leader writes the id of its own meta.properties", "",
@@ -173,32 +173,32 @@ var Mutations = []Mutation{
 			}
 		}),
 	mutation("empty-registration", "a registration without id is accepted", "",
-		"The node is in, and finds out afterwards which cluster it is in.",
+		"The node is registered before it knows which cluster it has joined.",
 		"cluster-id-discovery", "RegisteredAfterKnown", 8, func(r *Rules) {
 			r.MayRegister = func(*Node) bool { return true }
 			r.AcceptsRegistration = func(own, asked ID) bool { return asked == own || asked == NoID }
 		}),
 	mutation("no-deadline", "a node that learns no id waits for ever", "",
-		"The cluster has a metadata.version from before ids: nothing is ever said.",
+		"The cluster's metadata.version predates ids, so the node never gets an id and reports no error.",
 		"cluster-id-low", "EndedWithoutID", 0, func(r *Rules) { r.HasDeadline = false }),
-	mutation("mismatch-ends", "INCONSISTENT_CLUSTER_ID ends whoever is told", "a proposal for Kafka that was not merged",
-		"One misconfigured peer ends every voter that asks it.",
+	mutation("mismatch-ends", "INCONSISTENT_CLUSTER_ID stops any node that receives it", "a proposal for Kafka that was not merged",
+		"One misconfigured peer stops every voter that sends it a request.",
 		"cluster-id-voters", "RunningSurvives", 3, func(r *Rules) { r.MismatchEnds = true }),
 	mutation("adoption-draws-directory", "meta.properties is rewritten with a new directory id", "",
 		"The directory id is the key of a voter, and of replicas on a broker.",
 		"cluster-id-discovery", "DirectoryIDStable", 19, func(r *Rules) {
 			r.DirID = func(n *Node, d int) uint8 { return n.Meta[d].Dir + 1 }
 		}),
-	mutation("drawn-id-used-at-once", "a leader that draws an id uses it before it is committed", "",
+	mutation("drawn-id-used-at-once", "a leader that generates an id uses it before it is committed", "",
 		"It is lost with its record; the next leader commits another one. The first leader's disks hold an id that no cluster has.",
 		"cluster-id-r2", "RightID", 29, func(r *Rules) { r.DrawsEarly = true }),
-	mutation("two-drawn", "every leader writes the id that it draws", "",
+	mutation("two-drawn", "every leader writes a newly generated id", "",
 		"The cluster has two ids, one after the other.",
 		"cluster-id-r2", "OneClusterID", 19, func(r *Rules) {
 			r.Rewrites = func(k *Cluster, _ ID) ID { return Drawn1 + ID(min(k.Drawn, 2)) }
 		}),
 	mutation("snapshot-without-id", "a snapshot is written without the id", "",
-		"The log start moves past the bootstrap, and a node that comes late never learns its id.",
+		"The log start moves past the bootstrap, so a node that joins later never learns its id.",
 		"cluster-id-snapshot", "SnapshotCarriesID", 1, func(r *Rules) {
 			r.SnapshotID = func(Image) ID { return NoID }
 		}),
@@ -206,7 +206,7 @@ var Mutations = []Mutation{
 		"It was pointed at another cluster by mistake, and joins it with the disks of its own.",
 		"cluster-id-wrong", "SingleID", 14, func(r *Rules) { r.MismatchWipes = true }),
 	mutation("zero-unchecked", "the id in the zero checkpoint is not compared", "",
-		"meta.properties was formatted anew with another id: the controller says Y, and commits X.",
+		"meta.properties was reformatted with another id: the controller reports Y but commits X.",
 		"cluster-id-operator", "ZeroMatches", 3, func(r *Rules) { r.ChecksZero = false }),
 	mutation("no-lock", "directories are not locked before they are formatted", "",
 		"Two processes format the same directories, each with a directory id of its own.",

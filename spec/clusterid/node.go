@@ -3,10 +3,10 @@ package clusterid
 // This file has the actions of a node. A step reads one node and, for a request, the response of a cluster's
 // leader.
 
-// verdict is the decision at a start.
+// verdict is a node's decision at startup.
 type verdict struct {
 	fatal  bool
-	target ID // NoID: to be discovered
+	target ID // NoID if the id must be discovered
 }
 
 // decide applies the table of starts (docs/kip-1262.md) to the directories.
@@ -50,7 +50,7 @@ func (x *Ctx) decide(n *Node) verdict {
 	return verdict{target: id}
 }
 
-// Start reads the directories, which are locked first.
+// Start locks the directories and then reads them.
 func (x *Ctx) Start(n *Node, endpoints uint8) bool {
 	if !x.Require(Start, IsDown, !n.running()) {
 		return false
@@ -73,13 +73,13 @@ func (x *Ctx) Start(n *Node, endpoints uint8) bool {
 	return true
 }
 
-// discard forgets a log, which an observer may at any time.
+// discard drops the node's log, which an observer may do at any time.
 func (n *Node) discard() {
 	n.Log, n.LogStart, n.SnapVersion, n.SnapID, n.HighWatermark = Log{}, 0, 0, NoID, 0
 }
 
-// WriteMeta replaces meta.properties of a directory: data directories first, so that the
-// metadata directory has it only when all were tried.
+// WriteMeta replaces the meta.properties of a directory. Data directories are written first, so the metadata
+// directory has the new file only after all others were tried.
 func (x *Ctx) WriteMeta(n *Node, d int) bool {
 	if !x.Require(WriteMeta, IsWriting, n.Stage == Writing) ||
 		!x.Require(WriteMeta, IsOnline, n.online(d)) ||
@@ -100,7 +100,7 @@ func (x *Ctx) WriteMeta(n *Node, d int) bool {
 	return true
 }
 
-// FlushMeta flushes the directory that meta.properties was renamed in.
+// FlushMeta flushes the directory in which meta.properties was renamed.
 func (x *Ctx) FlushMeta(n *Node, d int) bool {
 	if !x.Require(FlushMeta, IsRunning, n.running()) ||
 		!x.Require(FlushMeta, SomethingToFlush, n.Disk[d] != n.Meta[d]) {
@@ -118,8 +118,8 @@ func everBit(id ID) uint8 {
 	return 1 << id
 }
 
-// FailMeta is a directory that cannot be written: one of data goes offline, without that
-// of metadata there is no going on.
+// FailMeta models a directory that cannot be written. A data directory goes offline; a failed metadata directory
+// stops the node.
 func (x *Ctx) FailMeta(n *Node, d int) bool {
 	if !x.Require(FailMeta, IsWriting, n.Stage == Writing) ||
 		!x.Require(FailMeta, IsOnline, n.online(d)) ||
@@ -134,8 +134,8 @@ func (x *Ctx) FailMeta(n *Node, d int) bool {
 	return true
 }
 
-// SetMemory: all directories that are in use have the id, so it may be used; or all are
-// formatted, and it may be looked for.
+// SetMemory moves the target id into memory once every directory in use has been written. The node may then use the
+// id or, if it has none, start discovering it.
 func (x *Ctx) SetMemory(n *Node) bool {
 	if !x.Require(SetMemory, IsWriting, n.Stage == Writing) ||
 		!x.Require(SetMemory, IsPersisted, x.Rules.Persisted(x.Rules, n)) {
@@ -148,7 +148,7 @@ func (x *Ctx) SetMemory(n *Node) bool {
 	return true
 }
 
-// Adopt: a node without id has seen a committed one.
+// Adopt makes a node without an id adopt a committed id that it has seen.
 func (x *Ctx) Adopt(n *Node, l *Log, hw uint8, leader ID) bool {
 	if !x.Require(Adopt, IsUnknown, n.Stage == Unknown) {
 		return false
@@ -161,7 +161,7 @@ func (x *Ctx) Adopt(n *Node, l *Log, hw uint8, leader ID) bool {
 	return true
 }
 
-// attach turns to the leader of a cluster.
+// attach connects the node to the leader of cluster k.
 func (x *Ctx) attach(n *Node, k int) {
 	if n.Leader == uint8(k+1) {
 		return
@@ -172,8 +172,8 @@ func (x *Ctx) attach(n *Node, k int) {
 	n.Leader, n.Conn, n.HighWatermark = uint8(k+1), n.Mem, 0
 }
 
-// Fetch is a Fetch or FetchSnapshot and its answer. The leader compares the id, then the
-// epoch before the fetch offset.
+// Fetch models a Fetch or FetchSnapshot request and its response. The leader checks the cluster id first, and then
+// the epoch before the fetch offset.
 func (x *Ctx) Fetch(n *Node, c *Cluster, k int, own ID) bool {
 	if !x.Require(Fetch, IsReady, n.Stage == Unknown || n.Stage == Known) ||
 		!x.Require(Fetch, IsEndpoint, n.Endpoints>>k&1 == 1) {
@@ -210,8 +210,7 @@ func (x *Ctx) Fetch(n *Node, c *Cluster, k int, own ID) bool {
 	return *n != before
 }
 
-// rejected: INCONSISTENT_CLUSTER_ID is logged and the request sent again, for ever or
-// until the deadline.
+// rejected handles INCONSISTENT_CLUSTER_ID: the node logs the error and retries, forever or until the deadline.
 func (x *Ctx) rejected(n *Node, before Node) bool {
 	switch {
 	case x.Rules.MismatchWipes:
@@ -231,7 +230,7 @@ func (x *Ctx) rejected(n *Node, before Node) bool {
 	return *n != before
 }
 
-// PeerError is the same from a peer that is misconfigured, to a voter that is not.
+// PeerError delivers INCONSISTENT_CLUSTER_ID from a misconfigured peer to a correctly configured voter.
 func (x *Ctx) PeerError(n *Node) bool {
 	if !x.Require(PeerError, IsKnown, n.Stage == Known) ||
 		!x.Require(PeerError, IsVoter, n.votes()) {
@@ -286,7 +285,7 @@ func (x *Ctx) AddVoter(n *Node) bool {
 // votes reports whether the node is a voter: by its configuration, by its zero checkpoint, or added later.
 func (n *Node) votes() bool { return n.Voter == 1 || n.Role == StaticVoter || n.Role == DynamicVoter }
 
-// Stand: a voter asks for votes, and may come to lead.
+// Stand makes a voter request votes, after which it may become leader.
 func (x *Ctx) Stand(n *Node) bool {
 	if !x.Require(Stand, IsReady, n.Stage == Unknown || n.Stage == Known) ||
 		!x.Require(Stand, NotStanding, n.Stands == 0) ||
@@ -310,8 +309,7 @@ func (x *Ctx) Timeout(n *Node) bool {
 	return true
 }
 
-// SecondProcess is another process on the same directories, which found one of them
-// empty.
+// SecondProcess models a second process on the same directories that finds one of them empty.
 func (x *Ctx) SecondProcess(n *Node, d int) bool {
 	if n.Draws > 2 || n.Meta[d].Form != V2 ||
 		!x.Require(SecondProcess, IsRunning, n.running()) ||
@@ -350,19 +348,18 @@ func (x *Ctx) Crash(n *Node, keep int) bool {
 	return true
 }
 
-// LoseDirectory is a disk that is replaced while the node is down; the metadata directory has
-// the log as well.
+// LoseDirectory replaces a disk while the node is down. Losing the metadata directory also loses the log.
 func (x *Ctx) LoseDirectory(n *Node, d int) bool {
 	if !x.Require(LoseDirectory, IsDown, !n.running()) ||
 		!x.Require(LoseDirectory, HasFile, n.Meta[d].Form != Missing) {
 		return false
 	}
 	n.Meta[d], n.Disk[d] = Meta{}, Meta{}
-	n.Ever = everBit(n.Disk[1-d].ID) // of the disks that are left
+	n.Ever = everBit(n.Disk[1-d].ID) // keep only the ids on the remaining disk
 	if d == 0 {
 		n.discard()
 		n.Zero, n.ZeroID = 0, NoID
-		n.Lost, n.Voter = 1, 0 // of a dynamic quorum: its key is gone with the directory id
+		n.Lost, n.Voter = 1, 0 // a dynamic voter's key includes the lost directory id
 		if n.Role == DynamicVoter {
 			n.Role = Observer
 		}
@@ -370,7 +367,7 @@ func (x *Ctx) LoseDirectory(n *Node, d int) bool {
 	return true
 }
 
-// LoseDisks is all disks.
+// LoseDisks replaces all disks of the node.
 func (x *Ctx) LoseDisks(n *Node) bool {
 	if !x.Require(LoseDisks, IsDown, !n.running()) {
 		return false

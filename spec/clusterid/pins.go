@@ -2,8 +2,8 @@ package clusterid
 
 import "github.com/quorate/quorate/checker/module"
 
-// pins are the distinct states and the depth of each model. Any change of the
-// specification shows here: go test ./spec/audit -run TestConcerns -update-concerns
+// pins holds each model's expected distinct states and depth. After changing the specification, update them with:
+// go test ./spec/audit -run TestConcerns -update-concerns
 var pins = map[string]module.Pin{
 	"cluster-id-start":        {Distinct: 3138, Depth: 17},
 	"cluster-id-discovery":    {Distinct: 167160, Depth: 48},

@@ -50,7 +50,7 @@ const (
 	LeaderDrewID
 	DrawnIDLost
 
-	// Added since the last release, of any kind.
+	// Properties of any kind that were added since the last release.
 
 	RunsWithMetadata
 	DirectoryIDUnique
@@ -62,7 +62,7 @@ const (
 	StartedAfterFormat
 )
 
-// Properties lists them, in the order of their bits.
+// Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
 	{Name: "PersistFirst", Doc: "B-I1: an id in memory is on the disk of every directory in use"},
 	{Name: "SingleID", Doc: "B-I2: the disks of a node never hold two cluster ids, one after the other neither, but for new disks and an operator"},
@@ -119,8 +119,7 @@ var Properties = []contract.Property{
 	{Name: "StartedAfterFormat", Kind: contract.Sometimes, Added: true, Doc: "a node starts on directories that an operator has formatted again"},
 }
 
-// startTable is the table of starts of docs/kip-1262.md, written out row by row. It
-// shares nothing with machine.decide.
+// startTable implements the table of starts in docs/kip-1262.md row by row, independently of Ctx.decide.
 func startTable(n *Node, r2 bool) (fatal bool, id ID) {
 	meta, data := n.Meta[0], n.Meta[1]
 	voter := n.Role == StaticVoter || n.Zero == 1
@@ -132,24 +131,24 @@ func startTable(n *Node, r2 bool) (fatal bool, id ID) {
 	switch {
 	case meta.Form == VersionZero || data.Form == VersionZero: // 12
 		return true, NoID
-	case meta.Form == Broken || meta.Form == WithoutID: // 10, 15, 16
+	case meta.Form == Broken || meta.Form == WithoutID: // rows 10, 15 and 16
 		return true, NoID
 	case has(meta) && has(data) && meta.ID != data.ID: // 8
 		return true, NoID
-	case meta.Form == Missing && voter, data.Form == Missing && voter: // 1, 6, 7
+	case meta.Form == Missing && voter, data.Form == Missing && voter: // rows 1, 6 and 7
 		return true, NoID
 	case !has(meta) && !has(data) && voter: // 4
 		return true, NoID
 	}
 	switch {
-	case has(meta): // 2, 3, 5, 6, 9, 11
+	case has(meta): // rows 2, 3, 5, 6, 9 and 11
 		id = meta.ID
 	case has(data): // 5, 6
 		id = data.ID
-	case bare(meta) || meta.Form == Missing: // 1, 4, 7, 18, 21
+	case bare(meta) || meta.Form == Missing: // rows 1, 4, 7, 18 and 21
 		return false, n.SnapID
 	}
-	if n.SnapID != NoID && n.SnapID != id || n.ZeroID != NoID && n.ZeroID != id { // 20, and the zero checkpoint
+	if n.SnapID != NoID && n.SnapID != id || n.ZeroID != NoID && n.ZeroID != id { // row 20, and the zero checkpoint
 		return true, NoID
 	}
 	return false, id
@@ -224,8 +223,8 @@ func (m *machine) checkNode(n *Node) (bad contract.Props) {
 	return bad
 }
 
-// judge returns the properties that a step violates and reaches.
-func (m *machine) judge(a Action, arg, p int, s, t *State) (bad, reached contract.Props) {
+// checkStep returns the properties that a step violates and reaches.
+func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached contract.Props) {
 	if p >= m.model.Nodes {
 		c, was := &t.K[p-m.model.Nodes], &s.K[p-m.model.Nodes]
 		if a == AppendNext {

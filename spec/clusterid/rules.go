@@ -1,59 +1,61 @@
 package clusterid
 
-// Rules are the decisions of one node or one leader, by name. A mutation overrides one.
+// Rules holds the named decisions of a node or a leader. A mutation overrides one of them.
 type Rules struct {
-	// IsBootstrap: the node takes part in electing the first leader, and so must have been
+	// IsBootstrap reports whether the node takes part in electing the first leader, and so must have been
 	// formatted.
 	IsBootstrap func(n *Node) bool
-	// StaticMayDiscover is the switch to R2: voters of a static quorum need no format.
+	// StaticMayDiscover selects revision R2, in which the voters of a static quorum need not be formatted.
 	StaticMayDiscover bool
-	// Treats is how a form of meta.properties is treated.
+	// Treats returns the node's interpretation of a meta.properties file.
 	Treats func(m Meta) Meta
-	// Agree gives the one id of the directories; false: there are several.
+	// Agree returns the id that the directories share, or false if they have different ids.
 	Agree func(ids []ID) (ID, bool)
-	// LocalID is an id that the node finds in its own log or snapshot at start.
+	// LocalID returns the id that the node finds in its own log or snapshot at startup.
 	LocalID func(n *Node) ID
-	// ChecksZero: the id of the zero checkpoint must be that of meta.properties.
+	// ChecksZero requires the id in the zero checkpoint to match meta.properties.
 	ChecksZero bool
-	// Discards: a node without id drops a log of which it does not know whose it is.
+	// Discards makes a node without an id drop a log whose cluster is unknown.
 	Discards bool
 	// Seen returns the id that a node without one takes from its log. hw is the high watermark.
 	Seen func(n *Node, l *Log, hw uint8, leader ID) ID
-	// WriteID is the id that goes into a directory.
+	// WriteID returns the cluster id to write to directory d.
 	WriteID func(n *Node, d int) ID
-	// DirID is the directory id that goes with it.
+	// DirID returns the directory id to write to directory d.
 	DirID func(n *Node, d int) uint8
-	// Persisted: the directories are as the target wants them, and memory may follow.
+	// Persisted reports whether the directories hold the target id, so that the node may use it in memory.
 	Persisted func(r *Rules, n *Node) bool
-	// RequestID is the cluster id of a request.
+	// RequestID returns the cluster id that the node sends in a request.
 	RequestID func(n *Node) ID
-	// Accepts: a leader serves a request with this id; snapshot: it is FetchSnapshot.
+	// Accepts reports whether a leader with id own serves a request with id asked. snapshot is set for
+	// FetchSnapshot.
 	Accepts func(own, asked ID, snapshot bool) bool
-	// AcceptsRegistration is the same of a registration, whose id may not be null.
+	// AcceptsRegistration is like Accepts for a registration, whose id must not be null.
 	AcceptsRegistration func(own, asked ID) bool
-	// MayRegister, MayJoin and MayStand: the node knows enough.
+	// MayRegister, MayJoin and MayStand report whether the node knows enough to register, auto-join and stand for
+	// election.
 	MayRegister, MayJoin, MayStand func(n *Node) bool
 	// MismatchEnds and MismatchWipes select a node's reaction to INCONSISTENT_CLUSTER_ID.
 	MismatchEnds, MismatchWipes bool
 	// HasDeadline stops a node that makes no progress.
 	HasDeadline bool
-	// Locks: a directory belongs to one process.
+	// Locks restricts each directory to one process.
 	Locks bool
-	// UpgradeID is the id that an upgrade writes; UpgradeAtomic: in the batch of its
+	// UpgradeID returns the id that an upgrade writes. UpgradeAtomic puts the id in the same batch as the
 	// metadata.version.
 	UpgradeID     func(cluster int) ID
 	UpgradeAtomic bool
-	// WritesOldID: a bootstrap below the version that knows ids has one.
+	// WritesOldID makes a bootstrap include an id even if its metadata.version does not support ids.
 	WritesOldID bool
-	// Rewrites: a leader writes an id though there is one; 0 is none.
+	// Rewrites returns the id that a leader writes although the log already has one, or 0 to write none.
 	Rewrites func(k *Cluster, own ID) ID
-	// DrawsEarly: a leader that draws an id uses it at once (R2).
+	// DrawsEarly makes a leader use a newly generated id before it is committed (R2).
 	DrawsEarly bool
-	// SnapshotID is the id in a snapshot.
+	// SnapshotID returns the id to store in a snapshot.
 	SnapshotID func(m Image) ID
 }
 
-// CleanRules are those of KIP-1262 in its first revision, R1.
+// CleanRules returns the rules of R1, the first revision of KIP-1262.
 func CleanRules() *Rules {
 	known := func(n *Node) bool { return n.Stage == Known }
 	return &Rules{

@@ -11,7 +11,7 @@ const (
 // ID is a cluster id.
 type ID uint8
 
-// Ids: those of clusters A and B, and those that leaders draw.
+// Values of ID: the ids of clusters A and B, and the ids that leaders generate.
 const (
 	NoID ID = iota
 	OfA
@@ -26,14 +26,14 @@ var idNames = [...]string{"-", "A", "B", "G1", "G2", "G3", "G4"}
 
 func (i ID) String() string { return idNames[i] }
 
-// idOf is the id that cluster k was formatted with.
+// idOf returns the id that cluster k was formatted with.
 func idOf(k int) ID { return ID(k + 1) }
 
 // Form is the state of a directory's meta.properties.
 type Form uint8
 
-// Forms. Broken, VersionZero (without an id) and WithoutID (version 1 without the id that
-// it must have) cannot be used.
+// Values of Form. Broken, VersionZero (version 0 without an id) and WithoutID (version 1 without its required id)
+// are unusable.
 const (
 	Missing Form = iota
 	Broken
@@ -45,7 +45,7 @@ const (
 
 var formNames = [...]string{"missing", "unreadable", "version 0 without id", "version 1 without id", "V1", "V2"}
 
-// Meta is meta.properties of a directory: its form, its cluster id, its directory id.
+// Meta is a directory's meta.properties: its form, cluster id and directory id.
 type Meta struct {
 	Form Form
 	ID   ID
@@ -65,19 +65,19 @@ const (
 	Begin
 	End
 	Abort
-	// Version is a metadata.version that knows no ClusterIdRecord, NewVersion one that does.
+	// Version is a metadata.version that does not support ClusterIdRecord. NewVersion supports it.
 	Version
 	NewVersion
-	// ClusterID is the ClusterIdRecord, Upgrade a NewVersion with one behind it, in a batch.
+	// ClusterID is the ClusterIdRecord. Upgrade is a NewVersion followed by a ClusterIdRecord in one batch.
 	ClusterID
 	Upgrade
-	// Downgrade goes back to a Version, and drops the id.
+	// Downgrade returns to a Version and drops the id.
 	Downgrade
 )
 
 var kindNames = [...]string{"", "L", "begin", "end", "abort", "version", "new-version", "id", "upgrade", "downgrade"}
 
-// Record is a record with its epoch, its id, and, as a ghost, the cluster that it is of.
+// Record packs a record's kind, epoch and id, and, as a ghost, the cluster that wrote it.
 type Record uint16
 
 // NewRecord packs a record of cluster k.
@@ -85,7 +85,7 @@ func NewRecord(k Kind, epoch uint8, cluster int, id ID) Record {
 	return Record(k) | Record(epoch)<<4 | Record(cluster+1)<<8 | Record(id)<<10
 }
 
-// Kind and the others are the parts of a record.
+// Kind and the following methods return the parts of a record.
 func (r Record) Kind() Kind    { return Kind(r & 0xf) }
 func (r Record) Epoch() uint8  { return uint8(r >> 4 & 0xf) }
 func (r Record) Origin() uint8 { return uint8(r >> 8 & 3) }
@@ -154,7 +154,7 @@ func (m Image) Apply(r Record) Image {
 	return m
 }
 
-// ImageOf replays records from a snapshot on.
+// ImageOf replays the records in [from, to) on top of a snapshot.
 func ImageOf(l *Log, from, to uint8, snapshot Image) Image {
 	m := snapshot
 	for _, r := range l[from:max(from, to)] {
@@ -163,20 +163,20 @@ func ImageOf(l *Log, from, to uint8, snapshot Image) Image {
 	return m
 }
 
-// Cluster is a cluster as a node without a vote sees it.
+// Cluster is the state of a cluster as seen by a non-voting node.
 type Cluster struct {
-	// Log is that of the leader. Below Start it is in a snapshot, which has Snap.
+	// Log is the leader's log. Records below Start are only in a snapshot, whose image is Snap.
 	Log           Log
 	HighWatermark uint8
 	Epoch         uint8
 	Start         uint8
 	SnapVersion   uint8
 	SnapID        ID
-	// New: its bootstrap has a metadata.version that knows cluster ids.
+	// New is 1 if the cluster's bootstrap has a metadata.version that supports cluster ids.
 	New uint8
 	// Leader is 1 or more for a modelled node (R2), External for any other leader, and Nobody for none.
 	Leader  uint8
-	Drawn   uint8 // how many ids were drawn
+	Drawn   uint8 // number of ids generated so far
 	Unused  uint8
 	Unused2 uint8
 }
@@ -190,8 +190,8 @@ const (
 // Role is the configured role of a node.
 type Role uint8
 
-// Roles. A Voter of a static quorum is named in the configuration, one of a dynamic quorum
-// in its zero checkpoint.
+// Values of Role. A voter of a static quorum is named in the configuration, and a voter of a dynamic quorum in its
+// zero checkpoint.
 const (
 	Broker Role = iota
 	Observer
@@ -203,11 +203,11 @@ var roleNames = [...]string{"broker", "observer controller", "static voter", "dy
 
 func (r Role) String() string { return roleNames[r] }
 
-// Stage is how far a process has come.
+// Stage is a process's progress through startup.
 type Stage uint8
 
-// Stages. A node that is Writing brings its directories to its target: an id, or none, if
-// it is formatting itself.
+// Values of Stage. A node in Writing is writing its target to its directories: a cluster id, or no id if it is
+// formatting itself.
 const (
 	Down Stage = iota
 	Writing
@@ -222,40 +222,40 @@ func (s Stage) String() string { return stageNames[s] }
 
 // Node is a node of the model: disk, memory and ghosts.
 type Node struct {
-	// Log is flushed when it is written. Snap is the image of the snapshot that it begins
-	// with, at LogStart.
+	// Log is flushed on every write. Snap is the image of the snapshot that ends at LogStart.
 	Log         Log
 	LogStart    uint8
 	SnapVersion uint8
 	SnapID      ID
 	// Meta is the state that a process reads, and Disk the state that survives any power loss.
 	Meta, Disk [MaxDirs]Meta
-	// Zero: there is a zero checkpoint, with ZeroID in it.
+	// Zero is 1 if the node has a zero checkpoint, which contains ZeroID.
 	Zero   uint8
 	ZeroID ID
-	Draws  uint8 // directory ids drawn
+	Draws  uint8 // number of directory ids generated
 
 	Role      Role
-	Endpoints uint8 // clusters that it may find, bit by bit; 0 before the first start
+	Endpoints uint8 // bit set of the reachable clusters; 0 before the first start
 
 	Stage Stage
-	// Mem is the id in memory, Target the one that is being written, Conn that which its
-	// connection was built with.
+	// Mem is the id in memory, Target is the id being written, and Conn is the id with which the connection was
+	// opened.
 	Mem, Target, Conn ID
-	// Leader is 1 and up for the cluster that it fetches from.
+	// Leader is the 1-based number of the cluster that the node fetches from.
 	Leader uint8
 	// HighWatermark is the latest value from the leader. It is not stored.
 	HighWatermark uint8
-	Offline       uint8 // directories that failed, bit by bit
-	// Registered: clusters that ever let it in, bit by bit; In: this process.
+	Offline       uint8 // bit set of the failed directories
+	// Registered is the bit set of clusters that have ever admitted the node. In records the admission of the
+	// current process.
 	Registered uint8
 	In         uint8
 	Voter      uint8
 	Stands     uint8
 	Rejected   uint8
 
-	// Ghosts: ids that were ever durable, bit by bit, since the disks were new; the disk of
-	// a voter was lost since.
+	// These fields are ghosts: the bit set of ids that were ever durable on the current disks, and whether the node
+	// has lost a disk as a voter.
 	Ever uint8
 	Lost uint8
 }

@@ -10,7 +10,7 @@ import (
 // pad makes the size of a State a multiple of 8.
 const pad = 2
 
-// Action numbers the actions.
+// Action identifies an action.
 type Action uint8
 
 // Actions.
@@ -49,7 +49,7 @@ var actionNames = []string{
 	"AdvanceHighWatermark", "ChangeLeader", "Lead", "TakeSnapshot",
 }
 
-// String is the name of the action.
+// String returns the name of the action.
 func (a Action) String() string { return actionNames[a] }
 
 // Bounds of a model.
@@ -72,14 +72,14 @@ type machine struct {
 	info  *contract.Info
 }
 
-// newMachine is a model under rules, without a guard.
+// newMachine returns the machine for model m with rules r, omitting the guard that d names.
 func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 	r.StaticMayDiscover = r.StaticMayDiscover || m.R2
 	x := &machine{Ctx: Ctx{Rules: r, Drop: d}, model: m}
 	x.info = &contract.Info{
 		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames,
 		Constants:  []contract.Constant{{Name: "model", Value: m.constants()}},
-		Legend:     "[L1 begin1 new-version1 id1(A) end1] is a log, with epochs and ids; a record of another cluster than expected has its letter in front; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1",
+		Legend:     "[L1 begin1 new-version1 id1(A) end1] is a log, with epochs and ids; a record from an unexpected cluster is prefixed with that cluster's letter; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1",
 		FormatStep: formatStep,
 		Hides:      hides,
 	}
@@ -93,10 +93,10 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 }
 
 var hides = []string{
-	"the log of a cluster is abstract: a leader and what it has committed; package spec has elections and fetches with messages",
+	"a cluster's log is abstract: a leader and its committed records; spec/kraft models elections and fetches with messages",
 	"a fetch and its answer are one step, and so is a registration",
 	"a node tells the leaders of two clusters apart by their endpoints",
-	"node.id, reserved directory ids, and what a log directory holds beside meta.properties",
+	"node.id, reserved directory ids, and all files in a log directory except meta.properties",
 	"times: a deadline may pass whenever it is set",
 }
 
@@ -170,7 +170,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	t := *s
 	by := func(p int, a Action, arg int, ok bool) {
 		if ok {
-			violated, reached := m.judge(a, arg, p, s, &t)
+			violated, reached := m.checkStep(a, arg, p, s, &t)
 			yield(module.Step[State]{Process: p, Instance: contract.Instance{Action: contract.ActionID(a), Args: uint32(arg)}, Next: &t, Violated: violated, Reached: reached})
 		}
 		t = *s
@@ -259,7 +259,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	}
 }
 
-// cluster lists the steps of a cluster.
+// cluster emits the steps of cluster k.
 func (m *machine) cluster(s, t *State, k int, by func(int, Action, int, bool), budget func(int, Action, int, *uint8, uint8, contract.Bound, bool), bounded func(contract.Bound)) {
 	c, p := &t.K[k], m.model.Nodes+k
 	if _, ok := m.next(c, k, s.own(k)); ok && c.Log.end() == MaxLog {

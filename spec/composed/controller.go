@@ -11,7 +11,7 @@ import (
 
 // This file has the actions of the state machine on top of a replica.
 
-// control lists the steps of the controller of a process.
+// control lists the steps of a process's controller.
 func (s *System) control(p *Process, out *stepList) {
 	by := func(a Action, step func(c *bootstrap.Controller) bool) {
 		next, c := *p, p.controller()
@@ -28,7 +28,7 @@ func (s *System) control(p *Process, out *stepList) {
 		if c.Phase == bootstrap.Standby || c.Phase == bootstrap.Fatal || p.Role == kraft.Leader && p.Claimed == uint8(p.Election.Epoch) {
 			return false
 		}
-		c.Leading = 1 // as far as it knows
+		c.Leading = 1 // the controller's own belief, which may be stale
 		s.boot.StepDown(c)
 		return true
 	})
@@ -65,7 +65,7 @@ func (s *System) activate(p *Process, out *stepList) {
 	s.add(p, &next, Activate, 0, out)
 }
 
-// end ends the process of a replica.
+// end stops a replica's process.
 func (s *System) end(p *Process) {
 	r := kraft.NewReplica(p.ID, p.Version)
 	r.Log, r.Disk, r.LogStart, r.Snapshots = p.Log, p.Disk, p.LogStart, p.Snapshots
@@ -85,8 +85,8 @@ func (s *System) appendChunk(p *Process, out *stepList) {
 	s.append(p, AppendChunk, recordOf(kind, uint8(r.Content())), func(next *Process) { next.takeController(c) }, out)
 }
 
-// upgrade is UpdateFeatures, where no bootstrap writes the cluster id: a metadata.version
-// that knows ids, with the id of the leader behind it.
+// upgrade models UpdateFeatures in a cluster whose bootstrap wrote no cluster id. It writes a metadata.version that
+// supports ids, followed by the leader's id.
 func (s *System) upgrade(p *Process, out *stepList) {
 	if s.model.Bootstraps || !s.model.ClusterID || p.contents(uint8(p.Log.End())).KnowsID != 0 {
 		return
@@ -94,7 +94,7 @@ func (s *System) upgrade(p *Process, out *stepList) {
 	s.append(p, UpgradeFeatures, recordOf(upgradeRecord, uint8(p.Node.Mem)), func(*Process) {}, out)
 }
 
-// append lists an append of a record by the replica, if it leads.
+// append emits a step in which the replica appends a record, if the replica leads.
 func (s *System) append(p *Process, a Action, kind kraft.RecordKind, then func(*Process), out *stepList) {
 	s.list = replicaSteps{List: s.list.List[:0]}
 	if !s.replicas.Offer(&p.Replica, kraft.ActionAppend, kraft.Args{Count: 1, Kind: kind}, &s.list) {
@@ -110,8 +110,8 @@ func (s *System) append(p *Process, a Action, kind kraft.RecordKind, then func(*
 	made.Observe = step.Observe
 }
 
-// snapshot lists a snapshot: that of the state machine is of the state that it has, and
-// bears the name of its end.
+// snapshot emits a snapshot step. A state machine's snapshot holds its current state and is named after its end
+// offset.
 func (s *System) snapshot(p *Process, from *contract.Step[kraft.Replica, kraft.Msg], out *stepList) {
 	next := *p
 	next.Replica = from.Next

@@ -15,7 +15,7 @@ var recordNames = map[kraft.RecordKind]string{
 	versionRecord: "version", restRecord: "rest", wholeRecord: "all", upgradeRecord: "upgrade",
 }
 
-// logText lists the records of a log.
+// logText formats the records of a log.
 func logText(l *kraft.Log) string {
 	var out []string
 	for _, r := range l.Runs() {

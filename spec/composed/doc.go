@@ -1,5 +1,5 @@
-// Package composed runs bootstrap (KIP-1170) and cluster-id discovery (KIP-1262) on the log of package spec, with
-// its elections, fetches, flushes, high watermarks and snapshots. A process is a [spec.Replica] with a
+// Package composed runs bootstrap (KIP-1170) and cluster-id discovery (KIP-1262) on the log of package kraft, with
+// its elections, fetches, flushes, high watermarks and snapshots. A process is a [kraft.Replica] with a
 // bootstrap.Controller and a clusterid.Node, whose actions come from their packages. This package adds only the
 // rules of their interaction, in rules.go.
 //

@@ -15,7 +15,7 @@ const (
 	ClusterID = "cluster-id"
 )
 
-// Five are all of them.
+// Five lists all five concerns.
 var Five = []string{Election, Commit, Bootstrap, Snapshot, ClusterID}
 
 // Module lists the models and mutations of the composition.
@@ -24,8 +24,7 @@ func Module() *module.Module { return module.Of(&listing) }
 // Deprecated: use Module.
 func Concern() *module.Module { return Module() }
 
-// unused are actions that no model takes: those of package spec that its own models are
-// for.
+// unused lists the actions that no composed model takes. The KRaft models cover them.
 var unused = []string{
 	"BecomeProspective", "AbandonPreVote", "CheckQuorumResign", "Resign", "LeaveResigned", "StartRead", "ServeRead", "LoseDisk",
 	"HandleBeginQuorumEpochResponse", "Duplicate", "CloseConnection",
@@ -34,7 +33,7 @@ var unused = []string{
 }
 
 var listing = module.Listing[Model, Rules]{
-	Name: "composed", Doc: "election, commit, bootstrap, snapshot and cluster ids with each other",
+	Name: "composed", Doc: "election, commit, bootstrap, snapshot and cluster ids combined",
 	Actions: actionNames, Mutants: unused, Properties: Properties,
 	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/composed/pins.go", Clean: CleanRules,
 	About: func(m *Model) module.Model {

@@ -7,10 +7,10 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Model extends a model of package spec with the settings of controllers and nodes.
+// Model extends a model of package kraft with the settings of controllers and nodes.
 type Model struct {
 	kraft.Model
-	// Of are the concerns that it is of, Meets the property that shows them meeting.
+	// Of lists the model's concerns. Meets names the property that shows them interacting.
 	Of    []string
 	Meets string
 	// These flags omit concerns, to show which mutations then go undetected. Without election, A leads epoch 1 from
@@ -18,19 +18,19 @@ type Model struct {
 	// flags remove snapshots, bootstrap and cluster ids.
 	NoElection, NoCommit, NoBootstrap, NoSnapshot, NoClusterID bool
 
-	// Controllers are the first replicas. With Bootstraps they have Files, the last of which
-	// stands for those after it.
+	// Controllers is the number of replicas, counted from the first, that are controllers. With Bootstraps, each
+	// has an entry of Files; the last entry applies to the remaining controllers.
 	Controllers  int
 	Bootstraps   bool
 	Files        []bootstrap.Files
 	Transactions bool
-	// LazyStandbys replay nothing until they lead.
+	// LazyStandbys makes standbys replay nothing until they lead.
 	LazyStandbys bool
 
-	// ClusterID: the controllers are formatted with id A, and everybody else with none.
+	// ClusterID formats the controllers with id A, and all other nodes without an id.
 	ClusterID bool
-	// Foreign are replicas that were formatted with id B, and are configured as if they
-	// belonged here; ForeignLog: with a record of that cluster.
+	// Foreign holds the replicas that were formatted with id B but are configured as members of this cluster.
+	// ForeignLog gives them a record from cluster B.
 	Foreign    kraft.Set
 	ForeignLog bool
 }
@@ -57,7 +57,7 @@ func (m *Model) without() *Model {
 	return &w
 }
 
-// ours are the voters that belong to the cluster.
+// ours returns the voters that belong to this cluster.
 func (m *Model) ours() kraft.Set { return kraft.All(m.Voters) &^ m.Foreign }
 
 func (m *Model) constants() string {
@@ -84,7 +84,7 @@ var (
 	none  = []bootstrap.Files{{}}
 )
 
-// Models are all models. The pairs first.
+// Models lists the models of this module, starting with those for pairs of concerns.
 var Models = []Model{
 	{
 		Model: kraft.Model{

@@ -12,7 +12,7 @@ func (s *System) ready(p *Process) bool {
 	return !s.model.ClusterID || p.Node.Stage == clusterid.Unknown || p.Node.Stage == clusterid.Known
 }
 
-// discover lists the steps of the node of a process.
+// discover emits the cluster-id steps of a process.
 func (s *System) discover(p *Process, out *stepList) {
 	by := func(a Action, arg int, step func(n *clusterid.Node) bool) {
 		next, n := *p, p.node()
@@ -73,7 +73,7 @@ func (s *System) discard(p *Process) {
 	}
 }
 
-// requestID is the cluster id that a request of the process carries.
+// requestID returns the cluster id that the process sends in its requests.
 func (s *System) requestID(p *Process) clusterid.ID {
 	n := p.node()
 	return s.rules.ClusterID.RequestID(&n)

@@ -7,14 +7,13 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// safety is how many of the properties of package spec are of states and steps: the
-// first ones, which keep their bits here.
+// safety is the number of KRaft state and step properties. They come first and keep their bits in this package.
 const safety = 18
 
-// fromSpec are those.
+// fromSpec is the set of the inherited KRaft properties.
 const fromSpec contract.Props = 1<<safety - 1
 
-// Properties where concerns meet.
+// Properties of the interaction between concerns.
 const (
 	CommittedByMajority contract.Props = 1 << (safety + iota)
 	OneBootstrap
@@ -48,7 +47,7 @@ const (
 	FiveMet
 )
 
-// Properties lists them, in the order of their bits.
+// Properties lists the properties in the order of their bits.
 var Properties = append(append([]contract.Property(nil), kraft.Properties[:safety]...),
 	contract.Property{Name: "CommittedByMajority", Kind: contract.Always, Doc: "what a high watermark covers is on the disks of a majority of the voters of this cluster"},
 	contract.Property{Name: "OneBootstrap", Doc: "A-I1: at most one set of bootstrap records ever takes effect"},
@@ -169,8 +168,8 @@ func follows(f, l *Process) bool {
 	return l.Role == kraft.Leader && f.Election.Epoch == l.Election.Epoch && (f.Election.Leader == l.ID || f.Election.Voted == l.ID)
 }
 
-// judge returns the properties that a step violates and reaches.
-func (s *System) judge(a Action, old, now *Process) (bad, reached contract.Props) {
+// checkStep returns the properties that a step violates and reaches.
+func (s *System) checkStep(a Action, old, now *Process) (bad, reached contract.Props) {
 	if now.Role == kraft.Leader && old.Role == kraft.Leader && now.HighWatermark > now.EpochStart && now.EpochStart > max(old.HighWatermark, 0) &&
 		now.Log.At(now.EpochStart-1).Epoch < now.Election.Epoch {
 		reached |= CommittedByLaterEpoch

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Rules are those of the three specifications, and the decisions where they meet.
+// Rules holds the rules of the three specifications and the rules for their interaction.
 type Rules struct {
 	Spec      *kraft.Rules
 	Bootstrap *bootstrap.Rules
@@ -18,19 +18,19 @@ type Rules struct {
 	// LoadedAtStart returns the log prefix that a state machine treats as committed at a start. The high watermark
 	// is not stored.
 	LoadedAtStart func(p *Process) uint8
-	// SnapshotEnd is the end of the snapshot that a state machine writes of its state.
+	// SnapshotEnd returns the end offset of the snapshot that a state machine writes.
 	SnapshotEnd func(p *Process) uint8
-	// Refuses: a request of this id is answered with INCONSISTENT_CLUSTER_ID.
+	// Refuses reports whether a node with id own answers m with INCONSISTENT_CLUSTER_ID.
 	Refuses func(own clusterid.ID, m *Msg) bool
-	// CountsRefused: a fetch counts as progress before its id is looked at.
+	// CountsRefused makes a fetch count as progress before its cluster id is checked.
 	CountsRefused bool
-	// NeedsID: a bootstrap whose metadata.version knows cluster ids must have one.
+	// NeedsID requires a bootstrap to include a cluster id if its metadata.version supports ids.
 	NeedsID bool
 	// DiscardsSnapshots makes a node drop its snapshots when it drops a log that may be another cluster's.
 	DiscardsSnapshots bool
 }
 
-// CleanRules are those of Kafka, KIP-1170 and KIP-1262.
+// CleanRules returns the rules of Kafka, KIP-1170 and KIP-1262.
 func CleanRules() *Rules {
 	return &Rules{
 		Spec: kraft.CleanRules(), Bootstrap: bootstrap.CleanRules(), ClusterID: clusterid.CleanRules(),

@@ -6,8 +6,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Process is one replica with its controller and node. The log fields of those two are zero here, since the replica
-// holds the log.
+// Process is one replica with its controller and node. The log fields of the controller and the node are zero,
+// because the replica holds the log.
 type Process struct {
 	kraft.Replica
 	// Controller has the bootstrap files and the state machine.
@@ -30,10 +30,10 @@ const maxHeld = 2
 type Contents struct {
 	End           uint8
 	Version, Rest bootstrap.Content
-	// KnowsID: 1 if there is a metadata.version, 2 if it knows cluster ids.
+	// KnowsID is 1 if there is a metadata.version, and 2 if that version supports cluster ids.
 	KnowsID uint8
 	ID      clusterid.ID
-	// Others is how many records of clients are in it.
+	// Others is the number of client records in the snapshot.
 	Others uint8
 	//lint:ignore U1000 what is interned has no padding
 	spare [2]uint8
@@ -48,16 +48,16 @@ type Msg struct {
 	spare [7]uint8
 }
 
-// Records. For a replica, metadata records are additional kinds: the lower four bits hold the kind, and the upper
-// bits the value.
+// Record kinds. A replica sees metadata records as additional kinds: the lower four bits hold the kind, and the
+// upper bits hold the value.
 const (
 	beginRecord = kraft.OwnKinds + iota
 	endRecord
 	abortRecord
-	versionRecord // with its source
-	restRecord    // with its source; the ClusterIdRecord, if that has one, is among them
-	wholeRecord   // all of it in one batch
-	upgradeRecord // a metadata.version that knows ids, with the id in the same batch
+	versionRecord // the value is the record's source
+	restRecord    // the value is the source; includes the source's ClusterIdRecord, if any
+	wholeRecord   // the whole bootstrap in one batch
+	upgradeRecord // a metadata.version that supports ids, with the id in the same batch
 )
 
 func recordOf(kind kraft.RecordKind, says uint8) kraft.RecordKind {
@@ -67,8 +67,8 @@ func recordOf(kind kraft.RecordKind, says uint8) kraft.RecordKind {
 // foreigner is the author of the other cluster's records.
 const foreigner = kraft.ID(kraft.MaxReplicas)
 
-// idIn is the cluster id among the bootstrap records of a source: only format of KIP-1262
-// writes one, and the default that software makes up has none.
+// idIn returns the cluster id in the bootstrap records of a source. Only a KIP-1262 format writes one; the
+// software's default bootstrap has none.
 func idIn(c bootstrap.Content) clusterid.ID {
 	switch c {
 	case bootstrap.OfZero:
@@ -83,13 +83,13 @@ func idIn(c bootstrap.Content) clusterid.ID {
 // do not.
 func knowsIDs(c bootstrap.Content) bool { return c != bootstrap.OfLegacy }
 
-// metadataKinds maps record kinds to a controller's. All others are ordinary records.
+// metadataKinds maps a replica's record kinds to a controller's record kinds. All other kinds are ordinary records.
 var metadataKinds = [16]bootstrap.Kind{
 	kraft.LeaderChange: bootstrap.LeaderChange, beginRecord: bootstrap.Begin, endRecord: bootstrap.End, abortRecord: bootstrap.Abort,
 	versionRecord: bootstrap.Version, restRecord: bootstrap.Rest, wholeRecord: bootstrap.Whole,
 }
 
-// metadata is the log as a controller sees it.
+// metadata converts a replica's log to a controller's view of it.
 func metadata(l *kraft.Log) (out bootstrap.Log) {
 	at := 0
 	for _, run := range l.Runs() {
@@ -105,7 +105,7 @@ func metadata(l *kraft.Log) (out bootstrap.Log) {
 	return out
 }
 
-// ids is the log as a node sees it.
+// ids converts a replica's log to a node's view of it.
 func ids(l *kraft.Log) (out clusterid.Log) {
 	at := 0
 	for _, run := range l.Runs() {
@@ -188,7 +188,7 @@ func (p *Process) known() uint8 {
 // controls reports whether the controller is running.
 func (p *Process) controls() bool { return p.Controller.Up == 1 }
 
-// controller is the controller with the log of the replica.
+// controller returns the process's controller, filled in with the replica's log.
 func (p *Process) controller() bootstrap.Controller {
 	c, held := p.Controller, p.latest()
 	c.Log, c.LogStart, c.Epoch = metadata(&p.Log), uint8(p.LogStart), uint8(p.Election.Epoch)
@@ -206,7 +206,7 @@ func (p *Process) takeController(c bootstrap.Controller) {
 	p.Controller = c
 }
 
-// node is the node with the log of the replica.
+// node returns the process's node, filled in with the replica's log.
 func (p *Process) node() clusterid.Node {
 	n, held := p.Node, p.latest()
 	n.Log, n.LogStart, n.HighWatermark = ids(&p.Log), uint8(p.LogStart), p.known()

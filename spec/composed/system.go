@@ -10,10 +10,9 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-var errTooManyHeld = errors.New("more snapshots than fit")
+var errTooManyHeld = errors.New("too many snapshots for a state")
 
-// Action numbers the actions: those of package spec, and behind them those of controllers
-// and nodes.
+// Action identifies an action. The KRaft actions come first, followed by those of controllers and nodes.
 type Action uint8
 
 // Actions of controllers and nodes.
@@ -36,7 +35,7 @@ var actionNames = append(kraft.ActionNames(),
 	"Replay", "Claim", "StepDown", "Activate", "AppendChunk", "DeleteZero", "WriteMeta", "FlushMeta", "SetMemory", "Adopt", "UpgradeFeatures", "Refuse",
 )
 
-// String is the name of the action.
+// String returns the name of the action.
 func (a Action) String() string { return actionNames[a] }
 
 type (
@@ -44,7 +43,7 @@ type (
 	replicaSteps = contract.Steps[kraft.Replica, kraft.Msg]
 )
 
-// System is a model as the checker explores it.
+// System adapts a model to the checker.
 type System struct {
 	model    *Model
 	rules    *Rules
@@ -55,7 +54,7 @@ type System struct {
 	list     replicaSteps
 }
 
-// newSystem is a model under rules.
+// newSystem returns the system for model m with rules r.
 func newSystem(m *Model, r *Rules) *System {
 	m = m.without()
 	s := &System{model: m, rules: r, boot: bootstrap.Ctx{Rules: r.Bootstrap, Transactions: m.Transactions}, ids: clusterid.Ctx{Rules: r.ClusterID}}
@@ -63,7 +62,7 @@ func newSystem(m *Model, r *Rules) *System {
 	s.info = *s.replicas.Info()
 	s.info.Actions, s.info.Properties = actionNames, Properties
 	s.info.Constants = []contract.Constant{{Name: "model", Value: m.constants()}}
-	s.info.Legend = "[L1A begin1A version1A(zero)] is a log: the LeaderChange of A's epoch 1, then records of it, with the source of bootstrap records; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1"
+	s.info.Legend = "[L1A begin1A version1A(zero)] is a log: the LeaderChange of A's epoch 1, then records of that epoch, with the source of the bootstrap records; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1"
 	s.info.Hides = append(append([]string(nil), s.info.Hides...), hides...)
 	format := s.info.FormatStep
 	s.info.FormatStep = func(who int, i contract.Instance) string {
@@ -80,9 +79,9 @@ func newSystem(m *Model, r *Rules) *System {
 }
 
 var hides = []string{
-	"an answer of INCONSISTENT_CLUSTER_ID changes nothing at who gets it, so it is not sent: the request is consumed",
+	"an INCONSISTENT_CLUSTER_ID response has no effect on its receiver, so it is not sent: the request is only consumed",
 	"format, bootstrap.checkpoint's deletion, registrations, deadlines and lost disks are in the models of bootstrap and clusterid",
-	"while a node writes its cluster id its replica rests",
+	"a node's replica takes no steps while the node writes its cluster id",
 }
 
 // Info implements contract.System.
@@ -119,7 +118,7 @@ func leads(r *kraft.Replica) {
 	}
 }
 
-// begin gives a process its files.
+// begin gives a process its initial files.
 func (s *System) begin(p *Process, i int) {
 	m := s.model
 	if m.Bootstraps && i < m.Controllers {
@@ -157,7 +156,7 @@ func (s *System) begin(p *Process, i int) {
 	}
 }
 
-// add lists a step.
+// add emits a step.
 func (s *System) add(old, next *Process, a Action, arg int, out *stepList) {
 	if next.Snapshots != old.Snapshots {
 		next.hold(Contents{})
@@ -165,10 +164,10 @@ func (s *System) add(old, next *Process, a Action, arg int, out *stepList) {
 	step := out.Add()
 	step.Instance = contract.Instance{Action: contract.ActionID(a), Args: uint32(arg)}
 	step.Next = *next
-	step.Violated, step.Reached = s.judge(a, old, next)
+	step.Violated, step.Reached = s.checkStep(a, old, next)
 }
 
-// pass lists a step of the replica, after which the process is next.
+// pass emits a step of the replica that leaves the process in state next.
 func (s *System) pass(old, next *Process, from *contract.Step[kraft.Replica, kraft.Msg], out *stepList) {
 	s.add(old, next, Action(from.Instance.Action), int(from.Instance.Args), out)
 	step := &out.List[len(out.List)-1]
@@ -251,8 +250,8 @@ func (s *System) install(p *Process) {
 	p.takeController(c)
 }
 
-// crash is a power loss: replica, controller and node may each lose unflushed data. Like the replica's crash, it
-// ends in a restart.
+// crash models a power loss, in which the replica, the controller and the node may each lose unflushed data. Like
+// the replica's crash, it ends in a restart.
 func (s *System) crash(p *Process, from *contract.Step[kraft.Replica, kraft.Msg], out *stepList) {
 	for way := range bootstrap.Survivors {
 		for keep := range 1 << clusterid.MaxDirs {
@@ -388,7 +387,7 @@ func (s *System) Env(processes []*Process, network []*Msg, g *kraft.Ghost) map[s
 	return env
 }
 
-// View holds a process's state besides its replica, as a predicate of find sees it.
+// View holds the state of a process other than its replica, for predicates of `quorate find`.
 type View struct {
 	ID        string `expr:"id"`
 	Phase     string `expr:"phase"`

@@ -1,4 +1,4 @@
-// Package concern has the old names of package checker/module.
+// Package concern provides the former names of declarations in package checker/module.
 //
 // Deprecated: use package module.
 package concern
@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// The catalogue of a specification.
+// Types that describe a specification's models and mutations.
 type (
 	Concern           = module.Module
 	Listing[M, R any] = module.Listing[M, R]

@@ -1,9 +1,9 @@
 package kafkasql
 
-// How an image comes about (B and T): it is captured, uploaded under a key of its own,
-// verified, and named by one append.
+// This file creates images in variants B and T. An image is captured, uploaded under its own key, verified, and
+// published by one append.
 
-// beginCapture opens the snapshot that is copied.
+// beginCapture opens the database snapshot that will be copied.
 func (m *machine) beginCapture(s *State, i int) bool {
 	n := &s.I[i]
 	if int(s.NAtts) == m.model.Attempts ||
@@ -92,8 +92,8 @@ func (m *machine) abandonAttempt(s *State, i int, fails bool) bool {
 	return true
 }
 
-// appendCommit makes the image known. lost: the acknowledgement is, so that it is appended
-// once more.
+// appendCommit publishes the image. If lost is set, the acknowledgement is lost, so the commit will be appended
+// again.
 func (m *machine) appendCommit(s *State, i int, lost bool) bool {
 	n := &s.I[i]
 	if m.rules.PublishesNull && n.Att != 0 && n.Step == Captured && s.NCommits < MaxCommits && !lost {

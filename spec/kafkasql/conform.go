@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Recorded is a step of a run of a real thing.
+// Recorded is one step of a run of a real implementation.
 type Recorded struct {
 	// Process is the number of an instance, or -1 for any other actor.
 	Process int
@@ -22,8 +22,8 @@ type Recorded struct {
 // Run is a recorded run of variant T.
 type Run struct {
 	Instances, Keep int
-	// Records is how many the journal has in the end. Appends are not recorded: a record may
-	// have been appended at any time before it was applied.
+	// Records is the final number of records in the journal. Appends are not recorded: a record may have been
+	// appended at any time before it was applied.
 	Records int
 	Steps   []Recorded
 }
@@ -32,7 +32,7 @@ type Run struct {
 // all of them, why the next is invalid. A trim may keep the record with which the oldest image ends.
 func Conform(run Run) (steps int, why error) {
 	if run.Instances > MaxInstances || run.Records > MaxJournal {
-		return 0, fmt.Errorf("%d instances and %d records: a state has room for %d and %d", run.Instances, run.Records, MaxInstances, MaxJournal)
+		return 0, fmt.Errorf("the run has %d instances and %d records, but the limits are %d and %d", run.Instances, run.Records, MaxInstances, MaxJournal)
 	}
 	const often = 100
 	model := &Model{
@@ -54,14 +54,14 @@ func Conform(run Run) (steps int, why error) {
 					return
 				}
 				if bad := t.Violated; bad != 0 {
-					broken = fmt.Sprintf("it breaks a property (%b)", bad)
+					broken = fmt.Sprintf("the step violates a property (bit mask %b)", bad)
 					return
 				}
 				next[*t.Next] = true
 			}, func(contract.Bound) {})
 		}
 		if len(next) == 0 {
-			broken = cmp.Or(broken, "it is not possible here")
+			broken = cmp.Or(broken, "the step is not enabled in this state")
 			return i, fmt.Errorf("step %d, %s of instance %d at offset %d: %s", i+1, step.Action, step.Process, step.Offset, broken)
 		}
 		states = next
@@ -69,7 +69,7 @@ func Conform(run Run) (steps int, why error) {
 	return len(run.Steps), nil
 }
 
-// appends adds to states those that appends lead to.
+// appends adds to states every state that is reachable from them by appends.
 func (m *machine) appends(states map[State]bool) {
 	for s := range states {
 		for m.write(&s) {

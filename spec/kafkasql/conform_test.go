@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// run is one of two instances, of which the second starts from an image of the first.
+// run returns a run of two instances, in which the second starts from an image of the first.
 func run() kafkasql.Run {
 	at := func(p int, action string, offset int) kafkasql.Recorded {
 		return kafkasql.Recorded{Process: p, Action: action, Offset: offset}
@@ -43,7 +43,7 @@ func TestConform(t *testing.T) {
 	}
 }
 
-// long is the run of two instances above, with another 10,000 records before it.
+// long returns the same run of two instances, preceded by 10,000 more records.
 func long() (events []kafkasql.Event) {
 	const by = 10_000
 	all := kafkasql.Event{Action: "Apply", Life: "A", First: 0, Offset: by, Epoch: 1}

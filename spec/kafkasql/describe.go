@@ -78,7 +78,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 		if c.Att != 0 {
 			text = fmt.Sprintf("image %d, offset %d", c.Att, s.Atts[c.Att-1].Off)
 			if c.Fenced == 1 {
-				text += ", by one who did not hold the lock any more"
+				text += ", by an instance that had lost the lock"
 			}
 		}
 		fields.Add(fmt.Sprintf("commit %d", i+1), text, true)
@@ -128,7 +128,7 @@ func believes(n *Instance) string {
 	case n.Holder != 0:
 		return "the lock is held by " + instanceName(int(instanceOf(n.Holder))-1)
 	case n.FirstBy != 0:
-		return "first to ask was " + instanceName(int(instanceOf(n.FirstBy))-1)
+		return "first requester: " + instanceName(int(instanceOf(n.FirstBy))-1)
 	}
 	return "the lock is free"
 }
@@ -141,7 +141,7 @@ func (s *State) coordination() string {
 	return "[" + strings.Join(list, ", ") + "] not read by all"
 }
 
-// InstanceView is an instance as a predicate of find sees it.
+// InstanceView is the view of an instance that predicates of `quorate find` use.
 type InstanceView struct {
 	ID     string `expr:"id"`
 	Phase  string `expr:"phase"`

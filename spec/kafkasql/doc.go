@@ -16,14 +16,14 @@
 //   - clients: Append, RetryAppend; Apply answers them
 //   - an instance that starts: Start, Choose, FetchImage, RejectImage, Install, ReplayAll,
 //     GiveUp, Apply, BecomeReady, OutOfRange, NoticeRewind
-//   - one that makes a checkpoint: BeginCapture, FinishCapture, UploadChunk,
+//   - an instance that makes a checkpoint: BeginCapture, FinishCapture, UploadChunk,
 //     VerifyUpload, AbandonAttempt, AppendCommit
-//   - and in A: SendRequest, ConfirmRequest, SendLock, ObserveCoord, LeaseExpires,
+//   - only in variant A: SendRequest, ConfirmRequest, SendLock, ObserveCoord, LeaseExpires,
 //     NoteOffsets, WriteDataChunk, SendCommit
-//   - whoever tidies up: TrimJournal, CollectGarbage
+//   - cleanup: TrimJournal, CollectGarbage
 //   - the environment: Crash, Pause, Resume, DamageObject, LoseDisk, RewindJournal,
 //     RecreateJournal, RetentionByTime, ClockJump, ChangeVersion
 //
-// Restart is Start, and a kill is Crash. An offset is that of the next record, as Kafka
-// counts: an image of offset 3 has applied the records 0, 1 and 2.
+// A restart is the action Start, and a kill is Crash. As in Kafka, an offset refers to the next record: an image of
+// offset 3 has applied records 0, 1 and 2.
 package kafkasql

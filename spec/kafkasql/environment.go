@@ -2,7 +2,7 @@ package kafkasql
 
 // This file has the environment's actions: clients, cleanup and faults.
 
-// operation is the next one of the script of a model.
+// operation returns the next operation in the model's script.
 func (m *machine) operation(s *State) (Record, bool) {
 	if m.model.Endless { // replay keeps up with the writes
 		for i := range m.model.Instances {
@@ -54,8 +54,8 @@ func (m *machine) slide(s *State) {
 	}
 }
 
-// request appends an operation for a client of an instance, which waits until that very
-// instance has applied it. lost: the acknowledgement of the journal is.
+// request appends an operation for a client of instance i. The client waits until that instance has applied it. If
+// lost is set, the journal's acknowledgement is lost.
 func (m *machine) request(s *State, i int, lost bool) bool {
 	n := &s.I[i]
 	r, ok := m.operation(s)
@@ -84,7 +84,7 @@ func (m *machine) request(s *State, i int, lost bool) bool {
 	return true
 }
 
-// register is a waiter that comes after its record.
+// register registers a waiter after its record was appended.
 func (m *machine) register(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Unregistered == 0 {
@@ -142,7 +142,7 @@ func (m *machine) retentionByTime(s *State) bool {
 	return true
 }
 
-// collectGarbage deletes an object that is of no use.
+// collectGarbage deletes an object that is no longer needed.
 func (m *machine) collectGarbage(s *State, key uint8) bool {
 	o := &s.Objects[key-1]
 	if o.First == 0 || o.Gone == 1 || !m.Require(CollectGarbage, IsGarbage, m.rules.Collects(s, key)) {
@@ -163,7 +163,7 @@ func (m *machine) damageObject(s *State, key uint8) bool {
 	return true
 }
 
-// crash ends a process.
+// crash stops a process.
 func (m *machine) crash(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.Require(Crash, IsUp, n.up()) {
@@ -177,7 +177,7 @@ func (m *machine) crash(s *State, i int) bool {
 	n.Seen = seen
 	m.forget(n)
 	if m.model.LockOnly {
-		m.bury(s, i)
+		m.retireAuthor(s, i)
 	}
 	if m.model.Variant == A {
 		m.shift(s)
@@ -185,7 +185,7 @@ func (m *machine) crash(s *State, i int) bool {
 	return true
 }
 
-// loseDisk takes the database of an instance that is down.
+// loseDisk deletes the database of a stopped instance.
 func (m *machine) loseDisk(s *State, i int) bool {
 	n := &s.I[i]
 	if n.DB == (DB{}) || !m.Require(LoseDisk, IsDown, !n.up()) {
@@ -195,8 +195,7 @@ func (m *machine) loseDisk(s *State, i int) bool {
 	return true
 }
 
-// pause stops a process in the middle of something, for longer than any lease or grace
-// period.
+// pause suspends a process at any point, for longer than any lease or grace period.
 func (m *machine) pause(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Paused == 1 || n.Step == Idle && !n.restoring() {
@@ -218,8 +217,8 @@ func (m *machine) resume(s *State, i int) bool {
 	return true
 }
 
-// rewindJournal: a leader that lacks the tail is elected all the same, and the journal goes
-// on from there in a new epoch.
+// rewindJournal models an unclean election: a leader that lacks the journal's tail continues the journal in a new
+// epoch.
 func (m *machine) rewindJournal(s *State, to uint8) bool {
 	if to >= s.N || to < s.LogStart {
 		return false
@@ -235,7 +234,7 @@ func (m *machine) rewindJournal(s *State, to uint8) bool {
 	return true
 }
 
-// recreateJournal: the topic is deleted, and there is another one of its name.
+// recreateJournal deletes the topic and creates a new one with the same name.
 func (m *machine) recreateJournal(s *State) bool {
 	s.J, s.N, s.LogStart, s.JEpoch = [MaxJournal]Record{}, 0, 0, 1
 	s.Journal++
@@ -248,7 +247,7 @@ func (m *machine) cut(s *State, whom func(n *Instance) bool) {
 		if n := &s.I[i]; n.up() && n.Phase >= Replaying && whom(n) {
 			n.Cut = 1
 		} else if n.up() && n.Phase < Replaying {
-			n.end(Down) // it detects this at its first read, and restarts
+			n.end(Down) // the instance detects this on its first read and restarts
 			m.forget(n)
 		}
 	}
@@ -261,7 +260,7 @@ func (m *machine) clockJump(s *State, i int) bool {
 	return true
 }
 
-// install another version of the program, while it does not run.
+// changeVersion installs another version of the program on a stopped instance.
 func (m *machine) changeVersion(s *State, i int, to uint8) bool {
 	n := &s.I[i]
 	if n.Version == to || !m.Require(ChangeVersion, IsDown, !n.up() && (m.model.KeepDisk || n.DB == (DB{}))) {
@@ -271,7 +270,7 @@ func (m *machine) changeVersion(s *State, i int, to uint8) bool {
 	return true
 }
 
-// cleanUp deletes a row that the instance takes for an orphan: a mutation.
+// cleanUp deletes a row that the instance considers an orphan. Only a mutation takes this action.
 func (m *machine) cleanUp(s *State, i int) bool {
 	n := &s.I[i]
 	id := n.DB.highest()

@@ -10,23 +10,23 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Event is a step of a recorded run of variant T, however long, by however many instances.
-// Offsets are those of the next record.
+// Event is a step of a recorded run of variant T, of any length and with any number of instances. Each offset
+// refers to the next record.
 type Event struct {
 	Action string
-	// Life is one start of one process; "" of an operator.
+	// Life identifies one incarnation of a process. It is "" for an operator.
 	Life string
 	// Image identifies the attempt or the chosen image. Key is the object's key in the store.
 	Image, Key string
-	// Offset that the life stands at afterwards; that an image has; that a trim goes to.
+	// Offset is the instance's position after the step, the image's offset, or the target of a trim.
 	Offset int64
-	// First is that of the first record of an Apply; Epoch that of the last one, or that
-	// an image has.
+	// First is the offset of the first record of an Apply. Epoch is the epoch of its last record, or the epoch of
+	// an image.
 	First int64
 	Epoch int32
-	// Start and End of the journal as a Start and an OutOfRange saw it.
+	// Start and End are the bounds of the journal that a Start or OutOfRange step observed.
 	Start, End int64
-	// Kept are the images that a trim or a collection relies on.
+	// Kept lists the images that a trim or a collection relies on.
 	Kept []string
 }
 
@@ -39,7 +39,7 @@ type Event struct {
 // killed. A commit may therefore exist from the time that its upload was verified, and a trim may take effect at
 // any time after its decision.
 func Follow(events []Event, keep int) (steps int, why error) {
-	f := &follower{keep: keep, lives: map[string]*followed{}, images: map[string]*followedImage{}, epochs: map[int64]int32{}}
+	f := &follower{keep: keep, lives: map[string]*incarnation{}, images: map[string]*followedImage{}, epochs: map[int64]int32{}}
 	for i, e := range events {
 		if err := f.step(i, e); err != nil {
 			return i, fmt.Errorf("step %d, %s of %s at offset %d: %w", i+1, e.Action, cmp.Or(e.Life, "an operator"), e.Offset, err)
@@ -48,9 +48,9 @@ func Follow(events []Event, keep int) (steps int, why error) {
 	return len(events), nil
 }
 
-// followed is the known state of one incarnation of an instance.
-type followed struct {
-	began      int // step of its Start
+// incarnation is the known state of one incarnation of an instance.
+type incarnation struct {
+	began      int // the step at which it started
 	start, end int64
 	phase      Phase
 	pos        int64
@@ -59,8 +59,8 @@ type followed struct {
 	tried      map[string]bool
 	att        string
 	step       Step
-	at         []position // since its capture began
-	owes       int64      // the next Apply has to end here, for an image is of that; 0: anywhere
+	at         []position // positions since its capture began
+	owes       int64      // offset of a captured image, at which the next Apply must end; 0 if none
 }
 
 type position struct {
@@ -73,17 +73,17 @@ type followedImage struct {
 	key                 string
 	off                 int64
 	epoch               int32
-	verified, committed int // steps, 0: not
+	verified, committed int // the steps that verified and committed the image; 0 if none
 	bad, gone           bool
-	relied              bool // an instance has found it in the list
+	relied              bool // a trim or a collection has relied on the image
 }
 
 type follower struct {
 	keep   int
-	lives  map[string]*followed
+	lives  map[string]*incarnation
 	images map[string]*followedImage
-	epochs map[int64]int32 // of the record before an offset
-	trimTo int64           // the furthest that was decided
+	epochs map[int64]int32 // epoch of the record before each offset
+	trimTo int64           // the highest trim offset decided so far
 	now    int
 }
 
@@ -93,13 +93,13 @@ func (f *follower) step(i int, e Event) error {
 	case "Crash", "Pause", "Resume":
 		return nil // an incarnation that ends or pauses records no event
 	case "DamageObject":
-		id, err := f.under(e.Key)
+		id, err := f.imageWithKey(e.Key)
 		if err == nil {
 			f.images[id].bad = true
 		}
 		return err
 	case "TrimJournal", "CollectGarbage":
-		return f.tidies(e)
+		return f.checkCleanup(e)
 	case "Start":
 		return f.start(e)
 	}
@@ -109,32 +109,32 @@ func (f *follower) step(i int, e Event) error {
 	}
 	switch e.Action {
 	case "Choose", "FetchImage", "RejectImage", "Install", "ReplayAll", "GiveUp":
-		return f.restores(l, e)
+		return f.checkRestore(l, e)
 	case "Apply", "BecomeReady", "OutOfRange":
-		return f.reads(l, e)
+		return f.checkRead(l, e)
 	case "BeginCapture", "FinishCapture", "UploadChunk", "VerifyUpload", "AppendCommit", "AbandonAttempt":
-		return f.captures(l, e)
+		return f.checkAttempt(l, e)
 	case "NoticeRewind":
 		return fmt.Errorf("journals that lose their tail are not supported")
 	}
-	return fmt.Errorf("not an action of an instance")
+	return fmt.Errorf("the action is not an instance action")
 }
 
-// small is the reduced state for one step, with its numbering of offsets.
-type small struct {
+// reducedState is the state for validating one step, with its renumbered offsets.
+type reducedState struct {
 	s       State
 	offsets []int64
 	epochs  []int32
 	images  []string
 }
 
-func (x *small) off(off int64) uint8     { return uint8(slices.Index(x.offsets, off)) }
-func (x *small) epoch(epoch int32) uint8 { return uint8(slices.Index(x.epochs, epoch) + 1) }
-func (x *small) image(id string) uint8   { return uint8(slices.Index(x.images, id) + 1) }
+func (x *reducedState) off(off int64) uint8     { return uint8(slices.Index(x.offsets, off)) }
+func (x *reducedState) epoch(epoch int32) uint8 { return uint8(slices.Index(x.epochs, epoch) + 1) }
+func (x *reducedState) image(id string) uint8   { return uint8(slices.Index(x.images, id) + 1) }
 
-// project makes the state of a life, or of none, with some images and offsets.
-func (f *follower) project(l *followed, start, end int64, images []string, offsets ...int64) (*small, error) {
-	x := &small{offsets: append([]int64{0, start, end}, offsets...), images: images}
+// project builds the reduced state of incarnation l, which may be nil, with the given images and offsets.
+func (f *follower) project(l *incarnation, start, end int64, images []string, offsets ...int64) (*reducedState, error) {
+	x := &reducedState{offsets: append([]int64{0, start, end}, offsets...), images: images}
 	epochs := map[int64]int32{}
 	note := func(off int64, epoch int32) {
 		x.offsets = append(x.offsets, off)
@@ -156,7 +156,7 @@ func (f *follower) project(l *followed, start, end int64, images []string, offse
 	if len(x.offsets) > MaxJournal+1 || len(images) > min(MaxAttempts, MaxCommits) {
 		return nil, fmt.Errorf("%d offsets and %d images exceed the capacity of a state", len(x.offsets), len(images))
 	}
-	// Between two offsets that matter there is one record, which stands for all.
+	// One record stands for all records between two relevant offsets.
 	for _, off := range x.offsets[1:] {
 		epoch, ok := f.epochs[off]
 		if !ok {
@@ -219,8 +219,8 @@ func bit(b bool) uint8 {
 	return 0
 }
 
-// commit makes images known, in this order.
-func (x *small) commit(ids ...string) {
+// commit publishes the images in the given order.
+func (x *reducedState) commit(ids ...string) {
 	for _, id := range ids {
 		att := x.image(id)
 		x.s.Commits[x.s.NCommits] = Commit{Att: att, Key: att}
@@ -233,7 +233,7 @@ func (x *small) commit(ids ...string) {
 
 // take takes a step of the instance or an operator in the specification. The step must be enabled, violate no
 // property, and reach a state that want accepts.
-func (f *follower) take(x *small, action string, want func(t *State) bool) error {
+func (f *follower) take(x *reducedState, action string, want func(t *State) bool) error {
 	const often = 200
 	m := newMachine(&Model{
 		Name: "followed", Variant: T, Instances: 1, Up: 1, Fine: true, Attempts: MaxAttempts, Keep: f.keep,
@@ -245,11 +245,11 @@ func (f *follower) take(x *small, action string, want func(t *State) bool) error
 		switch {
 		case Action(t.Instance.Action).String() != action || t.Process < 0:
 		case !want(t.Next):
-			why = fmt.Errorf("it leads elsewhere")
+			why = fmt.Errorf("the action leads to a different state than the recorded one")
 		default:
 			// Recoverable concerns all images, and this state has only a few.
 			if bad := (t.Violated | m.Check(t.Next)) &^ Recoverable; bad != 0 {
-				why = fmt.Errorf("it breaks %s", Properties[bits.TrailingZeros64(uint64(bad))].Name)
+				why = fmt.Errorf("the step violates %s", Properties[bits.TrailingZeros64(uint64(bad))].Name)
 				return
 			}
 			ok = true
@@ -261,7 +261,7 @@ func (f *follower) take(x *small, action string, want func(t *State) bool) error
 	return why
 }
 
-// recordedRules are those of T, but that the record may stay with which the oldest image ends.
+// recordedRules returns the rules of variant T, except that a trim may keep the last record of the oldest image.
 func recordedRules(keep int) *Rules {
 	r := CleanRules(T, keep)
 	trimTo := r.TrimTo
@@ -271,13 +271,13 @@ func recordedRules(keep int) *Rules {
 
 func (f *follower) start(e Event) error {
 	if e.Start > f.trimTo {
-		return fmt.Errorf("the journal begins at %d, and was to be trimmed to %d at most", e.Start, f.trimTo)
+		return fmt.Errorf("the journal starts at offset %d, but was trimmed to offset %d at most", e.Start, f.trimTo)
 	}
 	if l := f.lives[e.Life]; l != nil && l.phase != Choosing {
-		return fmt.Errorf("it has started")
+		return fmt.Errorf("the instance has already started")
 	}
 	// An instance restarts if the image that it listed is gone.
-	l := &followed{began: f.now, start: e.Start, end: e.End, tried: map[string]bool{}}
+	l := &incarnation{began: f.now, start: e.Start, end: e.End, tried: map[string]bool{}}
 	x, err := f.project(l, e.Start, e.End, nil)
 	if err != nil {
 		return err
@@ -287,8 +287,8 @@ func (f *follower) start(e Event) error {
 	return f.take(x, "Start", func(t *State) bool { return t.I[0].Phase == Choosing })
 }
 
-// known are images that a life certainly knows, and has not tried.
-func (f *follower) known(l *followed) (ids []string) {
+// known returns the images that an incarnation must know of and has not tried.
+func (f *follower) known(l *incarnation) (ids []string) {
 	for id, m := range f.images {
 		if m.committed > 0 && m.committed < l.began && !l.tried[id] {
 			ids = append(ids, id)
@@ -298,9 +298,8 @@ func (f *follower) known(l *followed) (ids []string) {
 	return ids
 }
 
-// candidates has a life choose between each image that it knows and the one that it has
-// chosen, or none.
-func (f *follower) candidates(l *followed, action, chosen string, want func(x *small, t *State) bool) error {
+// candidates validates an incarnation's choice of an image, or of none, against each other image that it knows.
+func (f *follower) candidates(l *incarnation, action, chosen string, want func(x *reducedState, t *State) bool) error {
 	ids := f.known(l)
 	try := func(images ...string) error {
 		x, err := f.project(l, l.start, l.end, images)
@@ -326,46 +325,46 @@ func (f *follower) candidates(l *followed, action, chosen string, want func(x *s
 		case chosen == "":
 			err = try(id)
 		case f.images[id].off == f.images[chosen].off:
-			continue // of equal ones the later is taken, and which one that is not recorded
+			continue // the later of two equal images wins, but their order is not recorded
 		default:
 			err = try(id, chosen)
 		}
 		if err != nil {
-			return fmt.Errorf("where there is %s of offset %d: %w", id, f.images[id].off, err)
+			return fmt.Errorf("with candidate image %s at offset %d: %w", id, f.images[id].off, err)
 		}
 	}
 	return nil
 }
 
-func (f *follower) restores(l *followed, e Event) error {
+func (f *follower) checkRestore(l *incarnation, e Event) error {
 	switch e.Action {
 	case "Choose":
 		m := f.images[e.Image]
 		if m == nil || m.verified == 0 {
-			return fmt.Errorf("%s was not stored", e.Image)
+			return fmt.Errorf("image %s was not stored", e.Image)
 		}
 		if e.Offset != m.off || e.Epoch != m.epoch {
-			return fmt.Errorf("%s is of offset %d in epoch %d", e.Image, m.off, m.epoch)
+			return fmt.Errorf("image %s has offset %d and epoch %d, which differ from the event's", e.Image, m.off, m.epoch)
 		}
 		if l.tried[e.Image] {
-			return fmt.Errorf("%s was rejected", e.Image)
+			return fmt.Errorf("image %s was already rejected", e.Image)
 		}
-		err := f.candidates(l, e.Action, e.Image, func(x *small, t *State) bool {
+		err := f.candidates(l, e.Action, e.Image, func(x *reducedState, t *State) bool {
 			return t.I[0].Phase == Chosen && t.Commits[t.I[0].Cand-1].Att == x.image(e.Image)
 		})
 		l.phase, l.cand = Chosen, e.Image
 		return err
 	case "ReplayAll":
-		err := f.candidates(l, e.Action, "", func(_ *small, t *State) bool { return t.I[0].Phase == Replaying && t.I[0].Pos == 0 })
+		err := f.candidates(l, e.Action, "", func(_ *reducedState, t *State) bool { return t.I[0].Phase == Replaying && t.I[0].Pos == 0 })
 		l.phase, l.pos = Replaying, 0
 		return err
 	case "GiveUp":
-		err := f.candidates(l, e.Action, "", func(_ *small, t *State) bool { return t.I[0].Phase == GaveUp })
+		err := f.candidates(l, e.Action, "", func(_ *reducedState, t *State) bool { return t.I[0].Phase == GaveUp })
 		l.phase = GaveUp
 		return err
 	}
 	if l.cand != e.Image || l.cand == "" {
-		return fmt.Errorf("it has not chosen %s", e.Image)
+		return fmt.Errorf("the instance has not chosen image %s", e.Image)
 	}
 	x, err := f.project(l, l.start, l.end, []string{e.Image})
 	if err != nil {
@@ -376,15 +375,15 @@ func (f *follower) restores(l *followed, e Event) error {
 	n.Phase, n.Cand = Chosen, 1
 	if e.Action == "FetchImage" {
 		if l.phase != Chosen {
-			return fmt.Errorf("it is %s", l.phase)
+			return fmt.Errorf("the action is not allowed while the instance is %s", l.phase)
 		}
 		l.phase = Fetched
 		return f.take(x, e.Action, func(t *State) bool { return t.I[0].Phase == Fetched })
 	}
 	if l.phase != Fetched {
-		return fmt.Errorf("it is %s", l.phase)
+		return fmt.Errorf("the action is not allowed while the instance is %s", l.phase)
 	}
-	// It fetched the object's current contents: the event was recorded when the fetch began.
+	// The instance fetched the object's current contents, because the event was recorded when the fetch began.
 	o := x.s.Objects[0]
 	n.Phase, n.Bad = Fetched, o.Bad
 	if o.Gone == 0 {
@@ -395,31 +394,31 @@ func (f *follower) restores(l *followed, e Event) error {
 		l.tried[e.Image] = true
 		return f.take(x, e.Action, func(t *State) bool { return t.I[0].Phase == Choosing })
 	}
-	// It may have been fetched before it was collected.
+	// The image may have been fetched before it was collected.
 	m := f.images[e.Image]
 	if m.gone && !m.bad {
 		n.First, n.Second = 1, 1
 	}
 	if e.Offset != m.off || e.Epoch != m.epoch {
-		return fmt.Errorf("it is of offset %d in epoch %d", m.off, m.epoch)
+		return fmt.Errorf("the image has offset %d and epoch %d, which differ from the event's", m.off, m.epoch)
 	}
 	l.phase, l.pos, l.epoch, l.cand = Replaying, e.Offset, e.Epoch, ""
 	return f.take(x, e.Action, func(t *State) bool { return t.I[0].Phase == Replaying && t.I[0].Pos == x.off(e.Offset) })
 }
 
-// reads are steps that follow the journal.
-func (f *follower) reads(l *followed, e Event) error {
+// checkRead validates the steps that read the journal.
+func (f *follower) checkRead(l *incarnation, e Event) error {
 	switch e.Action {
 	case "Apply":
 		if e.First < l.pos || e.Offset <= e.First || l.owes > 0 && e.Offset != l.owes {
-			return fmt.Errorf("offsets %d to %d at %d (an image is of %d)", e.First, e.Offset-1, l.pos, l.owes)
+			return fmt.Errorf("cannot apply offsets %d to %d at position %d (pending image offset: %d)", e.First, e.Offset-1, l.pos, l.owes)
 		}
 		if epoch, ok := f.epochs[e.Offset]; ok && epoch != e.Epoch {
-			return fmt.Errorf("the record before it is of epoch %d, and was of %d", e.Epoch, epoch)
+			return fmt.Errorf("the last applied record has epoch %d, but was recorded earlier with epoch %d", e.Epoch, epoch)
 		}
 		f.epochs[e.Offset] = e.Epoch
 		x, err := f.project(l, l.start, max(l.end, e.Offset), nil, e.Offset)
-		// One transaction may go past an offset that matters: the end that was to be reached.
+		// One transaction may pass a relevant offset: the end that the instance had to reach.
 		for err == nil && x.s.I[0].Pos < x.off(e.Offset) {
 			var next State
 			if err = f.take(x, e.Action, func(t *State) bool { next = *t; return t.I[0].Pos > x.s.I[0].Pos }); err == nil {
@@ -440,7 +439,7 @@ func (f *follower) reads(l *followed, e Event) error {
 		return err
 	}
 	if e.Start > f.trimTo {
-		return fmt.Errorf("the journal begins at %d, and was to be trimmed to %d at most", e.Start, f.trimTo)
+		return fmt.Errorf("the journal starts at offset %d, but was trimmed to offset %d at most", e.Start, f.trimTo)
 	}
 	x, err := f.project(l, e.Start, max(e.End, l.pos, l.end), nil)
 	if err == nil {
@@ -450,21 +449,21 @@ func (f *follower) reads(l *followed, e Event) error {
 	return err
 }
 
-// captures are steps of an attempt.
-func (f *follower) captures(l *followed, e Event) error {
+// checkAttempt validates the steps of a checkpoint attempt.
+func (f *follower) checkAttempt(l *incarnation, e Event) error {
 	if e.Action == "BeginCapture" {
 		if f.images[e.Image] != nil {
 			return fmt.Errorf("image %s already exists", e.Image)
 		}
 		if l.att != "" || l.phase != Ready {
-			return fmt.Errorf("it is %s, with attempt %q", l.phase, l.att)
+			return fmt.Errorf("cannot begin a capture: the instance is %s, with attempt %q", l.phase, l.att)
 		}
 		f.images[e.Image] = &followedImage{}
 		l.att, l.step, l.at = e.Image, Capturing, []position{{l.pos, l.epoch}}
 		return nil // the copy itself shows which position was copied
 	}
 	if l.att != e.Image || l.att == "" {
-		return fmt.Errorf("its attempt is %q", l.att)
+		return fmt.Errorf("the event does not belong to the instance's current attempt %q", l.att)
 	}
 	m := f.images[l.att]
 	if e.Action == "FinishCapture" {
@@ -472,7 +471,7 @@ func (f *follower) captures(l *followed, e Event) error {
 	}
 	ids := []string{l.att}
 	for m.gone && len(ids) <= f.keep {
-		// It was collected, for which there had to be better ones.
+		// The image was collected, so better images must have existed.
 		b := f.better(l.att, ids)
 		if b == "" {
 			break
@@ -499,7 +498,7 @@ func (f *follower) captures(l *followed, e Event) error {
 	}
 	to, ok := next[e.Action][l.step]
 	if !ok {
-		return fmt.Errorf("its attempt is %s", l.step)
+		return fmt.Errorf("the action is not allowed while the attempt is %s", l.step)
 	}
 	if err := f.take(x, e.Action, func(t *State) bool { return t.I[0].Step == to }); err != nil {
 		return err
@@ -518,21 +517,21 @@ func (f *follower) captures(l *followed, e Event) error {
 
 // captured handles the end of a copy, which began at one of the incarnation's positions or at the next, not yet
 // recorded one.
-func (f *follower) captured(l *followed, e Event, m *followedImage) error {
+func (f *follower) captured(l *incarnation, e Event, m *followedImage) error {
 	if l.step != Capturing {
-		return fmt.Errorf("its attempt is %s", l.step)
+		return fmt.Errorf("the action is not allowed while the attempt is %s", l.step)
 	}
 	at := slices.Index(l.at, position{e.Offset, e.Epoch})
 	if at < 0 && e.Offset <= l.pos {
-		return fmt.Errorf("the instance has not been at this offset since %d", l.at[0].off)
+		return fmt.Errorf("the instance has not been at this offset since the capture began at offset %d", l.at[0].off)
 	}
 	if at < 0 {
 		l.owes = e.Offset
 	}
 	m.off, m.epoch, m.key = e.Offset, e.Epoch, e.Key
 	f.epochs[e.Offset] = e.Epoch
-	// The specification begins the copy there, and ends it where the life is now.
-	then := &followed{phase: Ready, pos: e.Offset, epoch: e.Epoch}
+	// In the specification, the copy begins at that position and ends at the incarnation's current position.
+	then := &incarnation{phase: Ready, pos: e.Offset, epoch: e.Epoch}
 	x, err := f.project(then, l.start, max(l.pos, e.Offset), nil, l.pos)
 	if err != nil {
 		return err
@@ -549,13 +548,13 @@ func (f *follower) captured(l *followed, e Event, m *followedImage) error {
 	return nil
 }
 
-// tidies validates trims and collections against the images on which they rely.
-func (f *follower) tidies(e Event) error {
+// checkCleanup validates trims and collections against the images on which they rely.
+func (f *follower) checkCleanup(e Event) error {
 	var kept []string
 	for _, id := range e.Kept {
 		m := f.images[id]
 		if m != nil && m.gone {
-			// Another has collected it since, for which there had to be better ones.
+			// Another process has since collected the image, so better images must have existed.
 			id = f.better(id, e.Kept, kept)
 			m = f.images[id]
 		}
@@ -570,18 +569,18 @@ func (f *follower) tidies(e Event) error {
 		x, err := f.project(nil, 0, f.end(kept), kept, e.Offset)
 		if err == nil {
 			x.commit(kept...)
-			// It may trim less than it is allowed to.
+			// A trim may delete less than the specification allows.
 			err = f.take(x, e.Action, func(t *State) bool { return t.LogStart >= x.off(e.Offset) })
 		}
 		f.trimTo = max(f.trimTo, e.Offset)
 		return err
 	}
-	key, err := f.under(e.Key)
+	key, err := f.imageWithKey(e.Key)
 	if err != nil {
 		return err
 	}
 	if slices.Contains(kept, key) {
-		return fmt.Errorf("%s is kept", key)
+		return fmt.Errorf("image %s is collected although it is listed as kept", key)
 	}
 	x, err := f.project(nil, 0, f.end(append(kept, key)), append(slices.Clone(kept), key))
 	if err != nil {
@@ -603,7 +602,7 @@ func (f *follower) better(than string, others ...[]string) string {
 	return ""
 }
 
-// end is behind all images given.
+// end returns the highest offset of the given images.
 func (f *follower) end(ids []string) (end int64) {
 	for _, id := range ids {
 		end = max(end, f.images[id].off)
@@ -611,12 +610,12 @@ func (f *follower) end(ids []string) (end int64) {
 	return end
 }
 
-// under is the image that is stored under a key.
-func (f *follower) under(key string) (string, error) {
+// imageWithKey returns the image that is stored under key.
+func (f *follower) imageWithKey(key string) (string, error) {
 	for id, m := range f.images {
 		if m.key == key {
 			return id, nil
 		}
 	}
-	return "", fmt.Errorf("there is no image under %s", key)
+	return "", fmt.Errorf("no image has the key %s", key)
 }

@@ -98,8 +98,7 @@ var guardNames = []string{
 	"IsGarbage",
 }
 
-// guardsOf are the guards that an action asks for, in order; a test compares them with the
-// text of the actions.
+// guardsOf lists the guards of each action in order. A test compares the list with the source of the actions.
 var guardsOf = map[Action][]module.Guard{
 	Append:         {NotWaiting, NotUnsure, NotCut, IsReady},
 	RetryAppend:    {IsReady, NotCut},

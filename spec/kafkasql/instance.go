@@ -1,7 +1,7 @@
 package kafkasql
 
-// How an instance starts: it fixes the ends of both topics, restores an image or nothing,
-// and replays the tail.
+// This file models the start of an instance. It records the ends of both topics, restores an image if there is one,
+// and replays the tail of the journal.
 
 // start begins an incarnation. It uses the local database if that belongs to this journal.
 func (m *machine) start(s *State, i int) bool {
@@ -10,7 +10,7 @@ func (m *machine) start(s *State, i int) bool {
 		return false
 	}
 	if !m.takesPart(i) && s.NCommits == 0 {
-		return false // nothing to be seen: it would replay the journal
+		return false // nothing new to explore: the instance would only replay the journal
 	}
 	if m.model.Lives > 0 {
 		n.Life++
@@ -22,7 +22,7 @@ func (m *machine) start(s *State, i int) bool {
 	n.Seen = 0
 	if m.rules.ReusesLocal(s, &n.DB) && m.model.KeepDisk && n.DB.Schema <= n.Version {
 		n.Phase, n.Pos = Replaying, m.rules.Resume(n.DB.Off)
-		n.CkEnd = 0 // its knowledge of images does not justify a trim: it reads from elsewhere
+		n.CkEnd = 0 // it restores no image, so its knowledge of images must not justify a trim
 		n.migrate()
 	} else {
 		n.DB = DB{}
@@ -39,7 +39,7 @@ func (m *machine) start(s *State, i int) bool {
 	return true
 }
 
-// choose takes the best commit that it knows and has not rejected.
+// choose selects the best commit that the instance knows and has not rejected.
 func (m *machine) choose(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.Require(Choose, IsChoosing, n.Phase == Choosing) {
@@ -113,7 +113,7 @@ func (s *State) available(c Commit) bool {
 	return s.intact(c)
 }
 
-// rejectImage: size or digest are not those of the commit, or a half is missing.
+// rejectImage rejects an image whose size or digest differs from its commit, or that lacks a half.
 func (m *machine) rejectImage(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.Require(RejectImage, IsFetched, n.Phase == Fetched) ||
@@ -171,7 +171,7 @@ func (m *machine) assemble(s *State, n *Instance, c Commit) DB {
 		db.Rows = s.Atts[n.First-1].Img.Rows
 	}
 	if n.Bad == 1 {
-		db.Rows[0] ^= 8 // a flipped bit in a text
+		db.Rows[0] ^= 8 // model the damage as one flipped bit
 	}
 	if n.First != n.Second {
 		db.Has = 0
@@ -181,10 +181,10 @@ func (m *machine) assemble(s *State, n *Instance, c Commit) DB {
 	return db
 }
 
-// migrate brings the schema up to that of the program.
+// migrate upgrades the database schema to the program's version.
 func (n *Instance) migrate() { n.DB.Schema = max(n.DB.Schema, n.Version) }
 
-// replayAll begins with nothing, which only a journal that is whole allows.
+// replayAll starts from an empty database, which requires an untrimmed journal.
 func (m *machine) replayAll(s *State, i int) bool {
 	n := &s.I[i]
 	_, ok := m.candidate(s, n)
@@ -198,8 +198,8 @@ func (m *machine) replayAll(s *State, i int) bool {
 	return true
 }
 
-// giveUp: without a usable image, and with records missing in front, there is no state to
-// be had. It ends with an error that names the first missing offset.
+// giveUp stops an instance that has no usable image when the journal's first records are missing. The instance
+// exits with an error that names the first missing offset.
 func (m *machine) giveUp(s *State, i int) bool {
 	n := &s.I[i]
 	_, ok := m.candidate(s, n)
@@ -230,7 +230,7 @@ func (m *machine) outOfRange(s *State, i int) bool {
 	return true
 }
 
-// becomeReady: all that was in the journal when it started is applied.
+// becomeReady makes an instance ready once it has applied every record that was in the journal when it started.
 func (m *machine) becomeReady(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Applied == 1 ||
@@ -255,7 +255,7 @@ func (m *machine) noticeRewind(s *State, i int) bool {
 	return true
 }
 
-// forget loses a database that is not on a disk.
+// forget discards a database that is not stored on disk.
 func (m *machine) forget(n *Instance) {
 	if !m.model.KeepDisk {
 		n.DB = DB{}

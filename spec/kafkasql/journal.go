@@ -23,7 +23,7 @@ func (db *DB) effect(r Record, stamp uint8) bool {
 	return r.Kind == Touch
 }
 
-// highest is the highest id of a row, 0 for none.
+// highest returns the highest row id, or 0 if there are no rows.
 func (db *DB) highest() uint8 {
 	id := uint8(MaxRows)
 	for id > 0 && db.Rows[id-1] == 0 {
@@ -59,8 +59,8 @@ func (s *State) appendRecord(r Record) bool {
 	return true
 }
 
-// apply is one record, and its offset row in the same transaction. A client that waits for
-// it is answered.
+// apply applies one record and updates the offset row in the same transaction. It answers any client that waits for
+// the record.
 func (m *machine) apply(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.applyRecord(s, n, i) {
@@ -85,7 +85,7 @@ func (m *machine) applyRecord(s *State, n *Instance, i int) bool {
 	r := s.J[n.Pos]
 	switch {
 	case r.Kind == CreateV2 && n.Version < 2:
-		if !m.rules.SkipsUnknown { // it may miss nothing: it ends, and another version has to start
+		if !m.rules.SkipsUnknown { // no record may be skipped: the instance exits, and another version must start
 			n.end(GaveUp)
 			m.forget(n)
 			return true
@@ -125,7 +125,7 @@ func (m *machine) applyRecord(s *State, n *Instance, i int) bool {
 	return true
 }
 
-// applyOther takes the record of the other partition first: a mutation.
+// applyOther applies the other partition's record first. Only a mutation takes this action.
 func (m *machine) applyOther(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.rules.TwoPartitions || n.Applied == 1 || n.Phase != Replaying && n.Phase != Ready || n.Cut == 1 || n.Pos+1 >= s.N || n.Pos < s.LogStart {
@@ -137,7 +137,7 @@ func (m *machine) applyOther(s *State, i int) bool {
 	return true
 }
 
-// end is the end of a process: its memory is gone.
+// end stops a process and discards its memory.
 func (n *Instance) end(to Phase) {
 	keep := Instance{Phase: to, Version: n.Version, Life: n.Life, DB: n.DB, Unsure: n.Unsure, Ahead: n.Ahead}
 	*n = keep

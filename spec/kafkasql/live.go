@@ -10,14 +10,14 @@ import (
 // This file has the liveness properties. Up to some state, any step of the model may occur. After it nothing fails,
 // and every enabled actor eventually acts.
 
-// Atoms of liveness.
+// Atomic propositions for the liveness properties.
 const (
 	Covered contract.Atoms = 1 << iota
 	RestoringB
 	ServingB
 )
 
-// After the atoms of the lock: some instance, or none, has applied records that the journal lost.
+// These atoms follow the lock's atoms. They state whether any instance has applied records that the journal lost.
 const (
 	stale contract.Atoms = UnfrozenA << (1 + iota)
 	fresh
@@ -39,8 +39,8 @@ func (m *machine) Atoms(s *State) contract.Atoms {
 	return stale.If(cut) | fresh.If(!cut) | Covered.If(s.covers(s.N)) | RestoringB.If(b.restoring()) | ServingB.If(b.Phase == Ready || b.Phase == GaveUp)
 }
 
-// inTheEnd assumes that failures eventually stop and that every continuously enabled actor proceeds.
-func inTheEnd(writes bool, properties ...contract.LivenessProperty) *contract.Liveness {
+// assumeStable assumes that failures eventually stop and that every continuously enabled actor proceeds.
+func assumeStable(writes bool, properties ...contract.LivenessProperty) *contract.Liveness {
 	never := []Action{Crash, DamageObject}
 	if !writes {
 		never = append(never, Append)
@@ -65,9 +65,9 @@ var (
 	recoveryEnds        = contract.LivenessProperty{Name: "RecoveryEnds", Form: contract.LeadsTo, P: RestoringB, Q: ServingB, Doc: "whoever starts comes to serve, or says that it cannot"}
 )
 
-// afterRewind: nor does the journal lose its tail any more.
+// afterRewind also assumes that the journal eventually stops losing its tail.
 func afterRewind() *contract.Liveness {
-	l := inTheEnd(false, contract.LivenessProperty{Name: "RewindNoticed", Form: contract.LeadsTo, P: stale, Q: fresh, Doc: "nobody goes on for ever with what the journal has lost"})
+	l := assumeStable(false, contract.LivenessProperty{Name: "RewindNoticed", Form: contract.LeadsTo, P: stale, Q: fresh, Doc: "nobody goes on for ever with what the journal has lost"})
 	l.Finally.Never = append(l.Finally.Never, module.Steps(RewindJournal, LoseDisk))
 	l.Limits = append(l.Limits,
 		contract.StepLimit{Bound: boundNames[boundRewinds], Steps: module.Steps(RewindJournal)},
@@ -75,8 +75,8 @@ func afterRewind() *contract.Liveness {
 	return l
 }
 
-// lockInTheEnd assumes that kills and pauses eventually stop and that every enabled actor proceeds.
-func lockInTheEnd(properties ...contract.LivenessProperty) *contract.Liveness {
+// assumeStableLock assumes that kills and pauses eventually stop and that every enabled actor proceeds.
+func assumeStableLock(properties ...contract.LivenessProperty) *contract.Liveness {
 	l := &contract.Liveness{
 		Atoms: atomNames, Properties: properties,
 		Finally: contract.Finally{Never: []contract.StepSet{module.Steps(Crash, Pause)}},
@@ -90,7 +90,7 @@ func lockInTheEnd(properties ...contract.LivenessProperty) *contract.Liveness {
 	return l
 }
 
-// committed is a commit whose author holds the lock.
+// committed returns the commit steps whose author holds the lock.
 func committed() []contract.StepSet {
 	s := module.Steps(SendCommit)
 	s.Mask, s.Args = 1, 1
@@ -104,12 +104,12 @@ var (
 	freezeEnds     = contract.LivenessProperty{Name: "FreezeEnds", Form: contract.LeadsTo, P: FrozenA, Q: UnfrozenA, Doc: "who is out of traffic comes back"}
 )
 
-// Lives are the live models.
+// Lives lists the liveness models.
 var Lives = []module.Live{
 	{
 		Name: "live-kafkasql-t", Why: "T: a writer ends, and an image is damaged", Model: "kafkasql-t-live",
 		Pin:      module.LivePin{Distinct: 1950, Suffix: 1950, Fair: 142},
-		Liveness: inTheEnd(false, checkpointCompletes, recoveryEnds),
+		Liveness: assumeStable(false, checkpointCompletes, recoveryEnds),
 		Mutations: []module.LiveMutation{
 			{ID: "damaged-counts-as-recent", Property: "CheckpointCompletes", Stem: 5},
 			{ID: "failure-burns-interval", Property: "CheckpointCompletes", Stem: 4},
@@ -118,7 +118,7 @@ var Lives = []module.Live{
 	{
 		Name: "live-kafkasql-writer", Why: "T: an instance starts while clients write for ever", Model: "kafkasql-t-endless",
 		Pin:       module.LivePin{Distinct: 117, Suffix: 117, Fair: 1},
-		Liveness:  inTheEnd(true, recoveryEnds),
+		Liveness:  assumeStable(true, recoveryEnds),
 		Mutations: []module.LiveMutation{{ID: "moving-target", Property: "RecoveryEnds", Stem: 2, Cycle: 3}},
 	},
 	{
@@ -130,7 +130,7 @@ var Lives = []module.Live{
 	{
 		Name: "live-kafkasql-a-lock", Why: "A: everybody wants the lock, and holders are killed and paused", Model: "kafkasql-a-lock",
 		Pin:      module.LivePin{Distinct: 40652, Suffix: 40652, Fair: 2},
-		Liveness: lockInTheEnd(lockCommits, requestsEnd, lostIsReplaced, freezeEnds),
+		Liveness: assumeStableLock(lockCommits, requestsEnd, lostIsReplaced, freezeEnds),
 		Mutations: []module.LiveMutation{
 			{ID: "quiet-restarts", Property: "RequestsEnd", Stem: 5, Cycle: 3},
 			{ID: "abort-on-request", Property: "LockCommits", Stem: 10, Cycle: 24},

@@ -3,15 +3,15 @@ package kafkasql
 // This file has variant A: a lock on a coordination topic, and images in a shared data topic. The log order decides
 // conflicts; an instance's view of the log may be stale.
 
-// author is an instance in one of its lives, as its records name it.
+// author returns the id with which records identify the current incarnation of instance i.
 func author(i int, n *Instance) uint8 { return uint8(i+1) | n.Life<<2 }
 
-// instanceOf is the number, 1 and up, of an author.
+// instanceOf returns the 1-based instance number of an author.
 func instanceOf(by uint8) uint8 { return by & 3 }
 
-// say appends to the coordination topic. The last lock in log order wins. An instance that had read all earlier
-// records also reads this one.
-func (m *machine) say(s *State, n *Instance, k CoordKind, by uint8) bool {
+// appendCoord appends to the coordination topic. The last lock in log order wins. An instance that had read all
+// earlier records also reads this one.
+func (m *machine) appendCoord(s *State, n *Instance, k CoordKind, by uint8) bool {
 	if int(s.NCoord) == m.model.Unread {
 		return false
 	}
@@ -66,7 +66,7 @@ func (m *machine) sendRequest(s *State, i int) bool {
 		return false
 	}
 	n.Step = Requested
-	return m.say(s, n, Request, author(i, n))
+	return m.appendCoord(s, n, Request, author(i, n))
 }
 
 // confirmRequest repeats the instance's request, which was first in log order.
@@ -77,7 +77,7 @@ func (m *machine) confirmRequest(s *State, i int) bool {
 		return false
 	}
 	n.Step = Confirming
-	return m.say(s, n, Request, author(i, n))
+	return m.appendCoord(s, n, Request, author(i, n))
 }
 
 // sendLock takes the lock after the quiet period. That period is longer than reading the topic to its end takes,
@@ -89,10 +89,10 @@ func (m *machine) sendLock(s *State, i int) bool {
 		return false
 	}
 	n.Step, n.Holder, n.FirstBy = Locked, author(i, n), 0
-	return m.say(s, n, Lock, author(i, n))
+	return m.appendCoord(s, n, Lock, author(i, n))
 }
 
-// observeCoord reads one record.
+// observeCoord reads one record of the coordination topic.
 func (m *machine) observeCoord(s *State, i int) bool {
 	n := &s.I[i]
 	if n.CoordPos >= s.NCoord || !m.Require(ObserveCoord, IsUp, n.up()) {
@@ -103,7 +103,7 @@ func (m *machine) observeCoord(s *State, i int) bool {
 	holds := n.Step >= Locked
 	first, holder := fold(n.FirstBy, n.Holder, c)
 	switch {
-	case c.By == own: // its own lock it knew already
+	case c.By == own: // the instance already knows about its own lock
 		if c.Kind == Request && !holds {
 			n.FirstBy = first
 		}
@@ -175,7 +175,7 @@ func (m *machine) leaseExpires(s *State, i int) bool {
 		return false
 	}
 	n.FirstBy, n.Holder = 0, 0
-	if n.Step == Requested { // behind the one that has expired
+	if n.Step == Requested { // the instance's own request was queued after the expired one
 		if m.rules.KeepsAsking {
 			n.FirstBy = author(i, n)
 		} else {
@@ -271,7 +271,7 @@ func (m *machine) release(s *State, i int) bool {
 	if n.CoordPos == s.NCoord {
 		n.Holder, n.FirstBy = 0, 0
 	}
-	return m.say(s, n, Done, author(i, n))
+	return m.appendCoord(s, n, Done, author(i, n))
 }
 
 // trimData deletes the records before the newest commit's range from A's data topic.

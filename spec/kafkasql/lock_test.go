@@ -19,7 +19,7 @@ func TestRoundForgets(t *testing.T) {
 	m := newMachine(model, CleanRules(A, 1), module.Drop{})
 	authors := []uint8{0, author(0, &Instance{}), author(1, &Instance{}), author(0, &Instance{Life: 1}), author(1, &Instance{Life: 1})}
 	seen := 0
-	for _, by := range []uint8{authors[2], authors[4]} { // of B, in the life that goes on or in an earlier one
+	for _, by := range []uint8{authors[2], authors[4]} { // B's current incarnation, or an earlier one
 		for step := Idle; step <= Uploaded; step++ {
 			for _, first := range authors {
 				for _, holder := range authors {
@@ -37,7 +37,7 @@ func TestRoundForgets(t *testing.T) {
 						s.Coord[k] = Coord{kind, by}
 					}
 					s.NCoord = 4
-					s.I[1].CoordPos = 0 // so that nothing is forgotten meanwhile
+					s.I[1].CoordPos = 0 // keep the records from being dropped in the meantime
 					for range 4 {
 						require.True(t, m.observeCoord(&s, 0))
 					}

@@ -6,7 +6,7 @@ import "github.com/quorate/quorate/checker/contract"
 // It has no budgets, so behaviours are infinite.
 
 // lockOnly emits the steps of the lock's holder.
-func (m *machine) lockOnly(g *give, i int) {
+func (m *machine) lockOnly(g *emitter, i int) {
 	g.by(i, NoteOffsets, 0, m.freeze(&g.t, i))
 	g.by(i, WriteDataChunk, 0, m.dump(&g.t, i))
 	held := uint32(bit(g.s.CoordHolder == author(i, &g.s.I[i])))
@@ -32,7 +32,7 @@ func (m *machine) dump(s *State, i int) bool {
 	return true
 }
 
-// endDump appends the commit, which counts if in the order of the log the lock is still held.
+// endDump appends the commit, which is valid if the instance still holds the lock in log order.
 func (m *machine) endDump(s *State, i int) bool {
 	n := &s.I[i]
 	if !m.Require(SendCommit, IsUploaded, n.Step == Uploaded) {
@@ -42,9 +42,9 @@ func (m *machine) endDump(s *State, i int) bool {
 	return m.release(s, i)
 }
 
-// bury renames an author that was killed. Its earlier incarnations are distinguished from the current one but not
-// from each other, since all writes of one precede those of the next.
-func (m *machine) bury(s *State, i int) {
+// retireAuthor renames an author that was killed. Its earlier incarnations are distinguished from the current one
+// but not from each other, because all writes of one incarnation precede those of the next.
+func (m *machine) retireAuthor(s *State, i int) {
 	live, dead := author(i, &Instance{}), author(i, &Instance{Life: 1})
 	rename := func(by *uint8) {
 		if *by == live {
@@ -63,7 +63,7 @@ func (m *machine) bury(s *State, i int) {
 	rename(&s.OldHolder)
 }
 
-// Atoms of the lock.
+// Atomic propositions about the lock.
 const (
 	Asked contract.Atoms = 1 << (iota + 3)
 	Held

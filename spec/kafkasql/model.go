@@ -5,28 +5,29 @@ import (
 	"strings"
 )
 
-// Model is a box that is explored to the end.
+// Model sets the bounds within which the protocol is explored exhaustively.
 type Model struct {
 	Name, Why string
 	Variant   Variant
-	// Instances, of which the first Up are ready in the beginning.
+	// Instances is the number of instances. The first Up of them are initially ready.
 	Instances, Up int
 	// Script lists the client appends in order. The first Written of them are initially in the journal and applied.
 	Script  []Kind
 	Written int
-	// Fine: an image is copied, and uploaded, in two steps each.
+	// Fine splits both the copy and the upload of an image into two steps.
 	Fine bool
-	// Attempts at checkpoints, and how many images are kept.
+	// Attempts limits the checkpoint attempts. Keep is the number of images that are kept.
 	Attempts, Keep int
 	// Unread is the maximum number of records in A's coordination topic that an instance has not read, at most
 	// MaxCoord.
 	Unread int
 	// Budgets.
 	Crashes, Pauses, Trims, Damages, Rewinds, Lost, Moves, Jumps, Collections, Disks, Failures uint8
-	// Recreates: a rewind may recreate the topic. KeepDisk: databases survive crashes. Clients: clients wait for
-	// their writes. LosesUploads: damage takes the form of an upload that the store does not keep. BoundedClocks: a
-	// lease expires only if its holder has ended or is paused. JudgesService, Scheduled: enable the properties that
-	// depend on them. Readers: instances that are initially down make no checkpoints.
+	// Recreates lets a rewind recreate the topic. KeepDisk makes databases survive crashes. Clients makes clients
+	// wait for their writes. LosesUploads models damage as an upload that the store does not keep. With
+	// BoundedClocks, a lease expires only if its holder has stopped or is paused. JudgesService and Scheduled
+	// enable the properties that depend on them. With Readers, instances that are initially down make no
+	// checkpoints.
 	Readers                                                                             bool
 	Recreates, KeepDisk, Clients, LosesUploads, BoundedClocks, JudgesService, Scheduled bool
 	// Lives is the number of starts of an instance, if incarnations must be distinguished (A), and otherwise 0.
@@ -34,11 +35,11 @@ type Model struct {
 	// LockOnly models A's lock without images, journal or budgets. An append waits until every running instance has
 	// fewer than Unread unread records.
 	LockOnly bool
-	// Endless: clients write for ever, as fast as others read.
+	// Endless makes clients write forever, as fast as the instances read.
 	Endless bool
-	// Versions of the program, if not all 1.
+	// Versions gives each instance's program version. The default is 1.
 	Versions []uint8
-	// Decides takes decisions that a variant leaves open in another way.
+	// Decides overrides decisions that the variant leaves open.
 	Decides func(r *Rules)
 	Deep    bool
 	Unsafe  string

@@ -1,6 +1,6 @@
 package kafkasql
 
-// Models are all models.
+// Models lists the models of this module.
 var Models = []Model{
 	{
 		Name: "kafkasql-t", Why: "T: two writers, one of which may be late, a trim, and an instance that starts",

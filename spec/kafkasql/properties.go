@@ -69,7 +69,7 @@ const (
 	MadeAfterDamage
 	AttemptFailed
 
-	// Added since the last release, of any kind.
+	// Properties of any kind that were added since the last release.
 
 	RestoredAfterDelete
 	NewRecordApplied
@@ -77,7 +77,7 @@ const (
 	LockPassedOn
 )
 
-// Properties lists them, in the order of their bits.
+// Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
 	{Name: "RestoredIsReplay", Kind: contract.Always, Doc: "S1: what is restored is what a replay of the journal up to its offset gives, counter included", Subject: "Install"},
 	{Name: "ServingIsReplay", Doc: "S2, S7: a ready instance has the database that a replay up to its position gives"},
@@ -154,13 +154,13 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 		if n.up() && n.Step >= Locked && n.Paused == 0 {
 			dumpers++
 		}
-		bad |= SomebodyServes.If(n.Frozen == 1 && m.model.JudgesService && !m.somebodyServes(s))
+		bad |= SomebodyServes.If(n.Frozen == 1 && m.model.JudgesService && !m.anyServes(s))
 		bad |= WaiterAnswered.If(n.up() && n.Cut == 0 && n.Wait != 0 && n.Wait <= n.Pos)
 		if n.Phase == Ready && n.Cut == 0 && n.Applied == 0 {
 			bad |= m.checkReady(s, n)
 		}
 	}
-	if m.model.BoundedClocks && !m.model.LockOnly && dumpers > 1 { // pauses are free there
+	if m.model.BoundedClocks && !m.model.LockOnly && dumpers > 1 { // the lock-only model does not limit pauses
 		bad |= OneDumper
 	}
 	bad |= Recoverable.If(s.LogStart > 0 && s.Hurt <= 1 && !s.recoverable())
@@ -205,7 +205,7 @@ func (s *State) recoverable() bool {
 	return s.LogStart == 0
 }
 
-func (m *machine) somebodyServes(s *State) bool {
+func (m *machine) anyServes(s *State) bool {
 	for i := range m.model.Instances {
 		if n := &s.I[i]; n.Phase == Ready && n.Frozen == 0 {
 			return true

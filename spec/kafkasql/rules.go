@@ -1,9 +1,9 @@
 package kafkasql
 
-// Variant is a protocol.
+// Variant selects a checkpoint protocol.
 type Variant uint8
 
-// Variants: the two of the original discussion, and the recommended one.
+// A and B are the originally proposed variants, and T is the recommended one.
 const (
 	A Variant = iota
 	B
@@ -14,10 +14,10 @@ var variantNames = [...]string{"A", "B", "T"}
 
 func (v Variant) String() string { return variantNames[v] }
 
-// Rules are the decisions of an instance, by name. A mutation overrides one.
+// Rules holds the named decisions of an instance. A mutation overrides one of them.
 type Rules struct {
-	// BlocksApply: nothing is applied while an image is copied. CopiesAtEnd: the copy shows
-	// the database as it is when it ends, not as it was when it began.
+	// BlocksApply stops records from being applied while an image is copied. CopiesAtEnd makes the copy reflect the
+	// database at the end of the copy instead of at its start.
 	BlocksApply, CopiesAtEnd bool
 	// Noted returns the offset to record with an image. img is the copy; begun and ended are the instance's applied
 	// offsets when the copy began and ended.
@@ -26,97 +26,97 @@ type Rules struct {
 	Image func(db DB) DB
 	// Stamp returns the value that an instance adds to rows besides the record's data.
 	Stamp func(i int) uint8
-	// Key is where an attempt uploads to, 1 and up.
+	// Key returns the 1-based key to which an attempt uploads.
 	Key func(s *State, att uint8) uint8
-	// Wants: an instance begins an attempt.
+	// Wants reports whether instance i begins an attempt.
 	Wants func(s *State, i int) bool
-	// VerifiesUpload: size and digest are read again before the commit.
+	// VerifiesUpload makes an instance read back the size and digest before it commits.
 	VerifiesUpload bool
-	// Tags: chunks of A's data topic name their attempt.
+	// Tags makes the chunks in A's data topic name their attempt.
 	Tags bool
 	// CommitAfterLoss lets an instance commit after reading that it lost the lock (A).
 	CommitAfterLoss bool
-	// AbortsOnRequest: the holder aborts on any foreign request, not on a foreign lock.
+	// AbortsOnRequest makes the holder abort on any other instance's request, not only on its lock record.
 	AbortsOnRequest bool
-	// KeepsSilence: a request that was not first is not repeated before the lock is decided.
+	// KeepsSilence stops an instance from repeating a request that was not first until the lock is decided.
 	KeepsSilence bool
-	// KeepsAsking: when the request that was first expires, one that is in the log goes on as
-	// the first, and is not withdrawn (A).
+	// KeepsAsking makes a waiting request become the first when the first request expires, instead of being
+	// withdrawn (A).
 	KeepsAsking bool
 	// WaitersRefresh lets an instance that waits behind another request refresh its own (A).
 	WaitersRefresh bool
-	// Unfreezes: an attempt that is aborted gives the instance back to its clients.
+	// Unfreezes returns an instance to service when its attempt is aborted.
 	Unfreezes bool
-	// FreezeHolds: a frozen instance applies nothing.
+	// FreezeHolds stops a frozen instance from applying records.
 	FreezeHolds bool
 	// JudgesAtEnd lets an instance expire a lease only after reading the coordination topic to its end.
 	JudgesAtEnd bool
-	// LocksExpire: a lock expires if its holder is silent. ForgetsOld: a lock read at a start is ignored.
-	// TrustsSilence: an instance that has not read a refresh assumes that there is none.
+	// LocksExpire lets a lock expire if its holder is silent. ForgetsOld ignores a lock that is read at startup.
+	// TrustsSilence makes an instance that has not read a refresh assume that there is none.
 	LocksExpire, ForgetsOld, TrustsSilence bool
 
-	// Visible reports whether an instance sees a commit before the end that it fixed.
+	// Visible reports whether an instance sees a commit that precedes the end offset that it recorded at startup.
 	Visible func(s *State, n *Instance, c int) bool
-	// Eligible: a commit may be tried. Better: x is tried before y.
+	// Eligible reports whether a commit may be tried. Better reports whether commit x is tried before y.
 	Eligible func(s *State, n *Instance, c Commit) bool
 	Better   func(s *State, x, y int) bool
 	// Accepts validates a fetched image.
 	Accepts func(s *State, n *Instance, c Commit) bool
-	// FallsBack: after a commit that was rejected the next one is tried.
+	// FallsBack makes an instance try the next commit after it rejects one.
 	FallsBack bool
 	// Guesses replays the remaining journal if there is no image.
 	Guesses bool
-	// Resume is the offset from which the journal is read after a restore.
+	// Resume returns the offset from which the journal is read after a restore.
 	Resume func(off uint8) uint8
 	// Resets moves a reader below the start of the journal to that start.
 	Resets bool
-	// InPlace: a restore writes into the live database.
+	// InPlace makes a restore write into the live database.
 	InPlace bool
 	// ReusesLocal reports whether an instance may use the database on its disk.
 	ReusesLocal func(s *State, db *DB) bool
 	// End returns the offset that an instance must apply to be ready.
 	End func(s *State, n *Instance) uint8
 
-	// CachedEnd: the end of the journal is one from before the start.
+	// CachedEnd makes an instance use a journal end offset from before its restart.
 	CachedEnd bool
 
-	// SkipsUnknown: records that cannot be decoded are passed over.
+	// SkipsUnknown makes an instance skip records that it cannot decode.
 	SkipsUnknown bool
-	// RejectedKeepsRow: a rejected operation does not advance the offset row.
-	// CountsEffects: the offset row counts the operations that took effect.
+	// RejectedKeepsRow stops a rejected operation from advancing the offset row. CountsEffects makes the offset row
+	// count the operations that took effect.
 	RejectedKeepsRow, CountsEffects bool
-	// SplitsTransaction: the offset row is written after the operation.
+	// SplitsTransaction writes the offset row in a separate transaction after the operation.
 	SplitsTransaction bool
-	// TwoPartitions: the journal has two, and the offset is one number.
+	// TwoPartitions gives the journal two partitions, while the offset remains a single number.
 	TwoPartitions bool
-	// Cleans: an instance tidies up its database by itself.
+	// Cleans lets an instance delete rows from its database on its own.
 	Cleans bool
 
-	// TrimTo is the offset up to which the journal may be trimmed.
+	// TrimTo returns the offset up to which the journal may be trimmed.
 	TrimTo func(s *State) uint8
-	// Collects: an object is garbage.
+	// Collects reports whether an object is garbage.
 	Collects func(s *State, key uint8) bool
-	// TrimsData: A's data topic is trimmed up to the commit that is chosen now.
+	// TrimsData trims A's data topic up to the commit that would be chosen now.
 	TrimsData bool
-	// ExpiresByTime: records of the journal are deleted when they are old.
+	// ExpiresByTime deletes journal records by age.
 	ExpiresByTime bool
 
-	// Idempotent: the journal knows a record that it has got before.
+	// Idempotent makes the journal recognize a record that it has already received.
 	Idempotent bool
-	// RegistersFirst: a waiter is registered before its record is appended.
+	// RegistersFirst registers a waiter before its record is appended.
 	RegistersFirst bool
-	// TakesEarly: writes are taken before the instance is ready.
+	// TakesEarly lets an instance accept writes before it is ready.
 	TakesEarly bool
-	// AnswersAtAppend: a write is acknowledged before it is applied.
+	// AnswersAtAppend acknowledges a write before it is applied.
 	AnswersAtAppend bool
 
-	// PublishesNull: a capture that takes too long is published like one that has ended.
+	// PublishesNull publishes a capture that timed out as if it had completed.
 	PublishesNull bool
 	// ProbeKills treats an instance that is out of traffic as dead (A).
 	ProbeKills bool
 }
 
-// CleanRules are those of a variant in which every open decision is taken so that it holds.
+// CleanRules returns the rules of a variant, with every open decision resolved so that the properties hold.
 func CleanRules(v Variant, keep int) *Rules {
 	r := &Rules{
 		Noted:     func(img *DB, _, _ uint8) uint8 { return img.Off },
@@ -134,7 +134,7 @@ func CleanRules(v Variant, keep int) *Rules {
 		RegistersFirst: true,
 	}
 	if v != T {
-		// The cut is made by standing still, and the offset is noted beside the image.
+		// The instance stops applying records to get a consistent cut, and stores the offset outside the image.
 		r.BlocksApply = true
 		r.Noted = func(_ *DB, begun, _ uint8) uint8 { return begun }
 	}
@@ -198,8 +198,8 @@ func (s *State) best(keep int, of func(commit int) bool) (list [MaxCommits]Commi
 	return list, min(count, keep)
 }
 
-// knownToAll reports whether every restoring instance that was not paused fixed the end of the checkpoints after a
-// commit.
+// knownToAll reports whether every restoring instance that was not paused recorded the end of the checkpoints topic
+// after the given commit.
 func (s *State) knownToAll(commit int) bool {
 	for i := range s.I {
 		if n := &s.I[i]; n.restoring() && n.Lagged == 0 && int(n.CkEnd) <= commit {
@@ -209,7 +209,7 @@ func (s *State) knownToAll(commit int) bool {
 	return true
 }
 
-// trimTo is the offset of the oldest image that is kept, if as many are kept as should be.
+// trimTo returns the offset of the oldest kept image, provided that keep images exist.
 func (s *State) trimTo(keep int) uint8 {
 	list, count := s.settled(keep)
 	if count < keep {

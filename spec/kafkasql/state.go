@@ -1,6 +1,6 @@
 package kafkasql
 
-// Sizes of a state. Models stay within them, and report it as a bound if they would not.
+// Capacities of a state. A step that would exceed one is reported as a bound of the model.
 const (
 	MaxInstances = 3
 	MaxJournal   = 6
@@ -28,8 +28,8 @@ const (
 
 var kindNames = [...]string{"", "create", "delete", "touch", "create-v2"}
 
-// Record is a record of the journal: an operation, its number, the epoch of the leader
-// that wrote it and, of markers and of writes that are waited for, whose it is (1 and up).
+// Record is a journal record: an operation, its number, and the epoch of the leader that wrote it. Markers and
+// awaited writes also carry their 1-based owner.
 type Record struct {
 	Kind              Kind
 	Number, Epoch, By uint8
@@ -41,26 +41,27 @@ type DB struct {
 	Off, Epoch, Journal uint8
 	Counter             uint8
 	Schema              uint8
-	Rows                [MaxRows]uint8 // number of the operation that made it, 0 for none
-	// Has is a ghost: the offsets that have been applied, bit by bit.
+	Rows                [MaxRows]uint8 // number of the operation that created each row; 0 for none
+	// Has is a ghost: the bit set of applied offsets.
 	Has uint8
 }
 
-// Phase is how far an instance has come.
+// Phase is an instance's progress through startup.
 type Phase uint8
 
 // Phases.
 const (
 	Down Phase = iota
-	// Choosing has fixed the ends of both topics. Chosen has a candidate, Fetched its bytes.
+	// In Choosing, the instance has recorded the ends of both topics. In Chosen it has a candidate image, and in
+	// Fetched it has the image's bytes.
 	Choosing
 	Chosen
 	Fetched
-	// Installing is half-way through a restore into the live database: a mutation.
+	// Installing is the middle of a restore into the live database. Only a mutation reaches it.
 	Installing
 	Replaying
 	Ready
-	// GaveUp has ended with an error that names the first missing offset.
+	// GaveUp means that the instance exited with an error that names the first missing offset.
 	GaveUp
 )
 
@@ -68,10 +69,10 @@ var phaseNames = [...]string{"down", "choosing", "chosen", "fetched", "installin
 
 func (p Phase) String() string { return phaseNames[p] }
 
-// Step is how far an attempt at a checkpoint has come.
+// Step is the progress of a checkpoint attempt.
 type Step uint8
 
-// Steps of an attempt, those of A's lock first.
+// Steps of an attempt, starting with the steps of A's lock.
 const (
 	Idle Step = iota
 	Requested
@@ -82,7 +83,7 @@ const (
 	HalfUploaded
 	Uploaded
 	Verified
-	// Unacknowledged has appended its commit and not heard of it.
+	// Unacknowledged means that the commit was appended but its acknowledgement was lost.
 	Unacknowledged
 )
 
@@ -93,36 +94,35 @@ func (s Step) String() string { return stepNames[s] }
 // Instance is one process with its database.
 type Instance struct {
 	Phase   Phase
-	Version uint8 // of the program
+	Version uint8 // program version
 	Paused  uint8
-	// Lagged: it was paused since it started, so that no grace period covers it.
+	// Lagged is 1 if the instance was paused since it started, so that no grace period covers it.
 	Lagged uint8
 	Life   uint8
 	DB     DB
-	// Pos is the offset that it reads next. Applied is 1 between an operation and its
-	// offset row, or between two records out of order: mutations.
+	// Pos is the next offset to read. Applied is used only by mutations: it is 1 between an operation and its
+	// offset row, or between two reordered records.
 	Pos, Applied uint8
 	// End and CkEnd are the ends of the journal and the checkpoints, fixed at the start. Tried is the set of
 	// rejected commits, and Cand the chosen one, counted from 1. First and Second are the images whose halves were
 	// fetched, and Bad their damage.
 	End, CkEnd, Tried, Cand, First, Second, Bad uint8
-	// Must is a ghost: the end of the journal when it started.
+	// Must is a ghost: the end of the journal when the instance started.
 	Must uint8
 	// Cut is a ghost: the instance has applied records that the journal lost.
 	Cut uint8
 
-	// Att is its attempt, 1 and up, Begun its offset when that began.
+	// Att is the instance's 1-based attempt, and Begun is its offset when the attempt began.
 	Att, Begun uint8
 	Step       Step
 	Frozen     uint8
-	Ahead      uint8 // its clock is ahead
+	Ahead      uint8 // 1 if the instance's clock is ahead
 
-	// Wait is 1 and up for the offset that a client of it waits for; Unsure is the
-	// operation of which a client does not know whether it was appended. Acked are the
-	// offsets acknowledged in this life.
+	// Wait is the 1-based offset that the instance's client waits for. Unsure is the operation whose append the
+	// client has not seen acknowledged. Acked holds the offsets acknowledged by this incarnation.
 	Wait, Unsure, Acked uint8
-	// Unregistered is a record that is to be waited for: a mutation. Seen is an end of the
-	// journal from before a crash: a mutation.
+	// These fields are used only by mutations. Unregistered is a record whose waiter is not yet registered. Seen is
+	// a journal end offset from before a crash.
 	Unregistered, Seen uint8
 
 	// The instance's view of A's coordination topic: it has read up to CoordPos, FirstBy made the first request,
@@ -132,17 +132,17 @@ type Instance struct {
 
 // Attempt is a captured image with its recorded attributes.
 type Attempt struct {
-	By                  uint8 // 1 and up
+	By                  uint8 // 1-based author
 	Img                 DB
 	Off, Epoch, Journal uint8
 	Ahead               uint8 // stamped by a clock that is ahead
-	From, To            uint8 // A: its range in the data topic
+	From, To            uint8 // variant A: the image's range in the data topic
 }
 
-// Commit makes an image known.
+// Commit is the record that publishes an image.
 type Commit struct {
 	Att, Key uint8
-	// Fenced: in the order of the log its author did not hold the lock any more (A).
+	// Fenced is 1 if, in log order, the author no longer held the lock (A).
 	Fenced uint8
 }
 
@@ -162,17 +162,17 @@ const (
 
 var coordNames = [...]string{"", "request", "lock", "commit"}
 
-// Coord is a record of A's coordination topic, of an author: an instance in one life.
+// Coord is a record in A's coordination topic. Its author is one incarnation of an instance.
 type Coord struct {
 	Kind CoordKind
 	By   uint8
 }
 
-// State is everything.
+// State is the state of the whole system.
 type State struct {
 	J                [MaxJournal]Record
 	N, LogStart      uint8
-	Journal, JEpoch  uint8 // which journal of that name, and the epoch of its leader
+	Journal, JEpoch  uint8 // the topic's incarnation, and its leader epoch
 	Ops              uint8 // operations that clients have begun
 	I                [MaxInstances]Instance
 	Atts             [MaxAttempts]Attempt
@@ -188,11 +188,11 @@ type State struct {
 	Data             [MaxData]uint8 // A's data topic: image and half, packed
 	NData, DataStart uint8
 
-	// Best is a ghost: 1 and up for the commit with the greatest offset that anybody
-	// has restored. Hurt counts objects damaged since the last trim.
+	// Best is a ghost: the 1-based commit with the greatest offset that any instance has restored. Hurt counts the
+	// objects damaged since the last trim.
 	Best, Hurt uint8
 
-	// Steps that a model allows only so often.
+	// Counters of the steps that a model limits.
 	Crashes, Pauses, Trims, Damages, Rewinds, Lost, Moves, Jumps, Collected, Disks, Failures uint8
 	Unused                                                                                   [pad]uint8
 }

@@ -10,7 +10,7 @@ import (
 // pad makes the size of a State a multiple of 8.
 const pad = 2
 
-// Action numbers the actions.
+// Action identifies an action.
 type Action uint8
 
 // Actions.
@@ -68,10 +68,10 @@ var actionNames = []string{
 	"RetentionByTime", "ClockJump", "ChangeVersion", "CleanUp", "ProbeKill",
 }
 
-// mutants are taken by mutations only.
+// mutants lists the actions that only mutations take.
 var mutants = []string{"RegisterWaiter", "TrimData", "RetentionByTime", "CleanUp", "ProbeKill"}
 
-// String is the name of the action.
+// String returns the name of the action.
 func (a Action) String() string { return actionNames[a] }
 
 // Bounds of a model.
@@ -109,7 +109,7 @@ func newMachine(model *Model, r *Rules, d module.Drop) *machine {
 		Name: model.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames,
 		Constants: []contract.Constant{{Name: "model", Value: model.constants()}},
 		Legend: "an offset is that of the next record; {1:op1 2:op3 next 3, offset 3} is a database: rows by id with the operation that made them, " +
-			"the id that comes next, and the offset that it says of itself; [0 1| 2] is a journal of which offsets 0 and 1 are trimmed",
+			"the next id, and the offset stored in the database; [0 1| 2] is a journal in which offsets 0 and 1 are trimmed",
 		FormatStep: m.formatStep, Hides: hides,
 	}
 	for i := range model.Instances {
@@ -120,12 +120,12 @@ func newMachine(model *Model, r *Rules, d module.Drop) *machine {
 }
 
 var hides = []string{
-	"the journal is one log that does not fail; what becomes of its own replicas is in package spec",
-	"a consumer learns of a rewound or re-created journal before it reads on; what it served in between is not judged",
-	"whoever trims or collects reads the images that justify it again in the same step",
+	"the journal is a single log that does not fail; spec/kraft models its replicas",
+	"a consumer learns of a rewound or re-created journal before it reads further; results that it served in between are not checked",
+	"a trim or a collection rereads the images that justify it in the same step",
 	"an image is two halves, and is fetched in one step",
-	"refreshes of a lease: in a model with bounded clocks a lease expires only if its holder has ended, has given up or is paused",
-	"times: in the other models whatever waits for a time may find it passed",
+	"lease refreshes: in a model with bounded clocks, a lease expires only if its holder has crashed, has given up or is paused",
+	"times: in the other models, any timeout may expire at any point",
 }
 
 func instanceName(i int) string { return string(rune('A' + i)) }
@@ -157,7 +157,7 @@ func (m *machine) Init(yield func(*State)) {
 
 // Next implements module.Spec.
 func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(contract.Bound)) {
-	g := give{m: m, s: s, t: *s, yield: yield, bounded: bounded}
+	g := emitter{m: m, s: s, t: *s, yield: yield, bounded: bounded}
 	for i := range m.model.Instances {
 		if s.I[i].Paused == 1 {
 			g.by(i, Resume, 0, m.resume(&g.t, i))
@@ -170,15 +170,15 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		case m.model.Variant == A:
 			m.locks(&g, i)
 		default:
-			m.captures(&g, i)
+			m.attemptSteps(&g, i)
 		}
-		m.suffers(&g, i)
+		m.faultSteps(&g, i)
 	}
 	m.others(&g)
 }
 
-// give hands steps on.
-type give struct {
+// emitter passes steps to the checker.
+type emitter struct {
 	m       *machine
 	s       *State
 	t       State
@@ -186,20 +186,20 @@ type give struct {
 	bounded func(contract.Bound)
 }
 
-// by is a step that is free.
-func (g *give) by(p int, a Action, arg uint32, ok bool) {
+// by emits a step that has no budget.
+func (g *emitter) by(p int, a Action, arg uint32, ok bool) {
 	if ok {
 		if g.m.model.Endless {
 			g.m.slide(&g.t)
 		}
-		violated, reached := g.m.judge(a, arg, p, g.s, &g.t)
+		violated, reached := g.m.checkStep(a, arg, p, g.s, &g.t)
 		g.yield(module.Step[State]{Process: p, Instance: contract.Instance{Action: contract.ActionID(a), Args: arg}, Next: &g.t, Violated: violated, Reached: reached})
 	}
 	g.t = *g.s
 }
 
-// budget is a step that a model allows so often.
-func (g *give) budget(p int, a Action, arg uint32, used *uint8, limit uint8, b contract.Bound, ok bool) {
+// budget emits a step that the model allows only limit times.
+func (g *emitter) budget(p int, a Action, arg uint32, used *uint8, limit uint8, b contract.Bound, ok bool) {
 	switch {
 	case limit == 0 || !ok:
 		g.t = *g.s
@@ -212,7 +212,7 @@ func (g *give) budget(p int, a Action, arg uint32, used *uint8, limit uint8, b c
 	}
 }
 
-func (m *machine) starts(g *give, i int) {
+func (m *machine) starts(g *emitter, i int) {
 	n := &g.s.I[i]
 	g.by(i, Start, uint32(g.s.N), m.start(&g.t, i))
 	if c, ok := m.candidate(g.s, n); ok && n.Phase == Choosing {
@@ -242,7 +242,7 @@ func image(s *State, c Commit) uint32 {
 // record packs a record and its offset.
 func record(off uint8, r Record) uint32 { return uint32(off) | uint32(r.Kind)<<4 | uint32(r.Number)<<8 }
 
-func (m *machine) works(g *give, i int) {
+func (m *machine) works(g *emitter, i int) {
 	n := &g.s.I[i]
 	if n.Pos < g.s.N {
 		g.by(i, Apply, record(n.Pos, g.s.J[n.Pos]), m.apply(&g.t, i))
@@ -262,7 +262,7 @@ func (m *machine) works(g *give, i int) {
 	g.by(i, RegisterWaiter, uint32(n.Unregistered), m.register(&g.t, i))
 }
 
-func (m *machine) captures(g *give, i int) {
+func (m *machine) attemptSteps(g *emitter, i int) {
 	n := &g.s.I[i]
 	if n.Phase == Ready && n.Att == 0 && int(g.s.NAtts) == m.model.Attempts && m.model.Attempts > 0 && n.DB.Off > 0 && m.rules.Wants(g.s, i) {
 		g.bounded(boundAttempts)
@@ -288,7 +288,7 @@ func (m *machine) captures(g *give, i int) {
 	}
 }
 
-func (m *machine) locks(g *give, i int) {
+func (m *machine) locks(g *emitter, i int) {
 	n := &g.s.I[i]
 	if n.Phase == Ready && n.Step == Idle && int(g.s.NAtts) == m.model.Attempts && n.DB.Off > 0 && m.rules.Wants(g.s, i) {
 		g.bounded(boundAttempts)
@@ -328,7 +328,7 @@ func (m *machine) locks(g *give, i int) {
 	g.by(i, SendCommit, arg, m.sendCommit(&g.t, i))
 }
 
-func (m *machine) suffers(g *give, i int) {
+func (m *machine) faultSteps(g *emitter, i int) {
 	n := &g.s.I[i]
 	if m.model.LockOnly {
 		g.by(i, Crash, 0, m.crash(&g.t, i))
@@ -346,7 +346,7 @@ func (m *machine) suffers(g *give, i int) {
 	}
 }
 
-func (m *machine) others(g *give) {
+func (m *machine) others(g *emitter) {
 	clients, operator := m.model.Instances, m.model.Instances+1
 	r, more := m.operation(g.s)
 	if more && g.s.N == MaxJournal {

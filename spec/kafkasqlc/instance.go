@@ -11,8 +11,8 @@ func (m *machine) start(s *State, i int) bool {
 	return true
 }
 
-// scanSnapshots reads the snapshots topic to its end, and restores the last one whose file is
-// on the disk of this instance.
+// scanSnapshots reads the snapshots topic to its end, and restores the last snapshot whose file is on this
+// instance's disk.
 func (m *machine) scanSnapshots(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Phase != Scanning && (n.Phase != Scanned || !m.rules.BootsFirst) || n.Phase == Scanning && m.rules.BootsFirst {
@@ -30,8 +30,7 @@ func (m *machine) scanSnapshots(s *State, i int) bool {
 	return true
 }
 
-// bootstrap appends the marker for which it will wait, and reads the journal from its
-// beginning.
+// bootstrap appends the marker that the instance will wait for, and starts reading the journal from the beginning.
 func (m *machine) bootstrap(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Phase != Scanned && !m.rules.BootsFirst || n.Phase != Scanning && m.rules.BootsFirst || s.N == MaxJournal {
@@ -53,7 +52,7 @@ func (s *State) reads(n *Instance) bool {
 	return (n.Phase == Booted || n.Phase == Ready) && n.Pos < s.N
 }
 
-// skip throws away a record that the restored file has, up to its marker.
+// skip discards a record that the restored file already covers, up to the file's marker.
 func (m *machine) skip(s *State, i int) bool {
 	n := &s.I[i]
 	if !s.reads(n) || n.Skip == 0 {
@@ -66,8 +65,8 @@ func (m *machine) skip(s *State, i int) bool {
 	return true
 }
 
-// apply applies an operation. Markers of others are passed over, and so is one that this
-// instance does not remember.
+// apply applies an operation. It skips the markers of other instances, and markers that this instance does not
+// remember.
 func (m *machine) apply(s *State, i int) bool {
 	n := &s.I[i]
 	if !s.reads(n) || n.Skip != 0 {
@@ -82,7 +81,7 @@ func (m *machine) apply(s *State, i int) bool {
 		}
 	case Boot:
 		if m.isMine(i, n, r) && n.Phase == Booted {
-			return false // it becomes ready
+			return false // becomeReady handles this marker
 		}
 	}
 	n.Pos++
@@ -93,7 +92,7 @@ func (m *machine) isMine(i int, n *Instance, r Record) bool {
 	return r.Number == author(i, n) || m.rules.AnyBoot
 }
 
-// becomeReady: the marker that it waits for has come round.
+// becomeReady makes an instance ready when it reads its own start marker.
 func (m *machine) becomeReady(s *State, i int) bool {
 	n := &s.I[i]
 	if !s.reads(n) || n.Phase != Booted || n.Skip != 0 || s.J[n.Pos].Kind != Boot || !m.isMine(i, n, s.J[n.Pos]) {
@@ -104,8 +103,8 @@ func (m *machine) becomeReady(s *State, i int) bool {
 	return true
 }
 
-// trigger: a request, or a timer, asks for a snapshot; it appends the marker, remembers it,
-// and waits.
+// trigger handles a snapshot request from a client or a timer. The instance appends a marker, remembers it, and
+// waits.
 func (m *machine) trigger(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Phase != Ready || s.Asked == m.model.Snapshots || s.N == MaxJournal || n.Waits != 0 && !m.rules.TwoAtOnce {
@@ -120,7 +119,7 @@ func (m *machine) trigger(s *State, i int) bool {
 	return true
 }
 
-// dump: the thread that applies has come to a marker that it remembers.
+// dump writes a snapshot file when the applying thread reaches a marker that the instance remembers.
 func (m *machine) dump(s *State, i int) bool {
 	n := &s.I[i]
 	if !s.reads(n) || n.Skip != 0 || s.J[n.Pos].Kind != Marker || n.Slot>>s.J[n.Pos].Number&1 == 0 {
@@ -134,7 +133,7 @@ func (m *machine) dump(s *State, i int) bool {
 	return true
 }
 
-// appendSnapshotRecord: the request that has waited makes the file known.
+// appendSnapshotRecord makes the waiting request publish the snapshot file.
 func (m *machine) appendSnapshotRecord(s *State, i int, id uint8) bool {
 	n := &s.I[i]
 	if n.Waits>>id&1 == 0 || n.Dumped>>id&1 == 0 || s.NTopic == MaxSnapshots {
@@ -157,7 +156,7 @@ func (m *machine) waiterTimeout(s *State, i int, id uint8) bool {
 	return true
 }
 
-// crash ends a process. Its files stay.
+// crash stops a process. Its files remain.
 func (m *machine) crash(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Phase == Down {
@@ -167,7 +166,7 @@ func (m *machine) crash(s *State, i int) bool {
 	return true
 }
 
-// loseDisk takes the files of an instance that is down: it starts somewhere else.
+// loseDisk deletes the files of a stopped instance, as if it restarted on another machine.
 func (m *machine) loseDisk(s *State, i int) bool {
 	n := &s.I[i]
 	if n.Phase != Down || n.Files == 0 {

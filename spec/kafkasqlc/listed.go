@@ -2,7 +2,7 @@ package kafkasqlc
 
 import "github.com/quorate/quorate/checker/module"
 
-// Module lists the models and mutations of checkpoints as they were shipped.
+// Module lists the models and mutations of the shipped checkpoint protocol.
 func Module() *module.Module { return module.Of(&listing) }
 
 // Deprecated: use Module.

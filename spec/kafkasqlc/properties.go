@@ -20,7 +20,7 @@ const (
 	OldBootPassed
 )
 
-// Properties lists them, in the order of their bits. S, L and numbers are those of package
+// Properties lists the properties in the order of their bits. The labels S and L and their numbers match package
 // kafkasql.
 var Properties = []contract.Property{
 	{Name: "RestoredIsReplay", Kind: contract.Always, Doc: "S1: a file has what a replay up to its marker gives", Subject: "Dump"},
@@ -55,8 +55,8 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 	return bad
 }
 
-// judge returns the properties that a step violates and reaches.
-func (m *machine) judge(a Action, p int, s, t *State) (bad, reached contract.Props) {
+// checkStep returns the properties that a step violates and reaches.
+func (m *machine) checkStep(a Action, p int, s, t *State) (bad, reached contract.Props) {
 	if p < 0 || p >= m.model.Instances {
 		return 0, 0
 	}

@@ -1,6 +1,6 @@
 package kafkasqlc
 
-// Sizes of a state. Models stay within them, and report it as a bound if they would not.
+// Capacities of a state. A step that would exceed one is reported as a bound of the model.
 const (
 	MaxInstances = 2
 	MaxJournal   = 7
@@ -13,9 +13,9 @@ type Kind uint8
 // Kinds of records.
 const (
 	NoRecord Kind = iota
-	// Operation is a write of a client.
+	// Operation is a client's write.
 	Operation
-	// Marker asks for a snapshot; Number is the snapshot.
+	// Marker requests a snapshot. Number identifies the snapshot.
 	Marker
 	// Boot is appended by a starting instance; Number is its author.
 	Boot
@@ -29,14 +29,14 @@ type Record struct {
 	Number uint8
 }
 
-// Phase is how far an instance has come.
+// Phase is an instance's progress through startup.
 type Phase uint8
 
 // Phases.
 const (
 	Down Phase = iota
-	// Scanning has begun. Scanned has restored a file, or nothing; Booted has appended its
-	// marker and reads the journal.
+	// In Scanning, the instance has started. In Scanned, it has restored a file if it has one. In Booted, it has
+	// appended its marker and reads the journal.
 	Scanning
 	Scanned
 	Booted
@@ -53,16 +53,16 @@ type Instance struct {
 	Life  uint8
 	// Pos is the next offset to read. Skip is the snapshot whose marker the instance seeks, or 0.
 	Pos, Skip uint8
-	// Has is the database: the offsets of the operations in it, bit by bit.
+	// Has represents the database as the bit set of the offsets of its operations.
 	Has uint8
-	// Files are the snapshots on its disk, Waits those that a request waits for, Dumped
-	// those that were dumped in this life, and Slot the one asked for last, bit by bit.
+	// These fields are bit sets of snapshots. Files holds those on the instance's disk, Waits those that a request
+	// waits for, Dumped those dumped by this incarnation, and Slot the last requested one.
 	Files, Waits, Dumped, Slot uint8
-	// Must is a ghost: the end of the journal when it started.
+	// Must is a ghost: the end of the journal when the instance started.
 	Must uint8
 }
 
-// State is everything.
+// State is the state of the whole system.
 type State struct {
 	J           [MaxJournal]Record
 	N, LogStart uint8
@@ -80,10 +80,10 @@ type State struct {
 	Unused  [pad]uint8
 }
 
-// author is an instance in one of its lives.
+// author returns the id of the current incarnation of instance i.
 func author(i int, n *Instance) uint8 { return uint8(i+1) | n.Life<<2 }
 
-// operations are the offsets of all operations before one, those that are deleted included.
+// operations returns the bit set of the offsets of all operations below before, including deleted ones.
 func (s *State) operations(before uint8) (bits uint8) {
 	for off := range before {
 		if s.J[off].Kind == Operation {

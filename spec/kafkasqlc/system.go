@@ -11,7 +11,7 @@ import (
 // pad makes the size of a State a multiple of 8.
 const pad = 8
 
-// Action numbers the actions.
+// Action identifies an action.
 type Action uint8
 
 // Actions.
@@ -37,7 +37,7 @@ var actionNames = []string{
 	"Crash", "LoseDisk", "RetentionByTime",
 }
 
-// String is the name of the action.
+// String returns the name of the action.
 func (a Action) String() string { return actionNames[a] }
 
 // Bounds of a model.
@@ -51,34 +51,34 @@ const (
 
 var boundNames = []string{"journal", "snapshots", "crashes", "expired records", "lost disks"}
 
-// Rules are the decisions of C that are gaps, by name, each taken so that it holds.
+// Rules holds the decisions in which variant C has gaps. The zero value closes all gaps.
 type Rules struct {
-	// ExpiresByTime: old journal records are deleted. ExpiresUnread: even those that a running instance has not
+	// ExpiresByTime deletes old journal records. ExpiresUnread also deletes records that a running instance has not
 	// read.
 	ExpiresByTime, ExpiresUnread bool
-	// TwoAtOnce: an instance may be asked for another snapshot before it has made the one.
+	// TwoAtOnce lets an instance accept another snapshot request before it has completed the previous one.
 	TwoAtOnce bool
-	// TimesOut: a request for a snapshot is removed if it waits too long.
+	// TimesOut removes a snapshot request that waits too long.
 	TimesOut bool
-	// AnyBoot: the marker of any instance that starts makes one ready.
+	// AnyBoot lets any instance's start marker make an instance ready.
 	AnyBoot bool
-	// BootsFirst: the marker is appended before the snapshots are looked through.
+	// BootsFirst makes an instance append its marker before it scans the snapshots.
 	BootsFirst bool
 }
 
-// Model is a box that is explored to the end.
+// Model sets the bounds within which the protocol is explored exhaustively.
 type Model struct {
 	Name, Why string
-	// Instances, of which all are ready in the beginning.
+	// Instances is the number of instances. All are initially ready.
 	Instances int
-	// Operations that clients append, and snapshots that are asked for.
+	// Operations and Snapshots limit the client appends and the snapshot requests.
 	Operations, Snapshots   uint8
 	Crashes, Expired, Disks uint8
 	Decides                 func(r *Rules)
 	Unsafe                  string
 }
 
-// Models are all models.
+// Models lists the models of this module.
 var Models = []Model{
 	{
 		Name: "kafkasqlc", Why: "C with its gaps closed: nothing is deleted, a snapshot is asked for when the one before it is there, and waited for",
@@ -108,9 +108,9 @@ func newMachine(model *Model, r *Rules) *machine {
 		Constants:  []contract.Constant{{Name: "model", Value: model.constants()}},
 		Legend:     "a database is the offsets of the operations in it; [| op snapshot 1 op] is a journal, deleted up to the bar",
 		FormatStep: m.formatStep, Hides: []string{
-			"times: whatever waits may find that it has waited too long",
-			"rows: what an operation does to them is in package kafkasql",
-			"a file is written in one step; half of one is in package kafkasql",
+			"times: any wait may time out",
+			"rows: package kafkasql models the effect of an operation on them",
+			"a file is written in one step; package kafkasql models partial files",
 		},
 	}
 	for i := range model.Instances {
@@ -139,7 +139,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	t := *s
 	give := func(p int, a Action, arg uint8, ok bool) {
 		if ok {
-			bad, reached := m.judge(a, p, s, &t)
+			bad, reached := m.checkStep(a, p, s, &t)
 			yield(module.Step[State]{Process: p, Instance: contract.Instance{Action: contract.ActionID(a), Args: uint32(arg)}, Next: &t, Violated: bad, Reached: reached})
 		}
 		t = *s
@@ -182,7 +182,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	budget(-1, RetentionByTime, &t.Expired, m.model.Expired, boundExpired, m.retentionByTime(&t))
 }
 
-// write appends an operation of a client.
+// write appends a client's operation.
 func (m *machine) write(s *State) bool {
 	if s.Ops == m.model.Operations || s.N == MaxJournal {
 		return false
@@ -246,7 +246,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 	return fields
 }
 
-// InstanceView is an instance as a predicate of find sees it.
+// InstanceView is the view of an instance that predicates of `quorate find` use.
 type InstanceView struct {
 	ID    string `expr:"id"`
 	Phase string `expr:"phase"`

@@ -2,7 +2,7 @@ package kraft
 
 import "github.com/quorate/quorate/checker/contract"
 
-// ActionID numbers the actions; the names are those of traces, stories and docs.
+// ActionID identifies an action. Traces, stories and docs use the same action names.
 type ActionID uint8
 
 // Actions.
@@ -61,8 +61,8 @@ type actionInfo struct {
 	name    string
 	local   Action
 	handler Handler
-	Kind    Kind // of the message that the handler handles
-	Answer  bool // which is a response
+	Kind    Kind // kind of the message that the handler receives
+	Answer  bool // whether that message is a response
 	guards  []Guard
 
 	budget    contract.Budget
@@ -155,10 +155,10 @@ var ActionTable = [NumActions]actionInfo{
 	ActionCloseConnection:                {name: "CloseConnection"},
 }
 
-// String is the name of the action.
+// String returns the name of the action.
 func (a ActionID) String() string { return ActionTable[a].name }
 
-// ActionNames has the names of all actions, by number.
+// ActionNames returns the names of all actions, indexed by ActionID.
 func ActionNames() (names []string) {
 	for a := range NumActions {
 		names = append(names, a.String())
@@ -166,7 +166,7 @@ func ActionNames() (names []string) {
 	return names
 }
 
-// AddedActions returns the actions that released checkpoints do not know: see [contract.Info].
+// AddedActions returns the actions that are newer than the released checkpoints. See [contract.Info].
 func AddedActions() []string { return []string{ActionUpgradeKRaftVersion.String()} }
 
 // ActionNamed finds an action of a replica by its name.
@@ -179,7 +179,7 @@ func ActionNamed(name string) (ActionID, bool) {
 	return 0, false
 }
 
-// AboutSnapshots reports whether an action happens only where there are snapshots.
+// AboutSnapshots reports whether an action occurs only in models with snapshots.
 func (a ActionID) AboutSnapshots() bool {
 	switch a {
 	case ActionTakeSnapshot, ActionAdvanceLogStart, ActionSendFetchSnapshot, ActionInstallSnapshot, ActionAbandonSnapshot,
@@ -192,7 +192,7 @@ func (a ActionID) AboutSnapshots() bool {
 // Budget returns the budget that an action uses up, 0 if it is free.
 func (a ActionID) Budget() contract.Budget { return ActionTable[a].budget }
 
-// AboutMembership reports whether an action happens only where the voter set may change.
+// AboutMembership reports whether an action occurs only in models whose voter set may change.
 func (a ActionID) AboutMembership() bool {
 	return a == ActionAddVoter || a == ActionRemoveVoter || a == ActionUpdateVoter || a == ActionUpgradeKRaftVersion
 }
@@ -200,7 +200,7 @@ func (a ActionID) AboutMembership() bool {
 // Handles reports whether the action handles a message.
 func (a ActionID) Handles() bool { return ActionTable[a].handler != nil }
 
-// HandlerOf is the action that handles m.
+// HandlerOf returns the action that handles m.
 func HandlerOf(m *Msg) ActionID {
 	if m.Kind == queued {
 		return ActionAppend
@@ -214,8 +214,8 @@ func HandlerOf(m *Msg) ActionID {
 	panic(modelError("no action handles %v", m.Kind))
 }
 
-// Take runs one action of r, with m if the action handles a message. It returns
-// whether the action was enabled; if not, r is unchanged.
+// Take runs one action of r, with m if the action handles a message. It reports whether the action was enabled. If
+// it was not, r is unchanged.
 func (c *Ctx) Take(a ActionID, r *Replica, m *Msg, args Args, out *Outbox) bool {
 	out.Reset()
 	c.action = a

@@ -59,16 +59,16 @@ func becauseOf(p contract.Props, r *Replica, g *Ghost, say func(string, ...any))
 			becauseMissing(r, &g.Exposed, &g.ExposedIn, "exposed", say)
 		}
 	case SnapshotCovers:
-		say("the log of %s starts at %d, and what is below is in none of its snapshots: %s", r.ID, r.LogStart, r.Snapshots.text())
+		say("the log of %s starts at %d, but none of its snapshots covers the earlier records: %s", r.ID, r.LogStart, r.Snapshots.text())
 	case LogContiguity, SnapshotWhole, SnapshotCommitted:
 		becauseOfSnapshot(p, r, g, say)
 	case VoterSetFromLog:
 		last, at := r.Log.lastVoters()
-		say("%s goes by %s, and the last voter set in its log is %s, at offset %d", r.ID, r.Voters, last, at)
+		say("%s uses the voter set %s, but the last voter set in its log is %s, at offset %d", r.ID, r.Voters, last, at)
 	case OneChange, QuorumOverlap:
 		r.Log.eachVoters(func(was, now Set, at Offset) bool {
 			if was != now && was != 0 {
-				say("in the log of %s the voter set %s follows %s at offset %d; exposed is what is below %d", r.ID, now, was, at, CommonPrefix(&r.Log, &g.Exposed))
+				say("in the log of %s the voter set %s follows %s at offset %d; only records below offset %d are exposed", r.ID, now, was, at, CommonPrefix(&r.Log, &g.Exposed))
 			}
 			return true
 		})
@@ -85,10 +85,10 @@ func becauseOf(p contract.Props, r *Replica, g *Ghost, say func(string, ...any))
 			if g.follows(&l) {
 				continue
 			}
-			say("in the log %s of %s epoch %d begins at offset %d, and not where its leader began it", r.Log.String(), r.ID, run.Epoch, end-Offset(run.Count))
+			say("in the log %s of %s, epoch %d begins at offset %d, which is not where its leader began it", r.Log.String(), r.ID, run.Epoch, end-Offset(run.Count))
 			for _, s := range g.Starts.all() {
 				if s.Epoch == run.Epoch {
-					say("%s began epoch %d at offset %d, behind epoch %d", s.Leader, s.Epoch, s.Offset, s.Previous)
+					say("%s began epoch %d at offset %d, after epoch %d", s.Leader, s.Epoch, s.Offset, s.Previous)
 				}
 			}
 			return
@@ -108,9 +108,9 @@ func becauseOfSnapshot(p contract.Props, r *Replica, g *Ghost, say func(string, 
 		case LogContiguity:
 			say("%s holds the snapshot %s, and its log %s starts at %d and ends at %d", r.ID, s, r.Log.String(), r.LogStart, r.Log.End())
 		case SnapshotWhole:
-			say("the snapshot %s of %s holds other records than its name says", s, r.ID)
+			say("the records in snapshot %s of %s do not match its name", s, r.ID)
 		case SnapshotCommitted:
-			say("%s holds the snapshot %s; exposed is %s", r.ID, s, g.Exposed.String())
+			say("%s holds the snapshot %s, but the exposed records are %s", r.ID, s, g.Exposed.String())
 		}
 	}
 }
@@ -137,7 +137,7 @@ func becauseOfTwo(p contract.Props, a, b *Replica, say func(string, ...any)) {
 	at := CommonPrefix(&a.Log, &b.Log)
 	switch p {
 	case LogMatching:
-		say("%s holds %s and %s holds %s at offset %d, of logs %s and %s that agree in an epoch there or behind",
+		say("%s holds %s and %s holds %s at offset %d, although the logs %s and %s have the same epoch at that offset or a later one",
 			a.ID, recordAt(&a.Log, at), b.ID, recordAt(&b.Log, at), at, a.Log.String(), b.Log.String())
 	case StateMachineSafety:
 		say("%s holds %s and %s holds %s at offset %d, below the high watermarks %d and %d of both",
@@ -150,7 +150,7 @@ func becauseOfStep(p contract.Props, old, now *Replica, before *Ghost, say func(
 	case ElectionSafety:
 		for _, s := range before.Starts.all() {
 			if now.Role == Leader && old.Role != Leader && s.Epoch == now.Election.Epoch && s.Leader != now.ID {
-				say("%s leads epoch %d, which %s has led", now.ID, s.Epoch, s.Leader)
+				say("%s leads epoch %d, which %s has already led", now.ID, s.Epoch, s.Leader)
 			}
 		}
 	case MonotonicEpoch:
@@ -167,7 +167,7 @@ func becauseOfStep(p contract.Props, old, now *Replica, before *Ghost, say func(
 		}
 	case MonotonicLogStart:
 		if now.LogStart < old.LogStart {
-			say("the log of %s starts at %d; it started at %d", now.ID, now.LogStart, old.LogStart)
+			say("the log of %s starts at %d, but it started at %d before", now.ID, now.LogStart, old.LogStart)
 		}
 	case LeaderAppendOnly:
 		if at := CommonPrefix(&old.Log, &now.Log); old.Role == Leader && now.Role == Leader && at < old.Log.End() {
@@ -175,13 +175,13 @@ func becauseOfStep(p contract.Props, old, now *Replica, before *Ghost, say func(
 		}
 	case RoleFieldsClear:
 		if !roleFits(now) {
-			say("%s is %s, and the leader that it knows of epoch %d is %s", now.ID, now.Role, now.Election.Epoch, now.Election.Leader)
+			say("%s is %s, but its known leader of epoch %d is %s", now.ID, now.Role, now.Election.Epoch, now.Election.Leader)
 		}
 		if now.Role == Down && old.Role != Down {
 			say("%s was %s, and is down", now.ID, old.Role)
 		}
 		if !roleFieldsClear(now) {
-			say("%s is %s and keeps what belongs to another role", now.ID, now.Role)
+			say("%s is %s but still has fields of another role", now.ID, now.Role)
 		}
 	case LinearizableRead:
 		if floor := before.ReadFloor[now.ID.Index()]; old.Reading && !now.Reading && old.ReadOffset < floor {
@@ -189,7 +189,7 @@ func becauseOfStep(p contract.Props, old, now *Replica, before *Ghost, say func(
 		}
 	case HwSound:
 		if now.Role == Leader && now.HighWatermark > old.HighWatermark {
-			say("%s moves its high watermark to %s, and not all below is on the disks of a majority with a record of epoch %d behind it", now.ID, offsetText(now.HighWatermark), now.Election.Epoch)
+			say("%s moves its high watermark to %s, but a majority has not flushed the log up to that offset with a record of epoch %d at the end", now.ID, offsetText(now.HighWatermark), now.Election.Epoch)
 		}
 	}
 }

@@ -11,16 +11,15 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// Each violation that a mutation leads to says which part of its property fails, and
-// of whom.
-func TestViolationsSayWhy(t *testing.T) {
+// Each violation that a mutation causes explains which part of the property fails, and on which replica.
+func TestViolationsAreExplained(t *testing.T) {
 	want := map[string]string{
 		"KAFKA-10527":          "holds [L1A] at offset 0",
 		"KAFKA-10661":          "leads epoch 1, which",
 		"KAFKA-10533":          "was exposed at offset 0 in epoch 1; C leads epoch 2 and holds nothing there",
 		"majority-of-one-less": "leads epoch 1, which",
 		"majority-of-half":     "leads epoch 1, which",
-		"late-response":        "and not where its leader began it",
+		"late-response":        "which is not where its leader began it",
 		"snapshot-without-set": "the voter set {ABC} follows {A}",
 		"read-before-commit":   "answers a read as of offset",
 	}

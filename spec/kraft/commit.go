@@ -19,8 +19,8 @@ func AppendLeaderChange(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// Append: a client hands records to the leader, which writes them at once or from its queue
-// (queue.go). RaftClient.prepareAppend.
+// Append passes a client's records to the leader, which writes them immediately or from its queue (queue.go). See
+// RaftClient.prepareAppend.
 func Append(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	if a.Accepted != 0 {
 		c.drain(r, a)
@@ -42,10 +42,10 @@ func ownRun(r *Replica, kind RecordKind, count int64) Run {
 	return Run{Count: count, Epoch: r.Election.Epoch, Origin: r.ID, Life: uint8(r.Life), Kind: kind}
 }
 
-// AdvanceHighWatermark moves the high watermark of a leader to the largest offset
-// that a majority of the voters have flushed, if that commits a record of its own
-// epoch. It never goes back. The voters are those in force, and a leader that is none of
-// them does not count. KIP-595, KIP-853; LeaderState.maybeUpdateHighWatermark.
+// AdvanceHighWatermark moves a leader's high watermark to the largest offset that a majority of the voters have
+// flushed, provided that this commits a record of the leader's epoch. The high watermark never decreases. The
+// current voter set applies, and a leader that is not in it does not count. See KIP-595, KIP-853 and
+// LeaderState.maybeUpdateHighWatermark.
 func (c *Ctx) AdvanceHighWatermark(r *Replica) {
 	counted := c.Rules.Counts(c, r)
 	var ends [MaxReplicas]Offset // descending

@@ -16,7 +16,7 @@ const (
 	OfElection Concern = "election"
 	OfCommit   Concern = "commit"
 	OfSnapshot Concern = "snapshot"
-	// OfMembership: the voter set changes (KIP-853).
+	// OfMembership covers changes of the voter set (KIP-853).
 	OfMembership Concern = "membership"
 )
 
@@ -44,7 +44,7 @@ const electionProperties = ElectionSafety | MonotonicEpoch | VoteOnce | RoleFiel
 	VoteRefusedForStaleLog | PreVoteRefusedByFollower | PreVoteAbandoned | StoodWithoutPreVotes | LeaderReplaced | EpochLearnedFromVote |
 	EpochLearnedFromFetch | EpochLearnedFromResignation | LeaderLearnedFromAnswer | LeaderResigned | ResignedLeft | CandidateRestarted | FollowerRestarted
 
-// ConcernOfProperty is that of the property with this bit.
+// ConcernOfProperty returns the concern of the property with bit p.
 func ConcernOfProperty(p contract.Props) Concern {
 	switch {
 	case p&(MembershipProperties|MembershipBranches) != 0:

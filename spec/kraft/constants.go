@@ -76,7 +76,8 @@ func kinds(name string, of func(*Model) *KindSet) Constant {
 	})
 }
 
-// resized sets a number of replicas. If all knew pre-votes before, all do after.
+// resized returns a setter for a replica count. If all replicas supported pre-votes before the change, all do
+// afterwards.
 func resized(of func(*Model) *int, least int) func(*Model, string) error {
 	return func(m *Model, v string) error {
 		all := m.PreVote != 0 && m.PreVote == All(m.Size())
@@ -102,29 +103,29 @@ func (m *Model) Set(name, value string) error {
 		}
 		names[i] = c.Name
 	}
-	return fmt.Errorf("no constant %q; there are %s", name, strings.Join(names, ", "))
+	return fmt.Errorf("unknown constant %q; the constants are %s", name, strings.Join(names, ", "))
 }
 
-// Check refuses constants that do not fit each other.
+// Check returns an error if the model's constants are inconsistent.
 func (m *Model) Check() error {
 	all := All(m.Size())
 	switch {
 	case m.Voters < 1:
-		return fmt.Errorf("%d voters; a quorum has at least one", m.Voters)
+		return fmt.Errorf("the model has %d voters, want at least one", m.Voters)
 	case m.Size() > contract.MaxProcesses:
-		return fmt.Errorf("%d voters and %d observers; %d replicas fit", m.Voters, m.Observers, contract.MaxProcesses)
+		return fmt.Errorf("the model has %d voters and %d observers, want at most %d replicas in total", m.Voters, m.Observers, contract.MaxProcesses)
 	case m.Epochs < 1 || m.Epochs > MaxStarts:
-		return fmt.Errorf("%d epochs; 1 to %d fit", m.Epochs, MaxStarts)
+		return fmt.Errorf("the model has %d epochs, want 1 to %d", m.Epochs, MaxStarts)
 	case m.InFlight < 1 || m.InFlight > contract.MaxMessages:
-		return fmt.Errorf("%d messages in flight; 1 to %d fit", m.InFlight, contract.MaxMessages)
+		return fmt.Errorf("the model allows %d messages in flight, want 1 to %d", m.InFlight, contract.MaxMessages)
 	case m.Size() == contract.MaxProcesses && m.InFlight == contract.MaxMessages:
-		return fmt.Errorf("%d messages in flight; with %d replicas, %d fit", m.InFlight, m.Size(), m.InFlight-1)
+		return fmt.Errorf("the model allows %d messages in flight, but with %d replicas the limit is %d", m.InFlight, m.Size(), m.InFlight-1)
 	case m.PreVote&^all != 0:
-		return fmt.Errorf("pre-votes on %s; there are %s", m.PreVote, all)
+		return fmt.Errorf("pre-vote is enabled on %s, but the replicas are %s", m.PreVote, all)
 	case m.Stand != nil && len(m.Stand) < int(m.Epochs):
 		return fmt.Errorf("candidates are listed for %d epochs, but the model has %d", len(m.Stand), m.Epochs)
 	case m.Changing&^all != 0:
-		return fmt.Errorf("changes of %s; there are %s", m.Changing, all)
+		return fmt.Errorf("voter changes are allowed for %s, but the replicas are %s", m.Changing, all)
 	case m.Snapshots == 0 && m.Parts > 0:
 		return fmt.Errorf("snapshots have %d parts, but the model takes no snapshots", m.Parts)
 	case m.OldDisks && m.Disks == 0:
@@ -140,13 +141,13 @@ func (m *Model) Check() error {
 	}
 	for i, who := range m.Stand {
 		if who&^m.standing() != 0 {
-			return fmt.Errorf("%s may stand in epoch %d; the voters are %s", who, i+1, m.standing())
+			return fmt.Errorf("%s may stand in epoch %d, but the voters are %s", who, i+1, m.standing())
 		}
 	}
 	return nil
 }
 
-// parseSet reads replicas, as A,B, all or none, of the first n.
+// parseSet parses a subset of the first n replicas, written as "A,B", "all" or "none".
 func parseSet(v string, n int) (Set, error) {
 	switch v {
 	case "all":
@@ -158,14 +159,14 @@ func parseSet(v string, n int) (Set, error) {
 	for _, name := range strings.Split(v, ",") {
 		name = strings.TrimSpace(name)
 		if len(name) != 1 || name[0] < 'A' || int(name[0]-'A') >= n {
-			return 0, fmt.Errorf("no replica %q; there are %s", name, All(n))
+			return 0, fmt.Errorf("unknown replica %q; the replicas are %s", name, All(n))
 		}
 		s = s.With(ID(name[0]-'A') + 1)
 	}
 	return s, nil
 }
 
-// ReplicaSet reads names of replicas of the model, as A,B, all or none.
+// ReplicaSet parses a set of the model's replicas, written as "A,B", "all" or "none".
 func (m *Model) ReplicaSet(v string) (Set, error) { return parseSet(v, m.Size()) }
 
 func setText(s Set, n int) string {
@@ -242,7 +243,7 @@ func parseKinds(v string) (KindSet, error) {
 	for _, name := range strings.Split(v, ",") {
 		k := slices.Index(kindNames[1:], strings.TrimSpace(name))
 		if k < 0 {
-			return 0, fmt.Errorf("no kind of message %q; there are %s", name, strings.Join(kindNames[1:], ", "))
+			return 0, fmt.Errorf("unknown message kind %q; the kinds are %s", name, strings.Join(kindNames[1:], ", "))
 		}
 		s |= Kinds(Kind(k + 1))
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// Every constant of every model can be read and set again, and every model fits.
-func TestConstantsAreReadAsTheyAreWritten(t *testing.T) {
+// Every constant of every model survives a round trip through its text form, and every model passes Check.
+func TestConstantsRoundTrip(t *testing.T) {
 	for i := range models.Models {
 		m := &models.Models[i]
 		require.NoError(t, m.Check(), m.Name)
@@ -25,7 +25,7 @@ func TestConstantsAreReadAsTheyAreWritten(t *testing.T) {
 
 func TestConstantsOutOfRange(t *testing.T) {
 	for _, c := range []struct{ name, value, says string }{
-		{"epoch", "2", "no constant \"epoch\"; there are voters, "},
+		{"epoch", "2", "unknown constant \"epoch\"; the constants are voters, "},
 		{"voters", "8", "voters=8: want a number from 1 to 7"},
 		{"voters", "0", "from 1 to 7"},
 		{"epochs", "many", "epochs=many: want a number"},
@@ -33,10 +33,10 @@ func TestConstantsOutOfRange(t *testing.T) {
 		{"records", "256", "from 0 to 255"},
 		{"records", "-1", "from 0 to 255"},
 		{"in-flight", "7", "from 1 to 6"},
-		{"pre-vote", "A,D", `no replica "D"; there are {ABC}`},
-		{"pre-vote", "AB", `no replica "AB"`},
-		{"stand", "A/E", `no replica "E"`},
-		{"immediate", "Vote,Ping", `no kind of message "Ping"; there are Vote, `},
+		{"pre-vote", "A,D", `unknown replica "D"; the replicas are {ABC}`},
+		{"pre-vote", "AB", `unknown replica "AB"`},
+		{"stand", "A/E", `unknown replica "E"`},
+		{"immediate", "Vote,Ping", `unknown message kind "Ping"; the kinds are Vote, `},
 		{"park", "yes", "neither true nor false"},
 	} {
 		m, _ := models.ModelNamed("commit")
@@ -45,12 +45,12 @@ func TestConstantsOutOfRange(t *testing.T) {
 	}
 }
 
-func TestConstantsThatDoNotFitEachOther(t *testing.T) {
+func TestInconsistentConstants(t *testing.T) {
 	for _, c := range []struct{ model, name, value, says string }{
 		{"commit", "epochs", "2", "listed for 1 epochs, but the model has 2"},
-		{"commit", "observers", "5", "7 replicas fit"},
+		{"commit", "observers", "5", "at most 7 replicas"},
 		{"election", "crashes", "1", "merge-flush hides"},
-		{"figure8", "voters", "2", "{C} may stand in epoch 2; the voters are {AB}"},
+		{"figure8", "voters", "2", "{C} may stand in epoch 2, but the voters are {AB}"},
 		{"new-directory", "rejoins", "true", "it needs lost-disks=1, removes, adds"},
 		{"upgrade", "voters", "3", ""},
 		{"prevote", "voters", "2", ""},
@@ -67,5 +67,5 @@ func TestConstantsThatDoNotFitEachOther(t *testing.T) {
 	m, _ := models.ModelNamed("prevote")
 	n := *m
 	require.NoError(t, n.Set("voters", "4"))
-	assert.Equal(t, kraft.All(4), n.PreVote, "what all knew, all know")
+	assert.Equal(t, kraft.All(4), n.PreVote, "if all replicas supported pre-votes, all still do")
 }

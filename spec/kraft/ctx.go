@@ -6,30 +6,29 @@ import "github.com/quorate/quorate/checker/contract"
 type Args struct {
 	// Dst is the recipient of a message.
 	Dst ID
-	// Count is how many records are appended or answered, how much of a snapshot is
-	// answered, and the offset up to which Flush flushes, where a snapshot ends that is
-	// taken, and where the log is to start.
+	// Count depends on the action. It is the number of records to append or return, the number of snapshot bytes to
+	// return, the offset up to which Flush flushes, the end of a new snapshot, or the new log start.
 	Count int64
-	// Size is that of the snapshot of which a part is answered.
+	// Size is the total size of the snapshot from which a chunk is returned.
 	Size int64
-	// Kind of the records that are appended; Data if it is 0.
+	// Kind is the kind of the appended records. 0 means Data.
 	Kind RecordKind
-	// Park leaves a fetch with the leader, to be answered later, or an append, to be written later.
+	// Park makes the leader hold a fetch to answer later, or queue an append to write later.
 	Park bool
-	// Accepted is the epoch in which an append was parked that is to be written now.
+	// Accepted is the epoch in which the append that is now being written was queued.
 	Accepted Epoch
 	// Keep selects the log that survives a crash; see Survivors.
 	Keep int
 	// Voter is the replica that is added, removed or updated.
 	Voter ID
-	// WithVoters: a leader writes the voter set with its LeaderChange though the log has one.
+	// WithVoters makes a leader write the voter set with its LeaderChange even if the log already has one.
 	WithVoters bool
-	// From is the offset at which a pipelined response begins; 0: the response is not pipelined.
+	// From is the offset at which a pipelined response begins, or 0 if the response is not pipelined.
 	From Offset
 }
 
-// Action is something that one replica does by itself: it returns false, with
-// the replica as it was, where a guard fails.
+// Action is a step that one replica takes on its own. If a guard fails, it returns false and leaves the replica
+// unchanged.
 type Action func(c *Ctx, r *Replica, a Args, out *Outbox) bool
 
 // Handler is a replica's action for a received message.
@@ -39,26 +38,24 @@ type Handler func(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool
 // guards evaluated.
 type Ctx struct {
 	Rules *Rules
-	// Voters are those with which the cluster begins: all there ever are, unless the quorum
-	// is Dynamic (kraft.version 1, KIP-853).
+	// Voters is the initial voter set. It never changes unless the quorum is Dynamic (kraft.version 1, KIP-853).
 	Voters  Set
 	Dynamic bool
-	// BeginsStatic: a Dynamic quorum has kraft.version 0 until it is upgraded (upgrade.go).
+	// BeginsStatic keeps a Dynamic quorum at kraft.version 0 until it is upgraded (upgrade.go).
 	BeginsStatic bool
-	// Directories: voters are known by id and directory, so that one that has lost its disk is no
-	// voter any more.
+	// Directories identifies voters by id and directory, so a replica that has lost its disk is no longer a voter.
 	Directories bool
-	// Rejoins: a voter is added with its new directory (directories.go).
+	// Rejoins lets a voter be added again with its new directory (directories.go).
 	Rejoins bool
-	// Old are replicas whose software does not know pre-votes. A replica that opens a
-	// connection to one learns it (ApiVersions), which is not modelled.
+	// Old holds the replicas whose software does not support pre-votes. Peers learn this from ApiVersions when they
+	// connect, which is not modelled.
 	Old Set
 
 	// Trial, if not nil, observes every guard and may override it.
 	Trial *Trial
 	// Reached collects the sometimes properties that the action reached.
 	Reached contract.Props
-	// Timer is what the action did to the replica's timer.
+	// Timer is the action's effect on the replica's timer.
 	Timer TimerEffect
 
 	action ActionID
@@ -73,7 +70,7 @@ func (c *Ctx) Require(g Guard, cond bool) bool {
 	return cond
 }
 
-// sometimes notes that a branch worth reaching was reached.
+// sometimes records that the action reached the Sometimes properties p.
 func (c *Ctx) sometimes(p contract.Props) { c.Reached |= p }
 
 // Quorum holds the constants that the history needs: the initial voters, and whether they may change.
@@ -83,10 +80,10 @@ type Quorum struct {
 	Rejoins bool
 }
 
-// Quorum of the model.
+// Quorum returns the model's quorum constants.
 func (c *Ctx) Quorum() Quorum { return Quorum{c.Voters, c.Dynamic, c.Rejoins} }
 
-// voters is the voter set in force at r.
+// VoterSet returns the voter set in effect at r.
 func (c *Ctx) VoterSet(r *Replica) Set {
 	if r.Voters != 0 {
 		return r.Voters
@@ -94,7 +91,7 @@ func (c *Ctx) VoterSet(r *Replica) Set {
 	return c.Voters
 }
 
-// VotersOf is the voter set in force at r.
+// VotersOf returns the voter set in effect at r.
 func (c *Ctx) VotersOf(r *Replica) Set { return c.VoterSet(r) }
 
 // IsVoter reports whether r is in its own voter set, by id and directory.
@@ -102,20 +99,20 @@ func (c *Ctx) IsVoter(r *Replica) bool {
 	return c.VoterSet(r).Has(r.ID) && c.knowsOwnDirectory(r)
 }
 
-// Trial watches guards, or drops one.
+// Trial observes the evaluation of guards, and can drop one guard.
 type Trial struct {
-	// Counts has, for each action and guard, how often it was false and true.
+	// Counts records how often each guard of each action was false and true.
 	Counts [NumActions][NumGuards][2]uint64
-	// Drop, if DropGuard is not NoGuard, is a guard taken as true.
+	// DropAction and DropGuard name a guard that is treated as true, unless DropGuard is NoGuard.
 	DropAction ActionID
 	DropGuard  Guard
 	// Granted holds the guards that are treated as true in every action.
 	Granted GuardSet
-	// Refused is the last guard that failed, by a run of one action.
+	// Refused is the last guard that failed during one run of an action.
 	Refused Guard
-	// Held are the guards tried and found true in that run.
+	// Tried lists the guards that were evaluated during that run.
 	Tried []Guard
-	// Record keeps Tried.
+	// Record enables the collection of Tried.
 	Record bool
 }
 
@@ -138,7 +135,7 @@ func (t *Trial) note(a ActionID, g Guard, cond bool) bool {
 // Guard names a condition.
 type Guard uint8
 
-// Guards. NoGuard is none.
+// Values of Guard. NoGuard is the zero value.
 const (
 	NoGuard Guard = iota
 	IsUp
@@ -224,7 +221,7 @@ var GuardNames = [NumGuards]string{
 	"NoUncommittedChange", "NotInVoterSet", "InVoterSet", "NotLastVoter", "IsStatic", "IsDynamic",
 }
 
-// AboutSnapshots reports whether a guard of another action asks for snapshots.
+// AboutSnapshots reports whether g concerns snapshots although it belongs to another action.
 func (g Guard) AboutSnapshots() bool {
 	return g == NotBelowLog || g == NamesSnapshot || g == SnapshotWanted
 }
@@ -234,7 +231,7 @@ func (g Guard) String() string { return GuardNames[g] }
 // GuardSet is a set of guards.
 type GuardSet [2]uint64
 
-// Guards is the set of the given guards.
+// Guards returns the set of the given guards.
 func Guards(guards ...Guard) GuardSet {
 	var s GuardSet
 	for _, g := range guards {
@@ -247,7 +244,7 @@ func (s *GuardSet) add(g Guard) { s[g/64] |= 1 << (g % 64) }
 
 func (s *GuardSet) has(g Guard) bool { return s[g/64]>>(g%64)&1 == 1 }
 
-const _ = uint(128 - NumGuards) // all guards fit a set
+const _ = uint(128 - NumGuards) // compile-time check that all guards fit in a GuardSet
 
 // GuardsOf returns the guards that an action may evaluate, including those of shared helpers, in order.
 func GuardsOf(a ActionID) []Guard { return ActionTable[a].guards }

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Pack fits the parameters of a step of a model into 32 bits.
+// Pack encodes the parameters of a model's step in 32 bits.
 func Pack(a Args) uint32 {
 	p := uint32(a.Dst|a.Voter)&0xff | (uint32(a.Keep)|uint32(a.Accepted)|uint32(a.From))&0xff<<8 | uint32(a.Count)&0x7ff<<16 | uint32(a.Size)&0xf<<27
 	if a.Park {
@@ -16,7 +16,7 @@ func Pack(a Args) uint32 {
 	return p
 }
 
-// UnpackArgs are the parameters of a step of a model.
+// UnpackArgs decodes the parameters of a model's step.
 func UnpackArgs(i contract.Instance) Args {
 	if ActionID(i.Action).AboutMembership() {
 		return Args{Voter: ID(i.Args & 0xff)}
@@ -92,9 +92,9 @@ func offsetText(o Offset) string {
 	return fmt.Sprint(int64(o))
 }
 
-// String lists the runs: L1A is the LeaderChange record of A's epoch 1, 1Ax2 are
-// two client records of it, V1A{AB} is a voter set that A wrote in it and K1A the
-// KRaftVersion record before the first of those.
+// String lists the log's runs. L1A is the LeaderChange record of A's epoch 1, and 1Ax2 is two client records of
+// that epoch. V1A{AB} is a voter set that A wrote in it, and K1A is the KRaftVersion record before the first voter
+// set.
 func (l *Log) String() string {
 	var out []string
 	for _, r := range l.Runs() {
@@ -115,7 +115,7 @@ func (l *Log) String() string {
 	return "[" + strings.Join(out, " ") + "]"
 }
 
-// Describe lists the parts of a replica for a reader.
+// Describe returns the fields of a replica in readable form.
 func Describe(r *Replica) []contract.Field {
 	fields := contract.Fields{
 		{Path: "role", Value: r.Role.String()},
@@ -210,7 +210,7 @@ func (s *System) DescribeGhost(g *Ghost) []contract.Field {
 	}
 }
 
-// ReplicaView is a replica as a predicate of find sees it.
+// ReplicaView is the view of a replica that predicates of `quorate find` use.
 type ReplicaView struct {
 	ID         string `expr:"id"`
 	Role       string `expr:"role"`
@@ -230,7 +230,7 @@ type ReplicaView struct {
 	Voters     string `expr:"voters"`   // the set in force, as ABC
 }
 
-// MessageView is a message in flight as a predicate of find sees it.
+// MessageView is the view of an in-flight message that predicates of `quorate find` use.
 type MessageView struct {
 	Kind      string `expr:"kind"`
 	Response  bool   `expr:"response"`
@@ -248,7 +248,7 @@ type MessageView struct {
 	Position  int    `expr:"position"`
 }
 
-// Env implements contract.System. It returns the names that a predicate of find may use.
+// Env implements contract.System. It returns the names that predicates of `quorate find` may use.
 //
 //	any(replicas, .role == "Leader" && .hw > 1)
 //	count(replicas, .role == "Candidate") > 1

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// model is one of the models, with constants set, under a variant.
+// model returns the named model with the given constants set and a variant applied.
 func model(t *testing.T, name string, v kraft.Variant, set ...string) checker.Runnable {
 	t.Helper()
 	m, ok := models.ModelNamed(name)
@@ -28,8 +28,8 @@ func model(t *testing.T, name string, v kraft.Variant, set ...string) checker.Ru
 	return checker.Erase(checker.Interned(kraft.NewSystem(&n, v)))
 }
 
-// Every mutation changes what may happen, on the model that catches it; where it
-// drops a guard, that is what refuses the first step that only it has.
+// Every mutation changes the behaviours of the model that catches it. If the mutation drops a guard, that guard
+// refuses the first step that only the mutated protocol takes.
 func TestEveryMutationDiffers(t *testing.T) {
 	for i := range models.Mutations {
 		mu := &models.Mutations[i]
@@ -46,7 +46,7 @@ func TestEveryMutationDiffers(t *testing.T) {
 				assert.LessOrEqual(t, len(v.Trace)-1, mu.Steps, "the difference comes before the violation")
 			}
 			if mu.Guard != kraft.NoGuard {
-				require.NotNil(t, c.OnlyB, "what a guard refuses, the protocol lacks")
+				require.NotNil(t, c.OnlyB, "the protocol lacks the step that the guard refuses")
 				name := mu.Guard.String()
 				assert.Equal(t, []contract.Refusal{{Name: name, Lesser: name == "IsVoter"}}, c.OnlyB.Refused)
 			} else {
@@ -73,7 +73,7 @@ func TestDroppedGuards(t *testing.T) {
 		c, err := ask.Diff(base("vote-restart"), model(t, "vote-restart", dropped(kraft.ActionBecomeLeader, kraft.HasMajority)), ask.DiffOptions{Count: true})
 		require.NoError(t, err)
 		assert.Equal(t, ask.Differ, c.Status)
-		assert.Nil(t, c.OnlyA, "without a guard nothing is lost")
+		assert.Nil(t, c.OnlyA, "dropping a guard removes no behaviour")
 		assert.False(t, c.OnlyAOpen)
 		require.NotNil(t, c.OnlyB)
 		assert.Len(t, c.OnlyB.Trace, 3, "A stands, and leads")
@@ -88,7 +88,7 @@ func TestDroppedGuards(t *testing.T) {
 		for _, v := range []kraft.Variant{
 			dropped(kraft.ActionFlush, kraft.FlushInRange),      // the model flushes to the end
 			dropped(kraft.ActionHandleVoteRequest, kraft.IsUp),  // nothing crashes
-			dropped(kraft.ActionBecomeCandidate, kraft.IsVoter), // all are voters
+			dropped(kraft.ActionBecomeCandidate, kraft.IsVoter), // all replicas are voters
 		} {
 			c, err := ask.Diff(base("commit"), model(t, "commit", v), ask.DiffOptions{})
 			require.NoError(t, err)
@@ -98,14 +98,15 @@ func TestDroppedGuards(t *testing.T) {
 	})
 	t.Run("on one replica", func(t *testing.T) {
 		v := dropped(kraft.ActionBecomeLeader, kraft.HasMajority)
-		v.On = kraft.SetOf(2) // who never stands
+		v.On = kraft.SetOf(2) // this replica never stands for election
 		c, err := ask.Diff(base("vote-restart"), model(t, "vote-restart", v), ask.DiffOptions{})
 		require.NoError(t, err)
 		assert.Equal(t, ask.Same, c.Status)
 	})
 }
 
-// Constants that begin alike are compared by whole states: the bound is what refuses.
+// Models with the same initial state are compared by whole states, and the bound is reported as the reason for a
+// refused step.
 func TestDiffOfBounds(t *testing.T) {
 	c, err := ask.Diff(model(t, "commit", kraft.Variant{}), model(t, "commit", kraft.Variant{}, "records", "2"), ask.DiffOptions{})
 	require.NoError(t, err)
@@ -118,9 +119,9 @@ func TestDiffOfBounds(t *testing.T) {
 	assert.Equal(t, "the model allows no crashes", c.OnlyB.Unoffered)
 }
 
-// With Pre-Vote replicas begin in other states, so only what both have is compared.
-// A replica that is asked for a pre-vote in a newer epoch adopts the epoch without
-// voting, which without Pre-Vote nobody does for a live candidate; and nothing is lost.
+// With Pre-Vote, replicas start in different states, so only the shared fields are compared. A replica that
+// receives a pre-vote request in a newer epoch adopts the epoch without voting, which never happens for a live
+// candidate without Pre-Vote. Pre-Vote removes no behaviour.
 func TestDiffOfPreVote(t *testing.T) {
 	small := []string{"epochs", "1", "stand", "A"}
 	without := model(t, "upgrade", kraft.Variant{}, append(small, "pre-vote", "none")...)

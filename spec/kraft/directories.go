@@ -4,11 +4,11 @@ package kraft
 // lost its disk has a new directory. It is therefore not a voter until its old entry is removed and it is added
 // again. The leader's knowledge of the old directory does not apply to it.
 //
-// A node has two directories at most: its first, and a new one ([Replica.NewDirectory]). Records
-// have no room for them. The first set names first directories, and where voters rejoin
-// ([Ctx.Rejoins]) each record that adds one names its new directory.
+// A node has at most two directories: its first one and a new one ([Replica.NewDirectory]). Records do not store
+// directories. The first voter set implies first directories, and if voters rejoin ([Ctx.Rejoins]), each record
+// that adds a voter implies its new directory.
 
-// rejoined are the voters that a log, up to an offset, names by their new directories.
+// rejoined returns the voters that the log below end names by their new directories.
 func (q Quorum) rejoined(l *Log, end Offset) (added Set) {
 	if !q.Rejoins {
 		return 0
@@ -22,19 +22,20 @@ func (q Quorum) rejoined(l *Log, end Offset) (added Set) {
 	return added
 }
 
-// counts reports whether r is one of the voters that a log has up to an offset, by id and directory.
+// counts reports whether r is, by id and directory, one of the voters of the log below end.
 func (q Quorum) counts(r *Replica, voters Set, l *Log, end Offset) bool {
 	return voters.Has(r.ID) && r.NewDirectory == q.rejoined(l, end).Has(r.ID)
 }
 
-// knowsAnew reports whether r knows a replica by its new directory.
-func (c *Ctx) knowsAnew(r *Replica, id ID) bool {
+// knowsNewDirectory reports whether r knows replica id by its new directory.
+func (c *Ctx) knowsNewDirectory(r *Replica, id ID) bool {
 	return c.Rejoins && c.Quorum().rejoined(&r.Log, r.Log.End()).Has(id)
 }
 
-// knowsOwnDirectory reports whether r's voter set means r's directory by r's id. A static set means any.
+// knowsOwnDirectory reports whether r's entry in its own voter set refers to r's current directory. An entry of a
+// static set matches any directory.
 func (c *Ctx) knowsOwnDirectory(r *Replica) bool {
-	return r.NewDirectory == c.knowsAnew(r, r.ID) || c.awaitsUpgrade(r)
+	return r.NewDirectory == c.knowsNewDirectory(r, r.ID) || c.awaitsUpgrade(r)
 }
 
 // forgetDirectory drops the leader's knowledge of the old directory when it adds a new one.

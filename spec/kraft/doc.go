@@ -1,5 +1,5 @@
-// Package kraft is the specification of KRaft that Quorate checks: Kafka's Raft,
-// election, fetch and commit, as a set of actions.
+// Package kraft is the specification of KRaft that Quorate checks. It describes the elections, fetches and commits
+// of Kafka's Raft as a set of actions.
 //
 // Read [Replica] and [Msg] first, then election.go: an action is a function of
 // one replica and at most one message, with its guards before its changes.
@@ -12,8 +12,7 @@
 // environment (environment.go) and the history for properties (history.go) wrap the actions from outside. A
 // mutation overrides one named rule (rules.go); actions do not know about mutations.
 //
-// The specification follows Apache Kafka 4.x, with Pre-Vote (KIP-996) or, for a
-// replica of an older version, without. Offsets count from 0; log end offset and
-// high watermark are exclusive. It knows no time: a timer may fire whenever its
-// action is enabled.
+// The specification follows Apache Kafka 4.x with Pre-Vote (KIP-996); replicas of an older version run without it.
+// Offsets count from 0, and the log end offset and high watermark are exclusive. Time is not modelled: a timer may
+// fire whenever its action is enabled.
 package kraft

@@ -1,9 +1,8 @@
 package kraft
 
-// BecomeProspective: the fetch timer of a follower or the election timer of an
-// unattached voter or a candidate fired, and it asks whether it would be elected
-// before it raises the epoch. Epoch, leader and vote stay as they are, on disk
-// too. KIP-996; QuorumState.transitionToProspective.
+// BecomeProspective runs when the fetch timer of a follower, or the election timer of an unattached voter or a
+// candidate, fires. The replica then requests pre-votes before it raises the epoch. Its epoch, leader and vote are
+// unchanged, in memory and on disk. See KIP-996 and QuorumState.transitionToProspective.
 func BecomeProspective(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsVoter, c.Rules.Electable(c, r)) ||
 		!c.Require(SupportsPreVote, r.Version&PreVote != 0) ||
@@ -17,10 +16,9 @@ func BecomeProspective(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// BecomeCandidate: a voter raises its epoch and votes for itself, durably, before
-// it asks anybody. With Pre-Vote it needs a majority that would elect it, or a voter
-// too old to be asked; without, its timer is enough. KIP-595, KIP-996;
-// QuorumState.transitionToCandidate.
+// BecomeCandidate makes a voter raise its epoch and durably vote for itself before it requests votes. With
+// Pre-Vote, the voter first needs a majority of pre-votes, or a voter that is too old to support them. Without
+// Pre-Vote, its timer is enough. See KIP-595, KIP-996 and QuorumState.transitionToCandidate.
 func BecomeCandidate(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsVoter, c.Rules.Electable(c, r)) {
 		return false
@@ -41,9 +39,9 @@ func BecomeCandidate(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// AbandonPreVote: the election timer of a prospective voter fired, or a majority
-// of pre-votes became impossible: back to the leader it knew, else to waiting.
-// KIP-996; KafkaRaftClient.pollProspective.
+// AbandonPreVote runs when a prospective voter's election timer fires, or a majority of pre-votes becomes
+// impossible. The voter follows its known leader again, or becomes unattached. See KIP-996 and
+// KafkaRaftClient.pollProspective.
 func AbandonPreVote(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsProspective, c.Rules.MayAbandon(r)) {
 		return false
@@ -69,17 +67,16 @@ func SendVoteRequest(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 		return false
 	}
 	m := request(r, Vote, a.Dst)
-	m.PreVote, m.ToNewDirectory = r.Role == Prospective, c.knowsAnew(r, a.Dst)
+	m.PreVote, m.ToNewDirectory = r.Role == Prospective, c.knowsNewDirectory(r, a.Dst)
 	m.ToAnyDirectory = c.awaitsUpgrade(r)
 	m.Offset, m.LastEpoch = r.Log.End(), r.Log.LastEpoch()
 	out.send(m)
 	return true
 }
 
-// HandleVoteRequest: a replica adopts a newer epoch, and grants its vote or
-// pre-vote by the rules of its role; a vote is durable before it is answered. It
-// is not asked whether the candidate or the receiver is a voter: sets may be
-// stale (KIP-853). KIP-595, KIP-996; KafkaRaftClient.handleVoteRequest.
+// HandleVoteRequest makes a replica adopt a newer epoch, and grant its vote or pre-vote according to its role. A
+// vote is durable before the response is sent. The handler does not check that the candidate or the receiver is a
+// voter, because voter sets may be stale (KIP-853). See KIP-595, KIP-996 and KafkaRaftClient.handleVoteRequest.
 func HandleVoteRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -122,7 +119,7 @@ func HandleVoteRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox) bool {
 	return true
 }
 
-// HandleVoteResponse: a nominee counts the grant of a voter, once. KIP-595;
+// HandleVoteResponse makes a nominee count a voter's grant, at most once. See KIP-595 and
 // KafkaRaftClient.handleVoteResponse.
 func HandleVoteResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
@@ -138,9 +135,9 @@ func HandleVoteResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// BecomeLeader: a candidate with votes of a majority of its voter set leads its
-// epoch. It knows no high watermark, and exposes nothing before its own first
-// record is committed. KIP-595 "Leader election"; QuorumState.transitionToLeader.
+// BecomeLeader makes a candidate with a majority of its voter set the leader of its epoch. The new leader has no
+// high watermark, and exposes nothing until its own first record is committed. See KIP-595 "Leader election" and
+// QuorumState.transitionToLeader.
 func BecomeLeader(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsCandidate, r.Role == Candidate) ||
 		!c.Require(HasMajority, c.Rules.VotesSuffice(c, r)) {
@@ -189,9 +186,8 @@ func HandleBeginQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outb
 	return true
 }
 
-// HandleBeginQuorumEpochResponse: a leader learns of a newer epoch, or that a
-// voter still followed it when the read began.
-// KafkaRaftClient.handleBeginQuorumEpochResponse.
+// HandleBeginQuorumEpochResponse makes a leader learn of a newer epoch, or that a voter still followed it when the
+// read began. See KafkaRaftClient.handleBeginQuorumEpochResponse.
 func HandleBeginQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -205,9 +201,8 @@ func HandleBeginQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbo
 	return true
 }
 
-// CheckQuorumResign: the leader has not been fetched from by a majority for a
-// while and gives up. How long is a matter of time, which the specification does
-// not know: it may always be. KAFKA-15489; KafkaRaftClient.pollLeader.
+// CheckQuorumResign makes a leader resign when a majority has not fetched from it for some time. The specification
+// does not model time, so this may happen at any point. See KAFKA-15489 and KafkaRaftClient.pollLeader.
 func CheckQuorumResign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, c.Rules.MayResign(r)) ||
 		!c.Require(OthersVote, c.VoterSet(r)&^SetOf(r.ID) != 0) {
@@ -219,8 +214,8 @@ func CheckQuorumResign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// Resign: the leader is shut down, or asked to give up. It stays in its epoch,
-// which it can never lead again. KIP-595 "EndQuorumEpoch".
+// Resign makes the leader step down on shutdown or on request. The replica stays in its epoch, which it can never
+// lead again. See KIP-595 "EndQuorumEpoch".
 func Resign(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) {
 		return false
@@ -257,7 +252,7 @@ func HandleEndQuorumEpochRequest(c *Ctx, r *Replica, m *Msg, _ Args, out *Outbox
 	return true
 }
 
-// HandleEndQuorumEpochResponse: a resigned leader may learn of a newer epoch.
+// HandleEndQuorumEpochResponse lets a resigned leader learn of a newer epoch. See
 // KafkaRaftClient.handleEndQuorumEpochResponse.
 func HandleEndQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
@@ -267,9 +262,9 @@ func HandleEndQuorumEpochResponse(c *Ctx, r *Replica, m *Msg, _ Args, _ *Outbox)
 	return true
 }
 
-// LeaveResigned: the election timer of a resigned leader fired. It waits for
-// others in the next epoch, since in this one it may not follow anybody; software
-// without Pre-Vote stands again at once (BecomeCandidate). KIP-996.
+// LeaveResigned runs when a resigned leader's election timer fires. The replica becomes unattached in the next
+// epoch, because it cannot follow another replica in its own epoch. Software without Pre-Vote stands again
+// immediately (BecomeCandidate). See KIP-996.
 func LeaveResigned(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsResigned, c.Rules.MayLeave(r)) ||
 		!c.Require(SupportsPreVote, r.Version&PreVote != 0) {

@@ -78,7 +78,7 @@ func LoseDisk(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if a.Count > 0 {
 		next.Log = r.Disk.Slice(0, Offset(a.Count))
 		next.Disk = next.Log
-		// The quorum-state file is not older than the last record: it has its epoch at least.
+		// The quorum-state file is never older than the log, so its epoch is at least that of the last record.
 		last := next.Log.LastRun()
 		next.Stored = Election{Epoch: last.Epoch, Leader: last.Origin}
 		if last.Origin == r.ID {
@@ -91,10 +91,9 @@ func LoseDisk(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// Restart: a process starts from its disk, by Kafka's rules: one that led comes
-// back resigned, one that stood and knows no leader comes back as candidate of the
-// same epoch, and a vote is never forgotten. KAFKA-10527, KAFKA-10661;
-// QuorumState.initialize, but for a candidate that found a leader
+// Restart starts a process from its disk, following Kafka's rules. A former leader restarts as resigned, a
+// candidate that knows no leader restarts as a candidate of the same epoch, and a vote is never forgotten. See
+// KAFKA-10527, KAFKA-10661 and QuorumState.initialize, which differs for a candidate that found a leader
 // (docs/divergence.md).
 func Restart(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsDown, r.Role == Down) {
@@ -114,7 +113,7 @@ func Restart(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// NetworkAction is something that happens to a message in flight.
+// NetworkAction is an action of the network on a message in flight.
 type NetworkAction uint8
 
 // The environment's actions. A message on a closed connection, and a duplicate, are late: they may arrive at any

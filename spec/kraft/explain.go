@@ -2,9 +2,9 @@ package kraft
 
 import "github.com/quorate/quorate/checker/contract"
 
-// lesser lists the guards that test a replica's role or a message's type. Their failure is rarely informative: only
-// a leader can resign, for example.
-var lesser = Guards(IsUp, IsDown, IsVoter, SupportsPreVote, MayStand, IsProspective, IsNominee,
+// roleGuards holds the guards that test a replica's role or a message's type. Their failure is rarely informative:
+// only a leader can resign, for example.
+var roleGuards = Guards(IsUp, IsDown, IsVoter, SupportsPreVote, MayStand, IsProspective, IsNominee,
 	IsCandidate, IsLeader, IsResigned, IsFetcher, IsReading, ToOtherVoter, ToOther, ToPreVoter,
 	IsFollower, IsReceiving, PartInRange, SomethingToFlush, FlushInRange, PrefixInRange, KeepInRange)
 
@@ -24,7 +24,7 @@ func (s *System) Attempts(action contract.ActionID, r *Replica, m *Msg, yield fu
 	s.instances(a, r, m, func(args Args) {
 		at := contract.Attempt{Instance: contract.Instance{Action: action, Args: Pack(args)}, Budget: b}
 		for _, g := range refusals(c, a, r, m, args) {
-			at.Refused = append(at.Refused, contract.Refusal{Name: g.String(), Lesser: lesser.has(g)})
+			at.Refused = append(at.Refused, contract.Refusal{Name: g.String(), Lesser: roleGuards.has(g)})
 		}
 		if bound, met := s.beyond(a, r); met {
 			at.Refused = append(at.Refused, contract.Refusal{Name: s.About.Bounds[bound], Bound: true})
@@ -36,7 +36,7 @@ func (s *System) Attempts(action contract.ActionID, r *Replica, m *Msg, yield fu
 	})
 }
 
-// parkedAlready: to park a fetch once more would change nothing, and is no step.
+// parkedAlready reports whether parking a fetch again would change nothing, in which case it is not a step.
 func parkedAlready(c *Ctx, r *Replica, m *Msg, args Args) bool {
 	next := *r
 	var out Outbox
@@ -44,12 +44,12 @@ func parkedAlready(c *Ctx, r *Replica, m *Msg, args Args) bool {
 	return c.Take(ActionHandleFetchRequest, &next, m, args, &out) && next == *r
 }
 
-// refusals are the guards that keep r from an action: the first that refuses, then,
-// that one granted, the next, and so on.
+// refusals returns the guards that keep r from taking an action. After finding one failing guard, it treats that
+// guard as true and looks for the next.
 func refusals(c *Ctx, a ActionID, r *Replica, m *Msg, args Args) (list []Guard) {
 	c.Trial.Granted = GuardSet{}
 	defer func() {
-		// An action may rely on a guard that it was granted wrongly.
+		// An action may panic if it relies on a guard that was forced to be true.
 		_ = recover()
 	}()
 	for {
@@ -80,9 +80,9 @@ func (s *System) Unoffered(action contract.ActionID) string {
 	case a == ActionFlush && m.MergeFlush:
 		return "the model flushes in the step that writes (MergeFlush)"
 	case a == ActionResign && m.CheckQuorum && !m.Dynamic():
-		return "leaders of the model give up by check-quorum only"
+		return "leaders in this model resign only through check-quorum"
 	case a == ActionCheckQuorumResign && !m.CheckQuorum:
-		return "leaders of the model give up on request only"
+		return "leaders in this model resign only on request"
 	case a == ActionUpgradeKRaftVersion && !m.BeginsStatic:
 		return "the model has no upgrade of kraft.version (begins-static)"
 	case !ActionTable[a].offeredIn(m):

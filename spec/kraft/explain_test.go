@@ -13,8 +13,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// watched compares, for everything that the engine asks a system, the steps that it
-// lists with the attempts that nothing refuses.
+// watched checks, for each query of the engine, that a system's steps equal its unrefused attempts.
 type watched struct {
 	*kraft.System
 	t       *testing.T
@@ -67,8 +66,7 @@ func (w *watched) Deliver(r *kraft.Replica, m *kraft.Msg, out *contract.Steps[kr
 	w.compare(r, m, 0, out)
 }
 
-// What is said to refuse a step and what the model does are put together in two places,
-// and must not drift apart.
+// A model's steps and the explanations of refused steps are computed in separate places, and must stay consistent.
 func TestAttemptsAreTheStepsOfTheModel(t *testing.T) {
 	for _, name := range []string{"single", "truncation", "vote-restart", "flush", "reads", "observer", "prevote-exchanges", "check-quorum", "parked", "queue", "replace-disk"} {
 		t.Run(name, func(t *testing.T) {
@@ -84,8 +82,8 @@ func TestAttemptsAreTheStepsOfTheModel(t *testing.T) {
 	}
 }
 
-// A guard that refuses is granted to see whether another would refuse too.
-func TestRefusalsBehindRefusals(t *testing.T) {
+// A failing guard is treated as true to find out whether another guard would also fail.
+func TestAllFailingGuardsAreListed(t *testing.T) {
 	m, _ := models.ModelNamed("commit")
 	s := kraft.NewSystem(m, kraft.Variant{})
 	a := kraft.NewReplica(1, 0)
@@ -107,7 +105,7 @@ func TestRefusalsBehindRefusals(t *testing.T) {
 	assert.Equal(t, []string{"who may stand"}, names)
 }
 
-// What a model does not offer at all it says in words, and then lists no attempt.
+// For an action that a model never offers, Unoffered gives the reason and Attempts returns nothing.
 func TestUnoffered(t *testing.T) {
 	for _, c := range []struct {
 		model  string
@@ -119,8 +117,8 @@ func TestUnoffered(t *testing.T) {
 		{"commit", kraft.ActionHandleBeginQuorumEpochResponse, "loses every answer to BeginQuorumEpoch"},
 		{"flush", kraft.ActionRestart, "restarts a replica in the step that crashes it"},
 		{"election", kraft.ActionFlush, "MergeFlush"},
-		{"check-quorum", kraft.ActionResign, "by check-quorum only"},
-		{"resign", kraft.ActionCheckQuorumResign, "on request only"},
+		{"check-quorum", kraft.ActionResign, "only through check-quorum"},
+		{"resign", kraft.ActionCheckQuorumResign, "only on request"},
 		{"commit", kraft.ActionBecomeLeader, ""},
 	} {
 		m, ok := models.ModelNamed(c.model)

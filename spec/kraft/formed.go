@@ -2,9 +2,9 @@ package kraft
 
 import "slices"
 
-// formed is a quorum that has come together: A leads epoch 1, and everybody has the records
-// with which it begins, and knows that they are committed. It is reached by the actions, so
-// it is a state of the same model with empty disks, by the protocol as it should be.
+// formed advances the replicas to a formed quorum: A leads epoch 1, and every replica has A's first records and
+// knows that they are committed. It uses the actions of the unmutated protocol, so the result is a reachable state
+// of the same model with empty disks.
 func (s *System) formed(all []Replica) Ghost {
 	f := &quorumBuilder{ctx: Ctx{Rules: s.clean, Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, BeginsStatic: s.Ctx.BeginsStatic, Old: s.Ctx.Old}, all: all}
 	leader := ID(1)
@@ -22,7 +22,7 @@ func (s *System) formed(all []Replica) Ghost {
 		if f.ctx.IsVoter(&all[i]) {
 			f.do(leader, ActionSendBeginQuorumEpoch, Args{Dst: id})
 		} else {
-			f.do(id, ActionSendFetch, Args{Dst: leader}) // it learns the leader
+			f.do(id, ActionSendFetch, Args{Dst: leader}) // the follower learns the leader
 		}
 		f.do(id, ActionSendFetch, Args{Dst: leader})
 		f.do(id, ActionFlush, Args{Count: int64(all[i].Log.End())})
@@ -35,7 +35,7 @@ func (s *System) formed(all []Replica) Ghost {
 	return f.ghost
 }
 
-// quorumBuilder takes steps one after the other, of which every message arrives.
+// quorumBuilder takes a sequence of steps and delivers every message.
 type quorumBuilder struct {
 	ctx   Ctx
 	out   Outbox
@@ -69,7 +69,7 @@ func (f *quorumBuilder) step(id ID, a ActionID, m *Msg, args Args) []Msg {
 	r := &f.all[id.Index()]
 	old := *r
 	if !f.ctx.Take(a, r, m, args, &f.out) {
-		panic(modelError("no quorum is formed: %s does not take %s", id, a))
+		panic(modelError("cannot form the initial quorum: %s refuses the step %s", id, a))
 	}
 	sent := slices.Clone(f.out.Messages())
 	var ptrs []*Replica

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The table of guards is what stands in the actions, and in the methods of Ctx that
-// they share. Every guard is asked for somewhere.
+// The table of guards matches the source of the actions and of the Ctx methods that they share. Every guard is used
+// somewhere.
 func TestGuardsOf(t *testing.T) {
 	names, err := filepath.Glob("*.go")
 	require.NoError(t, err)
@@ -77,6 +77,6 @@ func TestGuardsOf(t *testing.T) {
 		assert.Equal(t, want, got, a.String())
 	}
 	for g := NoGuard + 1; g < NumGuards; g++ {
-		assert.True(t, used[g], "no action asks for %s", g)
+		assert.True(t, used[g], "no action requires %s", g)
 	}
 }

@@ -10,22 +10,22 @@ func (m *Model) Hides() []string {
 	var list []string
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	if m.Immediate != 0 {
-		add("Immediate: a request %s is handled, and its answer taken or lost, in the step that sends it. Hidden is what happens while one is under way: requests that overtake each other, answers that come late, a replica that changes its role in between.", m.Immediate.join(", "))
+		add("Immediate: a request %s is handled, and its response delivered or lost, in the step that sends it. The model omits reordered requests, late responses, and role changes while a request is in flight.", m.Immediate.join(", "))
 	}
 	if m.Silent != 0 {
-		add("Silent: no answer to %s ever arrives. Hidden is what such an answer changes: what a leader learns from an acknowledgement, and what a replica learns from an error.", m.Silent.join(", "))
+		add("Silent: no response to %s ever arrives. The model omits the effects of these responses: a leader learns nothing from an acknowledgement, and a replica learns nothing from an error.", m.Silent.join(", "))
 	}
 	if m.MergeFlush {
-		add("MergeFlush: what is written is flushed in the same step. Hidden are replicas that have records which are not on their disks, and so what a crash may take (KAFKA-10533); nothing crashes here.")
+		add("MergeFlush: each write is flushed in the same step. The model omits unflushed records, and therefore their loss in a crash (KAFKA-10533); no replica crashes in this model.")
 	}
 	if !m.MergeFlush && !m.SlowFlush {
-		add("SlowFlush is off: a flush takes no time. Hidden are records that are written while one is under way.")
+		add("SlowFlush is off: a flush takes no time. The model omits writes during a flush.")
 	}
 	if m.Records > 0 && !m.Queue {
-		add("Queue is off: a leader writes a client's record in the step that takes it. Hidden are records that wait while it changes its role.")
+		add("Queue is off: a leader writes a client's record in the step that accepts it. The model omits records that are queued while the leader changes its role.")
 	}
 	if m.Crashes+m.Disks > 0 && !m.StaysDown {
-		add("StaysDown is off: a replica that crashes restarts in the same step. Hidden is what the others do while one is down, but for messages to it that are lost.")
+		add("StaysDown is off: a replica that crashes restarts in the same step. The model omits the steps of other replicas while it is down, except for the loss of messages to it.")
 	}
 	if m.Stand != nil {
 		var who []string
@@ -36,45 +36,45 @@ func (m *Model) Hides() []string {
 			}
 			who = append(who, fmt.Sprintf("in epoch %d %s", i+1, names))
 		}
-		add("Stand: only some may become candidates, %s. Hidden are elections among the others, such as a split vote of those left out.", strings.Join(who, ", "))
+		add("Stand: only some replicas may become candidates, %s. The model omits elections among the other replicas, such as a split vote between them.", strings.Join(who, ", "))
 	}
 	if !m.Bootstrap {
-		add("Bootstrap is off: a voter without a leader does not fetch from others to find one. It learns of a leader by BeginQuorumEpoch, by votes and by answers.")
+		add("Bootstrap is off: a voter without a leader does not fetch from others to find one. It learns the leader from BeginQuorumEpoch, votes and responses.")
 	}
 	if !m.Park {
-		add("Park is off: a fetch at the end of the log is answered at once. Hidden are fetches that wait while the leader changes its role, its log or its high watermark.")
+		add("Park is off: a fetch at the end of the log is answered at once. The model omits fetches that wait while the leader's role, log or high watermark changes.")
 	}
 	if m.Resigns > 0 {
 		if m.CheckQuorum {
-			add("CheckQuorum: leaders give up when a majority has not fetched for a time. Hidden are leaders that are asked to resign.")
+			add("CheckQuorum: a leader resigns when a majority has not fetched for some time. The model omits resignations on request.")
 		} else {
-			add("CheckQuorum is off: leaders give up on request. Hidden are leaders that do so since no majority fetches.")
+			add("CheckQuorum is off: a leader resigns on request. The model omits resignations because no majority fetches.")
 		}
 	}
 	if m.Snapshots == 0 {
 		add("No replica takes snapshots (KIP-630): every log begins at offset 0.")
 	} else {
-		add("Snapshots: a replica that is sent to one asks its leader for that and nothing else. Hidden are fetches beside a transfer, and snapshots of which the parts are many.")
+		add("Snapshots: a replica that needs a snapshot requests nothing else from its leader. The model omits fetches during a transfer, and snapshots with many parts.")
 	}
 	if m.Dynamic() {
-		add("Hidden is what a leader asks before it adds a voter: whether that is caught up, and knows the version.")
+		add("The model omits a leader's checks before it adds a voter: that the replica has caught up and supports the version.")
 		if m.BeginsStatic {
-			add("BeginsStatic: a leader may upgrade at any time. Hidden is how it learns the voters' directories, and a disk that is lost before its replica knows that the upgrade is committed.")
+			add("BeginsStatic: a leader may upgrade at any time. The model omits how the leader learns the voters' directories, and the loss of a disk before its replica knows that the upgrade is committed.")
 		}
 		if m.Rejoins {
-			add("Rejoins: only who may be added loses its disk, and it is added with its new directory. Hidden are other lost disks, and a voter that comes back with the directory that it had.")
+			add("Rejoins: only a replica that may be added loses its disk, and it is added with its new directory. The model omits other lost disks, and a voter that returns with its old directory.")
 		} else if m.Disks > 0 {
 			add("Rejoins is off. A voter that has lost its disk never votes again: its new directory does not join the voter set (KIP-853).")
 		}
 	}
 	if m.Formed {
-		add("Formed: in the beginning A leads epoch 1, and all have what it writes first. Hidden is what can go wrong before that.")
+		add("Formed: initially A leads epoch 1, and every replica has A's first records. The model omits failures before that point.")
 	}
 	switch old := m.old(); {
 	case m.PreVote == 0:
-		add("No replica knows pre-votes (KIP-996).")
+		add("No replica supports pre-votes (KIP-996).")
 	case old == 0:
-		add("All replicas know pre-votes (KIP-996): hidden are clusters in the middle of an upgrade.")
+		add("All replicas support pre-votes (KIP-996). The model omits clusters in the middle of an upgrade.")
 	}
 	return list
 }

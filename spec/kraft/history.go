@@ -9,22 +9,21 @@ import (
 
 // Ghost holds the history that properties need. No action reads it.
 type Ghost struct {
-	// Exposed are the records below the highest high watermark that any leader
-	// ever had: readable, and acknowledged to clients. ExposedIn has, in place of
-	// each, the epoch of the leader that exposed it first.
+	// Exposed holds the records below the highest high watermark of any leader so far. These records are readable
+	// and were acknowledged to clients. ExposedIn holds, at each offset, the epoch of the leader that first exposed
+	// the record.
 	Exposed, ExposedIn Log
-	// Chosen are the records that no later leader may lack: a majority of the
-	// voters, all of them in epoch e, had flushed a record of e behind them.
-	// ChosenIn has e.
+	// Chosen holds the records that every later leader must have. A record is chosen in epoch e once a majority of
+	// the voters, all in epoch e, have flushed their logs through a record of e at or after it. ChosenIn holds e
+	// for each record.
 	Chosen, ChosenIn Log
-	// Starts has where each epoch started, by epoch.
+	// Starts records where each epoch started, ordered by epoch.
 	Starts Starts
-	// ReadFloor is, for each leader with a read under way, how much was exposed
-	// anywhere when the read began.
+	// ReadFloor holds, for each leader with a pending read, the end of the exposed records when the read began.
 	ReadFloor [MaxReplicas]Offset
 }
 
-// NewLargeGhost is an empty history without a limit, for long traces.
+// NewLargeGhost returns an empty history without size limits, for long traces.
 func NewLargeGhost() Ghost {
 	l := NewLargeLog()
 	return Ghost{Exposed: l, ExposedIn: l, Chosen: l, ChosenIn: l, Starts: Starts{large: 1}}
@@ -41,15 +40,15 @@ type EpochStart struct {
 	spare [7]uint8
 }
 
-// MaxStarts is how many epochs a model may have.
+// MaxStarts is the maximum number of epochs in a model.
 const MaxStarts = 6
 
-// Starts lists epoch starts in order; of an epoch with two leaders both.
+// Starts lists epoch starts in order. An epoch with two leaders has two entries.
 type Starts struct {
 	list  [MaxStarts]EpochStart
 	n     uint32
 	large uint32
-	more  *[]EpochStart // all of them, in long traces; never written again
+	more  *[]EpochStart // all entries, in long traces; immutable
 }
 
 func (s *Starts) all() []EpochStart {
@@ -59,8 +58,8 @@ func (s *Starts) all() []EpochStart {
 	return s.list[:s.n]
 }
 
-// add inserts by epoch, so that the history does not depend on the order in which
-// leaders of different epochs came up.
+// add inserts e in epoch order, so that the history does not depend on the order in which leaders of different
+// epochs were elected.
 func (s *Starts) add(e EpochStart) {
 	all := s.all()
 	at := len(all)
@@ -140,17 +139,16 @@ func (g *Ghost) noteLeader(now *Replica) contract.Props {
 	return bad
 }
 
-// follows reports whether each epoch in a log begins where its leader began it, behind
-// a record of the same epoch as there: then each record has the one past that it
-// had when it was written.
+// follows reports whether each epoch in a log begins at the offset where its leader began it, after a record of the
+// same epoch as in the leader's log. If so, each record has the same prefix as when it was written.
 func (g *Ghost) follows(l *Log) bool {
 	at, previous := Offset(0), Epoch(0)
 	starts := g.Starts.all()
 	runs := l.tail()
-	if l.more != nil && l.more.past != nil {
-		var p *past
-		if l.more.past.follows {
-			p = l.more.past
+	if l.more != nil && l.more.sharedPrefix != nil {
+		var p *sharedPrefix
+		if l.more.sharedPrefix.follows {
+			p = l.more.sharedPrefix
 			at, previous = p.end, p.last().Epoch
 			starts = startsAfter(starts, previous)
 		}
@@ -170,14 +168,14 @@ func (g *Ghost) follows(l *Log) bool {
 	return true
 }
 
-// startsAfter are the starts of the epochs after one.
+// startsAfter returns the starts of the epochs after e.
 func startsAfter(starts []EpochStart, e Epoch) []EpochStart {
 	return starts[sort.Search(len(starts), func(i int) bool { return starts[i].Epoch > e }):]
 }
 
-// noteChosen looks for a majority in the epoch of now that have flushed a record
-// of that epoch: the prefix that they share is chosen. Replicas that are down count:
-// a crash may leave more than was known to be flushed, and they come back with it.
+// noteChosen looks for a majority of replicas in now's epoch that have flushed a record of that epoch, and marks
+// their common prefix as chosen. Replicas that are down count too: a crash may leave more records than were known
+// to be flushed, and the replica restarts with them.
 func (g *Ghost) noteChosen(voters Set, replicas []*Replica, now *Replica) {
 	holders, n := holdersIn(now.Election.Epoch, voters, replicas)
 	majority := voters.Len()/2 + 1
@@ -188,8 +186,8 @@ func (g *Ghost) noteChosen(voters Set, replicas []*Replica, now *Replica) {
 	g.choose(&by.Disk, by.Disk.End(), now.Election.Epoch)
 }
 
-// holdersIn are those of a set that have a record of the epoch that they are in on their
-// disks, by flushed end, descending.
+// holdersIn returns the replicas of a set that are in epoch e and have flushed a record of e, in descending order
+// of flushed end offset.
 func holdersIn(e Epoch, of Set, replicas []*Replica) (holders [MaxReplicas]*Replica, n int) {
 	for _, r := range replicas {
 		if !of.Has(r.ID) || r.Election.Epoch != e || r.Disk.LastEpoch() != e {
@@ -205,7 +203,7 @@ func holdersIn(e Epoch, of Set, replicas []*Replica) (holders [MaxReplicas]*Repl
 	return holders, n
 }
 
-// choose notes that a log up to an offset is chosen.
+// choose marks the records of l below to as chosen in epoch e.
 func (g *Ghost) choose(l *Log, to Offset, e Epoch) {
 	if from := g.Chosen.End(); to > from {
 		news := l.Slice(from, to)
@@ -242,8 +240,8 @@ func (g *Ghost) noteChosenBySets(q Quorum, replicas []*Replica, now *Replica) {
 	}
 }
 
-// flushedByMajority: a majority of the voters in force has flushed everything below the
-// high watermark of a leader, and the last of it is of its epoch.
+// flushedByMajority reports whether a majority of the current voters have flushed every record below a leader's
+// high watermark, and the last of those records is of the leader's epoch.
 func flushedByMajority(q Quorum, replicas []*Replica, leader *Replica) bool {
 	voters := q.Voters
 	if q.Dynamic {

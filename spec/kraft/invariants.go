@@ -2,7 +2,7 @@ package kraft
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Properties of the specification, by the names of the literature.
+// Properties of the specification, named as in the literature.
 const (
 	ElectionSafety contract.Props = 1 << iota
 	LogMatching
@@ -73,7 +73,7 @@ const (
 // SnapshotProperties holds the state and step properties that are vacuous without snapshots.
 const SnapshotProperties = SnapshotCovers | LogContiguity | SnapshotWhole | SnapshotCommitted | MonotonicLogStart
 
-// SnapshotBranches are the sometimes properties that need a snapshot.
+// SnapshotBranches holds the Sometimes properties that need a snapshot.
 const SnapshotBranches = SnapshotTaken | LogStartAdvanced | SnapshotInstalled | SnapshotInstalledOnEmpty | SnapshotInstalledOnBehind |
 	SnapshotInstalledOnDiverged | SnapshotInstalledOverLaterEpoch | LogContinuedSnapshot | TransferResumed | TransferOvertaken |
 	TransferReplaced | SnapshotGone | LedWithSnapshot
@@ -81,11 +81,11 @@ const SnapshotBranches = SnapshotTaken | LogStartAdvanced | SnapshotInstalled | 
 // MembershipProperties holds the state properties that are vacuous with a static voter set.
 const MembershipProperties = VoterSetFromLog | OneChange | QuorumOverlap
 
-// MembershipBranches are the sometimes properties that need a change of the voter set.
+// MembershipBranches holds the Sometimes properties that need a change of the voter set.
 const MembershipBranches = VoterAdded | ElectedFromOutside | AddedVoterElected | CommittedFromOutside | RemovedLeaderResigned |
 	ChangeTakenBack | VotersFromSnapshot | OutsiderVoted | VotedForOutsider
 
-// Properties lists them, in the order of their bits.
+// Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
 	{Name: "ElectionSafety", Kind: contract.Always, Doc: "an epoch has at most one leader, ever"},
 	{Name: "LogMatching", Kind: contract.Invariant, Doc: "two logs that hold a record of the same epoch at the same offset are equal up to it"},
@@ -98,9 +98,9 @@ var Properties = []contract.Property{
 	{Name: "MonotonicEpoch", Kind: contract.Always, Doc: "the epoch of a replica never goes back, over restarts too", Restates: "NotStale"},
 	{Name: "MonotonicHighWatermark", Kind: contract.Always, Doc: "the high watermark of a replica does not go back while its process lives, but for a new leader that starts without one", Restates: "MovesForward"},
 	{Name: "VoteOnce", Kind: contract.Always, Doc: "within an epoch a replica never changes or forgets its vote", Restates: "FirstVote"},
-	// All 64 bits are in use, so this one also covers RoleFitsElection and OnlyCrashStops, which
-	// counterexamples report under their own names: see ViolatedClause.
-	// Checkpoints have a digest of these texts, and are refused where one differs.
+	// All 64 bits are in use, so this property also covers RoleFitsElection and OnlyCrashStops, which
+	// counterexamples report under their own names (see ViolatedClause). Checkpoints contain a digest of these
+	// texts, and are refused if a text changes.
 	{Name: "RoleFieldsClear", Kind: contract.Always, Doc: "what belongs to one role is zero in every other, so that equal states are equal"},
 	{Name: "HwSound", Kind: contract.Always, Doc: "a high watermark is on the disks of a majority, behind a record of the leader's epoch", Restates: "MayExpose"},
 	{Name: "SnapshotCovers", Kind: contract.Invariant, Doc: "whatever is below the start of a log is in a snapshot that its replica holds, on disk"},
@@ -212,7 +212,7 @@ func CheckStep(a ActionID, old, now *Replica) contract.Props {
 	bad |= MonotonicEpoch.If(now.Election.Epoch < old.Election.Epoch)
 	bad |= VoteOnce.If(now.Election.Epoch == old.Election.Epoch && old.Election.Voted != Nobody && now.Election.Voted != old.Election.Voted)
 	bad |= RoleFieldsClear.If(!roleFits(now) || !roleFieldsClear(now))
-	bad |= RoleFieldsClear.If(now.Role == Down && old.Role != Down && a != ActionCrash) // it is never restarted
+	bad |= RoleFieldsClear.If(now.Role == Down && old.Role != Down && a != ActionCrash) // only a crash may stop a process; nothing would restart it otherwise
 	bad |= MonotonicLogStart.If(now.LogStart < old.LogStart)
 	if old.Role == Down || now.Role == Down {
 		return bad

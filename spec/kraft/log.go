@@ -17,22 +17,21 @@ type RecordKind uint8
 const (
 	LeaderChange RecordKind = iota // written by a leader when its epoch begins
 	Data                           // written for a client
-	KRaftVersion                   // written by the first leader of a quorum that can change, or by an upgrade
+	KRaftVersion                   // written by the first leader of a dynamic quorum, or by an upgrade
 	KRaftVoters                    // the voter set from here on (KIP-853)
-	// OwnKinds and above belong to specifications that build on this one. To
-	// a replica they are records of a client.
+	// OwnKinds and higher values are reserved for specifications that build on this one. A replica treats them as
+	// client records.
 	OwnKinds
 )
 
-// Run is a number of successive records that one life of one leader wrote in one
-// epoch. Origin and Life make records different that would look alike: those of
-// two leaders in one epoch, and those of one leader before and after it lost an
-// unflushed tail (KAFKA-10527).
+// Run is a sequence of consecutive records that one incarnation of one leader wrote in one epoch. Origin and Life
+// distinguish records that would otherwise look alike: the records of two leaders in one epoch, and those of one
+// leader before and after it lost an unflushed tail (KAFKA-10527).
 type Run struct {
 	Count  int64
 	Epoch  Epoch
 	Origin ID
-	Voters Set // of a KRaftVoters record; see also [Ctx.MarkUpgrade]
+	Voters Set // the voter set of a KRaftVoters record; see also [Ctx.MarkUpgrade]
 	Life   uint8
 	Kind   RecordKind
 }
@@ -41,7 +40,7 @@ func (a Run) sameRecords(b Run) bool {
 	return a.Epoch == b.Epoch && a.Origin == b.Origin && a.Life == b.Life && a.Kind == b.Kind && a.Voters == b.Voters
 }
 
-// maxRuns is how many runs a log of a model may have: more is a model error.
+// maxRuns is the maximum number of runs in a model's log. Exceeding it is a model error.
 const maxRuns = 10
 
 // Log is a sequence of records from offset 0, run-length coded. It is a value:
@@ -53,16 +52,16 @@ type Log struct {
 	end   Offset
 	n     uint32
 	large uint32
-	more  *longLog // all the runs, once outgrown; never written again (longlog.go)
+	more  *longLog // all runs, once they outgrow the array; immutable (longlog.go)
 }
 
-// NewLargeLog is an empty log without a limit.
+// NewLargeLog returns an empty log without a size limit.
 func NewLargeLog() Log { return Log{large: 1} }
 
-// End is the log end offset.
+// End returns the log end offset.
 func (l *Log) End() Offset { return l.end }
 
-// Runs are the runs of the log in order; the result must not be changed.
+// Runs returns the runs of the log in order. The caller must not modify the result.
 func (l *Log) Runs() []Run {
 	if l.more != nil {
 		return l.more.all()
@@ -70,21 +69,21 @@ func (l *Log) Runs() []Run {
 	return l.runs[:l.n]
 }
 
-// LastRun is the last run of the log, the zero value if it is empty.
+// LastRun returns the last run of the log, or the zero value if the log is empty.
 func (l *Log) LastRun() Run {
 	if runs := l.tail(); len(runs) > 0 {
 		return runs[len(runs)-1]
 	}
-	if l.more != nil && l.more.past != nil {
-		return l.more.past.last()
+	if l.more != nil && l.more.sharedPrefix != nil {
+		return l.more.sharedPrefix.last()
 	}
 	return Run{}
 }
 
-// LastEpoch is the epoch of the last record, 0 if there is none.
+// LastEpoch returns the epoch of the last record, or 0 if the log is empty.
 func (l *Log) LastEpoch() Epoch { return l.LastRun().Epoch }
 
-// set replaces the runs; they are already merged.
+// set replaces the log's runs. Adjacent runs must already be merged.
 func (l *Log) set(runs []Run) {
 	large := l.large
 	*l = Log{large: large}
@@ -93,7 +92,7 @@ func (l *Log) set(runs []Run) {
 	}
 	if len(runs) > maxRuns {
 		if large == 0 {
-			panic(modelError("a log of more than %d runs", maxRuns))
+			panic(modelError("the log has more than %d runs of records", maxRuns))
 		}
 		l.more = &longLog{runs: append([]Run(nil), runs...)}
 		return
@@ -134,14 +133,14 @@ func (l *Log) AppendAll(other *Log) {
 	}
 }
 
-// TruncateTo drops all records from offset to.
+// TruncateTo drops all records at or after offset to.
 func (l *Log) TruncateTo(to Offset) {
 	if to < l.end {
 		*l = l.Slice(0, to)
 	}
 }
 
-// Slice is the part of the log from one offset to another, counted from 0 again.
+// Slice returns the records in [from, to) as a log that starts at offset 0.
 func (l *Log) Slice(from, to Offset) Log {
 	if from <= 0 && to >= l.end {
 		return *l
@@ -167,16 +166,15 @@ func (l *Log) Slice(from, to Offset) Log {
 	return out
 }
 
-// At is the record at an offset below the end, as a run of one.
+// At returns the record at offset o as a run of length one. o must be below the end.
 func (l *Log) At(o Offset) Run {
 	r, _ := l.runAt(o)
 	r.Count = 1
 	return r
 }
 
-// EndOffsetForEpoch is the largest epoch not above e in the log and the offset
-// where it ends. If all epochs are larger it is e itself, ending where the log
-// begins. KIP-595; LeaderEpochFileCache.endOffsetFor.
+// EndOffsetForEpoch returns the largest epoch in the log that is not above e, and the offset where it ends. If all
+// epochs are larger, it returns e and the start of the log. See KIP-595 and LeaderEpochFileCache.endOffsetFor.
 func (l *Log) EndOffsetForEpoch(e Epoch) (Epoch, Offset) {
 	epoch, at := e, Offset(0)
 	l.backward(func(r Run, end Offset) bool {
@@ -189,9 +187,9 @@ func (l *Log) EndOffsetForEpoch(e Epoch) (Epoch, Offset) {
 	return epoch, at
 }
 
-// CommonPrefix is the offset up to which two logs hold the same records.
+// CommonPrefix returns the offset up to which two logs hold the same records.
 func CommonPrefix(a, b *Log) Offset {
-	at, ra, rb := apart(a, b)
+	at, ra, rb := afterSharedPrefix(a, b)
 	for i := 0; i < len(ra) && i < len(rb); i++ {
 		if !ra[i].sameRecords(rb[i]) {
 			return at
@@ -209,10 +207,9 @@ func (l *Log) SameAs(other *Log) bool {
 	return l.end == other.end && CommonPrefix(l, other) == l.end
 }
 
-// Matches is the log matching property of two logs: where they hold a record of
-// the same epoch at the same offset, they are equal up to there. Epochs within a
-// log do not decrease, so it is enough that beyond the common prefix they share
-// no (epoch, offset).
+// Matches reports whether two logs satisfy log matching: if they hold a record of the same epoch at the same
+// offset, they are equal up to that offset. Epochs never decrease within a log, so it suffices to check that the
+// logs share no (epoch, offset) after their common prefix.
 func Matches(a, b *Log) bool {
 	at := CommonPrefix(a, b)
 	for o := at; o < a.end && o < b.end; {
@@ -226,7 +223,7 @@ func Matches(a, b *Log) bool {
 	return true
 }
 
-// runAt is the run that holds offset o, and where it ends.
+// runAt returns the run that holds offset o, and the run's end offset.
 func (l *Log) runAt(o Offset) (Run, Offset) {
 	at, runs := l.from(o)
 	for _, r := range runs {

@@ -1,45 +1,45 @@
 package kraft
 
-// This file holds the logs of long traces. The stable prefix that most logs share is stored once, as a past. Logs
-// with the same past are equal up to its end, so comparisons skip it. Models never have a past.
+// This file implements the logs of long traces. The stable prefix that most logs share is stored once, as a
+// sharedPrefix. Logs with the same sharedPrefix are equal up to its end, so comparisons skip it. Models never use a
+// sharedPrefix.
 
-// longLog holds the runs of a log that has outgrown its array: a past and a suffix. It is immutable.
+// longLog holds the runs of a log that has outgrown its array: a shared prefix and a suffix. It is immutable.
 type longLog struct {
-	past *past
-	runs []Run
+	sharedPrefix *sharedPrefix
+	runs         []Run
 }
 
-// past is the beginning of logs, up to end. It is never written again, and no run goes
-// across its end.
-type past struct {
-	below *past // the beginning of the beginning
-	runs  []Run // the runs after the past
+// sharedPrefix is an immutable prefix, up to end, that several logs share. No run crosses its end.
+type sharedPrefix struct {
+	below *sharedPrefix // the shorter shared prefix that this one extends
+	runs  []Run         // the runs after below
 	end   Offset
-	// The last KRaftVoters record of it, see votersBelow.
+	// These fields cache the prefix's last KRaftVoters record. See VotersBelow.
 	voters   Set
 	votersAt Offset
-	// follows: it is known to follow the starts of epochs (Ghost.follows).
+	// follows is set once the prefix is known to match the epoch starts (Ghost.follows).
 	follows bool
 }
 
-func (p *past) last() Run { return p.runs[len(p.runs)-1] }
+func (p *sharedPrefix) last() Run { return p.runs[len(p.runs)-1] }
 
-// all returns all runs of a log. It allocates unless the log has no past.
+// all returns all runs of a log. It allocates if the log has a shared prefix.
 func (l *longLog) all() []Run {
-	if l.past == nil {
+	if l.sharedPrefix == nil {
 		return l.runs
 	}
 	return l.above(nil)
 }
 
-// above are the runs behind a past that is one of its own, nil for the beginning.
-func (l *longLog) above(p *past) []Run {
-	if l.past == p {
+// above returns the runs after p, which must be one of the log's shared prefixes, or nil for the whole log.
+func (l *longLog) above(p *sharedPrefix) []Run {
+	if l.sharedPrefix == p {
 		return l.runs
 	}
 	var parts [][]Run
 	n := len(l.runs)
-	for q := l.past; q != p; q = q.below {
+	for q := l.sharedPrefix; q != p; q = q.below {
 		parts = append(parts, q.runs)
 		n += len(q.runs)
 	}
@@ -50,11 +50,11 @@ func (l *longLog) above(p *past) []Run {
 	return append(runs, l.runs...)
 }
 
-// with is the log with the records of one run more.
+// with returns a copy of the log with the records of r appended.
 func (l *longLog) with(r Run) *longLog {
-	p, tail := l.past, l.runs
+	p, tail := l.sharedPrefix, l.runs
 	if len(tail) == 0 && p != nil && p.last().sameRecords(r) {
-		p, tail = p.below, p.runs // the run goes on
+		p, tail = p.below, p.runs // r continues the prefix's last run
 	}
 	runs := make([]Run, len(tail), len(tail)+1)
 	copy(runs, tail)
@@ -66,7 +66,7 @@ func (l *longLog) with(r Run) *longLog {
 	return &longLog{p, runs}
 }
 
-// tail are the runs behind the past.
+// tail returns the runs after the shared prefix.
 func (l *Log) tail() []Run {
 	if l.more != nil {
 		return l.more.runs
@@ -74,12 +74,12 @@ func (l *Log) tail() []Run {
 	return l.runs[:l.n]
 }
 
-// from are the runs from one that begins at or before an offset, and where it begins.
+// from returns a suffix of the runs that begins at or before offset o, and the suffix's start offset.
 func (l *Log) from(o Offset) (Offset, []Run) {
 	if l.more == nil {
 		return 0, l.runs[:l.n]
 	}
-	p := l.more.past
+	p := l.more.sharedPrefix
 	for p != nil && p.end > o {
 		p = p.below
 	}
@@ -92,9 +92,9 @@ func (l *Log) from(o Offset) (Offset, []Run) {
 // backward calls show with each run and its end, from last to first, until show returns false.
 func (l *Log) backward(show func(r Run, end Offset) (more bool)) {
 	end, runs := l.end, l.tail()
-	var p *past
+	var p *sharedPrefix
 	if l.more != nil {
-		p = l.more.past
+		p = l.more.sharedPrefix
 	}
 	for {
 		for i := len(runs) - 1; i >= 0; i-- {
@@ -110,9 +110,9 @@ func (l *Log) backward(show func(r Run, end Offset) (more bool)) {
 	}
 }
 
-// prefix is the log up to an offset within it, after 0.
+// prefix returns the log truncated to offset to, which must be above 0 and within the log.
 func (l *Log) prefix(to Offset) Log {
-	p, runs := l.more.past, l.more.runs
+	p, runs := l.more.sharedPrefix, l.more.runs
 	for p != nil && p.end >= to {
 		p, runs = p.below, p.runs
 	}
@@ -136,20 +136,19 @@ func (l *Log) prefix(to Offset) Log {
 	return out
 }
 
-// apart are the runs of two logs behind the past that they have in common, and where it
-// ends.
-func apart(a, b *Log) (Offset, []Run, []Run) {
+// afterSharedPrefix returns the end of the prefix that two logs share, and the runs of each log after it.
+func afterSharedPrefix(a, b *Log) (Offset, []Run, []Run) {
 	if a.more == nil || b.more == nil {
 		return 0, a.Runs(), b.Runs()
 	}
-	p, q := a.more.past, b.more.past
+	p, q := a.more.sharedPrefix, b.more.sharedPrefix
 	for p != q {
 		switch {
 		case q == nil || p != nil && p.end > q.end:
 			p = p.below
 		case p == nil || q.end > p.end:
 			q = q.below
-		default: // as long, and not known to be the same
+		default: // the prefixes have equal length but may differ
 			p, q = p.below, q.below
 		}
 	}
@@ -159,33 +158,33 @@ func apart(a, b *Log) (Offset, []Run, []Run) {
 	return p.end, a.more.above(p), b.more.above(p)
 }
 
-// hasPast reports whether a log begins with a past.
-func (l *Log) hasPast(p *past) bool {
+// hasSharedPrefix reports whether the log begins with p.
+func (l *Log) hasSharedPrefix(p *sharedPrefix) bool {
 	if l.more == nil {
 		return false
 	}
-	q := l.more.past
+	q := l.more.sharedPrefix
 	for q != nil && q.end > p.end {
 		q = q.below
 	}
 	return q == p
 }
 
-// settle turns the runs between the current past and the last run into a new past.
-func (l *Log) settle() *past {
+// settle turns the runs between the current shared prefix and the last run into a new shared prefix.
+func (l *Log) settle() *sharedPrefix {
 	if l.more == nil || len(l.more.runs) < 2 {
 		return nil
 	}
 	runs, last := l.more.runs, len(l.more.runs)-1
-	p := &past{below: l.more.past, runs: runs[:last:last], end: l.end - Offset(runs[last].Count)}
+	p := &sharedPrefix{below: l.more.sharedPrefix, runs: runs[:last:last], end: l.end - Offset(runs[last].Count)}
 	p.voters, p.votersAt = l.VotersBelow(p.end)
 	l.more = &longLog{p, runs[last:]}
 	return p
 }
 
-// adopt lets a log begin with a past that it is known to hold.
-func (l *Log) adopt(p *past) {
-	if l.end < p.end || l.hasPast(p) {
+// adopt makes the log use the shared prefix p, whose records it must already hold.
+func (l *Log) adopt(p *sharedPrefix) {
+	if l.end < p.end || l.hasSharedPrefix(p) {
 		return
 	}
 	var runs []Run
@@ -197,7 +196,7 @@ func (l *Log) adopt(p *past) {
 				runs = runs[1:]
 			}
 			if at != p.end {
-				return // a run goes across
+				return // a run crosses the end of the prefix
 			}
 		}
 		runs = append([]Run(nil), runs...)
@@ -216,7 +215,7 @@ func Condense(g *Ghost, replicas []*Replica) {
 		g.ChosenIn.settle()
 		return
 	}
-	p.follows = g.follows(&Log{large: 1, end: p.end, more: &longLog{past: p}})
+	p.follows = g.follows(&Log{large: 1, end: p.end, more: &longLog{sharedPrefix: p}})
 	share := func(l *Log) {
 		if l.large == 1 && l.end >= p.end && CommonPrefix(l, &before) >= p.end {
 			l.adopt(p)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestCondense: logs that share a past say what the same logs say that share none.
+// TestCondense checks that logs with a shared prefix behave like the same logs without one.
 func TestCondense(t *testing.T) {
 	condensed, deepest := 0, 0
 	for seed := range uint64(20) {
@@ -26,7 +26,7 @@ func TestCondense(t *testing.T) {
 		for range 400 {
 			i := rng.IntN(n)
 			switch k := rng.IntN(20); {
-			case k < 8: // the first leads, in epochs that begin where its log ends
+			case k < 8: // the first replica leads, and each epoch begins at its log end
 				if rng.IntN(2) == 0 {
 					epoch++
 					start := EpochStart{Offset: plain[0].Log.End(), Epoch: epoch, Previous: plain[0].Log.LastEpoch(), Leader: 1}
@@ -38,14 +38,14 @@ func TestCondense(t *testing.T) {
 				}
 				run := Run{Count: 1 + rng.Int64N(3), Epoch: epoch, Origin: 1, Kind: RecordKind(rng.IntN(2))}
 				both(0, func(l *Log) { l.Append(run) })
-			case k < 14: // the others fetch
+			case k < 14: // the other replicas fetch
 				from := plain[i].Log.End()
 				if to := plain[0].Log.End(); i > 0 && from < to && CommonPrefix(&plain[i].Log, &plain[0].Log) == from {
 					to = from + 1 + Offset(rng.Int64N(int64(to-from)))
 					news := plain[0].Log.Slice(from, to)
 					both(i, func(l *Log) { l.AppendAll(&news) })
 				}
-			case k < 15: // and may lose a tail that not all have
+			case k < 15: // a replica loses a tail that some replicas lack
 				if end := plain[i].Log.End(); i > 0 && end > gp.Exposed.End() {
 					to := gp.Exposed.End() + Offset(rng.Int64N(int64(end-gp.Exposed.End())+1))
 					both(i, func(l *Log) { l.TruncateTo(to) })
@@ -53,14 +53,14 @@ func TestCondense(t *testing.T) {
 			case k < 16: // a disk is lost
 				if rng.IntN(10) == 0 && i > 0 {
 					both(i, func(l *Log) { *l = NewLargeLog() })
-					if rng.IntN(2) == 0 { // and another one is found, as long and longer
+					if rng.IntN(2) == 0 { // it is replaced by a different log that is at least as long
 						for _, foreign := range gp.Exposed.Runs() {
 							foreign.Origin = ID(i + 1)
 							both(i, func(l *Log) { l.Append(foreign) })
 						}
 					}
 				}
-			case k < 18: // what a majority has is exposed
+			case k < 18: // the records that a majority has are exposed
 				ends := []Offset{plain[0].Log.End(), plain[1].Log.End(), plain[2].Log.End()}
 				slices.Sort(ends)
 				if from := gp.Exposed.End(); ends[1] > from {
@@ -74,10 +74,10 @@ func TestCondense(t *testing.T) {
 				}
 			default:
 				Condense(&gs, rs)
-				if m := shared[0].Log.more; m != nil && m.past != nil {
+				if m := shared[0].Log.more; m != nil && m.sharedPrefix != nil {
 					condensed++
 					depth := 0
-					for p := m.past; p != nil; p = p.below {
+					for p := m.sharedPrefix; p != nil; p = p.below {
 						depth++
 					}
 					deepest = max(deepest, depth)

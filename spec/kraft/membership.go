@@ -8,11 +8,10 @@ package kraft
 // A node that has lost its disk is a new replica (directories.go). Requests for changes come from the environment.
 // A leader's prior checks of a new voter, that it has caught up and supports the version, affect only progress.
 
-// AddVoter: a leader adds a replica to the voter set. The new set decides from this record
-// on, also whether this record is committed. Its own epoch has to be committed first: another
-// leader may have another change under way, of which this one knows nothing, and its
-// majority need not meet that of this change (raft-dev 2015). KIP-853 "AddRaftVoter";
-// AddVoterHandler.
+// AddVoter makes a leader add a replica to the voter set. The new set applies from this record on, including to the
+// commit of this record. The leader must first commit a record of its own epoch. Otherwise another leader may have
+// begun a change that this leader does not know of, and the majorities of the two changes need not overlap
+// (raft-dev 2015). See KIP-853 "AddRaftVoter" and AddVoterHandler.
 func AddVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(NotInVoterSet, a.Voter != Nobody && !c.VoterSet(r).Has(a.Voter)) {
@@ -36,9 +35,9 @@ func RemoveVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// UpdateVoter: a leader rewrites how a voter is reached and which versions it knows. The
-// set stays as it is, and so does every majority; it is a change like others nevertheless,
-// so that there is one at a time. KIP-853 "UpdateRaftVoter"; UpdateVoterHandler.
+// UpdateVoter makes a leader rewrite a voter's endpoints and supported versions. The voter set and its majorities
+// do not change, but the update counts as a change, so only one can be in progress. See KIP-853 "UpdateRaftVoter"
+// and UpdateVoterHandler.
 func UpdateVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(InVoterSet, c.VoterSet(r).Has(a.Voter)) {
@@ -48,7 +47,7 @@ func UpdateVoter(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// mayChange are the guards that all changes have in common.
+// mayChange evaluates the guards that all voter changes share.
 func (c *Ctx) mayChange(r *Replica) bool {
 	return c.Require(IsLeader, r.Role == Leader) &&
 		c.Require(EpochCommitted, c.Rules.MayChange(r)) &&
@@ -56,7 +55,7 @@ func (c *Ctx) mayChange(r *Replica) bool {
 		c.Require(NoUncommittedChange, c.Rules.ChangeCommitted(r))
 }
 
-// appendVoters: a leader writes a voter set.
+// appendVoters makes a leader write a voter set.
 func (c *Ctx) appendVoters(r *Replica, voters Set) {
 	run := ownRun(r, KRaftVoters, 1)
 	run.Voters = voters
@@ -71,21 +70,20 @@ type Happened uint8
 const (
 	Appended Happened = iota
 	Truncated
-	Installed // a snapshot in place of the log
+	Installed // a snapshot replaced the log
 	Started
 	Committed
 )
 
-// takeVoters brings the set in force up to date. KRaftControlRecordStateMachine. A quorum that
-// is not dynamic keeps that with which it began, also when a replica starts.
+// takeVoters updates the voter set in effect at r. A static quorum keeps its initial set, even across restarts. See
+// KRaftControlRecordStateMachine.
 func (c *Ctx) takeVoters(r *Replica, after Happened) {
 	if c.Dynamic || after == Started {
 		r.Voters = c.Rules.VotersFrom(r, after)
 	}
 }
 
-// VotersFrom is the set of the last record in the log, or in the snapshot that the log goes
-// on from.
+// VotersFrom returns the last voter set in the log, or in the snapshot that precedes the log.
 func VotersFrom(r *Replica, after Happened) Set {
 	if after == Committed {
 		return r.Voters
@@ -94,11 +92,10 @@ func VotersFrom(r *Replica, after Happened) Set {
 	return voters
 }
 
-// electable: a voter may stand; and so may a replica that a change takes out of the set of
-// which it does not know that it is committed. It may be the only one that has the record:
-// those that are left do not elect each other without it, since its log is longer. Its own
-// vote does not count then. Kafka lets voters stand alone, and has such a quorum without a
-// leader for ever (docs/divergence.md). Ongaro 2014, 4.2.2.
+// electable reports whether r may stand for election. Voters may, and so may a removed replica that does not know
+// that its removal is committed. That replica may hold the only copy of the record, and its longer log then keeps
+// the remaining voters from electing each other. Its own vote does not count. Kafka lets only voters stand, which
+// leaves such a quorum without a leader forever (docs/divergence.md). See Ongaro 2014, 4.2.2.
 func electable(c *Ctx, r *Replica) bool {
 	if !c.knowsOwnDirectory(r) {
 		return false
@@ -120,16 +117,16 @@ func electable(c *Ctx, r *Replica) bool {
 	return false
 }
 
-// lastVoters is the set of the last KRaftVoters record, and where that is; no set, at
-// Unknown, if there is none.
+// lastVoters returns the voter set and the offset of the last KRaftVoters record, or the empty set and Unknown if
+// there is none.
 func (l *Log) lastVoters() (Set, Offset) { return l.VotersBelow(l.end) }
 
-// VotersBelow is lastVoters of the log up to an offset.
+// VotersBelow is like lastVoters for the records below offset o.
 func (l *Log) VotersBelow(o Offset) (Set, Offset) {
 	end, runs := l.end, l.tail()
-	var p *past
+	var p *sharedPrefix
 	if l.more != nil {
-		p = l.more.past
+		p = l.more.sharedPrefix
 	}
 	for {
 		for i := len(runs) - 1; i >= 0; i-- {
@@ -149,8 +146,8 @@ func (l *Log) VotersBelow(o Offset) (Set, Offset) {
 	}
 }
 
-// cutsBatch reports whether an offset lies within the batch in which a leader writes the voter
-// set, behind its LeaderChange or as an upgrade: nobody ever has a part of a batch.
+// cutsBatch reports whether an offset lies inside the batch in which a leader writes the voter set, after its
+// LeaderChange or in an upgrade. No replica ever holds part of a batch.
 func (l *Log) cutsBatch(o Offset) bool {
 	if l.more != nil || o <= 0 || o >= l.end {
 		return false

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Overlap reports whether any majority of one voter set meets any of another.
+// Overlap reports whether every majority of voter set a intersects every majority of b.
 func Overlap(a, b Set) bool {
 	return a.Len()/2+1+b.Len()/2+1 > (a | b).Len()
 }
@@ -30,8 +30,8 @@ func checkVoters(r *Replica, g *Ghost) contract.Props {
 	return bad
 }
 
-// eachVoters shows the KRaftVoters records of a log, the last first, with the set before
-// (empty if there is none), as long as it is asked to go on.
+// eachVoters calls show for each KRaftVoters record, from last to first, until show returns false. It also passes
+// the previous voter set, which is empty for the first record.
 func (l *Log) eachVoters(show func(was, now Set, at Offset) bool) {
 	for now, at := l.lastVoters(); at >= 0; {
 		was, before := l.VotersBelow(at)
@@ -42,7 +42,7 @@ func (l *Log) eachVoters(show func(was, now Set, at Offset) bool) {
 	}
 }
 
-// firstVoters is the set of the first KRaftVoters record, none if there is none.
+// firstVoters returns the set of the first KRaftVoters record, or the empty set if there is none.
 func (l *Log) firstVoters() (first Set) {
 	l.eachVoters(func(_, now Set, _ Offset) bool {
 		first = now
@@ -51,8 +51,7 @@ func (l *Log) firstVoters() (first Set) {
 	return first
 }
 
-// commitsData reports whether a client's record is committed from an offset on, and not only
-// those of the protocol.
+// commitsData reports whether the committed records at or after from include a client's record.
 func (r *Replica) commitsData(from Offset) bool {
 	news := r.Log.Slice(max(from, r.EpochStart), r.HighWatermark)
 	return slices.ContainsFunc(news.Runs(), func(run Run) bool { return run.Kind == Data })

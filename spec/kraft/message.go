@@ -12,7 +12,7 @@ const (
 	FetchSnapshot
 	numKinds
 
-	// queued is no API: records that wait at a leader (queue.go).
+	// queued is not an API. It marks records that wait in a leader's queue (queue.go).
 	queued = numKinds
 )
 
@@ -28,7 +28,7 @@ func (k Kind) String() string {
 // Error is the error code of a response.
 type Error uint8
 
-// Kafka's error codes, as far as replicas answer them to each other here.
+// The Kafka error codes that replicas return to each other in this specification.
 const (
 	NoErrorCode Error = iota
 	NotLeaderOrFollower
@@ -44,14 +44,14 @@ func (e Error) String() string { return errorNames[e] }
 
 // Msg is a message in flight. Fields that its kind does not use are zero.
 type Msg struct {
-	// Records of a Fetch response, the first at Offset.
+	// Records holds the records of a Fetch response, starting at Offset.
 	Records Log
 	// Offset is the sender's log end offset in a Vote or Fetch request. A Fetch response repeats it, in place of a
 	// correlation id.
 	Offset Offset
-	// HighWatermark of the leader in a Fetch response, or Unknown.
+	// HighWatermark is the leader's high watermark in a Fetch response, or Unknown.
 	HighWatermark Offset
-	// DivergingEnd is where DivergingEpoch ends in the log of the leader.
+	// DivergingEnd is the offset at which DivergingEpoch ends in the leader's log.
 	DivergingEnd Offset
 	// Snapshot is the subject of a FetchSnapshot. In a Fetch response, it redirects a follower whose offset is not
 	// in the log; otherwise it is zero.
@@ -64,7 +64,7 @@ type Msg struct {
 	// LastEpoch is the epoch of the record before Offset.
 	LastEpoch      Epoch
 	DivergingEpoch Epoch
-	// Read is the round of the read that a BeginQuorumEpoch is to confirm.
+	// Read is the read round that a BeginQuorumEpoch request confirms.
 	Read     uint32
 	Kind     Kind
 	Src, Dst ID
@@ -74,14 +74,15 @@ type Msg struct {
 	Response bool
 	PreVote  bool
 	Granted  bool
-	// Diverging: the Fetch response tells the follower to truncate.
+	// Diverging is set in a Fetch response if the follower must truncate its log.
 	Diverging bool
-	// Late: its connection has been closed, or it is a copy. It may still
-	// arrive, and no longer keeps the sender from sending another.
+	// Late is set if the message is a duplicate or its connection has been closed. It may still arrive, and no
+	// longer keeps the sender from sending another.
 	Late bool
-	// NewDirectory of the sender. ToNewDirectory: a Vote request is for that of the receiver.
+	// NewDirectory is set if the sender has a new directory. ToNewDirectory is set if a Vote request is addressed
+	// to the receiver's new directory.
 	NewDirectory, ToNewDirectory bool
-	// ToAnyDirectory: the sender of a Vote request is static, and names the receiver by id alone.
+	// ToAnyDirectory is set if the sender of a Vote request is static, and so names the receiver by id alone.
 	ToAnyDirectory bool
 }
 
@@ -102,12 +103,12 @@ func (o *Outbox) send(m Msg) {
 	o.n++
 }
 
-// request is a request from r.
+// request returns a request from r to dst.
 func request(r *Replica, kind Kind, dst ID) Msg {
 	return Msg{Kind: kind, Src: r.ID, Dst: dst, Epoch: r.Election.Epoch, NewDirectory: r.NewDirectory}
 }
 
-// respond is the answer of r to m, from the state that r is in by now.
+// respond returns r's response to m, based on r's current state.
 func respond(r *Replica, m *Msg, e Error) Msg {
 	return Msg{
 		Kind: m.Kind, Response: true, Src: r.ID, Dst: m.Src, Late: m.Late,

@@ -14,61 +14,63 @@ type Model struct {
 	Why string
 	// Voters and Observers count the replicas; voters come first.
 	Voters, Observers int
-	// PreVote are the replicas whose software knows pre-votes.
+	// PreVote holds the replicas whose software supports pre-votes.
 	PreVote Set
 	// Epochs is the highest epoch.
 	Epochs Epoch
 	// Stand, if not nil, has the possible candidates for each epoch from 1.
 	Stand []Set
-	// Budgets: client records, crashes, lost disks, reads, resignations, and
-	// messages copied or outliving their connection.
+	// These budgets limit client records, crashes, lost disks, reads, resignations, and messages that are
+	// duplicated or outlive their connection.
 	Records, Crashes, Disks, Reads, Resigns, Late uint8
-	// OldDisks: in place of a lost disk there may be an old copy of it.
+	// OldDisks lets a lost disk be replaced by an old copy of it.
 	OldDisks bool
-	// Rejoins: the disk that is lost is one of Changing, and a voter is added with its new directory.
+	// Rejoins restricts disk loss to replicas in Changing, and lets a voter be added with its new directory.
 	Rejoins bool
-	// Snapshots is how many are taken, 0: none, and nothing that goes with them; Parts in
-	// how many parts one is transferred (1 if 0).
+	// Snapshots limits the snapshots taken; 0 disables all snapshot actions. Parts is the number of chunks in a
+	// transfer; 0 means 1.
 	Snapshots, Parts uint8
 	// Adds, Removes and Updates bound the changes of the voter set (KIP-853). If all are 0, the quorum is static
 	// (kraft.version 0). Observers may be added.
 	Adds, Removes, Updates uint8
-	// BeginsStatic: the quorum has kraft.version 0 until a leader upgrades it; then it may change.
+	// BeginsStatic keeps the quorum at kraft.version 0 until a leader upgrades it. Only then may the voter set
+	// change.
 	BeginsStatic bool
-	// Changing are those that may be added, removed and updated; empty: all.
+	// Changing holds the replicas that may be added, removed and updated. Empty means all replicas.
 	Changing Set
-	// Formed: A leads epoch 1 in the beginning, and all have the first records of it.
+	// Formed starts the model with A as leader of epoch 1, and with A's first records on every replica.
 	Formed bool
-	// InFlight is how many messages may be in flight at once.
+	// InFlight is the maximum number of messages in flight.
 	InFlight int
-	// Immediate kinds of messages are sent, handled and answered in one step.
+	// Immediate holds the message kinds that are sent, handled and answered in one step.
 	Immediate KindSet
-	// Silent kinds of messages are not answered: the answers are lost at once.
+	// Silent holds the message kinds whose responses are always lost.
 	Silent KindSet
 	// MergeFlush flushes every write in the same step. It is only allowed without crashes, since it hides
 	// KAFKA-10533.
 	MergeFlush bool
-	// SlowFlush: a flush takes time, and records may be written while it is under way.
+	// SlowFlush makes a flush take time, so records may be written while it is in progress.
 	SlowFlush bool
-	// Queue: a client's record waits at the leader before it is written. It counts as in flight.
+	// Queue makes a client's record wait at the leader before it is written. A queued record counts as a message in
+	// flight.
 	Queue bool
-	// StaysDown: Restart is a step of its own after Crash.
+	// StaysDown makes Restart a separate step after Crash.
 	StaysDown bool
-	// Bootstrap: voters without a leader fetch to find it, as observers do.
+	// Bootstrap makes voters without a leader fetch to find one, as observers do.
 	Bootstrap bool
-	// CheckQuorum: leaders resign by check-quorum rather than by request.
+	// CheckQuorum makes leaders resign through check-quorum instead of on request.
 	CheckQuorum bool
-	// Park: fetches may be parked.
+	// Park lets the leader hold a fetch and answer it later.
 	Park bool
-	// Pipeline: a follower may have several fetches in flight, and responses may be pipelined.
+	// Pipeline lets a follower have several fetches in flight, with pipelined responses.
 	Pipeline bool
-	// Deep models run in check-deep only.
+	// Deep marks a model that only make check-deep explores.
 	Deep bool
-	// Unsafe models are expected to violate a property: they show an assumption.
+	// Unsafe names the property that the model is expected to violate, to show that an assumption is necessary.
 	Unsafe string
 }
 
-// HasBudgets reports whether states differ in budget counters at all.
+// HasBudgets reports whether the model uses any budget counter.
 func (m *Model) HasBudgets() bool {
 	return m.Records+m.Crashes+m.Disks+m.Reads+m.Resigns+m.Late+m.Snapshots+m.Adds+m.Removes+m.Updates > 0
 }
@@ -76,13 +78,13 @@ func (m *Model) HasBudgets() bool {
 // Pin holds the expected counts of a model.
 type Pin = module.Pin
 
-// Pin is the pinned result of the model.
+// Pin returns the expected counts of the model.
 func (m *Model) Pin() (Pin, bool) {
 	p, ok := listed.pins[m.Name]
 	return p, ok
 }
 
-// listed are the models that there are, and their pins: [List].
+// listed holds the models and pins that [List] registered.
 var listed struct {
 	models []Model
 	pins   map[string]Pin
@@ -97,7 +99,7 @@ func (m *Model) Dynamic() bool { return m.Adds+m.Removes+m.Updates > 0 || m.Begi
 // KindSet is a set of kinds of messages.
 type KindSet uint8
 
-// Kinds is the set of the given kinds.
+// Kinds returns the set of the given kinds.
 func Kinds(kinds ...Kind) KindSet {
 	var s KindSet
 	for _, k := range kinds {
@@ -120,8 +122,8 @@ func (m *Model) changing() Set {
 	return All(m.Size())
 }
 
-// standing are those that may be voters at some time: an observer that starts again could be
-// given another configuration, as mutations have it.
+// standing returns the replicas that may ever be voters. Under some mutations, an observer can restart with a
+// configuration that makes it a voter.
 func (m *Model) standing() Set {
 	if m.Dynamic() || m.Crashes > 0 {
 		return All(m.Size())
@@ -129,7 +131,7 @@ func (m *Model) standing() Set {
 	return m.VoterSet()
 }
 
-// old are the replicas that know no pre-votes, where some do.
+// old returns the replicas without Pre-Vote support in a model where other replicas have it.
 func (m *Model) old() Set {
 	if m.PreVote == 0 {
 		return 0
@@ -145,10 +147,10 @@ func (m *Model) MayStand(e Epoch, id ID) bool {
 	return m.Stand == nil || int(e) <= len(m.Stand) && m.Stand[e-1].Has(id)
 }
 
-// All is the set of the first n replicas.
+// All returns the set of the first n replicas.
 func All(n int) Set { return Set(1<<n - 1) }
 
-// Constants are the constants and bounds of the model in words, for tables.
+// Constants describes the model's constants and bounds in words, for tables.
 func (m *Model) Constants() string {
 	s := fmt.Sprintf("%d voters", m.Voters)
 	if m.Voters == 1 {

@@ -14,7 +14,7 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 		return beginning(now)
 	}
 	main := 0
-	if len(parts) > 1 { // for an exchange, the effect of the request, or of the response with records
+	if len(parts) > 1 { // for an exchange, describe the request's effect, or that of a response with records
 		main = 1
 		if k := parts[1].Message.Kind; len(parts) > 2 && !parts[2].Lost && (k == Fetch || k == FetchSnapshot) {
 			main = 2
@@ -63,7 +63,7 @@ func beginning(now []*Replica) string {
 	return ""
 }
 
-// names are those of a set in words: A, B and C.
+// names formats a set in words, such as "A, B and C".
 func names(s Set) string {
 	text := strings.Join(strings.Split(strings.Trim(s.String(), "{}"), ""), ", ")
 	if i := strings.LastIndex(text, ", "); i >= 0 {
@@ -78,18 +78,18 @@ func stepsDown(old, now *Replica) []string {
 	case old.Role == Leader && now.Role != Leader:
 		return []string{fmt.Sprintf("%s stops leading epoch %d", now.ID, old.Election.Epoch)}
 	case old.Role == Candidate && now.Role != Candidate && now.Role != Leader:
-		return []string{fmt.Sprintf("%s is no candidate any more", now.ID)}
+		return []string{fmt.Sprintf("%s is no longer a candidate", now.ID)}
 	}
 	return nil
 }
 
-// narration is what a sentence may speak of.
+// narration holds the data that a sentence about a step can use.
 type narration struct {
 	Args
 	who      string
 	old, now *Replica // the acting replica; nil for the network
-	m        *Msg     // that is taken
-	answer   *Msg     // nil if there is none
+	m        *Msg     // the received message
+	answer   *Msg     // the response, or nil
 }
 
 // sentences describe what an action did, after the name of the actor. Entries are optional.
@@ -131,9 +131,9 @@ var sentences = [NumActions]func(t *narration) string{
 			return fmt.Sprintf("has %s on disk", piece(&t.now.Log, from, to))
 		}
 		if !t.now.Flushed() {
-			return fmt.Sprintf("hears that a flush of all below offset %d has ended", t.Count)
+			return fmt.Sprintf("learns that the flush up to offset %d has completed", t.Count)
 		}
-		return "has its log on disk as it is"
+		return "has flushed its whole log"
 	},
 	ActionSendFetch: func(t *narration) string {
 		return fmt.Sprintf("asks %s for records from offset %d on", t.Dst, t.now.Log.End())
@@ -149,16 +149,18 @@ var sentences = [NumActions]func(t *narration) string{
 		return fmt.Sprintf("waits for another leader, in epoch %d", t.now.Election.Epoch)
 	},
 	ActionStartRead: func(t *narration) string {
-		return fmt.Sprintf("begins a read of what is below offset %d", t.now.ReadOffset)
+		return fmt.Sprintf("begins a read of the records below offset %d", t.now.ReadOffset)
 	},
 	ActionServeRead: func(t *narration) string {
-		return fmt.Sprintf("answers the read with what is below offset %d", t.old.ReadOffset)
+		return fmt.Sprintf("answers the read with the records below offset %d", t.old.ReadOffset)
 	},
-	ActionTakeSnapshot:      func(t *narration) string { return fmt.Sprintf("takes a snapshot of all below offset %d", t.Count) },
+	ActionTakeSnapshot: func(t *narration) string {
+		return fmt.Sprintf("takes a snapshot of the records below offset %d", t.Count)
+	},
 	ActionAdvanceLogStart:   func(t *narration) string { return fmt.Sprintf("deletes its log below offset %d", t.Count) },
 	ActionSendFetchSnapshot: func(t *narration) string { return fmt.Sprintf("asks %s for a part of its snapshot", t.Dst) },
 	ActionInstallSnapshot: func(t *narration) string {
-		return fmt.Sprintf("replaces its log by the snapshot of all below offset %d", t.now.LogStart)
+		return fmt.Sprintf("replaces its log with the snapshot of the records below offset %d", t.now.LogStart)
 	},
 	ActionAddVoter:    func(t *narration) string { return fmt.Sprintf("adds %s to the voters", t.Voter) },
 	ActionRemoveVoter: func(t *narration) string { return fmt.Sprintf("removes %s from the voters", t.Voter) },
@@ -192,7 +194,7 @@ var sentences = [NumActions]func(t *narration) string{
 		if t.m.Granted {
 			return fmt.Sprintf("hears that it has the vote of %s in epoch %d", t.m.Src, t.m.Epoch)
 		}
-		return fmt.Sprintf("hears that it has no vote of %s", t.m.Src)
+		return fmt.Sprintf("hears that %s has refused its vote", t.m.Src)
 	},
 	ActionHandleBeginQuorumEpochRequest: func(t *narration) string {
 		if t.now.Election.Leader == t.m.Src && t.now.Election.Epoch == t.m.Epoch {
@@ -210,11 +212,11 @@ var sentences = [NumActions]func(t *narration) string{
 		case a == nil:
 			return fmt.Sprintf("hears that %s has all below offset %d", t.m.Src, t.m.Offset)
 		case a.Error != NoErrorCode:
-			return fmt.Sprintf("turns a fetch of %s down: %s", t.m.Src, a.Error)
+			return fmt.Sprintf("rejects a fetch from %s: %s", t.m.Src, a.Error)
 		case a.Snapshot.End > 0:
 			return fmt.Sprintf("tells %s to fetch a snapshot", t.m.Src)
 		case a.Diverging:
-			return fmt.Sprintf("tells %s that its log is another from offset %d on", t.m.Src, a.DivergingEnd)
+			return fmt.Sprintf("tells %s that its log diverges at offset %d", t.m.Src, a.DivergingEnd)
 		case a.Records.End() > 0:
 			return fmt.Sprintf("sends %s to %s", a.Records.String(), t.m.Src)
 		}
@@ -228,17 +230,17 @@ var sentences = [NumActions]func(t *narration) string{
 		case t.m.Snapshot.End > 0:
 			return fmt.Sprintf("hears that it has to fetch a snapshot of %s", t.m.Src)
 		case same < t.old.Log.End():
-			return fmt.Sprintf("cuts %s off its log, which %s has not", piece(&t.old.Log, same, t.old.Log.End()), t.m.Src)
+			return fmt.Sprintf("truncates %s, which %s does not have", piece(&t.old.Log, same, t.old.Log.End()), t.m.Src)
 		case same < t.now.Log.End():
 			return fmt.Sprintf("copies %s from %s", t.appended(), t.m.Src)
 		case t.m.Records.End() > 0 || t.m.Diverging:
-			return fmt.Sprintf("makes no use of what %s sends", t.m.Src)
+			return fmt.Sprintf("ignores the response from %s", t.m.Src)
 		}
 		return fmt.Sprintf("fetches from %s, which has nothing new for it", t.m.Src)
 	},
 	ActionHandleFetchSnapshotRequest: func(t *narration) string {
 		if t.answer != nil && t.answer.Error != NoErrorCode {
-			return fmt.Sprintf("gives %s no part of a snapshot: %s", t.m.Src, t.answer.Error)
+			return fmt.Sprintf("rejects a snapshot request from %s: %s", t.m.Src, t.answer.Error)
 		}
 		return fmt.Sprintf("sends %s a part of its snapshot", t.m.Src)
 	},
@@ -256,9 +258,9 @@ var sentences = [NumActions]func(t *narration) string{
 // heard describes a response without records.
 func (t *narration) heard() string {
 	if t.m.Error != NoErrorCode {
-		return fmt.Sprintf("is turned down by %s, in epoch %d: %s", t.m.Src, t.m.Epoch, t.m.Error)
+		return fmt.Sprintf("is rejected by %s in epoch %d: %s", t.m.Src, t.m.Epoch, t.m.Error)
 	}
-	return fmt.Sprintf("has the answer of %s, in epoch %d", t.m.Src, t.m.Epoch)
+	return fmt.Sprintf("receives the response of %s in epoch %d", t.m.Src, t.m.Epoch)
 }
 
 func (t *narration) message() string {

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// A bug of Kafka, as told to a reader who does not know the specification.
-func TestCounterexampleAtAGlance(t *testing.T) {
+// The counterexample of a Kafka bug is readable without knowledge of the specification.
+func TestCounterexampleNarration(t *testing.T) {
 	mu, ok := models.MutationNamed("KAFKA-12619")
 	require.True(t, ok)
 	r, err := model(t, mu.Model, kraft.Variant{Mutation: mu}).Run(checker.Options{Workers: 1})
@@ -61,7 +61,7 @@ func TestCounterexampleAtAGlance(t *testing.T) {
   280,044`, text)
 }
 
-// Every action has a sentence that holds of whatever it does, in all models.
+// Every action has a sentence that describes all of its steps, in all models.
 func TestEveryActionHasASentence(t *testing.T) {
 	told := map[string]bool{}
 	sentence, odd := regexp.MustCompile(`^([A-F]|the network) [a-z]+`), regexp.MustCompile(`%!|\[\]|-1|: NONE| - `)
@@ -86,8 +86,8 @@ func TestEveryActionHasASentence(t *testing.T) {
 	}
 }
 
-// A behaviour that begins with a quorum says so.
-func TestBeginningIsTold(t *testing.T) {
+// The narration of a behaviour that starts with a formed quorum mentions that quorum.
+func TestInitialStateIsNarrated(t *testing.T) {
 	for name, want := range map[string]string{"two-changes": "A leads epoch 1, and its log is [L1A K1A V1A{ABCD}]", "figure8": ""} {
 		r, err := model(t, name, kraft.Variant{}).Simulate(simulate.Options{Behaviours: 1, Depth: 1, Show: true, Workers: 1})
 		require.NoError(t, err)

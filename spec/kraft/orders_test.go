@@ -25,7 +25,7 @@ func TestDepthFirst(t *testing.T) {
 	}
 }
 
-// The guards that coverage tells of are those of the table, and were asked.
+// Coverage reports only guards that are in the action table and were evaluated.
 func TestGuardCounts(t *testing.T) {
 	m, _ := models.ModelNamed("flush")
 	r, err := checker.Run(checker.Interned(kraft.NewSystem(m, kraft.Variant{})), checker.Options{Coverage: true})

@@ -21,8 +21,8 @@ func wrote(id ID, e Epoch, kind RecordKind, n int64) Run {
 	return Run{Count: n, Epoch: e, Origin: id, Kind: kind}
 }
 
-// Each property of one replica, or of two, is violated by a state made to violate it
-// alone, so that none of them is silent for want of a mutation that reaches it.
+// Each property of one or two replicas is violated by a state built to violate only that property. This shows that
+// the property can fail even if no mutation triggers it.
 func TestPropertiesCanBeViolated(t *testing.T) {
 	a := logOf(wrote(ReplicaA, 1, LeaderChange, 1), wrote(ReplicaA, 1, Data, 1))
 	c := logOf(wrote(ReplicaC, 2, LeaderChange, 1))

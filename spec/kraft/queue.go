@@ -1,12 +1,12 @@
 package kraft
 
-// The queue of appends (Kafka's BatchAccumulator). A leader takes a client's records in one
-// step and writes them in a later one, by when it may lead no more, or lead another epoch.
+// This file models the append queue (Kafka's BatchAccumulator). A leader accepts a client's records in one step and
+// writes them in a later step. By then it may no longer lead, or may lead another epoch.
 //
 // A queued append is a message from the leader to itself, with the epoch in which it was accepted, so the replica
 // needs no field for it. It is never lost or duplicated. Only one is queued at a time.
 
-// enqueue: a leader takes records and does not write them yet. RaftClient.prepareAppend.
+// enqueue makes a leader accept records without writing them yet. See RaftClient.prepareAppend.
 func enqueue(r *Replica, out *Outbox) { out.send(request(r, queued, r.ID)) }
 
 // drain writes the queued append, or drops it if its leadership has ended: Kafka closes the accumulator with the

@@ -1,9 +1,8 @@
 package kraft
 
-// StartRead: a client asks a leader for a linearizable read. The leader notes its
-// high watermark, which must be of its own epoch, and has to be confirmed as
-// leader by a majority that it asks after this. Kafka serves no such reads; this
-// is the read index of the Raft dissertation, section 6.4, over BeginQuorumEpoch.
+// StartRead begins a linearizable read at a leader. The leader records its high watermark, which must be in its own
+// epoch, and then needs a majority to confirm its leadership. Kafka does not serve such reads. This is the read
+// index of the Raft dissertation, section 6.4, implemented with BeginQuorumEpoch.
 func StartRead(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(NotReading, !r.Reading) ||

@@ -5,17 +5,17 @@ import "slices"
 // This file starts a history from the replicas' states in the middle of a run, as a trace may. The checker never
 // does.
 
-// Hold gives a replica a snapshot that it holds.
+// Hold adds a snapshot to those that the replica holds.
 func (r *Replica) Hold(name Snapshot) { r.Snapshots.add(name) }
 
-// ReadVoters brings the voter set in force that the log of a replica has.
+// ReadVoters sets r's voter set from its log.
 func (c *Ctx) ReadVoters(r *Replica) { c.takeVoters(r, Started) }
 
-// EpochBefore is the epoch of the record before an offset, 0 if the log has none there.
+// EpochBefore returns the epoch of the record before offset o, or 0 if the log has no such record.
 func (r *Replica) EpochBefore(o Offset) Epoch { return r.epochBefore(o) }
 
-// NoteStarts notes where the epochs in the log of a replica begin, and the one that it
-// leads, as far as that is not known yet.
+// NoteStarts records the start of each epoch in r's log, and of the epoch that r leads, unless the start is already
+// known.
 func (g *Ghost) NoteStarts(r *Replica) {
 	at, previous := Offset(0), Epoch(0)
 	for _, run := range r.Log.Runs() {

@@ -1,119 +1,119 @@
 package kraft
 
-// Rules are the decisions of the protocol, by name. A mutation overrides one of
-// them; the actions stay as they are.
+// Rules holds the named decisions of the protocol. A mutation overrides one of them and leaves the actions
+// unchanged.
 type Rules struct {
-	// Majority is how many of n voters decide.
+	// Majority returns the size of a majority of n voters.
 	Majority func(n int) int
-	// VotesSuffice: the votes or pre-votes of a nominee elect it.
+	// VotesSuffice reports whether a nominee has enough votes or pre-votes.
 	VotesSuffice func(c *Ctx, r *Replica) bool
-	// MayStand: the timer of r, if it fires, makes it stand.
+	// MayStand reports whether r stands for election when its timer fires.
 	MayStand func(r *Replica) bool
-	// Electable: r may come to lead, as a voter or as one that has not left for good.
+	// Electable reports whether r may become leader: it is a voter, or its removal may still be undone.
 	Electable func(c *Ctx, r *Replica) bool
 	// Hears reports whether a fetch response, with an error or some records, resets the follower's timer.
 	Hears func(e Error, records Offset) bool
-	// KeepsQuorum: a leader's check-quorum timer is reset if these replicas fetch.
+	// KeepsQuorum reports whether fetches from the given replicas reset a leader's check-quorum timer.
 	KeepsQuorum func(c *Ctx, r *Replica, fetching Set) bool
-	// TimesOut: r stops waiting for an answer that does not come, and may use the connection again.
+	// TimesOut reports whether r stops waiting for a missing response, so that it can use the connection again.
 	TimesOut func(r *Replica) bool
-	// MayAbandon: r gives up asking for pre-votes.
+	// MayAbandon reports whether r may stop requesting pre-votes.
 	MayAbandon func(r *Replica) bool
-	// Tally notes that src granted.
+	// Tally records that src granted its vote.
 	Tally func(c *Ctx, r *Replica, src ID)
-	// MayGrant: r grants the vote or pre-vote that m asks for.
+	// MayGrant reports whether r grants the vote or pre-vote that m requests.
 	MayGrant func(c *Ctx, r *Replica, m *Msg) bool
-	// AnswersStale: a vote request of an older epoch is answered.
+	// AnswersStale reports whether r responds to a vote request from an older epoch.
 	AnswersStale func(r *Replica, m *Msg) bool
-	// Heeds: r takes over the epoch and leader that a response names.
+	// Heeds reports whether r adopts the epoch and leader that a response names.
 	Heeds func(c *Ctx, r *Replica, m *Msg) bool
 	// MayResign lets a leader without fetches resign. MayLeave lets a resigned leader move to the next epoch.
 	MayResign, MayLeave func(r *Replica) bool
-	// WritesLeaderChange: a leader has its LeaderChange record still to write.
+	// WritesLeaderChange reports whether a leader still has to write its LeaderChange record.
 	WritesLeaderChange func(r *Replica) bool
 	// Persist returns the contents of the quorum-state file after r's election state changed from old to
 	// r.Election.
 	Persist func(r *Replica, old Election) Election
-	// Survivors are the logs that a crash may leave, as the next start reads them.
+	// Survivors returns the logs that a crash may leave, as the next start reads them.
 	Survivors func(r *Replica) []Log
-	// RoleAtStart is the role of a replica that starts; it may change the election.
+	// RoleAtStart returns the role of a starting replica. It may change the replica's election state.
 	RoleAtStart func(c *Ctx, r *Replica) Role
 	// MayAcknowledge reports whether r may report its log end to the leader.
 	MayAcknowledge func(r *Replica) bool
-	// MayAsk: r may fetch from dst.
+	// MayAsk reports whether r may fetch from dst.
 	MayAsk func(c *Ctx, r *Replica, dst ID) bool
 	// FetchFrom returns the log end that a fetch claims: the end offset and the epoch of the last record.
 	FetchFrom func(r *Replica) (Offset, Epoch)
-	// MayClaim: r may ask for votes for the log that it has.
+	// MayClaim reports whether r may request votes for its current log.
 	MayClaim func(r *Replica) bool
-	// OwnEnd is the offset up to which a leader counts itself.
+	// OwnEnd returns the offset up to which a leader counts its own log as replicated.
 	OwnEnd func(r *Replica) Offset
 	// FlushEnded updates a leader's record of its own log after a flush. By default it does nothing, since OwnEnd
 	// reads the disk.
 	FlushEnded func(r *Replica)
-	// MayExpose: the high watermark of a leader may move to hw, which a majority
-	// has flushed.
+	// MayExpose reports whether a leader may move its high watermark to hw, which a majority has flushed.
 	MayExpose func(r *Replica, hw Offset) bool
-	// CountsAsProgress: the leader notes the fetch offset of m.
+	// CountsAsProgress reports whether the leader records the fetch offset of m.
 	CountsAsProgress func(r *Replica, m *Msg, valid bool) bool
-	// KnowsDirectory: m comes from the directory that a leader knows under the id of its sender.
+	// KnowsDirectory reports whether m comes from the directory that the leader has recorded for the sender's id.
 	KnowsDirectory func(c *Ctx, r *Replica, m *Msg) bool
 	// Tells returns the high watermark that a leader sends to a follower.
 	Tells func(r *Replica, m *Msg) Offset
-	// Pipelined: what a leader notes when it has sent a follower the records below an offset;
-	// nothing that counts as progress.
+	// Pipelined updates a leader's state after it has sent a follower the records below sent. By default, sending
+	// does not count as progress.
 	Pipelined func(c *Ctx, r *Replica, follower ID, sent Offset)
-	// ContinuesLog: the position of a Fetch response is the end of the follower's log.
+	// ContinuesLog reports whether a Fetch response starts at the end of the follower's log.
 	ContinuesLog func(r *Replica, m *Msg) bool
 	// TruncationPoint returns the offset at which a diverged follower truncates its log.
 	TruncationPoint func(r *Replica, m *Msg) Offset
-	// MayAppend: nothing stands in the way of an append.
+	// MayAppend reports whether r may append records to its log.
 	MayAppend func(r *Replica) bool
-	// MayDrain: r writes the records that it took into its queue in an epoch.
+	// MayDrain reports whether r writes the records that it queued in epoch accepted.
 	MayDrain func(r *Replica, accepted Epoch) bool
-	// TakesLate accepts a response regardless of the follower's changes since its request.
+	// TakesLate reports whether a follower accepts a response although its state has changed since the request.
 	TakesLate func(r *Replica, m *Msg) bool
-	// MayRead: a leader may begin a linearizable read.
+	// MayRead reports whether a leader may begin a linearizable read.
 	MayRead func(r *Replica) bool
-	// IsConfirmed: the leader was confirmed since the read began.
+	// IsConfirmed reports whether the leader has been confirmed since the read began.
 	IsConfirmed func(c *Ctx, r *Replica) bool
 
-	// VotersFrom is the voter set in force at r, whose set was r.Voters before something
-	// happened; none if it is that with which the cluster began.
+	// VotersFrom returns the voter set in effect at r after an event; r.Voters is the set before the event. The
+	// empty set stands for the cluster's initial voters.
 	VotersFrom func(r *Replica, after Happened) Set
-	// Counts are those whose logs decide how far the high watermark of a leader goes.
+	// Counts returns the replicas whose logs determine a leader's high watermark.
 	Counts func(c *Ctx, r *Replica) Set
-	// MayChange: a leader may change the voter set. ChangeCommitted: the last change is
-	// committed.
+	// MayChange reports whether a leader may change the voter set. ChangeCommitted reports whether the last change
+	// is committed.
 	MayChange, ChangeCommitted func(r *Replica) bool
 	// Base returns the set that a change starts from. With and Without derive the new set.
 	Base          func(c *Ctx, r *Replica) Set
 	With, Without func(r *Replica, voters Set, id ID) Set
-	// MayUpgrade: a leader's log lacks the upgrade to kraft.version 1. UpgradedVoters is the set that it writes.
+	// MayUpgrade reports whether a leader's log lacks the upgrade to kraft.version 1. UpgradedVoters returns the
+	// voter set that the upgrade writes.
 	MayUpgrade     func(r *Replica) bool
 	UpgradedVoters func(c *Ctx, r *Replica) Set
 
 	// MaySnapshot reports whether the records below end may be in a snapshot.
 	MaySnapshot func(r *Replica, end Offset) bool
-	// MaySnapshotUnflushed: also if the log is not on disk up to there.
+	// MaySnapshotUnflushed reports whether a snapshot may include unflushed records.
 	MaySnapshotUnflushed func(r *Replica) bool
 	// Snapshot returns the snapshot of the records below end.
 	Snapshot func(r *Replica, end Offset) Snapshot
-	// MayStartAt: the log may begin at an offset.
+	// MayStartAt reports whether the log start may move to offset to.
 	MayStartAt func(r *Replica, to Offset) bool
-	// BelowLog: the fetch m can only be served by a snapshot.
+	// BelowLog reports whether only a snapshot can serve the fetch m.
 	BelowLog func(r *Replica, m *Msg) bool
-	// Wants: a follower goes for a snapshot, and installs it.
+	// Wants reports whether a follower fetches and installs snapshot s.
 	Wants func(r *Replica, s Snapshot) bool
-	// ForgetFetching: r has a new epoch.
+	// ForgetFetching discards r's snapshot transfer when its epoch changes.
 	ForgetFetching func(r *Replica)
-	// LogAfterInstall is the log of r when the snapshot that it received is installed;
-	// FlushesInstall: it is on disk then; KeepsOldSnapshots: so are the snapshots from before.
+	// LogAfterInstall returns r's log after it installs the received snapshot. FlushesInstall makes that log
+	// durable immediately. KeepsOldSnapshots keeps the earlier snapshots.
 	LogAfterInstall                   func(r *Replica) Log
 	FlushesInstall, KeepsOldSnapshots func(r *Replica) bool
 }
 
-// CleanRules are the rules of Kafka 4.x.
+// CleanRules returns the rules of Kafka 4.x.
 func CleanRules() *Rules {
 	return &Rules{
 		Majority: func(n int) int { return n/2 + 1 },
@@ -161,7 +161,7 @@ func CleanRules() *Rules {
 		MayExpose:        func(r *Replica, hw Offset) bool { return hw > r.EpochStart },
 		CountsAsProgress: func(_ *Replica, _ *Msg, valid bool) bool { return valid },
 		KnowsDirectory: func(c *Ctx, r *Replica, m *Msg) bool {
-			return m.NewDirectory == c.knowsAnew(r, m.Src) || c.awaitsUpgrade(r)
+			return m.NewDirectory == c.knowsNewDirectory(r, m.Src) || c.awaitsUpgrade(r)
 		},
 		Pipelined:       func(*Ctx, *Replica, ID, Offset) {},
 		ContinuesLog:    func(r *Replica, m *Msg) bool { return m.Offset == r.Log.End() && m.LastEpoch == r.Log.LastEpoch() },
@@ -179,7 +179,7 @@ func CleanRules() *Rules {
 		MayChange:  func(r *Replica) bool { return r.HighWatermark > r.EpochStart },
 		ChangeCommitted: func(r *Replica) bool {
 			_, at := r.Log.lastVoters()
-			return at < r.HighWatermark || r.HighWatermark == Unknown // and then MayChange refuses
+			return at < r.HighWatermark || r.HighWatermark == Unknown // MayChange refuses if the high watermark is Unknown
 		},
 		Base:                 func(c *Ctx, r *Replica) Set { return c.VoterSet(r) },
 		With:                 func(_ *Replica, voters Set, id ID) Set { return voters.With(id) },
@@ -203,11 +203,11 @@ func CleanRules() *Rules {
 	}
 }
 
-// mayGrant is the table of KIP-595 and KIP-996: EpochState.canGrantVote and
-// canGrantPreVote of each role. The epoch of m is ours by now.
+// mayGrant implements the table of KIP-595 and KIP-996: EpochState.canGrantVote and canGrantPreVote for each role.
+// The replica has already adopted m's epoch.
 func mayGrant(c *Ctx, r *Replica, m *Msg) bool {
 	if r.NewDirectory != m.ToNewDirectory && !m.ToAnyDirectory {
-		return false // asked is the voter of another directory
+		return false // the request is addressed to another directory
 	}
 	upToDate := m.LastEpoch > r.Log.LastEpoch() ||
 		m.LastEpoch == r.Log.LastEpoch() && m.Offset >= r.Log.End()
@@ -221,8 +221,8 @@ func mayGrant(c *Ctx, r *Replica, m *Msg) bool {
 		}
 		return r.Election.Leader == Nobody && upToDate
 	case Follower:
-		// Unlike in Kafka, an observer does not hold to its leader: no timer would make it let go,
-		// and it may be a voter without knowing (docs/findings.md).
+		// Unlike in Kafka, an observer grants pre-votes even while it follows a leader. No timer would ever make it
+		// stop following, and it may be a voter without knowing it (docs/findings.md).
 		return m.PreVote && upToDate && !(r.HasFetched && c.IsVoter(r))
 	case Candidate, Resigned:
 		return m.PreVote && upToDate
@@ -230,15 +230,16 @@ func mayGrant(c *Ctx, r *Replica, m *Msg) bool {
 	return false
 }
 
-// keepsQuorum: a leader counts itself only if it is a voter. KAFKA-15489, KAFKA-16531.
+// keepsQuorum implements Rules.KeepsQuorum. A leader counts itself only if it is a voter. See KAFKA-15489 and
+// KAFKA-16531.
 func keepsQuorum(c *Ctx, r *Replica, fetching Set) bool {
 	voters := c.VoterSet(r)
 	return (fetching.With(r.ID) & voters).Len() > voters.Len()/2
 }
 
-// truncationPoint: ReplicatedLog.truncateToEndOffset. If the epoch that the
-// leader names is not in the log, cut where the next smaller one ends, and ask
-// again.
+// truncationPoint returns the offset at which a diverged follower truncates. If its log lacks the epoch that the
+// leader names, the follower truncates at the end of the next smaller epoch and fetches again. See
+// ReplicatedLog.truncateToEndOffset.
 func truncationPoint(r *Replica, m *Msg) Offset {
 	if m.DivergingEpoch == 0 {
 		return min(m.DivergingEnd, r.Log.End())

@@ -37,8 +37,8 @@ func AdvanceLogStart(c *Ctx, r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// SendFetchSnapshot: a follower that was sent to a snapshot asks its leader for the next
-// part, in place of a fetch. KIP-630 "Fetching Snapshots"; KafkaRaftClient.buildFetchSnapshotRequest.
+// SendFetchSnapshot makes a follower that was redirected to a snapshot request the next chunk from its leader,
+// instead of fetching records. See KIP-630 "Fetching Snapshots" and KafkaRaftClient.buildFetchSnapshotRequest.
 func SendFetchSnapshot(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsFollower, r.Role == Follower) ||
 		!c.Require(ToLeader, a.Dst == r.Election.Leader) ||
@@ -53,9 +53,8 @@ func SendFetchSnapshot(c *Ctx, r *Replica, a Args, out *Outbox) bool {
 	return true
 }
 
-// HandleFetchSnapshotRequest: a leader gives a part of a snapshot that it holds. That a
-// voter asks proves nothing of its log. KIP-630 "Response Handling";
-// KafkaRaftClient.handleFetchSnapshotRequest.
+// HandleFetchSnapshotRequest makes a leader return a chunk of a snapshot that it holds. The request does not count
+// as replication progress. See KIP-630 "Response Handling" and KafkaRaftClient.handleFetchSnapshotRequest.
 func HandleFetchSnapshotRequest(c *Ctx, r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -174,18 +173,18 @@ func AbandonSnapshot(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// BelowLog reports whether a fetch asks for what only a snapshot can tell: from before the
-// log start, at it behind another record, or behind an epoch before the first snapshot.
-// Who has nothing is sent to the latest snapshot even if the log begins at 0. KIP-630
-// "Fetch"; ReplicatedLog.validateOffsetAndEpoch.
+// BelowLog reports whether only a snapshot can serve a fetch: its offset is before the log start, it is at the log
+// start but follows a different record, or its last epoch precedes the first snapshot. A replica with an empty log
+// is redirected to the latest snapshot even if the log starts at 0. See KIP-630 "Fetch" and
+// ReplicatedLog.validateOffsetAndEpoch.
 func BelowLog(r *Replica, m *Msg) bool {
 	first := r.Snapshots.First()
 	return first.End > 0 && (m.Offset == 0 || m.Offset < r.LogStart || m.Offset == r.LogStart && m.LastEpoch != first.Epoch ||
 		m.LastEpoch < first.Epoch)
 }
 
-// EndOffsetForEpoch is that of the log from its start on: below it there is only the
-// epoch of the record before.
+// EndOffsetForEpoch is like [Log.EndOffsetForEpoch] for the records from the log start on. Below the log start,
+// only the epoch of the preceding record is known.
 func (r *Replica) EndOffsetForEpoch(e Epoch) (Epoch, Offset) {
 	epoch, end := r.Log.EndOffsetForEpoch(e)
 	if r.LogStart > 0 && end < r.LogStart {
@@ -194,7 +193,7 @@ func (r *Replica) EndOffsetForEpoch(e Epoch) (Epoch, Offset) {
 	return epoch, end
 }
 
-// epochBefore is the epoch of the record before an offset of the log, 0 if there is none.
+// epochBefore returns the epoch of the record before offset o, or 0 if there is none.
 func (r *Replica) epochBefore(o Offset) Epoch {
 	if o <= 0 || o > r.Log.End() {
 		return 0
@@ -207,9 +206,9 @@ func (r *Replica) contains(s Snapshot) bool {
 	return s.End >= r.LogStart && s.End <= r.Log.End() && r.epochBefore(s.End) == s.Epoch
 }
 
-// wants reports whether a follower needs a snapshot that its leader names: it ends above what
-// is known to be committed, and the log does not have its last record. That log may be
-// longer and even end in a later epoch, where Kafka stops (docs/divergence.md).
+// wants reports whether a follower needs the snapshot that its leader names: the snapshot ends above the follower's
+// high watermark, and the follower's log lacks its last record. That log may be longer and may even end in a later
+// epoch, a case in which Kafka stops (docs/divergence.md).
 func wants(r *Replica, s Snapshot) bool {
 	return s.End > max(r.HighWatermark, 0) && s.Epoch > 0 && s.Epoch <= r.Election.Epoch && !r.contains(s)
 }

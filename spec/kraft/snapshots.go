@@ -11,10 +11,10 @@ import (
 type Snapshot struct {
 	End   Offset
 	Epoch Epoch
-	// Lacks is how many of the records below End it does not hold; less than 0 if it
-	// holds some from End on. 0 but for bugs.
+	// Lacks is the number of records below End that the snapshot lacks. It is negative if the snapshot holds
+	// records at or after End. Only mutations make it non-zero.
 	Lacks int16
-	// Unflushed: it has its name, and is not on disk. Never but for bugs.
+	// Unflushed is set if the snapshot has its name but its content is not on disk. Only mutations set it.
 	Unflushed bool
 	//lint:ignore U1000 what is interned has no padding
 	spare uint8
@@ -40,19 +40,18 @@ func (s Snapshot) String() string {
 	return t
 }
 
-// maxSnapshots is how many snapshots a replica of a model may hold.
+// maxSnapshots is the maximum number of snapshots that a replica in a model may hold.
 const maxSnapshots = 3
 
-// Snapshots are those that a replica holds, by their ends. In long traces there may be
-// more than fit.
+// Snapshots holds a replica's snapshots, ordered by end offset. In long traces, they may outgrow the array.
 type Snapshots struct {
 	list  [maxSnapshots]Snapshot
 	n     uint32
 	large uint32
-	more  *[]Snapshot // all of them, once outgrown; never written again
+	more  *[]Snapshot // all snapshots, once they outgrow the array; immutable
 }
 
-// All are the snapshots, the first ending first; the result must not be changed.
+// All returns the snapshots in order of end offset. The caller must not modify the result.
 func (s *Snapshots) All() []Snapshot {
 	if s.more != nil {
 		return *s.more
@@ -60,7 +59,7 @@ func (s *Snapshots) All() []Snapshot {
 	return s.list[:s.n]
 }
 
-// First and Latest are those that end first and last, none if there are none.
+// First returns the snapshot with the lowest end offset, or the zero value if there is none.
 func (s *Snapshots) First() Snapshot {
 	if all := s.All(); len(all) > 0 {
 		return all[0]
@@ -68,7 +67,7 @@ func (s *Snapshots) First() Snapshot {
 	return Snapshot{}
 }
 
-// Latest is the one that ends last.
+// Latest returns the snapshot with the highest end offset, or the zero value if there is none.
 func (s *Snapshots) Latest() Snapshot {
 	if all := s.All(); len(all) > 0 {
 		return all[len(all)-1]
@@ -76,7 +75,7 @@ func (s *Snapshots) Latest() Snapshot {
 	return Snapshot{}
 }
 
-// find is the snapshot of that name, none if it is not held.
+// find returns the snapshot with the given name, or the zero value if the replica does not hold it.
 func (s *Snapshots) find(name Snapshot) Snapshot {
 	for _, held := range s.All() {
 		if held.names(name) {
@@ -86,7 +85,7 @@ func (s *Snapshots) find(name Snapshot) Snapshot {
 	return Snapshot{}
 }
 
-// endsAt reports whether a snapshot ends there.
+// endsAt reports whether a snapshot ends at offset o.
 func (s *Snapshots) endsAt(o Offset) bool {
 	return slices.ContainsFunc(s.All(), func(held Snapshot) bool { return held.End == o })
 }
@@ -96,7 +95,7 @@ func (s *Snapshots) set(all []Snapshot) {
 	*s = Snapshots{large: large}
 	if len(all) > maxSnapshots {
 		if large == 0 {
-			panic(modelError("more than %d snapshots", maxSnapshots))
+			panic(modelError("a replica holds more than %d snapshots", maxSnapshots))
 		}
 		s.more = &all
 		return
@@ -104,7 +103,7 @@ func (s *Snapshots) set(all []Snapshot) {
 	s.n = uint32(copy(s.list[:], all))
 }
 
-// add puts a snapshot in its place.
+// add inserts a snapshot in order.
 func (s *Snapshots) add(one Snapshot) {
 	all := s.All()
 	at := len(all)
@@ -138,7 +137,7 @@ func (s *Snapshots) losePower() {
 	}
 }
 
-// Same reports whether the same snapshots are held.
+// Same reports whether s and other hold the same snapshots.
 func (s *Snapshots) Same(other *Snapshots) bool { return slices.Equal(s.All(), other.All()) }
 
 // Fetching is a snapshot being received from the leader of an epoch. It is discarded by a crash and by an epoch
@@ -147,7 +146,7 @@ func (s *Snapshots) Same(other *Snapshots) bool { return slices.Equal(s.All(), o
 type Fetching struct {
 	// Contents holds the snapshot's records once all chunks have arrived.
 	Contents Log
-	// Snapshot is none if nothing is on its way.
+	// Snapshot is the zero value if no transfer is in progress.
 	Snapshot Snapshot
 	// Position is the number of bytes received. Size is the total, or 0 if unknown.
 	Position, Size int64
@@ -174,7 +173,7 @@ func (s *Snapshots) text() string {
 	return s.String()
 }
 
-// String is how far it is.
+// String describes the progress of the transfer.
 func (f *Fetching) String() string {
 	return fmt.Sprintf("%s from %s up to %d", f.Snapshot, f.From, f.Position)
 }

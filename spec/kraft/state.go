@@ -5,19 +5,18 @@ import (
 	"math/bits"
 )
 
-// ID names a replica: 1 is A, 2 is B, and so on. IDs are compared, never counted
-// with.
+// ID names a replica: 1 is A, 2 is B, and so on. IDs are only compared, never used in arithmetic.
 type ID uint8
 
-// Nobody is the leader or the voted replica when there is none.
+// Nobody is the ID that stands for no leader or no vote.
 const Nobody ID = 0
 
-// MaxReplicas is how many replicas a state has room for.
+// MaxReplicas is the maximum number of replicas in a state.
 const MaxReplicas = 8
 
 func (i ID) Index() int { return int(i) - 1 }
 
-// String is the letter of the replica.
+// String returns the replica's letter.
 func (i ID) String() string {
 	if i == Nobody {
 		return "-"
@@ -28,7 +27,7 @@ func (i ID) String() string {
 // Set is a set of replicas.
 type Set uint8
 
-// SetOf is the set of the given replicas.
+// SetOf returns the set of the given replicas.
 func SetOf(ids ...ID) Set {
 	var s Set
 	for _, i := range ids {
@@ -37,13 +36,13 @@ func SetOf(ids ...ID) Set {
 	return s
 }
 
-// With is the set and i.
+// With returns the set with i added.
 func (s Set) With(i ID) Set { return s | 1<<i.Index() }
 
 // Has reports whether i is in the set.
 func (s Set) Has(i ID) bool { return i != Nobody && s>>i.Index()&1 == 1 }
 
-// Len is how many are in the set.
+// Len returns the number of replicas in the set.
 func (s Set) Len() int { return bits.OnesCount8(uint8(s)) }
 
 // String lists the set as letters.
@@ -60,7 +59,7 @@ func (s Set) String() string {
 // Role is the state of a replica in Kafka's sense (KIP-595, KIP-996).
 type Role uint8
 
-// Roles. Down is a process that has crashed and has not been started again.
+// Values of Role. Down is a process that has crashed and has not restarted.
 const (
 	Unattached Role = iota
 	Prospective
@@ -83,7 +82,7 @@ func (r Role) String() string {
 // Version describes the features of a replica's software.
 type Version uint16
 
-// PreVote is software that asks before it raises the epoch (KIP-996, Kafka 4.0).
+// PreVote marks software that requests pre-votes before it raises the epoch (KIP-996, Kafka 4.0).
 const PreVote Version = 1
 
 // Election holds the contents of the quorum-state file (KIP-595; ElectionState).
@@ -91,7 +90,7 @@ type Election struct {
 	Epoch  Epoch
 	Leader ID
 	Voted  ID
-	// VotedNew: the vote went to the new directory of another replica (KIP-853 votedDirectoryId).
+	// VotedNew is set if the vote went to another replica's new directory (votedDirectoryId in KIP-853).
 	VotedNew bool
 	//lint:ignore U1000 what is interned has no padding
 	spare uint8
@@ -114,35 +113,35 @@ type Replica struct {
 	End        [MaxReplicas]Offset
 	ReadOffset Offset
 
-	// Election is in memory, Stored in the quorum-state file.
+	// Election is the election state in memory, and Stored is the state in the quorum-state file.
 	Election, Stored Election
 
 	// LogStart is the first offset in the log; earlier records exist only in snapshots. Both are durable as soon as
 	// they exist.
 	LogStart  Offset
 	Snapshots Snapshots
-	// Fetching is the snapshot that is being received. In memory only.
+	// Fetching is the snapshot that is being received. It is kept only in memory.
 	Fetching Fetching
 
-	// Leader: number of the present or last read of this epoch.
+	// ReadRound is the number of a leader's current or last read in this epoch.
 	ReadRound uint32
 
 	ID ID
-	// Voters is the voter set in force, if the log has a record of one: that of the last
-	// such record (KIP-853), which [Rules.VotersFrom] makes sure of. Else it is empty, and the
-	// set with which the cluster began is in force.
+	// Voters is the voter set of the last KRaftVoters record in the log (KIP-853), as maintained by
+	// [Rules.VotersFrom]. If the log has no such record, Voters is empty and the cluster's initial voter set
+	// applies.
 	Voters Set
-	// Life is how often this leader has been restarted as leader of this very
-	// epoch. Kafka never does that (KAFKA-10527), so it stays 0.
+	// Life counts how often this leader has restarted as leader of the same epoch. Kafka never does that
+	// (KAFKA-10527), so it stays 0.
 	Life uint8
-	// NewDirectory: a voter that has lost its disk, where voters are known by id and directory
-	// (KIP-853). It is no voter of a set that has its first directory (directories.go).
+	// NewDirectory is set if the replica has lost its disk and voters are identified by id and directory (KIP-853).
+	// The replica is then not a voter of any set that lists its first directory (directories.go).
 	NewDirectory bool
 	Version      Version
 	Role         Role
-	// For a nominee: the voters that granted the vote or pre-vote.
+	// Granted holds the voters that granted a nominee their vote or pre-vote.
 	Granted Set
-	// Follower: a fetch from this leader has been answered in this epoch.
+	// HasFetched is set once a follower has received a fetch response from its leader in this epoch.
 	HasFetched bool
 	// For a leader: whether LeaderChange is in the log, whether a read is in progress, and the voters that
 	// confirmed it.
@@ -151,26 +150,25 @@ type Replica struct {
 	Confirmed           Set
 }
 
-// NewReplica is a replica before its first start, with an empty disk.
+// NewReplica returns a replica with an empty disk, before its first start.
 func NewReplica(id ID, v Version) Replica {
 	return Replica{ID: id, Version: v, HighWatermark: Unknown}
 }
 
-// NewLargeReplica is one without limits, for long traces.
+// NewLargeReplica is like NewReplica but has no size limits, for long traces.
 func NewLargeReplica(id ID, v Version) Replica {
 	r := NewReplica(id, v)
 	r.Log, r.Disk, r.Snapshots.large = NewLargeLog(), NewLargeLog(), 1
 	return r
 }
 
-// FlushedEnd is the offset below which the log is durable: nothing that a crash
-// could do brings anything else back there.
+// FlushedEnd returns the offset below which the log is durable, so that no crash can change those records.
 func (r *Replica) FlushedEnd() Offset { return CommonPrefix(&r.Log, &r.Disk) }
 
 // TruncationPending reports whether a truncation has not been flushed.
 func (r *Replica) TruncationPending() bool { return r.FlushedEnd() < r.Disk.End() }
 
-// In reports whether a replica is one of a voter set that names first directories.
+// In reports whether r is a member of a voter set that lists first directories.
 func (r *Replica) In(voters Set) bool { return voters.Has(r.ID) && !r.NewDirectory }
 
 // Flushed reports whether log and disk are the same.
@@ -180,8 +178,8 @@ type modelErr struct{ msg string }
 
 func (e modelErr) Error() string { return e.msg }
 
-// modelError is a value that does not fit the model; the checker reports it as
-// an error of the model, not of the protocol.
+// modelError returns an error for a value that exceeds the model's capacity. The checker reports it as an error of
+// the model, not of the protocol.
 func modelError(format string, args ...any) error {
 	return modelErr{fmt.Sprintf(format, args...)}
 }

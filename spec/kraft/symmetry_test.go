@@ -19,7 +19,7 @@ const (
 	d
 )
 
-// symmetricModels are small: each state is held against all its images.
+// symmetricModels are small, because each state is compared with all of its permutations.
 var symmetricModels = []kraft.Model{
 	{
 		Name: "two", Voters: 2, PreVote: kraft.All(2), Epochs: 1, InFlight: 1, StaysDown: true, Bootstrap: true,
@@ -53,7 +53,7 @@ var symmetricModels = []kraft.Model{
 	},
 }
 
-// TestSymmetry holds the renaming of replicas against all states of small models.
+// TestSymmetry checks the renaming of replicas on every state of small models.
 func TestSymmetry(t *testing.T) {
 	for i := range symmetricModels {
 		m := &symmetricModels[i]

@@ -7,8 +7,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// System is a model as the checker explores it: the actions, with the bounds of
-// the model and the history around them.
+// System adapts a model to the checker. It wraps the actions with the model's bounds and the history.
 type System struct {
 	model *Model
 	About *contract.Info
@@ -34,8 +33,7 @@ type Variant struct {
 	DropAction ActionID
 	DropGuard  Guard
 	DropEffect Effect
-	// On are the replicas whose software is so changed, as in the midst of a
-	// rolling upgrade; empty: all of them.
+	// On holds the replicas that run the changed software, as during a rolling upgrade. Empty means all replicas.
 	On Set
 }
 
@@ -62,7 +60,7 @@ const (
 	boundStand
 )
 
-// NewSystem is the model under a variant of the protocol.
+// NewSystem returns the system for a model under a variant of the protocol.
 func NewSystem(m *Model, v Variant) *System {
 	s := &System{model: m, variant: v, changed: CleanRules(), clean: CleanRules(), offered: new(offeredActions(m))}
 	if v.Mutation != nil {
@@ -78,7 +76,7 @@ func NewSystem(m *Model, v Variant) *System {
 		Bounds:       []string{"epochs", "who may stand"},
 		MaxInFlight:  m.InFlight,
 		Hides:        m.Hides(),
-		Legend:       "[L1A 2Cx3] is a log: the LeaderChange record of A's epoch 1, three client records of C's epoch 2; V2C{BC} in it a voter set that C writes; exposed is what any leader's high watermark ever covered, chosen what no later leader may lack",
+		Legend:       "[L1A 2Cx3] is a log: the LeaderChange record of A's epoch 1, three client records of C's epoch 2; V2C{BC} is a voter set that C wrote; exposed lists the records that any leader's high watermark ever covered, and chosen lists those that every later leader must have",
 		FormatStep:   func(who int, i contract.Instance) string { return FormatStep(m, who, i) },
 		Budgets: []contract.BudgetInfo{
 			{}, {Name: "client records", Limit: m.Records}, {Name: "crashes", Limit: m.Crashes}, {Name: "lost disks", Limit: m.Disks},
@@ -112,8 +110,7 @@ func (s *System) Info() *contract.Info { return s.About }
 // Model returns the system's model.
 func (s *System) Model() *Model { return s.model }
 
-// Coverage is how often each guard of each action was false and true, over the
-// distinct local states reached.
+// Coverage returns how often each guard of each action was false and true, over the distinct local states reached.
 func (s *System) Coverage() *[NumActions][NumGuards][2]uint64 { return &s.trial.Counts }
 
 // GuardCounts implements contract.GuardCounter.
@@ -128,8 +125,7 @@ func (s *System) GuardCounts() []contract.GuardCount {
 	return list
 }
 
-// Init implements contract.System: all replicas have empty disks and are up, or have
-// formed a quorum.
+// Init implements contract.System. Either all replicas are up with empty disks, or they have formed a quorum.
 func (s *System) Init(yield func([]Replica, []Msg, Ghost)) {
 	var all []Replica
 	for i := 0; i < s.model.Size(); i++ {
@@ -149,8 +145,7 @@ func (s *System) Init(yield func([]Replica, []Msg, Ghost)) {
 
 type Steps = contract.Steps[Replica, Msg]
 
-// Try runs one action of a copy of r, and the steps that the model merges with
-// it, and lists the result.
+// Try runs one action on a copy of r, together with the steps that the model merges into it, and emits the result.
 func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool {
 	next := *r
 	if !s.Take(a, &next, m, args) {
@@ -194,8 +189,7 @@ func (s *System) Offer(r *Replica, a ActionID, args Args, out *contract.Steps[Re
 	return s.Try(r, nil, a, args, out)
 }
 
-// Mixed reports whether some replicas run other software than the rest, so that they
-// cannot take each other's place.
+// Mixed reports whether some replicas run different software than the rest, which makes them not interchangeable.
 func (s *System) Mixed() bool {
 	all := All(s.model.Size())
 	v := &s.variant
@@ -203,7 +197,7 @@ func (s *System) Mixed() bool {
 	return s.Ctx.Old != 0 || varied && v.On&all != 0 && v.On&all != all
 }
 
-// Software lets c run the software of a replica.
+// Software configures c with the rules that replica id runs.
 func (s *System) Software(c *Ctx, id ID) {
 	action, guard := ActionID(0), NoGuard
 	c.Rules = s.clean
@@ -215,7 +209,7 @@ func (s *System) Software(c *Ctx, id ID) {
 	}
 }
 
-// Take runs one action and takes the dropped effect back.
+// Take runs one action and then undoes the dropped effect, if any.
 func (s *System) Take(a ActionID, r *Replica, m *Msg, args Args) bool {
 	s.Software(&s.Ctx, r.ID)
 	drop := s.variant.DropEffect
@@ -251,7 +245,7 @@ func offeredActions(m *Model) (offered [contract.MaxBudgets][]ActionID) {
 		switch t := &ActionTable[a]; {
 		case t.name == "":
 			panic(modelError("action %d has a constant but no entry in ActionTable: add one in actions.go", a))
-		case a == ActionResign && m.CheckQuorum: // only a removed leader resigns then, at no cost
+		case a == ActionResign && m.CheckQuorum: // with CheckQuorum, only a removed leader resigns, and it uses no budget
 		case t.local != nil && !t.ordered && t.offeredIn(m):
 			offered[t.budget] = append(offered[t.budget], a)
 		}
@@ -273,13 +267,13 @@ func batchEndsIn(l *Log, from, to Offset, yield func(Args)) {
 	}
 }
 
-// tryAll lists each instance of an action that r takes by itself.
+// tryAll emits a step for each instance of a local action of r.
 func (s *System) tryAll(r *Replica, a ActionID, out *Steps) {
 	s.instances(a, r, nil, func(args Args) { s.Try(r, nil, a, args, out) })
 }
 
-// instances lists the parameters with which the model offers an action to r: as the handler
-// of m, if it is one.
+// instances yields the parameters with which the model offers an action to r. If the action is a handler, m is its
+// message.
 func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 	if params := ActionTable[a].params; params != nil {
 		params(s.model, r, yield)
@@ -324,7 +318,7 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 				yield(Args{Voter: id})
 			}
 		}
-	case ActionLoseDisk: // how far the log goes with which it comes back
+	case ActionLoseDisk: // the parameter is the length of the log with which the replica returns
 		if s.model.Rejoins && !s.model.changing().Has(r.ID) {
 			return
 		}
@@ -338,7 +332,7 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 		if s.model.OldDisks {
 			batchEndsIn(&r.Disk, 1, r.Disk.End()-1, yield)
 		}
-	case ActionCrash: // which log a crash leaves to the software of r
+	case ActionCrash: // the parameter selects the log that survives under r's rules
 		s.Software(&s.Ctx, r.ID)
 		for k := range s.Ctx.Rules.Survivors(r) {
 			yield(Args{Keep: k})
@@ -356,12 +350,12 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 	}
 }
 
-// Leaves reports whether a leader has to give up: it is no voter, and that is committed.
+// Leaves reports whether a leader must resign because its removal from the voter set is committed.
 func (s *System) Leaves(r *Replica) bool {
 	return s.Ctx.Dynamic && r.Role == Leader && !s.Ctx.IsVoter(r) && r.HighWatermark != Unknown && s.clean.ChangeCommitted(r)
 }
 
-// free lists the steps of the actions that are marked inOrder.
+// free emits the steps of the actions that are marked inOrder.
 func (s *System) free(r *Replica, out *Steps) {
 	m := s.model
 	s.Try(r, nil, ActionBecomeProspective, Args{}, out)
@@ -404,13 +398,12 @@ func (s *System) snapshots(r *Replica, out *Steps) {
 	}
 }
 
-// announces limits BeginQuorumEpoch to a voter that has not fetched yet,
-// or has not confirmed the read under way.
+// announces limits BeginQuorumEpoch to voters that have not fetched yet, or have not confirmed the pending read.
 func (s *System) announces(r *Replica, dst ID) bool {
 	return r.End[dst.Index()] == Unknown || r.Reading && !r.Confirmed.Has(dst)
 }
 
-// asks bounds the replicas that a leaderless replica fetches from.
+// asks limits the replicas that a leaderless replica fetches from.
 func (s *System) asks(r *Replica, dst ID) bool {
 	if r.Role == Follower {
 		return dst == r.Election.Leader && r.Fetching.Snapshot.End == 0 // else SendFetchSnapshot
@@ -418,7 +411,7 @@ func (s *System) asks(r *Replica, dst ID) bool {
 	return s.model.Bootstrap || !s.Ctx.IsVoter(r)
 }
 
-// raiseEpoch lists an action that raises the epoch, if the model has room.
+// raiseEpoch emits an action that raises the epoch, if the model's bounds allow it.
 func (s *System) raiseEpoch(r *Replica, a ActionID, out *Steps) {
 	n := len(out.List)
 	if !s.Try(r, nil, a, Args{}, out) {
@@ -430,7 +423,7 @@ func (s *System) raiseEpoch(r *Replica, a ActionID, out *Steps) {
 	}
 }
 
-// beyond is the bound of the model that keeps r from an action, if one does.
+// beyond returns the model bound that keeps r from taking an action, if any.
 func (s *System) beyond(a ActionID, r *Replica) (contract.Bound, bool) {
 	next := r.Election.Epoch + 1
 	if next > s.model.Epochs {
@@ -449,13 +442,12 @@ func (s *System) Deliver(r *Replica, m *Msg, out *Steps) {
 	s.instances(a, r, m, func(args Args) {
 		n := len(out.List)
 		if s.Try(r, m, a, args, out) && args.Park && out.List[n].Next == *r {
-			out.List = out.List[:n] // parked again: nothing happens
+			out.List = out.List[:n] // parking the fetch again has no effect
 		}
 	})
 }
 
-// parts lists the answers to a request for a part of a snapshot: any that is not empty, or
-// an error.
+// parts emits the responses to a request for a snapshot chunk: any non-empty chunk, or an error.
 func (s *System) parts(r *Replica, m *Msg, out *Steps) {
 	n, size := len(out.List), s.model.parts()
 	for k := int64(1); k <= size; k++ {
@@ -485,8 +477,7 @@ func (s *System) Network(m *Msg, out *contract.Fates[Msg]) {
 	}
 }
 
-// Route implements contract.System: one request, or its response, on each
-// connection.
+// Route implements contract.System. Each connection carries one request or its response at a time.
 func (s *System) Route(m *Msg) contract.Route {
 	from, to := m.Src, m.Dst
 	if m.Response {
@@ -520,7 +511,7 @@ func (s *System) CheckOne(r *Replica, g *Ghost) contract.Props { return CheckOne
 // CheckPair implements contract.System.
 func (s *System) CheckPair(a, b *Replica) contract.Props { return CheckPair(a, b) }
 
-// Refusal is the guard that keeps r from taking an instance, NoGuard if none does.
+// Refusal returns the guard that keeps r from taking an action instance, or NoGuard if there is none.
 func (s *System) Refusal(r *Replica, m *Msg, i contract.Instance) Guard {
 	trial := Trial{}
 	c := Ctx{Voters: s.Ctx.Voters, Dynamic: s.Ctx.Dynamic, BeginsStatic: s.Ctx.BeginsStatic, Rejoins: s.Ctx.Rejoins, Old: s.Ctx.Old, Trial: &trial}

@@ -22,8 +22,8 @@ func modelOf(t *testing.T, name string) *Model {
 	return m
 }
 
-// Interning and memory must not change what is found: the flat engine asks again for
-// every state, and counts the same.
+// Interning and memoization must not change the result. The flat engine recomputes the steps of every state and
+// must produce the same counts.
 func TestEnginesAgree(t *testing.T) {
 	for _, name := range []string{"single", "truncation", "commit", "observer"} {
 		t.Run(name, func(t *testing.T) {
@@ -33,17 +33,17 @@ func TestEnginesAgree(t *testing.T) {
 	}
 }
 
-// place is a replica, and a message for it or nil.
-type place struct {
+// localState is a replica and, optionally, a message for it.
+type localState struct {
 	r Replica
 	m *Msg
 }
 
-// wander collects what replicas of a model come to, by random walks.
-func wander(m *Model, seed uint64, walks, steps int) []place {
+// sampleStates collects the local states that a model's replicas reach on random walks.
+func sampleStates(m *Model, seed uint64, walks, steps int) []localState {
 	s := NewSystem(m, Variant{})
 	rnd := rand.New(rand.NewPCG(seed, 0))
-	var seen []place
+	var seen []localState
 	for range walks {
 		var replicas []Replica
 		var network []Msg
@@ -55,10 +55,10 @@ func wander(m *Model, seed uint64, walks, steps int) []place {
 				from = rnd.IntN(len(network))
 				at = network[from].Dst.Index()
 				in := network[from]
-				seen = append(seen, place{replicas[at], &in})
+				seen = append(seen, localState{replicas[at], &in})
 				s.Deliver(&replicas[at], &in, &all)
 			} else {
-				seen = append(seen, place{replicas[at], nil})
+				seen = append(seen, localState{replicas[at], nil})
 				for b := range numBudgets {
 					s.Local(&replicas[at], b, &all)
 				}
@@ -81,7 +81,7 @@ func wander(m *Model, seed uint64, walks, steps int) []place {
 	return seen
 }
 
-func stepsOf(s *System, p place) contract.Steps[Replica, Msg] {
+func stepsOf(s *System, p localState) contract.Steps[Replica, Msg] {
 	var all contract.Steps[Replica, Msg]
 	r := p.r
 	if p.m != nil {
@@ -95,19 +95,19 @@ func stepsOf(s *System, p place) contract.Steps[Replica, Msg] {
 	return all
 }
 
-// What a replica may do depends on itself and its message alone: asked in another
-// order, after everything else about the system was stirred, it is the same.
+// A replica's steps depend only on its own state and its message. They are the same when queried in another order,
+// after all other system state has changed.
 func TestActionsAreLocal(t *testing.T) {
 	for _, name := range []string{"pair", "resign", "late", "reads", "snapshot-late", "queue"} {
 		m := modelOf(t, name)
-		places := wander(m, 1, 40, 60)
+		places := sampleStates(m, 1, 40, 60)
 		first := NewSystem(m, Variant{})
 		want := make([]contract.Steps[Replica, Msg], len(places))
 		for i, p := range places {
 			want[i] = stepsOf(first, p)
 		}
 		second := NewSystem(m, Variant{})
-		second.Ctx.Trial = nil // nobody watches
+		second.Ctx.Trial = nil // disable guard tracking
 		rnd := rand.New(rand.NewPCG(2, 0))
 		for _, i := range rnd.Perm(len(places)) {
 			stepsOf(second, places[rnd.IntN(len(places))])
@@ -120,15 +120,15 @@ func TestActionsAreLocal(t *testing.T) {
 	}
 }
 
-// Guards come before changes: an action that is not enabled leaves the replica as
-// it was, and no message is changed by being handled.
+// Guards are evaluated before any change: a disabled action leaves the replica unchanged, and no handler modifies
+// its message.
 func TestRefusedActionsChangeNothing(t *testing.T) {
 	refused := 0
 	for _, name := range []string{"pair", "resign", "late", "reads", "snapshot-late", "queue"} {
 		m := modelOf(t, name)
 		c := Ctx{Rules: CleanRules(), Voters: m.VoterSet()}
 		var out Outbox
-		for _, p := range wander(m, 3, 40, 60) {
+		for _, p := range sampleStates(m, 3, 40, 60) {
 			for a := ActionID(0); a < NumReplicaActions; a++ {
 				if a.Handles() && (p.m == nil || HandlerOf(p.m) != a) {
 					continue
@@ -155,8 +155,7 @@ func TestRefusedActionsChangeNothing(t *testing.T) {
 	assert.Greater(t, refused, 10_000)
 }
 
-// Every byte of what is interned counts: none is padding, none is left out of a
-// comparison.
+// Every byte of an interned value is significant: there is no padding, and comparisons skip no field.
 func TestEveryByteCounts(t *testing.T) {
 	everyByte(t, Replica{}, unsafe.Offsetof(Replica{}.Log)+unsafe.Offsetof(Log{}.more), unsafe.Offsetof(Replica{}.Disk)+unsafe.Offsetof(Log{}.more),
 		unsafe.Offsetof(Replica{}.Snapshots)+unsafe.Offsetof(Snapshots{}.more),
@@ -168,7 +167,7 @@ func TestEveryByteCounts(t *testing.T) {
 		unsafe.Offsetof(g.Starts)+unsafe.Offsetof(Starts{}.more))
 }
 
-// everyByte flips each byte but those of pointers, which are nil in the checker.
+// everyByte flips each byte except those of pointers, which are nil in the checker.
 func everyByte[T comparable](t *testing.T, zero T, pointers ...uintptr) {
 	t.Helper()
 	skip := map[uintptr]bool{}
@@ -188,7 +187,7 @@ func everyByte[T comparable](t *testing.T, zero T, pointers ...uintptr) {
 	}
 }
 
-// A log that outgrows its model is an error of the model, and not cut short.
+// A log that outgrows its model causes a model error instead of being truncated.
 func TestLogOverflow(t *testing.T) {
 	var l Log
 	for e := Epoch(1); e <= maxRuns; e++ {

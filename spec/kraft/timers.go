@@ -10,12 +10,12 @@ type TimerEffect uint8
 
 // Effects on the timer.
 const (
-	// TimerRuns: the timer keeps running.
+	// TimerRuns leaves the timer running.
 	TimerRuns TimerEffect = iota
-	// TimerReset: the timer starts again.
+	// TimerReset restarts the timer.
 	TimerReset
-	// TimerFetched: the sender of the message counts towards check-quorum. The timer starts again
-	// once [Rules.KeepsQuorum] accepts those that were counted.
+	// TimerFetched counts the message's sender towards check-quorum. The timer restarts once [Rules.KeepsQuorum]
+	// accepts the counted replicas.
 	TimerFetched
 )
 

@@ -1,6 +1,6 @@
 package kraft
 
-// leaveRole clears everything that belongs to the present role.
+// leaveRole clears the fields that belong to the current role.
 func leaveRole(r *Replica) {
 	r.EpochStart, r.End, r.ReadOffset = 0, [MaxReplicas]Offset{}, 0
 	r.Granted, r.HasFetched = 0, false
@@ -19,8 +19,8 @@ func (c *Ctx) elect(r *Replica, e Election) {
 	r.Stored = c.Rules.Persist(r, old)
 }
 
-// becomeUnattached: a newer epoch without a known leader. The timer keeps running, or a candidate that
-// cannot win would keep everybody else from standing. QuorumState.transitionToUnattached.
+// becomeUnattached moves r to a newer epoch without a known leader. The timer keeps running; otherwise a candidate
+// that cannot win would keep all other voters from standing. See QuorumState.transitionToUnattached.
 func (c *Ctx) becomeUnattached(r *Replica, e Epoch) {
 	if r.Role == Leader {
 		c.resetTimer()
@@ -30,8 +30,8 @@ func (c *Ctx) becomeUnattached(r *Replica, e Epoch) {
 	c.elect(r, Election{Epoch: e})
 }
 
-// becomeFollower: the leader of this or a newer epoch is known. A vote given in
-// this epoch is kept, so that the replica cannot vote twice in it.
+// becomeFollower makes r follow the leader of its current or a newer epoch. A vote cast in that epoch is kept, so
+// that the replica cannot vote twice in it.
 func (c *Ctx) becomeFollower(r *Replica, e Epoch, leader ID) {
 	leaveRole(r)
 	r.Role = Follower

@@ -1,14 +1,14 @@
 package kraft
 
-// The upgrade of a static quorum to a dynamic one: kraft.version 0 to 1 (KIP-853). A replica is
-// static while its log has no voter set. It then takes the voters from its configuration, and
-// knows them by id alone. Like any voter set, the upgrade is in force as soon as it is in a
-// replica's log, and a truncation or a crash may take it back.
+// This file models the upgrade of a static quorum to a dynamic one, from kraft.version 0 to 1 (KIP-853). A replica
+// is static while its log has no voter set. It then takes the voters from its configuration, and identifies them by
+// id alone. Like any voter set, the upgrade takes effect as soon as it is in a replica's log, and a truncation or a
+// crash may undo it.
 
-// UpgradeKRaftVersion: the leader of a static quorum writes kraft.version 1 and the configured
-// voters, with their directories, in one batch. Replicas with and without the batch have the same
-// majorities, so the leader need not have committed a record of its epoch. KIP-853
-// "Upgrading kraft.version"; LeaderState.maybeAppendUpgradedKRaftVersion.
+// UpgradeKRaftVersion makes the leader of a static quorum write kraft.version 1 and the configured voters, with
+// their directories, in one batch. Replicas with and without the batch have the same majorities, so the leader need
+// not have committed a record of its epoch. See KIP-853 "Upgrading kraft.version" and
+// LeaderState.maybeAppendUpgradedKRaftVersion.
 func UpgradeKRaftVersion(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(LeaderChangePresent, r.LeaderChangeWritten) ||
@@ -23,8 +23,8 @@ func UpgradeKRaftVersion(c *Ctx, r *Replica, _ Args, _ *Outbox) bool {
 // awaitsUpgrade reports whether the quorum began static and r's log does not have the upgrade.
 func (c *Ctx) awaitsUpgrade(r *Replica) bool { return c.BeginsStatic && r.Voters == 0 }
 
-// MarkUpgrade returns a run as the log holds it. In a quorum that began static, a KRaftVersion
-// record carries the static voters. That shows that it begins a batch, also after a LeaderChange.
+// MarkUpgrade returns a run in the form that the log stores. In a quorum that began static, a KRaftVersion record
+// carries the static voters. This marks the record as the start of a batch, even directly after a LeaderChange.
 func (c *Ctx) MarkUpgrade(run Run) Run {
 	if c.BeginsStatic && run.Kind == KRaftVersion {
 		run.Voters = c.Voters
@@ -34,7 +34,8 @@ func (c *Ctx) MarkUpgrade(run Run) Run {
 
 func beginsStatic(m *Model) bool { return m.BeginsStatic }
 
-// twicePerLog offers the upgrade until a log has two. That bounds the variants without IsStatic.
+// twicePerLog offers the upgrade until a log has two upgrades. This bounds the variants that drop the IsStatic
+// guard.
 func twicePerLog(_ *Model, r *Replica, yield func(Args)) {
 	n := 0
 	for _, run := range r.Log.Runs() {

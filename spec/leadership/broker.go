@@ -2,7 +2,7 @@ package leadership
 
 // This file has a broker's actions: reading the metadata, and operating its replica.
 
-// learn reads the metadata to its end.
+// learn makes broker b read the metadata log to its end.
 func (m *machine) learn(s *State, b int) bool {
 	n, p := &s.B[b], &s.C.P
 	if n.Up == 0 || n.Current == 1 {
@@ -12,7 +12,7 @@ func (m *machine) learn(s *State, b int) bool {
 		n.Has, n.With, n.Began = [MaxBrokers]uint8{}, [MaxBrokers]Life{}, 0
 		n.Truncating = 0
 		if !m.model.Followers {
-			n.HighWatermark = 0 // a lower bound: followers have none
+			n.HighWatermark = 0 // a lower bound, because followers do not track one
 		} else if p.Leader != int8(b) {
 			m.becomeFollower(n, p)
 		}
@@ -27,7 +27,7 @@ func (m *machine) learn(s *State, b int) bool {
 	return true
 }
 
-// spread lets all brokers but leaders learn at once, unless the model is Late. A late follower
+// spread makes all brokers except leaders read the metadata immediately, unless the model is Late. A late follower
 // otherwise behaves like one that does not fetch.
 func (m *machine) spread(s *State) {
 	for b := range m.model.Brokers {
@@ -37,7 +37,7 @@ func (m *machine) spread(s *State) {
 	}
 }
 
-// produce appends a message that a client wants to have acknowledged by the whole ISR.
+// produce appends a message that the whole ISR must acknowledge.
 func (m *machine) produce(s *State, b int) bool {
 	n := &s.B[b]
 	end := n.Log.End()
@@ -67,7 +67,7 @@ func (m *machine) fetch(s *State, f, l int) bool {
 	old := *n
 	was := *leader
 	end := n.Log.End()
-	same := uint8(0) // up to where both have the same epochs
+	same := uint8(0) // length of the prefix in which both logs have the same epochs
 	for same < min(end, leader.Log.End()) && n.Log[same].Epoch() == leader.Log[same].Epoch() {
 		same++
 	}
@@ -79,7 +79,7 @@ func (m *machine) fetch(s *State, f, l int) bool {
 		n.Log[end] = leader.Log[end]
 		end++
 	}
-	leader.Has[f], leader.With[f] = end, PresentLife // by its next fetch
+	leader.Has[f], leader.With[f] = end, PresentLife // acknowledged by the follower's next fetch
 	m.commit(s, l)
 	return *n != old || *leader != was
 }
@@ -102,7 +102,7 @@ func (m *machine) commit(s *State, l int) {
 	}
 }
 
-// ask sends an AlterPartition: a replica has caught up, or one is too slow.
+// ask sends an AlterPartition request because a replica has caught up or is too slow.
 func (m *machine) ask(s *State, l, f int) bool {
 	n := &s.B[l]
 	if f == l || !n.leads(l) || s.A.LeaderEpoch != 0 || n.Pending != 0 || !s.C.P.Replicas.Has(int8(f)) {
@@ -115,7 +115,7 @@ func (m *machine) ask(s *State, l, f int) bool {
 		}
 		n.Pending = isr
 	} else {
-		n.Pending = n.ISR // until it is granted
+		n.Pending = n.ISR // until the controller grants the request
 	}
 	s.A = Alter{From: uint8(l), LeaderEpoch: n.LeaderEpoch, Current: n.Current, ISR: isr}
 	for b := range MaxBrokers {
@@ -127,7 +127,7 @@ func (m *machine) ask(s *State, l, f int) bool {
 	return true
 }
 
-// crash ends a process, and the end of its log with it.
+// crash stops a broker's process, which may lose the end of its log.
 func (m *machine) crash(s *State, b int, keep uint8) bool {
 	n := &s.B[b]
 	if n.Up == 0 || keep > n.Log.End() {

@@ -3,8 +3,8 @@ package leadership
 // Election selects the kind of leader election (PartitionChangeBuilder.Election).
 type Election uint8
 
-// Elections choose any replica that keeps the partition online, the preferred replica if it may lead, or
-// any active replica.
+// An election chooses any replica that keeps the partition online, the preferred replica if it may lead, or any
+// active replica.
 const (
 	Online Election = iota
 	Preferred
@@ -14,21 +14,21 @@ const (
 // Target is the requested state of a partition, with the inputs of the decision.
 type Target struct {
 	ISR, Replicas, Adding, Removing Set
-	// Active may lead: registered, neither fenced nor shutting down.
+	// Active holds the brokers that may lead: those that are registered and neither fenced nor shutting down.
 	Active Set
 	// Stopped holds the replicas that returned from an unclean stop and may have lost data.
 	Stopped Set
-	// MinISR is min.insync.replicas, and no more than there are replicas.
+	// MinISR is min.insync.replicas, capped at the number of replicas.
 	MinISR int
-	// HasELR: the feature eligible.leader.replicas.version is on.
+	// HasELR is set if the feature eligible.leader.replicas.version is enabled.
 	HasELR bool
-	// ShrinkElects: a smaller ISR has another leader epoch, as with a metadata.version before 3.6.
+	// ShrinkElects makes an ISR shrink raise the leader epoch, as with a metadata.version before 3.6.
 	ShrinkElects bool
 	Recovered    bool // the leader reports that it has recovered
 	Election     Election
 }
 
-// Same is the target of a partition that is to stay as it is, if it can.
+// Same returns the target that keeps the partition unchanged if possible.
 func (p *Partition) Same() Target {
 	return Target{ISR: p.ISR, Replicas: p.Replicas, Adding: p.Adding, Removing: p.Removing}
 }
@@ -40,8 +40,8 @@ func (r *Rules) Reassign(p *Partition, t Target, to Set) Target {
 	return t
 }
 
-// Change is every change of a partition: it ends a reassignment that can end, keeps the ELR,
-// and elects a leader if the present one may not go on (PartitionChangeBuilder.build).
+// Change computes every change of a partition. It completes a reassignment if possible, maintains the ELR, and
+// elects a leader if the current one cannot continue (PartitionChangeBuilder.build).
 func (r *Rules) Change(p Partition, t Target) Partition {
 	n := p
 	if t.Adding|t.Removing != 0 && r.Completes(&t) {
@@ -79,7 +79,7 @@ func (r *Rules) Change(p Partition, t Target) Partition {
 	case elected && leader != None:
 		n.Last = None
 	}
-	if elected || p.Replicas&^n.Replicas != 0 || t.ShrinkElects && p.ISR&^n.ISR != 0 { // a removed replica must notice
+	if elected || p.Replicas&^n.Replicas != 0 || t.ShrinkElects && p.ISR&^n.ISR != 0 { // a removed replica must see a new leader epoch
 		n.LeaderEpoch++
 	}
 	if n != p {

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// No model calls Merge but under KAFKA-13173. Of two records that change different things, neither
-// undoes the other.
+// Only the mutation KAFKA-13173 calls Merge in a model. Two records that change different fields must not undo each
+// other.
 func TestMerge(t *testing.T) {
 	of := Partition{Replicas: 0b11111, Adding: 0b10000, Removing: 0b01000, ISR: 0b00011, ELR: 0b00100, Last: None, LeaderEpoch: 1}
 	changes := map[string]func(*Partition){

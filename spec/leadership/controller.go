@@ -1,7 +1,7 @@
 package leadership
 
-// The controller: each change of the metadata, in the order in which Kafka writes its records. half
-// leaves the second batch out: the controller was deposed before that was committed.
+// This file models the controller's metadata changes, in the order in which Kafka writes their records. The
+// parameter half omits the second batch, as if the controller were deposed before that batch was committed.
 
 // change moves the partition to target t, adding the controller's own knowledge.
 func (m *machine) change(s *State, t Target) { s.become(m.changed(&s.C.P, &s.C, t)) }
@@ -24,7 +24,7 @@ func (m *machine) changed(p *Partition, c *Controller, t Target) Partition {
 	return m.rules.Change(*p, t)
 }
 
-// without is the target when a broker leaves ISR and leadership.
+// without returns the target for broker b leaving the ISR and the leadership.
 func (c *Controller) without(b int) Target {
 	t := c.P.Same()
 	t.ISR &^= 1 << b
@@ -77,7 +77,7 @@ func (m *machine) unfence(s *State, b int, half bool) bool {
 	return true
 }
 
-// expire fences a broker whose session has ended, be it dead or not (handleBrokerFenced).
+// expire fences a broker whose session has expired, whether or not the broker is dead (handleBrokerFenced).
 func (m *machine) expire(s *State, b int, half bool) bool {
 	c := &s.C
 	if !c.unfenced().Has(int8(b)) || c.Unwatched>>b&1 == 1 {
@@ -95,7 +95,7 @@ func (m *machine) fence(c *Controller, b int) {
 	c.Stopping &^= 1 << b
 }
 
-// expireBoth fences two brokers in one go, each as if the other were there.
+// expireBoth fences two brokers in one step, each as if the other were still alive.
 func (m *machine) expireBoth(s *State, a, b int) bool {
 	c := &s.C
 	if !m.rules.Together || !c.unfenced().Has(int8(a)) || !c.unfenced().Has(int8(b)) {
@@ -109,8 +109,9 @@ func (m *machine) expireBoth(s *State, a, b int) bool {
 	return true
 }
 
-// assignForeignDirectory is the AssignReplicasToDirs of a second process with a broker's id. A controller that
-// accepts it treats the directory as failed, and removes the healthy replica (handleAssignReplicasToDirs).
+// assignForeignDirectory models an AssignReplicasToDirs request from a second process with a broker's id. A
+// controller that accepts it treats the directory as failed, and removes the healthy replica
+// (handleAssignReplicasToDirs).
 func (m *machine) assignForeignDirectory(s *State, b int) bool {
 	if !m.rules.AnyDirectory || s.B[b].Up == 0 || !s.C.P.ISR.Has(int8(b)) {
 		return false
@@ -119,7 +120,8 @@ func (m *machine) assignForeignDirectory(s *State, b int) bool {
 	return true
 }
 
-// shutDown is a broker that wants to stop: others lead first (handleBrokerInControlledShutdown).
+// shutDown begins a broker's controlled shutdown, which first moves its leadership to other brokers
+// (handleBrokerInControlledShutdown).
 func (m *machine) shutDown(s *State, b int, half bool) bool {
 	c, n := &s.C, &s.B[b]
 	if n.Up == 0 || !c.active().Has(int8(b)) {
@@ -132,7 +134,7 @@ func (m *machine) shutDown(s *State, b int, half bool) bool {
 	return true
 }
 
-// stop ends a process that leads nothing any more: all that it has is written (SHUTDOWN_NOW).
+// stop cleanly stops a broker that no longer leads, with its whole log flushed (SHUTDOWN_NOW).
 func (m *machine) stop(s *State, b int) bool {
 	c, n := &s.C, &s.B[b]
 	if n.Up == 0 || c.Stopping>>b&1 == 0 || c.P.Leader == int8(b) {
@@ -174,7 +176,7 @@ func (m *machine) alter(s *State) (accepted, ok bool) {
 	return true, true
 }
 
-// reassign gives the partition other replicas (changePartitionReassignment).
+// reassign changes the partition's replicas (changePartitionReassignment).
 func (m *machine) reassign(s *State, to Set) bool {
 	c := &s.C
 	if to == c.P.Replicas&^c.P.Removing {
@@ -186,7 +188,7 @@ func (m *machine) reassign(s *State, to Set) bool {
 	return true
 }
 
-// prefer is the timer that has preferred replicas lead (maybeBalancePartitionLeaders).
+// prefer models the timer that elects preferred replicas (maybeBalancePartitionLeaders).
 func (m *machine) prefer(s *State) bool {
 	c := &s.C
 	if c.P.Leader == c.P.Replicas.First() {
@@ -201,8 +203,8 @@ func (m *machine) prefer(s *State) bool {
 	return done
 }
 
-// setMinISR changes min.insync.replicas of the topic. Brokers know it at once, and so all that stands before
-// it in the log. One that goes by the old value for a while is not modelled.
+// setMinISR changes the topic's min.insync.replicas. Brokers learn the new value immediately, together with all
+// earlier metadata. A broker that keeps using the old value for a while is not modelled.
 func (m *machine) setMinISR(s *State, to uint8) bool {
 	c := &s.C
 	if c.MinISR == to {
@@ -214,17 +216,17 @@ func (m *machine) setMinISR(s *State, to uint8) bool {
 	c.MinISR = to
 	s.Least = min(s.Least, to)
 	if p := c.P; m.rules.ClearsELR && (p.ELR != 0 || p.Last != None) {
-		p.ELR, p.Last = 0, None // ClearElrRecord takes both: see docs/findings.md
+		p.ELR, p.Last = 0, None // ClearElrRecord clears both; see docs/findings.md
 		p.Epoch++
 		s.become(p)
 	}
 	return true
 }
 
-// depose is another active controller. It begins with a session for each broker that is not fenced.
+// depose fails over to another active controller, which starts a session for each unfenced broker.
 func (m *machine) depose(s *State) bool {
 	if m.rules.Watches {
-		return false // nothing that it knows is lost
+		return false // the failover would lose no in-memory state
 	}
 	s.C.Unwatched = uint8(s.C.unfenced())
 	return true

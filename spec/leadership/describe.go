@@ -114,7 +114,7 @@ func (r *Response) String() string {
 	return fmt.Sprintf("of leader epoch %d: %s at %d, high watermark %d", r.LeaderEpoch, &Log{r.Message}, r.Offset, r.HighWatermark)
 }
 
-// BrokerView is a broker as a predicate of find sees it.
+// BrokerView is the view of a broker that predicates of `quorate find` use.
 type BrokerView struct {
 	ID     string `expr:"id"`
 	Up     bool   `expr:"up"`

@@ -5,14 +5,14 @@ package leadership
 // epoch ends, and truncates there. Only then does it fetch. Consumers read below the high
 // watermark of any replica (KIP-392).
 
-// Response is a leader's response that is on its way to a follower. It is none if LeaderEpoch is 0.
+// Response is a leader's response in flight to a follower. A LeaderEpoch of 0 means that there is no response.
 type Response struct {
 	LeaderEpoch uint8
 	// Offset is the follower's log end in the request.
 	Offset uint8
 	// Truncate is 1 in a response to OffsetsForLeaderEpoch: the leader's Epoch ends at End.
 	Truncate, Epoch, End uint8
-	// Message, if any, is the one at Offset.
+	// Message is the message at Offset, if there is one.
 	Message       Message
 	HighWatermark uint8
 }
@@ -33,8 +33,8 @@ func (m *machine) becomeFollower(n *Broker, p *Partition) {
 	}
 }
 
-// request is a follower's next request, and the leader's handling of it. The response arrives in the
-// same step, unless it is delayed.
+// request sends a follower's next request and lets the leader handle it. The response arrives in the same step
+// unless it is delayed.
 func (m *machine) request(s *State, f, l int, delayed bool) bool {
 	n, leader := &s.B[f], &s.B[l]
 	if !m.serves(s, f, l) || n.Delayed.LeaderEpoch == n.LeaderEpoch || delayed && n.Delayed.LeaderEpoch != 0 {
@@ -82,7 +82,7 @@ func (m *machine) handle(n *Broker, r Response) {
 		if epoch == r.Epoch {
 			end = min(end, r.End)
 		}
-		if epoch == r.Epoch || end == 0 { // otherwise it asks again, for its new last epoch
+		if epoch == r.Epoch || end == 0 { // otherwise the follower asks again for its new last epoch
 			n.Truncating = 0
 		}
 		if m.rules.Truncates {
@@ -108,8 +108,8 @@ func (s *State) current() *Broker {
 	return nil
 }
 
-// consume notes what consumers can see in a state. It reports whether the leader's end offset is
-// below one that was reported before.
+// consume records the messages that consumers can see in a state. It reports whether the leader's end offset is
+// below a previously reported one.
 func (m *machine) consume(s *State) (backwards bool) {
 	for b := range s.B {
 		n := &s.B[b]

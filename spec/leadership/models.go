@@ -9,31 +9,31 @@ import (
 type Model struct {
 	Name, Why string
 	Brokers   int
-	// Replicas of the partition in the beginning; 0: all brokers.
+	// Replicas is the partition's initial replica set. 0 means all brokers.
 	Replicas Set
 	MinISR   uint8
 	Messages uint8
 	Epochs   int // of leaders
-	// How often each may happen. Cuts are crashes that lose the end of a log; Expired sessions may be
-	// those of brokers that live; Alters are requests to change the ISR.
+	// These budgets limit how often each event may happen. Cuts counts crashes that lose the end of a log. Expired
+	// counts session expiries, including those of live brokers. Alters counts requests to change the ISR.
 	Crashes, Cuts, Expired, Stops, Moves, Deposed, MinISRs, Alters uint8
-	// Prefers: a timer has preferred replicas lead (auto.leader.rebalance.enable).
+	// Prefers enables the timer that elects preferred replicas (auto.leader.rebalance.enable).
 	Prefers bool
-	// NoELR: eligible.leader.replicas.version is 0.
+	// NoELR sets eligible.leader.replicas.version to 0.
 	NoELR bool
-	// Late: followers too may not have read the metadata to its end.
+	// Late lets followers, as well as leaders, lag behind the metadata log.
 	Late bool
-	// Followers have their own high watermark and truncate by leader epochs (follower.go). Delays is how
-	// many responses to them may arrive later.
+	// Followers gives followers their own high watermark and truncation by leader epoch (follower.go). Delays is
+	// the number of responses to them that may be delayed.
 	Followers bool
 	Delays    uint8
-	// Resizes: a reassignment may change the replication factor by one.
+	// Resizes lets a reassignment change the replication factor by one.
 	Resizes bool
 	Deep    bool
 	Unsafe  string
 }
 
-// Models are all models.
+// Models lists the models of this module.
 var Models = []Model{
 	{
 		Name: "leadership", Why: "brokers crash, lose the end of their logs, and are in sync again",
@@ -109,7 +109,7 @@ var Models = []Model{
 	},
 }
 
-// replicas of the partition in the beginning.
+// replicas returns the partition's initial replicas.
 func (m *Model) replicas() Set {
 	if m.Replicas != 0 {
 		return m.Replicas
@@ -129,7 +129,7 @@ func (m *Model) constants() string {
 	return text
 }
 
-// check rejects constants that do not fit each other.
+// check returns an error if the model's constants are inconsistent.
 func (m *Model) check() error {
 	switch {
 	case m.Replicas>>m.Brokers != 0:

@@ -2,11 +2,10 @@ package leadership
 
 import "math/bits"
 
-// Set is a set of brokers, bit by bit. The replicas of a partition stand in their order: the
-// lowest one is the preferred leader.
+// Set is a bit set of brokers. A partition's replicas are ordered by number, so the lowest is the preferred leader.
 type Set uint32
 
-// Of is the set of one broker; of None it is empty.
+// Of returns the set that contains only b, or the empty set if b is None.
 func Of(b int8) Set {
 	if b == None {
 		return 0
@@ -14,13 +13,13 @@ func Of(b int8) Set {
 	return 1 << b
 }
 
-// Has reports whether a broker is in it.
+// Has reports whether b is in the set.
 func (s Set) Has(b int8) bool { return s&Of(b) != 0 }
 
-// Len is how many there are.
+// Len returns the number of brokers in the set.
 func (s Set) Len() int { return bits.OnesCount32(uint32(s)) }
 
-// First is the lowest of them, None if there is none.
+// First returns the lowest broker in the set, or None if the set is empty.
 func (s Set) First() int8 {
 	if s == 0 {
 		return None
@@ -28,21 +27,22 @@ func (s Set) First() int8 {
 	return int8(bits.TrailingZeros32(uint32(s)))
 }
 
-// None is no broker.
+// None stands for no broker.
 const None int8 = -1
 
 // Partition is the metadata of a partition (PartitionRegistration).
 type Partition struct {
 	Replicas Set
-	// Adding and Removing are not empty while other replicas take over.
+	// Adding and Removing hold the replicas that an ongoing reassignment adds and removes.
 	Adding, Removing Set
 	ISR              Set
-	// ELR, the eligible leader replicas, have left the ISR when it was smaller than
-	// min.insync.replicas: nothing was committed without them (KIP-966).
+	// ELR holds the eligible leader replicas, which left the ISR while it was below min.insync.replicas. No message
+	// was committed without them (KIP-966).
 	ELR Set
 	// Leader is the leader or None. While there is none, Last is the previous leader.
 	Leader, Last int8
-	// Recovering: the leader was elected from outside of ISR and ELR, and has not reported yet.
+	// Recovering is 1 if the leader was elected from outside the ISR and ELR, and has not yet reported its
+	// recovery.
 	Recovering uint8
 	Unused     uint8
 	// LeaderEpoch grows with every election, Epoch with every change.

@@ -51,7 +51,7 @@ const (
 	FollowerLearned
 )
 
-// Properties lists them, in the order of their bits.
+// Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
 	{Name: "AckedSurvives", Doc: "whoever leads has every message that was acknowledged, unless an unclean election has given it up"},
 	{Name: "UncleanAsPromised", Kind: contract.Always, Doc: "an unclean election gives up acknowledged messages only when min.insync.replicas brokers have stopped uncleanly"},
@@ -105,7 +105,7 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 	c, p := &s.C, &s.C.P
 	f := p.Judge(c.unfenced()&^Set(c.Unwatched), c.active())
 	if c.Owes == 1 && m.model.Prefers {
-		f &^= NoLeader // the timer elects one
+		f &^= NoLeader // the preferred-leader timer will elect a leader
 	}
 	bad = contract.Props(f) * LeaderInISR
 	if n := s.current(); n != nil {
@@ -119,8 +119,8 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 	return bad
 }
 
-// judge returns the properties that a step violates and reaches, and updates the ghosts in t.
-func (m *machine) judge(a Action, s, t *State) (bad, reached contract.Props) {
+// checkStep returns the properties that a step violates and reaches, and updates the ghosts in t.
+func (m *machine) checkStep(a Action, s, t *State) (bad, reached contract.Props) {
 	was, is := &s.C.P, &t.C.P
 	if is.LeaderEpoch != was.LeaderEpoch && is.Leader != None && is.Leader != was.Leader {
 		inISR, inELR := was.ISR.Has(is.Leader), was.ELR.Has(is.Leader)
@@ -185,8 +185,8 @@ func (m *machine) judge(a Action, s, t *State) (bad, reached contract.Props) {
 	return bad, reached
 }
 
-// giveUp forgets acknowledged messages that the ISR lacks after an unclean election, and reports whether
-// that was promised not to happen.
+// giveUp forgets the acknowledged messages that the ISR lacks after an unclean election. It returns the properties
+// that this loss violates.
 func (m *machine) giveUp(s, t *State) contract.Props {
 	lost := t.Acked &^ t.held(t.C.P.ISR)
 	t.Acked &^= lost
@@ -196,7 +196,7 @@ func (m *machine) giveUp(s, t *State) contract.Props {
 	return UncleanAsPromised.If(lost != 0 && Set(s.Failed).Len() < min(int(s.Least), s.C.P.Replicas.Len()))
 }
 
-// held are the messages that any of some brokers has, bit by bit.
+// held returns the bit set of the messages that any of the given brokers has.
 func (s *State) held(by Set) (all uint8) {
 	for b := range s.B {
 		if by.Has(int8(b)) {

@@ -6,39 +6,40 @@ type Rules struct {
 	Completes func(t *Target) bool
 	// Moves returns the replicas that a reassignment adds and removes. It may replace an earlier reassignment.
 	Moves func(p *Partition, to Set) (adding, removing Set)
-	// KeepsELR is the ELR of a partition whose ISR is smaller than min.insync.replicas.
+	// KeepsELR returns the ELR of a partition whose ISR is smaller than min.insync.replicas.
 	KeepsELR func(p *Partition, t *Target) Set
 	// LastKnownMayLead reports whether the last leader may be elected when the ISR and ELR are empty.
 	LastKnownMayLead func(p *Partition, t *Target) bool
 
-	// MayJoin: the controller accepts a replica in the ISR, of which the leader has this life.
+	// MayJoin reports whether the controller accepts replica b into the ISR, given the incarnation that the leader
+	// names.
 	MayJoin func(c *Controller, b int, life Life) bool
 	// IsLatest reports whether the leader's request is based on the current state.
 	IsLatest func(p *Partition, a *Alter) bool
-	// WasClean: a broker that registers has lost nothing when it stopped.
+	// WasClean reports whether a registering broker lost no data when it stopped.
 	WasClean func(n *Broker) bool
 	// Removes reports whether a broker that registers again leaves the ISR and its leadership.
 	Removes func(c *Controller, b int) bool
-	// Watches: a controller that has just become active counts the sessions of all brokers.
+	// Watches makes a newly active controller start the session timers of all brokers.
 	Watches bool
-	// Together: sessions that end at once are handled in one go, from one state.
+	// Together handles simultaneous session expiries in one step, all from the same state.
 	Together bool
-	// ClearsELR: another min.insync.replicas takes the ELR away.
+	// ClearsELR makes a change of min.insync.replicas clear the ELR.
 	ClearsELR bool
-	// AnyDirectory: the controller assigns a replica to a directory that its broker never registered.
+	// AnyDirectory lets the controller assign a replica to a directory that its broker never registered.
 	AnyDirectory bool
 
 	// Counts returns the replicas that the leader waits for before it commits.
 	Counts func(n *Broker, stopping Set) Set
-	// MayCommit: the ISR is large enough to commit.
+	// MayCommit reports whether the ISR is large enough to commit.
 	MayCommit func(n *Broker, minISR uint8) bool
 	// CaughtUp reports whether a replica may join the ISR.
 	CaughtUp func(n *Broker, f int) bool
-	// Names is the life of a replica that a leader asks the controller for.
+	// Names returns the incarnation of replica f that a leader names in its request to the controller.
 	Names func(n *Broker, f int) Life
-	// CommitsAnew: a leader looks at its high watermark again when the ISR has changed.
+	// CommitsAnew makes a leader recompute its high watermark when the ISR changes.
 	CommitsAnew bool
-	// AnyEpoch: a leader answers followers of another epoch.
+	// AnyEpoch makes a leader respond to followers that are in another leader epoch.
 	AnyEpoch bool
 	// Truncates makes a follower remove the messages that its leader lacks.
 	Truncates bool
@@ -47,7 +48,7 @@ type Rules struct {
 	ChecksLog func(n *Broker, p *Partition) bool
 	// Accepts reports whether a follower acts on a response.
 	Accepts func(n *Broker, r *Response) bool
-	// ListsOffsets reports whether a leader tells consumers its end offset (KIP-207).
+	// ListsOffsets reports whether a leader returns its end offset to consumers (KIP-207).
 	ListsOffsets func(n *Broker) bool
 }
 
@@ -58,8 +59,8 @@ func ReleasedRules() *Rules {
 	return r
 }
 
-// EarlierRules are those of Kafka 4.0 to 4.2: a reassignment waits for every replica, also for one that was
-// there before (KAFKA-19975).
+// EarlierRules returns the rules of Kafka 4.0 to 4.2, in which a reassignment waits for every replica, including
+// existing ones (KAFKA-19975).
 func EarlierRules() *Rules {
 	r := ReleasedRules()
 	r.Completes = func(t *Target) bool {
@@ -83,7 +84,7 @@ func releasedMoves(p *Partition, to Set) (adding, removing Set) {
 	return adding, removing
 }
 
-// CleanRules are those of Kafka 4.4 where they are right.
+// CleanRules returns the rules of Kafka 4.4 with its known bugs fixed.
 func CleanRules() *Rules {
 	return &Rules{
 		Completes: func(t *Target) bool {

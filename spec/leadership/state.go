@@ -1,12 +1,12 @@
 package leadership
 
-// Sizes of a state. Models stay within them.
+// Capacities of a state. Models stay within them.
 const (
 	MaxBrokers = 4
 	MaxLog     = 3
 )
 
-// Message is a message in a log: its number, and below it the leader epoch that it was written in.
+// Message is a message in a log. The upper four bits hold its number, and the lower four its leader epoch.
 type Message uint8
 
 func message(number, epoch uint8) Message { return Message(number<<4 | epoch) }
@@ -20,7 +20,7 @@ func (m Message) Epoch() uint8 { return uint8(m) & 15 }
 // Log holds the messages of a replica; 0 means none.
 type Log [MaxLog]Message
 
-// End is its log end offset.
+// End returns the log end offset.
 func (l *Log) End() (n uint8) {
 	for int(n) < MaxLog && l[n] != 0 {
 		n++
@@ -28,7 +28,7 @@ func (l *Log) End() (n uint8) {
 	return n
 }
 
-// numbers are the messages before an offset, bit by bit.
+// numbers returns the bit set of the messages below end.
 func (l *Log) numbers(end uint8) (all uint8) {
 	for _, m := range l[:min(end, l.End())] {
 		all |= 1 << m.Number()
@@ -40,29 +40,29 @@ func (l *Log) numbers(end uint8) (all uint8) {
 // of it.
 type Controller struct {
 	P Partition
-	// Registered, Fenced, and Stopping: in controlled shutdown; bit by bit.
+	// Registered, Fenced and Stopping are bit sets of brokers. Stopping holds the brokers in controlled shutdown.
 	Registered, Fenced, Stopping uint8
-	// Unwatched: unfenced, and no session of theirs would end.
+	// Unwatched holds the unfenced brokers that have no session timer.
 	Unwatched uint8
 	MinISR    uint8
-	// Owes: an operation was cut short, and the timer that prefers leaders has not run since.
+	// Owes is 1 if an operation was interrupted and the preferred-leader timer has not run since.
 	Owes   uint8
 	Unused [2]uint8
 }
 
-// active may lead, and may join an ISR.
+// active returns the brokers that may lead and may join an ISR.
 func (c *Controller) active() Set {
 	return Set(c.Registered &^ c.Fenced &^ c.Stopping)
 }
 
-// unfenced have a session.
+// unfenced returns the brokers that have a session.
 func (c *Controller) unfenced() Set { return Set(c.Registered &^ c.Fenced) }
 
 // Broker is a broker with its replica of the partition.
 type Broker struct {
-	Log Log // a crash may cut it: Kafka does not flush
+	Log Log // a crash may truncate the log, because Kafka does not flush it
 	Up  uint8
-	// Clean: the last process stopped cleanly, and the controller has not heard of another one.
+	// Clean is 1 if the last process stopped cleanly and the controller has not seen a newer one.
 	Clean uint8
 
 	// The broker's view of the metadata, and whether that view is current.
@@ -70,9 +70,9 @@ type Broker struct {
 	LeaderEpoch, Current, ISR uint8
 
 	HighWatermark uint8
-	// As a leader: Began is where its epoch begins. Of the others it knows how far they have
-	// read, and in which life, which stands for their broker epoch; Pending is an ISR that it has
-	// asked for.
+	// These fields are used by a leader. Began is the start offset of its epoch. Has and With record each
+	// follower's fetch offset and incarnation, which stands for the broker epoch. Pending is the ISR that the
+	// leader has requested.
 	Began   uint8
 	Pending uint8
 	Has     [MaxBrokers]uint8
@@ -96,10 +96,10 @@ const (
 // leads reports whether a broker believes that it leads.
 func (n *Broker) leads(b int) bool { return n.Up == 1 && n.Leader == int8(b) }
 
-// Alter is an AlterPartition that is on its way; none if LeaderEpoch is 0.
+// Alter is an AlterPartition request in flight. A LeaderEpoch of 0 means that there is no request.
 type Alter struct {
 	From, LeaderEpoch, ISR uint8
-	// Current: the partition is as the leader knew it.
+	// Current is 1 if the partition has not changed since the leader read it.
 	Current uint8
 	Lives   [MaxBrokers]Life
 }
@@ -113,16 +113,16 @@ type State struct {
 	// Unused pads a State to a multiple of 8 bytes.
 	Unused [0]uint8
 
-	// Written is how many messages there were; Acked those that were acknowledged, and not given
-	// up by an unclean election, bit by bit.
+	// Written is the number of messages written. Acked is the bit set of acknowledged messages that no unclean
+	// election has lost.
 	Written, Acked uint8
-	// Least is the smallest min.insync.replicas that there was.
+	// Least is the smallest min.insync.replicas so far.
 	Least uint8
-	// Failed have stopped uncleanly and not been in sync since.
+	// Failed holds the brokers that stopped uncleanly and have not been in sync since.
 	Failed uint8
 
-	// With Followers: Read are the messages that a consumer could read, and GivenUp those that an
-	// unclean election lost. Listed is the highest end offset that a leader has reported.
+	// These fields are used only with Followers. Read holds the messages that a consumer could read, and GivenUp
+	// those that an unclean election lost. Listed is the highest end offset that a leader has reported.
 	Read, GivenUp, Listed uint8
 
 	Crashes, Cuts, Expired, Stops, Moves, Deposed, MinISRs, Alters, Delays uint8

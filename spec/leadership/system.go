@@ -7,10 +7,10 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Action numbers the actions.
+// Action identifies an action.
 type Action uint8
 
-// Actions: those of a broker, then those of the controller, then the environment's.
+// Actions of a broker, followed by those of the controller and of the environment.
 const (
 	Produce Action = iota
 	Fetch
@@ -37,7 +37,7 @@ var actionNames = []string{
 	"Reassign", "PreferLeader", "SetMinISR", "Depose", "Crash", "AssignForeignDirectory", "Receive",
 }
 
-// String is the name of the action.
+// String returns the name of the action.
 func (a Action) String() string { return actionNames[a] }
 
 // Bounds of a model.
@@ -85,11 +85,11 @@ func newMachine(model *Model, r *Rules) *machine {
 }
 
 var hides = []string{
-	"the metadata log is abstract: what the controller writes is committed, or the controller is deposed before; package spec has elections and fetches of the quorum",
-	"one partition; a controller that changes many writes several batches, which is where it may be deposed",
-	"a registration and its response are one step, and so are a fetch and its response unless it is one of the delays",
-	"log directories, and partitions that move between them; of an assignment to a foreign directory, only its first effect",
-	"times: a session may end, and a replica be too slow, whenever that can matter",
+	"the metadata log is abstract: the controller's writes are committed unless it is deposed first; spec/kraft models the quorum's elections and fetches",
+	"there is one partition; a controller that changes many partitions writes several batches, and may be deposed between them",
+	"a registration and its response are one step, and so are a fetch and its response unless the response is delayed",
+	"log directories, and partitions that move between them; only the first effect of an assignment to a foreign directory is modelled",
+	"times: a session may expire, and a replica may be too slow, whenever that can matter",
 }
 
 // Info implements module.Spec.
@@ -121,7 +121,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		}
 		if ok {
 			m.spread(&t)
-			bad, reached := m.judge(a, s, &t)
+			bad, reached := m.checkStep(a, s, &t)
 			yield(module.Step[State]{Process: p, Instance: contract.Instance{Action: contract.ActionID(a), Args: uint32(args)}, Next: &t, Violated: bad, Reached: reached})
 		}
 		t = *s
@@ -137,7 +137,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		give(p, a, args, ok)
 	}
 	controller := m.model.Brokers
-	// halves are an operation of the controller whole, and one of which it commits the first batch.
+	// halves emits a controller operation twice: complete, and with only its first batch committed.
 	halves := func(a Action, b int, used *uint8, limit uint8, bound contract.Bound, do func(half bool) bool) {
 		if limit == 0 && used != nil {
 			return

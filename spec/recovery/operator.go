@@ -2,13 +2,13 @@ package recovery
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Rules are mistakes that a recovery tool or procedure can make. The zero value makes none.
+// Rules enables mistakes that a recovery tool or procedure can make. The zero value enables none.
 type Rules struct {
 	// Longest chooses the copy with the highest end offset.
 	Longest bool
-	// IgnoreCommitted chooses by the rule for votes alone.
+	// IgnoreCommitted chooses a copy only by the log comparison that votes use.
 	IgnoreCommitted bool
-	// TrustNewerEpoch takes records that a newer epoch replaced for uncommitted.
+	// TrustNewerEpoch treats records that a newer epoch replaced as uncommitted.
 	TrustNewerEpoch bool
 	// ReuseEpoch continues after the chosen log's last epoch, and ignores the other copies.
 	ReuseEpoch bool
@@ -24,8 +24,8 @@ type Rules struct {
 	KeepBrokerCopy bool
 }
 
-// plan stops all nodes, compares the given copies and decides on the recovered log. If the copies
-// do not record what was committed, as Kafka's do not between snapshots, forget is set.
+// plan stops all nodes, compares the given copies and decides on the recovered log. forget is set if the copies do
+// not record their high watermark, as is the case for Kafka between snapshots.
 func (m *machine) plan(s *State, copies, voters Set, forget bool) (violated, reached contract.Props) {
 	var known Log // the longest prefix that a copy knows to be committed
 	seen := uint8(0)
@@ -79,7 +79,7 @@ func (m *machine) plan(s *State, copies, voters Set, forget bool) (violated, rea
 	return violated, reached
 }
 
-// choose returns the most up-to-date copy among those that hold all that is known to be committed.
+// choose returns the most up-to-date copy among those that hold every record known to be committed.
 func (m *machine) choose(s *State, copies Set, known Log) (chosen Log) {
 	for i := range copies.members {
 		log := s.Nodes[i].Log

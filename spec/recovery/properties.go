@@ -19,7 +19,7 @@ const (
 	BrokerFollows
 )
 
-// Properties lists what must hold, and then what must be reachable.
+// Properties lists the safety properties, followed by the reachability properties.
 var Properties = []contract.Property{
 	{Name: "MajorityLosesNothing", Kind: contract.Always, Subject: "Plan", Doc: "with the copies of a majority of the old voters, the result has every committed record"},
 	{Name: "KnownCommitsKept", Kind: contract.Always, Subject: "Plan", Doc: "the result has every record that a copy knows to be committed"},

@@ -114,19 +114,19 @@ func (l Log) voters() Set {
 
 func (l Log) String() string { return fmt.Sprint(l.Records[:l.End]) }
 
-// Phase is where a node is in a recovery.
+// Phase is a node's progress through a recovery.
 type Phase uint8
 
 // A new voter goes through Stopped, Blocked, Moved, Replaced and Ready in this order.
 const (
 	Up       Phase = iota
 	Stopped        // waits for the operator
-	Blocked        // its meta.properties keeps it from starting
-	Moved          // its old log is set aside, and it has none
-	Replaced       // it has the recovered log, and is still blocked
+	Blocked        // the node's meta.properties keeps it from starting
+	Moved          // the old log is moved aside, and there is no new log yet
+	Replaced       // the node has the recovered log but is still blocked
 	Ready          // may be started
-	Gone           // an old voter that the plan assumes to stay down
-	Returned       // such a voter, running on its old disk
+	Gone           // an old voter that the plan assumes will stay down
+	Returned       // an old voter that runs on its old disk despite the plan
 )
 
 var phaseNames = []string{"up", "stopped", "blocked", "log moved away", "log replaced", "ready", "gone", "returned"}
@@ -150,9 +150,9 @@ type State struct {
 	Nodes [numNodes]Node
 	// Result is the recovered log, once there is a plan.
 	Result Log
-	// Committed is the longest log that was committed; after the plan, since the plan.
+	// Committed is the longest committed log. After the plan, it covers only commits since the plan.
 	Committed Log
-	// Leading are the nodes that lead their epoch.
+	// Leading holds the nodes that lead their epoch.
 	Leading Set
 	// Replace is set if the plan tells the operator to give the broker the recovered log.
 	Replace bool

@@ -31,16 +31,16 @@ type Model struct {
 	Name, Why string
 	// Elections and Appends bound the steps before the plan, and ElectionsAfter those after it.
 	Elections, Appends, ElectionsAfter uint8
-	// Margin is how far the new epoch is above the highest one in the copies.
+	// Margin is the distance between the new epoch and the highest epoch in the copies.
 	Margin uint8
-	// Returns is how many old voters may come back.
+	// Returns is the number of old voters that may return.
 	Returns uint8
-	// Snapshot makes the recovered log a snapshot, as dropping a registration may.
+	// Snapshot turns the recovered log into a snapshot, as dropping a registration may do.
 	Snapshot bool
 	// Broker adds the broker, which is otherwise gone from the start.
 	Broker bool
 	Deep   bool
-	// Unsafe is the property that the model violates, to show an assumption.
+	// Unsafe names the property that the model is expected to violate, to show that an assumption is necessary.
 	Unsafe string
 }
 

@@ -21,13 +21,13 @@ type Phase uint8
 const (
 	Idle Phase = iota
 	Pending
-	Asked   // it waits for the response to a request for the read index
-	Indexed // it waits until the follower has applied up to its index
+	Asked   // the read waits for the response to a read index request
+	Indexed // the read waits until the follower has applied up to its index
 	Done
 	Abandoned
 )
 
-// Record is a record of the log. Seq 0 opens Session, or evicts all sessions if that is 0.
+// Record is a log record. A record with Seq 0 opens Session, or evicts all sessions if Session is 0.
 type Record struct {
 	Session, Seq uint8
 	// Floor is the lowest sequence number whose result the client still needs.
@@ -50,7 +50,7 @@ type Command struct {
 	Phase  Phase
 	Record Record
 	Sends  uint8
-	// Doubt: an attempt has ended without a response.
+	// Doubt is set if an attempt has ended without a response.
 	Doubt bool
 	// Waiting is the number of the attempt whose response the client awaits, or 0.
 	Waiting uint8
@@ -68,25 +68,26 @@ type Read struct {
 type State struct {
 	Log              [maxLog]Record
 	Leader, Follower Replica
-	// Session is the client's, or 0. Opened and Evictions count such records.
+	// Session is the client's session, or 0. Opened and Evictions count the records that open and evict sessions.
 	Session, Opened, Evictions uint8
 	// Seq is the client's last sequence number in its session.
 	Seq      uint8
 	Commands [numCommands]Command
 	Reads    [numReads]Read
-	// Asking: a request for the read index is in flight. Answered: its response is, with Index.
+	// Asking is set while a read index request is in flight. Answered is set while its response, which carries
+	// Index, is in flight.
 	Asking, Answered bool
 	Index            uint8
 	_                [7]uint8
 }
 
-// Rules switch on mistakes.
+// Rules enables mistakes in the protocol.
 type Rules struct {
 	SnapshotOmitsResults, ReopensSession, AcceptsBelowFloor, FloorIsOwnSeq, RenewsInDoubt bool
 	ReadSkipsWait, ReadSharesRequest                                                      bool
 }
 
-// outcome is what applying a command's record yields.
+// outcome is the result of applying a command's record.
 type outcome uint8
 
 const (
@@ -138,7 +139,7 @@ func (rules *Rules) open(s *State) bool {
 	return true
 }
 
-// send forwards a command, first or again. A retry has the same session and sequence number.
+// send forwards a command for the first time or as a retry. A retry has the same session and sequence number.
 func (rules *Rules) send(s *State, i int, limit uint8) bool {
 	c := &s.Commands[i]
 	if c.Phase > Pending || c.Sends == limit || c.Phase == Idle && (s.Session == 0 || i > 0 && s.Commands[i-1].Phase == Idle) {

@@ -18,7 +18,7 @@ const (
 	ReadServed
 )
 
-// Properties lists what must hold, and then what must be reachable.
+// Properties lists the safety properties, followed by the reachability properties.
 var Properties = []contract.Property{
 	{Name: "AtMostOnce", Doc: "no replica executes a command twice"},
 	{Name: "DoneOnce", Doc: "a command whose result the client has received was executed"},

@@ -13,11 +13,11 @@ type Model struct {
 	Voters    int
 	// Epochs is the highest epoch. Time stops for a node that needs a higher one.
 	Epochs kraft.Epoch
-	// PreVote and Formed are as in [kraft.Model]. StaysDown: a node that crashes never restarts.
+	// PreVote and Formed are as in [kraft.Model]. With StaysDown, a node that crashes never restarts.
 	PreVote, Formed, StaysDown bool
 	// ElectionTimeout is the shortest of the nodes' timeouts, which differ by one tick.
 	FetchTimeout, ElectionTimeout uint8
-	// Lease is how long a confirmed heartbeat lets a leader serve reads. 0: there are no lease reads.
+	// Lease is how long a confirmed heartbeat lets a leader serve reads. 0 disables lease reads.
 	Lease uint8
 	// Deadline is how long the quorum may be without a leader.
 	Deadline uint8
@@ -25,7 +25,7 @@ type Model struct {
 	MaxDelay, Delays uint8
 	// Drift is how many ticks the clocks may miss.
 	Drift uint8
-	// Budgets: records of clients, crashes, and links that are cut.
+	// These budgets limit client records, crashes and cut links.
 	Records, Crashes, Cuts uint8
 	// Unsafe names a property that the model is expected to violate.
 	Unsafe string
@@ -36,7 +36,7 @@ func (m *Model) constants() string {
 		m.Voters, m.PreVote, m.Formed, m.Epochs, m.FetchTimeout, m.ElectionTimeout, m.Lease, m.Deadline, m.Delays, m.MaxDelay, m.Drift, m.Records, m.Crashes, m.StaysDown, m.Cuts)
 }
 
-// Models are all models.
+// Models lists the models of this module.
 var Models = []Model{
 	{
 		Name: "timers-failover", Why: "without Pre-Vote, the leader stops for good, and a voter with a short timeout lacks its last record",
@@ -68,7 +68,7 @@ var Models = []Model{
 	},
 }
 
-// Module lists the models and mutations of time.
+// Module lists the models and mutations of the timed specification.
 func Module() *module.Module { return module.Of(&listing) }
 
 var listing = module.Listing[Model, Rules]{

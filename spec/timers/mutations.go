@@ -7,7 +7,7 @@ import (
 
 var bug = module.Bug[Rules]
 
-// Mutations are mistakes that show only in time.
+// Mutations lists the bugs that only a timed model reveals.
 var Mutations = []module.Mutated[Rules]{
 	bug("lease-from-response", "a lease starts when the response arrives, not when the heartbeat was sent", "Ongaro 2014, 6.4.1",
 		"B confirms A, and the response is late. B's promise ends before A's lease does, and another leader is elected while A serves reads.",

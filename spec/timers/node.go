@@ -14,29 +14,30 @@ type Node struct {
 	Lease [kraft.MaxReplicas]uint8
 	// Timer is the time until the replica's timer fires. Timeout is this node's election timeout.
 	Timer, Timeout uint8
-	// Promise is how long the node still neither votes nor stands, for its leader's lease.
+	// Promise is the remaining time during which the node neither votes nor stands, to protect its leader's lease.
 	Promise uint8
-	// Fetchers count towards check-quorum since the timer was reset.
+	// Fetchers holds the replicas that have counted towards check-quorum since the timer was reset.
 	Fetchers kraft.Set
-	// Asked have been sent a request in this round. Awaited has not responded, for Age ticks.
+	// Asked holds the nodes that were sent a request in this round. Awaited is the node that has not responded for
+	// Age ticks.
 	Asked   kraft.Set
 	Awaited kraft.ID
 	Age     uint8
-	// Cut are the nodes to which the link is down.
+	// Cut holds the nodes to which the link is down.
 	Cut kraft.Set
-	// Turn: the node acts, and the others only respond.
+	// Turn is set while this node acts and the others only respond.
 	Turn bool
 	//lint:ignore U1000 what is interned has no padding
 	spare [7]uint8
 }
 
-// Rules are the decisions about time. A mutation overrides one.
+// Rules holds the timing decisions. A mutation overrides one of them.
 type Rules struct {
 	// Replica has the rules of package kraft.
 	Replica kraft.Rules
 	// LeaseLeft returns how long a confirmation lasts, given the age of the request that it answers.
 	LeaseLeft func(lease, age uint8) uint8
-	// HoldsLease reports whether a leader may serve a read without asking anybody.
+	// HoldsLease reports whether a leader may serve a read without contacting other nodes.
 	HoldsLease func(c *kraft.Ctx, n *Node) bool
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Properties of time.
+// Properties that depend on time.
 const (
 	LeaderInTime contract.Props = 1 << iota
 	FollowerStays
@@ -18,7 +18,7 @@ const (
 	LeaseExpired
 )
 
-// Properties lists them, in the order of their bits.
+// Properties lists the properties in the order of their bits.
 var Properties = []contract.Property{
 	{Name: "LeaderInTime", Kind: contract.Always, Doc: "while some node can reach a majority, no more than the deadline passes without a leader that has committed its epoch and that a majority follows"},
 	{Name: "FollowerStays", Kind: contract.Always, Doc: "a follower does not time out while it can reach its leader"},

@@ -33,7 +33,7 @@ const noKind kraft.Kind = 0
 
 type steps = contract.Steps[Node, kraft.Msg]
 
-// system is a model for the checker.
+// system adapts a model to the checker.
 type system struct {
 	model *Model
 	rules *Rules
@@ -59,7 +59,7 @@ func newSystem(m *Model, r *Rules) *system {
 		{Name: "delays", Limit: m.Delays}, {Name: "missed ticks", Limit: m.Drift},
 	}
 	s.info.Hides = []string{
-		"Election timeouts are fixed and distinct, ascending or descending. Hidden are other random draws.",
+		"Election timeouts are fixed and distinct, ascending or descending. The model omits other random timeouts.",
 		"A node has one request in flight, and a request that is ignored times out within the tick.",
 		"Writes are flushed at once, a cut link stays cut, and the voter set is static.",
 	}
@@ -103,7 +103,7 @@ func (s *system) add(old, next *Node, a kraft.ActionID, args kraft.Args, sent []
 	step.Observe, step.Reached = observed(old, next), s.reached(old, next)
 }
 
-// try lists an action of the replica, and reports whether it is enabled.
+// try emits an action of the replica, and reports whether the action is enabled.
 func (s *system) try(n *Node, a kraft.ActionID, args kraft.Args, out *steps) bool {
 	next := *n
 	sent, ok := s.take(&next, a, nil, args)
@@ -120,12 +120,12 @@ func (s *system) try(n *Node, a kraft.ActionID, args kraft.Args, out *steps) boo
 	return true
 }
 
-// expired lists what the timer of each role causes. Its guards leave at most one of them enabled.
+// expired lists the actions that an expired timer triggers in each role. Their guards enable at most one of them.
 var expired = []kraft.ActionID{
 	kraft.ActionCheckQuorumResign, kraft.ActionAbandonPreVote, kraft.ActionLeaveResigned, kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate,
 }
 
-// due lists the next thing that a node must do in its turn, and reports whether there is one.
+// due emits the next step that a node must take in its turn, and reports whether there is one.
 func (s *system) due(n *Node, out *steps) bool {
 	if s.try(n, kraft.ActionBecomeLeader, kraft.Args{}, out) || s.try(n, kraft.ActionAppendLeaderChange, kraft.Args{}, out) ||
 		n.Role == kraft.Prospective && n.Promise == 0 && s.try(n, kraft.ActionBecomeCandidate, kraft.Args{}, out) {
@@ -223,7 +223,7 @@ func (s *system) Deliver(n *Node, m *kraft.Msg, out *steps) {
 		return
 	}
 	a := kraft.HandlerOf(m)
-	for count := int64(n.Log.End()); count >= 0; count-- { // a fetch gets all that there is
+	for count := int64(n.Log.End()); count >= 0; count-- { // a fetch returns all available records
 		args := kraft.Args{Count: count}
 		sent, ok := s.take(&next, a, m, args)
 		if !ok {

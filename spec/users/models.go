@@ -10,17 +10,17 @@ import (
 // Model is a model of package kraft with users. Its Records are requests of clients.
 type Model struct {
 	kraft.Model
-	// Page is how many records one step applies at most.
+	// Page is the maximum number of records that one step applies.
 	Page uint8
-	// Damage is how many files may become unreadable.
+	// Damage is the number of files that may become unreadable.
 	Damage uint8
-	// Repeats: all requests are one request that its client repeats.
+	// Repeats makes all requests retries of a single request.
 	Repeats bool
-	// Shutdowns: a node may be closed instead of a leader resigning.
+	// Shutdowns lets a node be closed instead of a leader resigning.
 	Shutdowns bool
-	// Takeovers: instead of a file being damaged, a node of another cluster takes over an address.
+	// Takeovers lets a node of another cluster take over an address, instead of a file being damaged.
 	Takeovers bool
-	// Repairs: a crash may interrupt the install of a snapshot, and the start that completes it.
+	// Repairs lets a crash interrupt a snapshot install, and also the start that completes the install.
 	Repairs bool
 }
 
@@ -41,7 +41,7 @@ func replicas(m kraft.Model) kraft.Model {
 
 var aThenC = kraft.Stand(kraft.JustA, kraft.JustC, kraft.JustA)
 
-// Models are all models.
+// Models lists the models of this module.
 var Models = []Model{
 	{Page: 2, Model: replicas(kraft.Model{
 		Name: "users-client", Why: "a client waits while its leader is replaced, and leads again",

@@ -7,7 +7,7 @@ import (
 
 var bug = module.Bug[Rules]
 
-// Mutations are mistakes around a correct replica.
+// Mutations lists bugs in the code around a correct replica.
 var Mutations = []module.Mutated[Rules]{
 	bug("answered-by-offset", "a request succeeds when its offset is applied, whatever record is there", "a common slip",
 		"A writes a client's record and is replaced. C commits another record at that offset. A applies it, and reports success.",

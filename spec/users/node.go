@@ -13,7 +13,7 @@ func (s *system) accept(n *Node, kind kraft.RecordKind) bool {
 	return true
 }
 
-// answer tells the waiting client its outcome.
+// answer returns the outcome to the waiting client.
 func (s *system) answer(n *Node) bool {
 	if n.Waiting.Epoch == 0 {
 		return false
@@ -23,7 +23,7 @@ func (s *system) answer(n *Node) bool {
 	}
 	n.Answered, n.Waiting = n.Waiting, Request{}
 	if n.Answered.Answer == Unknown || n.Answered.End == 0 {
-		n.Answered = Request{Answer: n.Answered.Answer} // it claims nothing about a record
+		n.Answered = Request{Answer: n.Answered.Answer} // this response makes no claim about a record
 	}
 	return true
 }
@@ -47,7 +47,7 @@ func (s *system) apply(n *Node) bool {
 	return true
 }
 
-// load replaces the state by that of the latest snapshot. If the file is damaged, the node stops.
+// load replaces the state with the latest snapshot. If the file is damaged, the node stops. See
 // Listener.handleLoadSnapshot.
 func (s *system) load(n *Node) bool {
 	if !s.calls(n) || !n.needsSnapshot() {
@@ -64,7 +64,7 @@ func (s *system) load(n *Node) bool {
 	return true
 }
 
-// notify tells the listener that the node leads, or no longer does. Listener.handleLeaderChange.
+// notify notifies the listener that the node has gained or lost leadership. See Listener.handleLeaderChange.
 func (s *system) notify(n *Node) bool {
 	leads := kraft.Epoch(0)
 	if n.Role == kraft.Leader && s.rules.Announces(n) {
@@ -90,7 +90,7 @@ func (s *system) shutDown(n *Node) bool {
 	return true
 }
 
-// forget drops what a process has in memory.
+// forget discards the in-memory state of a process.
 func (n *Node) forget() {
 	n.State, n.Applied, n.Received, n.Waiting, n.Leads, n.Closed, n.Repairing = State{}, 0, Image{}, Request{}, 0, false, false
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// inherited is how many properties of package kraft are checked here too: its first outcomes, up to LinearizableRead.
+// inherited is the number of properties of package kraft that this package also checks: the first outcome
+// properties, up to LinearizableRead.
 const (
 	inherited     = 7
 	inheritedMask = contract.Props(1)<<inherited - 1
@@ -35,7 +36,7 @@ const (
 	ReadServed
 )
 
-// Properties lists them, in the order of their bits.
+// Properties lists the properties in the order of their bits.
 var Properties = slices.Concat(kraft.Properties[:inherited], []contract.Property{
 	{Name: "CommittedIsTrue", Doc: "a record that a client was told is committed is committed"},
 	{Name: "FailedIsTrue", Doc: "a record that a client was told has failed is never committed"},

@@ -2,9 +2,9 @@ package users
 
 import "github.com/quorate/quorate/spec/kraft"
 
-// Rules are the decisions of a node around its replica. A mutation overrides one.
+// Rules holds the decisions that a node makes around its replica. A mutation overrides one of them.
 type Rules struct {
-	// Answer returns what the waiting client is told now, or NoAnswer.
+	// Answer returns the response that the waiting client receives now, or NoAnswer.
 	Answer func(n *Node) Answer
 	// ApplyBelow returns the offset below which records may be applied.
 	ApplyBelow func(n *Node) kraft.Offset
@@ -14,13 +14,14 @@ type Rules struct {
 	Announces func(n *Node) bool
 	// CallsMachine reports whether the node may call its state machine and listener.
 	CallsMachine func(n *Node) bool
-	// MayServe reports whether the state machine is far enough for the read that the replica has confirmed.
+	// MayServe reports whether the state machine has applied enough records for the read that the replica has
+	// confirmed.
 	MayServe func(n *Node) bool
 	// NeedsRepair reports whether a start finds log files that do not continue the latest snapshot.
 	NeedsRepair func(n *Node) bool
 	// ChecksCluster reports whether requests of a kind are refused if they are from another cluster.
 	ChecksCluster func(kraft.Kind) bool
-	// RefusesDamagedVote: a node does not start if it cannot read its quorum-state file.
+	// RefusesDamagedVote keeps a node from starting if it cannot read its quorum-state file.
 	RefusesDamagedVote bool
 }
 

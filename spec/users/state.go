@@ -49,17 +49,17 @@ func (s State) String() string {
 	return text
 }
 
-// Image is the content of a snapshot file. It is none if End is 0.
+// Image is the content of a snapshot file. An End of 0 means that there is no image.
 type Image struct {
 	State   State
 	End     uint32
 	Damaged uint32
 }
 
-// Answer is what a client is told.
+// Answer is the response to a client's request.
 type Answer uint16
 
-// Answers. After Unknown the record may or may not be committed.
+// Values of Answer. After Unknown, the record may or may not be committed.
 const (
 	NoAnswer Answer = iota
 	Committed
@@ -69,9 +69,9 @@ const (
 
 func (a Answer) String() string { return [...]string{"nothing", "committed", "failed", "unknown"}[a] }
 
-// Request is a client's append. It is none if Epoch is 0.
+// Request is a client's append. An Epoch of 0 means that there is no request.
 type Request struct {
-	// Epoch is the one in which the leader accepted it.
+	// Epoch is the epoch in which the leader accepted the request.
 	Epoch kraft.Epoch
 	// End is the offset after its record, and 0 while it is queued.
 	End    uint8
@@ -84,7 +84,7 @@ func (q *Request) in(l *kraft.Log) bool {
 	return q.End > 0 && kraft.Offset(q.End) <= l.End() && l.At(kraft.Offset(q.End)-1).Epoch == q.Epoch
 }
 
-// Repair is how far the log files are from the snapshot that was being installed at a crash.
+// Repair is the state of the log files after a crash interrupted a snapshot install.
 type Repair uint8
 
 // States of the log files.
@@ -101,26 +101,29 @@ type Node struct {
 	// State has the effect of all records below Applied. Both are in memory.
 	State   State
 	Applied kraft.Offset
-	// Images are the contents of the replica's snapshots, in their order. Received is that of a complete transfer.
+	// Images holds the contents of the replica's snapshots in order. Received holds the content of a completed
+	// transfer.
 	Images   [3]Image
 	Received Image
 
-	// Waiting is the request that the node has not answered, and Answered the last one that it has. The
-	// latter is the client's knowledge, and survives a crash.
+	// Waiting is the unanswered request, and Answered is the last answered request. Answered represents the
+	// client's knowledge, so it survives a crash.
 	Waiting, Answered Request
 
 	// OldLog is the content of the log files while Files is not Intact. Replica has the log as it should be.
 	OldLog kraft.Log
-	// Leads is the epoch in which the listener was last told that it leads, until it is told otherwise.
+	// Leads is the epoch of the listener's last leadership notification, until it is notified that leadership has
+	// ended.
 	Leads kraft.Epoch
 	Files Repair
-	// Repairing: this start has decided to complete the install. It is in memory.
+	// Repairing is set if this start has decided to complete the install. It is kept only in memory.
 	Repairing bool
-	// Closed: the node's Close has returned. Stopped: it has ended with an error, and needs an operator.
+	// Closed is set once the node's Close has returned. Stopped is set if the node has exited with an error and
+	// needs an operator.
 	Closed, Stopped bool
-	// DamagedVote: the quorum-state file cannot be read.
+	// DamagedVote is set if the quorum-state file is unreadable.
 	DamagedVote bool
-	// Foreign: a node of another cluster has taken over this address. No property speaks of it.
+	// Foreign is set if a node of another cluster has taken over this address. No property applies to that node.
 	Foreign bool
 	//lint:ignore U1000 what is interned has no padding
 	spare [6]uint8

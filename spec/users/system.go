@@ -33,7 +33,7 @@ const budgetDamage contract.Budget = contract.MaxBudgets - 1
 
 type steps = contract.Steps[Node, Message]
 
-// system is a model for the checker.
+// system adapts a model to the checker.
 type system struct {
 	model *Model
 	rules *Rules
@@ -77,7 +77,7 @@ func (s *system) Init(yield func([]Node, []Message, kraft.Ghost)) {
 	})
 }
 
-// own lists a step of the node in which the replica takes no action.
+// own emits a step of the node in which the replica takes no action.
 func (s *system) own(n *Node, a kraft.ActionID, args uint32, out *steps, do func(*Node) bool) {
 	if next := *n; do(&next) {
 		step := out.Add()
@@ -128,7 +128,7 @@ func (s *system) Local(n *Node, b contract.Budget, out *steps) {
 	s.lift(n, nil, &list, out)
 }
 
-// restart lists the start of a replica from the files that the node has opened.
+// restart emits the start of a replica from the files that the node has opened.
 func (s *system) restart(n *Node, out *steps) {
 	var list kraft.Steps
 	if opened := *n; n.Role == kraft.Down && s.open(&opened) && s.inner.Try(&opened.Replica, nil, kraft.ActionRestart, kraft.Args{}, &list) {
@@ -139,7 +139,7 @@ func (s *system) restart(n *Node, out *steps) {
 	}
 }
 
-// crashes lists the crashes that package kraft does not have: within an install, and within a start.
+// crashes emits the crashes that package kraft does not model: during an install, and during a start.
 func (s *system) crashes(n *Node, out *steps) {
 	if !s.model.Repairs {
 		return
@@ -159,7 +159,7 @@ func (s *system) crashes(n *Node, out *steps) {
 	}
 }
 
-// damage lists the faults that make a durable file unreadable.
+// damage emits the faults that make a durable file unreadable.
 func (s *system) damage(n *Node, out *steps) {
 	s.own(n, actionDamageSnapshot, 0, out, func(n *Node) bool {
 		last := len(n.Snapshots.All()) - 1
@@ -187,7 +187,7 @@ func (s *system) Deliver(n *Node, m *Message, out *steps) {
 	}
 }
 
-// lift lists the replica's steps as steps of the node, leaving out those that the node does not allow.
+// lift emits the replica's steps as steps of the node, omitting those that the node does not allow.
 func (s *system) lift(n *Node, m *Message, list *kraft.Steps, out *steps) {
 	out.Bounded |= list.Bounded
 	for i := range list.List {
@@ -209,7 +209,7 @@ func (s *system) lift(n *Node, m *Message, list *kraft.Steps, out *steps) {
 			added = Image{State: s.rules.Capture(n), End: uint32(n.Applied)}
 		case kraft.ActionInstallSnapshot:
 			if added = n.Received; added.Damaged == 1 {
-				continue // its checksum fails, so it can only be abandoned
+				continue // the snapshot's checksum fails, so the transfer can only be abandoned
 			}
 		case kraft.ActionHandleFetchSnapshotResponse:
 			if next.Fetching.Contents != n.Fetching.Contents {

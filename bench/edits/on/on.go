@@ -14,17 +14,17 @@ const Variable = "QUORATE_EDIT"
 
 func init() { Edit, _ = strconv.Atoi(os.Getenv(Variable)) }
 
-// Met, if not nil, collects the edits in functions that are called.
+// Met, if not nil, collects the edits whose functions are called.
 var Met map[int]bool
 
-// Spec is the specification of the model that was made last. Beside, unless it is nil, is shown each
-// state of a model that is explored, by a function that takes its steps under any specification.
+// Spec is the specification of the most recently created model. Beside, if not nil, is called for each explored
+// state with a function that lists the state's steps under any specification.
 var (
 	Spec   any
 	Beside func(spec any, take func(spec any) []any)
 )
 
-// turns counts turns of loops since an edited function began.
+// turns counts loop iterations since an edited function was entered.
 var turns int
 
 // Begin reports whether one of the edits from lo to hi is active.
@@ -41,9 +41,9 @@ func Begin(lo, hi int) bool {
 	return true
 }
 
-// Turn ends a loop that an edit has made endless.
+// Turn counts a loop iteration, and panics if an edit has made the loop infinite.
 func Turn() {
 	if turns++; turns > 100_000 {
-		panic("a loop that does not end")
+		panic("infinite loop")
 	}
 }

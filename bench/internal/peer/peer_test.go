@@ -44,10 +44,10 @@ func TestParseTLC(t *testing.T) {
 	assert.Equal(t, "Deadlock reached", res.Violated)
 }
 
-// A run that did not end is never a result.
+// An incomplete TLC run yields an error, never a result.
 func TestParseTLCFailure(t *testing.T) {
 	for _, c := range []struct{ out, says string }{
-		{"", "no count of states"},
+		{"", "has no state count"},
 		{"Error: Out of memory\n" + tlcEnd, "Out of memory"},
 		{"***Parse Error***\n\nin module x", "Parse Error"},
 		{"Error: The second argument of < should be an integer\n\n1 states generated, 1 distinct states found, 1 states left on queue.\n", "second argument"},

@@ -14,7 +14,8 @@ type QuorateResult struct {
 	checker.Result
 }
 
-// Quorate runs our checker on a model, as a process like the others, and like them without symmetry.
+// Quorate runs quorate on a model. For a fair comparison with other checkers, it uses a separate process and no
+// symmetry reduction.
 func Quorate(ctx context.Context, program, model string, args ...string) (*QuorateResult, error) {
 	r, err := Do(ctx, "", program, append([]string{"check", "-json", "-symmetry=false", "-model", model}, args...)...)
 	if err != nil {

@@ -14,7 +14,7 @@ func peakRSS(s *os.ProcessState) int64 {
 		return 0
 	}
 	if runtime.GOOS == "darwin" || runtime.GOOS == "ios" {
-		return int64(u.Maxrss) // in bytes there
+		return int64(u.Maxrss) // this system reports bytes
 	}
 	return int64(u.Maxrss) << 10
 }

@@ -12,13 +12,13 @@ import (
 	"time"
 )
 
-// Run is a process that has ended.
+// Run is the result of a process that has exited.
 type Run struct {
 	// Output is the process's standard output and standard error.
 	Output string
-	// Exit is its exit code.
+	// Exit is the process's exit code.
 	Exit int
-	// Seconds it took by the clock, CPU seconds of all its threads.
+	// Seconds is the wall-clock time, and CPU is the CPU time of all threads in seconds.
 	Seconds, CPU float64
 	// PeakRSS is the largest resident set in bytes, or 0 if the system does not report it. It counts from the fork,
 	// so it is at least this process's size at that time.
@@ -49,7 +49,7 @@ func Do(ctx context.Context, dir, name string, args ...string) (*Run, error) {
 	return r, nil
 }
 
-// Must is Do for a command that has to succeed, such as a compiler.
+// Must is like Do, but treats a non-zero exit code as an error. It suits commands such as compilers.
 func Must(ctx context.Context, dir, name string, args ...string) error {
 	r, err := Do(ctx, dir, name, args...)
 	if err == nil && r.Exit != 0 {
@@ -61,13 +61,13 @@ func Must(ctx context.Context, dir, name string, args ...string) error {
 	return nil
 }
 
-// Tail is the last lines of the output.
+// Tail returns the last lines of the output.
 func (r *Run) Tail(lines int) string {
 	all := strings.Split(strings.TrimRight(r.Output, "\n"), "\n")
 	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
-// Clear makes an empty directory.
+// Clear creates dir, or empties it if it exists.
 func Clear(dir string) error {
 	if err := os.RemoveAll(dir); err != nil {
 		return err

@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// TLC runs the model checker of TLA+ from its jar.
+// TLC runs the TLA+ model checker from its jar.
 type TLC struct {
-	// Jar is tla2tools.jar, Java the command.
+	// Jar is the path of tla2tools.jar, and Java is the java executable.
 	Jar, Java string
-	// Heap is the largest heap, as java takes it: 4g.
+	// Heap is the maximum heap size in Java's notation, such as 4g.
 	Heap string
-	// Workers that expand states. Only one finds shortest counterexamples for sure.
+	// Workers is the number of worker threads. Only a single worker guarantees shortest counterexamples.
 	Workers int
 }
 
@@ -24,10 +24,9 @@ type TLCResult struct {
 	Run
 	// Distinct and Generated count states; initial states are generated too.
 	Distinct, Generated uint64
-	// Depth is the number of levels, 0 if the search did not end.
+	// Depth is the number of search levels, or 0 if the search did not complete.
 	Depth int
-	// Violated is the property or invariant that is violated, and Trace how many
-	// states the counterexample has.
+	// Violated names the violated property or invariant, and Trace is the number of states in the counterexample.
 	Violated string
 	Trace    int
 }
@@ -40,8 +39,7 @@ var (
 	tlcError     = regexp.MustCompile(`(?m)^(Error:|\*\*\*|Fatal)`)
 )
 
-// Check explores a module with a configuration and further arguments; scratch is a
-// directory for its files.
+// Check explores a module with a configuration and extra arguments. TLC writes its files to the scratch directory.
 func (t TLC) Check(ctx context.Context, scratch, config, module string, args ...string) (*TLCResult, error) {
 	meta := filepath.Join(scratch, "states")
 	if err := Clear(meta); err != nil {
@@ -76,14 +74,14 @@ func parseTLC(out string) (*TLCResult, error) {
 			}
 			res.Trace = max(res.Trace, n)
 		}
-		res.Trace = max(res.Trace, 1) // of an initial state there is no trace
+		res.Trace = max(res.Trace, 1) // TLC prints no trace for a violation in an initial state
 	} else if e := tlcError.FindStringIndex(out); e != nil {
 		line, _, _ := strings.Cut(out[e[0]:], "\n\n")
 		return nil, fmt.Errorf("it failed: %s", line)
 	}
 	n := tlcStates.FindAllStringSubmatch(out, -1)
 	if n == nil {
-		return nil, fmt.Errorf("no count of states in its output")
+		return nil, fmt.Errorf("the output has no state count")
 	}
 	last := n[len(n)-1]
 	res.Generated, _ = strconv.ParseUint(last[1], 10, 64)
@@ -97,7 +95,7 @@ func parseTLC(out string) (*TLCResult, error) {
 	return res, nil
 }
 
-// Simulate follows random behaviours of at most so many steps, always the same ones.
+// Simulate runs random behaviours of bounded length. Every call produces the same behaviours.
 func (t TLC) Simulate(ctx context.Context, scratch, config, module string, behaviours, steps int) (*Run, error) {
 	r, err := Do(ctx, scratch, t.Java, "-XX:+UseParallelGC", "-Xmx"+t.Heap, "-cp", t.Jar, "tlc2.TLC",
 		"-simulate", fmt.Sprintf("num=%d", behaviours), "-depth", strconv.Itoa(steps), "-seed", "1", "-workers", "1",

@@ -50,8 +50,8 @@ func (g *generator) startBroker() {
 	}
 }
 
-// fromBroker sends a request that may change a broker's registration. Kafka then forgets the broker's offset,
-// which delays controlled shutdowns until the broker's next heartbeat. So that heartbeat follows at once.
+// fromBroker sends a request that may change a broker's registration, followed by a heartbeat. After such a request
+// Kafka forgets the broker's offset, which would delay controlled shutdowns until the next heartbeat.
 func (g *generator) fromBroker(id int32, q kmsg.Request) {
 	g.direct(q)
 	for _, b := range g.m.Brokers {

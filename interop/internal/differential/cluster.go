@@ -71,7 +71,7 @@ func (g *generator) controller() {
 	g.direct(q)
 }
 
-// quorum asks about the quorum, and requests voter changes, which cannot succeed.
+// quorum describes the quorum, and requests voter changes that cannot succeed.
 func (g *generator) quorum() {
 	cluster := g.clusterID()
 	voter, dir := mostly[int32](g, 5, 1, -1), mostly(g, g.directory(5, 1), [16]byte{})

@@ -11,7 +11,7 @@ import (
 
 const loggers int8 = 8
 
-// related are groups of keys that rules connect.
+// related lists groups of keys that are validated together.
 var related = map[int8][][]string{
 	configdef.Topic: {
 		{"min.compaction.lag.ms", "max.compaction.lag.ms"},
@@ -23,7 +23,7 @@ var related = map[int8][][]string{
 	configdef.Group: {{"consumer.session.timeout.ms", "consumer.heartbeat.interval.ms"}, {"share.auto.offset.reset", "streams.rack.aware.assignment.tags"}},
 }
 
-// brokerKeys are keys that do not change how Kafka's controller serves the test.
+// brokerKeys lists broker keys that do not affect how Kafka's controller serves the test.
 var brokerKeys = []string{
 	"log.cleanup.policy", "log.cleanup.policy", "log.retention.ms", "log.segment.bytes", "compression.type", "log.cleaner.threads", "log.preallocate",
 	"leader.replication.throttled.rate", "cordoned.log.dirs", "listener.name.other.ssl.keystore.password", "plugin.key",
@@ -77,14 +77,14 @@ func containsAny(s string, parts ...string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(s, part) })
 }
 
-// resource returns the type and name of a resource that mostly exists.
+// resource returns the type and name of a resource that usually exists.
 func (g *generator) resource() (kind int8, name string) {
 	switch kind = mostly(g, oneOf(g, configdef.Topic, configdef.Topic, configdef.Topic, configdef.Broker, configdef.Group, configdef.Metrics), configdef.Topic, 0, 3, loggers); kind {
 	case configdef.Topic:
 		name = g.topic()
 	case configdef.Broker, loggers:
 		name = mostly(g, oneOf(g, "", strconv.Itoa(int(g.broker()))), "1", "8", "99", "x", " 11", "2147483648")
-	case 0, 3: // Kafka never answers if two resources of unknown types have one name
+	case 0, 3: // Kafka never responds if two resources of unknown types have the same name
 		name = strconv.Itoa(g.Int())
 	default:
 		name = mostly(g, oneOf(g, "a", "ab"), "", " ", "é/b")
@@ -155,7 +155,7 @@ func (g *generator) replaceConfigs() {
 	})})
 }
 
-// tuneElections sets a key that affects who may lead.
+// tuneElections sets a key that affects which replicas may lead.
 func (g *generator) tuneElections() {
 	s := oneOf(g, setting{minISR, g.maybe(oneOf(g, "1", "2", "3"))}, setting{"unclean.leader.election.enable", g.maybe(oneOf(g, "true", "true", "false"))})
 	if s.name == minISR && g.hasELR() {

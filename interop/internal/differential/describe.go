@@ -20,7 +20,8 @@ import (
 
 // This file is the only place where responses and metadata are normalized.
 
-// ignored are the fields that are not compared: free text, and what depends on time or on the node's address.
+// ignored lists the fields that are not compared: free text, and values that depend on time or on the node's
+// address.
 var ignored = []string{
 	"UnknownTags", "ErrorMessage", "Documentation", "FinalizedFeaturesEpoch",
 	"HighWatermark", "LogEndOffset", "LastFetchTimestamp", "LastCaughtUpTimestamp", "ReplicaDirectoryID",
@@ -90,7 +91,7 @@ func (p printer) list(name string, v reflect.Value) string {
 	for i := range v.Len() {
 		all = append(all, p.print(name, v.Index(i)))
 	}
-	// Entries that carry their own names come in any order, as do sets.
+	// Sets, and lists of entries that carry their own names, may come in any order.
 	if !p.exact && (v.Type().Elem().Kind() == reflect.Struct && !positional[v.Type()] || slices.Contains(sets, name)) {
 		slices.Sort(all)
 	}
@@ -148,7 +149,7 @@ func (s *Side) describeResponse(resp kmsg.Response) string {
 			r.ProducerIDStart -= s.episode.producerIDs
 		}
 	case *kmsg.DescribeQuorumResponse:
-		if slices.Contains(errorCodes(r), kerr.NotLeaderForPartition.Code) { // kraftd adds what it knows of the quorum
+		if slices.Contains(errorCodes(r), kerr.NotLeaderForPartition.Code) { // kraftd also returns its view of the quorum
 			p.skip = append(p.skip, "LeaderID", "CurrentVoters", "Nodes")
 		}
 		p.skip = append(p.skip, "LeaderEpoch", "Port")
@@ -205,8 +206,8 @@ func errorCodes(resp kmsg.Response) []int16 {
 	return slices.Sorted(maps.Keys(codes))
 }
 
-// metadata returns the metadata as lines, by what each describes. If placed is set, the lines of new
-// partitions keep only what does not depend on chance.
+// metadata returns the metadata as lines, keyed by the object that each line describes. If placed is set, the lines
+// of new partitions omit the randomly chosen parts.
 func (s *Side) metadata(placed bool) map[string]string {
 	p, all := printer{Side: s}, map[string]string{}
 	for r := range s.m.All() {
@@ -217,7 +218,7 @@ func (s *Side) metadata(placed bool) map[string]string {
 				continue
 			}
 		case *records.RegisterControllerRecord:
-			if record.ControllerID <= 2 { // the real ones
+			if record.ControllerID <= 2 { // the real controllers, not the scripted ones
 				continue
 			}
 		case *records.ProducerIdsRecord:
@@ -258,7 +259,7 @@ func (s *Side) placement(p *records.PartitionRecord) string {
 		len(slices.Compact(slices.Sorted(slices.Values(p.Replicas)))), len(p.Directories), slices.Equal(inSync, p.Isr), p.Leader == p.Replicas[0])
 }
 
-// changes returns the lines of the metadata that are new, and the keys of those that are gone.
+// changes returns the metadata lines that were added, and the keys of the lines that were removed.
 func (s *Side) changes(placed bool) string {
 	before, after := s.episode.metadata, s.metadata(placed)
 	s.episode.metadata = after

@@ -1,4 +1,4 @@
-// Package differential sends the same random requests to two controllers and compares what they do.
+// Package differential sends the same random requests to two controllers and compares their behaviour.
 //
 // An [Episode] is a list of steps that begins on an empty cluster. Each step is a seed from which a [Side]
 // builds requests, using its own topic ids, epochs and offsets. For each request it records an [Outcome]:

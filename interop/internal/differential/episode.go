@@ -149,7 +149,7 @@ func (s *Side) reset() {
 	}
 }
 
-// Outcome is what a controller did with one request.
+// Outcome is a controller's response to one request, with the resulting metadata change.
 type Outcome struct {
 	Step     int    `json:"-"`
 	API      string `json:"-"`
@@ -186,8 +186,8 @@ func (d Difference) String() string {
 	return text
 }
 
-// Compare compares the outcomes of an episode up to the first difference that is not intended, which it returns,
-// or up to an intended one that leaves different metadata. It adds what it compared to t, unless t is nil.
+// Compare compares the outcomes of an episode and returns the first unintended difference. It also stops at an
+// intended difference that leaves different metadata. If t is not nil, Compare counts the compared requests in t.
 func Compare(kafka, kraftd []Outcome, t Table) *Difference {
 	for i, ours := range kraftd {
 		if i == len(kafka) {

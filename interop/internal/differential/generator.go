@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// kinds are the kinds of step.
+// kinds maps each kind of step to the function that generates it.
 var kinds = map[string]func(*generator){
 	"enableFeatures": (*generator).enableFeatures, "updateFeatures": (*generator).updateFeatures, "controller": (*generator).controller,
 	"upgrade": (*generator).upgrade, "quorum": (*generator).quorum, "envelope": (*generator).envelope,
@@ -50,7 +50,7 @@ type generator struct {
 	*rand.Rand
 	*Side
 	outcomes []Outcome
-	intended string // for the next request
+	intended string // reason for an intended difference in the next request
 }
 
 func oneOf[T any](g *generator, of ...T) T { return of[g.IntN(len(of))] }
@@ -58,7 +58,7 @@ func oneOf[T any](g *generator, of ...T) T { return of[g.IntN(len(of))] }
 // rarely returns true once in n times.
 func (g *generator) rarely(n int) bool { return g.IntN(n) == 0 }
 
-// mostly returns usual, and sometimes one of the others.
+// mostly usually returns usual, and occasionally one of others.
 func mostly[T any](g *generator, usual T, others ...T) T {
 	if other := oneOf(g, others...); g.rarely(10) {
 		return other
@@ -66,7 +66,7 @@ func mostly[T any](g *generator, usual T, others ...T) T {
 	return usual
 }
 
-// some returns mostly one element, and sometimes none or several.
+// some usually returns one element, and occasionally none or several.
 func some[T any](g *generator, element func() T) (all []T) {
 	for range oneOf(g, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 3, 0) {
 		all = append(all, element())
@@ -82,14 +82,15 @@ func (g *generator) version(oldest, newest int16) int16 {
 	return oneOf(g, newest, oldest+int16(g.IntN(int(newest-oldest)+1)))
 }
 
-// diverges notes that the outcomes of the next request may differ, if a condition holds.
+// diverges marks the next request as an intended difference if condition is true.
 func (g *generator) diverges(reason string, condition bool) {
 	if condition {
 		g.intended = reason
 	}
 }
 
-// send sends a request. It drops most of those with an intended difference, which often ends the comparison.
+// send sends a request. It skips most requests with an intended difference, because such a difference often ends
+// the comparison.
 func (g *generator) send(c call) {
 	if c.intended, g.intended = g.intended, ""; c.intended != "" && (!g.rarely(5) || g.profile.Upgrades) {
 		return
@@ -100,7 +101,7 @@ func (g *generator) send(c call) {
 // direct sends a request as a broker or a tool with --bootstrap-controller does.
 func (g *generator) direct(q kmsg.Request) { g.send(call{q: q}) }
 
-// client returns the call of a client, which is mostly forwarded by a broker.
+// client returns a client's call, which is usually forwarded by a broker.
 func (g *generator) client(q kmsg.Request) call {
 	c := call{q: q, user: oneOf(g, "", "", "ANONYMOUS", "alice", "alice", "bob"), host: oneOf(g, "10.0.0.1", "10.0.0.3", "10.0.0.4", "::1")}
 	if c.user != "" { // Kafka stops reading from a direct client that exceeds its quota
@@ -128,7 +129,7 @@ func active(b *image.Broker) bool { return b != nil && !b.Fenced && !b.InControl
 // brokers returns the ids of the registered brokers.
 func (g *generator) brokers() []int32 { return slices.Sorted(maps.Keys(g.m.Brokers)) }
 
-// broker returns mostly the id of a registered broker.
+// broker returns a broker id, usually that of a registered broker.
 func (g *generator) broker() int32 {
 	if all := g.brokers(); len(all) > 0 {
 		return mostly(g, oneOf(g, all...), 11, 15, 99, -1)
@@ -136,7 +137,7 @@ func (g *generator) broker() int32 {
 	return oneOf(g, brokerIDs...)
 }
 
-// epoch returns mostly the epoch of a broker.
+// epoch returns a broker epoch, usually the broker's current one.
 func (g *generator) epoch(id int32) int64 {
 	epoch := int64(1 << 40)
 	if b := g.m.Brokers[id]; b != nil {
@@ -154,13 +155,13 @@ func (g *generator) topics() (all []string) {
 	return all
 }
 
-// newName returns a name for a topic, from so few that requests meet.
+// newName returns a topic name from a set small enough that requests collide.
 func (g *generator) newName() string {
 	return mostly(g, oneOf(g, "a", "ab", "abc", "b", "c.d", "c_d"),
 		"", ".", "..", "...", "a b", "a/b", "é", " a", "A", "__cluster_metadata", "__consumer_offsets", strings.Repeat("x", 249), strings.Repeat("x", 250))
 }
 
-// topic returns mostly the name of a topic that exists.
+// topic returns a topic name, usually that of an existing topic.
 func (g *generator) topic() string {
 	if all := g.topics(); len(all) > 0 {
 		return mostly(g, oneOf(g, all...), g.newName())
@@ -177,7 +178,8 @@ func (g *generator) topicID(name string) records.UUID {
 	return unknown
 }
 
-// partition returns mostly the number of a partition that exists, and the partition if it does.
+// partition returns a partition number, usually that of an existing partition, and the partition's record if it
+// exists.
 func (g *generator) partition(topic string) (int32, *records.PartitionRecord) {
 	id, count := g.topicID(topic), int32(0)
 	for range g.m.PartitionsOf(id) {
@@ -187,7 +189,7 @@ func (g *generator) partition(topic string) (int32, *records.PartitionRecord) {
 	return n, g.m.Partition(id, n)
 }
 
-// replicas returns mostly n distinct registered brokers, or all if there are fewer.
+// replicas usually returns n distinct registered brokers, or all of them if there are fewer.
 func (g *generator) replicas(n int) []int32 {
 	all := g.brokers()
 	g.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })

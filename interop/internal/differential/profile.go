@@ -19,7 +19,7 @@ type Profile struct {
 	// has one long episode, which cannot be shrunk.
 	Upgrades bool
 	settings map[string]string
-	only     []string // the kinds of step; nil means all
+	only     []string // the allowed kinds of step; nil means all
 }
 
 var (
@@ -55,23 +55,23 @@ var Profiles = []Profile{
 	{Name: "undeletable", Release: "4.4", settings: map[string]string{"delete.topic.enable": "false"}, only: []string{"deleteTopics"}},
 }
 
-// Episodes returns how many episodes the profile gets when most get n.
+// Episodes returns the number of episodes for the profile, given the default number n.
 func (p Profile) Episodes(n uint64) uint64 {
 	switch {
 	case p.Upgrades:
 		return 1
-	case p.Follower || p.only != nil: // nothing ever changes
+	case p.Follower || p.only != nil: // the metadata never changes in these profiles
 		return 1 + n/8
 	}
 	return n
 }
 
-// LeaderSettings are the keys of node 2 in a profile with a follower.
+// LeaderSettings holds the configuration of node 2 in a profile with a follower.
 var LeaderSettings = map[string]string{
 	"controller.quorum.election.timeout.ms": "20", "controller.quorum.fetch.timeout.ms": "600000", "metadata.max.idle.interval.ms": "0",
 }
 
-// Settings returns the keys of the controller's file. They turn off everything that depends on time.
+// Settings returns the controller's configuration, which disables all time-dependent behaviour.
 func (p Profile) Settings() map[string]string {
 	all := map[string]string{
 		"broker.session.timeout.ms": "86400000", "broker.heartbeat.interval.ms": "600000", "metadata.max.idle.interval.ms": "0",

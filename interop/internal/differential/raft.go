@@ -2,8 +2,8 @@ package differential
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// These are Raft's own requests, from node 5, which is no voter. None makes the receiver change its epoch, vote
-// or leader. The interop tests of mixed quorums cover those that do.
+// This file generates Raft requests from node 5, which is not a voter. None of them changes the receiver's epoch,
+// vote or leader. The interop tests of mixed quorums cover the requests that do.
 
 const (
 	stranger      = 5
@@ -16,15 +16,15 @@ func (g *generator) metadataTopic() string { return mostly(g, metadataTopic, "a"
 
 func (g *generator) metadataPartition() int32 { return mostly[int32](g, 0, 1) }
 
-// leaderEpoch returns mostly the current epoch, and otherwise an earlier or a later one.
+// leaderEpoch usually returns the current epoch, and otherwise an earlier or a later one.
 func (g *generator) leaderEpoch() int32 {
 	return oneOf(g, g.epochOfLog, g.epochOfLog, g.epochOfLog, 0, g.epochOfLog+1)
 }
 
-// strangerDirectory returns mostly the directory id of node 5.
+// strangerDirectory usually returns the directory id of node 5.
 func (g *generator) strangerDirectory() [16]byte { return mostly(g, [16]byte{stranger}, [16]byte{}) }
 
-// receiver returns mostly the id of the controller under test, and no directory id.
+// receiver usually returns the id of the controller under test, without a directory id.
 func (g *generator) receiver() (int32, [16]byte) {
 	return mostly[int32](g, 1, 3, -1), mostly(g, [16]byte{}, [16]byte{9})
 }
@@ -73,7 +73,7 @@ func (g *generator) beginEpoch() {
 func (g *generator) endEpoch() {
 	p, version := kmsg.EndQuorumEpochRequestTopicPartition{}, g.version(0, 1)
 	g.diverges(oldVersions, version == 0)
-	if p.LeaderID, p.LeaderEpoch = g.announcement(); p.LeaderID == 2 { // it would start an election
+	if p.LeaderID, p.LeaderEpoch = g.announcement(); p.LeaderID == 2 { // this request would start an election
 		p.LeaderEpoch = 0
 	}
 	g.direct(&kmsg.EndQuorumEpochRequest{Version: version, ClusterID: g.clusterID(), Topics: some(g, func() kmsg.EndQuorumEpochRequestTopic {
@@ -89,7 +89,7 @@ func (g *generator) fetch() {
 	q.Version, q.ClusterID, q.MaxWaitMillis = g.version(4, 18), g.clusterID(), mostly[int32](g, 0, -1, 1)
 	g.diverges(oldVersions, q.Version < 13)
 	q.ReplicaID, q.MaxBytes = mostly[int32](g, stranger, -1), mostly[int32](g, 1<<20, 1)
-	if g.profile.Dynamic { // DescribeQuorum would list it in later episodes
+	if g.profile.Dynamic { // DescribeQuorum would list the fetcher in later episodes
 		q.ReplicaID = -1
 	}
 	if q.Version >= 15 { // kmsg writes tagged fields in any version, and Kafka then closes the connection

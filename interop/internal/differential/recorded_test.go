@@ -26,7 +26,7 @@ const configVar = "QUORATE_TEST_KRAFTD"
 
 func TestMain(m *testing.M) {
 	if file := os.Getenv(configVar); file != "" {
-		go func() { // ends with the test, which holds the other end
+		go func() { // exit when the test closes the other end of the pipe
 			os.Stdin.Read(make([]byte, 1))
 			os.Exit(0)
 		}()
@@ -71,8 +71,8 @@ func start(t *testing.T, id int, addrs []string, p Profile, settings map[string]
 	return data
 }
 
-// TestRecorded compares kraftd with what Kafka 4.4.0 did in the same episodes. After a change of the generator,
-// record them again as docs/interop.md describes.
+// TestRecorded compares kraftd with the recorded outcomes of Kafka 4.4.0 in the same episodes. After changing the
+// generator, record the episodes again as docs/interop.md describes.
 func TestRecorded(t *testing.T) {
 	table := Table{}
 	for _, p := range Profiles {
@@ -111,7 +111,7 @@ func TestShrink(t *testing.T) {
 	}))
 }
 
-// A difference is intended only if users can read about it.
+// Every intended difference must be documented for users.
 func TestReasonsAreDocumented(t *testing.T) {
 	doc, err := os.ReadFile("../../../docs/divergence.md")
 	require.NoError(t, err)

@@ -23,8 +23,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// patience bounds every wait.
-const patience = 90 * time.Second
+// waitTimeout limits every wait.
+const waitTimeout = 90 * time.Second
 
 // Side is a connection to a controller, and the metadata in its log.
 type Side struct {
@@ -36,23 +36,24 @@ type Side struct {
 	conn       net.Conn
 	in         *bufio.Reader
 	log        *os.File
-	read       int64 // bytes of the log that are in m
-	next       int64 // the offset after them
-	epochOfLog int32 // of the last batch
+	read       int64 // bytes of the log that have been replayed into m
+	next       int64 // the next offset to replay
+	epochOfLog int32 // epoch of the last batch
 	unread     bytes.Buffer
 	batches    *records.Reader
 	m          *image.Image
-	// stale is set if the lagging parts may have missed a record, and urgent if that matters for every request.
+	// stale is set if Kafka's lagging components may have missed a record. urgent is set if that affects every
+	// request.
 	stale, urgent bool
 	marks         int
 
 	episode episodeState
 }
 
-// episodeState holds what makes a side's outcomes comparable within an episode.
+// episodeState holds the data that makes a side's outcomes comparable within an episode.
 type episodeState struct {
 	number      int
-	labels      map[any]string // of topic ids, broker epochs and token ids
+	labels      map[any]string // stable names for topic ids, broker epochs and token ids
 	tokens      []string       // ids, oldest first
 	producerIDs int64          // the next producer id at the start
 	metadata    map[string]string
@@ -108,7 +109,7 @@ func recoverError(err *error) {
 }
 
 func (s *Side) await(what string, ok func() bool) {
-	for wait, deadline := 100*time.Microsecond, time.Now().Add(patience); !ok(); wait = min(2*wait, 50*time.Millisecond) {
+	for wait, deadline := 100*time.Microsecond, time.Now().Add(waitTimeout); !ok(); wait = min(2*wait, 50*time.Millisecond) {
 		if time.Now().After(deadline) {
 			fail("%s: timed out waiting for %s", s.addr, what)
 		}
@@ -125,7 +126,7 @@ type call struct {
 	clientID   string
 	// placed is set if the controller chooses replicas at random.
 	placed bool
-	// intended names the entry of docs/divergence.md by which the outcomes may differ.
+	// intended names the entry in docs/divergence.md that allows the outcomes to differ.
 	intended string
 }
 
@@ -155,12 +156,12 @@ func (s *Side) exchange(c call) (kmsg.Response, error) {
 
 func (s *Side) roundTrip(request []byte) (frame []byte, err error) {
 	if s.conn == nil {
-		if s.conn, err = net.DialTimeout("tcp", s.addr, patience); err != nil {
+		if s.conn, err = net.DialTimeout("tcp", s.addr, waitTimeout); err != nil {
 			return nil, err
 		}
 		s.in = bufio.NewReader(s.conn)
 	}
-	s.conn.SetDeadline(time.Now().Add(patience))
+	s.conn.SetDeadline(time.Now().Add(waitTimeout))
 	if _, err := s.conn.Write(request); err != nil {
 		return nil, err
 	}
@@ -202,7 +203,7 @@ func (s *Side) must(c call) kmsg.Response {
 	return resp
 }
 
-// tail replays what was appended to the log, and reports whether there was anything.
+// tail replays newly appended records, and reports whether there were any.
 func (s *Side) tail() bool {
 	from := s.read
 	if _, err := s.unread.ReadFrom(io.NewSectionReader(s.log, s.read, 1<<40)); err != nil {
@@ -211,7 +212,7 @@ func (s *Side) tail() bool {
 	for {
 		position := s.batches.Position
 		b, err := s.batches.Next()
-		if errors.Is(err, records.ErrTorn) { // it is being written
+		if errors.Is(err, records.ErrTorn) { // the batch is still being written
 			s.unread.Reset()
 			s.batches = records.NewReader(&s.unread)
 		}
@@ -279,8 +280,8 @@ func (s *Side) label(value any, name string) {
 // marker is the client metrics subscription that catchUp writes. It is not compared.
 const marker = "marker"
 
-// catchUp waits until all of Kafka's components know the whole log. They are updated in turn, with each group
-// of records, so all have seen one marker when the first has seen a later one.
+// catchUp waits until all of Kafka's components have seen the whole log. Kafka updates them in order for each group
+// of records, so once the first component has seen a second marker, all of them have seen the first.
 func (s *Side) catchUp() {
 	for range 2 {
 		s.marks++

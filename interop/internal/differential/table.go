@@ -17,7 +17,7 @@ type Table map[string]*Row
 // Row counts the compared requests of one API.
 type Row struct {
 	Requests, Unexplained int
-	Codes                 map[int16]bool // in Kafka's responses
+	Codes                 map[int16]bool // error codes in Kafka's responses
 	Intended              map[string]int // differences, by reason
 }
 
@@ -75,7 +75,7 @@ func Save(name string, episodes [][]Outcome) error {
 	return errors.Join(json.NewEncoder(w).Encode(episodes), w.Close(), f.Close())
 }
 
-// Load reads what [Save] wrote.
+// Load reads a file written by [Save].
 func Load(name string) (episodes [][]Outcome, err error) {
 	f, err := os.Open(name)
 	if err != nil {

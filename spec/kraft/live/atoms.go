@@ -7,32 +7,32 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Atoms: predicates of whole states, by position.
+// Indexes of the atoms, which are predicates on whole states.
 const (
 	atomEarly      = iota // no epoch is above Prefix
-	atomSound             // First is up and can win, and so can a majority take part
-	atomCutOff            // a majority is down, by the voter set of each that is up
-	atomSettled           // a leader that a majority follows
-	atomUnfinished        // a leader has a record that is not committed, or still to write
+	atomSound             // First is up and can win, and a majority can take part
+	atomCutOff            // every running replica sees a majority of its voter set down
+	atomSettled           // a majority follows one leader
+	atomUnfinished        // a leader has an uncommitted record, or one still to write
 	atomFinished          // none has
-	atomCaughtUp          // everybody up follows one leader, with its whole log and high watermark
+	atomCaughtUp          // every running replica follows one leader and has its whole log and high watermark
 	atomLed               // there is a leader
 	atomUnled             // there is no leader
 	atomStale             // there is a leader that a majority cannot follow
 	atomNoStale           // there is no such leader
-	atomAsking            // First asks for pre-votes
-	atomBusy              // the timer of First waits: it hears its leader, has yet to ask, or has won
-	atomReading           // a leader has a read under way
+	atomAsking            // First is requesting pre-votes
+	atomBusy              // First's timer is held: it hears its leader, has requests to send, or has won
+	atomReading           // a leader has a pending read
 	atomNoRead            // none has
-	atomOf                // one for each replica, in groups of MaxReplicas, follows
+	atomOf                // per-replica atoms follow, in groups of MaxReplicas
 )
 
 // Atoms of each replica.
 const (
-	groupDeserted    = iota // it follows a leader that it does not hear
-	groupKeeps              // it leads, and enough may follow for check-quorum
-	groupProspective        // it asks for pre-votes
-	groupCalm               // it does not
+	groupDeserted    = iota // the replica follows a leader that it does not hear from
+	groupKeeps              // the replica leads, and enough replicas can follow it for check-quorum
+	groupProspective        // the replica is requesting pre-votes
+	groupCalm               // the replica is not requesting pre-votes
 )
 
 var (
@@ -42,7 +42,7 @@ var (
 
 func atom(position int) contract.Atoms { return 1 << position }
 
-// of is an atom of one replica.
+// of returns the atom of a group for replica i.
 func (m *LiveModel) of(group int, i kraft.ID) contract.Atoms {
 	return atom(atomOf + group*m.Size() + i.Index())
 }
@@ -121,10 +121,11 @@ func (s *LiveSystem) majority(r *LiveReplica, some kraft.Set) bool {
 	return (some & voters).Len() > voters.Len()/2
 }
 
-// software has the rules that r runs. Atoms are asked for concurrently, and only read it.
+// software returns the context with the rules that r runs. Atoms are evaluated concurrently, so callers must only
+// read it.
 func (s *LiveSystem) software(r *LiveReplica) *kraft.Ctx { return &s.rules[r.ID.Index()] }
 
-// first are the atoms of First.
+// first returns the atoms that describe the replica First.
 func (s *LiveSystem) first(replicas []*LiveReplica, network []*kraft.Msg) contract.Atoms {
 	var set contract.Atoms
 	first := replicas[s.live.First.Index()]
@@ -163,7 +164,7 @@ func follows(r, l *LiveReplica) bool {
 	return r.Role == kraft.Follower && r.Election.Leader == l.ID && r.Election.Epoch == l.Election.Epoch
 }
 
-// hears reports whether r follows somebody whose responses reset its timer.
+// hears reports whether r follows a replica whose responses reset r's timer.
 func (s *LiveSystem) hears(replicas []*LiveReplica, r *LiveReplica) bool {
 	if r.Role != kraft.Follower {
 		return false
@@ -188,7 +189,8 @@ const (
 	byRecords
 )
 
-// probeTimer notes which responses of its leader would reset a follower's timer, by running the handler on each.
+// probeTimer records which responses from its leader would reset a follower's timer, by running the handler on
+// each.
 func (s *LiveSystem) probeTimer(r *LiveReplica) {
 	r.resets = [3]bool{}
 	if r.Role != kraft.Follower {

@@ -42,7 +42,8 @@ var LiveProperties = []contract.LivenessProperty{
 	},
 }
 
-// enoughEpochs is how many epochs after Prefix the protocol needs. A model with fewer has no verdict if it runs out of them.
+// enoughEpochs is the number of epochs after Prefix that the protocol needs. A model with fewer epochs gives no
+// verdict if it runs out of them.
 const enoughEpochs = 3
 
 const notProspective = "NotProspectiveForEver"
@@ -184,7 +185,7 @@ func (m *LiveModel) fairness(id kraft.ID) []contract.Fairness {
 		}
 		for _, a := range []kraft.ActionID{kraft.ActionSendFetch, kraft.ActionSendBeginQuorumEpoch} {
 			s := stepsOfReplica(id, a)
-			s.Mask, s.Args = 0xff, uint32(dst) // as pack has it
+			s.Mask, s.Args = 0xff, uint32(dst) // the layout that Pack uses
 			if a == kraft.ActionSendFetch || voters.Has(id) && voters.Has(dst) {
 				add(a.String()+" to "+dst.String(), s)
 			}

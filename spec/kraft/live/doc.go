@@ -1,3 +1,3 @@
-// Package live specifies liveness: that a leader is elected and stays, that what
-// is appended is committed. Each model says what it assumes (claims.go).
+// Package live specifies the liveness of KRaft: a stable leader is eventually elected, and appended records are
+// eventually committed. Each model states its assumptions (claims.go).
 package live

@@ -8,35 +8,33 @@ import (
 
 // LiveModel is a model whose liveness is checked.
 //
-// # How a finite model says something of endless elections
+// # How a finite model covers unbounded elections
 //
 // Epochs are unbounded and every election raises one, so no finite model has all behaviours. If a model merely
 // stops at some epoch, the bound decides whether a leader is elected. Kafka's liveness needs assumptions anyway:
 // one replica's election timer keeps firing first, and eventually no message is lost. These assumptions make the
 // model finite:
 //
-//   - Until some state, anything may happen that the model offers: any replica
-//     stands in epochs up to Prefix, messages are lost, replicas crash, leaders resign or
-//     change the voter set, timers fire too early.
-//   - From then on, what [contract.Finally] says: no message is lost, nobody crashes, and
-//     of the replicas that are up only one, First, stands. That is the one whose
-//     timer is the shortest; of it we also assume that it can win at all, which is that
-//     the logs of a majority that is up are not ahead of its own. Its timer is longer
-//     than an exchange: it does not fire while First hears from its leader, or has not
-//     asked all. The others notice as well that their leader is gone, and ask for
-//     pre-votes, but do not come to stand; a leader gives up by check-quorum if it
-//     has lost a majority, and not otherwise.
-//   - Epochs up to Epochs leave First room to win. The engine sees to it: if in any state
-//     of that suffix an epoch were wanted that the model does not have, that violates
-//     ElectionsEnd. If the model has too little room for that claim, the run is refused
-//     ([liveness.LimitError]) and proves nothing.
+//   - In the prefix of a behaviour, any step of the model may happen: any replica stands
+//     in epochs up to Prefix, messages are lost, replicas crash, leaders resign or change
+//     the voter set, and timers fire too early.
+//   - In the suffix, the assumptions of [contract.Finally] hold: no message is lost, no
+//     replica crashes, and only the replica with the shortest timer, First, stands. First
+//     must be able to win: a majority is up, and its logs are not ahead of First's log.
+//     First's timer is longer than an exchange, so it does not fire while First hears from
+//     its leader or still has requests to send. The other replicas also notice that their
+//     leader is gone and request pre-votes, but never become candidates. A leader resigns
+//     through check-quorum if, and only if, it has lost its majority.
+//   - The epochs up to Epochs leave First room to win. The engine checks this: a suffix
+//     state that needs a higher epoch violates ElectionsEnd. If the model has too few
+//     epochs for that claim, the run is refused ([liveness.LimitError]) and proves nothing.
 //
 // The suffix may begin at any state. Fixing one replica as First loses nothing, since replicas are symmetric and
 // any of them may crash, lead or fall behind earlier. The model omits behaviours in which more than Prefix epochs
 // pass before the faults stop, and those in which the replica with the first timer changes forever.
 //
-// Exchanges happen at once (Immediate), so nothing is in flight between steps, and
-// writes are flushed at once unless the model says otherwise.
+// Exchanges are single steps (Immediate), so no message is in flight between steps. Writes are flushed immediately
+// unless the model specifies otherwise.
 type LiveModel struct {
 	kraft.Model
 	// Prefix is the highest epoch in which any replica may be a candidate. Stand restricts the candidates, if set.
@@ -45,15 +43,15 @@ type LiveModel struct {
 	First kraft.ID
 	// CutOff means that a majority is eventually down forever, and no other replica is assumed to be able to win.
 	CutOff bool
-	// LostRequests is how many requests are lost before the faults stop (lost.go).
+	// LostRequests is the number of requests that may be lost before the faults stop (lost.go).
 	LostRequests uint8
-	// Claims names the properties of LiveProperties that the model is for.
+	// Claims names the LiveProperties that the model checks.
 	Claims []string
 	// Pin holds the expected counts of the unmutated model: states, states in the suffix, and fair components.
 	Pin LivePin
 }
 
-// LivePin is the pinned result of a live model.
+// LivePin holds the expected counts of a liveness model.
 type LivePin = module.LivePin
 
 // LiveReplica is a replica with the state that its timers depend on.
@@ -65,27 +63,27 @@ type LiveReplica struct {
 	Asked kraft.Set
 	// Awaited holds the recipients of lost requests that have not timed out.
 	Awaited kraft.Set
-	// resets follows from Replica: see probeTimer.
+	// resets is derived from Replica by probeTimer.
 	resets [3]bool
 	//lint:ignore U1000 what is interned has no padding
 	spare [3]uint8
 }
 
-// LiveSystem is a live model for the checker. It has no history and checks no safety property.
+// LiveSystem adapts a liveness model to the checker. It has no history and checks no safety property.
 type LiveSystem struct {
 	live  *LiveModel
 	inner *kraft.System
 	info  contract.Info
 	list  kraft.Steps
-	rules []kraft.Ctx // of each replica
+	rules []kraft.Ctx // one context for each replica
 }
 
-// NewLiveSystem is a live model under a variant of the protocol.
+// NewLiveSystem returns the system for a liveness model under a variant of the protocol.
 func NewLiveSystem(m *LiveModel, v kraft.Variant) *LiveSystem {
 	s := &LiveSystem{live: m, inner: kraft.NewSystem(&m.Model, v)}
 	s.info = *s.inner.About
 	s.info.Properties, s.info.Bounds = nil, nil
-	s.info.Legend = "[L1A 2Cx3] is a log: the LeaderChange record of A's epoch 1, three client records of C's epoch 2; asked is whom a nominee has asked, or a resigned leader has told"
+	s.info.Legend = "[L1A 2Cx3] is a log: the LeaderChange record of A's epoch 1, three client records of C's epoch 2; asked lists the replicas that a nominee has asked for a vote, or that a resigned leader has notified"
 	for _, p := range s.info.Processes {
 		s.info.Bounds = append(s.info.Bounds, boundOf(p))
 	}
@@ -120,7 +118,7 @@ func (s *LiveSystem) Init(yield func([]LiveReplica, []kraft.Msg, uint64)) {
 
 type liveSteps = contract.Steps[LiveReplica, kraft.Msg]
 
-// try lists an action of a copy of r.
+// try runs an action on a copy of r and emits the resulting step.
 func (s *LiveSystem) try(r *LiveReplica, m *kraft.Msg, a kraft.ActionID, args kraft.Args, out *liveSteps) {
 	s.list.List = s.list.List[:0]
 	if !r.Awaited.Has(args.Dst) && s.inner.Try(&r.Replica, m, a, args, &s.list) {
@@ -151,7 +149,7 @@ func (s *LiveSystem) pass(r *LiveReplica, a kraft.ActionID, args kraft.Args, out
 
 // Local implements contract.System.
 func (s *LiveSystem) Local(r *LiveReplica, b contract.Budget, out *liveSteps) {
-	early := r.Election.Epoch <= s.live.Prefix // nothing is assumed yet
+	early := r.Election.Epoch <= s.live.Prefix // the liveness assumptions do not apply yet
 	switch {
 	case b == 0:
 		s.free(r, out)
@@ -174,7 +172,7 @@ func (s *LiveSystem) Local(r *LiveReplica, b contract.Budget, out *liveSteps) {
 	}
 }
 
-// changes are those of the voter set.
+// changes lists the actions that change the voter set.
 var changes = []kraft.ActionID{kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter}
 
 func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
@@ -224,7 +222,7 @@ func (s *LiveSystem) requests(r *LiveReplica, out *liveSteps) {
 	}
 }
 
-// raiseEpoch lists an action that raises the epoch, if the model has room.
+// raiseEpoch emits an action that raises the epoch, if the model's bounds allow it.
 func (s *LiveSystem) raiseEpoch(r *LiveReplica, a kraft.ActionID, out *liveSteps) {
 	n := len(out.List)
 	s.try(r, nil, a, kraft.Args{}, out)

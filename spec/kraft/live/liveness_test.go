@@ -22,8 +22,8 @@ func runLive(t *testing.T, m *LiveModel, v kraft.Variant, properties ...string) 
 	return r
 }
 
-// Live models hold, give what is pinned, and the assumptions rule out no state in
-// which they may begin to hold: whatever came before, there is a fair behaviour.
+// The liveness models hold and match their pins. The assumptions are not vacuous: every state in which they may
+// begin to hold has a fair continuation.
 func TestLiveModels(t *testing.T) {
 	for i := range LiveModels {
 		m := &LiveModels[i]
@@ -38,11 +38,12 @@ func TestLiveModels(t *testing.T) {
 	}
 }
 
-// large is what is left to quorate check and quorate bugs, which hold all of them to their pins.
+// large is the state count above which models are left to quorate check and quorate bugs, which compare all models
+// with their pins.
 const large = 200_000
 
-// Each bug is caught by its property, with the lasso that is pinned. Its cycle is
-// repeated by hand: the states are the same, whatever the graph says.
+// Each bug is caught by its property, with a lasso of the pinned length. The test replays the cycle independently
+// of the state graph and checks that it returns to the same state.
 func TestLivenessMutations(t *testing.T) {
 	for i := range LivenessMutations {
 		mu := &LivenessMutations[i]
@@ -70,8 +71,7 @@ func TestLivenessMutations(t *testing.T) {
 	}
 }
 
-// The names of the mutations of safety and of liveness do not clash, so that either
-// can be asked for.
+// Safety and liveness mutations have distinct names, so that a name identifies one mutation.
 func TestMutationNamesAreUnique(t *testing.T) {
 	seen := map[string]bool{}
 	for i := range models.Mutations {
@@ -84,7 +84,7 @@ func TestMutationNamesAreUnique(t *testing.T) {
 	}
 }
 
-// Without room for one more election the model proves nothing, and says so.
+// A model without room for one more election proves nothing, and is refused with an explanation.
 func TestLiveModelWithTooFewEpochsIsRefused(t *testing.T) {
 	m, _ := LiveModelNamed("live-append")
 	small := *m
@@ -97,7 +97,7 @@ func TestLiveModelWithTooFewEpochsIsRefused(t *testing.T) {
 	assert.ErrorContains(t, err, `the bound "epochs of A" keeps steps from being taken`)
 }
 
-// If no vote is ever granted, First stands again and again although it could win.
+// If no vote is ever granted, First keeps standing for election although it could win.
 func TestEndlessElectionsAreAViolation(t *testing.T) {
 	m, _ := LiveModelNamed("live-append")
 	r := runLive(t, m, kraft.Variant{Mutation: &kraft.Mutation{Override: func(r *kraft.Rules) {
@@ -123,8 +123,8 @@ func TestEndlessElectionsAreRefused(t *testing.T) {
 	}
 }
 
-// If clients never stop, their budget is what makes appends end.
-func TestLivenessRefusesABudgetOfWhatMayGoOn(t *testing.T) {
+// A model is refused if clients may write forever and only their budget ends the appends.
+func TestLivenessRefusesBudgetOnEndlessAction(t *testing.T) {
 	m, _ := LiveModelNamed("live-append")
 	s := &endlessClients{NewLiveSystem(m, kraft.Variant{})}
 	_, err := liveness.Run(liveness.Interned[LiveReplica, kraft.Msg, uint64](s), checker.Options{})
@@ -149,7 +149,7 @@ func (s *endlessClients) Liveness() *contract.Liveness {
 	return l
 }
 
-// Both engines judge alike.
+// Both engines return the same verdicts.
 func TestLivenessEnginesAgree(t *testing.T) {
 	m, _ := LiveModelNamed("live-append")
 	small := *m

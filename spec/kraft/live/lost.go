@@ -14,12 +14,12 @@ import (
 // budgetLost follows the budgets of package kraft.
 const budgetLost contract.Budget = contract.MaxBudgets - 1
 
-// isOwn reports whether a step is one of the network that a replica takes.
+// isOwn reports whether a step is a network action that a replica takes itself.
 func isOwn(a kraft.ActionID, process int, i contract.Instance) bool {
 	return process >= 0 && kraft.ActionID(i.Action) == a
 }
 
-// dropped is the step that loses the request of another, which sent gives back.
+// dropped returns the step that loses the request of the step send. sent is its inverse.
 func dropped(send contract.Instance) contract.Instance {
 	return contract.Instance{Action: contract.ActionID(kraft.ActionDrop), Args: send.Args<<8 | uint32(send.Action)}
 }
@@ -28,10 +28,10 @@ func sent(drop contract.Instance) contract.Instance {
 	return contract.Instance{Action: contract.ActionID(drop.Args & 0xff), Args: drop.Args >> 8}
 }
 
-// losesRequests adds the budget, and the names of the steps.
+// losesRequests adds the budget for lost requests and the names of their steps.
 func (s *LiveSystem) losesRequests() {
 	s.info.Budgets = append(slices.Clone(s.info.Budgets), contract.BudgetInfo{Name: "lost requests", Limit: s.live.LostRequests})
-	s.info.Legend += "; awaited is to whom a request was lost that has not timed out"
+	s.info.Legend += "; awaited lists the destinations of lost requests that have not timed out"
 	format := s.info.FormatStep
 	s.info.FormatStep = func(process int, i contract.Instance) string {
 		switch {
@@ -44,7 +44,7 @@ func (s *LiveSystem) losesRequests() {
 	}
 }
 
-// lose lists each request of r as one that does not arrive.
+// lose emits, for each request of r, a step in which the request is lost.
 func (s *LiveSystem) lose(r *LiveReplica, out *liveSteps) {
 	n := len(out.List)
 	s.requests(r, out)
@@ -56,7 +56,7 @@ func (s *LiveSystem) lose(r *LiveReplica, out *liveSteps) {
 	}
 }
 
-// timeOut lists that r stops waiting for an answer.
+// timeOut emits the steps in which r stops waiting for a response.
 func (s *LiveSystem) timeOut(r *LiveReplica, out *liveSteps) {
 	for i := range s.live.Size() {
 		if dst := kraft.ID(i + 1); r.Awaited.Has(dst) && s.software(r).Rules.TimesOut(&r.Replica) {

@@ -7,14 +7,14 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// all kinds of messages are exchanged at once in live models.
+// allKinds holds every message kind. Liveness models exchange all of them in single steps.
 var allKinds = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch)
 
 var claims = []string{"LeaderElectedAndStays", "AppendEnds", "CatchesUp", "StaleLeaderGivesUp"}
 var progress = claims[:3] // for models in which no leader becomes stale
 var preVoteClaims = append(claims[:len(claims):len(claims)], "PreVoteEnds", notProspective)
 
-// LiveModels are all models of liveness.
+// LiveModels lists the liveness models.
 var LiveModels = []LiveModel{
 	{
 		Model: kraft.Model{

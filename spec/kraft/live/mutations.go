@@ -5,14 +5,12 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// LivenessMutation is a bug that breaks no safety property: the cluster, or a part
-// of it, stands still. A live model catches it with a lasso.
+// LivenessMutation is a bug that violates no safety property but stops all or part of the cluster from making
+// progress. A liveness model catches it with a lasso.
 type LivenessMutation struct {
-	// Mutation has the live model and the liveness property; Steps, Action and Guard
-	// are not used.
+	// Mutation names the liveness model and property. Its Steps, Action and Guard fields are unused.
 	kraft.Mutation
-	// Stem and Cycle are the lengths of the lasso, pinned. A cycle of 0: nothing
-	// happens any more.
+	// Stem and Cycle are the pinned lengths of the lasso. A Cycle of 0 means that no further step happens.
 	Stem, Cycle int
 }
 
@@ -22,8 +20,8 @@ var LivenessMutations = []LivenessMutation{
 		Mutation: kraft.Mutation{
 			ID: "etcd-8243", Title: "a pre-vote of an older epoch is dropped, not answered",
 			Source: "etcd 8243, 8501; canonical/raft 279",
-			Story: "B and C have come to a newer epoch, of which A does not know. A asks them for pre-votes and hears nothing, so it never learns of that epoch, " +
-				"asks again and again, and never comes to stand; nor would their pre-votes reach a majority without it.",
+			Story: "B and C have moved to a newer epoch that A does not know. A requests their pre-votes and gets no response, so it never learns of that epoch, " +
+				"repeats its requests forever, and never becomes a candidate. B and C cannot reach a majority of pre-votes without A either.",
 			Override: func(r *kraft.Rules) {
 				r.AnswersStale = func(_ *kraft.Replica, m *kraft.Msg) bool { return !m.PreVote }
 			},
@@ -33,7 +31,7 @@ var LivenessMutations = []LivenessMutation{
 	},
 	{
 		Mutation: kraft.Mutation{
-			ID: "newer-epoch-not-heeded", Title: "a nominee does not look at the epoch in an answer that refuses it",
+			ID: "newer-epoch-not-heeded", Title: "a nominee ignores the epoch in a response that refuses its vote",
 			Source: "a common slip; the other half of etcd 8243",
 			Story:  "A asks in an old epoch, and B's answer names the newer one. A only counts that the vote was not granted, and asks in the old epoch again.",
 			Override: func(r *kraft.Rules) {
@@ -45,9 +43,9 @@ var LivenessMutations = []LivenessMutation{
 	},
 	{
 		Mutation: kraft.Mutation{
-			ID: "stuck-in-prospective", Title: "a prospective voter that cannot win does not go back",
-			Source: "the public TLA+ specification of KIP-996, mended in kafka-tlaplus b0b4d41, 421f170, 42dd2f4",
-			Story:  "C's fetch timer fires once, although its leader is well. The others refuse it their pre-votes, as they hear the leader, and C stays prospective: it does not fetch any more.",
+			ID: "stuck-in-prospective", Title: "a prospective voter that cannot win never returns to its previous role",
+			Source: "the public TLA+ specification of KIP-996, fixed in kafka-tlaplus b0b4d41, 421f170, 42dd2f4",
+			Story:  "C's fetch timer fires once, although its leader is healthy. The others still hear from the leader and refuse their pre-votes. C stays prospective and never fetches again.",
 			Override: func(r *kraft.Rules) {
 				r.MayAbandon = func(*kraft.Replica) bool { return false }
 			},
@@ -57,9 +55,9 @@ var LivenessMutations = []LivenessMutation{
 	},
 	{
 		Mutation: kraft.Mutation{
-			ID: "etcd-8334", Title: "who knows a leader refuses pre-votes, whether it still hears it or not",
+			ID: "etcd-8334", Title: "a replica that knows a leader refuses pre-votes, even if it no longer hears from that leader",
 			Source: "etcd 8334",
-			Story:  "The leader is gone, and its timers have told both others so. Each still has its name, refuses the other one because there is a leader, and nobody is elected.",
+			Story:  "The leader is gone, and the timers of both other voters have fired. Each still remembers the leader and therefore refuses the other, so no leader is elected.",
 			Override: func(r *kraft.Rules) {
 				clean := r.MayGrant
 				r.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool {
@@ -89,7 +87,7 @@ var LivenessMutations = []LivenessMutation{
 		Mutation: kraft.Mutation{
 			ID: "candidate-never-gives-up", Title: "a candidate without a majority does not stand again",
 			Source: "a common slip: the timer is armed for followers only",
-			Story:  "The votes of an epoch are split. A has asked everybody, waits for grants that nobody has left to give, and does nothing else.",
+			Story:  "The votes of an epoch are split. A has asked every voter, and waits forever for votes that are already cast.",
 			Override: func(r *kraft.Rules) {
 				clean := r.MayStand
 				r.MayStand = func(r *kraft.Replica) bool { return clean(r) && r.Role != kraft.Candidate }
@@ -101,8 +99,8 @@ var LivenessMutations = []LivenessMutation{
 	{
 		Mutation: kraft.Mutation{
 			ID: "follower-never-gives-up", Title: "the fetch timer of a follower never fires",
-			Source: "a common slip: the timer is set anew by a fetch that failed, too",
-			Story:  "The leader crashes, and its followers go on fetching from it.",
+			Source: "a common slip: a failed fetch also resets the timer",
+			Story:  "The leader crashes, and its followers keep fetching from it.",
 			Override: func(r *kraft.Rules) {
 				clean := r.MayStand
 				r.MayStand = func(r *kraft.Replica) bool { return clean(r) && r.Role != kraft.Follower }
@@ -113,9 +111,9 @@ var LivenessMutations = []LivenessMutation{
 	},
 	{
 		Mutation: kraft.Mutation{
-			ID: "errors-begin-timer-anew", Title: "any answer begins the fetch timer of a follower anew, an error too",
-			Source: "a common slip: the timer is set when an answer arrives, before it is looked at",
-			Story:  "B has resigned, and tells A that it does not lead whenever A fetches. Each of these answers begins A's timer anew, so A asks for ever, and never stands.",
+			ID: "errors-begin-timer-anew", Title: "any response resets a follower's fetch timer, even an error",
+			Source: "a common slip: the timer is reset when a response arrives, before the response is checked",
+			Story:  "B has resigned, and responds to each of A's fetches that it is not the leader. Each response resets A's timer, so A fetches forever and never becomes a candidate.",
 			Override: func(r *kraft.Rules) {
 				r.Hears = func(kraft.Error, kraft.Offset) bool { return true }
 			},
@@ -125,9 +123,9 @@ var LivenessMutations = []LivenessMutation{
 	},
 	{
 		Mutation: kraft.Mutation{
-			ID: "records-begin-timer-anew", Title: "only records begin the fetch timer of a follower anew",
-			Source: "a common slip: an answer without records is taken for none",
-			Story:  "A leads well, and has nothing new. B and C have all, take its empty answers for silence, and ask for pre-votes again and again, in place of fetching.",
+			ID: "records-begin-timer-anew", Title: "only a response with records resets a follower's fetch timer",
+			Source: "a common slip: an empty response is treated as no response",
+			Story:  "A is a healthy leader with no new records. B and C are caught up, treat its empty responses as silence, and keep requesting pre-votes instead of fetching.",
 			Override: func(r *kraft.Rules) {
 				r.Hears = func(_ kraft.Error, records kraft.Offset) bool { return records > 0 }
 			},
@@ -139,7 +137,7 @@ var LivenessMutations = []LivenessMutation{
 		Mutation: kraft.Mutation{
 			ID: "KAFKA-15489", Title: "a leader that is cut off from the majority never gives up",
 			Source: "KAFKA-15489",
-			Story:  "A leads, and both others go down. A goes on to lead, can never commit what it has taken, and its clients wait.",
+			Story:  "A leads, and both other voters go down. A keeps leading but can never commit the records that it has accepted, so its clients wait forever.",
 			Override: func(r *kraft.Rules) {
 				r.MayResign = func(*kraft.Replica) bool { return false }
 			},
@@ -192,7 +190,7 @@ var LivenessMutations = []LivenessMutation{
 		Mutation: kraft.Mutation{
 			ID: "fetch-not-repeated", Title: "a follower whose fetch was answered does not fetch again",
 			Source: "etcd-io/raft, inflight bytes that were never given back (2023)",
-			Story:  "B fetches once. What it has got is never acknowledged, so the high watermark stays where it is.",
+			Story:  "B fetches once. The records that it received are never acknowledged, so the high watermark does not move.",
 			Override: func(r *kraft.Rules) {
 				clean := r.MayAcknowledge
 				r.MayAcknowledge = func(r *kraft.Replica) bool { return clean(r) && !r.HasFetched }
@@ -240,9 +238,9 @@ var LivenessMutations = []LivenessMutation{
 	},
 	{
 		Mutation: kraft.Mutation{
-			ID: "KAFKA-19354", Title: "an observer does not heed the leader that an answer names",
+			ID: "KAFKA-19354", Title: "an observer ignores the leader that a response names",
 			Source: "KAFKA-19354",
-			Story:  "D asks a voter, which does not lead and says who does. D asks the voters again.",
+			Story:  "D fetches from a voter, which is not the leader and names the leader. D fetches from the voters again.",
 			Override: func(r *kraft.Rules) {
 				r.Heeds = func(c *kraft.Ctx, r *kraft.Replica, _ *kraft.Msg) bool { return c.IsVoter(r) }
 			},
@@ -280,7 +278,7 @@ var LivenessMutations = []LivenessMutation{
 		Mutation: kraft.Mutation{
 			ID: "KAFKA-17030", Title: "a voter without a leader waits to be told, and does not fetch",
 			Source: "KAFKA-17030",
-			Story:  "C is removed and does not hear of it, and then learns of a new epoch but not who has won it. The leader tells voters only, and C, which takes itself for one, waits.",
+			Story:  "C is removed without learning of it, and then learns of a new epoch but not of its leader. The leader notifies only voters, and C, which considers itself a voter, waits forever.",
 			Override: func(r *kraft.Rules) {
 				clean := r.MayAsk
 				r.MayAsk = func(c *kraft.Ctx, r *kraft.Replica, dst kraft.ID) bool {
@@ -295,7 +293,7 @@ var LivenessMutations = []LivenessMutation{
 		Mutation: kraft.Mutation{
 			ID: "KAFKA-16531", Title: "check-quorum counts a leader that has left the voter set",
 			Source: "KAFKA-16531",
-			Story:  "Of A, B and C, A takes itself out, and one of the others goes down. A counts itself and the one that fetches, and leads on, though it can never commit.",
+			Story:  "The voters are A, B and C. A removes itself, and one of the others goes down. A counts itself and the remaining follower, and keeps leading although it can never commit.",
 			Override: func(r *kraft.Rules) {
 				r.KeepsQuorum = func(c *kraft.Ctx, r *kraft.Replica, fetching kraft.Set) bool {
 					voters := c.VoterSet(r)
@@ -310,7 +308,7 @@ var LivenessMutations = []LivenessMutation{
 		Mutation: kraft.Mutation{
 			ID: "observer-refuses-for-ever", Title: "an observer that has fetched refuses pre-votes, as a voter does",
 			Source: "Kafka's FollowerState.canGrantVote; docs/findings.md",
-			Story:  "A adds C, and goes down when only B has the record. B needs the pre-vote of C, which takes itself for an observer: no timer makes it give up A.",
+			Story:  "A adds C, and goes down when only B has the record. B needs C's pre-vote, but C considers itself an observer, so no timer makes it stop following A.",
 			Override: func(r *kraft.Rules) {
 				clean := r.MayGrant
 				r.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool {

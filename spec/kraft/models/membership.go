@@ -2,10 +2,10 @@ package models
 
 import "github.com/quorate/quorate/spec/kraft"
 
-// atOnce are exchanges of which models of membership have no single messages.
+// atOnce holds the message kinds that membership models exchange in a single step.
 var atOnce = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch)
 
-// membershipModels are those in which the voter set changes (KIP-853).
+// membershipModels lists the models in which the voter set changes (KIP-853).
 var membershipModels = []kraft.Model{
 	{
 		Name: "add-voter", Why: "a third voter joins two, from empty disks: the first leader writes the set, and a candidate may be unknown to those who vote for it",

@@ -6,13 +6,13 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// membershipMutations are bugs of changes of the voter set.
+// membershipMutations lists the bugs in voter set changes.
 var membershipMutations = []kraft.Mutation{
 	{
 		ID: "single-server-change", Title: "a leader changes the voter set before it has committed a record of its own epoch",
 		Source: "raft-dev 2015 (Ongaro); braft 182; copycat 23; axon-server 120; openraft 2051",
-		Story: "B is elected by C and D, of A, B, C and D. A, which still leads the epoch before, takes D out in its own log, and nobody hears of it. B takes A out at once, and commits that with D: two of B, C and D. " +
-			"Meanwhile A has been elected by C: two of A, B and C. The two majorities do not meet, and what B has committed is lost. Had B committed a record of its own epoch first, a majority of A, B, C and D would have it, and refuse A.",
+		Story: "The voters are A, B, C and D, and C and D elect B. A, which still leads the previous epoch, removes D in its own log only. B immediately removes A, and commits that change with D: two of B, C and D. " +
+			"Meanwhile C has elected A: two of A, B and C. The two majorities do not overlap, and B's committed record is lost. If B had first committed a record of its own epoch, a majority of A, B, C and D would have that record and would refuse A.",
 		Override: func(r *kraft.Rules) {
 			r.MayChange = func(*kraft.Replica) bool { return true }
 		},
@@ -21,7 +21,7 @@ var membershipMutations = []kraft.Mutation{
 	{
 		ID: "two-changes-at-once", Title: "a leader begins a change while another is not committed",
 		Source: "Raft dissertation 4.1; KIP-853",
-		Story:  "A takes C out, and B right after it, and commits that alone. B and C, which have heard of neither, have elected B.",
+		Story:  "A removes C and then immediately B, and commits both changes alone. B and C have seen neither change, and have elected B.",
 		Override: func(r *kraft.Rules) {
 			r.ChangeCommitted = func(*kraft.Replica) bool { return true }
 		},
@@ -30,8 +30,8 @@ var membershipMutations = []kraft.Mutation{
 	{
 		ID: "inherited-change", Title: "a new leader changes the voter set that was committed last, and not the one in its log",
 		Source: "NuRaft 67",
-		Story: "A takes D out, and B has that record when it is elected by the set in it. B takes it for uncommitted, as it is, and derives its own change from the set before: B, C and D without A. " +
-			"A is elected with C by the set of A's own change, and what B commits with D is lost.",
+		Story: "A removes D. B has that record and is elected by the new voter set. Because the record is uncommitted, B derives its own change from the previous set: B, C and D without A. " +
+			"C elects A under the voter set of A's own change, and the record that B commits with D is lost.",
 		Override: func(r *kraft.Rules) {
 			r.MayChange = func(*kraft.Replica) bool { return true }
 			r.Base = func(c *kraft.Ctx, r *kraft.Replica) kraft.Set {
@@ -46,7 +46,7 @@ var membershipMutations = []kraft.Mutation{
 	{
 		ID: "set-at-commit", Title: "a voter set takes effect when it is committed",
 		Source: "etcd 7280, 11284, 12134; etcd-io/raft 469",
-		Story:  "A takes C out, then B, and commits both. B has the records, crashes, and comes back without a high watermark, so that neither set is in force for it: it is elected by C, which has nothing of it, and lacks what A has committed alone by then.",
+		Story:  "A removes C, then B, and commits both changes. B has the records, crashes, and restarts without a high watermark, so neither change is in effect for B. C, which has neither record, elects B, which lacks the records that A has since committed alone.",
 		Override: func(r *kraft.Rules) {
 			r.VotersFrom = func(r *kraft.Replica, _ kraft.Happened) kraft.Set {
 				v, _ := r.Log.VotersBelow(max(r.HighWatermark, 0))
@@ -56,9 +56,9 @@ var membershipMutations = []kraft.Mutation{
 		Model: "voters-crash", Property: "CommittedStable", Steps: 15, Action: kraft.ActionRemoveVoter,
 	},
 	{
-		ID: "truncation-keeps-set", Title: "a truncation does not bring the voter set before into force again",
+		ID: "truncation-keeps-set", Title: "a truncation does not restore the previous voter set",
 		Source: "reference: VoterSetHistory.truncateNewEntries",
-		Story:  "A takes D out, in its own log alone. B is elected, and A follows it and cuts its record off, but goes on to count by its own set. B takes A out, and commits that with D; A is elected by C, two of a set of three that never was.",
+		Story:  "A removes D in its own log only. B is elected. A follows B and truncates its record, but keeps using its own voter set. B removes A, and commits that change with D. C elects A: two of a three-voter set that was never committed.",
 		Override: func(r *kraft.Rules) {
 			r.VotersFrom = func(r *kraft.Replica, after kraft.Happened) kraft.Set {
 				if after == kraft.Truncated {
@@ -72,7 +72,7 @@ var membershipMutations = []kraft.Mutation{
 	{
 		ID: "snapshot-without-set", Title: "a snapshot that is installed leaves the voter set as it was",
 		Source: "etcd 12163",
-		Story:  "A takes B out, and the log begins behind that. B installs the snapshot and still takes itself for a voter. A grants it its vote, B leads, and derives the next set from one that is long gone: from {A} to {ABC}, of which two can decide without A.",
+		Story:  "A removes B, and the log start moves past that record. B installs the snapshot and still considers itself a voter. A grants it a vote. B leads, and derives the next set from an obsolete one: the set changes from {A} to {ABC}, in which two voters can decide without A.",
 		Override: func(r *kraft.Rules) {
 			r.VotersFrom = func(r *kraft.Replica, after kraft.Happened) kraft.Set {
 				if after == kraft.Installed {
@@ -85,8 +85,8 @@ var membershipMutations = []kraft.Mutation{
 	},
 	{
 		ID: "restart-forgets-set", Title: "a replica starts with the voter set of its configuration",
-		Source: "KAFKA-19489 has it for the first start",
-		Story:  "A takes C out, and B has the record. B restarts and reads the set from its configuration, is elected with C, and A, which took B out as well, commits that alone.",
+		Source: "KAFKA-19489 is this bug on the first start",
+		Story:  "A removes C, and B has the record. B restarts, reads the voter set from its configuration, and is elected with C. A, which has also removed B, commits that change alone.",
 		Override: func(r *kraft.Rules) {
 			r.VotersFrom = func(r *kraft.Replica, after kraft.Happened) kraft.Set {
 				if after == kraft.Started {
@@ -100,7 +100,7 @@ var membershipMutations = []kraft.Mutation{
 	{
 		ID: "KAFKA-16530", Title: "a leader that has left the voter set counts itself",
 		Source: "KAFKA-16530; RedisLabs/raft 13",
-		Story:  "Of A, B, C and D, A takes itself out. It appends a record, which B fetches, and counts two of three: B and itself. C and D, the other two of B, C and D, elect C, which does not have it.",
+		Story:  "The voters are A, B, C and D, and A removes itself. It appends a record, which B fetches, and counts two of three: B and itself. C and D, the other two of B, C and D, elect C, which lacks the record.",
 		Override: func(r *kraft.Rules) {
 			r.Counts = func(c *kraft.Ctx, r *kraft.Replica) kraft.Set { return c.VoterSet(r).With(r.ID) }
 		},
@@ -109,7 +109,7 @@ var membershipMutations = []kraft.Mutation{
 	{
 		ID: "removed-leader-confirms", Title: "a leader that has left the voter set confirms its own reads",
 		Source: "KAFKA-16530, for reads",
-		Story:  "Of A, B, C and D, A takes itself out. C is elected and commits a record. A counts itself and the one voter that still follows it, two of three, and serves a read without that record.",
+		Story:  "The voters are A, B, C and D, and A removes itself. C is elected and commits a record. A counts itself and its one remaining follower, two of three, and serves a read without that record.",
 		Override: func(r *kraft.Rules) {
 			r.IsConfirmed = func(c *kraft.Ctx, r *kraft.Replica) bool {
 				voters := c.VoterSet(r)
@@ -121,7 +121,7 @@ var membershipMutations = []kraft.Mutation{
 	{
 		ID: "removed-leader-stops", Title: "a leader that has left the voter set commits nothing any more",
 		Source: "the opposite mistake to KAFKA-16530; KIP-853 lets the leader go on until its removal is committed",
-		Story:  "A takes itself out and does not lead on. Whether its record survives is a matter of luck: nobody is sure to have it. No safety property can see it; a Sometimes property is no longer reached.",
+		Story:  "A removes itself and stops leading. Its record may be lost, because no other replica is guaranteed to have it. No safety property can see it; a Sometimes property is no longer reached.",
 		Override: func(r *kraft.Rules) {
 			r.Counts = func(c *kraft.Ctx, r *kraft.Replica) kraft.Set {
 				if !c.IsVoter(r) {
@@ -133,10 +133,10 @@ var membershipMutations = []kraft.Mutation{
 		Model: "leader-leaves", Property: "CommittedFromOutside", Action: kraft.ActionHandleFetchRequest,
 	},
 	{
-		ID: "removed-voter-never-stands", Title: "only a voter of its own set stands",
+		ID: "removed-voter-never-stands", Title: "only a replica that is a voter in its own voter set stands for election",
 		Source: "found here: docs/findings.md; KIP-853 and Kafka have it so; openraft 2091; Ongaro 2014, 4.2.2",
-		Story: "Of A and B, A leads and takes itself out. Before B has that record, A leads no more. B needs the votes of both, and A refuses it, whose log is longer; A itself, which B would elect, is no voter in its own set. " +
-			"There is no leader for ever. No safety property can see it; a Sometimes property is no longer reached.",
+		Story: "The voters are A and B. A leads, removes itself, and stops leading before B has that record. B needs both votes, and A refuses because its own log is longer. B would elect A, but A is not a voter in its own set. " +
+			"No leader is ever elected. No safety property can see it; a Sometimes property is no longer reached.",
 		Override: func(r *kraft.Rules) {
 			r.Electable = func(c *kraft.Ctx, r *kraft.Replica) bool { return c.IsVoter(r) }
 		},
@@ -145,7 +145,7 @@ var membershipMutations = []kraft.Mutation{
 	{
 		ID: "swap", Title: "a replica takes the place of another in one change",
 		Source: "found here: docs/findings.md; VoterSet.hasOverlappingMajority lets it pass",
-		Story:  "A puts D in the place of C. Two of A, B and D are no majority that meets two of B and C: B is elected by C, and D by A, in one epoch.",
+		Story:  "A replaces C with D. A majority of A, B and D need not overlap with B and C, so C elects B and A elects D in the same epoch.",
 		Override: func(r *kraft.Rules) {
 			r.With = func(r *kraft.Replica, voters kraft.Set, id kraft.ID) kraft.Set {
 				for other := kraft.ID(kraft.MaxReplicas); other > 0; other-- {
@@ -161,7 +161,7 @@ var membershipMutations = []kraft.Mutation{
 	{
 		ID: "etcd-10998", Title: "a replica that does not know itself as a voter does not vote",
 		Source: "etcd 10998; KIP-853 \"Vote\"",
-		Story:  "C was added, and does not know it yet. The others need its vote as soon as one of them is gone, and C says that it has none. No safety property can see it.",
+		Story:  "C was added but does not know it yet. The others need its vote as soon as one of them fails, and C replies that it is not a voter. No safety property can see it.",
 		Override: func(r *kraft.Rules) {
 			clean := r.MayGrant
 			r.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool { return c.IsVoter(r) && clean(c, r, m) }
@@ -169,9 +169,9 @@ var membershipMutations = []kraft.Mutation{
 		Model: "add-voter", Property: "OutsiderVoted", Action: kraft.ActionHandleVoteRequest,
 	},
 	{
-		ID: "votes-for-own-set", Title: "a replica does not vote for a candidate that is no voter in its own set",
+		ID: "votes-for-own-set", Title: "a replica does not vote for a candidate outside its own voter set",
 		Source: "KIP-853 \"Vote\"",
-		Story:  "C was added, and A does not know it yet. C may be the one whose log is long enough to be elected, and A says that it is no voter. No safety property can see it.",
+		Story:  "C was added, but A does not know it yet. C may be the only replica whose log is long enough to be elected, and A rejects it as a non-voter. No safety property can see it.",
 		Override: func(r *kraft.Rules) {
 			clean := r.MayGrant
 			r.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool {
@@ -181,9 +181,9 @@ var membershipMutations = []kraft.Mutation{
 		Model: "add-voter", Property: "VotedForOutsider", Action: kraft.ActionHandleVoteRequest,
 	},
 	{
-		ID: "votes-under-old-id", Title: "who is asked for its vote does not look whether its directory is meant",
+		ID: "votes-under-old-id", Title: "a voter does not check the directory id in a vote request",
 		Source: "KIP-853 \"Vote\"; openraft 2002",
-		Story:  "A leads A, B and C, and commits a record with B. B loses its disk and comes back under its old id, without the record. C, which never had it, asks B, and gets the vote of a voter that is no more.",
+		Story:  "A leads A, B and C, and commits a record with B. B loses its disk and returns under its old id, without the record. C, which never had the record, asks B and gets the vote of a voter that no longer exists.",
 		Override: func(r *kraft.Rules) {
 			clean := r.MayGrant
 			r.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool {
@@ -205,7 +205,7 @@ var membershipMutations = []kraft.Mutation{
 		Model: "new-directory", Property: "CommittedStable", Steps: 8, Action: kraft.ActionHandleFetchRequest,
 	},
 	{
-		ID: "stands-under-old-id", Title: "a new directory takes the entry of the old one for its own",
+		ID: "stands-under-old-id", Title: "a new directory treats the old directory's voter entry as its own",
 		Source: "RedisLabs/redisraft 2; openraft 2002",
 		Story:  "A commits a record with B. B loses its disk, copies the first voter set, finds its id in it, and stands. C, which never had the record, elects it.",
 		Override: func(r *kraft.Rules) {
@@ -215,7 +215,7 @@ var membershipMutations = []kraft.Mutation{
 		Model: "replace-disk", Property: "LeaderCompleteness", Steps: 8, Action: kraft.ActionBecomeCandidate, Guard: kraft.IsVoter,
 	},
 	{
-		ID: "redisraft-2", Title: "a new directory takes the removal of the old one for its own",
+		ID: "redisraft-2", Title: "a new directory treats the old directory's removal as its own",
 		Source: "RedisLabs/redisraft 2; goraft/raft 108",
 		Story: "B loses its disk, is removed, and is added with its new directory. It copies the log, comes to the record that removes its id, and retires: " +
 			"the set has a voter that never leads. No safety property can see it; a Sometimes property is no longer reached.",
@@ -247,10 +247,10 @@ var membershipMutations = []kraft.Mutation{
 		Model: "add-fourth", Property: "CommittedStable", Steps: 7, Action: kraft.ActionHandleFetchRequest,
 	},
 	{
-		ID: "grown-by-configuration", Title: "voters grow by configuration: who starts counts by the voters in its file, whoever elected leaders before",
+		ID: "grown-by-configuration", Title: "voters are added through configuration: a starting replica uses the voters in its file, regardless of earlier elections",
 		Source: "KAFKA-16526; strimzi-kafka-operator 6862",
 		Story: "A is the only voter, leads, and commits alone. Then somebody writes A, B and C into controller.quorum.voters. B, which has no record yet, starts with that and is elected by C, which has none either: two of three, without anything that A has committed. " +
-			"That A has the longer log does not help, since nobody needs its vote.",
+			"A's longer log does not help, because nobody needs its vote.",
 		Override: func(r *kraft.Rules) {
 			r.VotersFrom = func(r *kraft.Replica, after kraft.Happened) kraft.Set {
 				if after == kraft.Started {

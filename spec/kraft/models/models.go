@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Models are all models.
+// Models lists the models of this module.
 var Models = slices.Concat(fixedModels, membershipModels, upgradeModels, pipelineModels, pairModels())
 
 // fixedModels lists the models with a static voter set.

@@ -7,14 +7,14 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Mutations are all known mutations, in the order of the protocol.
+// Mutations lists all known mutations in protocol order.
 var Mutations = slices.Concat(logMutations, snapshotMutations, membershipMutations, upgradeMutations, pipelineMutations)
 
 var logMutations = []kraft.Mutation{
 	{
 		ID: "KAFKA-12619", Title: "the high watermark may move when a majority has only reached the epoch's start offset",
 		Source: "KAFKA-12619; known also as figure 8 with an off-by-one",
-		Story: "A leads epoch 1 and writes a record that nobody else gets. It leads again in epoch 3, copies the old record to B, and takes the copy for a commit, " +
+		Story: "A leads epoch 1 and writes a record that no other replica receives. It leads again in epoch 3, copies the old record to B, and treats it as committed, " +
 			"although no record of epoch 3 is on a majority. C, which a late vote has made the leader of epoch 2, writes its LeaderChange at the same offset. " +
 			"So the last epoch of C is higher than that of A, which votes for it in epoch 4, and C overwrites the record that was exposed.",
 		Override: func(r *kraft.Rules) {
@@ -83,7 +83,7 @@ var logMutations = []kraft.Mutation{
 		Model: "vote-restart", Property: "ElectionSafety", Steps: 12, Action: kraft.ActionRestart,
 	},
 	{
-		ID: "follows-itself", Title: "a leader that restarts follows whom its disk names as leader: itself",
+		ID: "follows-itself", Title: "a leader that restarts follows the leader stored on its disk, which is itself",
 		Source: "the branch of QuorumState.initialize for a leader that comes back, left out",
 		Story:  "A leads and restarts. Its quorum-state file has a leader, so it follows it. It fetches from nobody, and waits for itself.",
 		Override: func(r *kraft.Rules) {
@@ -115,7 +115,7 @@ var logMutations = []kraft.Mutation{
 	{
 		ID: "epoch-not-persisted", Title: "a leader writes before its epoch is persisted",
 		Source: "KIP-595: quorum-state is written before the first append",
-		Story:  "A stands in an epoch that its disk does not know, restarts in an older one, and leads the same epoch again after somebody else did or under another life.",
+		Story:  "A stands in an epoch that is not on its disk and restarts in an older epoch. It then leads that epoch although it, or another replica, has already led it.",
 		Override: func(r *kraft.Rules) {
 			r.Persist = func(r *kraft.Replica, old kraft.Election) kraft.Election {
 				if r.Role == kraft.Candidate || r.Role == kraft.Leader {
@@ -148,7 +148,7 @@ var logMutations = []kraft.Mutation{
 	{
 		ID: "leader-counts-unflushed", Title: "a leader counts its own log beyond what it has flushed",
 		Source: "KAFKA-10533, the leader's half; etcd 14370",
-		Story:  "A has its record from B's acknowledgement and its own unflushed copy. A loses power and the record, C gets A's vote.",
+		Story:  "A commits its record by counting B's acknowledgement and its own unflushed copy. A loses power and the record, and then votes for C.",
 		Override: func(r *kraft.Rules) {
 			r.OwnEnd = func(r *kraft.Replica) kraft.Offset { return r.Log.End() }
 		},
@@ -167,10 +167,10 @@ var logMutations = []kraft.Mutation{
 		Model: "slow-flush", Property: "CommittedStable", Steps: 9, Action: kraft.ActionFlush,
 	},
 	{
-		ID: "damaged-record-cut", Title: "a log is cut at a record that cannot be read, as if a crash had left it half written",
+		ID: "damaged-record-cut", Title: "a log is truncated at an unreadable record, as if a crash had left it half written",
 		Source: "Alagappan et al., \"Protocol-Aware Recovery for Consensus-Based Storage\", FAST 2018",
-		Story: "A leads and commits a record with B. A bit of that record rots on B's disk, and B, which starts again, takes it for the torn end of its log and cuts it off, " +
-			"though it was flushed. B votes for C, which never had the record. Clean, a replica that cannot read what it has flushed does not start.",
+		Story: "A leads and commits a record with B. A bit of that record flips on B's disk. B restarts, mistakes the record for a torn tail and truncates it, " +
+			"although it was flushed. B votes for C, which never had the record. In the correct protocol, a replica that cannot read its flushed records does not start.",
 		Override: func(r *kraft.Rules) {
 			r.Survivors = func(r *kraft.Replica) []kraft.Log {
 				var logs []kraft.Log
@@ -185,7 +185,7 @@ var logMutations = []kraft.Mutation{
 	{
 		ID: "KAFKA-13141", Title: "the leader counts a fetch that it answers with a divergence",
 		Source: "KAFKA-13141",
-		Story:  "B has records of an older epoch beyond the fork. It fetches behind them; the leader notes the offset before it looks whether the logs agree, and commits its own records on B's account.",
+		Story:  "B has records of an older epoch past the point of divergence, and fetches from their end. The leader records the offset before it checks that the logs agree, and commits its own records as if B had them.",
 		Override: func(r *kraft.Rules) {
 			r.CountsAsProgress = func(*kraft.Replica, *kraft.Msg, bool) bool { return true }
 		},
@@ -195,7 +195,7 @@ var logMutations = []kraft.Mutation{
 		ID: "no-truncation", Title: "a follower that is told it has diverged does not truncate",
 		Source: "a common slip",
 		Story: "A keeps a record that its leader never had, asks again from its own log end, and is told again. " +
-			"Where followers pull, the leader checks each fetch, so no safety property can break: A is stuck, which a sometimes property sees.",
+			"The leader checks every fetch, so no safety property is violated. A is stuck, which a Sometimes property detects.",
 		Override: func(r *kraft.Rules) {
 			r.TruncationPoint = func(r *kraft.Replica, _ *kraft.Msg) kraft.Offset { return r.Log.End() }
 		},
@@ -204,7 +204,7 @@ var logMutations = []kraft.Mutation{
 	{
 		ID: "truncation-not-flushed", Title: "records are appended before a truncation is flushed",
 		Source: "reference: a truncation is an operation to be flushed too",
-		Story:  "B truncates, appends the leader's records, and loses power: batches of the old tail stand behind new ones, and nothing tells them apart.",
+		Story:  "B truncates, appends the leader's records, and loses power. Batches of the old tail now follow the new batches, and nothing distinguishes them.",
 		Override: func(r *kraft.Rules) {
 			// The log must be on disk, but the disk may also hold a stale tail.
 			r.MayAcknowledge = func(r *kraft.Replica) bool { return r.FlushedEnd() == r.Log.End() }
@@ -251,7 +251,7 @@ var logMutations = []kraft.Mutation{
 		Model: "five-votes", Property: "ElectionSafety", Steps: 15, Action: kraft.ActionHandleVoteResponse,
 	},
 	{
-		ID: "late-response", Title: "a fetch response is taken after the follower has become something else",
+		ID: "late-response", Title: "a fetch response is handled after the follower has changed its role",
 		Source: "Kafka drops responses of connections that a role change has reset",
 		Story: "B fetches from A, stands, and is elected in a later epoch; then A's answer arrives, and B, about to write its own first record, appends A's. " +
 			"A record of an old epoch now stands where B's epoch begins, in a log that no leader of that epoch ever had, and counts as B's own once it is on a majority.",
@@ -263,10 +263,10 @@ var logMutations = []kraft.Mutation{
 		Model: "late-leader", Property: "UniqueEpochOffset", Steps: 12, Action: kraft.ActionHandleFetchResponse,
 	},
 	{
-		ID: "camunda-5360", Title: "a leader that has stepped down writes what it had taken, in the new epoch",
+		ID: "camunda-5360", Title: "a leader that has stepped down writes its queued records in the new epoch",
 		Source: "camunda 5360",
 		Story: "A takes a client's record, and votes for C before it has written it. Then it writes it, with C's epoch, where C has its LeaderChange record. " +
-			"Both logs end at the same offset in the same epoch, so A is never told that it has diverged, and takes its own record for committed.",
+			"Both logs end at the same offset in the same epoch, so A never learns that it has diverged, and treats its own record as committed.",
 		Override: func(r *kraft.Rules) {
 			r.MayDrain = func(*kraft.Replica, kraft.Epoch) bool { return true }
 		},

@@ -7,7 +7,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// pairModels are small models that combine a few constants. [Pairs] covers the pairs of conditions that they miss.
+// pairModels returns small models that combine a few constants. [Pairs] covers the pairs of conditions that they
+// miss.
 func pairModels() (list []kraft.Model) {
 	for _, p := range pairs {
 		m, err := pairModel(strings.Fields(p.with))
@@ -20,8 +21,8 @@ func pairModels() (list []kraft.Model) {
 	return list
 }
 
-// pairModel has constants set, as NAME=VALUE, and is else as small as it can be: three vote, or
-// two and one that joins them; A leads to begin with, and then the last voter and A by turns.
+// pairModel returns the smallest model with the given constants, written as NAME=VALUE. It has three voters, or two
+// voters and one that joins. A leads first, and then the last voter and A alternate.
 func pairModel(with []string) (kraft.Model, error) {
 	m := kraft.Model{Voters: 3, Epochs: 2, InFlight: 1, Formed: true, Immediate: atOnce | kraft.Kinds(kraft.FetchSnapshot), Silent: kraft.Kinds(kraft.BeginQuorumEpoch)}
 	if slices.Contains(with, "adds=1") {
@@ -38,7 +39,7 @@ func pairModel(with []string) (kraft.Model, error) {
 		m.Snapshots = max(m.Snapshots, 1)
 	}
 	if m.Reads > 0 {
-		m.Silent = 0 // a read is confirmed by an answer
+		m.Silent = 0 // a response confirms a read
 	}
 	if m.InFlight > 1 || m.Late > 0 {
 		m.Immediate = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch)

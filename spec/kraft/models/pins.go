@@ -2,7 +2,7 @@ package models
 
 import "github.com/quorate/quorate/spec/kraft"
 
-// Pins has a line for each model; TestPins rewrites it with -update.
+// Pins holds the expected counts of each model. TestPins rewrites it with -update.
 var Pins = map[string]kraft.Pin{
 	"single":                            {Distinct: 6392, Projected: 938, Depth: 21},
 	"pair":                              {Distinct: 1225220, Projected: 894907, Depth: 55},

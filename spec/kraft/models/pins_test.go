@@ -15,12 +15,12 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-var update = flag.Bool("update", false, "write pins.go anew, deep models left as they are")
+var update = flag.Bool("update", false, "rewrite pins.go, keeping the pins of deep models")
 
-// smallModel is the number of states up to which a model runs in every test.
+// smallModel is the state count of the largest model that every test run explores.
 const smallModel = 400_000
 
-// Small models give what is pinned; `quorate check` holds all of them to it.
+// Small models match their pins. `quorate check` verifies the pins of all models.
 func TestPins(t *testing.T) {
 	if !*update {
 		assert.Len(t, Pins, len(Models), "pins.go has a line for each model, and no other")
@@ -58,7 +58,7 @@ func TestPins(t *testing.T) {
 		}
 	}
 	if *update {
-		text := "package models\n\nimport \"github.com/quorate/quorate/spec/kraft\"\n\n// Pins has a line for each model; TestPins rewrites it with -update.\nvar Pins = map[string]kraft.Pin{\n" + strings.Join(lines, "") + "}\n"
+		text := "package models\n\nimport \"github.com/quorate/quorate/spec/kraft\"\n\n// Pins holds the expected counts of each model. TestPins rewrites it with -update.\nvar Pins = map[string]kraft.Pin{\n" + strings.Join(lines, "") + "}\n"
 		formatted, err := format.Source([]byte(text))
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile("pins.go", formatted, 0o644))

@@ -4,7 +4,7 @@ import "github.com/quorate/quorate/spec/kraft"
 
 var announced = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch)
 
-// pipelineModels have several fetches of one follower in flight.
+// pipelineModels lists the models in which a follower has several fetches in flight.
 var pipelineModels = []kraft.Model{
 	{
 		Name: "pipeline", Why: "pipelined responses that are lost or reordered, and a crash",

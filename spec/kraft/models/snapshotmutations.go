@@ -2,13 +2,13 @@ package models
 
 import "github.com/quorate/quorate/spec/kraft"
 
-// snapshotMutations are bugs of snapshots. Those of the reference that are not here, and
-// why, are in docs/findings.md.
+// snapshotMutations lists the snapshot bugs. docs/findings.md explains which bugs from the reference are omitted,
+// and why.
 var snapshotMutations = []kraft.Mutation{
 	{
-		ID: "KAFKA-14238", Title: "retention deletes what no snapshot holds",
+		ID: "KAFKA-14238", Title: "retention deletes records that no snapshot covers",
 		Source: "KAFKA-14238",
-		Story:  "Segments of the log go by age and size, as those of any other topic, and nobody asks whether a snapshot holds their records.",
+		Story:  "Log segments are deleted by age and size, as in any other topic, without checking that a snapshot covers their records.",
 		Override: func(r *kraft.Rules) {
 			r.MayStartAt = func(r *kraft.Replica, to kraft.Offset) bool { return to <= r.HighWatermark }
 		},
@@ -17,7 +17,7 @@ var snapshotMutations = []kraft.Mutation{
 	{
 		ID: "KAFKA-14618", Title: "a snapshot is named after its last record, not after the end of it",
 		Source: "KAFKA-14618",
-		Story:  "The snapshot of offsets 0 and 1 is named 1. Who loads it has the record at 1, and fetches it again.",
+		Story:  "The snapshot of offsets 0 and 1 is named 1. A replica that loads it already has the record at offset 1, and fetches it again.",
 		Override: func(r *kraft.Rules) {
 			clean := r.Snapshot
 			r.Snapshot = func(r *kraft.Replica, end kraft.Offset) kraft.Snapshot {
@@ -33,7 +33,7 @@ var snapshotMutations = []kraft.Mutation{
 	{
 		ID: "KAFKA-15312", Title: "a snapshot gets its name before it is on disk",
 		Source: "KAFKA-15312",
-		Story:  "A takes a snapshot, drops the log below it, and loses power: the file is there, and empty.",
+		Story:  "A takes a snapshot, deletes the log below it, and loses power. The snapshot file exists but is empty.",
 		Override: func(r *kraft.Rules) {
 			clean := r.Snapshot
 			r.Snapshot = func(r *kraft.Replica, end kraft.Offset) kraft.Snapshot {
@@ -45,7 +45,7 @@ var snapshotMutations = []kraft.Mutation{
 		Model: "snapshot-crash", Property: "SnapshotCovers", Steps: 12, Action: kraft.ActionTakeSnapshot,
 	},
 	{
-		ID: "snapshot-above-high-watermark", Title: "a snapshot is taken of what is in the log, committed or not",
+		ID: "snapshot-above-high-watermark", Title: "a snapshot includes uncommitted records",
 		Source: "a common slip; KIP-630 asks for the high watermark",
 		Story:  "A takes a snapshot of its own first record, which nobody else has.",
 		Override: func(r *kraft.Rules) {
@@ -54,9 +54,9 @@ var snapshotMutations = []kraft.Mutation{
 		Model: "snapshot", Property: "SnapshotCommitted", Steps: 5, Action: kraft.ActionTakeSnapshot, Guard: kraft.BelowHighWatermark,
 	},
 	{
-		ID: "snapshot-above-flushed", Title: "a snapshot is taken of what this replica has not flushed",
+		ID: "snapshot-above-flushed", Title: "a snapshot includes records that this replica has not flushed",
 		Source: "reference: a snapshot ends at or below what is flushed",
-		Story: "B knows that a record is committed, as others have flushed it, and takes a snapshot before it has done so itself. It loses power: its snapshot ends behind its log. " +
+		Story: "B knows that a record is committed, because others have flushed it, and takes a snapshot before flushing it itself. B loses power, and its snapshot now ends after the end of its log. " +
 			"Kafka finds that at the next start, and empties the log.",
 		Override: func(r *kraft.Rules) {
 			r.MaySnapshotUnflushed = func(*kraft.Replica) bool { return true }
@@ -64,7 +64,7 @@ var snapshotMutations = []kraft.Mutation{
 		Model: "snapshot-crash", Property: "LogContiguity", Steps: 13, Action: kraft.ActionTakeSnapshot, Guard: kraft.BelowFlushed,
 	},
 	{
-		ID: "install-not-flushed", Title: "the log start is durable before the log is that it belongs to",
+		ID: "install-not-flushed", Title: "the new log start is durable before the new log is",
 		Source: "reference: an install is atomic (kraft.md 6.4)",
 		Story:  "C installs a snapshot and loses power: its old log is back, and begins where the snapshot ends.",
 		Override: func(r *kraft.Rules) {
@@ -76,7 +76,7 @@ var snapshotMutations = []kraft.Mutation{
 	{
 		ID: "install-over-newer-log", Title: "a snapshot is installed though the log has all of it and more",
 		Source: "camunda/zeebe 6092",
-		Story: "B was sent to a snapshot. Before it is there, an answer to an older fetch arrives, and B appends and applies a record behind the snapshot. " +
+		Story: "B was told to fetch a snapshot. Before the snapshot arrives, a response to an older fetch arrives, and B appends and applies a record past the end of the snapshot. " +
 			"Then it installs the snapshot, and the record is gone again.",
 		Override: func(r *kraft.Rules) {
 			r.Wants = func(_ *kraft.Replica, s kraft.Snapshot) bool { return s.End > 0 }
@@ -86,7 +86,7 @@ var snapshotMutations = []kraft.Mutation{
 	{
 		ID: "install-keeps-log", Title: "an install keeps a log that is as long as the snapshot, whatever it holds",
 		Source: "hashicorp/raft 697; openraft 559, 753",
-		Story:  "C has a record of an epoch that lost where the snapshot ends. It installs the snapshot and keeps the record.",
+		Story:  "C has a record of an abandoned epoch at the offset where the snapshot ends. It installs the snapshot and keeps the record.",
 		Override: func(r *kraft.Rules) {
 			clean := r.LogAfterInstall
 			r.LogAfterInstall = func(r *kraft.Replica) kraft.Log {
@@ -108,7 +108,7 @@ var snapshotMutations = []kraft.Mutation{
 		Model: "snapshot", Property: "LogContiguity", Steps: 18, Action: kraft.ActionInstallSnapshot,
 	},
 	{
-		ID: "transfer-outlives-epoch", Title: "a transfer goes on with another leader's snapshot of that name",
+		ID: "transfer-outlives-epoch", Title: "a transfer continues with another leader's snapshot of the same name",
 		Source: "reference: the bytes of two replicas' snapshots of one name may differ",
 		Story:  "B has a part of A's snapshot when C is elected. C holds a snapshot of the same name, and B asks it for the rest.",
 		Override: func(r *kraft.Rules) {
@@ -119,7 +119,7 @@ var snapshotMutations = []kraft.Mutation{
 	{
 		ID: "no-snapshot-for-the-empty", Title: "a leader serves a fetch from offset 0 out of its log, wherever that begins",
 		Source: "a common slip; KAFKA-15076 and KAFKA-15078 have it for readers in the same process",
-		Story: "The log of A starts behind the first record. C has nothing, and is told again and again that it has diverged. " +
+		Story: "A's log starts after the first record. C has an empty log, and is told repeatedly that it has diverged. " +
 			"No safety property can see it; a Sometimes property is no longer reached.",
 		Override: func(r *kraft.Rules) {
 			r.BelowLog = func(r *kraft.Replica, m *kraft.Msg) bool { return m.Offset > 0 && kraft.BelowLog(r, m) }
@@ -129,7 +129,7 @@ var snapshotMutations = []kraft.Mutation{
 	{
 		ID: "snapshot-must-be-ahead", Title: "a snapshot is installed only if it is ahead of the log by epoch, then by offset",
 		Source: "found here: docs/findings.md; KafkaMetadataLog.truncateToLatestSnapshot",
-		Story: "C has a record of epoch 2 at offset 0 that lost. A, of epoch 3, has one of epoch 1 there, committed, and its log starts behind it. C fetches from 1 behind epoch 2, and is sent to the snapshot (1, epoch 1), " +
+		Story: "C has an abandoned record of epoch 2 at offset 0. A, the leader of epoch 3, has a committed record of epoch 1 there, and its log starts after it. C fetches from offset 1 with last epoch 2, and is told to fetch the snapshot (1, epoch 1), " +
 			"which is not ahead of (1, epoch 2): Kafka throws, and C is stopped. No safety property can see it.",
 		Override: func(r *kraft.Rules) {
 			clean := r.Wants

@@ -19,8 +19,8 @@ type constants struct {
 	values   []string
 }
 
-// domain has, for each constant that brings something about, the values that TestTriples combines.
-// A model with a larger number has all behaviours of one with a smaller, except for voters.
+// domain lists the values that TestTriples combines for each constant that enables behaviour. Except for the number
+// of voters, a model with a larger value has all behaviours of a model with a smaller one.
 var domain = []constants{
 	{"voters", []string{"1", "2", "3"}},
 	{"observers", []string{"1"}},
@@ -39,7 +39,7 @@ var domain = []constants{
 	{"in-flight", []string{"2"}},
 }
 
-// value is one of the domain.
+// value is one value of one constant in domain.
 type value struct{ constant, value string }
 
 func (v value) String() string { return v.constant + "=" + v.value }
@@ -62,7 +62,7 @@ func (v value) in(m *kraft.Model) bool {
 	return has == v.value
 }
 
-// eachPair shows the pairs of values of different constants.
+// eachPair calls show for each pair of values of different constants.
 func eachPair(show func(a, b value)) {
 	for i, one := range domain {
 		for _, other := range domain[i+1:] {
@@ -75,13 +75,13 @@ func eachPair(show func(a, b value)) {
 	}
 }
 
-// counts reports whether a model counts for a triple that begins with a value. Where fewer than
-// three vote there is no majority without the old leader: it counts for its voters only.
+// counts reports whether a model covers a triple whose first value is a. With fewer than three voters, every
+// majority includes the old leader, so such a model counts only for its number of voters.
 func counts(m *kraft.Model, a value) bool {
 	return a.constant == "voters" || m.Voters+min(int(m.Adds), m.Observers) >= 3
 }
 
-// eachTriple shows the triples of values of different constants.
+// eachTriple calls show for each triple of values of different constants.
 func eachTriple(show func(a, b, c value)) {
 	eachPair(func(a, b value) {
 		last := slices.IndexFunc(domain, func(d constants) bool { return d.constant == b.constant })
@@ -93,8 +93,8 @@ func eachTriple(show func(a, b, c value)) {
 	})
 }
 
-// TestTriples explores a small model for any three conditions that meet in no other: to the end, or
-// as far as a bound. There are too many for quorate check; make check-deep explores them all.
+// TestTriples explores a small model, exhaustively or up to a limit, for each triple of conditions that no other
+// model combines. There are too many for quorate check; make check-deep explores them all.
 func TestTriples(t *testing.T) {
 	bound := uint64(20_000)
 	if *triples {
@@ -109,7 +109,7 @@ func TestTriples(t *testing.T) {
 		}
 		with := []string{a.String(), b.String(), c.String()}
 		m, err := pairModel(with)
-		if err != nil || !has(m) { // who knows no pre-votes is somebody else
+		if err != nil || !has(m) { // add an observer, so that another replica can lack Pre-Vote support
 			m, err = pairModel(append([]string{"observers=1"}, with...))
 		}
 		switch {

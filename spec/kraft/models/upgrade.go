@@ -2,7 +2,7 @@ package models
 
 import "github.com/quorate/quorate/spec/kraft"
 
-// upgradeModels are those in which a static quorum becomes dynamic (KIP-853).
+// upgradeModels lists the models in which a static quorum becomes dynamic (KIP-853).
 var upgradeModels = []kraft.Model{
 	{
 		Name: "to-dynamic", Why: "a static quorum is upgraded by any of three leaders, and loses a voter; a later leader may truncate the upgrade",
@@ -45,7 +45,7 @@ func withFetchers(r *kraft.Replica, of kraft.Set) kraft.Set {
 	return s
 }
 
-// upgradeMutations are bugs of the upgrade to kraft.version 1.
+// upgradeMutations lists the bugs in the upgrade to kraft.version 1.
 var upgradeMutations = []kraft.Mutation{
 	{
 		ID: "upgrade-omits-silent-voters", Title: "the upgrade lists only the voters whose directories the leader knows",

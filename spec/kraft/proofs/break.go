@@ -5,8 +5,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// breaking holds targeted changes for the conjuncts that a random change seldom violates alone and
-// with consequences.
+// breaking holds targeted state changes for the conjuncts that a random change rarely violates in isolation and
+// with a visible effect.
 var breaking = map[string]func(d contract.Dice, s *ProofState){
 	"StoredIsElection": func(d contract.Dice, s *ProofState) {
 		// The vote is missing from the file, and the candidate asks again.
@@ -42,7 +42,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		s.Messages = max(1, s.Messages)
 	},
 	"NobodyVotesInEpochZero": func(d contract.Dice, s *ProofState) {
-		// A candidate of epoch 0, with the votes of those that have left it.
+		// A candidate of epoch 0 has the votes of replicas that have left that epoch.
 		c := s.anyVoter(d)
 		r := kraft.NewReplica(c, 0)
 		r.Role, r.Granted = kraft.Candidate, kraft.SetOf(c)
@@ -78,7 +78,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		}
 	},
 	"FetchesGrounded": func(d contract.Dice, s *ProofState) {
-		// A fetch that claims a record that no replica has at that offset.
+		// A fetch claims a record that no replica has at that offset.
 		r := s.leader(d)
 		if r == nil || r.Log.End() == 0 {
 			return
@@ -91,7 +91,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		s.Messages = max(1, s.Messages)
 	},
 	"VotedForWasThere": func(d contract.Dice, s *ProofState) {
-		// A vote for a candidate that has not reached the vote's epoch.
+		// A vote goes to a candidate that has not reached the vote's epoch.
 		c, i := s.replica(s.anyVoter(d)), s.replica(s.anyVoter(d))
 		e := c.Election.Epoch + 1
 		if e >= proofEpochs || e > i.Election.Epoch || s.Gave[i.ID.Index()][e] != 0 {
@@ -105,7 +105,7 @@ var breaking = map[string]func(d contract.Dice, s *ProofState){
 		}
 	},
 	"ClaimsAreDurable": func(d contract.Dice, s *ProofState) {
-		// A request in flight that claims more than its sender has.
+		// A request in flight claims more records than its sender has.
 		c := s.replica(s.anyVoter(d))
 		l := s.anyPast(d, c.Election.Epoch)
 		s.Network[0] = kraft.Msg{

@@ -13,8 +13,8 @@ type proofDomain struct{ *proofSteps }
 // ProofDomain returns the domain of the proofs under a variant of the protocol.
 func ProofDomain(v kraft.Variant) contract.Domain[ProofState] { return &proofDomain{newProofSteps(v)} }
 
-// Init implements contract.Domain: two or three voters, with an observer or without,
-// of old software or new.
+// Init implements contract.Domain. It yields two or three voters, with or without an observer, running old or new
+// software.
 func (p *proofDomain) Init(f func(s *ProofState)) {
 	for voters := 2; voters <= 3; voters++ {
 		for observers := 0; observers <= 1; observers++ {
@@ -117,7 +117,7 @@ func (s *ProofState) drawEpochs(d contract.Dice, last kraft.Epoch, forked bool) 
 		if oneIn(d, 2) {
 			parent = kraft.Epoch(d.Intn(int(e)))
 		}
-		l := s.Logs[parent] // that of an epoch without a leader is empty
+		l := s.Logs[parent] // an epoch without a leader has an empty log
 		if oneIn(d, 2) && !(forked && oneIn(d, 2)) {
 			l.TruncateTo(upTo(d, l.End()))
 		}
@@ -428,7 +428,7 @@ func (s *ProofState) drawFetched(d contract.Dice) kraft.Msg {
 	switch d.Intn(6) {
 	case 0:
 		l = s.anyPast(d, to.Election.Epoch)
-	case 1: // an answer to an earlier fetch
+	case 1: // a response to an earlier fetch
 		l.TruncateTo(upTo(d, l.End()))
 	}
 	m.Offset, m.LastEpoch = l.End(), l.LastEpoch()
@@ -546,11 +546,11 @@ func (s *ProofState) perturbMessage(d contract.Dice, m *kraft.Msg) {
 			m.PreVote = !m.PreVote
 		}
 	case 6:
-		if brings(m) {
+		if isFetchResult(m) {
 			m.HighWatermark = kraft.Offset(d.Intn(5)) - 1
 		}
 	case 7:
-		if brings(m) {
+		if isFetchResult(m) {
 			l := s.anyPast(d, proofEpochs-1)
 			m.Records = l.Slice(min(m.Offset, l.End()), l.End())
 		}

@@ -35,7 +35,7 @@ type stepFact struct {
 	holds     func(s *localStep) bool
 }
 
-// stepFacts hold of every step of a replica in which StoredIsElection held before.
+// stepFacts hold for every replica step that starts in a state that satisfies StoredIsElection.
 var stepFacts = []stepFact{
 	{"StepStoresElection", "a step stores its election state before it ends", func(s *localStep) bool { return s.now.Stored == s.now.Election }},
 	{"VoteStays", "a step raises the epoch, or keeps it and a vote that was given in it", func(s *localStep) bool {
@@ -56,7 +56,7 @@ var stepFacts = []stepFact{
 			return true
 		}
 		if s.now.Granted == kraft.SetOf(s.now.ID) && s.now.Election.Voted == s.now.ID {
-			return true // it has just voted, or was restarted
+			return true // the replica has just voted, or was restarted
 		}
 		if s.old.Role != kraft.Candidate || s.old.Election.Epoch != s.now.Election.Epoch {
 			return false

@@ -209,7 +209,7 @@ var logInvariant = []Conjunct{
 		return f > 0 && f <= m.Epoch && s.led(f) && s.Begin[f] < m.Offset && m.Offset <= s.Logs[f].End()
 	})},
 	{Name: "RecordsGrounded", Doc: "a response holds the leader's records from the fetch offset on", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
-		if !brings(m) {
+		if !isFetchResult(m) {
 			return true
 		}
 		l := &s.Logs[m.Epoch]
@@ -381,7 +381,7 @@ var commitInvariant = []Conjunct{
 		return s.Exposed[e] == 0 || s.Exposed[e] > s.Begin[e] && s.Exposed[e] <= s.chosen[e]
 	})},
 	{Name: "AnsweredWasExposed", Doc: "the high watermark in an answer was exposed by the leader of its epoch", Holds: everyMessageOf(func(s *ProofState, m *kraft.Msg) bool {
-		return !brings(m) || m.HighWatermark <= s.Exposed[m.Epoch]
+		return !isFetchResult(m) || m.HighWatermark <= s.Exposed[m.Epoch]
 	})},
 	{Name: "HighWatermarkWasExposed", Doc: "what a replica has below its high watermark was exposed by the leader of its epoch or of an earlier one, and if it leads, by itself", Holds: everyReplicaOf(func(s *ProofState, r *kraft.Replica) bool {
 		if r.HighWatermark <= 0 {

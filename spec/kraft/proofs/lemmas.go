@@ -44,7 +44,7 @@ func majorityLemma(v kraft.Variant) contract.Lemma {
 						if x.Len() < rules.Majority(n) || y.Len() < rules.Majority(n) {
 							continue
 						}
-						if !try(x&y != 0, "of %d voters %s and %s", n, x, y) {
+						if !try(x&y != 0, "with %d voters, the majorities %s and %s do not overlap", n, x, y) {
 							return
 						}
 					}
@@ -53,7 +53,7 @@ func majorityLemma(v kraft.Variant) contract.Lemma {
 		})
 }
 
-// historyEpochs is how many epochs the histories of the lemmas have.
+// historyEpochs is the number of epochs in the histories that the lemmas use.
 const historyEpochs = 4
 
 // everyHistory calls f with every history of historyEpochs epochs. Each epoch may lack a leader, or
@@ -74,7 +74,7 @@ func everyHistory(f func(h *ProofState) bool) {
 			for at := s.Logs[parent].End(); at >= 0; at-- {
 				past := s.Logs[parent].Slice(0, at)
 				if parent > 0 && past.LastEpoch() != parent {
-					continue // it is also a prefix of an earlier epoch's log
+					continue // the log is also a prefix of an earlier epoch's log
 				}
 				for n := range int64(3) {
 					s.Led[e], s.Begin[e], s.Logs[e] = kraft.SetOf(c), at, past
@@ -145,7 +145,7 @@ func fetches(f func(follower, leader *kraft.Log, e kraft.Epoch) bool) {
 	})
 }
 
-// fetchOf has a leader with the given log answer a fetch from the given log.
+// fetchOf returns the response of a leader with log leader to a fetch from a replica with log follower.
 func fetchOf(c *kraft.Ctx, follower, leader *kraft.Log, e kraft.Epoch) (kraft.Msg, bool) {
 	l := kraft.NewReplica(2, 0)
 	l.Role, l.Election, l.Log = kraft.Leader, kraft.Election{Epoch: e, Leader: 2}, *leader

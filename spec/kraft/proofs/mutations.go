@@ -10,7 +10,7 @@ import (
 // [models.Mutations], because they are not known bugs or a model catches them by another property.
 var ProofMutations = []kraft.Mutation{
 	{
-		ID: "vote-taken-back", Title: "a voter that is asked again forgets whom it voted for",
+		ID: "vote-taken-back", Title: "a voter that is asked again forgets its earlier vote",
 		Override: func(r *kraft.Rules) {
 			r.MayGrant = func(_ *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool {
 				if !m.PreVote {
@@ -84,13 +84,13 @@ func (b *ProofBreak) Variant() kraft.Variant {
 	return v
 }
 
-// ProofUnbroken are the lemmas that no change of the protocol touches, with the reason.
+// ProofUnbroken maps each lemma that no protocol change can break to the reason.
 var ProofUnbroken = map[string]string{
 	"MessagesKeepWhatTheySay": "it concerns the environment, which has no rules or guards",
 	"GroundedLogsMatch":       "it concerns only logs, and no action",
 }
 
-// ProofBreaks lists a change that breaks each of the other steps.
+// ProofBreaks lists, for every other proof step, a change that breaks it.
 var ProofBreaks = []ProofBreak{
 	{Proof: "election-safety", Step: "StepStoresElection", Mutation: "vote-forgotten"},
 	{Proof: "election-safety", Step: "VoteStays", Action: kraft.ActionHandleVoteRequest, Guard: kraft.NewerEpoch},

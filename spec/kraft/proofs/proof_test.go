@@ -26,8 +26,7 @@ func proofNamed(t *testing.T, name string, v kraft.Variant) *contract.Proof[Proo
 	return nil
 }
 
-// Every step of every proof holds, every action and branch is taken, and no conjunct
-// can be left out.
+// Every step of every proof holds, every action and branch is taken, and every conjunct is necessary.
 func TestProofsHold(t *testing.T) {
 	for _, p := range Proofs(kraft.Variant{}) {
 		t.Run(p.Name, func(t *testing.T) {
@@ -48,7 +47,7 @@ func TestProofsHold(t *testing.T) {
 	}
 }
 
-// Each step fails under the change that is named for it.
+// Each proof step fails under the change that ProofBreaks lists for it.
 func TestProofsBreak(t *testing.T) {
 	broken := map[string]bool{}
 	for i := range ProofBreaks {
@@ -78,7 +77,7 @@ func TestProofsBreak(t *testing.T) {
 	}
 }
 
-// A theorem follows by logic: it fails without the conjunct that is named for it.
+// A theorem follows from the invariant by logic alone, and fails without the conjunct that is listed for it.
 func TestTheoremsNeedTheInvariant(t *testing.T) {
 	for _, p := range Proofs(kraft.Variant{}) {
 		var r *proof.Result
@@ -163,7 +162,7 @@ func without(a kraft.ActionID, g kraft.Guard) kraft.Variant {
 	return kraft.Variant{DropAction: a, DropGuard: g}
 }
 
-// Each step fact fails where the proof says that it needs a rule or a guard.
+// Each step fact fails without the rule or guard that the proof lists as necessary.
 func TestStepFactsNeedTheirRules(t *testing.T) {
 	for _, c := range []struct {
 		fact string

@@ -10,14 +10,14 @@ import (
 // Limits of the tested states. Steps to a higher epoch or offset are skipped: see proofSteps.
 const (
 	proofReplicas = 4
-	proofMessages = 3 // two, and one for a step's message
+	proofMessages = 3 // two in flight, plus one that a step sends
 	proofEpochs   = 5 // from 0
-	proofEnd      = 6 // the longest log
+	proofEnd      = 6 // maximum log length
 )
 
 // ProofState is a state of the whole system together with its history.
 type ProofState struct {
-	// Voters are the first of N replicas.
+	// Voters is the voter set, a prefix of the N replicas.
 	Voters   kraft.Set
 	N        int
 	Replicas [proofReplicas]kraft.Replica
@@ -29,8 +29,8 @@ type ProofState struct {
 
 // History holds the ghost variables of the proofs, which no action reads.
 type History struct {
-	// By epoch: Logs is the leader's log when it last led, Begin is the epoch start offset, and
-	// Exposed is the leader's highest high watermark, or 0.
+	// These arrays are indexed by epoch. Logs is the leader's log when it last led, Begin is the epoch start
+	// offset, and Exposed is the leader's highest high watermark, or 0.
 	Logs    [proofEpochs]kraft.Log
 	Begin   [proofEpochs]kraft.Offset
 	Exposed [proofEpochs]kraft.Offset
@@ -50,11 +50,11 @@ type derived struct {
 	// kept is the length of the prefix of Logs[e] that a voter had flushed when it was last in
 	// epoch e. It is -1 if the voter has not reached e.
 	kept [proofReplicas][proofEpochs]kraft.Offset
-	// choosable has bit o set if a majority of voters have kept, or may yet keep, all
-	// of Logs[e] below o, and o is behind the beginning of the epoch.
+	// choosable has bit o set if o is after the start of epoch e, and a majority of voters have kept, or may yet
+	// keep, all of Logs[e] below o.
 	choosable [proofEpochs]uint8
-	// chosen is the largest o, behind the beginning of the epoch, up to which a
-	// majority has kept Logs[e]; 0 if there is none.
+	// chosen is the largest offset after the start of epoch e up to which a majority has kept Logs[e], or 0 if
+	// there is none.
 	chosen [proofEpochs]kraft.Offset
 }
 
@@ -132,8 +132,8 @@ func isGrant(m *kraft.Msg) bool {
 // asksVote reports whether m requests a vote, not a pre-vote.
 func asksVote(m *kraft.Msg) bool { return m.Kind == kraft.Vote && !m.Response && !m.PreVote }
 
-// brings reports whether m is a leader's response to a valid fetch, with or without records.
-func brings(m *kraft.Msg) bool {
+// isFetchResult reports whether m is a leader's response to a valid fetch, with or without records.
+func isFetchResult(m *kraft.Msg) bool {
 	return m.Kind == kraft.Fetch && m.Response && m.Error == kraft.NoErrorCode && !m.Diverging
 }
 

@@ -4,23 +4,23 @@ package leadership
 // log validator after every batch.
 type Fault uint8
 
-// Faults, bit by bit.
+// Values of Fault, one bit each.
 const (
-	// LeaderOutside: the leader is not in the ISR.
+	// LeaderOutside means that the leader is not in the ISR.
 	LeaderOutside Fault = 1 << iota
-	// LeaderFenced: the leader has no session, so its failure would not be detected.
+	// LeaderFenced means that the leader has no session, so its failure would not be detected.
 	LeaderFenced
-	// ISRFenced: a replica in the ISR has no session.
+	// ISRFenced means that a replica in the ISR has no session.
 	ISRFenced
-	// NoLeader: a replica may lead, and does not.
+	// NoLeader means that the partition has no leader although a replica could lead.
 	NoLeader
-	// Outside: the ISR or ELR has a broker that is not a replica, or one replica is in both.
+	// Outside means that the ISR or ELR has a broker that is not a replica, or that a replica is in both.
 	Outside
-	// Endless: a reassignment waits for a replica that it removes, or for none.
+	// Endless means that a reassignment waits for a replica that it removes, or has nothing left to wait for.
 	Endless
 )
 
-// Faults has their names, in the order of their bits.
+// Faults lists the names of the faults in the order of their bits.
 var Faults = []string{"LeaderInISR", "LeaderHasSession", "ISRHasSessions", "LedIfPossible", "ReplicasOnly", "MoveEnds"}
 
 func (f Fault) when(is bool) Fault {

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// deletionModels are explored for each guard and effect taken away, the smallest
-// first: in `quorate check` those that take no time, in `-deep` more.
+// deletionModels lists the models that are explored for each removed guard and effect, smallest first. `quorate
+// check` uses only the fastest models, and `-deep` adds more.
 var (
 	deletionModels     = []string{"single", "truncation", "commit", "observer", "vote-restart", "prevote-exchanges", "flush", "snapshot", "snapshot-diverged", "snapshot-transfer"}
 	deepDeletionModels = append(deletionModels, "reads", "upgrade", "check-quorum", "leader-restart", "late-leader", "figure8", "divergence")
@@ -23,10 +23,10 @@ const (
 	deepDeletionsCaught = 157
 )
 
-// guardsCaught are pinned: how many guards of a module a property misses.
+// guardsCaught pins, for each module, the number of guard removals that a property detects.
 var guardsCaught = map[string]int{"bootstrap": 17, "clusterid": 12, "kafkasql": 29}
 
-// deletions takes guards and effects away.
+// deletions removes each guard and effect in turn and reports the results.
 func deletions(g *gate.Gate) error {
 	for _, m := range Modules {
 		models := DeletionModels[m.Name]
@@ -37,11 +37,11 @@ func deletions(g *gate.Gate) error {
 		if err != nil {
 			return err
 		}
-		var t takenAway
+		var t deletionTally
 		for _, d := range all {
 			t.add(d.Guard, d.Property, d.Reason)
 		}
-		t.judge(g, guardsCaught[m.Name], fmt.Sprintf("Guards of %s taken away one by one, in %s: %d of %d make a difference; ",
+		t.report(g, guardsCaught[m.Name], fmt.Sprintf("Guards of %s removed one at a time, in %s: %d of %d make a difference; ",
 			m.Name, strings.Join(models, ", "), len(all), len(m.Guards)), "")
 	}
 	names, pinned := deletionModels, deletionsCaught
@@ -52,7 +52,7 @@ func deletions(g *gate.Gate) error {
 	for _, n := range names {
 		m, ok := models.ModelNamed(n)
 		if !ok {
-			return fmt.Errorf("unknown model %q for dropping guards", n)
+			return fmt.Errorf("unknown model %q in the list of models for guard removal", n)
 		}
 		list = append(list, m)
 	}
@@ -60,22 +60,22 @@ func deletions(g *gate.Gate) error {
 	if err != nil {
 		return err
 	}
-	var t takenAway
+	var t deletionTally
 	for _, d := range all {
 		t.add(d.Name(), d.Property, d.Reason)
 	}
-	t.judge(g, pinned, fmt.Sprintf("Guards and effects taken away one by one, in %s: %d; ", strings.Join(names, ", "), len(all)),
+	t.report(g, pinned, fmt.Sprintf("Guards and effects removed one at a time, in %s: %d; ", strings.Join(names, ", "), len(all)),
 		fmt.Sprintf(" (score %d%%)", 100*t.caught/max(1, len(all))))
 	return nil
 }
 
-// takenAway counts the results of removed guards and effects.
-type takenAway struct {
+// deletionTally counts the results of removed guards and effects.
+type deletionTally struct {
 	caught, explained int
-	open              []string // noticed by nothing, and no reason is given
+	open              []string // undetected deletions that have no listed reason
 }
 
-func (t *takenAway) add(name, property, reason string) {
+func (t *deletionTally) add(name, property, reason string) {
 	switch {
 	case property != "":
 		t.caught++
@@ -86,8 +86,8 @@ func (t *takenAway) add(name, property, reason string) {
 	}
 }
 
-// judge prints the counts between two texts, and compares them with the pin.
-func (t *takenAway) judge(g *gate.Gate, pinned int, before, after string) {
+// report prints the counts between the texts before and after, and compares them with the pin.
+func (t *deletionTally) report(g *gate.Gate, pinned int, before, after string) {
 	fmt.Fprintf(g.Out, "\n%scaught by a property %d, redundant there for a stated reason %d, unexplained %d%s\n", before, t.caught, t.explained, len(t.open), after)
 	if t.caught != pinned {
 		g.Wrong++

@@ -2,12 +2,12 @@ package kafkasql
 
 import "github.com/quorate/quorate/checker/contract"
 
-// judge returns the properties that a step violates and reaches.
-func (m *machine) judge(a Action, arg uint32, p int, s, t *State) (bad, reached contract.Props) {
+// checkStep returns the properties that a step violates and reaches.
+func (m *machine) checkStep(a Action, arg uint32, p int, s, t *State) (bad, reached contract.Props) {
 	if m.model.LockOnly {
 		return 0, 0
 	}
-	j := judgement{m: m, s: s, t: t, arg: arg}
+	j := stepResult{m: m, s: s, t: t, arg: arg}
 	if p >= 0 && p < m.model.Instances {
 		j.old, j.now = &s.I[p], &t.I[p]
 		switch a {
@@ -37,7 +37,7 @@ func (m *machine) judge(a Action, arg uint32, p int, s, t *State) (bad, reached 
 	return j.bad, j.reached
 }
 
-type judgement struct {
+type stepResult struct {
 	m            *machine
 	s, t         *State
 	old, now     *Instance
@@ -58,7 +58,7 @@ func (s *State) covers(off uint8) bool {
 	return false
 }
 
-func (j *judgement) starts(a Action) {
+func (j *stepResult) starts(a Action) {
 	s, old, now, m := j.s, j.old, j.now, j.m
 	refused := false
 	switch a {
@@ -111,7 +111,7 @@ func (s *State) sawNewer(n *Instance) bool {
 }
 
 // passedOver records why a commit is not eligible.
-func (j *judgement) passedOver(s *State, n *Instance, c Commit) {
+func (j *stepResult) passedOver(s *State, n *Instance, c Commit) {
 	if c.Att == 0 {
 		return
 	}
@@ -129,7 +129,7 @@ func (j *judgement) passedOver(s *State, n *Instance, c Commit) {
 	}
 }
 
-func (j *judgement) installed() {
+func (j *stepResult) installed() {
 	s, old, now, m := j.s, j.old, j.now, j.m
 	c := s.Commits[old.Cand-1]
 	db, off := now.DB, now.DB.Off
@@ -181,7 +181,7 @@ func (m *machine) alive(s *State, by uint8) bool {
 	return s.I[i].up() && author(i, &s.I[i]) == by
 }
 
-func (j *judgement) works(a Action, p int) {
+func (j *stepResult) works(a Action, p int) {
 	s, t, old, now, m := j.s, j.t, j.old, j.now, j.m
 	switch a {
 	case BeginCapture, SendRequest:
@@ -208,8 +208,7 @@ func (j *judgement) works(a Action, p int) {
 	}
 }
 
-// better counts the images, damaged or not, that are committed and have the offset of
-// another one or a greater one.
+// better counts the committed images, damaged or not, whose offset is at least that of than.
 func (s *State) better(than Commit) int {
 	seen, count := [MaxAttempts + 1]bool{}, 0
 	for _, c := range s.Commits[:s.NCommits] {
@@ -225,7 +224,7 @@ func (s *State) better(than Commit) int {
 	return count
 }
 
-func (j *judgement) committed() {
+func (j *stepResult) committed() {
 	s, t, m := j.s, j.t, j.m
 	c := t.Commits[t.NCommits-1]
 	if c.Att == 0 {
