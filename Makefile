@@ -1,4 +1,4 @@
-# Every verb prints what it does not cover. Only `race`, `mpi` and `distributed` need a C compiler.
+# Every target prints what it does not cover. Only `race`, `mpi` and `distributed` need a C compiler.
 
 SMOKE    ?= Fetch|Commit
 SEEDS    ?= 1-20
@@ -13,13 +13,13 @@ SINCE    ?= HEAD
 PARALLEL ?= 2
 MPICC    ?= mpicc
 MPIEXEC  ?= mpiexec
-# What starts goroutines.
+# The packages that start goroutines.
 RACED    := ./checker/gate ./checker/internal/... ./checker/proof ./checker/simulate ./checker/examples/elect \
             ./impl/controller ./impl/kraftd ./impl/node/... ./impl/replicated
 MODULES  := $(dir $(shell find . -name go.mod -not -path './tools/*' -not -path './out/*'))
 
-# What compiles, lints and tests allocates much and keeps little: to collect it less often saves a
-# quarter of the time.
+# The compiler, the linters and the tests allocate mostly short-lived memory, so collecting garbage
+# less often saves a quarter of the time.
 lint gofmt vet staticcheck govulncheck systems test race check: export GOGC ?= 800
 lint gofmt vet staticcheck govulncheck systems test race: export GOMEMLIMIT ?= 3GiB
 
@@ -48,7 +48,7 @@ check: build ## Check models, bugs and recorded runs, and smoke-test the benchma
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
 	$(call brief,benchmark smoke test,go test -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench)
-	@echo 'check: models, bugs, refinement, recorded runs and their histories are all as they should be.'
+	@echo 'check: models, bugs, refinement, recorded runs and their histories all pass.'
 	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), fresh runs (make simulate trace), and docs/architecture.md, "What is not here".'
 
 check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME), a soak test and fuzzing
@@ -72,7 +72,7 @@ check-deep: build ## Run check plus large models, an hour of simulation (SIMTIME
 prove: build ## Prove safety for any size with z3 or cvc5 (SOLVERS=z3,cvc5 for both)
 	bin/quorate prove -smt $(if $(SOLVERS),-solver $(SOLVERS))
 
-# Every operation of every case, with any part of what was not flushed left behind.
+# Crashes at every operation of every case, with any subset of the unflushed data surviving.
 crash: ## Crash-test storage at every operation, including the removal of two segments at once
 	@go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/log -segments && \
 	go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/snapshot ./impl/driver ./impl/quorumstate ./impl/metaprops
@@ -100,10 +100,10 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 	bin/quorate trace check -hidden 0 out/upgrade
 	bin/quorate history check out/upgrade
 
-# Many tests wait for processes and disks: two packages a processor are tested at once, and the other
-# modules meanwhile, which are shown after the first. with_tla compiles the tracing hooks of etcd's raft.
+# Many tests wait for processes and disks, so two packages per CPU are tested at once. The other modules
+# run in the background, and their output is printed last. with_tla compiles the tracing hooks of etcd's raft.
 AT_ONCE = -p=$(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
-test: ## Run the tests of every module (TESTFLAGS=-v, say)
+test: ## Run the tests of every module (for example, TESTFLAGS=-v)
 	@mkdir -p out; \
 	(rc=0; for m in $(filter-out ./,$(MODULES)); do (cd $$m && go test -tags with_tla $(AT_ONCE) $(TESTFLAGS) ./...) || rc=1; done; exit $$rc) >out/test-others 2>&1 & \
 	rc=0; go test $(AT_ONCE) $(TESTFLAGS) ./... || rc=1; wait $$! || rc=1; cat out/test-others; exit $$rc
@@ -131,7 +131,7 @@ simulate: build ## Simulate clusters (SIMSEEDS=1-2000) and validate each run
 	bin/tracegen sim -check -slow-links -seeds 1-100 -twice 50 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -members -begins-static -seeds 1-100 -parallel $(PARALLEL) -out out/simulated
 
-pictures: build ## Draw the pictures of the manual again
+pictures: build ## Regenerate the pictures of the manual
 	-bin/quorate check -model election -drop-guard BecomeLeader.HasMajority -workers 1 -format svg -o docs/images/two-leaders.svg
 	bin/quorate metadata check -format html -o bin/partitions.html traces/metadatalog/testdata/snapshots
 	{ sed -n 's|<svg |<svg xmlns="http://www.w3.org/2000/svg" |p' bin/partitions.html; sed -n '/<style>/,/<\/style>/p' bin/partitions.html; \
@@ -149,14 +149,14 @@ five: ## Validate one real run covering election, commit, bootstrap, snapshot an
 defects: build ## Skip each flush, break each core rule, and show which check catches it
 	bin/quorate defects
 
-# What is done is kept in out/edits, and a second run goes on from there.
+# Results are kept in out/edits, and a second run resumes from them.
 edits: ## Mutation-test the specification and the core (EDITFLAGS='-module election')
 	go run ./bench/edits $(EDITFLAGS)
 
 nearby: ## Mutation-test the specification lines you changed (SINCE=HEAD)
 	go run ./bench/edits -changed $(SINCE)
 
-# Kafka's jars come by Maven into a cache (docs/interop.md). What cannot be had is said.
+# Maven downloads Kafka's jars into a cache (docs/interop.md). Missing dependencies are reported.
 interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
 	go vet -tags interop ./interop
 	go test -tags interop -count=1 -timeout 15m -v ./interop
@@ -165,11 +165,11 @@ interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
 deploy: ## Test the Helm chart and the alert rules (needs Kubernetes's tools and Prometheus)
 	go test -tags deploy -count=1 -timeout 15m -v ./packaging
 
-# Packages come by pip, npm and Maven into a cache (docs/registry-api.md). What cannot be had is said.
+# pip, npm and Maven download packages into a cache (docs/registry-api.md). Missing dependencies are reported.
 clients: ## Test the registry against Python and JavaScript clients and reference schema checkers
 	cd impl/registry && go vet -tags interop ./interop && go test -tags interop -count=1 -timeout 12m -v ./interop
 
-# TLC is given as TLA2TOOLS=/path/to/tla2tools.jar.
+# Pass TLC as TLA2TOOLS=/path/to/tla2tools.jar.
 tla: build ## Cross-check the specification against its TLA+ version with TLC (TLA2TOOLS=jar, TLAFLAGS)
 	go run ./bench/tla -jar "$(TLA2TOOLS)" $(TLAFLAGS)
 
@@ -179,7 +179,7 @@ peers: build ## Compare with Spin, rumur and TLC on small protocols (PEERFLAGS=-
 quorums: ## Compare commits with etcd's raft, hashicorp's and a bare log (QUORUMFLAGS=-kill)
 	cd bench/quorums && go run . $(QUORUMFLAGS)
 
-# Each figure stands beside a peer, or beside something that tells machines apart.
+# Each figure is measured together with a peer or a baseline, so that machines can be compared.
 figures: build ## Rerun the measurements of docs/benchmarks.md, in half an hour (TLA2TOOLS=jar adds TLC)
 	go run ./bench/peers -jar "$(TLA2TOOLS)" $(PEERFLAGS)
 	if [ -n "$(TLA2TOOLS)" ]; then go run ./bench/tla -jar "$(TLA2TOOLS)" -models prevote-exchanges,flush,reads,upgrade,four; fi
@@ -192,15 +192,15 @@ figures: build ## Rerun the measurements of docs/benchmarks.md, in half an hour 
 	go test -run '^$$' -bench 'TraceCost|Workers|BytesPerState' -benchtime 1x ./bench
 	$(MAKE) quorums
 
-# Types are checked from source: compiling all that is imported takes minutes for a system.
+# Types are checked from source, because compiling all imports takes minutes for each system.
 systems: bin/tools/vet ## Run go vet for the other supported operating systems
 	GOOS=darwin GOARCH=arm64 bin/tools/vet ./...
 	cd impl/registry && GOOS=darwin GOARCH=arm64 $(CURDIR)/bin/tools/vet ./...
 	@for s in freebsd openbsd netbsd; do echo $$s; GOOS=$$s GOARCH=amd64 bin/tools/vet ./cmd/... ./impl/kraftd ./impl/lock ./impl/node/... || exit 1; done
 	GOOS=windows GOARCH=amd64 bin/tools/vet ./cmd/quorate
 
-# By goreleaser and help2man, which must be installed. The image needs docker: packaging/Dockerfile.
-dist: ## Build archives, packages and checksums into out/dist (SYSTEMS=linux: for that one only)
+# Needs goreleaser and help2man. The image needs docker: packaging/Dockerfile.
+dist: ## Build archives, packages and checksums into out/dist (SYSTEMS=linux builds only for Linux)
 	@mkdir -p out
 	sed '$(if $(SYSTEMS),s/goos: \[.*\]/goos: [$(SYSTEMS)]/; s/goarch: \[.*\]/goarch: [$(shell go env GOARCH)]/)' .goreleaser.yaml > out/goreleaser.yaml
 	goreleaser release --snapshot --clean --skip=docker -f out/goreleaser.yaml
@@ -222,10 +222,10 @@ staticcheck: bin/tools/staticcheck
 	@bin/tools/staticcheck -tags interop,deploy ./interop ./packaging
 	@cd impl/registry && $(CURDIR)/bin/tools/staticcheck -tags interop ./interop
 
-# The database, or where it cannot be reached, which a small package tells, the same reports from a
-# module proxy. Without either nothing is known, and nothing is claimed. What only concerns the
-# standard library is a matter of the Go that builds, and is told, not failed on. The registry is
-# looked at with its command for buckets, which has all of it.
+# A scan of a small package tests whether the vulnerability database is reachable. If it is not, the same
+# reports are fetched from a module proxy; without either, the check is skipped. Findings in only the
+# standard library depend on the Go toolchain, so they are printed but do not fail the target. The
+# registry is scanned through its cloud command, which imports all of it.
 govulncheck: bin/tools/govulncheck
 	@m=.; db=; scan() { bin/tools/govulncheck -C $$m $$db $$1 2>&1; }; \
 	case "$$(scan ./docs/models)" in *'fetching vulnerabilities'*) \
@@ -236,7 +236,7 @@ govulncheck: bin/tools/govulncheck
 	for m in ./ ./impl/registry/cloud/; do out=$$(scan ./...); rc=$$?; \
 	case "$$rc $$out" in 0*) echo "$$m: $$out" ;; \
 	*'vulnerabilities from the Go standard library.'* | *'vulnerability from the Go standard library.'*) \
-		echo "$$out" | grep -E '^Vulnerability|Found in|Fixed in'; echo "govulncheck: $$(go version) has these; a newer Go has not" ;; \
+		echo "$$out" | grep -E '^Vulnerability|Found in|Fixed in'; echo "govulncheck: $$(go version) has these vulnerabilities; upgrade Go to fix them" ;; \
 	*) echo "$$m: $$out"; exit $$rc ;; esac; done
 
 api: ## Compare the Go API with the last release's

@@ -1,6 +1,5 @@
-// Package quorate has no code: this test of the whole module holds who may import
-// whom, and what the specification and the replica core may reach. The reasons are
-// in docs/architecture.md.
+// Package quorate has no code. Its tests enforce the module's import rules, and restrict the dependencies of the
+// specification and the replica core. docs/architecture.md gives the reasons.
 package quorate
 
 import (
@@ -27,9 +26,8 @@ import (
 
 const module = "github.com/quorate/quorate"
 
-// row says which packages of the project those under a folder may import: a name
-// ending in /... means a package and all below it. The longest folder that fits a
-// package counts.
+// row lists the project packages that the packages under a folder may import. A name ending in /... matches a
+// package and its subpackages. The row with the longest matching folder applies.
 type row struct {
 	folder string
 	may    []string
@@ -39,16 +37,16 @@ type row struct {
 var table = []row{
 	{"checker", []string{"checker/..."}, "the checker knows nothing of Kafka, and serves any specification"},
 	{"checker/contract", nil, "data and interfaces, on which the rest of the checker builds"},
-	{"checker/report", []string{"checker/contract"}, "what came of a run is written without the engine"},
-	{"checker/internal/formula", nil, "questions are read without knowing what they are asked of"},
+	{"checker/report", []string{"checker/contract"}, "results are formatted without depending on the engine"},
+	{"checker/internal/formula", nil, "queries are parsed independently of any specification"},
 	{"checker/internal/store", nil, "the store has bytes and numbers, and knows no specification"},
 	{"checker/internal/runset", nil, "a set of numbers on disk, and nothing more"},
-	{"checker/internal/explore", []string{"checker/contract", "checker/report", "checker/internal/..."}, "the engine is below those who ask it"},
-	{"checker/linear", nil, "linearizability is judged without knowing the system"},
-	{"checker/module", []string{"checker", "checker/contract", "checker/liveness", "checker/report"}, "what any specification lists of itself"},
-	{"checker/gate", []string{"checker", "checker/contract", "checker/liveness", "checker/report", "checker/module"}, "it judges any specification"},
+	{"checker/internal/explore", []string{"checker/contract", "checker/report", "checker/internal/..."}, "the engine does not depend on its callers"},
+	{"checker/linear", nil, "the linearizability checker is independent of the system under test"},
+	{"checker/module", []string{"checker", "checker/contract", "checker/liveness", "checker/report"}, "the catalogue types of any specification"},
+	{"checker/gate", []string{"checker", "checker/contract", "checker/liveness", "checker/report", "checker/module"}, "it verifies the catalogue of any specification"},
 	{"checker/command", []string{"checker/..."}, "the commands work with any specification"},
-	{"checker/examples", []string{"checker", "checker/contract", "checker/module"}, "an example is what a user of the engine would write"},
+	{"checker/examples", []string{"checker", "checker/contract", "checker/module"}, "an example imports only what a user of the engine can"},
 	{"checker/examples/jobs", []string{"checker/model"}, "an example in ordinary values"},
 	{"checker/examples/gallery", []string{"checker/model"}, "examples in ordinary values"},
 	{"checker/examples/etcdraft", []string{"checker/model"}, "an example in ordinary values"},
@@ -58,45 +56,45 @@ var table = []row{
 	{"spec", []string{"spec/kraft/...", "checker/contract", "checker/module"}, "it lists KRaft"},
 	{"spec/kraft", []string{"checker/contract", "checker/module"}, "spec and impl are two independent writings of the protocol, and meet only in traces and in tests"},
 	{"spec/kraft/models", []string{"spec/kraft", "checker/contract", "checker/module"}, "models and bugs are of the protocol, which knows none of them"},
-	{"spec/kraft/live", []string{"spec/kraft", "spec/kraft/models", "checker/contract", "checker/module"}, "as the models"},
-	{"spec/kraft/proofs", []string{"spec/kraft", "spec/kraft/models", "checker/contract", "checker/module"}, "as the models"},
+	{"spec/kraft/live", []string{"spec/kraft", "spec/kraft/models", "checker/contract", "checker/module"}, "same as the models"},
+	{"spec/kraft/proofs", []string{"spec/kraft", "spec/kraft/models", "checker/contract", "checker/module"}, "same as the models"},
 	{"spec/concern", []string{"checker/module", "checker/contract"}, "old names"},
 	{"spec/bootstrap", []string{"checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
 	{"spec/clusterid", []string{"checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
 	{"spec/composed", []string{"spec/kraft", "spec/kraft/models", "spec/bootstrap", "spec/clusterid", "checker/module", "checker/contract"}, "the two concerns on the real log, which is theirs to use and not to change"},
 	{"spec/kafkasql", []string{"checker/module", "checker/contract"}, "a system of its own: its journal is a log that does not fail"},
 	{"spec/kafkasqlc", []string{"checker/module", "checker/contract"}, "another protocol than those of spec/kafkasql, with a state of its own"},
-	{"spec/leadership", []string{"checker/module", "checker/contract"}, "as spec/kafkasql; its metadata log is abstract"},
+	{"spec/leadership", []string{"checker/module", "checker/contract"}, "same as spec/kafkasql; its metadata log is abstract"},
 	{"spec/recovery", []string{"checker/module", "checker/contract"}, "its elections and fetches are single steps, so it needs none of spec/kraft"},
 	{"spec/sessions", []string{"checker/module", "checker/contract"}, "its log is abstract"},
 	{"spec/users", []string{"spec/kraft", "checker/module", "checker/contract"}, "it runs the replica unchanged, with its users around it"},
 	{"spec/timers", []string{"spec/kraft", "checker/module", "checker/contract"}, "it runs the replica unchanged, with clocks around it"},
-	{"spec/audit", []string{"spec/...", "checker/..."}, "it judges the specification, and so stands on this side"},
+	{"spec/audit", []string{"spec/...", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
 	{"spec/quorate", []string{"spec/audit", "checker/command"}, "the program for the edit loop, which is quick to build because it imports no more"},
-	{"impl", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "traces/event/mapped", "traces/event/calls"}, "spec and impl are two independent writings of the protocol, and a replica does not judge itself"},
-	{"impl/kraftd", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "internal/cmdline", "internal/client"}, "as impl, with a command line"},
-	{"impl/core", []string{"traces/event"}, "the core is a function: who performs its effects is not its business"},
-	{"kafka", nil, "Kafka's own formats, from its schemas, which neither the replica nor its judge owns"},
-	{"traces/event", []string{"traces/event/..."}, "the schema is a leaf, so that recorder and judge need not know each other"},
-	{"traces", []string{"traces/...", "kafka/...", "spec/...", "checker/...", "internal/..."}, "the judge must not depend on what it judges: implementations are handed to it"},
+	{"impl", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "traces/event/mapped", "traces/event/calls"}, "spec and impl are independent versions of the protocol, and a replica does not validate itself"},
+	{"impl/kraftd", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "internal/cmdline", "internal/client"}, "same as impl, with a command line"},
+	{"impl/core", []string{"traces/event"}, "the core is a pure function, and does not depend on the code that performs its effects"},
+	{"kafka", nil, "Kafka's own formats, generated from its schemas, shared by the replica and the validator"},
+	{"traces/event", []string{"traces/event/..."}, "the event schema is a leaf, so that the recorder and the validator are independent"},
+	{"traces", []string{"traces/...", "kafka/...", "spec/...", "checker/...", "internal/..."}, "the validator must not depend on the implementations that it validates"},
 	{"internal", nil, "helpers of the commands, which depend on no reader"},
 	{"internal/kraftproof", []string{"internal/logic", "spec", "spec/kraft", "checker/..."}, "it ties the proof to the specification, and knows no implementation"},
-	{"internal/client", []string{"impl/config", "impl/sasl", "impl/ssl", "impl/wire"}, "it sends requests, and is no node"},
+	{"internal/client", []string{"impl/config", "impl/sasl", "impl/ssl", "impl/wire"}, "it is a client, not a node"},
 	{"cmd", []string{"..."}, "commands put everything together"},
-	{"cmd/kraftd", []string{"cmd/kraftd/internal/...", "cmd/internal/version", "internal/cmdline", "internal/client", "kafka/...", "impl/...", "traces/event", "traces/event/setup"}, "the node ships without specification, checker and judge"},
+	{"cmd/kraftd", []string{"cmd/kraftd/internal/...", "cmd/internal/version", "internal/cmdline", "internal/client", "kafka/...", "impl/...", "traces/event", "traces/event/setup"}, "the node ships without the specification, the checker and the validator"},
 	{"packaging", nil, "files"},
-	{"examples", []string{"impl/...", "traces/event"}, "an example is what a user of the node would write"},
+	{"examples", []string{"impl/...", "traces/event"}, "an example imports only what a user of the node can"},
 	{"docs/models", nil, "files"},
 	{"traces/recorded", nil, "files"},
 	{"bench", []string{"..."}, "benchmarks measure everything"},
-	{"interop", []string{"impl/...", "kafka/...", "interop/..."}, "Kafka is held against the implementation, and knows no model"},
+	{"interop", []string{"impl/...", "kafka/...", "interop/..."}, "Kafka is compared with the implementation, not with a model"},
 }
 
 func TestImports(t *testing.T) {
 	for _, f := range sources(t, ".", parser.ImportsOnly) {
 		r := rowOf(f.pkg)
 		if r == nil {
-			t.Errorf("%s: no row of the table says what %s may import", f.name, f.pkg)
+			t.Errorf("%s: the import table has no row for %s", f.name, f.pkg)
 			continue
 		}
 		for _, imported := range f.imports() {
@@ -108,9 +106,9 @@ func TestImports(t *testing.T) {
 	}
 }
 
-// TestDependencies holds the same of whole programs, as the go command sees them.
+// TestDependencies checks the transitive dependencies of whole programs, as reported by the go command.
 func TestDependencies(t *testing.T) {
-	apart := []row{ // here may lists what must not be reached
+	apart := []row{ // in these rows, may lists the forbidden dependencies
 		{"spec", []string{"impl/...", "traces/...", "cmd/...", "bench/..."}, "the specification stands alone"},
 		{"impl", []string{"spec/...", "checker/..."}, "the implementation is not derived from the specification"},
 		{"checker", []string{"spec/...", "impl/...", "traces/..."}, "the engine knows nothing of Kafka"},
@@ -148,36 +146,36 @@ func TestDependencies(t *testing.T) {
 	assert.NotZero(t, seen, "go list found no package of the project")
 }
 
-// pure are the folders whose packages are functions: no clock, randomness, file,
-// socket, goroutine or lock, directly or through what they import of the project.
+// pure lists the folders whose packages must be deterministic: they may not use a clock, randomness, files,
+// sockets, goroutines or locks, either directly or through other project packages.
 var pure = []struct {
 	folder string
-	// contract is the package of the project that they may use, as far as names are
-	// declared in a file or folder: data and interfaces, nothing that acts.
+	// contract is a project package of which they may use only the data types and interfaces that are declared in
+	// the file or folder given by names.
 	contract, names string
-	// but are folders below that are not meant.
+	// but lists subfolders that are exempt.
 	but []string
-	// whole are packages of the project that they may use whatever is in them.
+	// whole lists project packages that they may use without restriction.
 	whole []string
 }{
 	{"spec", "checker/contract", "checker/contract", []string{"spec/audit/...", "spec/quorate"}, []string{"checker/module"}},              // audit runs the checker, and spec cannot import it
-	{"checker/module", "checker", "checker/contract", nil, []string{"checker", "checker/contract", "checker/liveness", "checker/report"}}, // it says how a specification is run, and runs none
+	{"checker/module", "checker", "checker/contract", nil, []string{"checker", "checker/contract", "checker/liveness", "checker/report"}}, // it describes how to run a specification, but runs none
 	{"impl/core", "traces/event", "traces/event/event.go", nil, nil},
 }
 
-// harmless are the packages of the standard library that only compute.
+// harmless lists the standard library packages that have no side effects.
 var harmless = []string{
 	"bytes", "cmp", "encoding/base64", "encoding/binary", "errors", "fmt", "hash/crc32", "iter", "math", "math/bits",
 	"slices", "sort", "strconv", "strings",
 }
 
-// excepted are imports of single files beyond harmless, each with its reason.
+// excepted lists the imports outside harmless that individual files may use, each with its reason.
 var excepted = map[string]string{
 	"spec/kraft/system.go reflect": "takes an effect back by the name of a field; it wraps the actions from outside",
 }
 
-// TestOneVersion: the other modules have the libraries of this one in the same versions.
-// Otherwise these, and all that imports them, are compiled, linted and tested twice.
+// TestOneVersion checks that the other modules require the same library versions as the root module. Otherwise the
+// libraries, and every package that imports them, are compiled, linted and tested twice.
 func TestOneVersion(t *testing.T) {
 	required := regexp.MustCompile(`(?m)^\t(\S+\.\S+) (v\S+)`)
 	versions := func(file string) map[string]string {
@@ -247,8 +245,8 @@ func TestPurity(t *testing.T) {
 	}
 }
 
-// TestDecisions: what a controller decides follows from the metadata, a request, and what it is told of
-// time and chance.
+// TestDecisions checks that a controller's decisions depend only on the metadata, the request, and the time and
+// random source that are passed in.
 func TestDecisions(t *testing.T) {
 	acts := []string{"context", "io", "net", "os", "sync", "sync/atomic"}
 	may := map[string][]string{"time": {"Time", "Duration", "Second", "Millisecond"}, "rand": {"Rand"}}
@@ -261,7 +259,7 @@ func TestDecisions(t *testing.T) {
 		ast.Inspect(f.file, func(n ast.Node) bool {
 			if n, ok := n.(*ast.SelectorExpr); ok {
 				if x, ok := n.X.(*ast.Ident); ok && may[x.Name] != nil && !slices.Contains(may[x.Name], n.Sel.Name) {
-					t.Errorf("%s uses %s.%s: a decision is told the time, and given a source of chance", f.at(n), x.Name, n.Sel.Name)
+					t.Errorf("%s uses %s.%s: time and randomness must be passed to a decision as arguments", f.at(n), x.Name, n.Sel.Name)
 				}
 			}
 			if _, ok := n.(*ast.GoStmt); ok {
@@ -287,7 +285,7 @@ func (s *source) imports() []string {
 	return paths
 }
 
-// localName is what a package of the project is called in the file.
+// localName returns the name under which the file imports a project package.
 func (s *source) localName(pkg string) string {
 	for i, p := range s.imports() {
 		if n := s.file.Imports[i].Name; p == module+"/"+pkg && n != nil {
@@ -299,9 +297,8 @@ func (s *source) localName(pkg string) string {
 
 func (s *source) at(n ast.Node) token.Position { return s.fset.Position(n.Pos()) }
 
-// sources parses the Go files under a folder, but for tests: of all platforms and of
-// nested modules too. It reads them itself, so that a cached result of this test does
-// not outlive a change of any of them.
+// sources parses the non-test Go files under a folder, for all platforms and including nested modules. It reads the
+// files directly, so that changing any of them invalidates the cached test result.
 func sources(t *testing.T, folder string, mode parser.Mode) []source {
 	t.Helper()
 	var all []source
@@ -331,8 +328,7 @@ func sources(t *testing.T, folder string, mode parser.Mode) []source {
 	return all
 }
 
-// declarations are the exported names that a file, or those of a folder, declare, without
-// functions of the package.
+// declarations returns the exported names declared in a file or folder, except for package-level functions.
 func declarations(t *testing.T, name string) (names []string) {
 	t.Helper()
 	files := []string{name}

@@ -20,7 +20,7 @@ var (
 	unspoken = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
-// TestLinks: what a page links to is there, with the heading that it names.
+// Every link in the documents points to an existing file and heading.
 func TestLinks(t *testing.T) {
 	anchors := map[string]map[string]bool{}
 	texts := map[string]string{}
@@ -62,8 +62,8 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestNamesOfTheManual: the tests, benchmarks and targets of make that pages name exist. go test
-// succeeds with a name that does not, and many of these commands take too long to be run here.
+// The tests, benchmarks and make targets that the documents name must exist. go test succeeds even with an unknown
+// name, and many of these commands take too long to run here.
 func TestNamesOfTheManual(t *testing.T) {
 	makefile, err := os.ReadFile("Makefile")
 	require.NoError(t, err)

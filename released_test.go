@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Programs that were written against released versions go on working. Those in
-// testdata/released are as they were written for 2bf5c36.
+// Programs written against released versions keep working. Those in testdata/released are unchanged since they were
+// written for 2bf5c36.
 func TestReleasedPrograms(t *testing.T) {
 	bin := t.TempDir()
 	out, err := exec.Command("go", "build", "-o", bin, "./testdata/released/...").CombinedOutput()

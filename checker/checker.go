@@ -18,15 +18,15 @@ type (
 	Sink[S any] = explore.Sink[S]
 	// Info names the actions, properties and bounds of a model.
 	Info = contract.Info
-	// Property is something that a specification claims: an Invariant, Always or Sometimes.
+	// Property is a claim of a specification, of kind Invariant, Always or Sometimes.
 	Property = contract.Property
-	// ActionID numbers an action: its place in Info.Actions.
+	// ActionID is the index of an action in Info.Actions.
 	ActionID = contract.ActionID
 	// Instance is an action with its parameters.
 	Instance = contract.Instance
 	// Props is a set of properties, bit i for Info.Properties[i].
 	Props = contract.Props
-	// Field is a named part of a state, for a reader.
+	// Field is a named part of a state, formatted for display.
 	Field = contract.Field
 
 	// System is a specification of processes that exchange messages. Package contract has its optional interfaces.
@@ -44,13 +44,13 @@ const (
 type (
 	// Options configures a run. The zero value explores all states.
 	Options = explore.Options
-	// Cluster connects the processes of a distributed search. Package command has one on MPI.
+	// Cluster connects the processes of a distributed search. Package command provides an MPI implementation.
 	Cluster = explore.Cluster
 	// Result has the verdict, counterexamples and counts of a run.
 	Result = report.Result
-	// Runnable is a specification of which the type of states does not show.
+	// Runnable is a specification with its state type erased.
 	Runnable = ask.Runnable
-	// ModelError is a panic of a specification.
+	// ModelError reports a panic in a specification.
 	ModelError = explore.ModelError
 	// Tuple is a state of an interned System.
 	Tuple = explore.Tuple
@@ -58,11 +58,11 @@ type (
 	FlatState[R, M, G comparable] = explore.FlatState[R, M, G]
 )
 
-// How a run ends: [Result.Status].
+// Values of [Result.Status].
 const (
 	Holds    = report.Holds
 	Violated = report.Violated
-	Limit    = report.Limit // it ended before the end, and saw no violation
+	Limit    = report.Limit // a limit ended the search, and no violation was seen
 	Found    = report.Found // of Find
 	Absent   = report.Absent
 )
@@ -70,25 +70,25 @@ const (
 // Run explores every reachable state and checks all properties.
 func Run[S any](spec Spec[S], opt Options) (*Result, error) { return explore.Run(spec, opt) }
 
-// Find looks for a shortest behaviour that answers a question, written in the language of
-// expr-lang.org: "leaders == 2".
+// Find searches for a shortest behaviour that matches a query in the language of expr-lang.org, such as "leaders ==
+// 2".
 func Find[S any](spec Spec[S], question string, opt Options) (*Result, error) {
 	return ask.Find(spec, question, opt)
 }
 
-// Erase hides the type of states, for programs that explore any specification, and ask it
-// all that package ask can answer.
+// Erase hides a specification's state type, so that a program can explore and query any specification through one
+// interface.
 func Erase[S any](spec Spec[S]) Runnable { return ask.Erase(spec) }
 
-// Interned makes a Spec of a System. Its states are short tuples of numbers.
+// Interned converts a System to a Spec whose states are short tuples of numbers.
 func Interned[R, M, G comparable](sys System[R, M, G]) Spec[Tuple] { return explore.Interned(sys) }
 
-// Flat makes a Spec of a System over plain structs. It is slow, and simple enough to hold
-// Interned against it.
+// Flat converts a System to a Spec over plain structs. It is slow but simple, and serves as the reference for
+// testing Interned.
 func Flat[R, M, G comparable](sys System[R, M, G]) Spec[FlatState[R, M, G]] { return explore.Flat(sys) }
 
-// CheckpointHasSymmetry reports whether the checkpoint in a directory is of a search with
-// [Options.Symmetry]. The cluster is nil unless the search is distributed.
+// CheckpointHasSymmetry reports whether the checkpoint in dir was written by a search with [Options.Symmetry].
+// cluster is nil unless the search is distributed.
 func CheckpointHasSymmetry(dir string, cluster Cluster) bool {
 	return explore.CheckpointHasSymmetry(dir, cluster)
 }

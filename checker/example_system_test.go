@@ -6,15 +6,15 @@ import (
 	"github.com/quorate/quorate/checker"
 )
 
-// A ring of three processes hands a token round. The network may deliver it twice, as
-// often as the model allows: then two processes have it.
+// tokenRing is a ring of three processes that pass a token. The network may duplicate the token a limited number of
+// times, and then two processes hold it.
 type tokenRing struct{ copies uint8 }
 
 type member struct{ ID, HasToken uint8 }
 
 type handover struct{ From, To uint8 }
 
-type nothing struct{} // no ghosts: the property speaks of the present only
+type nothing struct{} // no ghosts: the property needs no history
 
 const (
 	pass checker.ActionID = iota

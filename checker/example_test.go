@@ -91,7 +91,7 @@ func ExampleGraph() {
 	// true
 }
 
-// A trace need not say all of a state.
+// A trace may omit variables of a state.
 func ExampleReplay() {
 	trace, err := checker.ReadITF(strings.NewReader(`{"states": [
 		{"lock": {"holder": "nobody"}},
@@ -117,7 +117,7 @@ func ExampleReplay() {
 	// lock.holder: the trace has c2, the model c1
 }
 
-// ExampleErase shows how a command treats specifications of any kind alike.
+// ExampleErase shows how a command handles specifications of different state types uniformly.
 func ExampleErase() {
 	two, _ := lease.New(2, 2)
 	three, _ := lease.New(3, 2)

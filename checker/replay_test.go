@@ -26,13 +26,13 @@ func TestReplayHonoursActionsAndStuttering(t *testing.T) {
 		{`"states":[` + start + `{"#meta":{"step":"Grab"},"lock":{"token":1}}]`, "", 0, "no such action: Grab"},
 		{`"states":[` + start + start + `{"lock":{"token":1}}]`, "", 0, "accepted, 2 steps…1 stuttering"},
 		{`"states":[` + start + `{"#meta":{"step":"Acquire"},"lock":{"token":0}}]`, "", 1, "rejected at state 1"},
-		{`"loop":0,"states":[{"lock":{"token":0}}]`, "", 0, "back to state 0 for ever"},
-		{`"loop":0,"states":[` + start + `{"lock":{"token":1}}]`, "", 1, "the way back"},
+		{`"loop":0,"states":[{"lock":{"token":0}}]`, "", 0, "then a loop back to state 0"},
+		{`"loop":0,"states":[` + start + `{"lock":{"token":1}}]`, "", 1, "the loop from"},
 		{`"states":[{},{"mbt::actionTaken":"Grab"}]`, "", 2, "nothing to compare"},
 		{`"state":[[1,{"lock":{"token":0}}],[2,{"lock":{"token":1}}]],"action":[[[1,{}],{"name":"Release"},[2,{}]]]`, "", 1, "action: the trace has Release"},
 	} {
 		file := filepath.Join(t.TempDir(), "trace.json")
 		require.NoError(t, os.WriteFile(file, []byte("{"+c.trace+"}"), 0o644))
-		(&slip{c.trace, lease.Module, c.code, c.want}).try(t, "replay "+file+c.flags)
+		(&fault{c.trace, lease.Module, c.code, c.want}).try(t, "replay "+file+c.flags)
 	}
 }

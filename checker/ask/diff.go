@@ -17,9 +17,9 @@ import (
 
 // Verdicts of Diff.
 const (
-	// Same: every behaviour of either side is one of the other.
+	// Same means that both sides have the same behaviours.
 	Same report.Status = "same"
-	// Differ: at least one side has a behaviour that the other lacks.
+	// Differ means that at least one side has a behaviour that the other lacks.
 	Differ report.Status = "differ"
 )
 
@@ -28,11 +28,11 @@ type DiffOptions struct {
 	explore.Options
 	// A and B are the names of the two sides in the report.
 	A, B string
-	// On names the fields to observe: as "role", of every part that has it, or as
-	// "A.role". Steps that change none of them are not seen. Without it whole states
-	// and steps are compared, if the sides begin in the same state, and else Default.
+	// On names the fields to observe: "role" selects that field in every process, and "A.role" in one. Steps that
+	// change no observed field are ignored. If On is empty, whole states and steps are compared when the sides
+	// share an initial state, and the fields in Default otherwise.
 	On, Default []string
-	// Actions are steps to observe besides, whether or not they change a field.
+	// Actions lists additional actions to observe, whether or not they change a field.
 	Actions []string
 	// First ends the search with the first difference, whichever side it is on.
 	First bool
@@ -47,8 +47,8 @@ type Comparison struct {
 	Status report.Status `json:"status"`
 	// LimitedBy names the limit that ended the comparison early, if any.
 	LimitedBy string `json:"limited_by,omitempty"`
-	// On are the observed fields, and Actions the observed steps; without either,
-	// whole states and steps were compared.
+	// On lists the observed fields, and Actions the observed actions. If both are empty, whole states and steps
+	// were compared.
 	On      []string `json:"on,omitempty"`
 	Actions []string `json:"actions,omitempty"`
 	Legend  string   `json:"legend,omitempty"`
@@ -61,12 +61,12 @@ type Comparison struct {
 	// Compared counts the states reached by common behaviours. In a comparison on fields, it counts the pairs of
 	// state sets reached by an observed behaviour.
 	Compared uint64 `json:"compared"`
-	// Counts has the reachable states of both sides, if both were exhausted.
+	// Counts holds the state counts of both sides, if both were fully explored.
 	Counts  *SideCounts `json:"counts,omitempty"`
 	Seconds float64     `json:"seconds"`
 }
 
-// SideCounts counts the reachable states that both sides have, and that one has.
+// SideCounts counts the reachable states that the sides share, and those that only one side has.
 type SideCounts struct {
 	Common uint64 `json:"common"`
 	OnlyA  uint64 `json:"only_a"`
@@ -76,7 +76,7 @@ type SideCounts struct {
 // Divergence is a behaviour of one side whose last step the other cannot follow.
 type Divergence struct {
 	Trace []report.TraceStep `json:"trace"`
-	// Observed are, of a comparison on fields, the changes that are seen of it.
+	// Observed lists the behaviour's observed changes. It is set only in a comparison on fields.
 	Observed []string `json:"observed,omitempty"`
 	// Refused lists the guards that disable the last step on the other side. Unoffered reports that the other
 	// side's model never offers that step.
@@ -85,7 +85,7 @@ type Divergence struct {
 	// Effect lists the differences between this side's successor and the other side's nearest successor for the
 	// same step.
 	Effect []report.Change `json:"effect,omitempty"`
-	// Among is how many states the other side may be in, if it may be in several.
+	// Among is the number of possible states of the other side, if there are several.
 	Among int `json:"among,omitempty"`
 }
 
@@ -136,7 +136,7 @@ func (e erased[S]) diff(other Runnable, opt DiffOptions) (c *Comparison, err err
 	o, sameType := other.(erased[S])
 	if len(opt.On) == 0 && len(opt.Actions) == 0 && sameType {
 		d := newDiffer(e.spec, o.spec, &opt.Options)
-		if d.beginAlike() {
+		if d.shareInitialState() {
 			return c, d.compare(c, &opt)
 		}
 	}
@@ -159,21 +159,21 @@ func (e erased[S]) diff(other Runnable, opt DiffOptions) (c *Comparison, err err
 	return c, nil
 }
 
-// pair is a state that both sides are in, or one that only one side can go to.
+// pair is a state of the comparison: a state that both sides reach, or a successor that only one side has.
 type pair struct {
 	A, B explore.Parcel
 	Side uint64
 }
 
-// Sides of a pair, as properties that a step to it violates.
+// These constants record which sides reach a pair. A step to a one-sided pair violates the matching property.
 const (
 	both  uint64 = 0
 	onlyA uint64 = 1
 	onlyB uint64 = 2
 )
 
-// differ forks specifications whose states are those that common behaviours of both
-// sides lead to. A step that only one side has violates a property of it.
+// differ combines two specifications into one whose states are those reached by common behaviours. A step that only
+// one side can take is reported as a property violation.
 type differ[S any] struct {
 	a, b   explore.Spec[S]
 	fa, fb func(*S) uint64
@@ -189,8 +189,8 @@ func newDiffer[S any](a, b explore.Spec[S], opt *explore.Options) *differ[S] {
 	return &differ[S]{a: a, b: b, fa: explore.FingerprintOf(a), fb: explore.FingerprintOf(b), info: &info, opt: opt}
 }
 
-// beginAlike reports whether the sides have an initial state in common.
-func (d *differ[S]) beginAlike() bool {
+// shareInitialState reports whether the sides have an initial state in common.
+func (d *differ[S]) shareInitialState() bool {
 	known := map[uint64]bool{}
 	d.a.Init(explore.NewCollector(func(c explore.Successor[S]) { known[d.fa(c.State)] = true }))
 	return slices.ContainsFunc(explore.Successors(d.b, nil), func(c explore.Successor[S]) bool { return known[d.fb(c.State)] })
@@ -200,7 +200,7 @@ func (d *differ[S]) Info() *contract.Info { return d.info }
 
 func (d *differ[S]) Check(*pair) (violated, reached contract.Props) { return 0, 0 }
 
-// Fingerprint is that of the states, which is the same on both sides.
+// Fingerprint returns the fingerprint of the underlying state, which is the same on both sides.
 func (d *differ[S]) Fingerprint(p *pair) uint64 {
 	if p.Side == onlyB {
 		return store.Mix(d.fb(explore.Opened[S](&p.B)), store.HashK2)
@@ -223,7 +223,7 @@ func (d *differ[S]) Fork() explore.Spec[pair] {
 	return w
 }
 
-// differWorker is a fork for one worker.
+// differWorker is one worker's copy of a differ.
 type differWorker[S any] struct {
 	*differ[S]
 	a, b         *explore.Validator[S]
@@ -359,7 +359,7 @@ func (d *differ[S]) compare(c *Comparison, opt *DiffOptions) error {
 	return nil
 }
 
-// runPairs is a function of its own so that it is compiled here.
+// runPairs is a separate function so that the generic search is instantiated only once, in this package.
 func runPairs(spec explore.Spec[pair], opt explore.Options) (*report.Result, error) {
 	return explore.Run(spec, opt)
 }
@@ -374,11 +374,11 @@ func (d *differ[S]) divergence(trace []report.TraceStep, side uint64) *Divergenc
 	var parted *S // the state of the other side before the last step
 	for i := range trace {
 		p := trace[i].State.(pair)
-		own, others := *explore.Opened[S](&p.A), *explore.Opened[S](&p.B)
+		declare, others := *explore.Opened[S](&p.A), *explore.Opened[S](&p.B)
 		if side == onlyB {
-			own, others = others, own
+			declare, others = others, declare
 		}
-		trace[i].State = own
+		trace[i].State = declare
 		if i == len(trace)-2 {
 			parted = &others
 		}
@@ -386,7 +386,7 @@ func (d *differ[S]) divergence(trace []report.TraceStep, side uint64) *Divergenc
 			trace[i].Reword(mine.Info()) // the sides may word the same step differently
 		}
 	}
-	if parted != nil { // else they do not even begin alike
+	if parted != nil { // otherwise the initial states already differ
 		blame(v, other, nil, parted)
 	}
 	return v
@@ -395,7 +395,7 @@ func (d *differ[S]) divergence(trace []report.TraceStep, side uint64) *Divergenc
 // blame records in v the guards that disable its last step on one side, or else that step's effect there. Among the
 // possible states and step instances, it picks the one with the fewest unmet conditions. If l is nil, all fields
 // are compared, including the step's message.
-func blame[S any](v *Divergence, spec explore.Spec[S], l *lookout, states ...*S) {
+func blame[S any](v *Divergence, spec explore.Spec[S], l *projection, states ...*S) {
 	last := &v.Trace[len(v.Trace)-1]
 	same := func(process int, i contract.Instance, message string) bool {
 		return process == last.Process && i == last.Instance && (l != nil || message == last.Message)
@@ -430,8 +430,7 @@ func blame[S any](v *Divergence, spec explore.Spec[S], l *lookout, states ...*S)
 	}
 }
 
-// countSides explores both sides to their ends, and looks the fingerprints of the states of B up
-// among those of A.
+// countSides fully explores both sides, and looks up B's fingerprints among those of A.
 func countSides[S any](d *differ[S], c *Comparison, opt explore.Options) error {
 	opt.Exact, opt.Projected, opt.Properties = false, false, nil
 	visitAll := func(spec explore.Spec[S], visit func(*S)) (distinct uint64, ended bool, err error) {
@@ -448,7 +447,7 @@ func countSides[S any](d *differ[S], c *Comparison, opt explore.Options) error {
 		}
 		return r.Distinct, r.Status != report.Limit, nil
 	}
-	var ofA [256]struct { // lists that are locked one by one
+	var ofA [256]struct { // shards, each with its own lock
 		sync.Mutex
 		list []uint64
 	}

@@ -17,20 +17,20 @@ import (
 // searched breadth first. A change that only one side can produce ends a shortest distinguishing sequence. The
 // result is exact if the sets fit in memory.
 
-// Limits of a comparison on fields if the options have none.
+// Default limits for a comparison on fields.
 const (
-	maxObservedStates = 10_000_000 // of both sides
+	maxObservedStates = 10_000_000 // total for both sides
 	maxMembers        = 100_000_000
 )
 
-// outOfBudget ends a comparison.
+// outOfBudget names the limit that ended a comparison.
 type outOfBudget string
 
 func compareOn(a, b observable, c *Comparison, opt *DiffOptions) (err error) {
 	began := time.Now()
-	l := newLookout(opt.On, opt.Actions)
+	l := newProjection(opt.On, opt.Actions)
 	c.On, c.Actions = opt.On, opt.Actions
-	f := &follower{opt: opt, c: c, look: l, known: map[[2]int32]bool{}}
+	f := &subsetSearch{opt: opt, c: c, look: l, known: map[[2]int32]bool{}}
 	for i, side := range []observable{a, b} {
 		f.sides[i] = &sets{side: side, charge: f.charge, number: map[uint64][]int32{}}
 	}
@@ -45,7 +45,7 @@ func compareOn(a, b observable, c *Comparison, opt *DiffOptions) (err error) {
 			f.conclude()
 		}
 	}()
-	// A field that is asked for by name may be one that only one side ever shows.
+	// An explicitly named field may exist on only one side.
 	named := !slices.Equal(opt.On, opt.Default)
 	for i, s := range f.sides {
 		if err := s.side.Observe(l); err != nil {
@@ -65,26 +65,26 @@ func compareOn(a, b observable, c *Comparison, opt *DiffOptions) (err error) {
 	return nil
 }
 
-// follower searches the pairs of sets.
-type follower struct {
+// subsetSearch searches the pairs of state sets.
+type subsetSearch struct {
 	opt     *DiffOptions
 	c       *Comparison
-	look    *lookout
+	look    *projection
 	sides   [2]*sets
-	pairs   []followed
+	pairs   []setPair
 	known   map[[2]int32]bool
 	members int
-	only    [2]*Divergence // of each side, if one is found
+	only    [2]*Divergence // each side's divergence, once found
 }
 
-// followed holds the possible states of both sides after a sequence of observed changes, and the last change.
-type followed struct {
+// setPair holds the possible states of both sides after a sequence of observed changes, and the last change.
+type setPair struct {
 	set    [2]int32
 	parent int32
 	event  uint64
 }
 
-func (f *follower) charge(members int) {
+func (f *subsetSearch) charge(members int) {
 	f.members += members
 	states := f.sides[0].side.Size() + f.sides[1].side.Size()
 	switch {
@@ -98,12 +98,12 @@ func (f *follower) charge(members int) {
 }
 
 // enough reports whether all requested differences were found.
-func (f *follower) enough() bool {
+func (f *subsetSearch) enough() bool {
 	a, b := f.only[0] != nil, f.only[1] != nil
 	return a && b || f.opt.First && (a || b)
 }
 
-func (f *follower) search() error {
+func (f *subsetSearch) search() error {
 	begin := [2]map[uint64]int32{f.sides[0].begin(), f.sides[1].begin()}
 	if err := f.expand(-1, begin); err != nil {
 		return err
@@ -128,10 +128,10 @@ func (f *follower) search() error {
 	return nil
 }
 
-// expand looks at the changes that either side may show next.
-func (f *follower) expand(from int32, next [2]map[uint64]int32) error {
+// expand visits the observed changes that either side can produce next.
+func (f *subsetSearch) expand(from int32, next [2]map[uint64]int32) error {
 	events := slices.AppendSeq(slices.Collect(maps.Keys(next[0])), maps.Keys(next[1]))
-	slices.Sort(events) // so that equally short differences are always the same
+	slices.Sort(events) // break ties between equally short differences deterministically
 	for _, e := range slices.Compact(events) {
 		a, okA := next[0][e]
 		b, okB := next[1][e]
@@ -143,7 +143,7 @@ func (f *follower) expand(from int32, next [2]map[uint64]int32) error {
 			err = f.found(1, from, e)
 		case !f.known[key]:
 			f.known[key] = true
-			f.pairs = append(f.pairs, followed{key, from, e})
+			f.pairs = append(f.pairs, setPair{key, from, e})
 		}
 		if err != nil {
 			return err
@@ -152,9 +152,8 @@ func (f *follower) expand(from int32, next [2]map[uint64]int32) error {
 	return nil
 }
 
-// found notes a sequence of changes that only one side has: up to pair from, and then
-// the event.
-func (f *follower) found(side int, from int32, event uint64) error {
+// found records a sequence of changes that only one side can produce: the path to the pair from, followed by event.
+func (f *subsetSearch) found(side int, from int32, event uint64) error {
 	if f.only[side] != nil {
 		return nil
 	}
@@ -163,11 +162,11 @@ func (f *follower) found(side int, from int32, event uint64) error {
 		events = append(events, f.pairs[i].event)
 	}
 	slices.Reverse(events)
-	trace, err := behaviourThat(f.sides[side].side, events)
+	trace, err := shortestBehaviour(f.sides[side].side, events)
 	if err != nil {
 		return err
 	}
-	v := &Divergence{Trace: trace, Observed: f.look.told(trace)}
+	v := &Divergence{Trace: trace, Observed: f.look.formatObserved(trace)}
 	f.only[side] = v
 	if from >= 0 {
 		other := 1 - side
@@ -176,7 +175,7 @@ func (f *follower) found(side int, from int32, event uint64) error {
 	return nil
 }
 
-func (f *follower) conclude() {
+func (f *subsetSearch) conclude() {
 	c := f.c
 	c.Compared = uint64(len(f.pairs))
 	open := c.LimitedBy != "" || f.enough()
@@ -185,8 +184,8 @@ func (f *follower) conclude() {
 	c.Status = c.status()
 }
 
-// told formats the observed changes of a behaviour.
-func (l *lookout) told(trace []report.TraceStep) []string {
+// formatObserved formats the observed changes of a behaviour.
+func (l *projection) formatObserved(trace []report.TraceStep) []string {
 	var list []string
 	for i := 1; i < len(trace); i++ {
 		for _, c := range report.Changes(l.fields(trace[i-1].Fields), l.fields(trace[i].Fields)) {
@@ -196,9 +195,9 @@ func (l *lookout) told(trace []report.TraceStep) []string {
 	return list
 }
 
-// behaviourThat is the shortest behaviour of a side that shows just these events,
-// the first of which is an initial state.
-func behaviourThat(o observable, events []uint64) ([]report.TraceStep, error) {
+// shortestBehaviour returns the shortest behaviour of a side that produces exactly these events. The first event is
+// an initial state.
+func shortestBehaviour(o observable, events []uint64) ([]report.TraceStep, error) {
 	type place struct {
 		state int32
 		at    int32 // events shown
@@ -244,13 +243,13 @@ func behaviourThat(o observable, events []uint64) ([]report.TraceStep, error) {
 	return nil, errors.New("internal error: an observed behaviour cannot be reproduced")
 }
 
-// sets are the sets of states that a side may be in, numbered as they are found.
+// sets holds the sets of possible states of one side, numbered in order of discovery.
 type sets struct {
 	side   observable
 	charge func(members int)
 	list   []set
 	number map[uint64][]int32 // by hash
-	// stamps has, for each state, the number of the last closure that it was in.
+	// stamps records, for each state, the number of the last closure that included it.
 	stamps []uint32
 	stamp  uint32
 }

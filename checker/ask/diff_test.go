@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// graphSpec is a state graph written down: each edge is an action and a state.
+// graphSpec is a specification given as an explicit graph. Each edge has an action and a target state.
 type graphSpec struct {
 	edges map[uint64][]graphEdge
 	begin []uint64
@@ -141,7 +141,7 @@ func TestDiffOfWholeStates(t *testing.T) {
 	})
 }
 
-// colours gives states colours, which several share.
+// colours labels the states with colours, so that several states share a label.
 func colours(g *graphSpec) *graphSpec {
 	g.label = func(s uint64) string { return []string{"white", "red", "blue"}[s%3] }
 	return g
@@ -149,7 +149,7 @@ func colours(g *graphSpec) *graphSpec {
 
 func TestDiffOnFields(t *testing.T) {
 	on := DiffOptions{On: []string{"colour"}}
-	// 0 and 3, 1 and 4 look alike.
+	// States 0 and 3 have the same colour, as do states 1 and 4.
 	a := colours(graphOf([]uint64{0}, map[uint64][]graphEdge{0: {{0, 1}}, 1: {{0, 2}}}))
 	t.Run("steps that are not seen", func(t *testing.T) {
 		b := colours(graphOf([]uint64{3}, map[uint64][]graphEdge{3: {{1, 0}}, 0: {{1, 3}, {2, 4}}, 4: {{0, 1}}, 1: {{1, 5}}}))
@@ -158,7 +158,7 @@ func TestDiffOnFields(t *testing.T) {
 		assert.Equal(t, []string{"colour"}, c.On)
 	})
 	t.Run("a choice made early is no difference of what is seen", func(t *testing.T) {
-		// a(b+c) and ab+ac: no simulation, but the same sequences.
+		// a(b+c) and ab+ac are not bisimilar, but they have the same traces.
 		late := colours(graphOf([]uint64{0}, map[uint64][]graphEdge{0: {{0, 1}}, 1: {{0, 2}, {0, 3}}}))
 		early := colours(graphOf([]uint64{0}, map[uint64][]graphEdge{0: {{0, 1}, {0, 4}}, 1: {{0, 2}}, 4: {{0, 3}}}))
 		assert.Equal(t, Same, diffOf(t, late, early, on).Status)
@@ -193,7 +193,7 @@ func TestDiffOnFields(t *testing.T) {
 	})
 	t.Run("bad names", func(t *testing.T) {
 		_, err := Diff(Erase[uint64](a), Erase[uint64](a), DiffOptions{On: []string{"color"}})
-		assert.ErrorContains(t, err, `no state of graph has a field "color"; there are colour, state, did you mean "colour"?`)
+		assert.ErrorContains(t, err, `no state of graph has a field "color"; known fields: colour, state, did you mean "colour"?`)
 		_, err = Diff(Erase[uint64](a), Erase[uint64](a), DiffOptions{On: []string{"colour"}, Actions: []string{"d"}})
 		assert.ErrorContains(t, err, `no action "d"; it has a, b, c`)
 	})
@@ -210,8 +210,7 @@ func TestDiffOnFields(t *testing.T) {
 	})
 }
 
-// The comparison on fields that leaves nothing out agrees with that of whole states,
-// on graphs of all kinds.
+// On random graphs, a comparison on all fields agrees with a comparison of whole states.
 func TestDiffsAgree(t *testing.T) {
 	seeds := uint64(300)
 	if testing.Short() {
@@ -227,7 +226,7 @@ func TestDiffsAgree(t *testing.T) {
 					if h%12 == 0 {
 						h = store.Mix(h+salt, store.HashK2)
 					}
-					if to := h >> 8 % 6; to != s { // no step is unseen
+					if to := h >> 8 % 6; to != s { // every step is observable
 						edges[s] = append(edges[s], graphEdge{0, to})
 					}
 				}

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// WriteText writes the comparison for a reader.
+// WriteText writes the comparison as human-readable text.
 func (c *Comparison) WriteText(w io.Writer) error {
 	p := &report.Printer{W: w}
 	p.Line("A: %s", c.A)
@@ -20,12 +20,12 @@ func (c *Comparison) WriteText(w io.Writer) error {
 	c.writeSide(p, "B", "A", c.OnlyB, c.OnlyBOpen)
 	p.Line("")
 	if c.onFields() {
-		p.Line("  %s pairs of what A and B may be in after the same was seen of both, %.1f s", report.Thousands(c.Compared), c.Seconds)
+		p.Line("  %s pairs of state sets of A and B compared, %.1f s", report.Thousands(c.Compared), c.Seconds)
 	} else {
 		p.Line("  %s states compared, %.1f s", report.Thousands(c.Compared), c.Seconds)
 	}
 	if n := c.Counts; n != nil {
-		p.Line("  reachable states: %s common, %s only of A, %s only of B", report.Thousands(n.Common), report.Thousands(n.OnlyA), report.Thousands(n.OnlyB))
+		p.Line("  reachable states: %s common, %s only in A, %s only in B", report.Thousands(n.Common), report.Thousands(n.OnlyA), report.Thousands(n.OnlyB))
 	}
 	return p.Err
 }
@@ -46,10 +46,10 @@ func (c *Comparison) writeSide(p *report.Printer, mine, other string, v *Diverge
 	p.Line("")
 	switch {
 	case v == nil && open && c.LimitedBy != "":
-		p.Line("  whether %s has a behaviour that %s lacks is open: out of budget (%s)", mine, other, c.LimitedBy)
+		p.Line("  unknown whether %s has a behaviour that %s lacks: out of budget (%s)", mine, other, c.LimitedBy)
 		return
 	case v == nil && open:
-		p.Line("  whether %s has a behaviour that %s lacks was not asked to the end", mine, other)
+		p.Line("  unknown whether %s has a behaviour that %s lacks: the search stopped at the first difference", mine, other)
 		return
 	case v == nil:
 		p.Line("  %s has no behaviour that %s lacks", mine, other)
@@ -57,16 +57,16 @@ func (c *Comparison) writeSide(p *report.Printer, mine, other string, v *Diverge
 	}
 	steps := len(v.Trace) - 1
 	if steps == 0 {
-		p.Line("  only %s begins so:", mine)
+		p.Line("  only %s has this initial state:", mine)
 		p.Trace(v.Trace)
 		return
 	}
-	p.Line("  only %s has this behaviour of %s; %s cannot take the last", mine, plural(steps, "step"), other)
+	p.Line("  only %s has this behaviour of %s; %s cannot take the last step", mine, plural(steps, "step"), other)
 	if c.Legend != "" {
 		p.Line("  (%s)", c.Legend)
 	}
 	if c.onFields() {
-		p.Line("  seen of it: %s", strings.Join(v.Observed, "; "))
+		p.Line("  observed changes: %s", strings.Join(v.Observed, "; "))
 	}
 	p.Line("")
 	p.Trace(v.Trace)
@@ -75,20 +75,20 @@ func (c *Comparison) writeSide(p *report.Printer, mine, other string, v *Diverge
 	step := last.Actor + ": " + last.Step
 	where := "there"
 	if v.Among > 1 {
-		where = fmt.Sprintf("in none of the %s states that it may be in", report.Thousands(uint64(v.Among)))
+		where = fmt.Sprintf("in any of its %s possible states", report.Thousands(uint64(v.Among)))
 	}
 	switch {
 	case v.Unoffered != "":
 		p.Line("  %s never has %s: %s", other, step, v.Unoffered)
 	case len(v.Refused) > 0:
-		p.Line("  what refuses %s in %s%s: %s", step, other, among(v.Among), refusalText(v.Refused))
+		p.Line("  %s is disabled in %s%s by: %s", step, other, among(v.Among), refusalText(v.Refused))
 	case len(v.Effect) > 0:
-		p.Line("  %s takes %s as well, and comes to another state (there -> here):", other, step)
+		p.Line("  %s also takes %s, but reaches a different state (its value -> the value above):", other, step)
 		for _, e := range v.Effect {
 			p.Line("    %s", e)
 		}
 	default:
-		p.Line("  %s has no such step as %s %s", other, step, where)
+		p.Line("  %s has no step %s %s", other, step, where)
 	}
 }
 
@@ -96,7 +96,7 @@ func among(n int) string {
 	if n <= 1 {
 		return ""
 	}
-	return fmt.Sprintf(" (in that of the %s states it may be in where least is missing)", report.Thousands(uint64(n)))
+	return fmt.Sprintf(" (in the closest of its %s possible states)", report.Thousands(uint64(n)))
 }
 
 func refusalText(list []contract.Refusal) string {
@@ -118,8 +118,8 @@ func plural(n int, noun string) string {
 	return fmt.Sprintf("%s %ss", report.Thousands(uint64(n)), noun)
 }
 
-// Behaviours has the behaviour that only one side has, for each side that has one, to
-// be drawn. The processes are those of A and of B.
+// Behaviours returns each side's distinguishing behaviour, if any, for drawing. a and b are the process names of
+// the two sides.
 func (c *Comparison) Behaviours(a, b []string) []report.Behaviour {
 	var list []report.Behaviour
 	add := func(d *Divergence, has, lacks string, processes []string) {
@@ -127,9 +127,9 @@ func (c *Comparison) Behaviours(a, b []string) []report.Behaviour {
 			return
 		}
 		list = append(list, report.Behaviour{
-			Title:  fmt.Sprintf("%s has what %s has not, %s", has, lacks, report.StepsText(len(d.Trace)-1)),
+			Title:  fmt.Sprintf("%s has a behaviour that %s lacks, %s", has, lacks, report.StepsText(len(d.Trace)-1)),
 			Legend: c.Legend, Processes: processes, Trace: d.Trace, Bad: true,
-			Verdict: []string{"the last step is not one of " + lacks},
+			Verdict: []string{"the last step is impossible in " + lacks},
 		})
 	}
 	add(c.OnlyA, c.A, c.B, a)

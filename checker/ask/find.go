@@ -13,37 +13,36 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Find answers a question with a shortest behaviour, in Result.Witness: a path to a state that satisfies a
+// Find matches a query with a shortest behaviour, in Result.Witness: a path to a state that satisfies a
 // predicate, or a behaviour in which predicates hold one after another. Status is Found, Absent or Limit.
 // Properties are not checked.
 //
-// Predicates are in the language of expr-lang.org, over the names that the
-// specification's Environment gives, and those of the step that led to a state:
-// action, process, was (the names of the state before), changed("A.role"). An unknown
-// name is an error. About the order in which things happen speak
+// Predicates are written in the language of expr-lang.org. They may use the names from the specification's
+// Environment, and these names for the last step: action, process, was (the values in the previous state) and
+// changed("A.role"). An unknown name is an error. The temporal operators are:
 //
-//	P then Q while R    P, at a later state Q, and in all states between them R
-//	eventually P        P now or later
-//	always P, never P   P in this and all later states of the behaviour; in none
-//	P until Q           Q now or later, and P in all states before
-//	P before Q          P now or later, and up to then not Q
-//	P since Q           Q now or later, and from the next state on, to the end, P
-//	next P, finally P   P in the next state; in the last
+//	P then Q while R    P holds, Q holds later, and R holds in all states between them
+//	eventually P        P holds now or later
+//	always P, never P   P holds in this and all later states; in none of them
+//	P until Q           Q holds now or later, and P holds in all states before that
+//	P before Q          P holds now or later, and Q does not hold up to then
+//	P since Q           Q holds now or later, and P holds from the next state to the end
+//	next P, finally P   P holds in the next state; in the last state
 //
 // and, or, not and parentheses combine them. then has the lowest precedence, followed by until, before and since. A
-// question applies to the whole behaviour from its first state, except that a bare predicate may hold anywhere. The
+// query applies to the whole behaviour from its first state, except that a bare predicate may hold anywhere. The
 // behaviour is finite: "always P" does not constrain the states after its last one.
 func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (_ *report.Result, err error) {
 	defer explore.Recover(&err)
 	env, ok := spec.(contract.Environment[S])
 	if !ok {
-		return nil, fmt.Errorf("%s gives no names for predicates: its specification needs the method Env", spec.Info().Name)
+		return nil, fmt.Errorf("%s defines no names for predicates: add the method Env to its specification", spec.Info().Name)
 	}
-	q, only, err := inquire(spec, env, text)
+	q, only, err := compileQuery(spec, env, text)
 	if err != nil {
 		return nil, err
 	}
-	q.synonyms.Tell(opt.Notes)
+	q.synonyms.Report(opt.Notes)
 	if only == nil {
 		return q.find(opt)
 	}
@@ -65,21 +64,21 @@ func Find[S any](spec explore.Spec[S], text string, opt explore.Options) (_ *rep
 		return nil, err
 	}
 	if n := len(r.Witness); n > 0 && matches(new(r.Witness[n-1].State.(S))) == 0 {
-		return nil, explore.Mistake("%s: Env gives different values for the same state: it must depend on nothing but the state", r.Spec)
+		return nil, explore.Mistake("%s: Env returned different values for the same state: it must depend only on the state", r.Spec)
 	}
 	r.Question = text
 	return r, nil
 }
 
-// find searches the behaviours that may still answer.
-func (q *inquiry[S]) find(opt explore.Options) (*report.Result, error) {
+// find searches the behaviours that can still match the query.
+func (q *query[S]) find(opt explore.Options) (*report.Result, error) {
 	if opt.Projected {
-		return nil, fmt.Errorf("counting states without budgets is not supported for a temporal question")
+		return nil, fmt.Errorf("counting states without budgets is not supported for a temporal query")
 	}
 	if err := explore.CheckParcel[S](); err != nil {
 		return nil, err
 	}
-	r, err := exploreAsked(newAsking(q, opt.SkipValidation).Fork(), opt, func(s *asked) contract.Props {
+	r, err := exploreQuery(newQuerySpec(q, opt.SkipValidation).Fork(), opt, func(s *queryState) contract.Props {
 		if q.automaton.Accepts(uint32(s.Q)) {
 			return 1
 		}
@@ -89,17 +88,17 @@ func (q *inquiry[S]) find(opt explore.Options) (*report.Result, error) {
 		return nil, err
 	}
 	r.Question = q.text
-	// That no way on answers is no deadlock.
+	// A state from which the query can no longer match is not a deadlock.
 	r.Stuck, r.Stopped = 0, 0
 	for i := range r.Witness {
-		s := r.Witness[i].State.(asked)
+		s := r.Witness[i].State.(queryState)
 		r.Witness[i].State = *explore.Opened[S](&s.S)
 	}
 	return r, nil
 }
 
-// exploreAsked is a function of its own so that it is compiled here.
-func exploreAsked(spec explore.Spec[asked], opt explore.Options, goal func(*asked) contract.Props) (*report.Result, error) {
+// exploreQuery is a separate function so that the generic search is instantiated only once, in this package.
+func exploreQuery(spec explore.Spec[queryState], opt explore.Options, goal func(*queryState) contract.Props) (*report.Result, error) {
 	return explore.Search(spec, opt, goal)
 }
 
@@ -119,8 +118,8 @@ func typesOf(env map[string]any) types.Map {
 	return m
 }
 
-// Witnesses finds a shortest behaviour for each Sometimes property of these names, or for all
-// of them if there are none.
+// Witnesses finds a shortest behaviour that reaches each named Sometimes property. If names is empty, it covers all
+// Sometimes properties.
 func Witnesses[S any](spec explore.Spec[S], names []string, opt explore.Options) (*report.Result, error) {
 	return explore.Witnesses(spec, names, opt)
 }

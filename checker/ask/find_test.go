@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-func TestFindGivesAShortestWay(t *testing.T) {
+func TestFindReturnsShortestPath(t *testing.T) {
 	for _, workers := range []int{1, 8} {
 		r, err := Find(newGrid(sample.Grid{Side: 100}), "at.x == 3 && at.y >= 2", explore.Options{Workers: workers})
 		require.NoError(t, err)
@@ -38,8 +38,8 @@ func TestFindGivesAShortestWay(t *testing.T) {
 	}
 }
 
-// Find does not check properties: a step that violates one neither answers the question nor ends the search.
-func TestFindPassesOverViolations(t *testing.T) {
+// Find does not check properties: a step that violates one neither matches the query nor ends the search.
+func TestFindIgnoresViolations(t *testing.T) {
 	sys := &sample.Relay{Processes: 3, CountTwice: true, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 1, 1, 1}}
 	run, err := explore.Run(explore.Interned(sys), explore.Options{KeepGoing: true})
 	require.NoError(t, err)
@@ -50,8 +50,8 @@ func TestFindPassesOverViolations(t *testing.T) {
 	assert.Equal(t, run.Distinct, r.Distinct)
 }
 
-// A trace has, for each message that a step takes, an earlier step that sent it.
-func TestTraceSays(t *testing.T) {
+// Every message that a step of the trace receives was sent by an earlier step.
+func TestTraceLinksMessages(t *testing.T) {
 	sys := &sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2, Budgets: [4]uint8{0, 0, 0, 1}}
 	r, err := Find(explore.Interned(sys), "answers == 2 && inFlight == 1", explore.Options{Workers: 1})
 	require.NoError(t, err)
@@ -76,7 +76,7 @@ func TestTraceSays(t *testing.T) {
 	}
 }
 
-// TestExchangeIsShown wants the parts of a step that carries out an exchange.
+// TestExchangeIsShown checks that a step that performs a whole exchange lists its parts.
 func TestExchangeIsShown(t *testing.T) {
 	sys := &sample.Relay{Processes: 3, Immediate: true, InFlight: 1, MaxSeq: 1}
 	for name, spec := range map[string]Runnable{"interned": Erase(explore.Interned(sys)), "flat": Erase(explore.Flat(sys))} {
@@ -97,22 +97,22 @@ func TestExchangeIsShown(t *testing.T) {
 		require.Len(t, r.Witness, 2, name)
 		inner := r.Witness[1].Inner
 		require.NotEmpty(t, inner)
-		assert.Condition(t, func() bool { // ignored by its receiver, or the answer is lost
+		assert.Condition(t, func() bool { // the receiver ignores the message, or the response is lost
 			return inner[len(inner)-1].Lost || strings.HasPrefix(inner[len(inner)-1].Step, "IgnorePing")
 		}, name)
 	}
 }
 
 // The error also lists the fields of list elements, by their names in the specification.
-func TestFindTellsFields(t *testing.T) {
+func TestFindListsFields(t *testing.T) {
 	type part struct {
 		Epoch int    `expr:"epoch"`
 		Role  string `expr:"role"`
 	}
 	err := errors.New("predicate: type ask.part has no field term (1:12)")
 	env := map[string]any{"parts": []part{}, "n": 1}
-	got := tellNames(err, env)
+	got := addKnownNames(err, env)
 	assert.EqualError(t, got, "predicate: an element of parts has no field term (1:12)\nThere are: epoch, role")
 	other := errors.New("type x.y has no field z")
-	assert.Equal(t, other, tellNames(other, env))
+	assert.Equal(t, other, addKnownNames(other, env))
 }

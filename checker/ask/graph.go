@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// StateGraph is all reachable states of a small model and the steps between
-// them, as a graph of gonum: nodes are *StateNode, lines *StepLine.
+// StateGraph is a gonum graph of all reachable states of a small model and the steps between them. Its nodes are
+// *StateNode and its lines are *StepLine.
 type StateGraph struct {
 	*multi.DirectedGraph
 	Name  string
@@ -35,11 +35,11 @@ type StateNode struct {
 	Initial bool             `json:"initial,omitempty"`
 	Depth   int              `json:"depth"`
 	Fields  []contract.Field `json:"fields"`
-	// Violates names the invariants that do not hold in it.
+	// Violates names the invariants that the state violates.
 	Violates []string `json:"violates,omitempty"`
 
 	changes string // the changes of the step that discovered it
-	leaves  bool   // it has a step
+	leaves  bool   // whether the state has a successor
 }
 
 // ID implements graph.Node.
@@ -72,7 +72,7 @@ func (n *StateNode) Attributes() []encoding.Attribute {
 	return a
 }
 
-// StepLine is a step.
+// StepLine is an edge of a StateGraph and represents one step.
 type StepLine struct {
 	graph.Line `json:"-"`
 	Source     int64  `json:"from"`
@@ -88,8 +88,7 @@ func (l *StepLine) Attributes() []encoding.Attribute {
 	return []encoding.Attribute{{Key: "label", Value: quote(l.Actor + ": " + l.Step)}}
 }
 
-// label is a line in the middle, in bold, and below it lines that are set to the left,
-// in the HTML of DOT.
+// label returns a DOT HTML label with a bold, centred heading above left-aligned text.
 func label(head, text string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "<<b>%s</b><br/>", html.EscapeString(head))
@@ -107,8 +106,7 @@ func quote(s string) string {
 // ErrTooManyStates is returned by Graph for a model that exceeds its limit.
 var ErrTooManyStates = errors.New("too many states for a graph")
 
-// Graph builds the graph of the reachable states of spec, which must not be
-// more than limit.
+// Graph builds the graph of the reachable states of spec. It fails if there are more than limit states.
 func Graph[S any](spec explore.Spec[S], limit int) (_ *StateGraph, err error) {
 	defer explore.Recover(&err)
 	info := spec.Info()
@@ -122,14 +120,14 @@ func Graph[S any](spec explore.Spec[S], limit int) (_ *StateGraph, err error) {
 	}
 	known := map[uint64]*StateNode{}
 	var states []*S      // of g.Nodes
-	var paths [][]uint32 // to them, as successor numbers
+	var paths [][]uint32 // the path to each state, as successor numbers
 	var steps []explore.Successor[S]
 	valid := explore.NewValidator(spec, &explore.Options{})
 	sink := explore.NewCollector(func(c explore.Successor[S]) {
 		c.State = new(*c.State)
 		steps = append(steps, c)
 	})
-	// expand adds the steps of a state, and the states that they lead to; of nil the initial ones.
+	// expand adds a state's steps and successors. If from is nil, it adds the initial states.
 	expand := func(from *StateNode, state *S) error {
 		var path []uint32
 		if steps, sink.Edge = nil, 0; from == nil {
@@ -142,7 +140,7 @@ func Graph[S any](spec explore.Spec[S], limit int) (_ *StateGraph, err error) {
 			fp := finger(c.State)
 			if known[fp] == nil {
 				if len(states) == limit {
-					return fmt.Errorf("%s has more than %d: %w", info.Name, limit, ErrTooManyStates)
+					return fmt.Errorf("%s has more than %d states: %w", info.Name, limit, ErrTooManyStates)
 				}
 				var violated contract.Props
 				way := append(slices.Clip(path), c.Edge)
@@ -188,7 +186,7 @@ func (g *StateGraph) addState(from *StateNode, fields []contract.Field, violates
 	return n
 }
 
-// namesIn are those of the properties in a set.
+// namesIn returns the names of the properties in a set.
 func namesIn(info *contract.Info, set contract.Props) (names []string) {
 	for i, p := range info.Properties {
 		if set>>i&1 == 1 {
@@ -198,9 +196,9 @@ func namesIn(info *contract.Info, set contract.Props) (names []string) {
 	return names
 }
 
-// DOT encodes the graph for Graphviz: initial states have a double edge, those that
-// violate an invariant are red, those without a step grey. Pointing at a state shows
-// all of it, in formats that can.
+// DOT encodes the graph for Graphviz. Initial states have a double border, states that violate an invariant are
+// red, and states without successors are grey. In formats with tooltips, hovering over a state shows all its
+// fields.
 func (g *StateGraph) DOT() ([]byte, error) {
 	return dot.MarshalMulti(dotGraph{g.DirectedGraph}, quote(g.Name), "", "\t")
 }
@@ -218,7 +216,7 @@ func (dotGraph) DOTAttributers() (g, node, edge encoding.Attributer) {
 		&encoding.Attributes{{Key: "fontname", Value: "monospace"}, {Key: "fontsize", Value: "10"}, {Key: "color", Value: quote("#607d8b")}}
 }
 
-// MarshalJSON gives the states with all their fields, and the steps.
+// MarshalJSON encodes the states, with all their fields, and the steps.
 func (g *StateGraph) MarshalJSON() ([]byte, error) {
 	return json.Marshal(struct {
 		Name   string       `json:"name"`

@@ -17,8 +17,8 @@ import (
 
 type hasLogSubject interface{ LogSubject() conform.Subject }
 
-// ValidateLogs validates JSON lines against a model that [Erase] made. It serves the command replay;
-// programs use modeltest.Validate.
+// ValidateLogs validates JSON lines against a model returned by [Erase]. It implements the replay command; other
+// programs should use modeltest.Validate.
 func ValidateLogs(ctx context.Context, model Runnable, logs []conform.Log, o conform.Options) (_ *conform.Result, err error) {
 	defer explore.Recover(&err)
 	m, ok := model.(hasLogSubject)
@@ -29,18 +29,18 @@ func ValidateLogs(ctx context.Context, model Runnable, logs []conform.Log, o con
 }
 
 func (e erased[S]) LogSubject() conform.Subject {
-	if own, ok := e.spec.(hasLogSubject); ok {
-		return own.LogSubject()
+	if declare, ok := e.spec.(hasLogSubject); ok {
+		return declare.LogSubject()
 	}
 	if err := explore.CheckSpec(e.spec); err != nil {
 		panic(err)
 	}
-	return &described[S]{spec: e.spec, info: e.spec.Info()}
+	return &describedSubject[S]{spec: e.spec, info: e.spec.Info()}
 }
 
-// described compares a log with the fields that a specification's Describe prints. It is its own
-// current step.
-type described[S any] struct {
+// describedSubject compares a log with the fields that a specification's Describe returns. It also implements
+// conform.Step for the current step.
+type describedSubject[S any] struct {
 	spec   explore.Spec[S]
 	info   *contract.Info
 	state  *S
@@ -59,27 +59,27 @@ func stateOf[S any](bytes string) *S {
 	return s
 }
 
-func (d *described[S]) Actions() []string { return d.info.Actions }
+func (d *describedSubject[S]) Actions() []string { return d.info.Actions }
 
-func (d *described[S]) Initial() (all []string) {
+func (d *describedSubject[S]) Initial() (all []string) {
 	for _, s := range explore.Successors(d.spec, nil) {
 		all = append(all, bytesOf(s.State))
 	}
 	return all
 }
 
-func (d *described[S]) Describe(state string) []contract.Field {
+func (d *describedSubject[S]) Describe(state string) []contract.Field {
 	return d.spec.Describe(stateOf[S](state))
 }
 
-func (d *described[S]) Violated(state string) string {
+func (d *describedSubject[S]) Violated(state string) string {
 	if violated, _ := d.spec.Check(stateOf[S](state)); violated != 0 {
 		return d.info.Properties[bits.TrailingZeros64(uint64(violated))].Name
 	}
 	return ""
 }
 
-func (d *described[S]) Steps(state string, action int, yield func(conform.Step)) {
+func (d *describedSubject[S]) Steps(state string, action int, yield func(conform.Step)) {
 	from := stateOf[S](state)
 	if action == conform.Stutter {
 		d.state, d.label, d.fields = from, "The unchanged state", nil
@@ -94,10 +94,10 @@ func (d *described[S]) Steps(state string, action int, yield func(conform.Step))
 	}
 }
 
-func (d *described[S]) Label() string { return d.label }
-func (d *described[S]) State() string { return bytesOf(d.state) }
+func (d *describedSubject[S]) Label() string { return d.label }
+func (d *describedSubject[S]) State() string { return bytesOf(d.state) }
 
-func (d *described[S]) lookUp(key string) (string, bool) {
+func (d *describedSubject[S]) lookUp(key string) (string, bool) {
 	if _, arg, ok := strings.Cut(d.label, "("); ok && key == "arg" {
 		return strings.TrimSuffix(arg, ")"), true
 	}
@@ -112,15 +112,15 @@ func (d *described[S]) lookUp(key string) (string, bool) {
 	return "", false
 }
 
-func (d *described[S]) Value(key string) string {
+func (d *describedSubject[S]) Value(key string) string {
 	text, _ := d.lookUp(key)
 	return text
 }
 
-// separators makes [1 2], [1, 2] and [1,2] one text.
+// separators normalizes [1 2], [1, 2] and [1,2] to the same string.
 var separators = strings.NewReplacer(", ", " ", ",", " ", `"`, "", ": ", ":")
 
-func (d *described[S]) Compare(key string, logged gjson.Result) (known, equal bool) {
+func (d *describedSubject[S]) Compare(key string, logged gjson.Result) (known, equal bool) {
 	text, known := d.lookUp(key)
 	if logged.Type == gjson.JSON {
 		return known, separators.Replace(text) == separators.Replace(logged.Raw)

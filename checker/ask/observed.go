@@ -12,21 +12,21 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// lookout projects states and steps onto the observed fields.
-type lookout struct {
-	names   []string // of fields: whole paths, or their last parts
+// projection maps states and steps to the observed fields.
+type projection struct {
+	names   []string // full field paths, or their last elements
 	actions []string
-	seen    map[string]bool // names that some state had
-	known   map[string]bool // names that states have, for an error
+	seen    map[string]bool // the names that matched a field of some state
+	known   map[string]bool // all field names seen, for error messages
 }
 
-func newLookout(names, actions []string) *lookout {
-	return &lookout{names: names, actions: actions, seen: map[string]bool{}, known: map[string]bool{}}
+func newProjection(names, actions []string) *projection {
+	return &projection{names: names, actions: actions, seen: map[string]bool{}, known: map[string]bool{}}
 }
 
-// of hashes the observed fields of a state, or of a part of one: the whole is the sum
-// of its parts.
-func (l *lookout) of(fields []contract.Field) uint64 {
+// of hashes the observed fields of a state or of part of a state. A state's hash is the sum of the hashes of its
+// parts.
+func (l *projection) of(fields []contract.Field) uint64 {
 	sum := uint64(0)
 	for i := range fields {
 		if f := &fields[i]; l.observes(f.Path) {
@@ -36,13 +36,13 @@ func (l *lookout) of(fields []contract.Field) uint64 {
 	return sum
 }
 
-// parted is implemented by specifications whose states have parts that recur: the
-// fields of a part depend on its key.
-type parted[S any] interface {
+// partitioned is implemented by specifications whose states consist of recurring parts. The fields of a part depend
+// only on its key.
+type partitioned[S any] interface {
 	EachPart(s *S, part func(key uint64, fields func() []contract.Field))
 }
 
-func (l *lookout) observes(path string) bool {
+func (l *projection) observes(path string) bool {
 	name := lastPart(path)
 	if name == "" {
 		return false
@@ -56,7 +56,7 @@ func (l *lookout) observes(path string) bool {
 	return false
 }
 
-// lastPart is the name of a field. That of a message is its text, and no name.
+// lastPart returns a field's path without its first element. It returns "" for a message, whose path is its text.
 func lastPart(path string) string {
 	part, name, ok := strings.Cut(path, ".")
 	switch {
@@ -68,15 +68,15 @@ func lastPart(path string) string {
 	return name
 }
 
-// missing is the error for a name that no field has.
-func (l *lookout) missing(info *contract.Info) error {
+// missing returns an error if an observed name matches no field.
+func (l *projection) missing(info *contract.Info) error {
 	for _, n := range l.names {
 		if !l.seen[n] {
 			known := slices.Sorted(maps.Keys(l.known))
 			if len(known) == 0 {
-				return fmt.Errorf("no state of %s has a field %q, or any", info.Name, n)
+				return fmt.Errorf("%s has no field %q: its states have no fields", info.Name, n)
 			}
-			return fmt.Errorf("no state of %s has a field %q; there are %s%s", info.Name, n, strings.Join(known, ", "), report.NearestOf(n, known))
+			return fmt.Errorf("no state of %s has a field %q; known fields: %s%s", info.Name, n, strings.Join(known, ", "), report.NearestOf(n, known))
 		}
 	}
 	return nil
@@ -93,16 +93,16 @@ type move struct {
 // found, and remembers their moves.
 type observable interface {
 	Info() *contract.Info
-	Observe(l *lookout) error
+	Observe(l *projection) error
 	Initial() []int32
 	view(id int32) uint64
 	moves(id int32) []move
 	Size() int
 	finish()
-	// Trace is the behaviour that begins with a state of initial and takes moves.
+	// Trace returns the behaviour that starts in the given initial state and takes the given moves.
 	Trace(start int32, moves []move) ([]report.TraceStep, error)
 	// blame records why the side cannot take the last step of a behaviour from any of the given states.
-	blame(v *Divergence, l *lookout, among []int32)
+	blame(v *Divergence, l *projection, among []int32)
 }
 
 func (e erased[S]) side(opt *explore.Options) observable { return newSide(e.spec, opt) }
@@ -115,12 +115,12 @@ func newSide[S any](spec explore.Spec[S], opt *explore.Options) *observedSide[S]
 
 func (o *observedSide[S]) finish() { o.valid.Finish() }
 
-// pathTo returns the successor numbers of a path to a state, through moves that are known.
+// pathTo returns the successor numbers of a path to a state, using only moves that were already computed.
 func (o *observedSide[S]) pathTo(id int32) []uint32 {
 	if edge, ok := o.startEdges[id]; ok {
 		return []uint32{edge}
 	}
-	for from := range id { // the state that led to it first has a lower number
+	for from := range id { // the state's first predecessor has a lower number
 		if i := slices.IndexFunc(o.steps[from], func(m move) bool { return m.to == id }); i >= 0 {
 			return append(o.pathTo(from), o.steps[from][i].edge)
 		}
@@ -131,22 +131,22 @@ func (o *observedSide[S]) pathTo(id int32) []uint32 {
 type observedSide[S any] struct {
 	explore.Spec[S]
 	valid  *explore.Validator[S]
-	look   *lookout
+	look   *projection
 	finger func(*S) uint64
 	number map[uint64]int32
 	states []S
 	views  []uint64
-	parts  map[uint64]uint64 // views of parts
+	parts  map[uint64]uint64 // cached hashes of the parts
 	steps  [][]move
 	starts []int32
-	// startEdges are the numbers of the initial states as Init emits them.
+	// startEdges maps each initial state to its index in the order that Init emits them.
 	startEdges map[int32]uint32
 	actions    []bool
-	take       *explore.Sink[S] // hands each successor to taken
+	take       *explore.Sink[S] // passes each successor to taken
 	taken      func(explore.Successor[S])
 }
 
-func (o *observedSide[S]) Observe(l *lookout) error {
+func (o *observedSide[S]) Observe(l *projection) error {
 	o.look, o.finger, o.number, o.startEdges = l, explore.FingerprintOf(o.Spec), map[uint64]int32{}, map[int32]uint32{}
 	if err := explore.CheckSpec(o.Spec); err != nil {
 		return err
@@ -170,7 +170,7 @@ func (o *observedSide[S]) Observe(l *lookout) error {
 			o.startEdges[id] = c.Edge
 		}
 	}))
-	// Fields may show in some states only; enough of them have all.
+	// Some fields appear only in some states, so sample enough states to see all fields.
 	for id := 0; id < len(o.states) && id < sampleStates; id++ {
 		for _, f := range o.Describe(&o.states[id]) {
 			if n := lastPart(f.Path); n != "" {
@@ -182,7 +182,7 @@ func (o *observedSide[S]) Observe(l *lookout) error {
 	return nil
 }
 
-// sampleStates is how many states are looked at for names of fields.
+// sampleStates is the number of states that are scanned for field names.
 const sampleStates = 5000
 
 func (o *observedSide[S]) add(s *S) int32 {
@@ -199,7 +199,7 @@ func (o *observedSide[S]) add(s *S) int32 {
 }
 
 func (o *observedSide[S]) viewOf(s *S) uint64 {
-	p, ok := o.Spec.(parted[S])
+	p, ok := o.Spec.(partitioned[S])
 	if !ok {
 		return o.look.of(o.Describe(s))
 	}
@@ -254,26 +254,26 @@ func (o *observedSide[S]) Trace(start int32, moves []move) ([]report.TraceStep, 
 	}
 	for i, m := range slices.Insert(slices.Clone(moves), 0, move{to: start}) {
 		if o.finger(new(trace[i].State.(S))) != o.finger(&o.states[m.to]) {
-			return nil, explore.NotRepeatable(o.Info(), "a path leads to another state")
+			return nil, explore.NotRepeatable(o.Info(), "replaying a path led to a different state")
 		}
 	}
 	return trace, nil
 }
 
-// mostBlamed is the maximum number of states that blame examines.
-const mostBlamed = 2000
+// maxBlamed is the maximum number of states that blame examines.
+const maxBlamed = 2000
 
 // blame reports the state with the fewest unmet conditions.
-func (o *observedSide[S]) blame(v *Divergence, l *lookout, among []int32) {
+func (o *observedSide[S]) blame(v *Divergence, l *projection, among []int32) {
 	v.Among = len(among)
 	var states []*S
-	for _, id := range among[:min(len(among), mostBlamed)] {
+	for _, id := range among[:min(len(among), maxBlamed)] {
 		states = append(states, &o.states[id])
 	}
 	blame(v, o.Spec, l, states...)
 }
 
-// fields are the observed ones; without a lookout all.
-func (l *lookout) fields(all []contract.Field) []contract.Field {
+// fields returns the observed fields, or all fields if l is nil.
+func (l *projection) fields(all []contract.Field) []contract.Field {
 	return slices.DeleteFunc(slices.Clone(all), func(f contract.Field) bool { return l != nil && !l.observes(f.Path) })
 }

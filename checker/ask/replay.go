@@ -22,14 +22,14 @@ type Replayed struct {
 	Accepted  bool     `json:"accepted"`
 	// Fitting has, for each recorded state, the number of specification states that match it.
 	Fitting []int `json:"fitting"`
-	// Trace is one behaviour of the specification that fits, whole or up to where
-	// none does; Loop as in Behaviour.
+	// Trace is a behaviour of the specification that matches the recorded one, or its longest matching prefix. Loop
+	// has the same meaning as in Behaviour.
 	Trace []report.TraceStep `json:"trace"`
 	Loop  *int               `json:"loop,omitempty"`
-	// Violated lists properties that Trace violates, and where first.
+	// Violated lists the properties that Trace violates, each with its first violating state.
 	Violated []ReplayViolation `json:"violated,omitempty"`
-	// UnknownActions are the names of steps in the trace that are no actions of the
-	// specification. They were not compared.
+	// UnknownActions lists the step names in the trace that are not actions of the specification. They were not
+	// compared.
 	UnknownActions []string `json:"unknown_actions,omitempty"`
 	// Rejection explains why the behaviour was rejected.
 	Rejection *Rejection `json:"rejection,omitempty"`
@@ -42,10 +42,10 @@ type ReplayViolation struct {
 	State    int    `json:"state"`
 }
 
-// Rejection is the first state of a behaviour that cannot be.
+// Rejection describes the first recorded state that the specification cannot reach.
 type Rejection struct {
 	// State is the first recorded state that cannot follow its predecessors. If Loop is set, all states are
-	// reachable, but the last one cannot be followed by State.
+	// reachable, but the last one, State, has no step that closes the loop.
 	State int  `json:"state"`
 	Loop  bool `json:"loop,omitempty"`
 	// Nearest lists the steps, or initial states, that differ least from the recorded state.
@@ -70,14 +70,14 @@ type Mismatch struct {
 func (m Mismatch) String() string {
 	switch {
 	case m.Got == "":
-		return m.Path + ": the trace has " + m.Want + ", the model nothing"
+		return m.Path + ": the trace has " + m.Want + ", the model has no value"
 	case m.Want == "":
-		return m.Path + ": the model has " + m.Got + ", the trace nothing"
+		return m.Path + ": the model has " + m.Got + ", the trace has no value"
 	}
 	return m.Path + ": the trace has " + m.Want + ", the model " + m.Got
 }
 
-// nearest is how many near steps a rejection lists.
+// nearest is the number of near steps that a rejection lists.
 const nearest = 3
 
 // Replay searches, step by step, for a behaviour of spec whose states match f. A variable that f omits may have any
@@ -103,8 +103,8 @@ type replay[S any] struct {
 	limit     int
 	valid     *explore.Validator[S]
 	variables map[string]bool   // see describesLater
-	steps     []namedStep       // that lead to state i
-	layers    [][]replayNode[S] // states of the specification that fit state i
+	steps     []namedStep       // steps[i] leads to state i
+	layers    [][]replayNode[S] // layers[i] holds the specification's states that match recorded state i
 }
 
 type replayNode[S any] struct {
@@ -113,7 +113,8 @@ type replayNode[S any] struct {
 	parents []replayParent
 }
 
-// replayParent is a state of the layer before, and which of its successors a state is.
+// replayParent identifies a state's parent in the previous layer, and the state's index among that parent's
+// successors.
 type replayParent struct {
 	index int
 	edge  uint32 // or stutterEdge
@@ -123,7 +124,7 @@ const stutterEdge = ^uint32(0)
 
 // resolveSteps looks up the names of the trace's steps, and fails if nothing can be compared.
 func (r *replay[S]) resolveSteps(out *Replayed) error {
-	compared := false
+	checkComparison := false
 	for i := range r.f.States {
 		step := namedStep{action: -1}
 		if i > 0 && i < len(r.f.Steps) {
@@ -133,10 +134,10 @@ func (r *replay[S]) resolveSteps(out *Replayed) error {
 			out.UnknownActions = append(out.UnknownActions, name)
 		}
 		r.steps = append(r.steps, step)
-		compared = compared || step.action >= 0 || len(r.f.States[i]) > 0 || r.f.Network[i] != nil
+		checkComparison = checkComparison || step.action >= 0 || len(r.f.States[i]) > 0 || r.f.Network[i] != nil
 	}
-	if !compared {
-		return fmt.Errorf("the trace has nothing to compare: no value of a variable, and no action of %s (%s)", r.info.Name, strings.Join(r.info.Actions, ", "))
+	if !checkComparison {
+		return fmt.Errorf("the trace has nothing to compare: it names no variable value and no action of %s (%s)", r.info.Name, strings.Join(r.info.Actions, ", "))
 	}
 	return nil
 }
@@ -154,7 +155,7 @@ func (r *replay[S]) retrace(edges []uint32) (trace []report.TraceStep, err error
 			trace, real = append(trace, real[0]), real[1:]
 		}
 		if t := &trace[i]; i < len(r.steps) && len(r.mismatches(i, t.Fields))+len(r.steps[i].mismatches(r.info, t.Process, t.Instance)) > 0 {
-			return nil, explore.NotRepeatable(r.info, "a path no longer fits the trace")
+			return nil, explore.NotRepeatable(r.info, "replaying a path no longer matches the trace")
 		}
 	}
 	return trace, nil
@@ -204,8 +205,7 @@ func (r *replay[S]) run() (*Replayed, error) {
 	return out, nil
 }
 
-// layer finds the states that fit state i of the behaviour, and the nearest that do
-// not if none does.
+// layer computes the states that match recorded state i. If there are none, it returns the nearest steps.
 func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 	var layer []replayNode[S]
 	index := map[uint64]int{} // -1 for states that do not fit
@@ -233,7 +233,7 @@ func (r *replay[S]) layer(i int) (near []NearStep, err error) {
 			} else if len(layer) < r.limit {
 				layer = append(layer, replayNode[S]{state: *c.State, fp: fp})
 			} else if err == nil {
-				err = fmt.Errorf("more than %d states of %s fit state %d: %w", r.limit, r.info.Name, i, ErrTooManyStates)
+				err = fmt.Errorf("more than %d states of %s match state %d of the trace: %w", r.limit, r.info.Name, i, ErrTooManyStates)
 			}
 			index[fp] = at
 		}
@@ -271,15 +271,15 @@ func (r *replay[S]) nearStep(i int, c *explore.Successor[S], differs []Mismatch)
 	return step
 }
 
-// keepNearest adds a step to the nearest, fewest differences first.
+// keepNearest inserts s into the list of nearest steps, which is sorted by the number of differences.
 func keepNearest(list []NearStep, s NearStep) []NearStep {
 	list = append(list, s)
 	slices.SortStableFunc(list, func(a, b NearStep) int { return len(a.Differs) - len(b.Differs) })
 	return list[:min(len(list), nearest)]
 }
 
-// unknown is an error if the behaviour speaks of variables that the specification,
-// one of whose states has these fields, does not have.
+// unknown returns an error if the trace uses a variable that the specification lacks. fields describes one of the
+// specification's states.
 func (r *replay[S]) unknown(fields []contract.Field) error {
 	var known []string
 	add := func(path string) {
@@ -311,7 +311,7 @@ func (r *replay[S]) describesLater(variable string) bool {
 	if r.variables == nil {
 		r.variables = map[string]bool{}
 		side := newSide(r.spec, &explore.Options{SkipValidation: true})
-		if side.Observe(newLookout(nil, nil)) == nil {
+		if side.Observe(newProjection(nil, nil)) == nil {
 			for i := range min(len(side.states), sampleStates) {
 				for _, f := range r.spec.Describe(&side.states[i]) {
 					r.variables[variableOf(f.Path)] = true
@@ -365,7 +365,7 @@ func bagMismatches(want, fields []contract.Field) []Mismatch {
 	return list
 }
 
-// edges is a way to a state of a layer: which initial state, then which successors.
+// edges returns a path to a state of a layer: the index of an initial state, followed by successor indexes.
 func (r *replay[S]) edges(layer, at int) []uint32 {
 	var list []uint32
 	for i := layer; i >= 0; i-- {
@@ -377,7 +377,7 @@ func (r *replay[S]) edges(layer, at int) []uint32 {
 	return list
 }
 
-// close finds a behaviour whose last state is followed by its own state l.
+// close finds a matching behaviour whose last state has a step back to state l of the same behaviour.
 func (r *replay[S]) close(l int) ([]uint32, bool) {
 	last := len(r.layers) - 1
 	for start := range r.layers[l] {
@@ -442,12 +442,12 @@ func (r *replay[S]) violated(edges []uint32) []ReplayViolation {
 	return list
 }
 
-// WriteText writes the judgement for a reader.
+// WriteText writes the result as human-readable text.
 func (r *Replayed) WriteText(w io.Writer) error {
 	p := &report.Printer{W: w}
 	switch {
 	case r.Accepted && r.Loop != nil:
-		p.Line("%s: accepted, %s and back to state %d for ever", r.Spec, report.StepsText(len(r.Fitting)-1), *r.Loop)
+		p.Line("%s: accepted, %s, then a loop back to state %d", r.Spec, report.StepsText(len(r.Fitting)-1), *r.Loop)
 	case r.Accepted:
 		p.Line("%s: accepted, %s", r.Spec, report.StepsText(len(r.Fitting)-1))
 	default:
@@ -459,7 +459,7 @@ func (r *Replayed) WriteText(w io.Writer) error {
 		p.Line("")
 	}
 	if most := slices.Max(r.Fitting); most > 1 {
-		p.Line("  what the trace does not say may be otherwise: up to %d states of the model fit one of its", most)
+		p.Line("  the trace omits some values: up to %d states of the model match one state of the trace", most)
 	}
 	if len(r.UnknownActions) > 0 {
 		p.Line("  not compared, since the model has no such action: %s", strings.Join(r.UnknownActions, ", "))
@@ -481,7 +481,7 @@ func (r *Replayed) WriteText(w io.Writer) error {
 
 func (x *Rejection) where() string {
 	if x.Loop {
-		return fmt.Sprintf("the way back from state %d", x.State)
+		return fmt.Sprintf("the loop from state %d", x.State)
 	}
 	return fmt.Sprintf("state %d", x.State)
 }
@@ -489,16 +489,16 @@ func (x *Rejection) where() string {
 func (x *Rejection) why() string {
 	switch {
 	case x.Loop:
-		return "no behaviour of the model that is as the trace says goes back from its last state"
+		return "no behaviour of the model both matches the trace and closes its loop"
 	case x.State == 0:
-		return "no initial state of the model is as the trace says"
+		return "no initial state of the model matches the trace"
 	case len(x.Nearest) == 0:
 		return fmt.Sprintf("the model has no step from state %d", x.State-1)
 	}
-	return fmt.Sprintf("no step of the model leads from state %d to what the trace says of state %d", x.State-1, x.State)
+	return fmt.Sprintf("no step of the model leads from state %d to a state that matches state %d of the trace", x.State-1, x.State)
 }
 
-// Behaviour is the trace, to be drawn.
+// Behaviour returns the trace for drawing.
 func (r *Replayed) Behaviour() report.Behaviour {
 	b := report.Behaviour{Legend: r.Legend, Processes: r.Processes, Trace: r.Trace, Loop: r.Loop, Bad: !r.Accepted}
 	if r.Accepted {

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// namedStep is what a trace says about a step, in the terms of the model.
+// namedStep is a trace's label for a step, resolved to an action and a process of the model.
 type namedStep struct {
 	report.ITFStep
 	// action is the number of the named action, -1 if the trace names none of the model's.
@@ -52,7 +52,7 @@ func resolveStep(info *contract.Info, step report.ITFStep) namedStep {
 	return n
 }
 
-// stuttering names a step that changes nothing and is no action.
+// stuttering is the name of a step that changes nothing and has no action.
 const stuttering = "stuttering"
 
 // mismatches returns how a step of the model differs from the named one.

@@ -49,7 +49,7 @@ func TestReplayRejects(t *testing.T) {
 	assert.True(t, r.Accepted)
 	assert.Equal(t, []int{1, 3, 2}, r.Fitting, "a step may stutter")
 
-	// The place of a message counts, and so do those that the trace leaves out.
+	// Messages in flight are compared state by state, and the trace must list all of them.
 	sys := &sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 1}
 	r = replayText(t, explore.Interned(sys), `{"states": [{"network": {"#map": []}}, {"network": {"#map": [["ping B->A 0", 1]]}}]}`)
 	assert.True(t, r.Accepted)
@@ -71,7 +71,7 @@ func TestReplayRejects(t *testing.T) {
 	assert.ErrorIs(t, err, context.Canceled)
 }
 
-// ring goes round: n steps lead from a state back to it, and one may leave for ever.
+// ring is a cycle of n states, with one step that leaves the cycle for good.
 type ring struct{ n uint64 }
 
 func (r *ring) Info() *contract.Info {
@@ -113,8 +113,8 @@ func (r *ring) Describe(s *[1]uint64) []contract.Field {
 
 func itoa(n uint64) string { return report.Thousands(n) }
 
-// A lasso is one only if its last state really leads back to the same state, not to
-// one that looks like it.
+// A lasso is accepted only if its last state leads back to the very same state, not to one with equal recorded
+// values.
 func TestReplayLasso(t *testing.T) {
 	even, odd := `{"parity": "even"}`, `{"parity": "odd"}`
 	r := replayText(t, &ring{n: 4}, `{"states": [`+strings.Join([]string{even, odd, even, odd}, ",")+`], "loop": 0}`)
@@ -127,7 +127,7 @@ func TestReplayLasso(t *testing.T) {
 	require.False(t, r.Accepted, "two steps lead to another even state")
 	assert.True(t, r.Rejection.Loop)
 
-	// Written and read again it is the same lasso.
+	// The lasso survives a round trip through ITF.
 	loop := 1
 	b := report.Behaviour{Title: "ring", Processes: []string{"hand"}, Loop: &loop}
 	for i := range uint64(6) {
@@ -155,26 +155,26 @@ func TestReadITFRefuses(t *testing.T) {
 		"":                                      "the file is empty",
 		"{":                                     "unexpected EOF",
 		`{"states": []}`:                        "0 states, want 1 to 100000",
-		`{"states": 3}`:                         "states is a number",
+		`{"states": 3}`:                         "states has the unexpected JSON type number",
 		`{"states": [null]}`:                    "state 0: want an object, found null",
-		`{"states": [{"x": 1}]} {}`:             "more after the end",
-		`{"states": [{"x": 1}], "loop": 1}`:     "loop goes back to state 1; there are 0 to 0",
-		`{"states": [{"x": 1}], "loop": -1}`:    "loop goes back",
-		`{"vars": ["y"], "states": [{"x": 1}]}`: `says nothing of variable "y"`,
-		`{"states": [{"x": 1.5}]}`:              "1.5 is no whole number",
+		`{"states": [{"x": 1}]} {}`:             "unexpected data after the end",
+		`{"states": [{"x": 1}], "loop": 1}`:     "loop returns to state 1, but the states are 0 to 0",
+		`{"states": [{"x": 1}], "loop": -1}`:    "loop returns",
+		`{"vars": ["y"], "states": [{"x": 1}]}`: `has no value for variable "y"`,
+		`{"states": [{"x": 1.5}]}`:              "1.5 is not an integer",
 		`{"states": [{"x": ` + strings.Repeat("1", 1e6) + `}]}`:                                   "has more than 10000 digits",
 		`{"states": [{"x": ` + strings.Repeat(`{"a":`, 11) + `1` + strings.Repeat("}", 12) + `]}`: "to a depth of more than 10",
-		`{"states": [{"x": {"#map": [` + strings.Repeat("[1,1],", 1e5) + `1]}}]}`:                 "more than 10000 values beside each other",
+		`{"states": [{"x": {"#map": [` + strings.Repeat("[1,1],", 1e5) + `1]}}]}`:                 "an object or array has more than 10000 elements",
 		`{"states": [` + strings.Repeat("{},", 1e5) + `{}]}`:                                      "100001 states, want 1 to 100000",
-		`{"states": [{"x": null}]}`:                                                               "null is no value",
+		`{"states": [{"x": null}]}`:                                                               "null is not a valid value",
 		`{"states": [{"x": {"#bigint": "4.5"}}]}`:                                                 "#bigint is 4.5",
-		`{"states": [{"x": {"#bag": []}}]}`:                                                       "#bag is no value of ITF",
-		`{"states": [{"x": {"#map": 4}}]}`:                                                        "#map is no list",
+		`{"states": [{"x": {"#bag": []}}]}`:                                                       "#bag is not a valid ITF value",
+		`{"states": [{"x": {"#map": 4}}]}`:                                                        "#map is not a list",
 		`{"states": [{"x": {"#map": [[1]]}}]}`:                                                    "an entry of #map is not a pair",
 		`{"states": [{"a::x": 1, "b::x": 2}]}`:                                                    `state 0 has two variables x: "a::x" and "b::x"`,
-		`{"state": [[1, {"x": 1}], [1, {"x": 2}]]}`:                                               "state 1 of 2, or it is there twice",
+		`{"state": [[1, {"x": 1}], [1, {"x": 2}]]}`:                                               "state number 1 is a duplicate, or is outside 1 to 2",
 		`{"state": [[1]]}`:                                                                        "want states as [number, values]",
-		`{"state": [[1, {"x": 1}]], "action": [[]]}`:                                              "an action without the state",
+		`{"state": [[1, {"x": 1}]], "action": [[]]}`:                                              "an action lacks its source or target state",
 		`{"states": [{"network": {"#map": [["m", 0]]}}]}`:                                         "0 copies",
 		`{"states": [{"network": {"#map": [["m", 1], ["m", 2]]}}]}`:                               `"m" twice`,
 	} {
@@ -188,7 +188,8 @@ func TestReadITFRefuses(t *testing.T) {
 	assert.Equal(t, [][]contract.Field{{{Path: "x", Value: "1"}}}, f.States)
 }
 
-// The forms in which tools write the same state: one node that leads and knows that it does.
+// TestReadITFForms reads the different encodings that tools use for the same state: a single node that is its own
+// leader.
 func TestReadITFForms(t *testing.T) {
 	const epoch = `"epoch": {"#bigint": "2"}`
 	for name, text := range map[string]string{
@@ -214,7 +215,7 @@ func TestReadITFForms(t *testing.T) {
 	assert.Equal(t, [][]contract.Field{{{Path: "nodes.A.role", Value: "Leader"}, {Path: "nodes.B.role", Value: "Follower"}}}, f.States)
 }
 
-// A counterexample of TLC with a loop, as its versions write one.
+// TestReadTLC reads a TLC counterexample with a loop, in the formats of several TLC versions.
 func TestReadTLC(t *testing.T) {
 	const trace = `"state": [[1, {"x": 0}], [2, {"x": 1}], [3, {"x": 2}]],
 		"action": [[[1, {"x": 0}], {"name": "Next"}, [2, {"x": 1}]], [[2, {"x": 1}], {"name": "Next"}, [3, {"x": 2}]], [[3, {"x": 2}], {"name": "Next"}, [2, {"x": 1}]]]`

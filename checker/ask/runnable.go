@@ -9,8 +9,7 @@ import (
 	"github.com/quorate/quorate/checker/simulate"
 )
 
-// Runnable is a specification whose type of states does not show, so that a
-// command can list and explore any of them.
+// Runnable is a specification with its state type erased, so that commands can list and explore any specification.
 type Runnable interface {
 	Info() *contract.Info
 	Run(opt explore.Options) (*report.Result, error)
@@ -23,7 +22,7 @@ type Runnable interface {
 	Witnesses(names []string, opt explore.Options) (*report.Result, error)
 }
 
-// Erase makes a Runnable of a specification.
+// Erase returns spec as a Runnable.
 func Erase[S any](spec explore.Spec[S]) Runnable { return erased[S]{spec: spec} }
 
 type erased[S any] struct {

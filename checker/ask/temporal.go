@@ -22,9 +22,9 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Names that a predicate of Find may use besides those of the state: of the step that
-// led to it. In the first state, to which no step led, action and process are empty
-// and nothing has changed; before is then that state itself.
+// These names describe the step that led to a state, and a predicate of Find may use them in addition to the
+// state's own names. In an initial state, action and process are empty, nothing has changed, and the previous state
+// is the state itself.
 const (
 	nameAction  = "action"  // the name of the action
 	nameProcess = "process" // who took it, as "A", or "environment"
@@ -32,9 +32,9 @@ const (
 	nameChanged = "changed" // changed("A.role"), changed("role"): a field differs
 )
 
-// inquiry is a question of Find about states of type S.
-type inquiry[S any] struct {
-	words     map[string][]string // that fields may have, by the name of the field
+// query is a compiled query of Find over states of type S.
+type query[S any] struct {
+	words     map[string][]string // the allowed values of each enumerated field
 	text      string
 	spec      explore.Spec[S]
 	env       contract.Environment[S]
@@ -45,18 +45,18 @@ type inquiry[S any] struct {
 	synonyms  formula.Synonyms
 }
 
-// predicate is a part of a question that is evaluated in one state.
+// predicate is a part of a query that is evaluated in one state.
 type predicate struct {
 	text    string
 	program *vm.Program
-	// Which names of the step it uses.
+	// These report which of the step's names the predicate uses.
 	step, before, changed bool
 }
 
-// inquire reads a question and compiles its predicates. It returns the only predicate of a
-// question that is not about time.
-func inquire[S any](spec explore.Spec[S], env contract.Environment[S], text string) (*inquiry[S], *predicate, error) {
-	q := &inquiry[S]{text: text, spec: spec, env: env, automaton: formula.NewAutomaton()}
+// compileQuery parses a query and compiles its predicates. If the query has no temporal operator, it also returns
+// the single predicate.
+func compileQuery[S any](spec explore.Spec[S], env contract.Environment[S], text string) (*query[S], *predicate, error) {
+	q := &query[S]{text: text, spec: spec, env: env, automaton: formula.NewAutomaton()}
 	var first map[string]any
 	if initial := explore.Successors(spec, nil); len(initial) > 0 {
 		first = env.Env(initial[0].State)
@@ -67,14 +67,14 @@ func inquire[S any](spec explore.Spec[S], env contract.Environment[S], text stri
 	q.words = map[string][]string{}
 	maps.Copy(q.words, info.Words)
 	q.synonyms = formula.Synonyms{Meant: info.Synonyms, Call: nameChanged}
-	if q.own(nameAction, types.String) {
+	if q.declare(nameAction, types.String) {
 		q.words[nameAction] = info.Actions
 	}
-	if q.own(nameProcess, types.String) {
+	if q.declare(nameProcess, types.String) {
 		q.words[nameProcess] = append(slices.Clone(info.Processes), info.ProcessName(-1))
 	}
-	q.own(nameBefore, state)
-	q.own(nameChanged, types.TypeOf(func(string) bool { return false }))
+	q.declare(nameBefore, state)
+	q.declare(nameChanged, types.TypeOf(func(string) bool { return false }))
 	p, err := formula.ParseQuestion(text)
 	if err != nil {
 		return nil, nil, err
@@ -82,7 +82,7 @@ func inquire[S any](spec explore.Spec[S], env contract.Environment[S], text stri
 	if p.Op == "" {
 		only, err := q.compile(p)
 		if err != nil {
-			return nil, nil, tellNames(fmt.Errorf("predicate: %w", err), first)
+			return nil, nil, addKnownNames(fmt.Errorf("predicate: %w", err), first)
 		}
 		if !only.step {
 			return q, only, nil
@@ -90,13 +90,13 @@ func inquire[S any](spec explore.Spec[S], env contract.Environment[S], text stri
 		p = &formula.Phrase{Op: "eventually", Parts: []*formula.Phrase{p}, At: p.At, Text: p.Text}
 	}
 	if err := q.build(p); err != nil {
-		return nil, nil, tellNames(err, first)
+		return nil, nil, addKnownNames(err, first)
 	}
 	return q, nil, nil
 }
 
-// own adds a name of a step, unless states have it already.
-func (q *inquiry[S]) own(name string, t types.Type) bool {
+// declare adds a name that describes the step, unless the state already defines that name.
+func (q *query[S]) declare(name string, t types.Type) bool {
 	_, taken := q.names[name]
 	if !taken {
 		q.names[name] = t
@@ -104,7 +104,7 @@ func (q *inquiry[S]) own(name string, t types.Type) bool {
 	return !taken
 }
 
-func (q *inquiry[S]) build(p *formula.Phrase) (err error) {
+func (q *query[S]) build(p *formula.Phrase) (err error) {
 	defer func() {
 		switch cause := recover().(type) {
 		case nil:
@@ -122,11 +122,11 @@ func (q *inquiry[S]) build(p *formula.Phrase) (err error) {
 			return i
 		}
 		if len(q.atoms) == formula.MaxAtoms {
-			panic(&formula.QuestionError{Text: q.text, At: p.At, Cause: fmt.Sprintf("more than %d predicates", formula.MaxAtoms)})
+			panic(&formula.QuestionError{Text: q.text, At: p.At, Cause: fmt.Sprintf("the query has more than %d predicates", formula.MaxAtoms)})
 		}
 		a, err := q.compile(p)
 		if err != nil {
-			panic(q.misplaced(p, err))
+			panic(q.positionError(p, err))
 		}
 		q.atoms = append(q.atoms, a)
 		return len(q.atoms) - 1
@@ -134,8 +134,8 @@ func (q *inquiry[S]) build(p *formula.Phrase) (err error) {
 	return nil
 }
 
-// misplaced is an error of expr-lang as one of the whole question.
-func (q *inquiry[S]) misplaced(p *formula.Phrase, err error) *formula.QuestionError {
+// positionError converts an expr-lang error in a predicate to an error with a position in the whole query.
+func (q *query[S]) positionError(p *formula.Phrase, err error) *formula.QuestionError {
 	e, ok := errors.AsType[*file.Error](err)
 	if !ok {
 		return &formula.QuestionError{Text: q.text, At: p.At, Cause: err.Error()}
@@ -148,22 +148,22 @@ func (q *inquiry[S]) misplaced(p *formula.Phrase, err error) *formula.QuestionEr
 	return &formula.QuestionError{Text: q.text, At: at, Cause: e.Message}
 }
 
-// compile also finds out which names of the step a predicate uses.
-func (q *inquiry[S]) compile(p *formula.Phrase) (*predicate, error) {
+// compile compiles a predicate and records which of the step's names it uses.
+func (q *query[S]) compile(p *formula.Phrase) (*predicate, error) {
 	a := &predicate{text: p.Text}
 	uses := &stepNames{predicate: a, words: q.words}
 	var err error
 	a.program, err = expr.Compile(p.Text, expr.Env(q.names), expr.AsBool(), expr.Patch(&q.synonyms), expr.Patch(uses))
 	err = cmp.Or(err, uses.unknown)
 	if err == nil && len(uses.fields) > 0 {
-		err = q.knows(uses.fields)
+		err = q.checkFields(uses.fields)
 	}
 	return a, err
 }
 
-// knows refuses names of fields that no state has.
-func (q *inquiry[S]) knows(fields []string) error {
-	l := newLookout(fields, nil)
+// checkFields returns an error for a field name that no state has.
+func (q *query[S]) checkFields(fields []string) error {
+	l := newProjection(fields, nil)
 	side := newSide(q.spec, &explore.Options{SkipValidation: true})
 	if err := side.Observe(l); err != nil {
 		return err
@@ -175,11 +175,11 @@ type stepNames struct {
 	*predicate
 	fields  []string
 	words   map[string][]string
-	unknown error // a word that a field is compared with and cannot have
+	unknown error // set if a field is compared with a value that it cannot have
 }
 
-// compared holds a word to those of the field that it is compared with.
-func (u *stepNames) compared(field, word ast.Node) {
+// checkComparison checks that a string literal is an allowed value of the field that it is compared with.
+func (u *stepNames) checkComparison(field, word ast.Node) {
 	name := ""
 	switch f := field.(type) {
 	case *ast.IdentifierNode:
@@ -205,7 +205,7 @@ func (u *stepNames) compared(field, word ast.Node) {
 		}
 	case *ast.ArrayNode:
 		for _, one := range w.Nodes {
-			u.compared(field, one)
+			u.checkComparison(field, one)
 		}
 	}
 }
@@ -225,10 +225,10 @@ func (u *stepNames) Visit(node *ast.Node) {
 	case *ast.BinaryNode:
 		switch n.Operator {
 		case "==", "!=":
-			u.compared(n.Left, n.Right)
-			u.compared(n.Right, n.Left)
+			u.checkComparison(n.Left, n.Right)
+			u.checkComparison(n.Right, n.Left)
 		case "in":
-			u.compared(n.Left, n.Right)
+			u.checkComparison(n.Left, n.Right)
 		}
 	case *ast.CallNode:
 		if id, ok := n.Callee.(*ast.IdentifierNode); ok && id.Value == nameChanged && len(n.Arguments) == 1 {
@@ -239,36 +239,35 @@ func (u *stepNames) Visit(node *ast.Node) {
 	}
 }
 
-// asked is a state together with the obligations that remain for the behaviour that led to it.
-type asked struct {
+// queryState is a state together with the query's obligations that remain for the behaviour that led to it.
+type queryState struct {
 	S explore.Parcel
 	Q uint64
 }
 
-// asking forks specifications whose behaviours are those that may still answer a
-// question.
-type asking[S any] struct {
-	*inquiry[S]
+// querySpec restricts a specification to the behaviours that can still match a query.
+type querySpec[S any] struct {
+	*query[S]
 	info           *contract.Info
 	finger         func(*S) uint64
 	skipValidation bool
 }
 
-func newAsking[S any](q *inquiry[S], skipValidation bool) *asking[S] {
+func newQuerySpec[S any](q *query[S], skipValidation bool) *querySpec[S] {
 	info := *q.spec.Info()
 	info.Properties = nil
-	return &asking[S]{inquiry: q, info: &info, finger: explore.FingerprintOf(q.spec), skipValidation: skipValidation}
+	return &querySpec[S]{query: q, info: &info, finger: explore.FingerprintOf(q.spec), skipValidation: skipValidation}
 }
 
-func (a *asking[S]) Info() *contract.Info { return a.info }
+func (a *querySpec[S]) Info() *contract.Info { return a.info }
 
-func (a *asking[S]) Check(*asked) (violated, reached contract.Props) { return 0, 0 }
+func (a *querySpec[S]) Check(*queryState) (violated, reached contract.Props) { return 0, 0 }
 
-func (a *asking[S]) Fingerprint(s *asked) uint64 {
+func (a *querySpec[S]) Fingerprint(s *queryState) uint64 {
 	return store.Mix(a.finger(explore.Opened[S](&s.S))^s.Q*store.Spread, store.HashK1)
 }
 
-func (a *asking[S]) Describe(s *asked) []contract.Field {
+func (a *querySpec[S]) Describe(s *queryState) []contract.Field {
 	fields := a.spec.Describe(explore.Opened[S](&s.S))
 	for i, text := range a.automaton.Waits(uint32(s.Q)) {
 		fields = append(fields, contract.Field{Path: fmt.Sprintf("question.waits for %d", i+1), Value: text})
@@ -276,59 +275,59 @@ func (a *asking[S]) Describe(s *asked) []contract.Field {
 	return fields
 }
 
-func (a *asking[S]) Fork() explore.Spec[asked] {
-	w := &askingWorker[S]{asking: a, spec: explore.Fork(a.spec)}
-	w.sink, w.valid = explore.NewCollector(w.took), explore.NewValidator(w.spec, &explore.Options{SkipValidation: a.skipValidation})
+func (a *querySpec[S]) Fork() explore.Spec[queryState] {
+	w := &queryWorker[S]{querySpec: a, spec: explore.Fork(a.spec)}
+	w.sink, w.valid = explore.NewCollector(w.onSuccessor), explore.NewValidator(w.spec, &explore.Options{SkipValidation: a.skipValidation})
 	w.valid.Bits = explore.PropertyBits{}
 	return w
 }
 
 // Inspect and Finish implement explore.SelfValidating.
-func (w *askingWorker[S]) Inspect(*asked) {}
-func (w *askingWorker[S]) Finish()        { w.valid.Finish() }
+func (w *queryWorker[S]) Inspect(*queryState) {}
+func (w *queryWorker[S]) Finish()             { w.valid.Finish() }
 
-// Narrate has the words of the specification that is asked.
-func (a *asking[S]) Narrate(before, after *asked, step *report.TraceStep, messages []explore.Traffic) string {
-	return explore.Narrate(a.inquiry.spec, explore.Opened[S](&before.S), explore.Opened[S](&after.S), step, messages)
+// Narrate forwards to the underlying specification.
+func (a *querySpec[S]) Narrate(before, after *queryState, step *report.TraceStep, messages []explore.Traffic) string {
+	return explore.Narrate(a.query.spec, explore.Opened[S](&before.S), explore.Opened[S](&after.S), step, messages)
 }
 
-// askingWorker is a fork for one worker.
-type askingWorker[S any] struct {
-	*asking[S]
+// queryWorker is one worker's copy of a querySpec.
+type queryWorker[S any] struct {
+	*querySpec[S]
 	spec    explore.Spec[S]
 	valid   *explore.Validator[S]
 	sink    *explore.Sink[S]
-	out     *explore.Sink[asked]
-	from    *asked // nil: initial states are taken
+	out     *explore.Sink[queryState]
+	from    *queryState // nil while initial states are generated
 	machine vm.VM
 	// recent caches the predicate values of recently visited states.
-	recent [1 << 12]judgedState
-	// of from, when something asks for them
+	recent [1 << 12]cachedState
+	// the environment of from, computed on demand
 	before map[string]any
 	fields []contract.Field
 }
 
-type judgedState struct{ fp, atoms uint64 }
+type cachedState struct{ fp, atoms uint64 }
 
-func (w *askingWorker[S]) Init(out *explore.Sink[asked]) {
+func (w *queryWorker[S]) Init(out *explore.Sink[queryState]) {
 	w.begin(nil, out)
 	w.valid.Init(w.sink)
 }
 
-func (w *askingWorker[S]) Next(s *asked, out *explore.Sink[asked]) {
+func (w *queryWorker[S]) Next(s *queryState, out *explore.Sink[queryState]) {
 	w.begin(s, out)
 	w.valid.Next(explore.Opened[S](&s.S), w.sink)
 	out.Met |= w.sink.Met
 }
 
-func (w *askingWorker[S]) begin(from *asked, out *explore.Sink[asked]) {
+func (w *queryWorker[S]) begin(from *queryState, out *explore.Sink[queryState]) {
 	w.from, w.out, w.before, w.fields = from, out, nil, nil
 	w.sink.Plain, w.sink.Edge, w.sink.Met = !out.Explains(), 0, 0
 }
 
-// took passes a successor on if a behaviour that goes there may still answer.
-func (w *askingWorker[S]) took(c explore.Successor[S]) {
-	atoms := w.judge(&c)
+// onSuccessor forwards a successor if a behaviour through it can still match the query.
+func (w *queryWorker[S]) onSuccessor(c explore.Successor[S]) {
+	atoms := w.evalPredicates(&c)
 	var q uint32
 	if w.from == nil {
 		q = w.automaton.Begin(w.root, atoms)
@@ -341,12 +340,12 @@ func (w *askingWorker[S]) took(c explore.Successor[S]) {
 	if w.out.Explains() {
 		w.out.Detail = c.Detail
 	}
-	*w.out.Slot() = asked{explore.ParcelOf(c.State), uint64(q)}
+	*w.out.Slot() = queryState{explore.ParcelOf(c.State), uint64(q)}
 	w.out.Commit(c.Process, c.Instance, 0, 0)
 }
 
-// judge evaluates the predicates.
-func (w *askingWorker[S]) judge(c *explore.Successor[S]) uint64 {
+// evalPredicates evaluates the predicates for a successor and returns the results as a bit mask.
+func (w *queryWorker[S]) evalPredicates(c *explore.Successor[S]) uint64 {
 	fp := w.finger(c.State)
 	known := &w.recent[fp*store.Spread>>52]
 	var env map[string]any
@@ -364,7 +363,7 @@ func (w *askingWorker[S]) judge(c *explore.Successor[S]) uint64 {
 		return out.(bool)
 	}
 	if known.fp != fp || fp == 0 {
-		*known = judgedState{fp: fp}
+		*known = cachedState{fp: fp}
 		for i, a := range w.atoms {
 			if !a.step && eval(a) {
 				known.atoms |= 1 << i
@@ -380,13 +379,13 @@ func (w *askingWorker[S]) judge(c *explore.Successor[S]) uint64 {
 	return atoms
 }
 
-// addStep adds the names of the step to those of the state after it.
-func (w *askingWorker[S]) addStep(env map[string]any, c *explore.Successor[S], a *predicate) {
+// addStep adds the names that describe the step to the successor's environment.
+func (w *queryWorker[S]) addStep(env map[string]any, c *explore.Successor[S], a *predicate) {
 	from, action, process := c.State, "", ""
 	if w.from != nil {
 		from, action, process = explore.Opened[S](&w.from.S), w.info.Actions[c.Instance.Action], w.info.ProcessName(c.Process)
 	} else {
-		w.before, w.fields = nil, nil // each initial state is its own state before
+		w.before, w.fields = nil, nil // an initial state is its own previous state
 	}
 	free := func(name string) bool {
 		_, taken := env[name]

@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// meaning evaluates a phrase at state i of a behaviour, directly from the definitions in the comment of Find.
+// evalPhrase evaluates a phrase at state i of a behaviour, directly from the definitions in the comment of Find.
 // Predicates are letters, and a state is the set of letters that hold in it.
-func meaning(p *formula.Phrase, trace []string, i int) bool {
+func evalPhrase(p *formula.Phrase, trace []string, i int) bool {
 	some := func(from int, holds func(j int) bool) bool {
 		for j := from; j < len(trace); j++ {
 			if holds(j) {
@@ -30,13 +30,13 @@ func meaning(p *formula.Phrase, trace []string, i int) bool {
 	}
 	all := func(from, to int, p *formula.Phrase) bool {
 		for j := from; j < to; j++ {
-			if !meaning(p, trace, j) {
+			if !evalPhrase(p, trace, j) {
 				return false
 			}
 		}
 		return true
 	}
-	part := func(k, j int) bool { return meaning(p.Parts[k], trace, j) }
+	part := func(k, j int) bool { return evalPhrase(p.Parts[k], trace, j) }
 	switch p.Op {
 	case "":
 		return letters(p.Text, trace[i])
@@ -108,7 +108,7 @@ func letters(text, state string) bool {
 	return holds
 }
 
-// randomQuestion writes a question over the predicates a, b and c.
+// randomQuestion writes a query over the predicates a, b and c.
 func randomQuestion(rng *rand.Rand, deep int) string {
 	sub := func() string { return "(" + randomQuestion(rng, deep-1) + ")" }
 	if deep == 0 {
@@ -144,8 +144,8 @@ func randomQuestion(rng *rand.Rand, deep int) string {
 	}
 }
 
-// For any question, the automaton agrees with the definitions.
-func TestAutomatonIsTheMeaning(t *testing.T) {
+// For any query, the automaton agrees with the definitions.
+func TestAutomatonMatchesDefinitions(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	yes := 0
 	for range 3000 {
@@ -177,7 +177,7 @@ func TestAutomatonIsTheMeaning(t *testing.T) {
 				} else {
 					q = m.Step(q, atoms)
 				}
-				want := meaning(p, trace, 0)
+				want := evalPhrase(p, trace, 0)
 				require.Equal(t, want, m.Accepts(q), "%s of %q", text, trace)
 				if want {
 					yes++
@@ -208,7 +208,7 @@ func counter() *graphSpec {
 func TestFindOverTime(t *testing.T) {
 	for _, c := range []struct {
 		question string
-		states   string // of a witness, others may be as short; empty: there is none
+		states   string // the states of one shortest witness; empty if there is no witness
 	}{
 		{"state == 2", "012"},
 		{"eventually(state == 2)", "012"},
@@ -258,8 +258,8 @@ func TestFindOverTime(t *testing.T) {
 	}
 }
 
-// The states of a witness show the question's pending obligations.
-func TestFindSaysWhatItWaitsFor(t *testing.T) {
+// The states of a witness show the query's pending obligations.
+func TestFindShowsObligations(t *testing.T) {
 	r, err := Find[uint64](counter(), "state == 1 then state == 3 then state == 2", explore.Options{})
 	require.NoError(t, err)
 	var waits []string
@@ -274,39 +274,39 @@ func TestFindSaysWhatItWaitsFor(t *testing.T) {
 	assert.Equal(t, []string{"state == 1", "state == 3", "state == 3", "state == 2", ""}, waits)
 }
 
-func TestQuestionsThatCannotBeRead(t *testing.T) {
+func TestInvalidQueries(t *testing.T) {
 	for _, c := range []struct{ question, says string }{
-		{"", "question: a predicate is missing (column 1)"},
+		{"", "query: a predicate is missing (column 1)"},
 		{"state ==", "unexpected token EOF"},
 		{"stat == 1", "unknown name stat"},
-		{"eventually", `question: a predicate is missing after "eventually" (column 11)`},
+		{"eventually", `query: a predicate is missing after "eventually" (column 11)`},
 		{"state == 1 then", `a predicate is missing after "then" (column 16)`},
 		{"then state == 1", "a predicate is missing (column 1)"},
 		{"state == 1 then then state == 2", `a predicate is missing after "then" (column 17)`},
-		{"state == 1 then stat == 2", "question: unknown name stat (column 17)\n | state == 1 then stat == 2\n | ................^"},
+		{"state == 1 then stat == 2", "query: unknown name stat (column 17)\n | state == 1 then stat == 2\n | ................^"},
 		{"eventually(state == \"x\")", "invalid operation: == (mismatched types int and string) (column 18)"},
 		{"eventually(state)", "expected bool, but got int (column 11)"},
 		{"eventually(state ==)", "(column 20)"},
-		{"state == 1 while state == 2", `"while" says what holds up to what follows a "then"`},
-		{"state == 1 while true then state == 2", `"while" says what holds up to what follows a "then"`},
+		{"state == 1 while state == 2", `"while" must follow a "then"`},
+		{"state == 1 while true then state == 2", `"while" must follow a "then"`},
 		{"state == 1 then state == 2 while true while false", `one "while" for each "then" (column 39)`},
-		{"true until false until true", `which of "until" and "until" comes first? Use parentheses (column 18)`},
-		{"true until false since true", `which of "until" and "since"`},
-		{"state == eventually(true)", `"eventually" cannot stand within a predicate (column 10)`},
-		{"any([1], eventually(# == 1))", `"eventually" cannot stand within a predicate (column 10)`},
-		{"state == 1 ? eventually(true) : false", `put what has "?" in it in parentheses`},
+		{"true until false until true", `the precedence of "until" and "until" is ambiguous: add parentheses (column 18)`},
+		{"true until false since true", `the precedence of "until" and "since"`},
+		{"state == eventually(true)", `"eventually" cannot be used inside a predicate (column 10)`},
+		{"any([1], eventually(# == 1))", `"eventually" cannot be used inside a predicate (column 10)`},
+		{"state == 1 ? eventually(true) : false", `contains "?" must be in parentheses`},
 		{"eventually(state == 1", `"(" is not closed (column 11)`},
 		{"eventually(state == 1))", `")" closes nothing (column 23)`},
 		{"eventually([state)", `")" closes "[" (column 18)`},
-		{"eventually 'abc", "the string does not end (column 12)"},
-		{"eventually /* abc", "the comment does not end (column 12)"},
-		{"eventually changed(\"hue\")", `has a field "hue"; there are colour, state (column 12)`},
+		{"eventually 'abc", "unterminated string (column 12)"},
+		{"eventually /* abc", "unterminated comment (column 12)"},
+		{"eventually changed(\"hue\")", `has a field "hue"; known fields: colour, state (column 12)`},
 		{"eventually changed(1)", "(column 20)"},
 		{"eventually(\n state == 1\n and stat == 2)", "(line 3, column 6)\n |  and stat == 2"},
-		{"eventually\xff", "not UTF-8"},
-		{"eventually " + strings.Repeat("(", 300) + "true" + strings.Repeat(")", 300), "brackets within each other"},
-		{strings.Repeat("not ", 5000) + "eventually true", "operators within each other"},
-		{strings.Repeat("(true before ", 60) + "true" + strings.Repeat(")", 60), "question is too large"},
+		{"eventually\xff", "not valid UTF-8"},
+		{"eventually " + strings.Repeat("(", 300) + "true" + strings.Repeat(")", 300), "brackets are nested more than"},
+		{strings.Repeat("not ", 5000) + "eventually true", "operators are nested more than"},
+		{strings.Repeat("(true before ", 60) + "true" + strings.Repeat(")", 60), "query is too large"},
 	} {
 		_, err := Find[uint64](counter(), c.question, explore.Options{})
 		require.Error(t, err, c.question)
@@ -317,7 +317,7 @@ func TestQuestionsThatCannotBeRead(t *testing.T) {
 		many = append(many, fmt.Sprintf("eventually(state == %d)", i))
 	}
 	_, err := Find[uint64](counter(), strings.Join(many, " and "), explore.Options{})
-	assert.ErrorContains(t, err, "more than 64 predicates")
+	assert.ErrorContains(t, err, "the query has more than 64 predicates")
 	r, err := Find[uint64](counter(), "eventually(state / (state - 1) > 0 and [1][state] == 1)", explore.Options{})
 	assert.Nil(t, r)
 	assert.ErrorContains(t, err, "predicate: ")
@@ -325,8 +325,8 @@ func TestQuestionsThatCannotBeRead(t *testing.T) {
 	assert.Error(t, err)
 }
 
-// A word about time is one only where it stands alone.
-func TestWordsAboutTimeAsNames(t *testing.T) {
+// A temporal operator is recognized only as a whole word.
+func TestOperatorsWithinNames(t *testing.T) {
 	for _, text := range []string{`"then" == "then"`, "x.until", "x?.next", "'it''s' // then", "`a then b`", "thenceforth", "/* eventually */ true"} {
 		p, err := formula.ParseQuestion(text)
 		require.NoError(t, err, text)
@@ -334,7 +334,7 @@ func TestWordsAboutTimeAsNames(t *testing.T) {
 	}
 }
 
-// FuzzQuestion checks that any question gives an answer or an error with a position.
+// FuzzQuestion checks that any query gives an answer or an error with a position.
 func FuzzQuestion(f *testing.F) {
 	for _, seed := range []string{
 		"state == 1 then state == 2 while state > 0", "eventually(a and eventually(b))", "never a since b", "a until (b or c) and not next d",
@@ -369,7 +369,8 @@ func FuzzQuestion(f *testing.F) {
 	})
 }
 
-// A word that no state can have would be searched for in all of them.
+// Comparing a field with an impossible value is an error. Otherwise the search would explore every state and find
+// nothing.
 func TestFindRefusesUnknownWords(t *testing.T) {
 	sys := explore.Interned(&sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 1})
 	for question, want := range map[string]string{

@@ -10,13 +10,13 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Position is the state at the end of a path, and what can happen in it.
+// Position is the state at the end of a path, with its enabled and disabled actions.
 type Position struct {
 	// Trace leads to the state. It is empty before an initial state is chosen.
 	Trace []report.TraceStep
 	// Violated names the properties that the state, or the step to it, violates.
 	Violated []string
-	// Steps are the enabled steps, or the initial states. A path continues with the index of one.
+	// Steps lists the enabled steps, or the initial states. Append a step's index to the path to take that step.
 	Steps []string
 	// Disabled are the actions without an enabled step.
 	Disabled []Disabled
@@ -28,15 +28,15 @@ type Disabled struct {
 	Reasons []string
 }
 
-// Visit follows a path through a model that [Erase] made. The path's first number selects an
-// initial state, and each later one an element of [Position.Steps].
+// Visit follows a path through a model returned by [Erase]. The path's first number selects an initial state, and
+// each later one an element of [Position.Steps].
 func Visit(model Runnable, path []uint32) (_ *Position, err error) {
 	defer explore.Recover(&err)
 	m, ok := model.(interface {
 		visit([]uint32) (*Position, error)
 	})
 	if !ok {
-		return nil, errors.New("this model cannot be stepped through")
+		return nil, errors.New("this model does not support stepping")
 	}
 	return m.visit(path)
 }
@@ -50,7 +50,7 @@ func (e erased[S]) visit(path []uint32) (p *Position, err error) {
 	var violated contract.Props
 	for i, n := range path {
 		if int(n) >= len(next) {
-			return nil, fmt.Errorf("the path has no step %d: it is of another model, or the model has changed", i)
+			return nil, fmt.Errorf("the path has no step %d: it belongs to another model, or the model has changed", i)
 		}
 		violated, _ = e.spec.Check(next[n].State)
 		violated |= next[n].Violated
@@ -95,7 +95,7 @@ func (e erased[S]) refusals(action string, trace []report.TraceStep) (reasons []
 		return []string{w.Unoffered}
 	}
 	w.Trace = trace
-	lookAtLast(w, e.spec, attempter, a)
+	examineLast(w, e.spec, attempter, a)
 	for _, at := range w.At {
 		reasons = append(reasons, at.text())
 	}

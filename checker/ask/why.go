@@ -18,28 +18,28 @@ import (
 type WhyResult struct {
 	Spec   string `json:"spec"`
 	Action string `json:"action"`
-	// Status is Found if the action is enabled in a state that was asked about, Absent
-	// if in none, Limit if not all could be looked at.
+	// Status is Found if the action is enabled in one of the examined states, Absent if it is enabled in none, and
+	// Limit if a limit ended the search.
 	Status    report.Status `json:"status"`
 	LimitedBy string        `json:"limited_by,omitempty"`
-	// Unoffered is why the model never has the action.
+	// Unoffered is the reason why the model never offers the action.
 	Unoffered string `json:"unoffered,omitempty"`
 	// SingleGuards means that refusals were found by dropping one guard at a time, so a step
 	// that several conditions refuse is not counted.
 	SingleGuards bool `json:"single_guards,omitempty"`
-	// Distinct counts the states looked at, Considered those in which the model offers
-	// an instance, and Enabled those in which nothing refuses one.
+	// Distinct counts the examined states, Considered those in which the model offers an instance of the action,
+	// and Enabled those in which an instance is enabled.
 	Distinct   uint64 `json:"distinct"`
 	Considered uint64 `json:"considered"`
 	Enabled    uint64 `json:"enabled"`
-	// Nearest is the way to the nearest state in which the action is enabled.
+	// Nearest is the path to the nearest state in which the action is enabled.
 	Nearest []report.TraceStep `json:"nearest,omitempty"`
-	// Conditions are those that refuse it, that which most often does so alone first.
+	// Conditions lists the conditions that disable the action, sorted by how often each is the only cause.
 	Conditions []WhyCondition `json:"conditions,omitempty"`
-	// Property is the one whose counterexample Trace is the beginning of, if the
-	// question was about one of its states.
+	// Property is set if a state of a counterexample was examined. Trace is then a prefix of that property's
+	// counterexample.
 	Property string `json:"property,omitempty"`
-	// At has every instance in the one state that was asked about; Trace is the way there.
+	// At lists every instance of the action when a single state was examined. Trace is the path to that state.
 	At    []WhyAttempt       `json:"at,omitempty"`
 	Trace []report.TraceStep `json:"trace,omitempty"`
 }
@@ -47,12 +47,12 @@ type WhyResult struct {
 // WhyCondition is a condition that refuses an action in some states.
 type WhyCondition struct {
 	contract.Refusal
-	// States counts those in which it refuses an instance, Alone those in which nothing
-	// else refuses that instance; Instances counts these instances.
+	// States counts the states in which the condition disables an instance. Alone counts the states in which it is
+	// the only cause, and Instances the instances that it alone disables.
 	States    uint64 `json:"states"`
 	Alone     uint64 `json:"alone"`
 	Instances uint64 `json:"instances"`
-	// Nearest is the way to the nearest state of Alone.
+	// Nearest is the path to the nearest of the states that Alone counts.
 	Nearest []report.TraceStep `json:"nearest,omitempty"`
 }
 
@@ -72,7 +72,7 @@ func (at *WhyAttempt) text() string {
 	return step + ": refused by " + refusalText(at.Refused)
 }
 
-// Why explores a specification and reports the guards that disable an action. If at is a question, as for Find,
+// Why explores a specification and reports the guards that disable an action. If at is a query, as for Find,
 // only the nearest state that answers it is examined.
 func Why[S any](spec explore.Spec[S], action, at string, opt explore.Options) (*WhyResult, error) {
 	return erased[S]{spec: spec}.why(action, at, opt)
@@ -85,11 +85,11 @@ func (x erased[S]) why(action, at string, opt explore.Options) (*WhyResult, erro
 	case err != nil:
 		return nil, err
 	case at != "":
-		return w, lookAt(w, spec, e, a, at, opt)
+		return w, examineMatch(w, spec, e, a, at, opt)
 	case w.Unoffered != "":
 		return w, nil
 	}
-	return w, lookEverywhere(w, spec, e, a, opt)
+	return w, examineAll(w, spec, e, a, opt)
 }
 
 // WhyStep reports the guards that disable an action in one state of the counterexample that Run finds with these
@@ -105,21 +105,21 @@ func (x erased[S]) whyStep(action string, step int, opt explore.Options) (*WhyRe
 		return nil, err
 	}
 	if opt.Symmetry {
-		return nil, fmt.Errorf("%s: symmetry cannot be used with a question, which may distinguish processes", w.Spec)
+		return nil, fmt.Errorf("%s: symmetry cannot be used with a query, because a query may distinguish processes", w.Spec)
 	}
 	r, err := explore.Run(spec, opt)
 	switch {
 	case err != nil:
 		return nil, err
 	case len(r.Violations) == 0:
-		return nil, fmt.Errorf("no property of %s is violated, in the %s states looked at: there is no counterexample with a state %d", w.Spec, report.Thousands(r.Distinct), step)
+		return nil, fmt.Errorf("no property of %s is violated in the %s explored states, so there is no counterexample with a state %d", w.Spec, report.Thousands(r.Distinct), step)
 	}
 	v := &r.Violations[0]
 	if step < 0 || step >= len(v.Trace) {
 		return nil, fmt.Errorf("the counterexample to %s has states 0 to %d, and no state %d", v.Property, len(v.Trace)-1, step)
 	}
 	w.Distinct, w.Property, w.Trace = r.Distinct, v.Property, v.Trace[:step+1]
-	lookAtLast(w, spec, e, a)
+	examineLast(w, spec, e, a)
 	return w, nil
 }
 
@@ -141,19 +141,19 @@ func (x erased[S]) askWhy(action string) (*WhyResult, attempter[S], contract.Act
 	e, ok := spec.(explore.Attempter[S])
 	if !ok || !e.CanExplain() {
 		if x.without == nil {
-			return nil, nil, 0, fmt.Errorf("%s cannot report why steps are refused: its actions have no named guards; name them in module.Listing, or implement contract.Explainer", info.Name)
+			return nil, nil, 0, fmt.Errorf("%s cannot report why steps are disabled: its actions have no named guards; name them in module.Listing, or implement contract.Explainer", info.Name)
 		}
 		without := (*x.without)(a)
 		if without == nil {
-			return nil, nil, 0, fmt.Errorf("%s is explained by dropping each guard in turn, so why cannot be combined with a dropped guard", info.Name)
+			return nil, nil, 0, fmt.Errorf("%s is explained by dropping each guard in turn, so the why command cannot be combined with -drop-guard", info.Name)
 		}
 		return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, SingleGuards: true}, newGuardDropper(spec, without), a, nil
 	}
 	return &WhyResult{Spec: info.Name, Action: action, Status: report.Absent, Unoffered: e.Unoffered(a)}, e, a, nil
 }
 
-// lookAt examines the nearest state that answers a question.
-func lookAt[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID, at string, opt explore.Options) error {
+// examineMatch examines the nearest state that matches a query.
+func examineMatch[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID, at string, opt explore.Options) error {
 	r, err := Find(spec, at, opt)
 	if err != nil {
 		return err
@@ -161,16 +161,16 @@ func lookAt[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contrac
 	w.Distinct, w.LimitedBy, w.Trace = r.Distinct, r.LimitedBy, r.Witness
 	if r.Status != report.Found {
 		if w.Status = r.Status; r.Status == report.Absent {
-			return fmt.Errorf("no state of %s answers %q", w.Spec, at)
+			return fmt.Errorf("no state of %s matches %q", w.Spec, at)
 		}
 		return nil
 	}
-	lookAtLast(w, spec, e, a)
+	examineLast(w, spec, e, a)
 	return nil
 }
 
-// lookAtLast examines the last state of w.Trace.
-func lookAtLast[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID) {
+// examineLast examines the last state of w.Trace.
+func examineLast[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID) {
 	if w.Unoffered != "" {
 		return
 	}
@@ -186,8 +186,8 @@ func lookAtLast[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a con
 	slices.SortStableFunc(w.At, func(a, b WhyAttempt) int { return len(a.Refused) - len(b.Refused) })
 }
 
-// lookEverywhere counts over all states.
-func lookEverywhere[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID, opt explore.Options) error {
+// examineAll counts the disabling conditions over all states.
+func examineAll[S any](w *WhyResult, spec explore.Spec[S], e attempter[S], a contract.ActionID, opt explore.Options) error {
 	opt.KeepGoing, opt.Properties = true, nil
 	t := &tally{names: map[string]int{}}
 	r, err := explore.Search(spec, opt, func(s *S) contract.Props {
@@ -244,7 +244,7 @@ func (t *tally) add(attempts []*contract.Attempt) contract.Props {
 			i, ok := t.names[r.Name]
 			if !ok {
 				if len(t.conditions) == maxConditions {
-					panic(&formula.PredicateError{Cause: fmt.Errorf("more than %d conditions refuse the action", maxConditions)})
+					panic(&formula.PredicateError{Cause: fmt.Errorf("more than %d conditions disable the action", maxConditions)})
 				}
 				i = len(t.conditions)
 				t.names[r.Name] = i
@@ -272,7 +272,7 @@ func (t *tally) add(attempts []*contract.Attempt) contract.Props {
 	return answers
 }
 
-// WriteText writes the answer for a reader.
+// WriteText writes the result as human-readable text.
 func (w *WhyResult) WriteText(out io.Writer) error { return w.write(&report.Printer{W: out}) }
 
 // WriteBrief is WriteText with a line for each step of a behaviour.
@@ -280,7 +280,7 @@ func (w *WhyResult) WriteBrief(out io.Writer) error {
 	return w.write(&report.Printer{W: out, Brief: true})
 }
 
-const singleGuardsNote = "  guards were dropped one at a time: a step that several guards, or a bound, refuse is not listed"
+const singleGuardsNote = "  guards were dropped one at a time, so a step that several guards or a bound disable is not listed"
 
 func (w *WhyResult) write(p *report.Printer) error {
 	if w.Trace != nil {
@@ -300,7 +300,7 @@ func (w *WhyResult) write(p *report.Printer) error {
 		if w.SingleGuards {
 			p.Line(singleGuardsNote)
 		} else if len(w.At) == 0 {
-			p.Line("  nobody could take it there: the model offers it to none, or no message is there to handle")
+			p.Line("  no process can take it there: the model does not offer it, or there is no message to handle")
 		}
 		for _, at := range w.At {
 			p.Line("  %s", at.text())
@@ -309,19 +309,19 @@ func (w *WhyResult) write(p *report.Printer) error {
 	case w.Status == report.Found:
 		p.Line("%s is enabled in %s of %s states of %s, first after %s", w.Action, report.Thousands(w.Enabled), report.Thousands(w.Distinct), w.Spec, plural(len(w.Nearest)-1, "step"))
 	case w.Status == report.Limit:
-		p.Line("%s is enabled in none of the %s states of %s that were looked at (%s)", w.Action, report.Thousands(w.Distinct), w.Spec, w.LimitedBy)
+		p.Line("%s is not enabled in any of the %s explored states of %s (%s)", w.Action, report.Thousands(w.Distinct), w.Spec, w.LimitedBy)
 	default:
 		p.Line("%s is never enabled in the %s states of %s", w.Action, report.Thousands(w.Distinct), w.Spec)
 	}
 	if w.SingleGuards {
 		p.Line(singleGuardsNote)
 	} else if w.Considered == 0 {
-		p.Line("  there is nobody who could take it: no message that it handles is ever in flight, or the model offers it to none")
-		p.Line("  (an exchange that the model takes at once has no message in flight)")
+		p.Line("  no process can take it: no message that it handles is ever in flight, or the model does not offer it")
+		p.Line("  (an exchange that the model performs in one step has no message in flight)")
 		return p.Err
 	}
 	p.Line("")
-	report.Table(p, "what refuses it", w.Conditions, func(c WhyCondition) string {
+	report.Table(p, "conditions that disable it", w.Conditions, func(c WhyCondition) string {
 		row := fmt.Sprintf("%s\tin %s states\talone in %s", c.Name, report.Thousands(c.States), report.Thousands(c.Alone))
 		if c.Bound {
 			row += "\ta bound of the model"
@@ -336,16 +336,16 @@ func (w *WhyResult) write(p *report.Printer) error {
 			continue
 		}
 		p.Line("")
-		p.Line("  the nearest state in which only %s refuses it, after %s", c.Name, plural(len(c.Nearest)-1, "step"))
+		p.Line("  the nearest state in which only %s disables it, after %s", c.Name, plural(len(c.Nearest)-1, "step"))
 		p.Way(c.Nearest)
-		return p.Err // the others are alone less often
+		return p.Err // the remaining conditions are less often the only cause
 	}
-	p.Line("  in no state is it one condition short")
+	p.Line("  in no state does a single condition disable it")
 	return p.Err
 }
 
-// Behaviours has the way to the state that was asked about, or to the nearest in which the
-// action is enabled, or else to that in which one condition alone refuses it, to be drawn.
+// Behaviours returns a path for drawing. It leads to the examined state, or else to the nearest state in which the
+// action is enabled, or else to the nearest in which a single condition disables it.
 func (w *WhyResult) Behaviours(title, legend string, processes []string) []report.Behaviour {
 	add := func(trace []report.TraceStep, what string, verdict ...string) []report.Behaviour {
 		return []report.Behaviour{{
@@ -368,7 +368,7 @@ func (w *WhyResult) Behaviours(title, legend string, processes []string) []repor
 	}
 	for _, c := range w.Conditions {
 		if c.Nearest != nil {
-			return add(c.Nearest, w.Action+" is one condition short", fmt.Sprintf("only %s refuses %s in this state", c.Name, w.Action))
+			return add(c.Nearest, w.Action+" is disabled by a single condition", fmt.Sprintf("only %s disables %s in this state", c.Name, w.Action))
 		}
 	}
 	return nil

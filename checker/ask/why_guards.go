@@ -8,15 +8,15 @@ import (
 	"github.com/quorate/quorate/checker/internal/explore"
 )
 
-// attempter lists the instances of an action in a state, with what refuses each.
+// attempter lists the instances of an action in a state, with the conditions that disable each.
 type attempter[S any] interface {
 	Unoffered(a contract.ActionID) string
 	Attempts(s *S, a contract.ActionID, yield func(process int, message string, at *contract.Attempt))
 }
 
-// WithDroppedGuards lets Why explain a specification that is no contract.Explainer, but whose
-// guards can be dropped. For an action, without returns the specification without each of its
-// guards, by the name of the guard, or nil if a guard is dropped already.
+// WithDroppedGuards lets Why explain a specification that does not implement contract.Explainer but can drop its
+// guards. For an action, the function without returns one variant of the specification for each dropped guard,
+// keyed by guard name. It returns nil if a guard is already dropped.
 func (e erased[S]) WithDroppedGuards(without func(contract.ActionID) map[string]Runnable) Runnable {
 	e.without = &without
 	return e

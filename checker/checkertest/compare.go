@@ -11,10 +11,9 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// CompareEngines explores a System as plain structs, and interned with 1, 2 and
-// 8 workers, and demands the same of all: counts of states, steps, actions and
-// bounds, depth, verdicts, and lengths of counterexamples. It catches faults of
-// encoding, of sharing, and steps that depend on more than they may.
+// CompareEngines explores a System with the plain engine, and with the interned engine on 1, 2 and 8 workers. It
+// requires identical counts of states, steps, actions and bounds, and identical depths, verdicts and counterexample
+// lengths. This catches encoding bugs, aliasing bugs, and steps that are not local.
 //
 // It returns the result of the plain engine.
 func CompareEngines[R, M, G comparable](t testing.TB, sys func() checker.System[R, M, G], opt checker.Options) *checker.Result {
@@ -27,16 +26,16 @@ func CompareEngines[R, M, G comparable](t testing.TB, sys func() checker.System[
 		opt.Workers = workers
 		got, err := checker.Run(checker.Interned(sys()), opt)
 		require.NoError(t, err)
-		assert.Equal(t, judgement(want), judgement(got), "interned, %d workers, against plain structs", workers)
+		assert.Equal(t, comparableResult(want), comparableResult(got), "interned, %d workers, against plain structs", workers)
 	}
 	return want
 }
 
-// judgement returns a result without the fields that may differ between engines.
-func judgement(r *checker.Result) checker.Result {
+// comparableResult returns a result without the fields that may differ between engines.
+func comparableResult(r *checker.Result) checker.Result {
 	c := *r
 	c.Seconds, c.TableBytes, c.Memory, c.Workers, c.Witness = 0, 0, report.Memory{}, 0, nil
-	c.Symmetry, c.Unreduced = 0, 0 // which the plain engine does not count
+	c.Symmetry, c.Unreduced = 0, 0 // the plain engine does not count these
 	c.StuckTrace = make([]report.TraceStep, len(r.StuckTrace))
 	c.Violations = nil
 	for _, v := range r.Violations {

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// CompareOrders explores a specification depth first and breadth first, and demands
-// the same counts and verdicts of both. It returns the depth-first result.
+// CompareOrders explores a specification depth first and breadth first, and requires identical counts and verdicts.
+// It returns the depth-first result.
 func CompareOrders[S any](t testing.TB, spec func() checker.Spec[S]) *checker.Result {
 	t.Helper()
 	want, err := checker.Run(spec(), checker.Options{KeepGoing: true})
@@ -24,7 +24,7 @@ func CompareOrders[S any](t testing.TB, spec func() checker.Spec[S]) *checker.Re
 
 // orderless returns a result without the fields that depend on the search order.
 func orderless(r *checker.Result) checker.Result {
-	c := judgement(r)
+	c := comparableResult(r)
 	c.Order, c.Depth, c.Widest, c.Levels = "", 0, 0, nil
 	c.StuckTrace = nil
 	for i := range c.Violations {

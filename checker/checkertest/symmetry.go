@@ -11,7 +11,8 @@ func VerifySymmetry[R, M, G comparable](sys checker.System[R, M, G], limit int) 
 	return explore.VerifySymmetry(sys, limit)
 }
 
-// VerifySymmetricSpec is the same for a plain specification, whose names images exchange.
+// VerifySymmetricSpec is like VerifySymmetry for a plain specification. Each function in images applies one
+// permutation of names to a state.
 func VerifySymmetricSpec[S any](spec checker.Spec[S], images []func(*S) S, limit int) (orbits int, err error) {
 	return explore.VerifySymmetricSpec(spec, images, limit)
 }

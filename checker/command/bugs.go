@@ -53,18 +53,19 @@ caught. -list only lists the bugs.`,
 	}
 	Profiled(cmd)
 	flags := cmd.Flags()
-	flags.IntVar(&f.workers, "workers", 0, "goroutines that expand states (default: one for each core)")
+	flags.IntVar(&f.workers, "workers", 0, "number of goroutines that expand states (default: one for each core)")
 	flags.BoolVar(&f.json, "json", false, "write JSON, one line for each bug")
-	flags.StringSliceVar(&only, "module", nil, "only bugs of this module; known: "+strings.Join(known, ", "))
+	flags.StringSliceVar(&only, "module", nil, "check only the bugs of this module; known: "+strings.Join(known, ", "))
 	Complete(cmd, "module", Fixed(known...))
-	flags.StringSliceVar(&ids, "id", nil, "only this bug; may be given several times")
+	flags.StringSliceVar(&ids, "id", nil, "check only this bug; may be repeated")
 	Complete(cmd, "id", p.completeMutations)
-	flags.BoolVar(&list, "list", false, "list the bugs, with modules and titles, and explore nothing")
+	flags.BoolVar(&list, "list", false, "list the bugs with their modules and titles, without checking them")
 	cmd.AddCommand(p.bugsShow())
 	return cmd
 }
 
-// modulesNamed are those of -module, which must be known; all if there is none.
+// modulesNamed returns the modules that -module selects, or all modules if the flag is not set. An unknown name is
+// an error.
 func (p *Program) modulesNamed(only, known []string) ([]*module.Module, error) {
 	for _, name := range only {
 		if !slices.Contains(known, name) {
@@ -74,7 +75,8 @@ func (p *Program) modulesNamed(only, known []string) ([]*module.Module, error) {
 	return slices.DeleteFunc(slices.Clone(p.Modules), func(m *module.Module) bool { return len(only) > 0 && !slices.Contains(only, m.Name) }), nil
 }
 
-// withBugs returns copies of modules that list only the bugs with these ids, or modules if there are none.
+// withBugs returns copies of modules that list only the bugs with these ids. If ids is empty, it returns modules
+// unchanged.
 func (p *Program) withBugs(modules []*module.Module, ids []string) (copies []*module.Module, err error) {
 	if len(ids) == 0 {
 		return modules, nil
@@ -134,7 +136,7 @@ type bugName struct {
 	Title  string `json:"title"`
 }
 
-// bugNames are all bugs of modules, those that only live models catch last.
+// bugNames returns all bugs of the modules. Bugs that only live models catch come last.
 func bugNames(modules []*module.Module) (list []bugName) {
 	for _, live := range []bool{false, true} {
 		for _, m := range modules {
@@ -161,7 +163,7 @@ func nameBugs(w io.Writer, bugs []bugName, asJSON bool) error {
 	return tw.Flush()
 }
 
-// bug is a mutation and how it was caught, as JSON.
+// bug is the JSON form of a mutation and of how it was caught.
 type bug struct {
 	ID       string  `json:"id"`
 	Title    string  `json:"title"`
@@ -176,7 +178,7 @@ type bug struct {
 	Parting  string  `json:"parting,omitempty"`
 }
 
-// tryBugs puts the bugs of modules back, a module after the other.
+// tryBugs reintroduces and checks the bugs of each module in turn.
 func (p *Program) tryBugs(cmd *cobra.Command, f *runFlags, modules []*module.Module) error {
 	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: f.options(cmd)}
 	for _, m := range modules {
@@ -197,7 +199,7 @@ func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) 
 	tw := report.NewColumns(out)
 	last := "source"
 	if m.Parting != nil {
-		last = "leaves the clean protocol at"
+		last = "diverges from the correct protocol at"
 	} else {
 		fmt.Fprintf(out, "\nBugs of %s\n\n", m.Name)
 	}
@@ -214,7 +216,7 @@ func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) 
 	for _, a := range attempts {
 		mu := a.Mutation
 		if a.Result.Status == checker.Limit {
-			fmt.Fprintf(cmd.ErrOrStderr(), "%s: ended at %s, before the end (%s)\n", cmd.Root().Name(), mu.ID, a.Result.LimitedBy)
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s: stopped early at %s (%s)\n", cmd.Root().Name(), mu.ID, a.Result.LimitedBy)
 			g.Cut = true
 			return tw.Flush()
 		}
@@ -240,7 +242,7 @@ func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) 
 	if m.Parting != nil {
 		fmt.Fprintf(out, "\n%d bugs, %d caught\n\n", tried, tried-missed)
 	} else {
-		fmt.Fprintf(out, "%s\n%d bugs of %s, %d as they should be (%d of them harmless)\n", harmless, tried, m.Name, tried-missed, strings.Count(harmless, " does no harm: "))
+		fmt.Fprintf(out, "%s\n%d bugs of %s, %d as expected (%d of them harmless)\n", harmless, tried, m.Name, tried-missed, strings.Count(harmless, " does no harm: "))
 	}
 	return g.LiveBugs(m, f.json)
 }
@@ -263,7 +265,7 @@ func (p *Program) showBug(cmd *cobra.Command, f *runFlags, id string) error {
 	if m.OnlyInTheEnd(mu) {
 		fmt.Fprint(out, sourceOf(mu))
 		f.mutate = id
-		err := p.liveSome(cmd, f, nil, propertyInTheEnd(m, id), nil)
+		err := p.liveSome(cmd, f, nil, livenessProperty(m, id), nil)
 		if v := Holds; errors.As(err, &v) && v == Violated {
 			return nil // a caught bug is the expected result
 		}
@@ -285,26 +287,26 @@ func (p *Program) showBug(cmd *cobra.Command, f *runFlags, id string) error {
 		return errors.New(mu.ID + " is not caught by " + mu.Property)
 	}
 	if !a.AsPinned() {
-		return fmt.Errorf("mutation %s is caught in %d steps, and pinned at %d", mu.ID, a.Steps, mu.Steps)
+		return fmt.Errorf("mutation %s is caught in %d steps, but is pinned at %d steps", mu.ID, a.Steps, mu.Steps)
 	}
 	in, _ := m.ModelNamed(mu.Model)
 	fmt.Fprintf(out, "Model %s.\n", strings.TrimSuffix(fmt.Sprintf("%s (%s), %s", in.Name, in.Why, in.Constants), ", "))
 	if a.Parting != "" {
-		fmt.Fprintf(out, "The clean protocol parts from the counterexample at %s.\n", a.Parting)
+		fmt.Fprintf(out, "The counterexample diverges from the correct protocol at %s.\n", a.Parting)
 	}
 	fmt.Fprintln(out)
 	if f.output.Format == formatJSON {
 		return f.output.result(gate.Of(in), module.Variant{Mutation: mu.ID}, a.Result)
 	}
 	f.output.Behaviours = a.Result.Behaviours(titleOf(in.Name, module.Variant{Mutation: mu.ID}))
-	if err := f.output.tell(out, a.Result.WriteText, a.Result.WriteBrief, a.Result.HasBehaviour()); err != nil {
+	if err := f.output.writeText(out, a.Result.WriteText, a.Result.WriteBrief, a.Result.HasBehaviour()); err != nil {
 		return err
 	}
 	return f.output.Finish()
 }
 
-// propertyInTheEnd is the liveness property that a mutation breaks.
-func propertyInTheEnd(m *module.Module, id string) []string {
+// livenessProperty returns the liveness property that a mutation breaks.
+func livenessProperty(m *module.Module, id string) []string {
 	for _, l := range m.Lives {
 		for _, mu := range l.Mutations {
 			if mu.ID == id {

@@ -31,9 +31,9 @@ check all models against their pinned counts` + p.about("check", ".") + `
 With -module, check only the models of those modules, and their liveness.
 A run that checks nothing, or a goal that no model reaches, is vacuous (exit code 1).
 
-A counterexample is text, or a sequence diagram (-format svg or html), or a trace for
-other tools (-format itf, Apalache's format). Several models end with a table;
--report junit and -report json write what a CI system reads.
+A counterexample is printed as text, as a sequence diagram (-format svg or html), or as a
+trace for other tools (-format itf, Apalache's format). A run of several models ends with
+a summary table. -report junit and -report json write a report for CI systems.
 
 Under mpiexec, a build with -tags mpi shares each search among the ranks. With -checkpoint,
 the same command then resumes after a failure.`,
@@ -42,10 +42,10 @@ the same command then resumes after a failure.`,
 		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if (f.mutate != "" || c.explore.oneWorker()) && f.workers == 0 && f.cluster == nil {
-				f.workers = 1 // among equally short counterexamples always the same
+				f.workers = 1 // a single worker picks the same shortest counterexample every time
 			}
 			if slices.Contains(models.names, "") || cmd.Flags().Changed("model") && len(models.names) == 0 {
-				return fmt.Errorf("-model wants the name of a model")
+				return fmt.Errorf("-model needs the name of a model")
 			}
 			if len(only) > 0 {
 				modules, err := p.modulesNamed(only, known)
@@ -55,14 +55,14 @@ the same command then resumes after a failure.`,
 				models.program = &Program{Name: p.Name, Modules: modules, Nearby: p.Nearby}
 			}
 			whole := !models.named() && len(models.set) == 0 && f.variant() == (module.Variant{}) && f.output.Format == formatText
-			if whole && (len(c.properties) > 0 || c.keepGoing || c.projected || c.explain || c.why != "" || f.symmetry || c.explore.asked()) {
-				return fmt.Errorf("-property, -keep-going, -projected, -explain, -why, -symmetry, %s go with -model (or -model all)", exploreNames)
+			if whole && (len(c.properties) > 0 || c.keepGoing || c.projected || c.explain || c.why != "" || f.symmetry || c.explore.anySet()) {
+				return fmt.Errorf("-property, -keep-going, -projected, -explain, -why, -symmetry, %s require -model (or -model all)", exploreNames)
 			}
-			if c.why != "" && (c.explain || f.output.report != "" || len(c.properties) > 0 || c.explore.asked()) {
+			if c.why != "" && (c.explain || f.output.report != "" || len(c.properties) > 0 || c.explore.anySet()) {
 				return fmt.Errorf("-why checks no properties, so it cannot be used with -explain, -report, -property, %s", exploreNames)
 			}
-			if c.larger != 0 && (c.larger < 0 || !models.named() || f.output.Format != formatText || f.output.report != "" || c.why != "" || c.explore.asked()) {
-				return fmt.Errorf("-larger wants a time, as 5s, and a model. It prints text: -format, -report, -why, %s do not go with it", exploreNames)
+			if c.larger != 0 && (c.larger < 0 || !models.named() || f.output.Format != formatText || f.output.report != "" || c.why != "" || c.explore.anySet()) {
+				return fmt.Errorf("-larger needs a model and a positive duration, such as 5s, and cannot be used with -format, -report, -why, %s", exploreNames)
 			}
 			if f.cluster != nil && (whole || c.why != "" || c.larger != 0 || len(c.explore.witness) > 0) {
 				return errNotDistributed
@@ -84,23 +84,23 @@ the same command then resumes after a failure.`,
 	f.distributable(cmd)
 	f.registerWithinBounds(cmd)
 	f.output.registerReport(cmd)
-	models.register(cmd, "a model, a pattern as 'NAME*', or all; may be given several times")
-	cmd.Flags().StringSliceVar(&only, "module", nil, "only models of this module; known: "+strings.Join(known, ", "))
+	models.register(cmd, "the model to check: a name, a pattern such as 'NAME*', or all; may be repeated")
+	cmd.Flags().StringSliceVar(&only, "module", nil, "check only the models of this module; known: "+strings.Join(known, ", "))
 	Complete(cmd, "module", Fixed(known...))
-	cmd.Flags().StringSliceVar(&c.properties, "property", nil, "a property to check; may be given several times (default: all)")
-	cmd.Flags().BoolVar(&c.keepGoing, "keep-going", false, "explore past violations")
-	cmd.Flags().BoolVar(&c.deep, "deep", false, "without -model: the big models too")
-	cmd.Flags().BoolVar(&c.projected, "projected", false, "also count the states that differ in more than budgets")
+	cmd.Flags().StringSliceVar(&c.properties, "property", nil, "a property to check; may be repeated (default: all)")
+	cmd.Flags().BoolVar(&c.keepGoing, "keep-going", false, "continue after a violation")
+	cmd.Flags().BoolVar(&c.deep, "deep", false, "without -model, also check the large models")
+	cmd.Flags().BoolVar(&c.projected, "projected", false, "also count the distinct states when budget counters are ignored")
 	cmd.Flags().BoolVar(&c.explain, "explain", false, "report which bounds block which actions, and what the model omits")
-	cmd.Flags().StringVar(&c.why, "why", "", "explain why this action is disabled instead, as "+p.Name+" why does")
-	cmd.Flags().DurationVar(&c.larger, "larger", 0, "if the model holds, raise each of its bounds by one, and explore each for this long at most, as 5s")
+	cmd.Flags().StringVar(&c.why, "why", "", "instead of checking, explain why this action is disabled, as "+p.Name+" why does")
+	cmd.Flags().DurationVar(&c.larger, "larger", 0, "if the model holds, raise each bound by one in turn, and explore each variant for at most this long (such as 5s)")
 	c.explore.register(cmd, p)
 	Complete(cmd, "why", p.of(actionsOf))
 	Complete(cmd, "property", p.of(propertiesOf))
 	return cmd
 }
 
-// checkFlags are those of check alone.
+// checkFlags holds the flags that only the check command has.
 type checkFlags struct {
 	properties                 []string
 	keepGoing, deep, projected bool
@@ -110,8 +110,7 @@ type checkFlags struct {
 	explore                    exploreFlags
 }
 
-// checkAll checks one model after the other. The exit code is that of the worst:
-// a violation counts more than a limit.
+// checkAll checks the models in turn. The worst result determines the exit code; a violation is worse than a limit.
 func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags, named bool) error {
 	opt := f.options(cmd)
 	opt.Properties, opt.KeepGoing, opt.Projected, opt.Explain = c.properties, c.keepGoing, c.projected, c.explain
@@ -122,7 +121,7 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 		return err
 	}
 	worst, done := Holds, 0
-	var other error // why a model has no such variant
+	var other error // the error from a model that lacks this variant
 	for _, e := range list {
 		f.store.forModel(&opt, e.Name, len(list))
 		code, err := checkOne(cmd, e, f, c, opt)
@@ -135,7 +134,7 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 		default:
 			return err
 		}
-		if cmd.Context().Err() != nil && f.cluster == nil { // ranks must agree, so they end in the next search
+		if cmd.Context().Err() != nil && f.cluster == nil { // MPI ranks must stop together, so they stop in the next search instead
 			break
 		}
 	}
@@ -156,8 +155,8 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 	return f.output.End(worst)
 }
 
-// unreachedInAll returns the goals that no run reached, if every model of a module but the deep
-// ones was run to its end.
+// unreachedInAll returns the goals that no run reached. It returns nothing unless all models of the module, except
+// the deep ones, ran to completion.
 func unreachedInAll(m *module.Module, runs []*runReport) (goals []string) {
 	reached := map[string]bool{}
 	for _, model := range m.Models {
@@ -178,7 +177,7 @@ func unreachedInAll(m *module.Module, runs []*runReport) (goals []string) {
 
 // checkOne explores one model and prints the result.
 func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt checker.Options) (Verdict, error) {
-	model, err := f.made(e)
+	model, err := f.build(e)
 	if err != nil {
 		return 0, err
 	}
@@ -212,7 +211,7 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 	}
 	if r.Status == checker.Holds && !f.output.quiet() {
 		if len(open) > 0 {
-			fmt.Fprintf(cmd.OutOrStdout(), "  Goals that this model never reaches: %d. check -module %s fails unless some model does.\n", len(open), e.Module().Name)
+			fmt.Fprintf(cmd.OutOrStdout(), "  Goals that this model never reaches: %d. check -module %s fails unless some model reaches each.\n", len(open), e.Module().Name)
 		}
 		if slices.ContainsFunc(e.Module().LiveModels(), func(l module.Live) bool { return l.Name == e.Name }) {
 			fmt.Fprintf(cmd.OutOrStdout(), "  Liveness was not checked: %s live -model %s\n", f.program.Name, e.Name)
@@ -223,20 +222,20 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 		fmt.Fprintf(cmd.OutOrStdout(), "  %s\n", note)
 		if strings.HasPrefix(note, gate.NotPinned) {
 			fmt.Fprintf(cmd.OutOrStdout(), "  %s\n", e.Changed())
-			f.program.worth(cmd, e.Name)
+			f.program.suggestMutationTest(cmd, e.Name)
 		}
 	}
 	if code == Holds && note == "" && e.Pin.Distinct > 0 && f.variant() == (module.Variant{}) && !f.output.quiet() {
 		fmt.Fprintf(cmd.OutOrStdout(), "  %s Others\n  may: check -module %s, or this one with -larger 5s.\n", gate.Unmoved, e.Module().Name)
 	}
 	if c.larger > 0 && r.Status == checker.Holds {
-		larger, found, err := e.Larger(cmd.OutOrStdout(), again(cmd, "file", "mutate", "drop-guard", "on", "property"), f.variant(), r, opt, c.larger)
+		larger, found, err := e.Larger(cmd.OutOrStdout(), commandLine(cmd, "file", "mutate", "drop-guard", "on", "property"), f.variant(), r, opt, c.larger)
 		if err != nil {
 			return 0, err
 		}
 		if found != "" {
 			note = found
-			fmt.Fprintf(cmd.OutOrStdout(), "\n  Try -larger without your change too: more faults may be more than the protocol is meant to survive.\n  %s\n", note)
+			fmt.Fprintf(cmd.OutOrStdout(), "\n  Try -larger without your change too: the extra faults may exceed what the protocol tolerates.\n  %s\n", note)
 		}
 		code = cmp.Or(code, larger)
 	}
@@ -249,7 +248,8 @@ func checkOne(cmd *cobra.Command, e *gate.Case, f *runFlags, c *checkFlags, opt 
 	return code, nil
 }
 
-// showHarm prints a violated outcome near a model that violates only restated guards.
+// showHarm is called when a model violates only properties that restate guards. It searches nearby models for a
+// real violation and prints it.
 func showHarm(cmd *cobra.Command, e *gate.Case, f *runFlags, opt checker.Options) error {
 	h, err := gate.FindHarm([]*gate.Case{e}, f.variant(), opt)
 	if err != nil {
@@ -260,12 +260,12 @@ func showHarm(cmd *cobra.Command, e *gate.Case, f *runFlags, opt checker.Options
 		return nil
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "\nOnly restated guards are violated. A further search VIOLATES %s:\n%s -model %s\n\n",
-		h.Result.Violations[0].Name(), again(cmd, "file", "mutate", "drop-guard", "on"), h.Flags())
+		h.Result.Violations[0].Name(), commandLine(cmd, "file", "mutate", "drop-guard", "on"), h.Flags())
 	return f.write(h.Case, h.Result)
 }
 
-// again is the command with these of its flags, as they were given.
-func again(cmd *cobra.Command, flags ...string) string {
+// commandLine returns the command line that repeats cmd with the named flags, as the user set them.
+func commandLine(cmd *cobra.Command, flags ...string) string {
 	line := cmd.CommandPath()
 	for _, name := range flags {
 		if f := cmd.Flag(name); f.Changed {
@@ -281,9 +281,9 @@ func again(cmd *cobra.Command, flags ...string) string {
 	return line
 }
 
-// worth suggests how to test that a model would detect mistakes in a change.
-func (p *Program) worth(cmd *cobra.Command, model string) {
-	fmt.Fprintf(cmd.OutOrStdout(), "  What larger bounds say, and what they take: %s check -model %s -larger 5s\n", p.Name, model)
+// suggestMutationTest prints how to test that a model would detect mistakes in a change.
+func (p *Program) suggestMutationTest(cmd *cobra.Command, model string) {
+	fmt.Fprintf(cmd.OutOrStdout(), "  To check larger bounds and see their cost: %s check -model %s -larger 5s\n", p.Name, model)
 	if p.Nearby != "" {
 		fmt.Fprintf(cmd.OutOrStdout(), "  To mutation-test the changed lines: %s\n", p.Nearby)
 	}
@@ -308,7 +308,7 @@ func (p *Program) suite(cmd *cobra.Command, f *runFlags, deep bool) error {
 		fmt.Fprintln(g.Out, "All checks pass. -details prints their tables.")
 	}
 	if g.OnlyChanged() {
-		p.worth(cmd, "NAME")
+		p.suggestMutationTest(cmd, "NAME")
 	}
 	if v == Violated {
 		if err := g.Counterexamples(p.Name); err != nil {

@@ -14,7 +14,7 @@ func Complete(cmd *cobra.Command, flag string, values cobra.CompletionFunc) {
 	_ = cmd.RegisterFlagCompletionFunc(flag, values)
 }
 
-// Fixed are always the same values.
+// Fixed returns a completion function for a constant list of values.
 func Fixed(values ...string) cobra.CompletionFunc {
 	return cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
 }
@@ -22,12 +22,12 @@ func Fixed(values ...string) cobra.CompletionFunc {
 // of completes with values from the module of -model, or else from the first module.
 func (p *Program) of(values func(*module.Module) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
-		return values(p.asked(cmd)), cobra.ShellCompDirectiveNoFileComp
+		return values(p.selectedModule(cmd)), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
-// asked is the module that a command is about so far.
-func (p *Program) asked(cmd *cobra.Command) *module.Module {
+// selectedModule returns the module that the flags parsed so far select.
+func (p *Program) selectedModule(cmd *cobra.Command) *module.Module {
 	if names, err := cmd.Flags().GetStringSlice("model"); err == nil && len(names) > 0 {
 		if c, err := gate.Find(p.Modules, names[0]); err == nil {
 			return c.Module()
@@ -45,7 +45,7 @@ func (p *Program) completeModels(*cobra.Command, []string, string) (list []strin
 }
 
 func (p *Program) completeSettings(cmd *cobra.Command, _ []string, _ string) (list []string, _ cobra.ShellCompDirective) {
-	for _, v := range p.asked(cmd).Blank("").Values() {
+	for _, v := range p.selectedModule(cmd).Blank("").Values() {
 		list = append(list, v.Name+"=\t"+v.Values)
 	}
 	return list, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace

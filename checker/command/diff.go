@@ -30,7 +30,7 @@ report names the guard that disables it on the other side, or its different effe
 
 A side is a model and its changes, joined by +:
 
-  base                         the model of -model, as it is
+  base                         the model of -model, unchanged
   election                     another model
   mutation=ID                  a mutation of the protocol: ` + p.Name + ` bugs
   drop=Action.Guard            without a guard
@@ -49,7 +49,7 @@ reached first.`,
 		Example: p.example("diff", "-model MODEL base NAME=VALUE"),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return fmt.Errorf("want two sides to compare, not %d: as base and drop=%s", len(args), cmp.Or(p.Modules[0].Example, "Action.Guard"))
+				return fmt.Errorf("diff needs two sides to compare, but got %d; for example: base drop=%s", len(args), cmp.Or(p.Modules[0].Example, "Action.Guard"))
 			}
 			return nil
 		},
@@ -70,7 +70,7 @@ reached first.`,
 				if err != nil {
 					return fmt.Errorf("%s: %w", arg, err)
 				}
-				if sides[i], err = p.made(e, v); err != nil {
+				if sides[i], err = p.build(e, v); err != nil {
 					return fmt.Errorf("%s: %w", arg, err)
 				}
 				names[i] = strings.TrimSpace(e.Name + " " + v.String())
@@ -134,17 +134,17 @@ func (p *Program) parseSide(text string, base *gate.Case) (*gate.Case, module.Va
 			continue
 		}
 		if *into != "" || value == "" {
-			return nil, v, fmt.Errorf("%q: want one %s, as %s", term, name, map[string]string{
+			return nil, v, fmt.Errorf("%q: want a single %s with a value, such as %s", term, name, map[string]string{
 				"mutation": "mutation=" + append(bugNames(p.Modules), bugName{ID: "ID"})[0].ID, "drop": "drop=" + cmp.Or(p.Modules[0].Example, "Action.Guard"), "on": "on=A,B",
 			}[name])
 		}
 		*into = value
 	}
 	if e == nil {
-		return nil, v, errors.New("which model? Name it first, or all sides' with -model")
+		return nil, v, errors.New("no model is named: start each side with a model name, or use -model")
 	}
 	if v.On != "" && v.Mutation == "" && v.DropGuard == "" {
-		return nil, v, fmt.Errorf("on=%s needs mutation= or drop=, whose replicas it selects", v.On)
+		return nil, v, fmt.Errorf("on=%s selects the replicas for mutation= or drop=, and needs one of them", v.On)
 	}
 	if len(constants) > 0 {
 		changed, err := e.With(constants)

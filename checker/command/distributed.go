@@ -19,10 +19,10 @@ import (
 // them in the environment, or 0 and 1.
 func MPIRank(getenv func(string) string) (rank, size int) { return mpi.Launched(getenv) }
 
-// distributable adds -mpi to a command that has its RunE. Under MPI all ranks run the command,
-// rank 0 alone prints, and all exit with the same code.
+// distributable adds the -mpi flag to a command whose RunE is already set. Under MPI all ranks run the command,
+// only rank 0 prints, and all exit with the same code.
 func (f *runFlags) distributable(cmd *cobra.Command) {
-	on := cmd.Flags().Bool("mpi", false, "share the search among MPI ranks; needs a build with -tags mpi (default: if mpiexec has started several)")
+	on := cmd.Flags().Bool("mpi", false, "share the search among MPI ranks; needs a build with -tags mpi (default: on if mpiexec started several ranks)")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		_, launched := mpi.Launched(os.Getenv)
@@ -49,18 +49,18 @@ func (f *runFlags) distributable(cmd *cobra.Command) {
 // checkWorld returns an error unless all ranks have joined, and run the same executable.
 func checkWorld(world mpi.World, launched int) error {
 	if launched > 1 && world.Size() != launched {
-		return fmt.Errorf("%d ranks were started, but MPI connects %d: use the mpiexec of the library that this program was built with", launched, world.Size())
+		return fmt.Errorf("%d ranks were started, but MPI connected %d: use the mpiexec of the MPI library that this program was built with", launched, world.Size())
 	}
 	sum := sha256.New()
 	if path, err := os.Executable(); err == nil {
 		if file, err := os.Open(path); err == nil {
-			_, _ = io.Copy(sum, file) // a failure shows as a difference
+			_, _ = io.Copy(sum, file) // a read error shows up as a checksum mismatch
 			file.Close()
 		}
 	}
 	sums, err := world.Exchange(slices.Repeat([][]byte{sum.Sum(nil)}, world.Size()))
 	if rank := slices.IndexFunc(sums, func(other []byte) bool { return !bytes.Equal(other, sums[0]) }); rank >= 0 {
-		return fmt.Errorf("rank %d runs another executable than rank 0: copy one build to all machines", rank)
+		return fmt.Errorf("rank %d runs a different executable than rank 0: copy one build to all machines", rank)
 	}
 	return err
 }
@@ -89,4 +89,4 @@ func (p *Program) endTogether(world mpi.World, err error, stderr io.Writer) erro
 	return Verdict(first[0]).Err()
 }
 
-var errNotDistributed = errors.New("under MPI, check needs -model, -file or -mutate, and takes no -why, -witness or -larger: run those in one process")
+var errNotDistributed = errors.New("under MPI, check needs -model, -file or -mutate; -why, -witness and -larger work only in a single process")

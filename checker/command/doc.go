@@ -1,5 +1,5 @@
-// Package command has the commands that work with any specification: check, find, why, diff,
-// live, graph, simulate, replay, models and bugs. A program around a module of yours is
+// Package command implements the commands that work with any specification: check, find, why, diff, live, graph,
+// simulate, replay, models and bugs. A complete program for your own module looks like this:
 //
 //	package main
 //
@@ -7,6 +7,6 @@
 //
 //	func main() { command.Main("lease", lease.Module()) }
 //
-// Read [Program] for one that has more. Each command is a file: it reads flags, calls
-// packages checker and gate, and prints.
+// Use [Program] to add more commands. Each command is in its own file, where it parses flags, calls packages
+// checker and gate, and prints the result.
 package command

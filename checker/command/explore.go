@@ -22,16 +22,16 @@ const exploreNames = "-order, -counterexamples, -witness and -coverage"
 
 func (x *exploreFlags) register(cmd *cobra.Command, p *Program) {
 	flags := cmd.Flags()
-	flags.StringVar(&x.order, "order", "bfs", "bfs: breadth first; dfs: depth first, by one worker, whose counterexamples are rarely the shortest")
-	flags.IntVar(&x.counterexamples, "counterexamples", 1, "stop after so many that differ in more than the order of their steps, by one worker")
-	flags.StringSliceVar(&x.witness, "witness", nil, "show a shortest behaviour that reaches this Sometimes property, or all; may be given several times")
+	flags.StringVar(&x.order, "order", "bfs", "search order: bfs (breadth first), or dfs (depth first: one worker, and counterexamples are rarely the shortest)")
+	flags.IntVar(&x.counterexamples, "counterexamples", 1, "find up to this many counterexamples that differ in more than the order of their steps (uses one worker)")
+	flags.StringSliceVar(&x.witness, "witness", nil, "show a shortest behaviour that reaches this Sometimes property, or all; may be repeated")
 	flags.BoolVar(&x.coverage, "coverage", false, "also report counts and time for each action and guard, and possible vacuity")
 	Complete(cmd, "order", Fixed("bfs", "dfs"))
 	Complete(cmd, "witness", p.of(propertiesOf))
 }
 
-// asked reports whether any of the flags is set.
-func (x *exploreFlags) asked() bool {
+// anySet reports whether any of the flags is set.
+func (x *exploreFlags) anySet() bool {
 	return x.order != "bfs" || x.counterexamples != 1 || len(x.witness) > 0 || x.coverage
 }
 
@@ -50,11 +50,11 @@ func (x *exploreFlags) set(opt *checker.Options) error {
 	}
 	switch {
 	case x.counterexamples < 1:
-		return fmt.Errorf("-counterexamples %d: want a number from 1", x.counterexamples)
+		return fmt.Errorf("-counterexamples %d: must be at least 1", x.counterexamples)
 	case x.counterexamples > 1 && len(x.witness) > 0:
 		return fmt.Errorf("-witness and -counterexamples cannot be used together")
 	case len(x.witness) > 0 && opt.Properties != nil:
-		return fmt.Errorf("-witness names its properties: -property does not go with it")
+		return fmt.Errorf("-witness and -property cannot be used together: -witness already names the properties")
 	}
 	opt.Counterexamples, opt.Coverage = x.counterexamples, x.coverage
 	return nil

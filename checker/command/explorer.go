@@ -56,7 +56,7 @@ same command can open it. The server listens on 127.0.0.1 until it is interrupte
 	return cmd
 }
 
-// maxPath bounds the steps of a path, each of which is taken again for every page.
+// maxPath limits the length of a path, since every request replays the whole path.
 const maxPath = 1000
 
 //go:embed explore.html.tmpl
@@ -66,7 +66,7 @@ var explorerPage = sync.OnceValue(func() *template.Template { return template.Mu
 
 // explorer serves the page of a path, such as /?path=0.3.1, and its diagram. It keeps no state.
 type explorer struct {
-	mu    sync.Mutex // A model's scratch memory is for one goroutine.
+	mu    sync.Mutex // mu guards the model, whose scratch memory is not safe for concurrent use.
 	model checker.Runnable
 }
 

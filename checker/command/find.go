@@ -20,13 +20,13 @@ action and process, a value before it (was.NAME), and changed("FIELD").`) + `
 
 Temporal operators, from lowest to highest precedence:
 
-  P then Q while R             P; at a later state Q; in all states between them R
-  P until Q                    Q now or later, and P in all states before
-  P before Q                   P now or later, and up to then not Q
-  P since Q                    Q now or later, and from the next state to the end P
+  P then Q while R             P holds, Q holds later, and R holds in between
+  P until Q                    Q holds now or later, and P holds until then
+  P before Q                   P holds now or later, and Q does not hold up to then
+  P since Q                    Q holds now or later, and P from the next state to the end
   or, and
-  eventually P, always P       now or later; in this and all later states
-  never P, next P, finally P   in none; in the next state; in the last one
+  eventually P, always P       P holds now or later; P holds in this and all later states
+  never P, next P, finally P   P holds in no state; in the next state; in the last state
   not
 
 Parentheses group. A query is evaluated at the first state, except that a bare predicate
@@ -37,9 +37,9 @@ may hold anywhere. Behaviours are finite: states after the last one are not cons
 			case 1:
 				return nil
 			case 0:
-				return fmt.Errorf("which question? find -model NAME 'question'; %s help find has examples", p.Name)
+				return fmt.Errorf("find needs a query: find -model NAME 'query'; see %s help find for examples", p.Name)
 			}
-			return fmt.Errorf("unexpected arguments %q after %q: put the whole question in quotes", args[1:], args[0])
+			return fmt.Errorf("unexpected arguments %q after %q: put the whole query in quotes", args[1:], args[0])
 		},
 		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// runFlags are those of every command that explores.
+// runFlags holds the flags shared by all commands that explore a model.
 type runFlags struct {
 	program   *Program
 	workers   int
@@ -35,22 +35,21 @@ type runFlags struct {
 func (f *runFlags) register(cmd *cobra.Command) {
 	f.registerLimits(cmd)
 	flags := cmd.Flags()
-	flags.Lookup("json").Usage = "write JSON, one line for each model: as -format json"
+	flags.Lookup("json").Usage = "write JSON, one line for each model (same as -format json)"
 	flags.BoolVar(&f.exact, "exact", false, "compare whole states, not fingerprints")
-	flags.BoolVar(&f.symmetry, "symmetry", false, "explore one of the states that differ only in the names of interchangeable processes; check does so by itself where counts are pinned, unless -symmetry=false")
+	flags.BoolVar(&f.symmetry, "symmetry", false, "use symmetry reduction for interchangeable processes (default for check on models with pinned counts; disable with -symmetry=false)")
 	f.output.Register(cmd)
 	f.output.registerDetails(cmd)
 	f.store.register(cmd)
 	f.registerVariant(cmd)
 }
 
-// registerLimits is for commands that show no result of a run and vary models
-// themselves.
+// registerLimits registers the flags for commands that create their own model variants and print no search result.
 func (f *runFlags) registerLimits(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.IntVar(&f.workers, "workers", 0, "goroutines that expand states (default: one for each core)")
-	flags.Uint64Var(&f.maxStates, "max-states", 0, "stop after so many distinct states, with exit code 3")
-	flags.IntVar(&f.maxDepth, "max-depth", 0, "stop after so many levels, with exit code 3")
+	flags.IntVar(&f.workers, "workers", 0, "number of goroutines that expand states (default: one for each core)")
+	flags.Uint64Var(&f.maxStates, "max-states", 0, "stop after this many distinct states, with exit code 3")
+	flags.IntVar(&f.maxDepth, "max-depth", 0, "stop after this many levels, with exit code 3")
 	f.progress.Register(cmd)
 	flags.BoolVar(&f.json, "json", false, "write JSON")
 	Profiled(cmd)
@@ -67,40 +66,40 @@ func (f *runFlags) registerWithinBounds(cmd *cobra.Command) {
 
 func (f *runFlags) registerVariant(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.mutate, "mutate", "", "explore with this mutation of the protocol")
-	cmd.Flags().StringVar(&f.dropGuard, "drop-guard", "", "explore without this guard, named as Action.Guard")
-	cmd.Flags().StringVar(&f.on, "on", "", "apply -mutate or -drop-guard only to these processes, as A,B (default: all)")
+	cmd.Flags().StringVar(&f.dropGuard, "drop-guard", "", "explore without this guard, given as Action.Guard")
+	cmd.Flags().StringVar(&f.on, "on", "", "apply -mutate or -drop-guard only to these processes, such as A,B (default: all)")
 	Complete(cmd, "mutate", f.program.completeMutations)
 	Complete(cmd, "drop-guard", f.program.of(guardsOf))
 }
 
-// flags are those of a command that explores models.
+// flags returns new flag sets for a command that explores models.
 func (p *Program) flags() (*runFlags, *modelFlags) {
 	return &runFlags{program: p}, &modelFlags{program: p}
 }
 
-// made is a model as the flags change it, to be explored.
-func (f *runFlags) made(c *gate.Case) (checker.Runnable, error) {
-	r, err := f.program.made(c, f.variant())
+// build returns a runnable model with the variant that the flags select.
+func (f *runFlags) build(c *gate.Case) (checker.Runnable, error) {
+	r, err := f.program.build(c, f.variant())
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", c.Name, err)
 	}
 	return r, nil
 }
 
-// one is the only model that was named or described, as the flags change it.
+// one returns the single selected model, with the variant that the flags select.
 func (f *runFlags) one(m *modelFlags) (*gate.Case, checker.Runnable, error) {
 	c, err := m.one()
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err := f.made(c)
+	r, err := f.build(c)
 	return c, r, err
 }
 
-// made is a model under a variant. It refuses a mutation that no safety property can see.
-func (p *Program) made(c *gate.Case, v module.Variant) (checker.Runnable, error) {
+// build returns a runnable variant of a model. It rejects a mutation that no safety property can detect.
+func (p *Program) build(c *gate.Case, v module.Variant) (checker.Runnable, error) {
 	if mu, ok := c.Module().MutationNamed(v.Mutation); ok && mu.Model == "" {
-		return nil, p.unknownToSafety(mu.ID)
+		return nil, p.requireSafetyBug(mu.ID)
 	}
 	return c.New(v)
 }
@@ -113,18 +112,18 @@ func (f *runFlags) variant() module.Variant {
 func (f *runFlags) check(*cobra.Command, []string) error {
 	switch {
 	case f.workers < 0:
-		return fmt.Errorf("-workers %d: want a number from 1, or 0 for one for each core", f.workers)
+		return fmt.Errorf("-workers %d: must be positive, or 0 for one worker per core", f.workers)
 	case f.maxDepth < 0:
-		return fmt.Errorf("-max-depth %d: want a number from 1, or 0 for no limit", f.maxDepth)
+		return fmt.Errorf("-max-depth %d: must be positive, or 0 for no limit", f.maxDepth)
 	case f.on != "" && f.mutate == "" && f.dropGuard == "":
-		return fmt.Errorf("-on %s needs -mutate or -drop-guard, whose replicas it selects", f.on)
+		return fmt.Errorf("-on %s selects the replicas for -mutate or -drop-guard, and needs one of them", f.on)
 	}
 	if err := f.store.check(); err != nil {
 		return err
 	}
 	if f.json {
 		if f.output.Format != formatText && f.output.Format != formatJSON {
-			return fmt.Errorf("-json and -format %s: want one of them", f.output.Format)
+			return fmt.Errorf("-json and -format %s cannot be used together", f.output.Format)
 		}
 		f.output.Format = formatJSON
 	}
@@ -144,12 +143,12 @@ func (f *runFlags) options(cmd *cobra.Command) checker.Options {
 	return o
 }
 
-// write shows a result as it was asked for: at once, or in the file that finish writes.
+// write prints a result in the requested format, or keeps it for the file that Finish writes.
 func (f *runFlags) write(e *gate.Case, r *checker.Result) error {
 	return f.output.result(e, e.Under(f.variant()), r)
 }
 
-// Profiled returns a command, which has its RunE, the flag that has it write a profile of itself.
+// Profiled adds the -profile flag to a command whose RunE is already set.
 func Profiled(cmd *cobra.Command) {
 	name := cmd.Flags().String("profile", "", "write a profile of the run to the working directory: cpu, mem, mutex, block, trace")
 	Complete(cmd, "profile", Fixed("cpu", "mem", "mutex", "block", "trace"))
@@ -166,7 +165,8 @@ func Profiled(cmd *cobra.Command) {
 		if !ok {
 			return fmt.Errorf("unknown profile %q; known: cpu, mem, mutex, block, trace", *name)
 		}
-		// The package ends the process if it cannot write, with the code of a violation.
+		// Check first that the directory is writable. The profile package would otherwise exit with code 1, which
+		// means a violation.
 		probe, err := os.CreateTemp(".", ".profile-")
 		if err != nil {
 			return fmt.Errorf("-profile: %w", err)

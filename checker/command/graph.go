@@ -27,7 +27,7 @@ Models with more than -max-states states are refused, with exit code 3.`,
 				return fmt.Errorf("unknown format %q; known: dot, json", format)
 			}
 			if limit < 1 {
-				return fmt.Errorf("-max-states %d: want a number from 1", limit)
+				return fmt.Errorf("-max-states %d: must be at least 1", limit)
 			}
 			_, spec, err := f.one(models)
 			if err != nil {
@@ -54,8 +54,8 @@ Models with more than -max-states states are refused, with exit code 3.`,
 	}
 	f.registerVariant(cmd)
 	models.register(cmd, "the model")
-	cmd.Flags().StringVar(&format, "format", "dot", "dot or json")
-	cmd.Flags().IntVar(&limit, "max-states", 10_000, "refuse models with more states")
+	cmd.Flags().StringVar(&format, "format", "dot", "output format: dot or json")
+	cmd.Flags().IntVar(&limit, "max-states", 10_000, "reject models with more than this many states")
 	Complete(cmd, "format", Fixed("dot", "json"))
 	return cmd
 }

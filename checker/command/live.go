@@ -37,7 +37,7 @@ bug. With -mutate, check the models that catch that bug.
 Live models:
 ` + wrapped(strings.Join(p.liveNames(), ", ")) + `
 
-Bugs that they are meant for:
+Bugs that they catch:
 ` + wrapped(strings.Join(p.liveBugNames(), ", ")),
 		Example: p.example("live", ""),
 		Args:    cobra.NoArgs,
@@ -55,7 +55,7 @@ Bugs that they are meant for:
 			}
 			if len(models) == 0 && f.mutate == "" {
 				if settings != nil {
-					return errors.New("-set goes with -model or -mutate")
+					return errors.New("-set requires -model or -mutate")
 				}
 				return p.liveAll(cmd, f, properties)
 			}
@@ -63,17 +63,17 @@ Bugs that they are meant for:
 		},
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&f.workers, "workers", 0, "models explored at once (default: one for each core)")
-	flags.BoolVar(&f.json, "json", false, "write JSON, one line for each model: as -format json")
+	flags.IntVar(&f.workers, "workers", 0, "number of models to explore in parallel (default: one for each core)")
+	flags.BoolVar(&f.json, "json", false, "write JSON, one line for each model (same as -format json)")
 	f.output.Register(cmd)
 	f.output.registerDetails(cmd)
 	Profiled(cmd)
 	f.registerValidation(cmd)
 	f.registerWithinBounds(cmd)
 	flags.StringVar(&f.mutate, "mutate", "", "explore with this mutation of the protocol")
-	flags.StringSliceVar(&models, "model", nil, "a live model; may be given several times")
-	flags.StringArrayVar(&set, "set", nil, "set a constant of the model, as NAME=VALUE; may be given several times")
-	flags.StringSliceVar(&properties, "property", nil, "a property to check; may be given several times (default: all)")
+	flags.StringSliceVar(&models, "model", nil, "a live model to check; may be repeated")
+	flags.StringArrayVar(&set, "set", nil, "set a constant of the model, as NAME=VALUE; may be repeated")
+	flags.StringSliceVar(&properties, "property", nil, "a property to check; may be repeated (default: all)")
 	var known, bugs []string
 	for _, l := range p.lives() {
 		known = append(known, l.Name+"\t"+l.Why)
@@ -87,7 +87,7 @@ Bugs that they are meant for:
 	return cmd
 }
 
-// liveModel is a live model, and whose it is.
+// liveModel is a live model together with its module.
 type liveModel struct {
 	*module.Live
 	module *module.Module
@@ -118,11 +118,11 @@ func (p *Program) liveNamed(name string) (liveModel, error) {
 	return liveModel{}, report.Unknown("live model", name, p.liveNames())
 }
 
-// liveBugNames are the mutations that live models catch.
+// liveBugNames returns the mutations that live models catch.
 func (p *Program) liveBugNames() (ids []string) {
 	for _, m := range p.Modules {
 		for i := range m.Mutations {
-			if id := m.Mutations[i].ID; propertyInTheEnd(m, id) != nil {
+			if id := m.Mutations[i].ID; livenessProperty(m, id) != nil {
 				ids = append(ids, id)
 			}
 		}
@@ -140,8 +140,8 @@ func (p *Program) mutation(id string) (*module.Module, *module.Mutation, bool) {
 	return nil, nil, false
 }
 
-// liveFor are the live models in which a mutation is to be tried: those that were named, or
-// those that are meant for it.
+// liveFor returns the live models in which to try a mutation: the named ones, or by default those that should catch
+// it.
 func (p *Program) liveFor(of *module.Module, id string, names []string) (list []liveModel, err error) {
 	for _, l := range p.lives() {
 		if len(names) == 0 && slices.ContainsFunc(l.Mutations, func(mu module.LiveMutation) bool { return mu.ID == id }) {
@@ -154,23 +154,23 @@ func (p *Program) liveFor(of *module.Module, id string, names []string) (list []
 			return nil, err
 		}
 		if of != nil && l.module != of {
-			return nil, fmt.Errorf("%s is a mutation of %s, and the live model %s is of %s", id, of.Name, name, l.module.Name)
+			return nil, fmt.Errorf("mutation %s belongs to module %s, but live model %s belongs to module %s", id, of.Name, name, l.module.Name)
 		}
 		list = append(list, l)
 	}
 	if len(list) == 0 {
-		return nil, fmt.Errorf("%s is a safety bug: name the live model to try it in with -model", id)
+		return nil, fmt.Errorf("%s is a safety bug: use -model to name the live model in which to try it", id)
 	}
 	return list, nil
 }
 
-// liveReport is a result as JSON.
+// liveReport is the JSON form of a liveness result.
 type liveReport struct {
 	runName
 	*liveness.Result
 }
 
-// liveSome shows the results of models in full.
+// liveSome checks the named models and prints their full results.
 func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []string, set []module.Setting) error {
 	out := cmd.OutOrStdout()
 	of, mu, ok := p.mutation(f.mutate)
@@ -203,7 +203,7 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 			if f.mutate != "" {
 				fmt.Fprintf(out, "\nwith mutation %s, ", f.mutate)
 			}
-			if err := f.output.tell(out, r.WriteText, r.WriteBrief, len(r.Violations) > 0); err != nil {
+			if err := f.output.writeText(out, r.WriteText, r.WriteBrief, len(r.Violations) > 0); err != nil {
 				return err
 			}
 		}
@@ -213,15 +213,15 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 			if f.output.quiet() {
 				continue
 			}
-			fmt.Fprintf(out, "  %s: pinned are %s states, %s in which the assumptions may hold, and %s fair components\n  (%s).\n",
+			fmt.Fprintf(out, "  %s: expected %s states, %s in which the assumptions may hold, and %s fair components\n  (%s).\n",
 				gate.NotPinned, gate.Count(l.Pin.Distinct), gate.Count(l.Pin.Suffix), gate.Count(l.Pin.Fair), l.module.LivePinned)
-			fmt.Fprintf(out, "  If you wanted other behaviour, run check -module %s. If all hold, pin the new numbers.\n", l.module.Name)
+			fmt.Fprintf(out, "  If the change is intended, run check -module %s. If all models hold, pin the new counts.\n", l.module.Name)
 		}
 	}
 	return f.output.End(worst)
 }
 
-// explainLimit shows the way to the bound that leaves a model without a verdict.
+// explainLimit prints the path to the bound that prevented a verdict.
 func explainLimit(w io.Writer, err error) error {
 	if limit, ok := errors.AsType[*liveness.LimitError](err); ok {
 		return cmp.Or(report.WriteTrace(w, limit.Trace), err)
@@ -229,10 +229,10 @@ func explainLimit(w io.Writer, err error) error {
 	return err
 }
 
-// liveAll is all models against their pins, and all bugs.
+// liveAll checks all live models against their pins, and all liveness bugs.
 func (p *Program) liveAll(cmd *cobra.Command, f *runFlags, properties []string) error {
 	if properties != nil || f.output.Format != formatText {
-		return fmt.Errorf("-property, -format and -json go with -model or -mutate")
+		return fmt.Errorf("-property, -format and -json require -model or -mutate")
 	}
 	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: checker.Options{Context: Context(cmd), Workers: f.workers, WithinBounds: f.withinBounds, SkipValidation: f.skipValidation}}
 	if err := g.InTheEnd(p.Modules, true); err != nil {

@@ -40,7 +40,7 @@ func refuseFlags(cmd *cobra.Command, input string, names ...string) error {
 	return nil
 }
 
-// validateLogs is replay for JSON lines.
+// validateLogs implements the replay command for JSON lines.
 func (f *runFlags) validateLogs(cmd *cobra.Command, model checker.Runnable, logs []conform.Log, o conform.Options) error {
 	if err := refuseFlags(cmd, "JSON lines", "vars", "ignore-actions"); err != nil {
 		return err

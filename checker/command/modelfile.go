@@ -20,17 +20,18 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// A file of models is TOML: a table [[model]] for each. Beside the constants of the
-// specification, with underscores or dashes, a table has
+// A model file is TOML, with one [[model]] table for each model. A table sets constants of the specification,
+// spelled with underscores or dashes, and may also have these keys:
 //
-//	name        what reports call it
-//	why         what it is for
-//	like        a model that it is like, whose constants it takes unless it has its own
-//	module      instead of like: the specification (the first unless it is said)
-//	mutation    a mutation to explore it with
-//	drop_guard  a guard to explore it without
+//	name        the model's name in reports
+//	why         the model's purpose
+//	like        the base model, which supplies the constants that the table omits
+//	module      the specification, if there is no base model (default: the first module)
+//	mutation    a mutation to apply
+//	drop_guard  a guard to remove
 //	expect      "holds", "violates PROPERTY" or "never PROPERTY"
-//	distinct    how many distinct states it must give, and depth how many levels
+//	distinct    the expected number of distinct states
+//	depth       the expected number of levels
 const (
 	keyName      = "name"
 	keyWhy       = "why"
@@ -53,7 +54,7 @@ type modelTable struct {
 	file   string
 	line   int
 	values map[string]any
-	lines  map[string]int // of keys, as they are written
+	lines  map[string]int // the line number of each key, as spelled in the file
 }
 
 // at returns the file position of a key.
@@ -89,13 +90,13 @@ func (p *Program) readModels(file string) ([]*gate.Case, error) {
 func parseModels(file string, text []byte) ([]*modelTable, error) {
 	var whole map[string]any
 	if err := toml.Unmarshal(text, &whole); err != nil {
-		if nbsp := []byte("\u00a0"); bytes.Contains(text, nbsp) { // as text from a web page has them
+		if nbsp := []byte("\u00a0"); bytes.Contains(text, nbsp) { // common in text copied from a web page
 			return parseModels(file, bytes.ReplaceAll(text, nbsp, []byte(" ")))
 		}
 		var where *toml.DecodeError
 		if errors.As(err, &where) {
 			row, column := where.Position()
-			// The parser names only the first byte of a character, as of a curly quote.
+			// The parser reports only the first byte of a multi-byte character, such as a curly quote.
 			if line := bytes.Split(text, []byte("\n"))[row-1]; column <= len(line) && line[column-1] >= utf8.RuneSelf {
 				c, _ := utf8.DecodeRune(line[column-1:])
 				err = fmt.Errorf("unexpected character %#U", c)
@@ -107,12 +108,12 @@ func parseModels(file string, text []byte) ([]*modelTable, error) {
 	lines, tables := keyLines(text)
 	for key := range whole {
 		if key != "model" {
-			return nil, fmt.Errorf("%s:%d: %q stands outside of a [[model]]", file, max(1, lines[key]), key)
+			return nil, fmt.Errorf("%s:%d: key %q is outside any [[model]] table", file, max(1, lines[key]), key)
 		}
 	}
 	list, ok := whole["model"].([]any)
 	if !ok {
-		return nil, fmt.Errorf("%s:1: no [[model]]; each model is a table of that name", file)
+		return nil, fmt.Errorf("%s:1: no [[model]] table: define each model in its own [[model]] table", file)
 	}
 	var out []*modelTable
 	for i, v := range list {
@@ -128,8 +129,8 @@ func parseModels(file string, text []byte) ([]*modelTable, error) {
 	return out, nil
 }
 
-// keyLines finds the lines of the keys: those at the top, and those of each [[model]].
-// The text is known to be TOML.
+// keyLines returns the line numbers of the top-level keys and of the keys in each [[model]]. text must be valid
+// TOML.
 func keyLines(text []byte) (top map[string]int, tables []*modelTable) {
 	top = map[string]int{}
 	var p unstable.Parser
@@ -166,7 +167,7 @@ func keyLines(text []byte) (top map[string]int, tables []*modelTable) {
 	return top, tables
 }
 
-// text is the value of a key as text, "" if it is not there.
+// text returns the string value of a key, or "" if the key is absent.
 func (t *modelTable) text(key string) (string, error) {
 	for _, name := range []string{key, strings.ReplaceAll(key, "-", "_")} {
 		v, ok := t.values[name]
@@ -175,14 +176,14 @@ func (t *modelTable) text(key string) (string, error) {
 		}
 		s, ok := v.(string)
 		if !ok {
-			return "", fmt.Errorf("%s: %s is %v; want a text, in quotes", t.at(name), name, v)
+			return "", fmt.Errorf("%s: %s is %v; want a quoted string", t.at(name), name, v)
 		}
 		return s, nil
 	}
 	return "", nil
 }
 
-// model makes a model of a table.
+// model builds the model that the table describes.
 func (t *modelTable) model(p *Program) (*gate.Case, error) {
 	texts := map[string]string{}
 	for _, key := range []string{keyName, keyWhy, keyLike, keyModule, keyMutation, keyDropGuard, keyExpect} {
@@ -230,11 +231,11 @@ func (t *modelTable) model(p *Program) (*gate.Case, error) {
 	return c, err
 }
 
-// base is the model that a table begins with.
+// base returns the model from which the table is derived.
 func (t *modelTable) base(p *Program, texts map[string]string) (*module.Model, error) {
 	if like := texts[keyLike]; like != "" {
 		if texts[keyModule] != "" {
-			return nil, fmt.Errorf("%s: like already sets the module: remove one of them", t.at(keyModule))
+			return nil, fmt.Errorf("%s: the keys module and like cannot be used together, since like already sets the module", t.at(keyModule))
 		}
 		c, err := gate.Find(p.Modules, like)
 		if err != nil {
@@ -252,7 +253,7 @@ func (t *modelTable) base(p *Program, texts map[string]string) (*module.Model, e
 	return nil, fmt.Errorf("%s: %w", t.at(keyModule), report.Unknown("module", texts[keyModule], known))
 }
 
-// settings are the keys of a table that set constants.
+// settings returns the table's keys that set constants.
 func (t *modelTable) settings(base *module.Model) ([]module.Setting, error) {
 	var known []string
 	for _, v := range base.Values() {
@@ -263,7 +264,7 @@ func (t *modelTable) settings(base *module.Model) ([]module.Setting, error) {
 	for _, key := range slices.SortedFunc(maps.Keys(t.values), func(a, b string) int { return t.lines[a] - t.lines[b] }) {
 		name := constantName(key)
 		if other, twice := seen[name]; twice {
-			return nil, fmt.Errorf("%s: %s is %s once more", t.at(key), key, other)
+			return nil, fmt.Errorf("%s: %s duplicates the key %s", t.at(key), key, other)
 		}
 		seen[name] = key
 		if slices.Contains(modelKeys, name) {
@@ -281,8 +282,7 @@ func (t *modelTable) settings(base *module.Model) ([]module.Setting, error) {
 	return list, nil
 }
 
-// settingText is a value as flags have it: lists with commas, lists of lists with
-// slashes between them.
+// settingText formats a TOML value in flag syntax: commas separate list items, and slashes separate nested lists.
 func settingText(value any) (string, error) {
 	switch v := value.(type) {
 	case string, int64, bool:
@@ -316,10 +316,10 @@ func settingText(value any) (string, error) {
 		}
 		return strings.Join(texts, ","), nil
 	}
-	return "", fmt.Errorf("%v is neither a number, a truth value, a text nor a list", value)
+	return "", fmt.Errorf("%v is not a number, boolean, string or list", value)
 }
 
-// expectation reads how a run must end.
+// expectation parses the expected verdict of a run.
 func (t *modelTable) expectation(text string, info *checker.Info) (gate.Expectation, error) {
 	if text == "" {
 		return gate.Expectation{}, nil
@@ -335,7 +335,7 @@ func (t *modelTable) expectation(text string, info *checker.Info) (gate.Expectat
 	for _, p := range info.Properties {
 		if p.Name == property {
 			if (p.Kind == checker.Sometimes) != (verdict == "never") {
-				return gate.Expectation{}, fmt.Errorf("%s: %s is of the kind %s: it cannot be that a run %s it", t.at(keyExpect), property, p.Kind, map[string]string{"never": "never reaches", "violates": "violates"}[verdict])
+				return gate.Expectation{}, fmt.Errorf("%s: %s is a property of kind %s, so a model cannot expect that a run %s it", t.at(keyExpect), property, p.Kind, map[string]string{"never": "never reaches", "violates": "violates"}[verdict])
 			}
 			return gate.Expectation{Verdict: verdict, Property: property}, nil
 		}
@@ -344,7 +344,7 @@ func (t *modelTable) expectation(text string, info *checker.Info) (gate.Expectat
 	return gate.Expectation{}, fmt.Errorf("%s: expect: %w", t.at(keyExpect), report.Unknown("property", property, names))
 }
 
-// pin reads the numbers that a model must give.
+// pin parses the expected state count and depth.
 func (t *modelTable) pin() (pin module.Pin, err error) {
 	for _, key := range []string{keyDistinct, keyDepth} {
 		v, ok := t.values[key]
@@ -353,7 +353,7 @@ func (t *modelTable) pin() (pin module.Pin, err error) {
 		}
 		n, isNumber := v.(int64)
 		if !isNumber || n < 1 {
-			return pin, fmt.Errorf("%s: %s is %v; want a number from 1", t.at(key), key, v)
+			return pin, fmt.Errorf("%s: %s is %v; want a positive number", t.at(key), key, v)
 		}
 		if key == keyDistinct {
 			pin.Distinct = uint64(n)

@@ -58,24 +58,24 @@ for -set and for files, the value, and the allowed values.`,
 				rows = append(rows, [3]string{l.Name, l.module.Name, l.Why})
 			}
 			if len(rows) > 0 {
-				fmt.Fprintf(tw, "\nLive models, which %s live checks:\n", p.Name)
+				fmt.Fprintf(tw, "\nLive models, checked by %s live:\n", p.Name)
 				writeModels(tw, rows)
 			}
 			return tw.Flush()
 		},
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "write JSON, one line for each model")
-	cmd.Flags().StringArrayVar(&files, "file", nil, "with -json: list the models of this TOML file instead")
+	cmd.Flags().StringArrayVar(&files, "file", nil, "with -json, list the models of this TOML file instead")
 	return cmd
 }
 
-// listedModel is a model as JSON. Distinct and Depth are its pins.
+// listedModel is the JSON form of a model. Distinct and Depth are its pinned counts.
 type listedModel struct {
 	Name      string            `json:"name"`
 	Module    string            `json:"module"`
 	Why       string            `json:"why"`
 	Deep      bool              `json:"deep,omitempty"`
-	Family    bool              `json:"family,omitempty"` // no pattern matches it
+	Family    bool              `json:"family,omitempty"` // a family is never matched by a pattern
 	Live      bool              `json:"live,omitempty"`
 	Distinct  uint64            `json:"distinct,omitempty"`
 	Depth     int               `json:"depth,omitempty"`
@@ -83,7 +83,7 @@ type listedModel struct {
 	Constants map[string]string `json:"constants,omitempty"`
 }
 
-// modelsAsJSON writes the models that are named or in files, or else all.
+// modelsAsJSON writes the models selected by name or file. If none is selected, it writes all models.
 func (p *Program) modelsAsJSON(w io.Writer, m *modelFlags) (err error) {
 	var all []listedModel
 	list, families := gate.Cases(p.Modules)
@@ -121,7 +121,7 @@ func writeModels(tw *tabwriter.Writer, rows [][3]string) {
 	}
 }
 
-// showModel lists the constants of a model; those of a live one are in its source.
+// showModel lists the constants of a model. Those of a live model are fixed in its source.
 func (p *Program) showModel(tw *tabwriter.Writer, name string) error {
 	if l, err := p.liveNamed(name); err == nil && l.Model != name {
 		fmt.Fprintf(tw, "%s: %s\n", l.Name, l.Why)
@@ -150,16 +150,16 @@ func (p *Program) showModel(tw *tabwriter.Writer, name string) error {
 // modelFlags selects the models of a command.
 type modelFlags struct {
 	program *Program
-	names   []string // or patterns of names
+	names   []string // model names or patterns
 	files   []string
 	set     []string
 }
 
-// register adds the flags; usage is that of -model.
+// register adds the flags. usage is the help text of -model.
 func (m *modelFlags) register(cmd *cobra.Command, usage string) {
 	cmd.Flags().StringSliceVar(&m.names, "model", nil, usage)
 	cmd.Flags().StringArrayVar(&m.files, "file", nil, "a TOML file with a [[model]] table for each model")
-	cmd.Flags().StringArrayVar(&m.set, "set", nil, "set a constant of the model, as NAME=VALUE; may be given several times")
+	cmd.Flags().StringArrayVar(&m.set, "set", nil, "set a constant of the model, as NAME=VALUE; may be repeated")
 	Complete(cmd, "model", m.program.completeModels)
 	Complete(cmd, "set", m.program.completeSettings)
 }
@@ -167,8 +167,8 @@ func (m *modelFlags) register(cmd *cobra.Command, usage string) {
 // named reports whether models were selected by name or file.
 func (m *modelFlags) named() bool { return len(m.names)+len(m.files) > 0 }
 
-// choose returns the models to run: those named or described, or else those that a
-// variant is for, or else all.
+// choose returns the models to run: those selected by name or file, or else those that should catch the variant, or
+// else all.
 func (m *modelFlags) choose(v module.Variant) ([]*gate.Case, error) {
 	settings, err := parseSettings(m.set)
 	if err != nil {
@@ -177,7 +177,7 @@ func (m *modelFlags) choose(v module.Variant) ([]*gate.Case, error) {
 	var list []*gate.Case
 	switch {
 	case !m.named() && len(settings) > 0:
-		return nil, errors.New("-set goes with -model or -file")
+		return nil, errors.New("-set requires -model or -file")
 	case !m.named():
 		return m.program.chosenFor(v)
 	case len(m.files) > 0:
@@ -185,7 +185,7 @@ func (m *modelFlags) choose(v module.Variant) ([]*gate.Case, error) {
 	default:
 		for _, name := range m.names {
 			if _, err := gate.Find(m.program.Modules, name); err != nil && slices.Contains(m.program.liveNames(), name) {
-				return nil, fmt.Errorf("%s is a live model: %s live -model %s", name, m.program.Name, name)
+				return nil, fmt.Errorf("%s is a live model; check it with: %s live -model %s", name, m.program.Name, name)
 			}
 		}
 		models, families := gate.Cases(m.program.Modules)
@@ -202,12 +202,12 @@ func (m *modelFlags) choose(v module.Variant) ([]*gate.Case, error) {
 	return list, nil
 }
 
-// one returns the only model that was named or described, or the only one that there is.
+// one returns the single selected model, or the program's only model if none was selected.
 func (m *modelFlags) one() (*gate.Case, error) {
 	if !m.named() {
 		models, _ := gate.Cases(m.program.Modules)
 		if len(models) != 1 {
-			return nil, fmt.Errorf("which model? -model NAME, or -file FILE with one; %s models lists them", m.program.Name)
+			return nil, fmt.Errorf("no model is selected: use -model NAME, or -file FILE with a single model; %s models lists the names", m.program.Name)
 		}
 		m.names = []string{models[0].Name}
 	}
@@ -216,7 +216,7 @@ func (m *modelFlags) one() (*gate.Case, error) {
 		return nil, err
 	}
 	if len(list) != 1 {
-		return nil, fmt.Errorf("one model at a time, of %s", strings.Join(namesOf(list), ", "))
+		return nil, fmt.Errorf("this command takes a single model, but several are selected: %s", strings.Join(namesOf(list), ", "))
 	}
 	return list[0], nil
 }
@@ -228,7 +228,7 @@ func namesOf(list []*gate.Case) (names []string) {
 	return names
 }
 
-// described are the models of the files, or those of them that are named.
+// described returns the models defined in the -file arguments, filtered by -model if that is set.
 func (m *modelFlags) described() ([]*gate.Case, error) {
 	var list []*gate.Case
 	for _, file := range m.files {
@@ -244,20 +244,20 @@ func (m *modelFlags) described() ([]*gate.Case, error) {
 	return gate.Matching(m.names, list, nil)
 }
 
-// chosenFor returns the models that a variant is for, or all if there is none.
+// chosenFor returns the models that should catch a variant, or all models if the variant is empty.
 func (p *Program) chosenFor(v module.Variant) ([]*gate.Case, error) {
 	all, _ := gate.Cases(p.Modules)
 	if v.Mutation == "" {
 		return all, nil
 	}
-	if err := p.unknownToSafety(v.Mutation); err != nil {
+	if err := p.requireSafetyBug(v.Mutation); err != nil {
 		return nil, err
 	}
 	return slices.DeleteFunc(all, func(c *gate.Case) bool { return !slices.Contains(c.Catches(), v.Mutation) }), nil
 }
 
-// unknownToSafety is an error unless a safety property catches the mutation.
-func (p *Program) unknownToSafety(id string) error {
+// requireSafetyBug returns an error unless a safety property catches the mutation.
+func (p *Program) requireSafetyBug(id string) error {
 	var known []string
 	for _, m := range p.Modules {
 		for i := range m.Mutations {

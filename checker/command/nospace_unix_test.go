@@ -10,8 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// noSpace has this process write no file of more than some bytes for a time, which fails as
-// on a disk that is full.
+// noSpace calls do with a tiny file size limit, so that writes fail as they would on a full disk.
 func noSpace(t *testing.T, do func()) {
 	var was syscall.Rlimit
 	require.NoError(t, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &was))

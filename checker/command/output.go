@@ -33,10 +33,10 @@ var formats = []string{formatText, formatJSON, formatSVG, formatHTML, formatITF}
 // Output holds the format and destination of a command's results.
 type Output struct {
 	Format string
-	File   string // for a picture, or a report
-	// Details asks for all of a behaviour, and not a line for each step.
+	File   string // the destination of a picture or report
+	// Details prints each behaviour in full, instead of one line for each step.
 	Details bool
-	// Behaviours are those to be drawn.
+	// Behaviours holds the behaviours to draw.
 	Behaviours []report.Behaviour
 
 	report string // "junit", "json", or none
@@ -48,19 +48,18 @@ type Output struct {
 func (o *Output) Register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	o.cmd = cmd
-	flags.StringVar(&o.Format, "format", formatText, "text, json, or the behaviour that was found as svg, html or itf")
+	flags.StringVar(&o.Format, "format", formatText, "output format: text or json, or svg, html or itf for the behaviour that was found")
 	flags.StringVarP(&o.File, "output", "o", "", "write the behaviour, or the report, to this file")
 	Complete(cmd, "format", Fixed(formats...))
 }
 
-// registerDetails is for commands that show behaviours in brief.
+// registerDetails adds -details, for commands that abbreviate behaviours by default.
 func (o *Output) registerDetails(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.Details, "details", false, "show the fields that each step changes, its messages, and all tables")
 }
 
-// tell writes the brief text, or the full one if details are requested, and a hint on how to see more of a
-// behaviour.
-func (o *Output) tell(w io.Writer, full, brief func(io.Writer) error, behaviour bool) error {
+// writeText writes the brief text, or the full text with -details, and a hint on how to see more of a behaviour.
+func (o *Output) writeText(w io.Writer, full, brief func(io.Writer) error, behaviour bool) error {
 	if o.Details {
 		return full(w)
 	}
@@ -71,9 +70,9 @@ func (o *Output) tell(w io.Writer, full, brief func(io.Writer) error, behaviour 
 	return err
 }
 
-// registerReport is for commands that run several models.
+// registerReport adds -report, for commands that run several models.
 func (o *Output) registerReport(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.report, "report", "", "write a report of all runs to the file of -o: junit or json")
+	cmd.Flags().StringVar(&o.report, "report", "", "write a report of all runs to the -o file: junit or json")
 	Complete(cmd, "report", Fixed("junit", "json"))
 }
 
@@ -95,11 +94,11 @@ func (o *Output) Check() error {
 	case o.report != "" && o.report != "junit" && o.report != "json":
 		return report.Unknown("report", o.report, []string{"junit", "json"})
 	case o.report != "" && o.Draws():
-		return fmt.Errorf("-report %s and -format %s: one run writes one file", o.report, o.Format)
+		return fmt.Errorf("-report %s and -format %s cannot be used together: both would write the -o file", o.report, o.Format)
 	case o.report != "" && o.File == "":
-		return fmt.Errorf("-report %s: to which file? -o FILE", o.report)
+		return fmt.Errorf("-report %s needs an output file: -o FILE", o.report)
 	case o.File != "" && !o.Draws() && o.report == "":
-		return errors.New("-o is for -format svg, html and itf, and for -report; for text use the shell")
+		return errors.New("-o requires -report or -format svg, html or itf; to save text, redirect standard output")
 	case o.File == "":
 		return nil
 	}
@@ -107,12 +106,12 @@ func (o *Output) Check() error {
 		return fmt.Errorf("-o: %w", err)
 	}
 	if p, ok := o.cmd.OutOrStdout().(*pipe); ok {
-		p.filed.Store(true)
+		p.writesFile.Store(true)
 	}
 	return nil
 }
 
-// writable reports whether a file can be written, and leaves no trace of the attempt.
+// writable returns an error if a file cannot be written. It leaves no file behind.
 func writable(file string) error {
 	f, err := os.OpenFile(file, os.O_WRONLY, 0)
 	if errors.Is(err, os.ErrNotExist) {
@@ -140,7 +139,7 @@ func (o *Output) show(answer any, behaviours []report.Behaviour, text func(io.Wr
 	return text(o.cmd.OutOrStdout())
 }
 
-// result shows that of a run.
+// result prints the result of a run.
 func (o *Output) result(e *gate.Case, v module.Variant, r *checker.Result) error {
 	return o.show(namedResult{nameOf(e, v), r}, r.Behaviours(titleOf(e.Name, v)), func(w io.Writer) error { return o.text(w, e, v, r) })
 }
@@ -166,7 +165,7 @@ func (o *Output) Finish() error {
 	}
 	first := &o.Behaviours[0]
 	if n := len(o.Behaviours) - 1; n > 0 && o.Format != formatHTML {
-		fmt.Fprintf(o.cmd.ErrOrStderr(), "%s: not shown: %d more; -property chooses one, -format html has all\n", o.cmd.Root().Name(), n)
+		fmt.Fprintf(o.cmd.ErrOrStderr(), "%s: %d more not shown; select one with -property, or show all with -format html\n", o.cmd.Root().Name(), n)
 	}
 	return o.write(func(w io.Writer) error {
 		switch o.Format {
@@ -179,7 +178,7 @@ func (o *Output) Finish() error {
 	})
 }
 
-// End is Finish, and then a verdict.
+// End calls Finish and then returns the verdict as an error.
 func (o *Output) End(v Verdict) error {
 	if err := o.Finish(); err != nil {
 		return err
@@ -206,13 +205,13 @@ func (o *Output) write(text func(io.Writer) error) error {
 // destination cannot be replaced by a rename.
 func writeWhole(file string, text []byte) error {
 	info, err := os.Lstat(file)
-	if err == nil && !info.Mode().IsRegular() { // a link, a pipe, a terminal
+	if err == nil && !info.Mode().IsRegular() { // a symlink, pipe or terminal
 		return os.WriteFile(file, text, 0o666)
 	}
 	beside := file + ".part"
 	f, err := os.OpenFile(beside, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o666)
 	if errors.Is(err, os.ErrPermission) || errors.Is(err, os.ErrExist) {
-		return os.WriteFile(file, text, 0o666) // the directory takes no other file
+		return os.WriteFile(file, text, 0o666) // no temporary file can be created in the directory
 	} else if err != nil {
 		return fmt.Errorf("beside %s: %w", file, err)
 	}
@@ -255,23 +254,23 @@ func nameOf(e *gate.Case, v module.Variant) runName {
 	return runName{e.Name, e.Module().Name, v.Mutation, v.DropGuard, v.On}
 }
 
-// text writes a result for a reader.
+// text writes a result as human-readable text.
 func (o *Output) text(w io.Writer, c *gate.Case, v module.Variant, r *checker.Result) error {
 	mu, mutated := c.Module().MutationNamed(v.Mutation)
 	if mutated && mu.Story != "" {
 		fmt.Fprintf(w, "%s: %s\n%s\n\n", mu.ID, mu.Title, wrapped(mu.Story))
 	}
-	if note := c.NeverReached(v, r); note != "" { // else the verdict below reads as if nothing were wrong
+	if note := c.NeverReached(v, r); note != "" { // without this note, the verdict below would look like a success
 		fmt.Fprintf(w, "%s, and nothing else is wrong:\n", note)
 	}
 	if v != (module.Variant{}) {
 		fmt.Fprintf(w, "%s, ", v)
 	}
-	if err := o.tell(w, r.WriteText, r.WriteBrief, r.HasBehaviour()); err != nil {
+	if err := o.writeText(w, r.WriteText, r.WriteBrief, r.HasBehaviour()); err != nil {
 		return err
 	}
 	if mutated && len(r.Violations) > 0 && mu.Steps > 0 && !slices.ContainsFunc(r.Violations, func(x report.Violation) bool { return x.Property == mu.Property }) {
-		_, err := fmt.Fprintf(w, "  %s is listed with %s, after %d steps: %s bugs show %s\n", mu.ID, mu.Property, mu.Steps, o.cmd.Root().Name(), mu.ID)
+		_, err := fmt.Fprintf(w, "  %s is expected to violate %s after %d steps: %s bugs show %s\n", mu.ID, mu.Property, mu.Steps, o.cmd.Root().Name(), mu.ID)
 		return err
 	}
 	return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A file that is written anew is whole or as it was, keeps its mode, and is the only one.
+// A file is replaced atomically, keeps its mode, and leaves no temporary file.
 func TestWriteWhole(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "x.html")
@@ -21,7 +21,7 @@ func TestWriteWhole(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 0o600, info.Mode().Perm())
 
-	// It goes where a link points to, and the link stays.
+	// Writing to a symlink replaces the target and keeps the link.
 	link := filepath.Join(dir, "link")
 	require.NoError(t, os.Symlink("x.html", link))
 	require.NoError(t, writeWhole(link, []byte("linked")))
@@ -29,7 +29,7 @@ func TestWriteWhole(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "linked", string(text))
 
-	// No part of it stays behind.
+	// A failed write leaves no partial file.
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, "link")))
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "full"), 0o700))
 	inner := filepath.Join(dir, "full", "y.html")

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestOutside builds a program in a module of its own, the one of docs/speed.md with the
-// main function that has all commands, and uses them.
+// TestOutside builds the program of docs/speed.md as a separate Go module, with a main function that has all
+// commands, and runs those commands.
 func TestOutside(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)

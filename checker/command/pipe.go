@@ -15,8 +15,8 @@ import (
 type pipe struct {
 	io.Writer
 	cancel context.CancelFunc
-	// filed is set while a file remains to be written.
-	filed, broken atomic.Bool
+	// writesFile is set while an output file remains to be written.
+	writesFile, broken atomic.Bool
 }
 
 // Write implements io.Writer.
@@ -27,7 +27,7 @@ func (p *pipe) Write(b []byte) (int, error) {
 	n, err := p.Writer.Write(b)
 	if errors.Is(err, syscall.EPIPE) {
 		p.broken.Store(true)
-		if !p.filed.Load() {
+		if !p.writesFile.Load() {
 			p.cancel()
 		}
 		return len(b), nil

@@ -31,19 +31,19 @@ type Program struct {
 	Modules              []*module.Module
 	// Help holds additional help by command name.
 	Help map[string]Help
-	// Groups are those of More, which are commands of its own.
+	// Groups lists the help groups of More, the program's additional commands.
 	Groups []*cobra.Group
 	More   func() []*cobra.Command
 	// Suite implements check without a model. If nil, check verifies the catalogue of every module.
 	Suite func(*gate.Gate) error
-	// Nearby, if there is one, is the command that tries mistakes in changed lines of the modules.
+	// Nearby, if set, is the command that mutation-tests the changed lines of the modules.
 	Nearby string
 }
 
 // Help is a program's addition to the help of a command: a paragraph and examples.
 type Help struct{ About, Example string }
 
-// Verdict is an answer that is not an error, as an exit code.
+// Verdict is an exit code that reports a result rather than a failure of the command.
 type Verdict = gate.Verdict
 
 // Exit codes.
@@ -54,12 +54,12 @@ const (
 	Limit    = gate.Limit
 )
 
-// Main is the main function of a program around modules.
+// Main runs a program with all commands for the given modules, and exits.
 func Main(name string, modules ...*module.Module) {
 	(&Program{Name: name, Short: "Explore " + name, Modules: modules}).Main()
 }
 
-// Main runs the program with the arguments of the process, and ends that.
+// Main runs the program with the process's arguments, and exits.
 func (p *Program) Main() {
 	survivePipes()
 	collectLessOften()
@@ -68,7 +68,7 @@ func (p *Program) Main() {
 	signal.Notify(told, os.Interrupt, syscall.SIGTERM)
 	go func() {
 		s := <-told
-		if !awaited.Load() {
+		if !handlesSignals.Load() {
 			if p.Interrupted != nil {
 				p.Interrupted()
 			}
@@ -79,17 +79,17 @@ func (p *Program) Main() {
 	os.Exit(p.Run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// awaited is set once a command handles termination signals itself.
-var awaited atomic.Bool
+// handlesSignals is set once a command handles termination signals itself.
+var handlesSignals atomic.Bool
 
 // Context returns a context that is canceled by a termination signal. Until a command calls it, a signal ends the
 // process immediately.
 func Context(cmd *cobra.Command) context.Context {
-	awaited.Store(true)
+	handlesSignals.Store(true)
 	return cmd.Context()
 }
 
-// Run is Main without the process around it. It returns the exit code.
+// Run is like Main, but takes its arguments and outputs as parameters and returns the exit code.
 func (p *Program) Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	cmd := p.Command()
 	cmd.SetArgs(normalise(args))
@@ -105,7 +105,7 @@ func (p *Program) Run(ctx context.Context, args []string, stdout, stderr io.Writ
 	return int(code)
 }
 
-// exitCode returns the exit code for what a command has returned, and the message, if any.
+// exitCode converts a command's error to an exit code and a message, which may be empty.
 func exitCode(err error) (v Verdict, text string) {
 	switch {
 	case err == nil || errors.As(err, &v):
@@ -118,7 +118,7 @@ func exitCode(err error) (v Verdict, text string) {
 
 var longFlag = regexp.MustCompile(`^-[a-z][a-z-]+(=|$)`)
 
-// normalise lets flags be written with one dash, as Go's own tools have them.
+// normalise lets long flags be written with a single dash, as in Go's own tools.
 func normalise(args []string) []string {
 	list := make([]string, 0, len(args))
 	for i, a := range args {
@@ -139,13 +139,13 @@ const (
 	GroupOther  = "other" // of commands that are about no model
 )
 
-// Command is the root of all commands.
+// Command returns the root command.
 func (p *Program) Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   p.Name,
 		Short: p.Short,
-		Long: p.Short + `: every reachable state of small models, with the
-shortest counterexample where a property does not hold.
+		Long: p.Short + `: visit every reachable state of small models, and
+show the shortest counterexample to each violated property.
 
 Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O error,
 3 inconclusive: a limit was reached.`,
@@ -173,11 +173,11 @@ Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O e
 	return cmd
 }
 
-// refuseEmpty refuses an empty -property, as from a shell variable that is not set: it would
-// select no property.
+// refuseEmpty rejects an empty -property, which would select no property. An unset shell variable is the usual
+// cause.
 func refuseEmpty(cmd *cobra.Command, _ []string) error {
 	if f := cmd.Flag("property"); f != nil && f.Changed && f.Value.String() == "[]" {
-		return errors.New("-property is empty: name a property, or leave the flag out to check all")
+		return errors.New("-property is empty: name a property, or omit the flag to check all")
 	}
 	return nil
 }
@@ -187,8 +187,7 @@ func (p *Program) about(command, general string) string {
 	return cmp.Or(p.Help[command].About, general)
 }
 
-// example has the examples of a command: those of the program, or else one with its first
-// model.
+// example returns the program's examples for a command, or else a generated example that uses the first model.
 func (p *Program) example(command, args string) string {
 	if text := p.Help[command].Example; text != "" {
 		return text
@@ -204,7 +203,7 @@ func strict(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		refuseOthers(sub)
 		if sub.Name() == "help" {
-			sub.Args = topic
+			sub.Args = checkHelpTopic
 		}
 	}
 }
@@ -217,17 +216,17 @@ func flagError(err error) error {
 		return err
 	}
 	want := map[string]string{
-		"ParseInt": "a whole number", "Atoi": "a whole number", "ParseUint": "a whole number from 0",
+		"ParseInt": "a whole number", "Atoi": "a whole number", "ParseUint": "a non-negative whole number",
 		"ParseFloat": "a number", "ParseBool": "true or false",
 	}[number.Func]
 	if errors.Is(number, strconv.ErrRange) {
-		want += ", not so large"
+		want += " (the value is out of range)"
 	}
 	return fmt.Errorf("%s: want %s", about, want)
 }
 
-// topic rejects a request for help on an unknown command.
-func topic(cmd *cobra.Command, args []string) error {
+// checkHelpTopic rejects a request for help on an unknown command.
+func checkHelpTopic(cmd *cobra.Command, args []string) error {
 	if _, rest, err := cmd.Root().Find(args); err != nil || len(rest) > 0 {
 		return fmt.Errorf("help: there is no command %q", strings.Join(args, " "))
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// examples is a program around specifications that know nothing of Kafka.
+// examples is a program for specifications that are unrelated to Kafka.
 var examples = &Program{Name: "examples", Short: "Explore examples", Modules: []*module.Module{lease.Module(), elect.Module()}}
 
 func run(t *testing.T, p *Program, args string) (Verdict, string) {
@@ -32,8 +32,8 @@ func TestNormalise(t *testing.T) {
 	assert.Equal(t, []string{"find", "-1 < x", "--a-b"}, normalise([]string{"find", "-1 < x", "-a-b"}))
 }
 
-// A disk that is full ends no search, and memory that is, is a limit and no wrong question.
-func TestNothingLeft(t *testing.T) {
+// A full disk does not end a search. Running out of memory is reported as a limit, not as a usage error.
+func TestOutOfDiskOrMemory(t *testing.T) {
 	var out, errs strings.Builder
 	noSpace(t, func() {
 		code := examples.Run(t.Context(), []string{"check", "-model", "lease", "-checkpoint", t.TempDir(), "-checkpoint-every", "0s"}, &out, &errs)
@@ -68,7 +68,7 @@ func FuzzModelFile(f *testing.F) {
 	})
 }
 
-// Without -model the big models are left out unless -deep asks for them, whatever the format.
+// Without -model, large models are skipped unless -deep is set, in every output format.
 func TestDeep(t *testing.T) {
 	big := elect.Module()
 	for i := range big.Models {
@@ -83,7 +83,7 @@ func TestDeep(t *testing.T) {
 	assert.Contains(t, out.String(), `"model":"elect`)
 }
 
-// A bug that a model is too small for shows with one more of the right thing.
+// -larger finds a bug that a model is too small to show, by raising the relevant bound by one.
 func TestLarger(t *testing.T) {
 	code, out := run(t, examples, "check -model lease -set tokens=1 -mutate no-fencing -larger 1m")
 	assert.Equal(t, Violated, code, out)
@@ -102,7 +102,7 @@ func TestLarger(t *testing.T) {
 	assert.Equal(t, Usage, code)
 }
 
-// -module chooses specifications, and is what is advised where one model says too little.
+// -module selects specifications. The output recommends it when a single model is not enough.
 func TestModule(t *testing.T) {
 	_, out := run(t, examples, "check -model lease")
 	assert.Contains(t, out, "may: check -module examples/lease")

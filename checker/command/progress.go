@@ -10,16 +10,16 @@ import (
 	"github.com/quorate/quorate/checker"
 )
 
-// Progress reports whether a run tells how far it is. On a terminal it does if it
-// takes long, elsewhere a line each minute: a log then shows that it is alive.
+// Progress controls progress reports. By default, a long run reports continuously on a terminal, and elsewhere
+// prints one line a minute so that a log shows that it is alive.
 type Progress struct{ on bool }
 
 // Register adds the flag.
 func (p *Progress) Register(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&p.on, "progress", false, "report progress every second on standard error (default: on a terminal after some seconds, elsewhere a line each minute)")
+	cmd.Flags().BoolVar(&p.on, "progress", false, "report progress every second on standard error (default: after a few seconds on a terminal, once a minute elsewhere)")
 }
 
-// Options has the fields of Options that concern progress.
+// Options returns checker options with only the progress fields set.
 func (p *Progress) Options(cmd *cobra.Command) checker.Options {
 	const long, seldom = 3 * time.Second, time.Minute
 	w := cmd.ErrOrStderr()

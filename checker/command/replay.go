@@ -29,10 +29,10 @@ Variables are those that -format itf writes: a record for each process, network 
 map from messages to copies, ghost and budget. A variable or record field that the trace
 omits may have any value; network must list all messages. Each state must follow from
 the one before it in one step, which must be the action that the trace names. A step
-without a name of the model may also stutter. A loop must return to the same state.
+that names no action of the model may also stutter. A loop must return to the same state.
 
 The files may instead be JSON lines as log/slog writes them, one file for each process
-or one in all. A line whose "msg" names an action is a step, and its other keys are
+or one combined file. A line whose "msg" names an action is a step, and its other keys are
 compared with the step's argument ("arg") and with the state after it.
 
 Exits with 0 if the trace is accepted, even if it violates a property (which is
@@ -42,7 +42,7 @@ reported), with 1 if it is rejected, and with 3 if there is no verdict.`,
 		PreRunE: f.check,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if limit < 1 {
-				return fmt.Errorf("-max-states %d: want a number from 1", limit)
+				return fmt.Errorf("-max-states %d: must be at least 1", limit)
 			}
 			_, model, err := f.one(models)
 			if err != nil {
@@ -89,11 +89,11 @@ reported), with 1 if it is rejected, and with 3 if there is no verdict.`,
 	models.register(cmd, "the model")
 	cmd.Flags().StringSliceVar(&variables, "vars", nil, "the variables to compare (default: all that the trace has)")
 	cmd.Flags().BoolVar(&ignoreActions, "ignore-actions", false, "compare only variables, not the actions that the trace names")
-	cmd.Flags().StringSliceVar(&logs.Hidden, "hidden", nil, "for logs: actions that may happen without a line")
+	cmd.Flags().StringSliceVar(&logs.Hidden, "hidden", nil, "for logs: actions that may happen without being logged")
 	cmd.Flags().StringSliceVar(&logs.Ignore, "ignore", nil, "for logs: unknown messages and attributes that are not misspellings")
 	cmd.Flags().StringSliceVar(&logs.Stutter, "stutter", nil, "for logs: messages that report the state without a step")
-	cmd.Flags().DurationVar(&logs.Skew, "skew", 0, "for several logs: how far their timestamps may be off")
-	cmd.Flags().IntVar(&limit, "max-states", 100_000, "give up, with exit code 3, if more states of the model fit one of the trace")
+	cmd.Flags().DurationVar(&logs.Skew, "skew", 0, "for several logs: the maximum clock skew between them")
+	cmd.Flags().IntVar(&limit, "max-states", 100_000, "stop with exit code 3 if more than this many model states match one state of the trace")
 	return cmd
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// runReport is one run of a command that does several.
+// runReport records one run of a command that checks several models.
 type runReport struct {
 	namedResult
 	// OK reports that the run ended as expected or, without an expectation, with no violation.
@@ -36,7 +36,7 @@ func (r *runReport) title() string {
 	return titleOf(r.Model, module.Variant{Mutation: r.Mutation, DropGuard: r.DropGuard, On: r.On})
 }
 
-// outcome is the verdict in a word or two.
+// outcome returns the verdict in a word or two.
 func (r *runReport) outcome() string {
 	text := string(r.Status)
 	if len(r.Violations) > 0 {
@@ -47,7 +47,7 @@ func (r *runReport) outcome() string {
 	return text
 }
 
-// writeSummary is the table at the end of a command that ran several models.
+// writeSummary writes the final table of a command that ran several models.
 func writeSummary(w io.Writer, runs []*runReport) error {
 	tw := report.NewColumns(w)
 	fmt.Fprintln(tw, "\nmodel\tverdict\tdistinct\tgenerated\tdepth\tseconds\t")
@@ -61,7 +61,7 @@ func writeSummary(w io.Writer, runs []*runReport) error {
 			good++
 		}
 	}
-	fmt.Fprintf(tw, "%d runs\t%d as they should be\t%s\t%s\t\t%.2f\t\n", len(runs), good, gate.Count(distinct), gate.Count(generated), seconds)
+	fmt.Fprintf(tw, "%d runs\t%d as expected\t%s\t%s\t\t%.2f\t\n", len(runs), good, gate.Count(distinct), gate.Count(generated), seconds)
 	return tw.Flush()
 }
 
@@ -132,8 +132,8 @@ type (
 	}
 )
 
-// writeJUnit writes a suite for each run, with a case for each property and one for
-// how the run ended. A property that is violated as it should be passes.
+// writeJUnit writes a test suite for each run, with one case for each property and one for the run's overall
+// result. An expected violation passes.
 func writeJUnit(w io.Writer, tool string, runs []*runReport) error {
 	all := junitSuites{Name: tool}
 	var seconds float64
@@ -175,7 +175,7 @@ func (r *runReport) junit() junitSuite {
 				c.Failure = &junitMessage{Message: p.Name + " is violated", Text: r.counterexample(p.Name)}
 			}
 		case "open":
-			c.Skipped = &junitMessage{Message: "the run ended before its end"}
+			c.Skipped = &junitMessage{Message: "the run stopped early"}
 		case "never":
 			c.Skipped = &junitMessage{Message: "never reached in this model"}
 		}
@@ -193,7 +193,7 @@ func (r *runReport) junit() junitSuite {
 	return s
 }
 
-// counterexample is the way to a violation as text.
+// counterexample returns the counterexample to a property as text.
 func (r *runReport) counterexample(property string) string {
 	for _, v := range r.Violations {
 		if v.Property == property {

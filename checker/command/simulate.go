@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/checker/simulate"
 )
 
-// simulateFlags are those of simulate.
+// simulateFlags holds the flags of the simulate command.
 type simulateFlags struct {
 	models    modelFlags
-	variant   runFlags // of which only some are registered
+	variant   runFlags // only some of these flags are registered
 	opt       simulate.Options
 	seconds   float64
 	behaviour int64
@@ -39,8 +39,8 @@ With -swarm, each behaviour is a depth-first search with bounded states and memo
 action order, depth and disabled actions are random. Use swarms for bugs that need several
 rare steps, and plain walks for bugs that need many steps.
 
-Exits with 0 if no violation was seen, which proves nothing, 1 if one was or nothing
-was checked, and 3 if interrupted.`,
+Exits with 0 if no violation was seen (which proves nothing), 1 if a violation was seen
+or nothing was checked, and 3 if interrupted.`,
 		Example: p.example("simulate", "-model MODEL"),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -61,20 +61,20 @@ was checked, and 3 if interrupted.`,
 	f.variant.registerValidation(cmd)
 	flags := cmd.Flags()
 	flags.Uint64Var(&f.opt.Seed, "seed", 1, "the seed of all random choices")
-	flags.Uint64Var(&f.opt.Behaviours, "behaviours", 0, "stop after so many behaviours (default: no limit)")
+	flags.Uint64Var(&f.opt.Behaviours, "behaviours", 0, "stop after this many behaviours (default: no limit)")
 	flags.Uint64Var(&f.opt.First, "first-behaviour", 0, "the number of the first behaviour, to split a seed's behaviours among runs")
-	flags.Int64Var(&f.behaviour, "behaviour", -1, "take this behaviour alone, and show its steps")
-	flags.IntVar(&f.opt.Depth, "depth", 100, "end each behaviour after so many steps")
-	flags.Float64Var(&f.seconds, "seconds", 10, "stop after so many seconds; 0: no limit")
-	flags.BoolVar(&f.swarm, "swarm", false, "searches in random parts of the model, instead of walks")
-	flags.IntVar(&f.states, "swarm-states", 100_000, "states that a search of a swarm expands at most; it remembers about 16 bytes for each")
-	flags.StringArrayVar(&f.weights, "weight", nil, "multiply the chance of an action, as ACTION=0.1; 0 switches it off; may be given several times")
+	flags.Int64Var(&f.behaviour, "behaviour", -1, "run only the behaviour with this number, and show its steps")
+	flags.IntVar(&f.opt.Depth, "depth", 100, "end each behaviour after this many steps")
+	flags.Float64Var(&f.seconds, "seconds", 10, "stop after this many seconds; 0 means no limit")
+	flags.BoolVar(&f.swarm, "swarm", false, "run bounded searches in random parts of the model, instead of random walks")
+	flags.IntVar(&f.states, "swarm-states", 100_000, "maximum number of states that each swarm search expands; each takes about 16 bytes")
+	flags.StringArrayVar(&f.weights, "weight", nil, "multiply the probability of an action, such as ACTION=0.1; 0 disables it; may be repeated")
 	flags.BoolVar(&f.opt.Even, "even", false, "draw actions evenly; by default, each behaviour draws its own action weights")
-	flags.StringSliceVar(&f.opt.Properties, "property", nil, "a property to check; may be given several times (default: all)")
+	flags.StringSliceVar(&f.opt.Properties, "property", nil, "a property to check; may be repeated (default: all)")
 	flags.BoolVar(&f.opt.KeepGoing, "keep-going", false, "continue after a violation")
-	flags.BoolVar(&f.opt.Raw, "raw", false, "show counterexamples as they were found, not shortened")
-	flags.IntVar(&f.variant.workers, "workers", 0, "goroutines that take behaviours (default: one for each core)")
-	flags.BoolVar(&f.variant.json, "json", false, "write JSON: as -format json")
+	flags.BoolVar(&f.opt.Raw, "raw", false, "do not shorten counterexamples")
+	flags.IntVar(&f.variant.workers, "workers", 0, "number of goroutines that run behaviours (default: one for each core)")
+	flags.BoolVar(&f.variant.json, "json", false, "write JSON (same as -format json)")
 	f.variant.output.Register(cmd)
 	f.variant.output.registerDetails(cmd)
 	Complete(cmd, "property", p.of(propertiesOf))
@@ -86,15 +86,15 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 	changed := cmd.Flags().Changed
 	switch {
 	case f.opt.Depth < 1:
-		return fmt.Errorf("-depth %d: want a number from 1", f.opt.Depth)
+		return fmt.Errorf("-depth %d: must be at least 1", f.opt.Depth)
 	case !(f.seconds >= 0 && f.seconds < 1e9):
-		return fmt.Errorf("-seconds %v: want a time, or 0 for no limit", f.seconds)
+		return fmt.Errorf("-seconds %v: must be positive, or 0 for no limit", f.seconds)
 	case changed("behaviour") && f.behaviour < 0:
 		return fmt.Errorf("-behaviour %d: behaviours are numbered from 0", f.behaviour)
 	case changed("behaviour") && (changed("behaviours") || changed("first-behaviour")):
 		return fmt.Errorf("-behaviour and -behaviours cannot be used together")
 	case changed("swarm-states") && (!f.swarm || f.states < 1):
-		return fmt.Errorf("-swarm-states %d: goes with -swarm, and wants a number from 1", f.states)
+		return fmt.Errorf("-swarm-states %d: requires -swarm, and must be at least 1", f.states)
 	}
 	if err := f.variant.check(cmd, nil); err != nil {
 		return err
@@ -114,7 +114,7 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 		name, value, ok := strings.Cut(w, "=")
 		x, err := strconv.ParseFloat(value, 64)
 		if !ok || err != nil {
-			return fmt.Errorf("-weight %s: want Action=number, as Crash=0.1", w)
+			return fmt.Errorf("-weight %s: want Action=number, such as Crash=0.1", w)
 		}
 		f.opt.Weights[name] = x
 	}
@@ -125,7 +125,7 @@ func (f *simulateFlags) options(cmd *cobra.Command) error {
 }
 
 func (f *simulateFlags) run(cmd *cobra.Command, e *gate.Case) error {
-	model, err := f.variant.made(e)
+	model, err := f.variant.build(e)
 	if err != nil {
 		return err
 	}
@@ -143,11 +143,11 @@ func (f *simulateFlags) run(cmd *cobra.Command, e *gate.Case) error {
 		runName
 		*simulate.Result
 	}{nameOf(e, f.variant.variant()), r}
-	again := func(k uint64) string { return f.again(e, k) }
-	full := func(w io.Writer) error { return r.WriteText(w, again) }
-	brief := func(w io.Writer) error { return r.WriteBrief(w, again) }
+	commandLine := func(k uint64) string { return f.commandLine(e, k) }
+	full := func(w io.Writer) error { return r.WriteText(w, commandLine) }
+	brief := func(w io.Writer) error { return r.WriteBrief(w, commandLine) }
 	err = out.show(answer, r.Drawings(titleOf(e.Name, e.Under(f.variant.variant()))), func(w io.Writer) error {
-		return out.tell(w, full, brief, len(r.Violations)+len(r.Behaviour) > 0)
+		return out.writeText(w, full, brief, len(r.Violations)+len(r.Behaviour) > 0)
 	})
 	if err != nil {
 		return err
@@ -168,8 +168,8 @@ func simulationVacuity(r *simulate.Result) string {
 	return ""
 }
 
-// again is the command that takes a behaviour again.
-func (f *simulateFlags) again(e *gate.Case, behaviour uint64) string {
+// commandLine returns the command that reproduces a behaviour.
+func (f *simulateFlags) commandLine(e *gate.Case, behaviour uint64) string {
 	b := &strings.Builder{}
 	word := func(flag, value string) {
 		if strings.ContainsAny(value, " '\"*$&|;<>()") {

@@ -30,13 +30,13 @@ type storeFlags struct {
 func (f *storeFlags) register(cmd *cobra.Command) {
 	f.cmd = cmd
 	flags := cmd.Flags()
-	flags.Var(&f.mem, "mem", "memory for states, as 500M or 4G; what does not fit goes to disk (default: no limit, no disk)")
-	flags.StringVar(&f.dir, "dir", "", "directory for spill files (default: $TMPDIR, or else /tmp, or /var/tmp where /tmp is memory)")
-	flags.StringVar(&f.parents, "parents", "", "where to keep the parent links for counterexamples: memory or disk (default: memory, with -mem disk)")
-	flags.IntVar(&f.bits, "fingerprint-bits", 0, "64 or 96 (default: 96 from 500 million states on, and under MPI)")
-	flags.StringVar(&f.checkpoint, "checkpoint", "", "directory for checkpoints, which -resume reads, also after kill -9; with several models, each gets a subdirectory")
-	flags.DurationVar(&f.every, "checkpoint-every", 10*time.Minute, "time between checkpoints, which are written between two levels")
-	flags.StringVar(&f.resume, "resume", "", "directory with a checkpoint to go on from, with any number of workers")
+	flags.Var(&f.mem, "mem", "memory limit for states, such as 500M or 4G; the rest spills to disk (default: no limit)")
+	flags.StringVar(&f.dir, "dir", "", "directory for spill files (default: $TMPDIR, or else /tmp, or /var/tmp if /tmp is in memory)")
+	flags.StringVar(&f.parents, "parents", "", "where to keep the parent links for counterexamples: memory or disk (default: disk with -mem, otherwise memory)")
+	flags.IntVar(&f.bits, "fingerprint-bits", 0, "fingerprint size in bits: 64 or 96 (default: 96 from 500 million states on, and under MPI)")
+	flags.StringVar(&f.checkpoint, "checkpoint", "", "directory for checkpoints, which -resume can read even after kill -9; with several models, each gets a subdirectory")
+	flags.DurationVar(&f.every, "checkpoint-every", 10*time.Minute, "time between checkpoints; a checkpoint is written only at the end of a level")
+	flags.StringVar(&f.resume, "resume", "", "resume from the checkpoint in this directory, with any number of workers")
 }
 
 func (f *storeFlags) check() error {
@@ -46,15 +46,15 @@ func (f *storeFlags) check() error {
 	case f.bits != 0 && f.bits != 64 && f.bits != 96:
 		return fmt.Errorf("-fingerprint-bits %d: want 64 or 96", f.bits)
 	case f.parents == "memory" && f.mem > 0:
-		return fmt.Errorf("-parents memory: with -mem they are on disk")
+		return fmt.Errorf("-parents memory cannot be used with -mem, which keeps parent links on disk")
 	}
 	for name, dir := range map[string]string{"dir": f.dir, "checkpoint": f.checkpoint, "resume": f.resume} {
 		if f.cmd != nil && dir == "" && f.cmd.Flags().Changed(name) {
-			return fmt.Errorf("-%s wants the name of a directory", name)
+			return fmt.Errorf("-%s needs the name of a directory", name)
 		}
 	}
 	if f.every < 0 {
-		return fmt.Errorf("-checkpoint-every %s: want a time from 0s, which is after each level", f.every)
+		return fmt.Errorf("-checkpoint-every %s: must not be negative; use 0s for a checkpoint after each level", f.every)
 	}
 	return nil
 }
@@ -64,8 +64,7 @@ func (f *storeFlags) set(o *checker.Options) {
 	o.Checkpoint, o.CheckpointEvery, o.Resume, o.FingerprintBits = f.checkpoint, f.every, f.resume, f.bits
 }
 
-// checkpointDir is where the checkpoint of a model is: with several models each has
-// a directory of its own.
+// checkpointDir returns the checkpoint directory of a model. With several models, each has its own subdirectory.
 func checkpointDir(dir, model string, models int) string {
 	if dir == "" || models < 2 {
 		return dir
@@ -73,8 +72,8 @@ func checkpointDir(dir, model string, models int) string {
 	return filepath.Join(dir, strings.ReplaceAll(model, string(filepath.Separator), "_"))
 }
 
-// forModel has a run of one of several models use its own checkpoint. One that has
-// none yet begins.
+// forModel points o at the model's own checkpoint directory. A model without a checkpoint starts from the
+// beginning.
 func (f *storeFlags) forModel(o *checker.Options, model string, models int) {
 	o.Checkpoint = checkpointDir(f.checkpoint, model, models)
 	o.Resume = checkpointDir(f.resume, model, models)
@@ -85,7 +84,7 @@ func (f *storeFlags) forModel(o *checker.Options, model string, models int) {
 	}
 }
 
-// checkResume demands that one of several models has something to go on from.
+// checkResume returns an error unless at least one of the models has a checkpoint to resume from.
 func (f *storeFlags) checkResume(models []string) error {
 	if f.resume == "" || len(models) < 2 {
 		return nil
@@ -95,10 +94,10 @@ func (f *storeFlags) checkResume(models []string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("-resume %s: none of the %d models has a checkpoint there", f.resume, len(models))
+	return fmt.Errorf("-resume %s: the directory has no checkpoint for any of the %d models", f.resume, len(models))
 }
 
-// size is a number of bytes, as 4096, 64K, 500M or 4G.
+// size is a number of bytes, such as 4096, 64K, 500M or 4G.
 type size uint64
 
 const sizeUnits = "KMGT" // powers of 1024
@@ -129,7 +128,7 @@ func (s *size) Set(text string) error {
 	n, err := strconv.ParseUint(digits, 10, 64)
 	high, bytes := bits.Mul64(n, factor)
 	if err != nil || high != 0 || n == 0 {
-		return fmt.Errorf("want a number of bytes, as 500M or 4G")
+		return fmt.Errorf("want a number of bytes, such as 500M or 4G")
 	}
 	*s = size(bytes)
 	return nil

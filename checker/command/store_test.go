@@ -18,9 +18,9 @@ func TestSizes(t *testing.T) {
 		var s size
 		require.NoError(t, s.Set(text), text)
 		assert.EqualValues(t, want, s, text)
-		var again size
-		require.NoError(t, again.Set(s.String()))
-		assert.Equal(t, s, again)
+		var commandLine size
+		require.NoError(t, commandLine.Set(s.String()))
+		assert.Equal(t, s, commandLine)
 	}
 	for _, text := range []string{"", "0", "G", "4GB", "-1", "1.5G", "99999999999999T", "4 G", "0K"} {
 		var s size
@@ -35,12 +35,12 @@ func TestStoreFlags(t *testing.T) {
 	assert.NoError(t, (&storeFlags{parents: "disk", mem: 1}).check())
 }
 
-// TestCheckpointsOfSeveralModels: each has a directory of its own, and those without
-// a checkpoint begin.
+// With several models, each has its own checkpoint directory, and a model without a checkpoint starts from the
+// beginning.
 func TestCheckpointsOfSeveralModels(t *testing.T) {
 	dir := t.TempDir()
 	f := storeFlags{checkpoint: dir, resume: dir}
-	require.ErrorContains(t, f.checkResume([]string{"a", "b"}), "none of the 2 models")
+	require.ErrorContains(t, f.checkResume([]string{"a", "b"}), "no checkpoint for any of the 2 models")
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "a"), 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "a", "MANIFEST"), nil, 0o644))
 	require.NoError(t, f.checkResume([]string{"a", "b"}))

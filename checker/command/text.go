@@ -8,14 +8,13 @@ import (
 	"unicode/utf8"
 )
 
-// The largest files that are read as a whole, in bytes.
+// Size limits, in bytes, for files that are read into memory.
 const (
 	maxModels = 1 << 20 // of models
-	maxITF    = 8 << 20 // a trace of Apalache and its like
+	maxITF    = 8 << 20 // an ITF trace, as written by Apalache
 )
 
-// readText reads a file of UTF-8, without the byte order mark that some editors put before it. One that
-// is larger is refused before it is read.
+// readText reads a UTF-8 file and strips any byte order mark. It rejects a file that exceeds the size limit.
 func readText(path string, most int) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -25,18 +24,18 @@ func readText(path string, most int) ([]byte, error) {
 	return readAllText(f, path, most)
 }
 
-// readAllText is readText for a file that is open.
+// readAllText is like readText for an open file.
 func readAllText(f io.Reader, path string, most int) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(f, int64(most)+1))
 	switch {
 	case err != nil:
 		return nil, err
 	case len(text) > most:
-		return nil, fmt.Errorf("%s: more than %d bytes, the most for such a file: is it the right one?", path, most)
+		return nil, fmt.Errorf("%s: the file exceeds the limit of %d bytes; check that it is the right file", path, most)
 	case !utf8.Valid(text):
-		return nil, fmt.Errorf("%s: no text in UTF-8: save it as that", path)
+		return nil, fmt.Errorf("%s: the file is not UTF-8 text: save it as UTF-8", path)
 	}
-	if !bytes.Contains(text, []byte("\n")) { // as old programs for the Mac end lines
+	if !bytes.Contains(text, []byte("\n")) { // classic Mac OS line endings
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
 	return bytes.TrimPrefix(text, []byte("\ufeff")), nil

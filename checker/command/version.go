@@ -22,8 +22,7 @@ func (p *Program) version() *cobra.Command {
 	}
 }
 
-// version is the version of the module, the commit that it was built from, if that is
-// known, and the Go that built it.
+// version returns the module version, the commit if it is known, and the Go version of this build.
 func version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

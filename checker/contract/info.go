@@ -15,7 +15,7 @@ type Instance struct {
 // Props is a set of properties, bit i for [Info.Properties][i].
 type Props uint64
 
-// If is the set where something is so, and empty where it is not.
+// If returns p if the condition is true, and the empty set otherwise.
 func (p Props) If(is bool) Props {
 	if is {
 		return p
@@ -36,7 +36,7 @@ const (
 	Sometimes
 )
 
-// Property is something that a specification claims of itself.
+// Property is a named claim about a specification.
 type Property struct {
 	Name string
 	Kind PropertyKind
@@ -58,11 +58,10 @@ type Property struct {
 // bound was hit.
 type Bound uint8
 
-// Budget numbers a counter of steps that a model allows only so often.
-// Budget 0 is free.
+// Budget identifies a counter that limits how often a model takes certain steps. Steps with budget 0 are unlimited.
 type Budget uint8
 
-// MaxBudgets is how many counters fit a state, number 0 included.
+// MaxBudgets is the number of budget counters in a state, including budget 0.
 const MaxBudgets = 12
 
 // BudgetInfo is one counter and its limit, at most 255.
@@ -74,15 +73,15 @@ type BudgetInfo struct {
 // Info describes a specification for the engine's reports.
 type Info struct {
 	Name string
-	// Constants are the parameters of the model, for a reader.
+	// Constants lists the parameters of the model, for display.
 	Constants  []Constant
 	Actions    []string
 	Properties []Property
 	// AddedActions names those of Actions that an earlier version of the specification lacked, and
 	// that its models never take. That version's checkpoints can then be resumed.
 	AddedActions []string
-	// Budgets has the entry of budget 0 too, which is unused. A limit of 0 takes
-	// the steps out of the model; only a higher one, used up, counts as met.
+	// Budgets is indexed by Budget; entry 0 is unused. A limit of 0 removes the steps from the model. Only a
+	// positive limit that is used up is reported as reached.
 	Budgets []BudgetInfo
 	// Bounds names the limits other than budgets and MaxInFlight.
 	Bounds []string
@@ -95,10 +94,10 @@ type Info struct {
 	FormatStep func(process int, i Instance) string
 	// Legend explains, in a sentence, notation that descriptions use.
 	Legend string
-	// Words has, of fields in predicates that are words of a fixed set, that set, by
-	// the name of the field: a question about another word is an error.
+	// Words maps each enumerated field of predicates to its allowed values. A query that compares the field with
+	// any other value is an error.
 	Words map[string][]string
-	// Synonyms maps alternative names to the names of predicate fields, for use in questions. A synonym must not be
+	// Synonyms maps alternative names to the names of predicate fields, for use in queries. A synonym must not be
 	// the name of a field.
 	Synonyms map[string]string
 	// Hides describes, in one sentence each, the real behaviours that the model omits and that no run reports as
@@ -106,7 +105,7 @@ type Info struct {
 	Hides []string
 }
 
-// GuardCount is how often a named guard of an action was true and false.
+// GuardCount records how often a named guard of an action was true and false.
 type GuardCount struct {
 	Action string `json:"action"`
 	Guard  string `json:"guard"`
@@ -114,9 +113,8 @@ type GuardCount struct {
 	False  uint64 `json:"false"`
 }
 
-// GuardCounter is implemented by specifications, and Systems, that count their named
-// guards. An interned System is asked once for each distinct local state, and so counts
-// over those.
+// GuardCounter is implemented by specifications and Systems that count the results of their named guards. An
+// interned System is evaluated once for each distinct local state, so its counts are over local states.
 type GuardCounter interface{ GuardCounts() []GuardCount }
 
 // Constant is a parameter of a model and its value.
@@ -147,7 +145,7 @@ type Projector[S any] interface {
 // Field is one named part of a state. Lists of fields of two states of one
 // specification are compared by Path.
 type Field struct {
-	Path  string `json:"path"` // as "A.role", "budget.crashes"
+	Path  string `json:"path"` // such as "A.role" or "budget.crashes"
 	Value string `json:"value"`
 }
 
@@ -155,7 +153,7 @@ func (k PropertyKind) String() string {
 	return [...]string{"invariant", "always", "sometimes"}[k]
 }
 
-// StepText is a step in words.
+// StepText returns a human-readable description of a step.
 func (info *Info) StepText(process int, i Instance) string {
 	if info.FormatStep != nil {
 		return info.FormatStep(process, i)
@@ -167,7 +165,7 @@ func (info *Info) StepText(process int, i Instance) string {
 	return fmt.Sprintf("%s(%d)", name, i.Args)
 }
 
-// ProcessName is how a reader knows a process.
+// ProcessName returns the display name of a process.
 func (info *Info) ProcessName(process int) string {
 	switch {
 	case process < 0:

@@ -6,7 +6,7 @@ import "fmt"
 // bit i for [Liveness.Atoms][i].
 type Atoms uint64
 
-// If is the set where something is so, and empty where it is not.
+// If returns a if the condition is true, and the empty set otherwise.
 func (a Atoms) If(is bool) Atoms {
 	if is {
 		return a
@@ -16,22 +16,21 @@ func (a Atoms) If(is bool) Atoms {
 
 // StepSet is a set of steps: those that pass all of its filters.
 type StepSet struct {
-	// Actions and Processes; nil: any. The environment is process -1.
+	// Actions and Processes select steps by action and by process; nil matches any. The environment is process -1.
 	Actions   []ActionID
 	Processes []int
-	// Mask and Args: parameters p with p&Mask == Args.
+	// Mask and Args select the steps whose parameters p satisfy p&Mask == Args.
 	Mask, Args uint32
-	// When and Unless: steps from states in which all atoms of When hold, and none
-	// of Unless.
+	// When and Unless select the steps from states in which all atoms of When hold, and none of Unless.
 	When, Unless Atoms
-	// Lost: steps of exchanges in which an answer is lost.
+	// Lost selects the exchange steps in which a response is lost.
 	Lost bool
 }
 
-// Fairness is that a behaviour does not pass over steps for ever. Weak: if from
-// some state on one of the steps is always enabled, one is taken. Strong: if one is
-// enabled again and again, one is taken again and again. As in TLA+, a step that leaves the
-// state unchanged counts neither as enabled nor as taken.
+// Fairness requires that a behaviour does not ignore a set of steps forever. Under weak fairness, a step is
+// eventually taken if one is continuously enabled. Under strong fairness, a step is taken infinitely often if one
+// is enabled infinitely often. As in TLA+, a step that leaves the state unchanged counts neither as enabled nor as
+// taken.
 type Fairness struct {
 	Name   string
 	Strong bool
@@ -51,21 +50,20 @@ type Finally struct {
 // LivenessForm is the shape of a liveness property.
 type LivenessForm uint8
 
-// Forms. A predicate holds in a state that has all of its atoms.
+// Forms of liveness properties. A predicate holds in a state that has all of its atoms.
 const (
-	// Eventually: Q holds, or a step of Steps is taken, at some time.
+	// Eventually requires that at some point Q holds or a step of Steps is taken.
 	Eventually LivenessForm = iota
-	// LeadsTo: whenever P holds, then Q holds, or a step of Steps is taken, then or
-	// later.
+	// LeadsTo requires that whenever P holds, Q holds or a step of Steps is taken, at that point or later.
 	LeadsTo
-	// AlwaysEventually: Q holds, or a step of Steps is taken, again and again.
+	// AlwaysEventually requires that infinitely often Q holds or a step of Steps is taken.
 	AlwaysEventually
-	// EventuallyAlways: from some state on Q holds.
+	// EventuallyAlways requires that Q holds forever from some state on.
 	EventuallyAlways
 )
 
-// LivenessProperty is something that comes about in every fair behaviour that
-// satisfies the assumptions. No atoms in Q and no Steps: nothing ever suffices.
+// LivenessProperty must hold in every fair behaviour that satisfies the assumptions. If Q and Steps are both empty,
+// the property's goal is never reached.
 type LivenessProperty struct {
 	Name  string
 	Form  LivenessForm
@@ -80,7 +78,7 @@ type StepLimit struct {
 	Steps StepSet
 }
 
-// SufficientBound is the claim, under the name Property, that a bound is never met.
+// SufficientBound claims that a bound is never reached. The claim is reported under the name Property.
 type SufficientBound struct{ Bound, Property, Doc string }
 
 // Liveness holds a specification's liveness properties and their assumptions. RunLiveness defines the terms.
@@ -94,8 +92,8 @@ type Liveness struct {
 	// steps of Finally.Never.
 	Limits     []StepLimit
 	Properties []LivenessProperty
-	// Suffices lists bounds of which the model claims that no behaviour meets them once the assumptions
-	// hold. One that does then violates that claim, instead of leaving the run without a verdict.
+	// Suffices lists the bounds that the model claims no behaviour reaches once the assumptions hold. A behaviour
+	// that reaches such a bound violates the claim, instead of leaving the run without a verdict.
 	Suffices []SufficientBound
 	// WithinBounds asks for a verdict on the bounded model: a step that a bound or budget blocks
 	// counts as disabled. Without it, a run in which a bound blocks a step has no verdict.

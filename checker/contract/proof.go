@@ -1,12 +1,12 @@
 package contract
 
-// Dice is where the states of a domain come from: numbers that a seed decides.
+// Dice is a seeded source of random numbers for generating the states of a Domain.
 type Dice interface {
-	// Intn is from 0 to n-1; n must be positive.
+	// Intn returns a number from 0 to n-1. n must be positive.
 	Intn(n int) int
 }
 
-// Fact is a claim by name.
+// Fact is a named claim.
 type Fact struct{ Name, Doc string }
 
 // Conjunct is a fact about states.
@@ -18,21 +18,20 @@ type Conjunct[S any] struct {
 	Break func(d Dice, s *S)
 }
 
-// Proof is an inductive proof about every reachable state of a system, with the
-// finite domain in which its steps are tried. S may be large; it is handed around by
-// pointer.
+// Proof is an inductive proof about every reachable state of a system, together with the finite domain in which its
+// steps are tested. S may be large, since it is passed by pointer.
 type Proof[S any] struct {
 	Name, Doc string
 	Actions   []string
 	// Branches names, by bit, the cases that steps must cover in addition to every action.
 	Branches []string
-	// Lemmas are about single steps or values, and know no states of type S.
+	// Lemmas are facts about single steps or values, independent of states of type S.
 	Lemmas []Lemma
 	// Assumed lists invariants from earlier proofs. Invariant is the one to prove: it holds initially, and every
 	// step from a state that satisfies Assumed and Invariant preserves it. Theorem follows from both within a
 	// state.
 	Assumed, Invariant, Theorem []Conjunct[S]
-	// Domain makes states and takes steps, for one worker.
+	// Domain returns a new state generator. Each worker has its own.
 	Domain func() Domain[S]
 }
 
@@ -50,7 +49,7 @@ type Lemma struct {
 type Move struct {
 	Instance
 	Process, Message int8
-	// Reached has the branches of [Proof.Branches] that it takes.
+	// Reached is the set of [Proof.Branches] that the step takes.
 	Reached Props
 }
 
@@ -59,21 +58,21 @@ type Move struct {
 type Domain[S any] interface {
 	// Init calls f with each initial state.
 	Init(f func(s *S))
-	// Construct makes a state in which most of the invariant holds.
+	// Construct generates a state in which most of the invariant holds.
 	Construct(d Dice, s *S)
 	// Perturb changes something in s, so that a part of the invariant may fail.
 	Perturb(d Dice, s *S)
 	// Steps calls f with every step from s whose successor fits in S. The arguments of f are reused for the next
 	// call.
 	Steps(s *S, f func(m Move, next *S))
-	// Size orders states: of two counterexamples the smaller is shown.
+	// Size measures a state. The smallest counterexample is reported.
 	Size(s *S) int
 	// Describe lists the parts of s. Tell describes a step from s.
 	Describe(s *S) []Field
 	Tell(s *S, m Move) string
 }
 
-// StepFacts are the steps of the proof, in order.
+// StepFacts returns the steps of the proof, in order.
 func (p *Proof[S]) StepFacts() []Fact {
 	var all []Fact
 	for _, l := range p.Lemmas {
@@ -87,7 +86,7 @@ func (p *Proof[S]) StepFacts() []Fact {
 	return all
 }
 
-// StepNames are the names of the steps, in order.
+// StepNames returns the names of the proof's steps, in order.
 func (p *Proof[S]) StepNames() []string {
 	var names []string
 	for _, f := range p.StepFacts() {

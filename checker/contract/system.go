@@ -6,14 +6,13 @@ const (
 	MaxMessages  = 6
 )
 
-// System is a specification of processes that exchange messages. R is the state
-// of one process, M a message, G the ghosts: history that properties need and no
-// action may see. All three are fixed-size values whose bytes are their
-// canonical encoding.
+// System is a specification of processes that exchange messages. R is the state of one process and M is a message.
+// G holds the ghosts: history variables that properties may read but actions may not. All three are fixed-size
+// values whose bytes are their canonical encoding.
 //
-// Messages in flight are a bag without order. Two equal messages give the steps
-// of one. A send beyond Info.MaxInFlight is not enabled, which counts as met
-// bound; one on a connection in use is not enabled, which counts as nothing.
+// Messages in flight form an unordered multiset, and equal messages yield the same steps only once. A send beyond
+// Info.MaxInFlight is disabled and counts as reaching a bound. A send on a connection that is in use is also
+// disabled, but is not counted.
 //
 // Steps are local: a process's steps depend only on its own state and at most one message. The engine therefore
 // computes them once for each distinct process state, and for each distinct pair of process state and message, and
@@ -21,13 +20,12 @@ const (
 // methods, which must be safe for concurrent use.
 type System[R, M, G comparable] interface {
 	Info() *Info
-	// Init calls yield for each initial state; processes in the order of
-	// Info.Processes.
+	// Init calls yield for each initial state, with the processes in the order of Info.Processes.
 	Init(yield func(processes []R, network []M, ghost G))
-	// Local gives every enabled step of r that takes no message and costs the
-	// given budget. It is asked only for budgets that the state still has.
+	// Local adds to out every enabled step of r that receives no message and costs budget b. It is called only for
+	// budgets that are not used up.
 	Local(r *R, b Budget, out *Steps[R, M])
-	// Deliver gives every enabled way of r to handle m, which is addressed to it.
+	// Deliver adds to out every enabled step in which r handles m, a message addressed to r.
 	Deliver(r *R, m *M, out *Steps[R, M])
 	// Network lists the environment's steps for a message in flight: loss, duplication, a closed connection. It is
 	// called once for each message; the engine omits the steps whose budget is used up. Such steps are reported
@@ -35,14 +33,14 @@ type System[R, M, G comparable] interface {
 	Network(m *M, out *Fates[M])
 	// Route returns the route of m.
 	Route(m *M) Route
-	// Observe brings the ghosts up to date after a step of process v.Actor whose
-	// Step.Observe is set, and returns properties that the step violates.
+	// Observe updates the ghosts after a step of process v.Actor whose Step.Observe is set, and returns the
+	// properties that the step violates.
 	Observe(g *G, v *View[R]) Props
 	// CheckOne and CheckPair return the invariants violated by one process
 	// under the ghosts, and by two processes (a before b in order).
 	CheckOne(r *R, g *G) Props
 	CheckPair(a, b *R) Props
-	// DescribeProcess, DescribeMessage and DescribeGhost are for readers.
+	// DescribeProcess, DescribeMessage and DescribeGhost format values for display.
 	DescribeProcess(r *R) []Field
 	DescribeMessage(m *M) string
 	DescribeGhost(g *G) []Field
@@ -89,8 +87,8 @@ type Symmetric[R, M, G any] interface {
 // SymmetricSpec is implemented by a plain specification in which names may be
 // exchanged.
 type SymmetricSpec[S any] interface {
-	// Canonical replaces s by one state of its orbit, the same for all of them:
-	// those that differ from s in names only.
+	// Canonical replaces s by the representative of its orbit, the set of states that differ from s only by a
+	// renaming. All states of an orbit must yield the same representative.
 	Canonical(s *S)
 }
 
@@ -102,7 +100,7 @@ type Step[R, M any] struct {
 	SendN    uint8
 	// Keep leaves the delivered message in flight, with its connection in use.
 	Keep bool
-	// Observe asks for System.Observe after this step.
+	// Observe requests a call of System.Observe after this step.
 	Observe bool
 	// Violated has the Always properties that the step breaks, Reached the
 	// Sometimes properties that it reaches.
@@ -125,8 +123,8 @@ func (s *Steps[R, M]) Add() *Step[R, M] {
 // Stopped records that bound b kept a step from being listed.
 func (s *Steps[R, M]) Stopped(b Bound) { s.Bounded |= 1 << b }
 
-// Fate is one thing the environment may do to a message: replace it by N others
-// (0: it is lost), at the cost of a budget.
+// Fate is a step of the environment that replaces a message by N others, at the cost of a budget. If N is 0, the
+// message is lost.
 type Fate[M any] struct {
 	Instance Instance
 	Budget   Budget
@@ -137,12 +135,11 @@ type Fate[M any] struct {
 // Fates collects the environment's steps for a message in flight.
 type Fates[M any] struct{ List []Fate[M] }
 
-// Route is the way of a message. Two messages with the same Conn, unless it is
-// 0, are never in flight at once: a step that would send the second is not
-// enabled. An Immediate message is delivered, and its answer if that is
-// Immediate too, in the very step that sends it; every answer of the handler is
-// followed, and so is the loss of the answer. It takes no room in flight, but its
-// connection must be free. A handler's Keep means nothing for it.
+// Route describes how a message travels. Two messages with the same nonzero Conn are never in flight at once: a
+// step that would send the second is disabled. An Immediate message is delivered within the step that sends it, and
+// so is its response if that is Immediate too. Every possible response is explored, as is the loss of the response.
+// An Immediate message does not count as in flight, but its connection must be free, and the handler's Keep is
+// ignored.
 type Route struct {
 	Dst       uint8
 	Conn      uint16
@@ -153,12 +150,12 @@ type Route struct {
 type Attempt struct {
 	Instance Instance
 	Budget   Budget
-	// Refused are the conditions that fail: the first that is asked, then, that one
-	// granted, the next, and so on. None fails of a step that is enabled.
+	// Refused lists the failing conditions in evaluation order; each is found by assuming that the earlier ones
+	// hold. It is empty for an enabled step.
 	Refused []Refusal
 }
 
-// Refusal is a condition that fails.
+// Refusal is a failed condition that disables a step.
 type Refusal struct {
 	Name string `json:"name"`
 	// Bound marks a limit of the model, as opposed to a guard of the protocol.
@@ -171,9 +168,8 @@ type Refusal struct {
 // Explainer is implemented by a System whose actions have named guards. Its methods
 // must be safe for concurrent use.
 type Explainer[R, M any] interface {
-	// Attempts calls yield for each instance of an action with which the model offers
-	// it to r, enabled or not: by itself if m is nil, else as the handler of m, which
-	// is addressed to r.
+	// Attempts calls yield for each instance of an action that the model offers to r, whether or not it is enabled.
+	// If m is nil, the instances are local steps. Otherwise they handle m, which is addressed to r.
 	Attempts(a ActionID, r *R, m *M, yield func(Attempt))
 	// Unoffered returns the reason why the model never offers an action, or "" if it may.
 	Unoffered(a ActionID) string
@@ -205,7 +201,7 @@ type Narrator[R, M any] interface {
 type Part[M any] struct {
 	Process  int
 	Instance Instance
-	Message  *M // that it takes; nil if none
+	Message  *M // the received message, or nil
 	Sends    []*M
 	// Lost reports that the part consists only of the loss of the message.
 	Lost bool
@@ -219,7 +215,7 @@ type View[R any] struct {
 	Old   *R // the actor before the step
 }
 
-// After is the permutation that does p and then q.
+// After returns the permutation that applies p and then q.
 func (q Perm) After(p Perm) Perm {
 	both := make(Perm, len(p))
 	for i := range p {

@@ -1,9 +1,9 @@
 package linear
 
-// chain is a list of operations from which one can be taken, and given back in reverse.
+// chain is a doubly linked list of operations. Removed operations can be restored in reverse order.
 type chain struct{ next, prev []int32 }
 
-// newChain has those of n operations that are in a list; place n stands for both ends.
+// newChain returns a chain of the listed operations, out of n in total. Index n is the sentinel for both ends.
 func newChain(n int, list []int32) chain {
 	c := chain{make([]int32, n+1), make([]int32, n+1)}
 	at := int32(n)

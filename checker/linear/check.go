@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// Check decides whether a history of a log is linearizable. Values of appends
-// must be unique; the order of ops does not matter. The error is for a history
-// that is malformed (a return before its call, a negative offset, the value 0).
+// Check decides whether the history of a log is linearizable. Appended values must be unique; the order of ops does
+// not matter. It returns an error for a malformed history: a return before its call, a negative offset, or the
+// value 0.
 func Check(ops []Op, opt Options) (Result, error) {
 	c := &check{ops: ops, opt: &opt}
 	if err := c.sort(); err != nil {
@@ -28,45 +28,45 @@ func Check(ops []Op, opt Options) (Result, error) {
 	return c.res, nil
 }
 
-// place is where an operation stands in the log.
+// place is the position of an operation in the log.
 type place struct {
-	key  int64 // twice the offset, one more for an append: a read of end n comes after record n-1 and before record n
-	call int64 // orders reads of one end
+	key  int64 // twice the offset, plus one for an append, so that a read of end n sorts between records n-1 and n
+	call int64 // breaks ties between reads of the same end offset
 	op   int32
 }
 
 func (p place) offset() int64 { return p.key >> 1 }
 func (p place) append() bool  { return p.key&1 == 1 }
 
-// hole is a run of offsets, beyond the known log, that no placed append has.
+// hole is a range of offsets, beyond the known log, to which no append has been assigned.
 type hole struct {
 	from, to int64
 	before   int   // the hole lies before places[before]
 	bound    int64 // earliest return of the later operations
-	later    int32 // whose return that is
+	later    int32 // the operation with that return time
 }
 
 type check struct {
 	ops    []Op
 	opt    *Options
 	order  []place
-	unsure map[uint64]int32 // value of an append that is not known to have taken effect → operation
-	free   []int32          // appends of unknown outcome without a place
+	unsure map[uint64]int32 // the appends not known to have taken effect, by value
+	free   []int32          // appends with an unknown outcome and no assigned offset
 	holes  []hole
-	// byReads: reads have placed the appends that they saw.
+	// byReads is set if appends were assigned offsets by the reads that saw them.
 	byReads bool
 	window  *window
 	res     Result
 }
 
-// sort gives each operation its place, as far as it is known.
+// sort assigns each operation its position in the log, where that is known.
 func (c *check) sort() error {
 	c.order = make([]place, 0, len(c.ops))
 	for i := range c.ops {
 		op := &c.ops[i]
 		switch {
 		case op.Kind == Append && op.Value == 0:
-			return fmt.Errorf("operation %d: an append of the value 0, which stands for none", i)
+			return fmt.Errorf("operation %d: cannot append the value 0, which is reserved for \"no value\"", i)
 		case op.Outcome == Known && op.Return < op.Call:
 			return fmt.Errorf("operation %d: returned at %d, before it was called at %d", i, op.Return, op.Call)
 		case op.Outcome == Known && (op.Offset < 0 || op.Offset > math.MaxInt64/2-1):
@@ -92,11 +92,11 @@ func (c *check) put(op int, offset int64) {
 	c.order = append(c.order, place{offset*2 + 1, c.ops[op].Call, int32(op)})
 }
 
-// locate places appends of unknown outcome by the log, or by the first read that
-// saw them: where the end of that read is not at a known record, the record just
-// below it is the best place, since fewest operations follow there.
+// locate assigns offsets to appends with an unknown outcome, using the committed log or else the first read that
+// saw them. If that read does not end at a known record, the offset just below its end is the best choice, since
+// the fewest operations follow it.
 func (c *check) locate() *Violation {
-	// With gaps and digests that place need not be the best; the search decides.
+	// With both gaps and digests, that offset may not be the best, so the search decides.
 	c.byReads = !c.opt.Gaps || !slices.ContainsFunc(c.order, c.sawDigest)
 	located := make(map[uint64]int64)
 	at := func(value uint64, offset int64, by string) *Violation {
@@ -105,12 +105,12 @@ func (c *check) locate() *Violation {
 			return nil
 		}
 		if old, ok := located[value]; ok && old != offset {
-			return c.violation(i, -1, "%s is at offset %d and, by %s, at offset %d", c.describe(i), old, by, offset)
+			return c.violation(i, -1, "%s is at offset %d, but %s puts it at offset %d", c.describe(i), old, by, offset)
 		} else if ok {
 			return nil
 		}
 		if c.ops[i].Outcome == Failed {
-			return c.violation(i, -1, "%s failed, but by %s it is at offset %d", c.describe(i), by, offset)
+			return c.violation(i, -1, "%s failed, but %s puts it at offset %d", c.describe(i), by, offset)
 		}
 		located[value] = offset
 		c.put(int(i), offset)
@@ -125,14 +125,14 @@ func (c *check) locate() *Violation {
 				}
 			}
 		}
-		first := make(map[uint64]place) // the lowest read that saw a value
+		first := make(map[uint64]place) // for each value, the read with the lowest end offset that saw it
 		for _, p := range c.order {
 			op := &c.ops[p.op]
 			if _, ok := c.unsure[op.Value]; !ok || !c.byReads || op.Kind != Read || op.Saw&SawLast == 0 {
 				continue
 			}
 			if _, ok := located[op.Value]; ok || p.offset()-1 < c.opt.logEnd() {
-				continue // values checks the read against the log
+				continue // the values method checks this read against the log
 			}
 			if f, ok := first[op.Value]; !ok || p.key < f.key {
 				first[op.Value] = p
@@ -163,7 +163,7 @@ func (c *check) locate() *Violation {
 	return nil
 }
 
-// places demands that every offset is taken once, and agrees with the log.
+// places checks that no offset is assigned twice, and that the assignments agree with the log.
 func (c *check) places() *Violation {
 	next, end := c.opt.Start.End, c.opt.logEnd()
 	prev := int32(-1)
@@ -172,7 +172,7 @@ func (c *check) places() *Violation {
 		switch {
 		case at < c.opt.Start.End:
 			return c.violation(-1, p.op, "%s lies before offset %d, where the history begins", c.describe(p.op), c.opt.Start.End)
-		case at < next: // only an append can be, by the order
+		case at < next: // given the sort order, this can only be an append
 			return c.violation(prev, p.op, "%s and %s are at the same offset, %d", c.describe(prev), c.describe(p.op), at)
 		case c.opt.Whole && (at > end || p.append() && at == end):
 			return c.violation(p.op, -1, "%s lies beyond the committed log, which ends at %d", c.describe(p.op), end)
@@ -194,7 +194,7 @@ func (c *check) places() *Violation {
 	return c.unowned(next, end)
 }
 
-// unowned demands that the log has only records of the system's own in [from, to).
+// unowned checks that the log has only system records, and no client appends, in [from, to).
 func (c *check) unowned(from, to int64) *Violation {
 	for ; from < min(to, c.opt.logEnd()); from++ {
 		e := c.opt.entry(from)
@@ -219,7 +219,7 @@ func (c *check) realTime() *Violation {
 	for n := len(c.order) - 1; n >= 0; n-- {
 		i := c.order[n].op
 		if op := &c.ops[i]; op.Call > first {
-			return c.violation(i, who, "%s must come before %s, by their offsets; but the second had returned at %d, before the first was called at %d",
+			return c.violation(i, who, "by their offsets, %s must come before %s, but the second returned at %d, before the first was called at %d",
 				c.describe(i), c.describe(who), first, op.Call)
 		}
 		if r := c.ops[i].returned(); r < first {
@@ -232,13 +232,12 @@ func (c *check) realTime() *Violation {
 	return nil
 }
 
-// matchHoles demands that the holes can be filled by appends of unknown outcome.
-// Such an append never returned, so nothing but its own call binds it: it fits a
-// hole if it was called before anything behind the hole returned. The bounds of
-// the holes rise with the offset, so the earliest called goes to the lowest.
+// matchHoles checks that appends with an unknown outcome can fill the holes. Such an append never returned, so it
+// fits a hole if it was called before any operation after the hole returned. These bounds rise with the offset, so
+// the earliest call is assigned to the lowest hole.
 func (c *check) matchHoles() *Violation {
 	if c.opt.Gaps {
-		return nil // the system's own records fill any hole
+		return nil // system records can fill any hole
 	}
 	slices.SortFunc(c.free, func(a, b int32) int {
 		return cmp.Or(cmp.Compare(c.ops[a].Call, c.ops[b].Call), cmp.Compare(a, b))
@@ -248,16 +247,16 @@ func (c *check) matchHoles() *Violation {
 		for at := h.from; at < h.to; at++ {
 			if used == len(c.free) || c.ops[c.free[used]].Call > h.bound {
 				early := int32(-1)
-				why := "no append of unknown outcome is left for it"
+				why := "no append with an unknown outcome is left to fill it"
 				if used < len(c.free) {
 					early = c.free[used]
-					why = fmt.Sprintf("of the appends of unknown outcome, those called earlier are needed below, and the next, %s, was called after that had returned", c.describe(early))
+					why = fmt.Sprintf("the earlier appends with an unknown outcome are needed for lower offsets, and the next one, %s, was called after that operation returned", c.describe(early))
 				}
 				later := c.order[h.before].op
 				if early >= 0 {
 					later = h.later
 				}
-				return c.violation(early, later, "offset %d must hold a record, by %s; but %s", at, c.describe(later), why)
+				return c.violation(early, later, "offset %d must hold a record according to %s, but %s", at, c.describe(later), why)
 			}
 			used++
 			c.res.Holes++
@@ -270,7 +269,7 @@ func (c *check) record(offset int64) string {
 	if e := c.opt.entry(offset); !e.Internal {
 		return "the value " + c.opt.name(e.Value)
 	}
-	return "a record of the system's own"
+	return "a system record"
 }
 
 func (c *check) describe(op int32) string { return c.opt.describe(&c.ops[op]) }

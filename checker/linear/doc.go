@@ -8,11 +8,10 @@
 //	sort by offset:   append@0  read→1  append@1  append@2  read→3 …
 //	walk backward:    the earliest return of all that follow ≥ the call of each
 //
-// That is exact and takes n log n. Appends of unknown outcome are placed by the
-// committed log or by the reads that saw them; those that could be in holes are
-// matched to the holes by time. Only where digests must be guessed does a search
-// remain, and that window goes to porcupine, whose limits make the verdict
-// [Undecided], never wrong.
+// This check is exact and takes O(n log n) time. Appends with an unknown outcome are placed using the committed log
+// or the reads that saw them; those that could fill holes are matched to the holes by time. A search is needed only
+// where digests depend on the contents of holes. That window is passed to porcupine, and reaching a search limit
+// yields [Undecided], never a wrong verdict.
 //
 // [LogModel] and [RegisterModel] are the same specifications as porcupine models. They are used for small
 // histories, for pictures, and as the oracle for Check in the tests.
@@ -20,6 +19,5 @@
 // [CheckObject] decides histories of other objects by search, key by key: [KeyValue],
 // [ClusterID], and [Registry], part by part.
 //
-// The package knows nothing of Kafka, reads no clock but for limits, and does not
-// collect histories.
+// The package is independent of Kafka, uses the clock only for time limits, and does not record histories.
 package linear

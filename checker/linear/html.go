@@ -11,12 +11,11 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// pictured is the largest number of operations in a picture.
-const pictured = 60
+// maxDrawn is the maximum number of operations in a picture.
+const maxDrawn = 60
 
-// WriteHTML draws the neighbourhood of a violation that Check found: one
-// self-contained page, written to path, with the operations on a time line, the
-// longest orders that are possible, and the violation in words.
+// WriteHTML draws the operations around a violation that Check found. It writes a self-contained page to path, with
+// the operations on a timeline, the longest partial linearizations, and a description of the violation.
 func WriteHTML(path string, ops []Op, opt Options, v *Violation) error {
 	around := neighbours(ops, v)
 	start := Options{Gaps: true, Name: opt.Name, Start: State{End: math.MaxInt64}}
@@ -43,13 +42,13 @@ func WriteRegisterHTML(path string, ops []RegisterOp, v *Violation, name func(ui
 	return draw(path, RegisterModel(name), latest(RegisterOperations(ops, until)), v, nil)
 }
 
-// latest are the operations that were called last, as many as a picture has.
+// latest returns the most recently called operations, as many as fit in a picture.
 func latest(ops []porcupine.Operation) []porcupine.Operation {
 	slices.SortStableFunc(ops, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
-	return ops[max(0, len(ops)-pictured):]
+	return ops[max(0, len(ops)-maxDrawn):]
 }
 
-// neighbours are the two operations of a violation and those closest to them.
+// neighbours returns the two operations of a violation and the operations closest to them.
 func neighbours(ops []Op, v *Violation) []Op {
 	var must []int
 	for _, i := range []int{v.Earlier, v.Later} {
@@ -73,7 +72,7 @@ func neighbours(ops []Op, v *Violation) []Op {
 		}
 	}
 	slices.SortStableFunc(index, func(a, b int) int { return cmp.Compare(near[a], near[b]) })
-	index = index[:min(len(index), pictured)]
+	index = index[:min(len(index), maxDrawn)]
 	slices.Sort(index)
 	out := make([]Op, len(index))
 	for i, at := range index {
@@ -82,9 +81,9 @@ func neighbours(ops []Op, v *Violation) []Op {
 	return out
 }
 
-// draw writes porcupine's page, with the notes of the time that it shows. Its
-// visualization has panicked on histories that are not linearizable (porcupine issue
-// 42); a picture must not end a check.
+// draw writes porcupine's page, with the notes that fall in its time range. It recovers from panics, because
+// porcupine's visualization has panicked on non-linearizable histories (porcupine issue 42) and a picture must not
+// abort a check.
 func draw(path string, model porcupine.Model, ops []porcupine.Operation, v *Violation, notes []Note) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

@@ -10,27 +10,26 @@ const (
 	Get KeyValueKind = iota
 	Put
 	Delete
-	// CompareAndSet sets Value where the key has Old, or where it is not there and Old is
-	// empty.
+	// CompareAndSet sets the key to Value if its value is Old, or if it is absent and Old is empty.
 	CompareAndSet
 )
 
-// KeyValueOp is the Input of an operation of [KeyValue]; the key is that of the ObjectOp.
+// KeyValueOp is the Input of a [KeyValue] operation. The key is in the enclosing ObjectOp.
 type KeyValueOp struct {
 	Kind KeyValueKind
-	// Value that is put or set, or was got.
+	// Value is the value written or read. Old is the value that CompareAndSet expects.
 	Value, Old string
-	// There: a get found the key, or a compare-and-set set it.
+	// There reports that a get found the key, or that a compare-and-set succeeded.
 	There bool
 }
 
-// kvState is one key.
+// kvState is the state of one key.
 type kvState struct {
 	value string
 	there bool
 }
 
-// KeyValue is a key of a key-value store, which is not there at first.
+// KeyValue returns the model of one key of a key-value store. The key is initially absent.
 func KeyValue() Object {
 	return Object{
 		Init: kvState{},
@@ -65,7 +64,7 @@ func KeyValue() Object {
 				return nil, kvState{}, true
 			case op.Outcome == Known && !in.There:
 				return nil, nil, false
-			case in.Old == "": // nothing, or the empty text
+			case in.Old == "": // matches an absent key or the empty string
 				return nil, kvState{in.Value, true}, false
 			default:
 				return kvState{in.Old, true}, kvState{in.Value, true}, false
@@ -90,9 +89,9 @@ func KeyValue() Object {
 			case in.Kind == Delete:
 				return "delete"
 			case op.Outcome == Known && !in.There:
-				return fmt.Sprintf("not %s in the place of %q", in.Value, in.Old)
+				return fmt.Sprintf("failed to set %s in place of %q", in.Value, in.Old)
 			}
-			return fmt.Sprintf("%s in the place of %q", in.Value, in.Old)
+			return fmt.Sprintf("set %s in place of %q", in.Value, in.Old)
 		},
 		Show: func(state any) string {
 			if s := state.(kvState); s.there {
@@ -103,15 +102,15 @@ func KeyValue() Object {
 	}
 }
 
-// ClusterIDOp is the Input of an operation of [ClusterID]: a node is given an id, or is
-// asked for the one it knows, empty if none.
+// ClusterIDOp is the Input of a [ClusterID] operation. It either sets a node's cluster id or reads it; the id is
+// empty if the node has none.
 type ClusterIDOp struct {
 	Set bool
 	ID  string
 }
 
-// ClusterID is the cluster id that a node, the Key, knows: none at first, and then one, for
-// ever (KIP-1262).
+// ClusterID returns the model of the cluster id of one node, which Key names. The id is initially unset, and never
+// changes once it is set (KIP-1262).
 func ClusterID() Object {
 	return Object{
 		Init: "",
@@ -123,7 +122,7 @@ func ClusterID() Object {
 			case s == "" || s == in.ID:
 				return true, in.ID
 			}
-			return op.Outcome != Known, s // another is refused
+			return op.Outcome != Known, s // a different id is rejected
 		},
 		Hash: func(state any) uint64 { return hashText(0, state.(string)) },
 		Describe: func(op *ObjectOp) string {

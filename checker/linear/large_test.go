@@ -19,13 +19,13 @@ func run50(n int) ([]Op, []Entry) {
 	ops := make([]Op, 0, n)
 	var log []Entry
 	var s State
-	free := make([]int64, clients) // when a client is free again
+	free := make([]int64, clients) // the time at which each client's last operation returns
 	for now := int64(0); len(ops) < n; now++ {
 		c := r.IntN(clients)
 		for free[c] > now {
 			c = (c + 1) % clients
 		}
-		// The operation takes effect now, and lasted a while around it.
+		// The operation takes effect now, and its call and return surround this time.
 		op := Op{Client: int32(c), Kind: Kind(r.IntN(2)), Call: max(free[c], now-r.Int64N(40)), Return: now + r.Int64N(40)}
 		free[c] = op.Return + 1
 		op.Offset = s.End
@@ -67,7 +67,7 @@ func TestLargeHistories(t *testing.T) {
 		require.NoError(t, err)
 		if res.Verdict == Linearizable {
 			require.Less(t, stale, int64(100))
-			continue // it overlapped all that it missed
+			continue // the read overlaps every append that it missed, so it is not stale
 		}
 		require.Equal(t, i, res.Violation.Earlier)
 		require.Contains(t, res.Violation.Text, "must come before")
@@ -94,29 +94,29 @@ func TestExplanations(t *testing.T) {
 		want           string
 	}{
 		{[]Op{a(7, 10, 20, 0), rd(1, 2, 1)}, Options{}, 0, 1,
-			"the append of 7 at offset 0 by client 1 (called at 10, returned at 20) must come before the read of end offset 1 by client 2 (called at 1, returned at 2), by their offsets; but the second had returned at 2, before the first was called at 10"},
+			"by their offsets, the append of 7 at offset 0 by client 1 (called at 10, returned at 20) must come before the read of end offset 1 by client 2 (called at 1, returned at 2), but the second returned at 2, before the first was called at 10"},
 		{[]Op{a(7, 1, 2, 0), rd(3, 4, 0)}, Options{}, 1, 0,
-			"the read of end offset 0 by client 2 (called at 3, returned at 4) must come before the append of 7 at offset 0 by client 1 (called at 1, returned at 2), by their offsets; but the second had returned at 2, before the first was called at 3"},
+			"by their offsets, the read of end offset 0 by client 2 (called at 3, returned at 4) must come before the append of 7 at offset 0 by client 1 (called at 1, returned at 2), but the second returned at 2, before the first was called at 3"},
 		{[]Op{a(7, 1, 2, 0), a(8, 1, 2, 0)}, Options{}, 0, 1,
 			"the append of 7 at offset 0 by client 1 (called at 1, returned at 2) and the append of 8 at offset 0 by client 1 (called at 1, returned at 2) are at the same offset, 0"},
 		{[]Op{a(7, 1, 2, 1)}, Options{}, -1, 0,
-			"offset 0 must hold a record, by the append of 7 at offset 1 by client 1 (called at 1, returned at 2); but no append of unknown outcome is left for it"},
+			"offset 0 must hold a record according to the append of 7 at offset 1 by client 1 (called at 1, returned at 2), but no append with an unknown outcome is left to fill it"},
 		{[]Op{a(7, 1, 2, 1), as(a(8, 3, 3, 0), Unknown)}, Options{}, 1, 0,
-			"offset 0 must hold a record, by the append of 7 at offset 1 by client 1 (called at 1, returned at 2); but of the appends of unknown outcome, those called earlier are needed below, and the next, the append of 8 by client 1 (called at 3, outcome unknown), was called after that had returned"},
+			"offset 0 must hold a record according to the append of 7 at offset 1 by client 1 (called at 1, returned at 2), but the earlier appends with an unknown outcome are needed for lower offsets, and the next one, the append of 8 by client 1 (called at 3, outcome unknown), was called after that operation returned"},
 		{[]Op{a(7, 1, 2, 0)}, Options{Whole: true}, 0, -1,
 			"the append of 7 at offset 0 by client 1 (called at 1, returned at 2) lies beyond the committed log, which ends at 0"},
 		{[]Op{a(7, 1, 2, 0)}, Options{Log: []Entry{{Internal: true}}}, 0, -1,
-			"the append of 7 at offset 0 by client 1 (called at 1, returned at 2) is not in the committed log, which has a record of the system's own there"},
+			"the append of 7 at offset 0 by client 1 (called at 1, returned at 2) is not in the committed log, which has a system record there"},
 		{[]Op{a(7, 1, 2, 0)}, Options{Log: []Entry{{Value: 7}, {Value: 7}}}, 0, -1,
 			"the append of 7 at offset 0 by client 1 (called at 1, returned at 2) is in the committed log at offset 1 too"},
 		{nil, Options{Log: []Entry{{Value: 7}}}, -1, -1,
 			"offset 0 of the committed log has the value 7, which no client appended"},
 		{[]Op{as(a(7, 1, 2, 0), Failed)}, Options{Log: []Entry{{Value: 7}}}, 0, -1,
-			"the append of 7 by client 1 (called at 1, failed) failed, but by the committed log it is at offset 0"},
+			"the append of 7 by client 1 (called at 1, failed) failed, but the committed log puts it at offset 0"},
 		{[]Op{as(a(7, 1, 2, 0), Unknown)}, Options{Log: []Entry{{Value: 7}, {Value: 7}}}, 0, -1,
-			"the append of 7 by client 1 (called at 1, outcome unknown) is at offset 0 and, by the committed log, at offset 1"},
+			"the append of 7 by client 1 (called at 1, outcome unknown) is at offset 0, but the committed log puts it at offset 1"},
 		{[]Op{a(7, 1, 2, 0), last(rd(3, 4, 1), 8)}, Options{}, 0, 1,
-			"the read of end offset 1, last value 8 by client 2 (called at 3, returned at 4): the last value below offset 1 is that of the append of 7 at offset 0 by client 1 (called at 1, returned at 2)"},
+			"the read of end offset 1, last value 8 by client 2 (called at 3, returned at 4): the last value below offset 1 was written by the append of 7 at offset 0 by client 1 (called at 1, returned at 2)"},
 		{[]Op{a(7, 1, 2, 0), as(a(8, 1, 2, 0), Unknown), last(rd(3, 4, 2), 7)}, Options{}, -1, 2,
 			"the read of end offset 2, last value 7 by client 2 (called at 3, returned at 4): no append of that value can be at offset 1"},
 		{[]Op{rd(1, 2, 3)}, Options{Start: State{End: 5}}, -1, 0,
@@ -138,7 +138,7 @@ func TestMalformed(t *testing.T) {
 	}{
 		{[]Op{{Call: 2, Return: 1, Value: 1}}, "operation 0: returned at 1, before it was called at 2"},
 		{[]Op{{Value: 1, Offset: -1}}, "operation 0: offset -1 is out of range"},
-		{[]Op{{}}, "operation 0: an append of the value 0, which stands for none"},
+		{[]Op{{}}, "operation 0: cannot append the value 0, which is reserved for \"no value\""},
 		{[]Op{{Value: 1, Outcome: Unknown}, {Value: 1, Outcome: Failed}}, "operations 0 and 1 append the same value"},
 	} {
 		_, err := Check(c.ops, Options{})
@@ -147,7 +147,7 @@ func TestMalformed(t *testing.T) {
 }
 
 func TestSearchLimits(t *testing.T) {
-	// A digest behind a hole that one of many may fill.
+	// A read's digest depends on a hole that any of many appends may fill.
 	ops := []Op{{Kind: Read, Call: 1000, Return: 1001, Offset: 1, Saw: SawDigest, Digest: Chain(0, 77)}}
 	for v := range uint64(100) {
 		ops = append(ops, Op{Outcome: Unknown, Value: v + 1})
@@ -159,12 +159,12 @@ func TestSearchLimits(t *testing.T) {
 	res, err = Check(ops, Options{Limits: Limits{Ops: 100}})
 	require.NoError(t, err)
 	require.Equal(t, Undecided, res.Verdict)
-	require.Equal(t, "101 operations to search among, the limit is 100", res.Reason)
+	require.Equal(t, "the search has 101 operations; the limit is 100", res.Reason)
 	ops[0].Digest++
 	res, err = Check(ops, Options{Limits: Limits{Ops: 200, Time: 20 * time.Second}})
 	require.NoError(t, err)
 	require.Equal(t, NotLinearizable, res.Verdict)
-	require.Equal(t, "from offset 0 to 1 no choice among 100 appends of unknown outcome gives what the reads saw", res.Violation.Text)
+	require.Equal(t, "between offsets 0 and 1, no placement of the 100 appends with an unknown outcome explains the reads", res.Violation.Text)
 }
 
 func TestRegister(t *testing.T) {
@@ -185,11 +185,11 @@ func TestRegister(t *testing.T) {
 		{[]RegisterOp{w(1, 1, 2), rd(1, 3, 4), w(2, 3, 9), rd(2, 5, 6), rd(2, 7, 8), other, rd(2, 22, 23)}, ""},
 		{[]RegisterOp{unknown, rd(0, 2, 3), rd(5, 4, 5)}, ""},
 		{[]RegisterOp{w(1, 1, 2), w(2, 3, 4), rd(1, 5, 6)},
-			"until 6 the operations can be ordered, but not with what then returned to client 2 (called at 5): read x 1; that write had returned at 2, and before the read was called came, from 3 to 4: write x 2"},
+			"the history is linearizable until time 6, but not with the response that client 2 then received (called at 5): read x 1; that write returned at 2, and was overwritten from 3 to 4, before the read was called, by: write x 2"},
 		{[]RegisterOp{w(1, 5, 6), rd(1, 1, 2)},
-			"until 2 the operations can be ordered, but not with what then returned to client 2 (called at 1): read x 1; that write was called at 5, after the read had returned"},
+			"the history is linearizable until time 2, but not with the response that client 2 then received (called at 1): read x 1; that write was called at 5, after the read had returned"},
 		{[]RegisterOp{rd(3, 1, 2)},
-			"until 2 the operations can be ordered, but not with what then returned to client 2 (called at 1): read x 3; nobody wrote that value"},
+			"the history is linearizable until time 2, but not with the response that client 2 then received (called at 1): read x 3; no client wrote that value"},
 	} {
 		res := CheckRegister(c.ops, Limits{}, nil)
 		if c.want == "" {
@@ -205,14 +205,14 @@ func TestRegister(t *testing.T) {
 		require.True(t, strings.Contains(string(page), "nobody") || len(page) > 1000)
 	}
 
-	// A long history is decided at its beginning.
+	// Only a prefix of a long history is checked.
 	var long []RegisterOp
 	for i := range int64(1000) {
 		long = append(long, w(uint64(i+1), 10*i, 10*i+1), rd(uint64(i+1), 10*i+2, 10*i+3))
 	}
 	res := CheckRegister(long, Limits{Ops: 100}, nil)
-	require.Equal(t, Result{Reason: "the first 100 operations are linearizable, 1900 more are beyond the limit of the search", Searched: 100}, res)
-	require.Equal(t, Result{Reason: "more than 1 operations at once"}, CheckRegister([]RegisterOp{w(1, 1, 5), w(2, 1, 5)}, Limits{Ops: 1}, nil))
+	require.Equal(t, Result{Reason: "the first 100 operations are linearizable; 1900 more exceed the search limit", Searched: 100}, res)
+	require.Equal(t, Result{Reason: "more than 1 concurrent operations"}, CheckRegister([]RegisterOp{w(1, 1, 5), w(2, 1, 5)}, Limits{Ops: 1}, nil))
 	long[51].Value = 3
 	res = CheckRegister(long, Limits{Ops: 100}, nil)
 	require.Equal(t, NotLinearizable, res.Verdict)

@@ -113,8 +113,8 @@ func (t *trial) spoil(r *rand.Rand) {
 	}
 }
 
-// brute tries every order, every choice of appends of unknown outcome and every
-// place of the system's own records. It shares nothing with Check or LogModel.
+// brute tries every order, every subset of the appends with an unknown outcome, and every position of system
+// records. It shares no code with Check or LogModel.
 func (t *trial) brute() bool {
 	limit := int64(len(t.opt.Log))
 	for _, op := range t.ops {
@@ -123,7 +123,7 @@ func (t *trial) brute() bool {
 		}
 	}
 	visited := map[string]bool{}
-	var try func(done uint, log []uint64) bool // 0 in log: the system's own
+	var try func(done uint, log []uint64) bool // a 0 in log is a system record
 	try = func(done uint, log []uint64) bool {
 		n := len(log)
 		if int64(n) > limit {
@@ -193,7 +193,7 @@ func (t *trial) porcupine() bool {
 		beyond := slices.ContainsFunc(ops, func(op Op) bool {
 			return op.Outcome == Known && (op.Offset > n || op.Kind == Append && op.Offset == n)
 		})
-		if !beyond { // otherwise those operations demand it
+		if !beyond { // otherwise the operations beyond the log already force the match
 			ops = append(ops, s)
 		}
 	}
@@ -208,7 +208,7 @@ func (t *trial) String() string {
 	return text
 }
 
-// The main test: three ways to decide, one verdict.
+// Check, brute force and porcupine must agree on every random history.
 func TestAgreesWithSearch(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	trials := 60_000

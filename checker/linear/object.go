@@ -7,26 +7,26 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Object is a sequential object that a search can hold a history against: [KeyValue],
-// [ClusterID], [Registry]. A history of several that do not know of each other, each with
-// a Key, is linearizable if and only if it is for each, and is decided one by one.
+// Object is the sequential specification against which a history is checked, such as [KeyValue], [ClusterID] or
+// [Registry]. Objects with different Keys are independent: a history is linearizable if and only if it is
+// linearizable for each key, so keys are checked separately.
 type Object struct {
-	// Init is the state at first.
+	// Init is the initial state.
 	Init any
 	// Step reports whether an operation can take effect in a state and return its recorded response, if there is
 	// one. It returns the next state and must not modify its argument.
 	Step func(state any, op *ObjectOp) (ok bool, next any)
-	// Equal and Hash are of states, and agree. Equal may be nil where == is meant.
+	// Equal compares states, and Hash must be consistent with it. A nil Equal means ==.
 	Equal func(a, b any) bool
 	Hash  func(state any) uint64
-	// Parts, if not nil, replaces the keys of a history by finer ones: operations of two
-	// parts touch nothing in common.
+	// Parts, if not nil, partitions a history more finely than by key. Operations in different parts must share no
+	// state.
 	Parts func(ops []ObjectOp) []string
 	// Describe formats an operation's request and response. Show formats a state.
 	Describe func(op *ObjectOp) string
 	Show     func(state any) string
 
-	// value is as in insight, of a register.
+	// value is set for registers; see hints.
 	value func(op *ObjectOp) (sees, leaves any, writes bool)
 }
 
@@ -64,15 +64,15 @@ func (o *Object) model() porcupine.Model {
 	}
 }
 
-func (o *Object) insight() insight {
-	in := insight{reads: func(input any) bool { return input.(*ObjectOp).Reads }}
+func (o *Object) hints() hints {
+	in := hints{reads: func(input any) bool { return input.(*ObjectOp).Reads }}
 	if o.value != nil {
 		in.value = func(input any) (any, any, bool) { return o.value(input.(*ObjectOp)) }
 	}
 	return in
 }
 
-// divided is a history by its parts.
+// divided returns the history with each operation's key replaced by its part.
 func (o *Object) divided(ops []ObjectOp) []ObjectOp {
 	if o.Parts == nil {
 		return ops
@@ -98,7 +98,7 @@ func objectOperations(ops []ObjectOp, until int64) []porcupine.Operation {
 		if returned {
 			end = op.Return
 		} else if op.Outcome == Known {
-			later := *op // its answer is of no account yet
+			later := *op // the response has not arrived yet, so ignore it
 			later.Outcome = Unknown
 			op = &later
 		}
@@ -107,9 +107,8 @@ func objectOperations(ops []ObjectOp, until int64) []porcupine.Operation {
 	return out
 }
 
-// CheckObject decides by search whether a history of objects of a kind is linearizable.
-// Limits count the operations of the largest part of it, which is a search of its own. The
-// error is for a history that is malformed.
+// CheckObject searches for a linearization of a history of objects of type o. Each part of the history is searched
+// separately, and the operation limit applies to the largest part. It returns an error for a malformed history.
 func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 	ops = o.divided(ops)
 	var ends []int64
@@ -131,16 +130,16 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 		largest = max(largest, len(part))
 	}
 	if largest > l.ops() {
-		res.Reason = fmt.Sprintf("%d operations of one part to search among, the limit is %d", largest, l.ops())
+		res.Reason = fmt.Sprintf("one part of the history has %d operations; the search limit is %d", largest, l.ops())
 		return res, nil
 	}
 	l.Ops = max(len(all), 1)
-	if res.Verdict, res.Reason = findOrder(model, o.insight(), all, l); res.Verdict != NotLinearizable {
+	if res.Verdict, res.Reason = findOrder(model, o.hints(), all, l); res.Verdict != NotLinearizable {
 		return res, nil
 	}
 	slices.Sort(ends)
 	ends = slices.Compact(ends)
-	end := firstReturn(ends, model, o.insight(), l, func(end int64) []porcupine.Operation { return objectOperations(ops, end) })
+	end := firstReturn(ends, model, o.hints(), l, func(end int64) []porcupine.Operation { return objectOperations(ops, end) })
 	v := &Violation{Earlier: -1, Later: -1}
 	for i := range ops {
 		if ops[i].Outcome == Known && ops[i].Return == end {
@@ -148,7 +147,7 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 		}
 	}
 	op := &ops[v.Later]
-	v.Text = fmt.Sprintf("until %d the operations can be ordered, but not with what then returned to client %d (called at %d): %s",
+	v.Text = fmt.Sprintf("the history is linearizable until time %d, but not with the response that client %d then received (called at %d): %s",
 		op.Return, op.Client, op.Call, model.DescribeOperation(op, nil))
 	res.Violation = v
 	return res, nil
@@ -163,7 +162,7 @@ func WriteObjectHTML(path string, ops []ObjectOp, o Object, v *Violation, notes 
 	return draw(path, o.model(), latest(objectOperations(of, until)), v, notes)
 }
 
-// hashText folds a text into a hash.
+// hashText mixes a string into a hash.
 func hashText(h uint64, s string) uint64 {
 	for i := range len(s) {
 		h = (h ^ uint64(s[i])) * 0x100000001b3 // FNV-1a

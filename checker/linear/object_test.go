@@ -51,7 +51,7 @@ func byID(id int32, schema string) linear.ObjectOp {
 	return linear.ObjectOp{Reads: true, Input: &linear.RegistryOp{Kind: linear.ByID, Schema: schema, ID: id}}
 }
 
-// deleted is a subject that is deleted, or one version of it.
+// deleted returns an operation that deletes a subject, or one version of it.
 func deleted(subject string, version int32, permanent bool) linear.ObjectOp {
 	return linear.ObjectOp{Input: &linear.RegistryOp{Kind: linear.DeleteVersions, Subject: subject, Version: version, Permanent: permanent}}
 }
@@ -79,7 +79,7 @@ func TestObjects(t *testing.T) {
 	for name, c := range map[string]struct {
 		object linear.Object
 		ops    []linear.ObjectOp
-		wrong  int // the operation that cannot be, -1 if all can
+		wrong  int // the index of the non-linearizable operation, or -1
 	}{
 		"a store":                        {linear.KeyValue(), history(get("a", ""), put("a", "1"), put("b", "2"), get("a", "1"), cas("a", "1", "3", true), cas("a", "1", "4", false), get("a", "3"), gone, get("a", ""), cas("a", "", "5", true), get("a", "5")), -1},
 		"a stale read":                   {linear.KeyValue(), history(put("a", "1"), put("a", "2"), get("a", "1")), 2},
@@ -140,8 +140,8 @@ func TestObjects(t *testing.T) {
 	require.ErrorContains(t, err, "operation 0: returned at 1, before it was called at 2")
 }
 
-// Histories that a real object made, of clients at once, are accepted, many keys of many
-// operations at a time; and as soon as one answer is changed they are not.
+// Large concurrent histories of a real object with many keys are accepted, and are rejected once a single response
+// is changed.
 func TestManyKeys(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	o := linear.KeyValue()

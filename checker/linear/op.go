@@ -5,7 +5,7 @@ import (
 	"math"
 )
 
-// Kind of an operation.
+// Kind is the type of an operation.
 type Kind uint8
 
 const (
@@ -15,16 +15,16 @@ const (
 	Read
 )
 
-// Outcome of an operation, as its client knows it.
+// Outcome is the result of an operation, as far as its client knows.
 type Outcome uint8
 
 const (
-	// Known: it returned.
+	// Known means that the operation returned.
 	Known Outcome = iota
-	// Unknown: it may have taken effect, or may yet (a timeout, a lost
-	// connection).
+	// Unknown means that the operation may have taken effect, or still may, as after a timeout or a lost
+	// connection.
 	Unknown
-	// Failed: it certainly has not taken effect and never will.
+	// Failed means that the operation has not taken effect and never will.
 	Failed
 )
 
@@ -32,38 +32,33 @@ const (
 type Saw uint8
 
 const (
-	// SawLast: Op.Value is the value of the last client record below the end, 0
-	// if there is none.
+	// SawLast means that Op.Value is the value of the last client record below the end offset, or 0 if there is
+	// none.
 	SawLast Saw = 1 << iota
-	// SawDigest: Op.Digest is the digest of the values of all client records
-	// below the end, see [Chain].
+	// SawDigest means that Op.Digest is the digest of all client records below the end offset; see [Chain].
 	SawDigest
 )
 
-// Op is one operation of a client on the log. Times are of one clock, of any
-// unit: an operation precedes another if its Return is less than the other's
-// Call.
+// Op is one operation of a client on the log. All times come from one clock, in any unit. An operation precedes
+// another if its Return is less than the other's Call.
 type Op struct {
 	Client  int32
 	Kind    Kind
 	Outcome Outcome
 	Saw     Saw
-	// Call and Return are when the operation began and ended. Return counts only
-	// if the outcome is known.
+	// Call and Return are the start and end times of the operation. Return is valid only if the outcome is known.
 	Call, Return int64
-	// Offset is that of the appended record, or the end offset that a read
-	// returned (exclusive). It counts only if the outcome is known.
+	// Offset is the offset of the appended record, or the exclusive end offset that a read returned. It is valid
+	// only if the outcome is known.
 	Offset int64
-	// Value of an append: unique in the history, and not 0. Of a read: see
-	// SawLast.
+	// Value is the appended value, which must be nonzero and unique in the history. For a read, see SawLast.
 	Value  uint64
 	Digest uint64
 }
 
-// Chain is the digest of a log with the digest d to which a record is appended.
-// The digest of the empty log is 0.
+// Chain returns the digest of a log with digest d after value is appended. The digest of the empty log is 0.
 func Chain(d, value uint64) uint64 {
-	// The finalizer of SplitMix64 over both; order matters.
+	// Mix both inputs with the SplitMix64 finalizer. The result depends on the order of the records.
 	x := d*0x9e3779b97f4a7c15 + value + 0x632be59bd9b4e019
 	x ^= x >> 30
 	x *= 0xbf58476d1ce4e5b9
@@ -72,11 +67,11 @@ func Chain(d, value uint64) uint64 {
 	return x ^ x>>31
 }
 
-// State is a log as far as operations see it.
+// State is the part of a log's state that operations can observe.
 type State struct {
 	// End is the end offset, exclusive.
 	End int64
-	// Digest is over the values of all client records.
+	// Digest is the digest of the values of all client records.
 	Digest uint64
 	// Last is the value of the last client record, 0 if there is none.
 	Last uint64
@@ -96,22 +91,20 @@ func (s State) hash() uint64 { return Chain(Chain(s.Digest, s.Last), uint64(s.En
 // Entry is one record of the committed log.
 type Entry struct {
 	Value uint64
-	// Internal: the system's own record; no client wrote it, digests and last
-	// values pass over it.
+	// Internal marks a system record, which no client wrote. Digests and last values ignore it.
 	Internal bool
 }
 
 // Options holds information besides the history.
 type Options struct {
-	// Start is the log before the first operation.
+	// Start is the state of the log before the first operation.
 	Start State
 	// Log is the committed log from offset Start.End on, as far as it is known.
 	Log []Entry
-	// Whole: Log is all that was ever committed, so an append that is not in it
-	// has not taken effect.
+	// Whole means that Log holds every committed record, so an append that is missing from it has not taken effect.
 	Whole bool
-	// Gaps: beyond Log, an offset that belongs to no append may hold a record of
-	// the system's own. Otherwise it must hold an append of unknown outcome.
+	// Gaps means that an offset beyond Log that belongs to no append may hold a system record. Otherwise it must
+	// hold an append with an unknown outcome.
 	Gaps bool
 	// Limits bound the search, where one is needed.
 	Limits Limits
@@ -121,7 +114,7 @@ type Options struct {
 	Notes []Note
 }
 
-// Note is something that happened, by the clock of the operations.
+// Note is a system event, timed by the same clock as the operations.
 type Note struct {
 	// Who is the subject of the note. Each subject has its own line in a picture.
 	Who      string
@@ -132,7 +125,7 @@ type Note struct {
 
 func (o *Options) logEnd() int64 { return o.Start.End + int64(len(o.Log)) }
 
-// entry is the record at an offset that Log covers.
+// entry returns the record at an offset that Log covers.
 func (o *Options) entry(offset int64) *Entry { return &o.Log[offset-o.Start.End] }
 
 // skippable reports whether [from, to) may hold only control records.
@@ -185,15 +178,15 @@ func (op *Op) returned() int64 {
 	return never
 }
 
-// Verdict on a history.
+// Verdict is the result of checking a history.
 type Verdict uint8
 
 const (
-	// Undecided: a limit was reached first.
+	// Undecided means that a limit ended the search.
 	Undecided Verdict = iota
-	// Linearizable: there is an order.
+	// Linearizable means that a linearization exists.
 	Linearizable
-	// NotLinearizable: there is none.
+	// NotLinearizable means that no linearization exists.
 	NotLinearizable
 )
 
@@ -211,7 +204,7 @@ type Violation struct {
 	Text string
 }
 
-// Result of a check.
+// Result is the result of a check.
 type Result struct {
 	Verdict Verdict
 	// Violation is set if the verdict is NotLinearizable.

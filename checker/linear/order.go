@@ -10,9 +10,9 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// order looks for an order of operations on one object, as Wing and Gong do, and remembers where
-// it has been, as Lowe does: which operations have taken effect, and the state. An operation that
-// never returned need not take effect.
+// order searches for a linearization of the operations on one object. It uses the algorithm of Wing and Gong, with
+// Lowe's cache of visited configurations: the set of operations that have taken effect, and the state. An operation
+// that never returned need not take effect.
 //
 // The search avoids choices that cannot change the result. A read that matches the state takes effect at once,
 // since delaying it gains nothing. An operation whose effect is never observed need not be tried in place: a
@@ -21,22 +21,22 @@ type order struct {
 	model porcupine.Model
 	ops   []porcupine.Operation
 	kinds []kind
-	known chain // those that returned, by call
-	ends  chain // the same, by return
-	open  chain // those that never returned, by call
+	known chain // completed operations, by call time
+	ends  chain // completed operations, by return time
+	open  chain // pending operations, by call time
 
-	place  [][2]uint64         // of each operation, a number for sets of them
-	taken  [2]uint64           // the set of those that took effect
-	hidden int64               // a write that was called by then can have been right before another one
-	states []any               // by their ids, from 1
-	ids    map[uint64][]uint32 // by the hash of the state
-	values []value
-	been   map[been]struct{}
+	place   [][2]uint64         // a random key for each operation, used to hash sets of operations
+	taken   [2]uint64           // the hash of the set of operations that have taken effect
+	hidden  int64               // a write called by this time can be placed just before another write
+	states  []any               // indexed by state id, from 1
+	ids     map[uint64][]uint32 // state ids, by the hash of the state
+	values  []value
+	visited map[visited]struct{}
 
 	most  int // of been
 	steps int
-	ahead int       // the most operations that were in an order
-	until time.Time // zero: without end
+	ahead int       // the length of the longest partial order found
+	until time.Time // the deadline; zero for none
 	late  bool
 }
 
@@ -44,32 +44,32 @@ type order struct {
 type kind struct {
 	reads        bool
 	writes       bool   // overwrites any state
-	sees, leaves uint32 // ids of states; 0: any, or none that is known
+	sees, leaves uint32 // ids of the required and the resulting state; 0 for any or unknown
 }
 
-// value is how many operations are left that need a state, and that can bring it about.
+// value counts the remaining operations that require a state, and those that can produce it.
 type value struct{ needs, makes int }
 
-type been struct {
+type visited struct {
 	taken  [2]uint64
 	hidden int64
 	state  uint32
 }
 
-// insight holds an object's hints about its operations. For a register, value returns the state that an operation
+// hints holds an object's hints about its operations. For a register, value returns the state that an operation
 // requires and the state that it leaves; nil means any state, or an unknown one. Writes reports that the operation
 // overwrites any state.
-type insight struct {
+type hints struct {
 	reads func(input any) bool
 	value func(input any) (sees, leaves any, writes bool)
 }
 
-func newOrder(model porcupine.Model, in insight, ops []porcupine.Operation) *order {
-	o := &order{model: model, ops: ops, kinds: make([]kind, len(ops)), hidden: -1 << 63, states: make([]any, 1), ids: map[uint64][]uint32{}, values: make([]value, 1), been: map[been]struct{}{}}
+func newOrder(model porcupine.Model, in hints, ops []porcupine.Operation) *order {
+	o := &order{model: model, ops: ops, kinds: make([]kind, len(ops)), hidden: -1 << 63, states: make([]any, 1), ids: map[uint64][]uint32{}, values: make([]value, 1), visited: map[visited]struct{}{}}
 	if o.model.Equal == nil {
 		o.model.Equal = func(a, b any) bool { return a == b }
 	}
-	r := rand.New(rand.NewPCG(uint64(len(ops)), 0)) // the same for the same history
+	r := rand.New(rand.NewPCG(uint64(len(ops)), 0)) // seeded, so that the search is deterministic
 	var known, open []int32
 	for i := range ops {
 		o.place = append(o.place, [2]uint64{r.Uint64(), r.Uint64()})
@@ -77,7 +77,7 @@ func newOrder(model porcupine.Model, in insight, ops []porcupine.Operation) *ord
 		k.reads = in.reads(ops[i].Input)
 		if in.value != nil {
 			sees, leaves, writes := in.value(ops[i].Input)
-			k.reads = leaves == nil // as one that was refused, too
+			k.reads = leaves == nil // includes a compare-and-set that failed
 			if k.writes = writes; sees != nil {
 				k.sees = o.id(sees)
 			}
@@ -87,7 +87,7 @@ func newOrder(model porcupine.Model, in insight, ops []porcupine.Operation) *ord
 		}
 		if ops[i].Return == never {
 			open = append(open, int32(i))
-			k.sees = 0 // it need not find it
+			k.sees = 0 // a pending operation need not take effect, so it requires no state
 		} else {
 			known = append(known, int32(i))
 		}
@@ -144,7 +144,7 @@ func (o *order) mark(i int32, more int) {
 func (o *order) step(state uint32, i int32) (bool, uint32) {
 	k := &o.kinds[i]
 	switch {
-	case o.tired(), k.sees > 0 && k.sees != state:
+	case o.limitReached(), k.sees > 0 && k.sees != state:
 		return false, 0
 	case k.writes, k.sees > 0 && k.leaves > 0:
 		return true, k.leaves
@@ -159,12 +159,12 @@ func (o *order) step(state uint32, i int32) (bool, uint32) {
 	return true, o.id(next)
 }
 
-// tired counts a step and reports whether a limit is reached.
-func (o *order) tired() bool {
+// limitReached counts a step and reports whether a limit is reached.
+func (o *order) limitReached() bool {
 	if o.steps++; o.steps%(1<<12) == 1 && !o.until.IsZero() && time.Now().After(o.until) {
 		o.late = true
 	}
-	return o.late || len(o.been) > o.most || o.stalled()
+	return o.late || len(o.visited) > o.most || o.stalled()
 }
 
 // stalled reports whether the step budget is used up: 100 steps for each prefix that the search may cache, and
@@ -172,20 +172,20 @@ func (o *order) tired() bool {
 // the cache size alone does not bound the time.
 func (o *order) stalled() bool { return (o.steps-5000*o.ahead)/100 > o.most }
 
-// ended is the verdict of a search that has found no order.
+// ended returns the verdict of a search that has found no order.
 func (o *order) ended() (Verdict, string) {
 	switch {
 	case o.late:
 		return Undecided, ""
-	case len(o.been) > o.most:
-		return Undecided, fmt.Sprintf("no answer among %d operations after %d beginnings of orders, which is the limit", len(o.ops), o.most)
+	case len(o.visited) > o.most:
+		return Undecided, fmt.Sprintf("no verdict for %d operations: the search reached its limit of %d partial orders", len(o.ops), o.most)
 	case o.stalled():
-		return Undecided, fmt.Sprintf("no answer among %d operations: too many overlap for %d beginnings of orders, which is the limit", len(o.ops), o.most)
+		return Undecided, fmt.Sprintf("no verdict for %d operations: too many overlap for the limit of %d partial orders", len(o.ops), o.most)
 	}
 	return NotLinearizable, ""
 }
 
-// id numbers states.
+// id returns the number of a state, assigning one if the state is new.
 func (o *order) id(state any) uint32 {
 	hash := o.model.Hash(state)
 	for _, id := range o.ids[hash] {
@@ -238,24 +238,24 @@ func (o *order) exposed() bool {
 	return false
 }
 
-// taking is an operation that took effect, with the preceding state.
-type taking struct {
+// applied is an operation that took effect, with the preceding state.
+type applied struct {
 	op     int32
-	how    how
+	how    placement
 	state  uint32
 	hidden int64
 }
 
-// how an operation takes effect.
-type how uint8
+// placement describes how an operation was placed in the order.
+type placement uint8
 
 const (
-	atOnce how = iota // there was no other choice
-	unseen            // right before an earlier write
+	atOnce placement = iota // there was no other choice
+	unseen                  // just before an earlier write, so that no read sees it
 	visible
 )
 
-// find looks for an order, and remembers at most so many places where it has been.
+// find searches for a linearization, caching at most the given number of configurations.
 func (o *order) find(most int) (Verdict, string) {
 	o.most = most
 	state := o.id(o.model.Init())
@@ -270,16 +270,16 @@ func (o *order) find(most int) (Verdict, string) {
 		}
 		return o.ended()
 	}
-	var way []taking
-	do := func(i int32, how how, next uint32) {
-		way = append(way, taking{i, how, state, o.hidden})
+	var way []applied
+	do := func(i int32, how placement, next uint32) {
+		way = append(way, applied{i, how, state, o.hidden})
 		if how == visible && o.kinds[i].writes {
 			o.hidden = o.ops[o.ends.first()].Return
 		}
 		o.take(i)
 		state = next
 	}
-	for !o.tired() {
+	for !o.limitReached() {
 		o.ahead = max(o.ahead, len(way))
 		for i := o.known.first(); o.known.first() != o.known.end() && o.may(&o.known, i); i = o.known.next[i] {
 			if o.kinds[i].reads {
@@ -293,7 +293,7 @@ func (o *order) find(most int) (Verdict, string) {
 		}
 		i, how, next := o.next(state, -1, unseen)
 		for i < 0 {
-			if len(way) == 0 || o.tired() {
+			if len(way) == 0 || o.limitReached() {
 				return o.ended()
 			}
 			last := way[len(way)-1]
@@ -316,7 +316,7 @@ func (o *order) lost(v, state uint32) bool {
 
 // next returns the next candidate after a failed one that can take effect and reaches an unvisited configuration,
 // or -1. It tries an unobserved write first, then completed operations, then pending ones.
-func (o *order) next(state uint32, after int32, was how) (int32, how, uint32) {
+func (o *order) next(state uint32, after int32, was placement) (int32, placement, uint32) {
 	if after < 0 {
 		i := o.ends.first()
 		if o.kinds[i].writes && o.ops[i].Call <= o.hidden && o.isNew(i, state, state, o.hidden) {
@@ -355,11 +355,11 @@ func (o *order) next(state uint32, after int32, was how) (int32, how, uint32) {
 func (o *order) isNew(i int32, before, after uint32, hidden int64) bool {
 	o.take(i)
 	hopeless := o.lost(before, after) || o.kinds[i].leaves > 0 && o.lost(o.kinds[i].leaves, after)
-	key := been{o.taken, hidden, after}
+	key := visited{o.taken, hidden, after}
 	o.give(i)
-	if _, ok := o.been[key]; ok || hopeless {
+	if _, ok := o.visited[key]; ok || hopeless {
 		return false
 	}
-	o.been[key] = struct{}{}
+	o.visited[key] = struct{}{}
 	return true
 }

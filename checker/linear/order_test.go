@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// anyOf has random operations on a few values, so that about half of the histories have an order.
+// anyOf generates random operations on a few values, so that about half of the histories are linearizable.
 var anyOf = map[string]struct {
 	object Object
 	input  func(r *rand.Rand) any
@@ -58,7 +58,7 @@ func TestOrderAgreesWithPorcupine(t *testing.T) {
 				if len(all) == 0 || porcupine.CheckOperations(kind.object.model(), all) {
 					want = Linearizable
 				}
-				got, why := findOrder(kind.object.model(), kind.object.insight(), all, Limits{})
+				got, why := findOrder(kind.object.model(), kind.object.hints(), all, Limits{})
 				if got != want {
 					for _, op := range all {
 						t.Logf("%d to %d: %s", op.Call, op.Return, kind.object.Describe(op.Input.(*ObjectOp)))
@@ -73,11 +73,11 @@ func TestOrderAgreesWithPorcupine(t *testing.T) {
 	}
 }
 
-// Ten thousand operations on one key, many of them at once, are decided in little memory; where
-// that cannot be, the limit is named.
+// Ten thousand operations on one key, many of them concurrent, are decided in little memory. If that is impossible,
+// the result names the limit.
 func TestManyOperationsOnOneKey(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
-	clients := make([]int64, 20) // when each is free
+	clients := make([]int64, 20) // the time at which each client's last operation returns
 	var ops []ObjectOp
 	state := any(kvState{})
 	// Operations of a client follow each other; they take effect in the order of their calls.
@@ -101,5 +101,5 @@ func TestManyOperationsOnOneKey(t *testing.T) {
 	res, err = CheckObject(ops, KeyValue(), Limits{Ops: 10_000, Orders: 5})
 	require.NoError(t, err)
 	require.Equal(t, Undecided, res.Verdict)
-	require.Contains(t, res.Reason, "after 5 beginnings of orders, which is the limit")
+	require.Contains(t, res.Reason, "the search reached its limit of 5 partial orders")
 }

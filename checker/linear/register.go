@@ -66,7 +66,7 @@ func partition[T any](key func(*T) string) func([]porcupine.Operation) [][]porcu
 			k := key(op.Input.(*T))
 			byKey[k] = append(byKey[k], op)
 		}
-		for _, k := range slices.Sorted(maps.Keys(byKey)) { // pictures of one history are equal
+		for _, k := range slices.Sorted(maps.Keys(byKey)) { // sorted, so that a history always yields the same picture
 			parts = append(parts, byKey[k])
 		}
 		return parts
@@ -98,7 +98,7 @@ func RegisterOperations(ops []RegisterOp, until int64) []porcupine.Operation {
 func CheckRegister(ops []RegisterOp, l Limits, name func(uint64) string) Result {
 	var res Result
 	model := RegisterModel(name)
-	// The times at which something became known, the candidates for an end.
+	// Collect the call and return times. The return times are the candidates for the end of the prefix.
 	var calls, ends []int64
 	for i := range ops {
 		op := &ops[i]
@@ -114,28 +114,28 @@ func CheckRegister(ops []RegisterOp, l Limits, name func(uint64) string) Result 
 	ends = slices.Compact(ends)
 	end, more := int64(never), len(calls) > l.ops()
 	if more {
-		// The last end by which not more operations were called than the limit.
+		// Choose the last end at which the number of called operations is within the limit.
 		n, _ := slices.BinarySearch(ends, calls[l.ops()])
 		if ends = ends[:n]; n == 0 {
-			res.Reason = fmt.Sprintf("more than %d operations at once", l.ops())
+			res.Reason = fmt.Sprintf("more than %d concurrent operations", l.ops())
 			return res
 		}
 		end = ends[n-1]
 	}
 	part := RegisterOperations(ops, end)
 	res.Searched = len(part)
-	res.Verdict, res.Reason = findOrder(model, registerInsight, part, l)
+	res.Verdict, res.Reason = findOrder(model, registerHints, part, l)
 	switch {
 	case res.Verdict == Linearizable && more:
 		res.Verdict = Undecided
-		res.Reason = fmt.Sprintf("the first %d operations are linearizable, %d more are beyond the limit of the search", len(part), len(calls)-len(part))
+		res.Reason = fmt.Sprintf("the first %d operations are linearizable; %d more exceed the search limit", len(part), len(calls)-len(part))
 	case res.Verdict == NotLinearizable:
 		res.Violation = registerViolation(ops, model, ends, l)
 	}
 	return res
 }
 
-var registerInsight = insight{
+var registerHints = hints{
 	reads: func(input any) bool { return !input.(*RegisterOp).Write },
 	value: func(input any) (sees, leaves any, writes bool) {
 		if op := input.(*RegisterOp); op.Write {
@@ -149,7 +149,7 @@ var registerInsight = insight{
 // registerViolation finds the first return with which the history stops being
 // linearizable.
 func registerViolation(ops []RegisterOp, model porcupine.Model, ends []int64, l Limits) *Violation {
-	end := firstReturn(ends, model, registerInsight, l, func(end int64) []porcupine.Operation { return RegisterOperations(ops, end) })
+	end := firstReturn(ends, model, registerHints, l, func(end int64) []porcupine.Operation { return RegisterOperations(ops, end) })
 	v := &Violation{Earlier: -1, Later: -1}
 	for i := range ops {
 		if ops[i].Outcome == Known && ops[i].Return == end {
@@ -157,19 +157,19 @@ func registerViolation(ops []RegisterOp, model porcupine.Model, ends []int64, l 
 		}
 	}
 	op := &ops[v.Later]
-	// Of a read, the write that it saw and the write that it should have seen.
+	// For a read, find the write that it saw and the write that it should have seen.
 	stale := ""
 	if !op.Write {
 		stale = registerStale(ops, v, op, model)
 	}
-	v.Text = fmt.Sprintf("until %d the operations can be ordered, but not with what then returned to client %d (called at %d): %s%s",
+	v.Text = fmt.Sprintf("the history is linearizable until time %d, but not with the response that client %d then received (called at %d): %s%s",
 		op.Return, op.Client, op.Call, model.DescribeOperation(op, nil), stale)
 	return v
 }
 
-// firstReturn is the first of the returns, ascending, with which a history stops being
-// linearizable; upTo has the operations until one.
-func firstReturn(ends []int64, model porcupine.Model, in insight, l Limits, upTo func(end int64) []porcupine.Operation) int64 {
+// firstReturn returns the earliest of the ascending return times at which a history stops being linearizable. upTo
+// returns the operations up to a given time.
+func firstReturn(ends []int64, model porcupine.Model, in hints, l Limits, upTo func(end int64) []porcupine.Operation) int64 {
 	n := sort.Search(len(ends), func(i int) bool {
 		v, _ := findOrder(model, in, upTo(ends[i]), l)
 		return v == NotLinearizable
@@ -186,7 +186,7 @@ func registerStale(ops []RegisterOp, v *Violation, read *RegisterOp, model porcu
 	}
 	if source < 0 {
 		if read.Value != 0 {
-			return "; nobody wrote that value"
+			return "; no client wrote that value"
 		}
 		return ""
 	}
@@ -198,7 +198,7 @@ func registerStale(ops []RegisterOp, v *Violation, read *RegisterOp, model porcu
 	for i := range ops {
 		x := &ops[i]
 		if x.Key == read.Key && x.Outcome == Known && x.Value != read.Value && w.Outcome == Known && w.Return < x.Call && x.Return < read.Call {
-			return fmt.Sprintf("; that write had returned at %d, and before the read was called came, from %d to %d: %s",
+			return fmt.Sprintf("; that write returned at %d, and was overwritten from %d to %d, before the read was called, by: %s",
 				w.Return, x.Call, x.Return, model.DescribeOperation(x, nil))
 		}
 	}

@@ -13,9 +13,9 @@ type RegistryKind uint8
 const (
 	// Register registers a schema under a subject. It is idempotent.
 	Register RegistryKind = iota
-	// Latest is the last version of a subject.
+	// Latest reads the latest version of a subject.
 	Latest
-	// ByID is the schema with an id.
+	// ByID reads the schema with a given id.
 	ByID
 	// DeleteVersions deletes a subject, or only one Version of it.
 	DeleteVersions
@@ -25,11 +25,11 @@ const (
 type RegistryOp struct {
 	Kind    RegistryKind
 	Subject string
-	// Schema that is registered, or was found; empty: none was.
+	// Schema is the schema that was registered or found. It is empty if a lookup found none.
 	Schema string
-	// ID of the schema, by which one is looked for, or which was answered. Ids are from 1.
+	// ID is the schema id in the request or in the response. Ids start at 1.
 	ID int32
-	// Version of the schema in its subject, from 1.
+	// Version is the schema's version in its subject, starting at 1.
 	Version int32
 	// Permanent marks a hard delete. After a soft delete, the schema can still be found by id, and its version
 	// number is not reused.
@@ -46,11 +46,11 @@ type registryState struct {
 type registered struct {
 	schema string
 	id     int32
-	gone   bool // no subject has it any more: it may be found by its id or not
+	gone   bool // no subject uses the schema any more, so a lookup by id may or may not find it
 }
 
-// registrySubject is a subject with its versions in order. A next of 0 is not known: after a
-// permanent deletion some registries go on counting, and others begin again.
+// registrySubject is a subject with its versions in order. A next of 0 means unknown: after a permanent deletion,
+// some registries continue the numbering and others restart it.
 type registrySubject struct {
 	name     string
 	next     int32
@@ -63,7 +63,7 @@ type registryVersion struct {
 	deleted bool
 }
 
-// latest is the index of the last version that is not deleted, -1 if there is none.
+// latest returns the index of the last version that is not deleted, or -1 if there is none.
 func (s *registrySubject) latest() int {
 	for i := len(s.versions) - 1; i >= 0; i-- {
 		if !s.versions[i].deleted {
@@ -90,7 +90,7 @@ func (s *registryState) subject(name string) (int, bool) {
 	return slices.BinarySearchFunc(s.subjects, name, func(r registrySubject, name string) int { return strings.Compare(r.name, name) })
 }
 
-// with is the state with another subject in the place of one.
+// with returns a copy of the state in which sub replaces the subject at the given index.
 func (s *registryState) with(at int, sub registrySubject) *registryState {
 	next := &registryState{s.schemas, slices.Clone(s.subjects)}
 	next.subjects[at] = sub
@@ -260,14 +260,14 @@ func (s *registryState) register(in *RegistryOp, answered bool) (bool, *registry
 	return true, next.with(of, sub)
 }
 
-// delete is the state without a subject, or without a version of it.
+// delete returns the state without a subject, or without one of its versions.
 func (s *registryState) delete(in *RegistryOp) *registryState {
 	at, there := s.subject(in.Subject)
 	if !there {
 		return s
 	}
 	sub := s.subjects[at]
-	one := -1 // the version, if it is about one
+	one := -1 // the version's index, if only one version is deleted
 	if in.Version != 0 {
 		one = slices.IndexFunc(sub.versions, func(v registryVersion) bool { return v.number == in.Version })
 		for i := 0; one < 0 && i < len(sub.versions); i++ {

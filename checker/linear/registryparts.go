@@ -39,7 +39,7 @@ func registryParts(ops []ObjectOp) []string {
 	for i := range ops {
 		list := names(&ops[i])
 		for _, name := range list {
-			if a, b := root(name), root(list[0]); a < b { // the first by name stands for all
+			if a, b := root(name), root(list[0]); a < b { // the smallest name represents the set
 				parent[b] = a
 			} else {
 				parent[a] = b

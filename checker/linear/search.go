@@ -9,15 +9,14 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Limits bound a search. Where one is reached the verdict is Undecided.
+// Limits bound a search. If a limit is reached, the verdict is Undecided.
 type Limits struct {
-	// Ops is the largest number of operations to search among; 0: 2,000. The
-	// memory of a search grows with its square.
+	// Ops is the maximum number of operations in a search, 2,000 by default. Memory use grows with its square.
 	Ops int
-	// Time for the search; 0: 5 seconds. Less than 0: none.
+	// Time limits the duration of the search, 5 seconds by default. A negative value means no limit.
 	Time time.Duration
-	// Orders is how many beginnings of orders a search for one of a register or another object
-	// may remember; 0: 500,000, which takes some 80 MB.
+	// Orders is the maximum number of partial orders that a search on a register or other object may cache. The
+	// default is 500,000, which takes about 80 MB.
 	Orders int
 }
 
@@ -25,13 +24,13 @@ func (l Limits) orders() int { return cmp.Or(l.Orders, 500_000) }
 
 func (l Limits) ops() int { return cmp.Or(l.Ops, 2000) }
 
-// time is 0 for a search without end, as porcupine has it.
+// time returns the time limit, or 0 for no limit, as porcupine expects.
 func (l Limits) time() time.Duration { return max(0, cmp.Or(l.Time, 5*time.Second)) }
 
-// run asks porcupine.
+// run checks a history with porcupine.
 func run(model porcupine.Model, ops []porcupine.Operation, l Limits) (Verdict, string) {
 	if len(ops) > l.ops() {
-		return Undecided, fmt.Sprintf("%d operations to search among, the limit is %d", len(ops), l.ops())
+		return Undecided, fmt.Sprintf("the search has %d operations; the limit is %d", len(ops), l.ops())
 	}
 	switch porcupine.CheckOperationsTimeout(model, ops, l.time()) {
 	case porcupine.Ok:
@@ -39,13 +38,13 @@ func run(model porcupine.Model, ops []porcupine.Operation, l Limits) (Verdict, s
 	case porcupine.Illegal:
 		return NotLinearizable, ""
 	}
-	return Undecided, fmt.Sprintf("no answer among %d operations within %v", len(ops), l.time())
+	return Undecided, fmt.Sprintf("no verdict for %d operations within %v", len(ops), l.time())
 }
 
-// findOrder looks for an order of the operations on each object, those with few first.
-func findOrder(model porcupine.Model, in insight, ops []porcupine.Operation, l Limits) (Verdict, string) {
+// findOrder searches for a linearization of each object, starting with the objects that have the fewest operations.
+func findOrder(model porcupine.Model, in hints, ops []porcupine.Operation, l Limits) (Verdict, string) {
 	if len(ops) > l.ops() {
-		return Undecided, fmt.Sprintf("%d operations to search among, the limit is %d", len(ops), l.ops())
+		return Undecided, fmt.Sprintf("the search has %d operations; the limit is %d", len(ops), l.ops())
 	}
 	var until time.Time
 	if d := l.time(); d > 0 {
@@ -61,7 +60,7 @@ func findOrder(model porcupine.Model, in insight, ops []porcupine.Operation, l L
 		case v == NotLinearizable, v == Undecided && o.plain() && o.refuted(in):
 			return NotLinearizable, ""
 		case o.late:
-			return v, fmt.Sprintf("no answer among %d operations within %v", len(ops), l.time())
+			return v, fmt.Sprintf("no verdict for %d operations within %v", len(ops), l.time())
 		case v == Undecided:
 			verdict, why = v, reason
 		}
@@ -69,23 +68,22 @@ func findOrder(model porcupine.Model, in insight, ops []porcupine.Operation, l L
 	return verdict, why
 }
 
-// item is an operation of the window: the nth place, or a candidate for a hole.
+// item is an operation in the window: either the nth placed operation, or a candidate for a hole.
 type item struct {
 	op     *Op
-	n      int // -1: a candidate
+	n      int // -1 for a candidate
 	offset int64
 }
 
-// filled is the state of the window: the log so far, and the places passed.
+// filled is the search state: the log so far, and the number of placed operations consumed.
 type filled struct {
 	State
 	n int
 }
 
-// search decides the window. All that is open is which candidate goes where, so
-// the model takes the places in their order; the candidates that are left over
-// come when all places are passed. Porcupine alone would try the orders of those,
-// which are without number.
+// search decides the window. Only the assignment of candidates to holes is open, so the model takes the placed
+// operations in log order, followed by the unused candidates. Without this constraint, porcupine would try all
+// orders of the unused candidates.
 func (c *check) search() {
 	w := c.window
 	places := c.order[w.from:w.to]
@@ -128,13 +126,13 @@ func (c *check) search() {
 	c.res.Verdict, c.res.Reason = run(model, ops, c.opt.Limits)
 	if c.res.Verdict == NotLinearizable {
 		c.res.Violation = c.violation(-1, -1,
-			"from offset %d to %d no choice among %d appends of unknown outcome gives what the reads saw",
+			"between offsets %d and %d, no placement of the %d appends with an unknown outcome explains the reads",
 			w.start.End, places[len(places)-1].offset(), len(ops)-len(places))
 	}
 }
 
-// LogOperations gives a history to porcupine, for [LogModel]. Operations that
-// failed, and reads without an answer, bind nothing and are left out.
+// LogOperations converts a history for porcupine and [LogModel]. It omits failed operations and reads without a
+// response, which constrain nothing.
 func LogOperations(ops []Op) []porcupine.Operation {
 	out := make([]porcupine.Operation, 0, len(ops))
 	for i := range ops {
@@ -181,7 +179,7 @@ type logModel struct {
 	owned map[int64]bool
 }
 
-// step is one operation on the log in state s.
+// step applies one operation to the log in state s.
 func (m *logModel) step(s State, op *Op) (State, bool) {
 	offset := op.Offset
 	if op.Outcome == Unknown {

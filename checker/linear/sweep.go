@@ -7,15 +7,14 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// sweep looks for an order of operations that only read or overwrite. Such an order is a row of
-// blocks, each a write with the reads that saw it, and a block can be put off until one of its
-// operations returns or the next block begins. So, however many are under way, the operation that
-// returns first has two choices: its block begins now, or it was over right before the last one
-// began. The block loses nothing by taking all reads of its value that were called by then, and of
-// the writes the one that returns first.
+// sweep searches for a linearization of operations that only read or overwrite. Such an order is a sequence of
+// blocks, each a write with the reads that saw it. A block can be delayed until one of its operations returns or
+// the next block begins. So however many operations overlap, the one that returns first has only two choices: its
+// block begins now, or its block ended just before the previous block began. It is always safe for the block to
+// take all reads of its value that were called by then, and the write that returns first.
 type sweep struct {
 	*order
-	alike chain // behind each head, the reads or the writes of one value, by call
+	alike chain // one list of reads and one of writes for each value, by call time
 	way   []int32
 }
 
@@ -43,7 +42,7 @@ func newSweep(o *order) *sweep {
 	return s
 }
 
-// read and write are the first that is left of a value, or a head.
+// read and write return the first remaining read or write of a value, or the list's sentinel if none remains.
 func (s *sweep) read(v uint32) int32  { return s.alike.next[len(s.ops)+2*int(v)] }
 func (s *sweep) write(v uint32) int32 { return s.alike.next[len(s.ops)+2*int(v)+1] }
 
@@ -59,7 +58,7 @@ func (s *sweep) do(i int32) {
 	s.way = append(s.way, i)
 }
 
-// undo goes back to when so many operations had taken effect.
+// undo backtracks until only n operations have taken effect.
 func (s *sweep) undo(n int) {
 	for _, i := range slices.Backward(s.way[n:]) {
 		s.alike.give(i)
@@ -80,14 +79,14 @@ func (s *sweep) from(state uint32, began int64) bool {
 	first, now, n := s.ends.first(), s.now(), len(s.way)
 	v := max(s.kinds[first].sees, s.kinds[first].leaves)
 	stays := v != state && s.lasts(state, began)
-	key := been{taken: s.taken}
+	key := visited{taken: s.taken}
 	if stays {
 		key.state, key.hidden = state, began
 	}
-	if _, ok := s.been[key]; ok || s.tired() {
+	if _, ok := s.visited[key]; ok || s.limitReached() {
 		return false
 	}
-	s.been[key] = struct{}{}
+	s.visited[key] = struct{}{}
 	if s.returns(state) && s.block(first, v, now) && s.from(v, now) {
 		return true
 	}
@@ -95,7 +94,7 @@ func (s *sweep) from(state uint32, began int64) bool {
 	return stays && s.block(first, v, began) && s.returns(v) && s.from(state, began)
 }
 
-// block has an operation take effect at a time, with a write and the reads of its value.
+// block places a write and the reads of its value at the given time.
 func (s *sweep) block(write int32, v uint32, at int64) bool {
 	if !s.kinds[write].writes {
 		write = s.write(v)
@@ -142,8 +141,8 @@ func (s *sweep) returns(v uint32) bool {
 
 // refuted reports whether the writes have no order even with only the reads of one time interval. In that case they
 // have none with all reads, and the choices before that interval need not be tried.
-func (o *order) refuted(in insight) bool {
-	const stretches = 16 // each is tried with the next
+func (o *order) refuted(in hints) bool {
+	const stretches = 16 // each interval is tried together with the next
 	var reads, writes []porcupine.Operation
 	for i, op := range o.ops {
 		if o.kinds[i].writes {

@@ -39,15 +39,15 @@ func TestSweepAgreesWithPorcupine(t *testing.T) {
 		if porcupine.CheckOperations(key.model(), all) {
 			want = Linearizable
 		}
-		got, _ := findOrder(key.model(), key.insight(), all, Limits{})
+		got, _ := findOrder(key.model(), key.hints(), all, Limits{})
 		require.Equal(t, want, got, "trial %d", trial)
 		verdicts[got]++
 	}
 	require.Greater(t, min(verdicts[Linearizable], verdicts[NotLinearizable]), 200)
 }
 
-// Reads and writes are decided though thousands overlap. With compare-and-set the search gives up
-// without waiting for the clock.
+// Reads and writes are decided even if thousands overlap. With compare-and-set, the search gives up before its time
+// limit.
 func TestWideOverlap(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 10))
 	check := func(ops []ObjectOp) Result {
@@ -59,11 +59,11 @@ func TestWideOverlap(t *testing.T) {
 		require.Equal(t, Linearizable, check(overlapping(r, 9900, 500, width, Get, Put)).Verdict, width)
 	}
 	ops := overlapping(r, 4000, 50, 40, Get, Put)
-	for _, value := range []string{"1", "2"} { // when all is over
+	for _, value := range []string{"1", "2"} { // after all other operations have returned
 		ops = append(ops, ObjectOp{Call: 20_000, Return: 20_001, Reads: true, Input: &KeyValueOp{Value: value, There: true}})
 	}
 	require.Equal(t, NotLinearizable, check(ops).Verdict)
 	res := check(overlapping(r, 2000, 500, 1000, Get, Put, CompareAndSet))
 	require.Equal(t, Undecided, res.Verdict)
-	require.Contains(t, res.Reason, "too many overlap for 20000 beginnings of orders, which is the limit")
+	require.Contains(t, res.Reason, "too many overlap for the limit of 20000 partial orders")
 }

@@ -8,9 +8,8 @@ type window struct {
 	bound    int64 // earliest return of the operations after the window
 }
 
-// values walks forward and demands that every read saw the records below its
-// end. Where a digest follows holes that an append of unknown outcome may fill,
-// it leaves a window to the search.
+// values walks the log forward and checks that every read saw the records below its end offset. If a digest depends
+// on holes that appends with an unknown outcome may fill, it leaves that window to the search.
 func (c *check) values() *Violation {
 	lastView := -1 // the last position whose view of the log depends on the contents of holes
 	if len(c.holes) > 0 && len(c.free) > 0 && !(c.opt.Gaps && c.byReads) {
@@ -23,7 +22,7 @@ func (c *check) values() *Violation {
 	s := c.opt.Start
 	lastKnown, digestKnown := true, true
 	digestAt := -1          // the read that made the digest known again
-	h, last := 0, int32(-1) // last: the append of s.Last
+	h, last := 0, int32(-1) // last is the append that wrote s.Last
 	for n, p := range c.order {
 		op := &c.ops[p.op]
 		if h < len(c.holes) && c.holes[h].before == n {
@@ -33,11 +32,11 @@ func (c *check) values() *Violation {
 					c.window.start.End = c.holes[h].from
 				}
 				if c.opt.Gaps {
-					return c.closeWindow(len(c.order)) // a record may lie in every gap, or none
+					return c.closeWindow(len(c.order)) // each gap may or may not hold a client record
 				}
 			}
-			// A hole without gaps holds a client's record: one that no read saw as
-			// the last, or it would have a place.
+			// Without gaps, a hole holds a client record. No read saw that record as the last one, or it would have
+			// been placed.
 			lastKnown = lastKnown && c.opt.Gaps
 			digestKnown = digestKnown && c.opt.Gaps
 			h++
@@ -54,13 +53,13 @@ func (c *check) values() *Violation {
 		case last < 0:
 			return c.violation(-1, p.op, "%s: the last value below offset %d is %s", c.describe(p.op), s.End, c.opt.name(s.Last))
 		default:
-			return c.violation(last, p.op, "%s: the last value below offset %d is that of %s", c.describe(p.op), s.End, c.describe(last))
+			return c.violation(last, p.op, "%s: the last value below offset %d was written by %s", c.describe(p.op), s.End, c.describe(last))
 		}
 		if !c.sawDigest(p) {
 			continue
 		}
 		if digestKnown && op.Digest != s.Digest {
-			return c.violation(last, p.op, "%s: the digest is %016x, want %016x, that of the records below", c.describe(p.op), op.Digest, s.Digest)
+			return c.violation(last, p.op, "%s: the digest is %016x, but the records below the end offset have the digest %016x", c.describe(p.op), op.Digest, s.Digest)
 		}
 		if !digestKnown {
 			s.Digest, digestKnown, digestAt = op.Digest, true, n

@@ -2,9 +2,8 @@ package liveness
 
 import "slices"
 
-// fairComponents finds the largest sets of states, within the given ones, through
-// which a fair behaviour may go for ever, visiting all of each. They are strongly
-// connected, or a single state in which stuttering for ever is fair.
+// fairComponents finds the maximal subsets of the given states in which a fair behaviour can stay forever while
+// visiting every state. Each is strongly connected, or is a single state in which stuttering forever is fair.
 //
 // If a weakly fair condition is always enabled and never taken in a component, neither the component nor any part
 // of it has a fair behaviour. If a strongly fair condition is enabled in some states and never taken, a fair
@@ -12,12 +11,12 @@ import "slices"
 // is the Emerson-Lei algorithm for Streett conditions, with a work list instead of recursion.
 type fairComponents struct {
 	scc *sccFinder
-	// list has the states of each fair component; their part in scc is its own.
+	// list holds the states of each fair component. Each component has its own part in scc.
 	list [][]uint32
-	// all counts the strongly connected components of the given states, before any
-	// is taken apart, and loops those with a step inside.
+	// all counts the strongly connected components of the given states before any is split, and loops counts those
+	// that contain a step.
 	all, loops uint64
-	// stutter counts the fair components without a step: their behaviour has ended.
+	// stutter counts the fair components without a step, in which a behaviour has terminated.
 	stutter uint64
 	next    uint32
 	// order lists the states by component, in reverse topological order. ends holds the end index of each
@@ -25,7 +24,7 @@ type fairComponents struct {
 	order, ends []uint32
 }
 
-// find looks at the given states; steps for which cut holds do not count.
+// findFair finds the fair components of the given states, ignoring the steps for which cut holds.
 func findFair(g *liveGraph, states []uint32, cut func(s, e uint32) bool) *fairComponents {
 	f := &fairComponents{scc: newSCCFinder(g), next: 1}
 	f.scc.cut = cut
@@ -37,7 +36,7 @@ func findFair(g *liveGraph, states []uint32, cut func(s, e uint32) bool) *fairCo
 		part := work[len(work)-1]
 		work = work[:len(work)-1]
 		f.scc.components(part, func(c []uint32) {
-			always, ever, taken, loop := f.look(c)
+			always, ever, taken, loop := f.scan(c)
 			if whole {
 				f.all++
 				f.order = append(f.order, c...)
@@ -82,13 +81,12 @@ func (f *fairComponents) name(c []uint32, part uint32) {
 	}
 }
 
-// look returns the conditions enabled in every state of c and in some, those of
-// which a step within c is taken, and whether there is a step within c at all.
-func (f *fairComponents) look(c []uint32) (always, ever, taken uint64, loop bool) {
+// scan returns the conditions that are enabled in every state of c, those enabled in some state, and those taken by
+// a step within c. It also reports whether c contains any step.
+func (f *fairComponents) scan(c []uint32) (always, ever, taken uint64, loop bool) {
 	g := f.scc.g
 	always = ^uint64(0)
-	// A step out of c leads to a component that was found before, and that has got
-	// another part by now.
+	// A step out of c leads to a component that was found earlier, and so already has a different part number.
 	for _, s := range c {
 		always &= g.enabled[s]
 		ever |= g.enabled[s]
@@ -104,9 +102,9 @@ func (f *fairComponents) look(c []uint32) (always, ever, taken uint64, loop bool
 	return always, ever, taken, loop
 }
 
-// hopeless counts the states from which no fair component is reachable. A behaviour through them violates the
+// doomed counts the states from which no fair component is reachable. A behaviour through them violates the
 // assumptions or is unfair.
-func (f *fairComponents) hopeless(suffix func(s, e uint32) bool) uint64 {
+func (f *fairComponents) doomed(suffix func(s, e uint32) bool) uint64 {
 	g := f.scc.g
 	hope := make([]bool, g.n)
 	for _, c := range f.list {

@@ -17,7 +17,7 @@ import (
 type liveGraph struct {
 	n     int
 	atoms []contract.Atoms
-	// enabled has the fairness conditions of which a step is enabled.
+	// enabled holds, for each state, the fairness conditions that have an enabled step.
 	enabled []uint64
 	bounded []uint16 // index into masks
 	masks   []uint64
@@ -35,16 +35,16 @@ type liveGraph struct {
 		id    uint16
 		known bool
 	}
-	args uint32 // the bits of parameters that any set looks at
+	args uint32 // the parameter bits that any step set tests
 
 	weak, strong uint64
-	initials     []uint32 // by number of the initial state
+	initials     []uint32 // indexed by the number of the initial state
 }
 
 const (
 	neverBit  = 1 << 15 // the step is one of Finally.Never
 	maxLabels = neverBit
-	maxLive   = math.MaxUint32 / 4 // states: a node of a layered search fits 32 bits
+	maxLive   = math.MaxUint32 / 4 // the state limit, so that a node of the layered search fits in 32 bits
 )
 
 // liveStep holds the attributes of a step that step sets can test, except its source state.
@@ -74,7 +74,7 @@ func passes(s *contract.StepSet, e liveStep) bool {
 
 func begins(s *contract.StepSet, a contract.Atoms) bool { return a&s.When == s.When && a&s.Unless == 0 }
 
-// compile notes which bits of parameters matter.
+// compile records which parameter bits the step sets test.
 func (l *liveRun[S]) compile() {
 	note := func(sets []contract.StepSet) {
 		for _, s := range sets {
@@ -130,7 +130,7 @@ func (l *liveRun[S]) labelOf(process int, i contract.Instance, lost bool) uint16
 	return id
 }
 
-// conditions are the fairness conditions that edge e from state s is a step of.
+// conditions returns the fairness conditions that edge e from state s satisfies.
 func (g *liveGraph) conditions(s, e uint32) uint64 {
 	if g.to[e] == s {
 		return 0 // it changes nothing
@@ -138,7 +138,7 @@ func (g *liveGraph) conditions(s, e uint32) uint64 {
 	return g.conditionsOfLabel(s, e)
 }
 
-// conditionsOfLabel is conditions for a step that is known to change the state.
+// conditionsOfLabel is like conditions, for a step that is known to change the state.
 func (g *liveGraph) conditionsOfLabel(s, e uint32) uint64 {
 	if g.label[e]&neverBit != 0 {
 		return 0
@@ -185,15 +185,14 @@ type budgeted[S any] interface {
 	SpentOf(s *S, b contract.Budget) uint8
 }
 
-// liveTable finds states by fingerprint, and compares them if their bytes are
-// their value.
+// liveTable looks up states by fingerprint. It also compares the states if their bytes fully represent them.
 type liveTable[S any] struct {
 	run   *liveRun[S]
 	index []uint32 // state + 1
 	fps   []uint64
 }
 
-// find returns the number of a state, or noNode and the place for it.
+// find returns the number of a state, or noNode and the slot in which to insert it.
 func (t *liveTable[S]) find(fp uint64, s *S) (place uint64, id uint32) {
 	if 2*t.run.n >= len(t.index) {
 		t.grow()
@@ -209,7 +208,7 @@ func (t *liveTable[S]) find(fp uint64, s *S) (place uint64, id uint32) {
 	return i, noNode
 }
 
-// add numbers a state that find did not know.
+// add assigns a number to a state that find did not find.
 func (t *liveTable[S]) add(place, fp uint64, s *S) uint32 {
 	if t.run.n >= maxLive {
 		panic(fmt.Errorf("checker: liveness: more than %d states", maxLive))
@@ -254,22 +253,22 @@ func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 	var from uint32
 	var expanding *S
 	var state S
-	var judging *explore.Successor[S] // whose atoms are being computed
+	var evaluating *explore.Successor[S] // the successor whose atoms are being computed
 	defer func() {
 		p := recover()
 		if p == nil {
 			return
 		}
 		at := expanding
-		if judging != nil {
-			at = judging.State
+		if evaluating != nil {
+			at = evaluating.State
 		}
 		err = explore.LocateByEdges(explore.AsError(p), l.spec, at, func() (edges []uint32) {
 			if expanding != nil {
 				edges = l.firstPath(from)
 			}
-			if judging != nil {
-				edges = append(edges, judging.Edge)
+			if evaluating != nil {
+				edges = append(edges, evaluating.Edge)
 			}
 			return edges
 		})
@@ -286,9 +285,9 @@ func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 		place, id := table.find(fp, c.State)
 		if id == noNode {
 			current, scratch = *c, *c.State // Atoms gets a copy
-			judging = &current
+			evaluating = &current
 			a := l.spec.Atoms(&scratch)
-			judging = nil
+			evaluating = nil
 			if !wanted(a) {
 				return noNode
 			}
@@ -324,7 +323,7 @@ func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 		to := number(&c, func(a contract.Atoms) bool {
 			early := a&final.From == final.From
 			if final.FromEnds && early && atoms&final.From != final.From {
-				panic(fmt.Errorf("checker: liveness: Finally.FromEnds is set, but a step leads from a state without From to one with it: %s by %s",
+				panic(fmt.Errorf("checker: liveness: Finally.FromEnds is set, but a step leads from a state without From to a state with From: %s by %s",
 					l.info.StepText(c.Process, c.Instance), l.info.ProcessName(c.Process)))
 			}
 			return !final.FromEnds || early || !never && a&final.Always == final.Always
@@ -333,7 +332,7 @@ func (l *liveRun[S]) build(opt *explore.Options) (err error) {
 			enabled |= l.conditionsOfLabel(from, uint32(e))
 		}
 		if to == noNode || l.past(atoms) && never {
-			l.label[e] |= neverBit // it leads to where no suffix is
+			l.label[e] |= neverBit // the step leads to a state from which no suffix can begin
 			return
 		}
 		l.to[e] = to

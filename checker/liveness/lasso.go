@@ -2,9 +2,9 @@ package liveness
 
 import "slices"
 
-// cycle finds a short cycle through entry, within its component, that is fair and,
-// if unsatisfied is set, has a state that does not satisfy q. It returns the numbers
-// of successors, none if the behaviour may stutter in entry for ever.
+// cycle finds a short fair cycle through entry, within its component. If unsatisfied is set, the cycle includes a
+// state that does not satisfy q. It returns successor numbers, or none if the behaviour may stutter in entry
+// forever.
 //
 // The cycle is not always the shortest, which is hard to find. It repeatedly goes to the nearest fairness
 // obligation that is still unmet, and then returns to its start.
@@ -37,7 +37,7 @@ func (l *liveRun[S]) cycle(scc *sccFinder, entry uint32, unsatisfied bool, q que
 			},
 			func(s, e uint32) bool { return lacks&l.conditions(s, e) != 0 })
 		if len(more) == 0 {
-			panic("checker: liveness: a fair component lacks what makes it fair")
+			panic("checker: liveness: internal error: a fair component does not satisfy a fairness condition")
 		}
 		path = append(path, more...)
 	}
@@ -55,7 +55,7 @@ type cycleFinder struct {
 	queue        []uint32
 }
 
-// lacks are the fairness conditions that a cycle from entry on does not satisfy.
+// lacks returns the fairness conditions that a cycle starting at entry does not satisfy.
 func (c *cycleFinder) lacks(entry uint32, cycle []cycleStep) uint64 {
 	always, ever, taken := c.g.enabled[entry], c.g.enabled[entry], uint64(0)
 	for _, s := range cycle {
@@ -66,8 +66,8 @@ func (c *cycleFinder) lacks(entry uint32, cycle []cycleStep) uint64 {
 	return (always&c.g.weak | ever&c.g.strong) &^ taken
 }
 
-// search is a shortest path from a state to one for which goal holds, or that ends
-// with a step for which last holds. It is empty if goal holds of from.
+// search returns a shortest path that ends in a state that satisfies goal, or with a step that satisfies last. The
+// path is empty if from satisfies goal.
 func (c *cycleFinder) search(from uint32, goal func(s uint32) bool, last func(s, e uint32) bool) []cycleStep {
 	c.round++
 	c.queue = append(c.queue[:0], from)

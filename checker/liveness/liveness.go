@@ -17,7 +17,7 @@ import (
 // A behaviour is an infinite sequence of states that starts in an initial state. Each state follows from the
 // previous one by a step, or equals it (stuttering). A finite behaviour stutters forever. A behaviour is checked if
 //
-//   - in the end the assumptions hold: from some state on, its suffix satisfies
+//   - the assumptions eventually hold: from some state on, its suffix satisfies
 //     [Finally], and
 //   - it is fair: each [Fairness] holds of its steps. A step of Finally.Never does
 //     not count for fairness, neither as enabled nor as taken. As in TLA+, neither does
@@ -39,7 +39,7 @@ func Run[S any](spec explore.LiveSpec[S], opt explore.Options) (*Result, error) 
 	return RunWith(spec, nil, opt)
 }
 
-// RunWith is Run with other liveness properties than those of spec, unless live is nil.
+// RunWith is like Run, but checks the properties in live instead of those of spec, unless live is nil.
 func RunWith[S any](spec explore.LiveSpec[S], live *contract.Liveness, opt explore.Options) (result *Result, err error) {
 	defer explore.Recover(&err)
 	if live == nil {
@@ -66,7 +66,7 @@ func RunWith[S any](spec explore.LiveSpec[S], live *contract.Liveness, opt explo
 	}
 	if l.canceled {
 		r.Status, r.LimitedBy = report.Limit, "canceled"
-	} else if err := l.judgeAll(r, opt.Properties); err != nil {
+	} else if err := l.checkAll(r, opt.Properties); err != nil {
 		return nil, err
 	}
 	r.Bytes, r.Seconds = l.bytes(), time.Since(began).Seconds()
@@ -77,7 +77,8 @@ func RunWith[S any](spec explore.LiveSpec[S], live *contract.Liveness, opt explo
 // not exclude.
 type LimitError struct {
 	Spec, Bound string
-	// States is in how many states of the suffix, Trace the shortest way to one.
+	// States counts the suffix states in which the bound disables a step. Trace is the shortest path to one of
+	// them.
 	States uint64
 	Trace  []report.TraceStep
 	// Spends, if not empty, is a step of the suffix that uses the budget up.
@@ -86,16 +87,16 @@ type LimitError struct {
 
 func (e *LimitError) Error() string {
 	if e.Spends != "" {
-		return fmt.Sprintf("%s: no verdict: %s is a step that may be taken for ever, and costs the budget %q: the property would be judged by the budget; "+
-			"make it free, let the model assume that it stops, or "+withinAdvice, e.Spec, e.Spends, e.Bound)
+		return fmt.Sprintf("%s: no verdict: the step %s may repeat forever and spends the budget %q, so the result would depend on the budget; "+
+			"exempt the step from the budget, let the model assume that it stops, or "+withinAdvice, e.Spec, e.Spends, e.Bound)
 	}
-	return fmt.Sprintf("%s: no verdict: the bound %q keeps steps from being taken in %d states after which the assumptions hold: the property would be judged by the bound; "+
-		"raise it, let the model assume that these steps stop, or "+withinAdvice+" (the nearest such state is %d steps away)", e.Spec, e.Bound, e.States, len(e.Trace)-1)
+	return fmt.Sprintf("%s: no verdict: the bound %q blocks steps in %d states after which the assumptions hold, so the result would depend on the bound; "+
+		"raise the bound, let the model assume that these steps stop, or "+withinAdvice+" (the nearest such state is %d steps away)", e.Spec, e.Bound, e.States, len(e.Trace)-1)
 }
 
 const withinAdvice = "get a verdict within the bounds with -within-bounds or Liveness.WithinBounds"
 
-// liveRun is one run.
+// liveRun holds the state of one liveness check.
 type liveRun[S any] struct {
 	liveGraph
 	spec explore.LiveSpec[S]
@@ -105,7 +106,7 @@ type liveRun[S any] struct {
 	states   pagedStates[S]
 	exact    bool
 	canceled bool
-	within   bool // bounds count as guards
+	within   bool // whether bounds are treated as guards
 }
 
 // refuse returns an error for options that would make the result unsound.
@@ -118,11 +119,11 @@ func (l *liveRun[S]) refuse(opt *explore.Options) error {
 	}
 	switch {
 	case opt.MaxDistinct > 0 || opt.MaxDepth > 0:
-		return fail("a limit on states or depth leaves the state graph incomplete, so nothing follows for endless behaviours")
+		return fail("a limit on states or depth leaves the state graph incomplete, so infinite behaviours cannot be checked")
 	case opt.Symmetry:
-		return fail("under symmetry a cycle of orbits need not be one of states, and fairness is of single processes")
+		return fail("symmetry cannot be used: a cycle of orbits need not be a cycle of states, and fairness applies to individual processes")
 	case opt.Projected:
-		return fail("states that differ only in budgets are not the same where behaviours are endless")
+		return fail("states that differ only in budget counters are not equivalent in infinite behaviours")
 	case len(l.live.Atoms) > 64:
 		return fail("%d atoms, the limit is 64", len(l.live.Atoms))
 	case len(l.live.Fair) > 64:
@@ -164,7 +165,7 @@ func (l *liveRun[S]) refuse(opt *explore.Options) error {
 		errs = append(errs, check("property "+p.Name, p.P|p.Q))
 		sets("property "+p.Name, p.Steps)
 		if p.Form == contract.EventuallyAlways && len(p.Steps) > 0 {
-			errs = append(errs, fail("property %s: EventuallyAlways is of states, not of steps", p.Name))
+			errs = append(errs, fail("property %s: EventuallyAlways applies to states, not to steps", p.Name))
 		}
 		if p.Form > contract.EventuallyAlways {
 			errs = append(errs, fail("property %s: unknown form %d", p.Name, p.Form))
@@ -182,7 +183,7 @@ func (l *liveRun[S]) refuse(opt *explore.Options) error {
 			for _, p := range l.live.Properties {
 				names = append(names, p.Name)
 			}
-			errs = append(errs, fail("no property %q; it has %s", want, strings.Join(names, ", ")))
+			errs = append(errs, fail("unknown property %q; known: %s", want, strings.Join(names, ", ")))
 		}
 	}
 	return errors.Join(errs...)

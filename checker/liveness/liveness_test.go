@@ -34,16 +34,16 @@ func TestLivenessRefuses(t *testing.T) {
 	}{
 		"states":    {func(_ *labelled, o *explore.Options) { o.MaxDistinct = 9 }, "leaves the state graph incomplete"},
 		"depth":     {func(_ *labelled, o *explore.Options) { o.MaxDepth = 9 }, "leaves the state graph incomplete"},
-		"symmetry":  {func(_ *labelled, o *explore.Options) { o.Symmetry = true }, "a cycle of orbits need not be one of states"},
-		"projected": {func(_ *labelled, o *explore.Options) { o.Projected = true }, "states that differ only in budgets"},
+		"symmetry":  {func(_ *labelled, o *explore.Options) { o.Symmetry = true }, "a cycle of orbits need not be a cycle of states"},
+		"projected": {func(_ *labelled, o *explore.Options) { o.Projected = true }, "states that differ only in budget counters"},
 		"bound": {func(g *labelled, _ *explore.Options) { g.bounds[2] = 0 },
-			`no verdict: the bound "length" keeps steps from being taken in 1 states after which the assumptions hold`},
+			`no verdict: the bound "length" blocks steps in 1 states after which the assumptions hold`},
 		"bound, excused by half": {func(g *labelled, _ *explore.Options) {
 			g.bounds[2] = 0
 			g.live.Limits = []contract.StepLimit{{Bound: "length", Steps: contract.StepSet{Actions: []contract.ActionID{1}}}}
 			g.live.Finally.Never = []contract.StepSet{{Actions: []contract.ActionID{1}, When: 1}}
 		}, "no verdict"},
-		"unknown property": {func(_ *labelled, o *explore.Options) { o.Properties = []string{"x"} }, `no property "x"; it has comes round`},
+		"unknown property": {func(_ *labelled, o *explore.Options) { o.Properties = []string{"x"} }, `unknown property "x"; known: comes round`},
 		"unknown bound":    {func(g *labelled, _ *explore.Options) { g.live.Limits = []contract.StepLimit{{Bound: "x"}} }, `Limits names bound "x"`},
 		"unknown action": {func(g *labelled, _ *explore.Options) {
 			g.live.Finally.Never = []contract.StepSet{{Actions: []contract.ActionID{2}}}
@@ -55,7 +55,7 @@ func TestLivenessRefuses(t *testing.T) {
 		"no property":     {func(g *labelled, _ *explore.Options) { g.live.Properties = nil }, "no property"},
 		"steps of a state property": {func(g *labelled, _ *explore.Options) {
 			g.live.Properties[0].Form, g.live.Properties[0].Steps = contract.EventuallyAlways, []contract.StepSet{{}}
-		}, "EventuallyAlways is of states"},
+		}, "EventuallyAlways applies to states"},
 		"form": {func(g *labelled, _ *explore.Options) { g.live.Properties[0].Form = 9 }, "unknown form 9"},
 		"fairness": {func(g *labelled, _ *explore.Options) {
 			for range 64 {
@@ -83,7 +83,7 @@ func TestLivenessBounds(t *testing.T) {
 
 	g = circle(4)
 	g.edges = append(g.edges, labelledEdge{from: 3, to: 3})
-	g.edges[3] = labelledEdge{from: 2, to: 2} // a way to a circle, which is not at the bound
+	g.edges[3] = labelledEdge{from: 2, to: 2} // a path to a cycle that does not reach the bound
 	g.edges[2] = labelledEdge{from: 2, to: 3}
 	g.bounds[0] = 0
 	g.live.Finally.From = 8
@@ -103,7 +103,7 @@ func TestLivenessBounds(t *testing.T) {
 
 func TestLivenessVacuous(t *testing.T) {
 	g := circle(3)
-	g.live.Finally.Always = 1 // and fairness leaves it
+	g.live.Finally.Always = 1 // and fairness forces the behaviour to leave it
 	r, err := Run[uint64](g, explore.Options{})
 	require.NoError(t, err)
 	assert.Equal(t, report.Vacuous, r.Status)
@@ -126,7 +126,7 @@ func TestLivenessVacuous(t *testing.T) {
 	assert.Contains(t, text.String(), "its premise is true in no behaviour")
 }
 
-// A behaviour that ends stutters for ever; so does one that no fairness drives on.
+// A behaviour stutters forever if it terminates, or if no fairness condition forces a step.
 func TestLivenessStuttering(t *testing.T) {
 	g := circle(3)
 	g.edges = g.edges[:2]
@@ -164,9 +164,9 @@ func TestLivenessText(t *testing.T) {
 	for _, want := range []string{
 		"ring: violated", "counterexample to rests, 3 steps, of which the last 3 repeat for ever",
 		"repeats from step 1: state 3 is state 0 again", "violates rests (eventually always): it rests in b",
-		"3 states, 3 steps; in 3 states the assumptions may hold, in 0 of them not for ever",
-		"1 components of those, 1 with a step inside; 1 fair, of which 0 are ends",
-		"assumes: that it goes on", "asks for nothing, since never enabled there: fairness of stop",
+		"3 states, 3 steps; the assumptions may hold in 3 states, of which 0 have no fair continuation that keeps them",
+		"1 components among those states, 1 with an internal step; 1 fair, of which 0 are terminal",
+		"assumes: that it goes on", "fairness has no effect, because these steps are never enabled in those states: stop",
 	} {
 		assert.Contains(t, text.String(), want)
 	}
@@ -181,7 +181,7 @@ func TestLivenessCanceled(t *testing.T) {
 	assert.Empty(t, r.Properties)
 }
 
-// A long way does not overflow a stack.
+// A long path does not overflow the stack.
 func TestLivenessDeep(t *testing.T) {
 	const n = 1_000_000
 	g := &longRing{labelled: circle(1), n: n}

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// labelled is a graph given by its edges, as a specification.
+// labelled is a specification given as an explicit list of edges.
 type labelled struct {
 	info     contract.Info
 	live     contract.Liveness
@@ -57,7 +57,7 @@ func (g *labelled) Describe(s *uint64) []contract.Field {
 }
 func (g *labelled) Atoms(s *uint64) contract.Atoms { return g.atoms[*s] }
 
-// randomGraph has few edges, so that all sets of them can be looked at.
+// randomGraph returns a graph with so few edges that all subsets of them can be enumerated.
 func randomGraph(rnd *rand.Rand, states, edges int) *labelled {
 	g := &labelled{states: states}
 	g.info = contract.Info{Name: "random", Actions: []string{"a", "b", "c"}, Processes: []string{"p", "q"}}
@@ -160,7 +160,8 @@ func (n *naive) in(e int, sets []contract.StepSet) bool {
 
 func (n *naive) never(e int) bool { return n.in(e, n.live.Finally.Never) }
 
-// changes is the subscript of TLA+: WF_v(A) and SF_v(A) are about <<A>>_v.
+// changes reports whether an edge changes the state. In TLA+, WF_v(A) and SF_v(A) count only such steps, written
+// <<A>>_v.
 func (n *naive) changes(e int) bool { return n.edges[e].from != n.edges[e].to }
 
 // recurring holds the edges and states that a behaviour visits infinitely often.
@@ -236,9 +237,8 @@ func (n *naive) connected(r recurring) bool {
 	return true
 }
 
-// distances to each state in which the assumptions hold and the property may be
-// violated from there on, if nothing that it waits for comes any more; -1: none.
-// It relaxes all edges until nothing changes.
+// distances returns the distance to each state in which the assumptions hold and from which the property is
+// violated if its goal never occurs again, or -1 for other states. It relaxes all edges until nothing changes.
 func (n *naive) distances(p *contract.LivenessProperty, ignore bool) []int {
 	const far = 1 << 20
 	type node struct {
@@ -367,7 +367,7 @@ func TestLivenessFromEnds(t *testing.T) {
 	assert.Greater(t, violated, rounds/4)
 }
 
-func TestLivenessFromEndsIsHeld(t *testing.T) {
+func TestLivenessFromEndsIsChecked(t *testing.T) {
 	g := &labelled{
 		states: 2, initials: []int{0}, atoms: []contract.Atoms{0, 1},
 		edges: []labelledEdge{{from: 0, to: 1}},
@@ -378,7 +378,7 @@ func TestLivenessFromEndsIsHeld(t *testing.T) {
 		Properties: []contract.LivenessProperty{{Name: "p", Form: contract.Eventually, Q: 1}},
 	}
 	_, err := Run[uint64](g, explore.Options{})
-	assert.ErrorContains(t, err, "checker: liveness: Finally.FromEnds is set, but a step leads from a state without From to one with it")
+	assert.ErrorContains(t, err, "checker: liveness: Finally.FromEnds is set, but a step leads from a state without From to a state with From")
 }
 
 func TestLivenessAgainstNaive(t *testing.T) {
@@ -405,9 +405,9 @@ func TestLivenessAgainstNaive(t *testing.T) {
 			}
 		}
 		require.EqualValues(t, maximal(fair), r.Fair, "seed %d: fair components", seed)
-		suffix, hopeless := n.hopeless(base, fair)
+		suffix, doomed := n.doomed(base, fair)
 		require.EqualValues(t, suffix, r.Suffix, "seed %d", seed)
-		require.EqualValues(t, hopeless, r.Hopeless, "seed %d", seed)
+		require.EqualValues(t, doomed, r.Hopeless, "seed %d", seed)
 		for i := range g.live.Properties {
 			p := &g.live.Properties[i]
 			got := r.Properties[i]
@@ -445,8 +445,8 @@ func TestLivenessAgainstNaive(t *testing.T) {
 	}
 }
 
-// hopeless counts the states of the suffix, and those that lead to nothing fair.
-func (n *naive) hopeless(base []int, fair []recurring) (suffix, hopeless int) {
+// doomed counts the states of the suffix, and those from which no fair component is reachable.
+func (n *naive) doomed(base []int, fair []recurring) (suffix, doomed int) {
 	for s := range n.states {
 		if base[s] < 0 {
 			continue
@@ -465,13 +465,13 @@ func (n *naive) hopeless(base []int, fair []recurring) (suffix, hopeless int) {
 			found = found || r.states&seen != 0
 		}
 		if !found {
-			hopeless++
+			doomed++
 		}
 	}
-	return suffix, hopeless
+	return suffix, doomed
 }
 
-// reached is the least distance to a state of r, -1 if there is none.
+// reached returns the least distance to a state of r, or -1 if there is none.
 func reached(dist []int, r recurring, states int) int {
 	best := -1
 	for s := range states {
@@ -491,7 +491,7 @@ func reaches(dist []int, list []recurring, states int) bool {
 	return false
 }
 
-// maximal counts the sets of states that no other one contains.
+// maximal counts the sets of states that are not contained in another set.
 func maximal(list []recurring) int {
 	sets := map[uint64]bool{}
 	for _, r := range list {
@@ -510,7 +510,7 @@ func maximal(list []recurring) int {
 	return count
 }
 
-// checkLasso holds a counterexample to the graph, step by step.
+// checkLasso checks a counterexample against the graph, step by step.
 func (n *naive) checkLasso(t *testing.T, p *contract.LivenessProperty, v *report.Violation, got PropertyResult, seed int) {
 	t.Helper()
 	require.NotNil(t, v.Loop)
@@ -559,7 +559,7 @@ func (n *naive) checkLasso(t *testing.T, p *contract.LivenessProperty, v *report
 		assumed = assumed || holds(i)
 	}
 	require.True(t, assumed, "seed %d: %s: the assumptions hold in the end", seed, p.Name)
-	quiet := func(from int) bool { // nothing that the property waits for, from there on
+	quiet := func(from int) bool { // reports that the property's goal never occurs from this state on
 		for i := from; i <= last; i++ {
 			if p.Q != 0 && n.atoms[at(i)]&p.Q == p.Q || i > from && n.in(taken[i], p.Steps) {
 				return false
@@ -579,7 +579,7 @@ func (n *naive) checkLasso(t *testing.T, p *contract.LivenessProperty, v *report
 	}
 }
 
-// Components are those of gonum.
+// The components match those that gonum finds.
 func TestComponentsAgainstGonum(t *testing.T) {
 	for seed := range 300 {
 		rnd := rand.New(rand.NewPCG(uint64(seed), 3))

@@ -35,14 +35,13 @@ type Result struct {
 	NonTrivial uint64 `json:"non_trivial"`
 	Fair       uint64 `json:"fair"`
 	FairEnds   uint64 `json:"fair_ends"`
-	// Within names the bounds that blocked steps, in a run that was asked for a verdict within them.
+	// Within names the bounds that blocked steps, in a run with WithinBounds.
 	Within []string `json:"within_bounds,omitempty"`
 	// Idle names fairness conditions that are never enabled in the suffix.
 	Idle []string `json:"idle,omitempty"`
 
 	Properties []PropertyResult `json:"properties"`
-	// Violations has a lasso for each violated property: Trace ends with the state of
-	// number Loop.
+	// Violations holds a lasso for each violated property. The last state of Trace equals state number Loop.
 	Violations []report.Violation `json:"violations,omitempty"`
 
 	// Omission is the expected number of states missed, 0 if whole states were
@@ -53,7 +52,7 @@ type Result struct {
 	Bytes    uint64  `json:"bytes"`
 }
 
-// PropertyResult is the judgement of one liveness property.
+// PropertyResult is the verdict on one liveness property.
 type PropertyResult struct {
 	Name string `json:"name"`
 	Form string `json:"form"`
@@ -64,7 +63,7 @@ type PropertyResult struct {
 	// stutters forever.
 	Stem  int `json:"stem,omitempty"`
 	Cycle int `json:"cycle,omitempty"`
-	// Unchanging lists the fair steps that remain possible then, but change nothing.
+	// Unchanging lists the fair steps that stay enabled while the behaviour stutters, but change nothing.
 	Unchanging string `json:"unchanging,omitempty"`
 }
 
@@ -89,7 +88,7 @@ func (r *Result) write(p *report.Printer) error {
 	for _, v := range r.Violations {
 		if v.Loop == nil {
 			p.Line("")
-			p.Line("  counterexample to %s, %d steps, after which the bound does not suffice", v.Property, len(v.Trace)-1)
+			p.Line("  counterexample to %s, %d steps, after which the bound blocks a step", v.Property, len(v.Trace)-1)
 			p.Legend(&v, r.Legend)
 			p.Trace(v.Trace)
 			p.Violates(&v)
@@ -98,7 +97,7 @@ func (r *Result) write(p *report.Printer) error {
 		loop, last := *v.Loop, len(v.Trace)-1
 		what := fmt.Sprintf("%d steps, of which the last %d repeat for ever", last, last-loop)
 		if loop == last {
-			what = fmt.Sprintf("%d steps, and then nothing happens any more", last)
+			what = fmt.Sprintf("%d steps, and then it stutters forever", last)
 		}
 		p.Line("")
 		p.Line("  counterexample to %s, %s", v.Property, what)
@@ -130,16 +129,16 @@ func (r *Result) write(p *report.Printer) error {
 		}
 		return p.Err
 	}
-	p.Line("  %s states, %s steps; in %s states the assumptions may hold, in %s of them not for ever", report.Thousands(r.Distinct), report.Thousands(r.Edges), report.Thousands(r.Suffix), report.Thousands(r.Hopeless))
+	p.Line("  %s states, %s steps; the assumptions may hold in %s states, of which %s have no fair continuation that keeps them", report.Thousands(r.Distinct), report.Thousands(r.Edges), report.Thousands(r.Suffix), report.Thousands(r.Hopeless))
 	if r.Status != report.Limit {
-		p.Line("  %s components of those, %s with a step inside; %s fair, of which %s are ends", report.Thousands(r.Components), report.Thousands(r.NonTrivial), report.Thousands(r.Fair), report.Thousands(r.FairEnds))
+		p.Line("  %s components among those states, %s with an internal step; %s fair, of which %s are terminal", report.Thousands(r.Components), report.Thousands(r.NonTrivial), report.Thousands(r.Fair), report.Thousands(r.FairEnds))
 	}
 	p.Line("  %.2f s, %.0f MiB, %.2g states expected to be missed", r.Seconds, float64(r.Bytes)/(1<<20), r.Omission)
 	if r.Assumes != "" {
 		p.Line("  assumes: %s", r.Assumes)
 	}
 	if len(r.Idle) > 0 {
-		p.Line("  asks for nothing, since never enabled there: fairness of %s", strings.Join(r.Idle, ", "))
+		p.Line("  fairness has no effect, because these steps are never enabled in those states: %s", strings.Join(r.Idle, ", "))
 	}
 	report.Table(p, "properties", r.Properties, func(c PropertyResult) string {
 		row := c.Name + "\t" + c.Form + "\t" + c.Verdict

@@ -1,17 +1,15 @@
 package liveness
 
-// sccFinder finds strongly connected components of parts of a state graph, by
-// Tarjan's algorithm with its own stack: a path through millions of states would
-// overflow that of a recursive one.
+// sccFinder finds the strongly connected components of parts of a state graph. It runs Tarjan's algorithm with an
+// explicit stack, because recursion would overflow on a path of millions of states.
 type sccFinder struct {
 	g *liveGraph
-	// part has, for each state, the part of the graph that it belongs to; 0: none.
-	// Edges between parts do not count.
+	// part holds the part of the graph that each state belongs to, or 0 for none. Edges between parts are ignored.
 	part []uint32
 	// cut reports whether an edge from a state is ignored.
 	cut func(s, e uint32) bool
 
-	index, low []uint32 // 0: not visited; done: in a component
+	index, low []uint32 // 0 if not visited; sccDone once assigned to a component
 	next       uint32
 	stack      []uint32
 	path       []sccFrame
@@ -30,9 +28,8 @@ func (f *sccFinder) inside(s, e uint32) bool {
 	return f.part[f.g.to[e]] == f.part[s] && !f.g.never(e) && (f.cut == nil || !f.cut(s, e))
 }
 
-// components calls yield for each component of the part that the given states
-// make up. The slice is used again; yield may change the parts of its states, and
-// not those of others.
+// components calls yield for each component of the part formed by the given states. The slice is reused between
+// calls. yield may change the part numbers of the states in that slice, but of no others.
 func (f *sccFinder) components(states []uint32, yield func(component []uint32)) {
 	for _, s := range states {
 		f.index[s] = 0

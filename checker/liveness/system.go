@@ -8,15 +8,15 @@ import (
 // Spec is a specification with liveness properties.
 type Spec[S any] = explore.LiveSpec[S]
 
-// Interned makes a Spec of a System with liveness properties, as checker.Interned does.
+// Interned converts a System with liveness properties to a Spec, like checker.Interned.
 func Interned[R, M, G comparable](sys contract.LiveSystem[R, M, G]) Spec[explore.Tuple] {
 	return explore.InternedLive(sys)
 }
 
-// Flat is Interned over plain structs.
+// Flat is like Interned, but uses plain structs.
 func Flat[R, M, G comparable](sys contract.LiveSystem[R, M, G]) Spec[explore.FlatState[R, M, G]] {
 	return explore.FlatLive(sys)
 }
 
-// Of returns a specification as one with liveness properties, if it or its System declares them.
+// Of returns spec as a liveness Spec, if spec or its System declares liveness properties.
 func Of[S any](spec explore.Spec[S]) (Spec[S], bool) { return explore.LiveOf(spec) }

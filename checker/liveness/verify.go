@@ -8,14 +8,13 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// visit is a state of a lasso, as the specification describes it when asked again.
+// visit is a state of a lasso, recomputed from the specification.
 type visit struct {
 	fp    uint64
 	atoms contract.Atoms
 	// step leads to the next state; the last state has none.
 	step liveStep
-	// enabled has the fairness conditions that some step from here satisfies, taken those
-	// that step does.
+	// enabled holds the fairness conditions with a step enabled in this state, and taken those that step satisfies.
 	enabled, taken uint64
 	bounds         uint64
 	// idle describes the fair steps from here that change nothing.
@@ -26,7 +25,7 @@ func (v *visit) in(step liveStep, sets []contract.StepSet) bool {
 	return slices.ContainsFunc(sets, func(s contract.StepSet) bool { return passes(&s, step) && begins(&s, v.atoms) })
 }
 
-// revisit takes the steps of a trace again, without the state graph.
+// revisit replays the steps of a trace on the specification, without using the state graph.
 func (l *liveRun[S]) revisit(trace []report.TraceStep, edges []uint32) (visits []visit, ok bool) {
 	finger := explore.FingerprintOf[S](l.spec)
 	for i := range trace {
@@ -73,7 +72,7 @@ func (l *liveRun[S]) refutes(q question, visits []visit, loop int) bool {
 	if visits[last].fp != visits[loop].fp || (always&l.weak|ever&l.strong)&^taken != 0 {
 		return false
 	}
-	// Going backwards: from state i on the assumptions hold, and nothing awaited happens.
+	// Walk backwards, tracking whether the assumptions hold and the goal never occurs from state i on.
 	assumed, quiet, began, violated := true, true, false, false
 	for i := last; i >= 0; i-- {
 		v := &visits[i]

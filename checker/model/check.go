@@ -51,7 +51,7 @@ func check(s module.Subject, symmetric, live bool, opt checker.Options) (_ *Resu
 	case status == report.Vacuous:
 		return r, fmt.Errorf("model %s holds only vacuously", name)
 	case status != checker.Holds:
-		return r, fmt.Errorf("model %s has no verdict: the search ended at a limit", name)
+		return r, fmt.Errorf("model %s has no verdict: the search reached a limit", name)
 	case len(never) > 0:
 		r.Safety.Vacuity = "never reaches " + strings.Join(never, ", ")
 	case len(r.Safety.Properties) == 0 && !live:
@@ -90,7 +90,7 @@ func (r *Result) String() string {
 // Module returns the model for command.Main.
 func (m *Model[S]) Module() *module.Module { return Module(func(*Config) *Model[S] { return m }) }
 
-// Config gives a function that builds a model its constants and bugs. A nil Config has the defaults.
+// Config passes constants and bugs to a function that builds a model. A nil Config yields the defaults.
 type Config struct {
 	values    map[string]int
 	bug       string
@@ -98,12 +98,12 @@ type Config struct {
 	bugs      []module.Mutation
 }
 
-// Configure returns a Config with some constants set, and with a bug switched on unless that is empty.
+// Configure returns a Config with the given constants. If bug is not empty, that bug is enabled.
 func Configure(constants map[string]int, bug string) *Config {
 	return &Config{values: constants, bug: bug}
 }
 
-// Int returns a constant, which -set name=N changes to any number from 0.
+// Int returns the value of a constant, which -set name=N can change to any non-negative number.
 func (c *Config) Int(name string, standard int) int {
 	if c == nil {
 		return standard

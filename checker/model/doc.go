@@ -1,4 +1,4 @@
-// Package model writes specifications in ordinary Go values, and checks them.
+// Package model lets you write specifications with ordinary Go values, and check them.
 //
 //	type State struct {
 //		Queue []string
@@ -14,10 +14,10 @@
 //	})
 //	m.Invariant("Short", func(s *State) bool { return len(s.Queue) <= 2 })
 //
-// A state may hold numbers, bools, strings, and arrays, slices, maps, structs, [Set]s and [Network]s
-// of them, but no pointers or interfaces. Every function gets a private copy of the state, with maps
-// that are never nil. An action changes its copy and returns true, or returns false if it is not
-// enabled. It must depend on nothing else, not even on the order of a map, and keep nothing.
+// A state may hold numbers, bools, strings, and arrays, slices, maps, structs, [Set]s and [Network]s of them, but
+// no pointers or interfaces. Every function gets a private copy of the state, with maps that are never nil. An
+// action changes its copy and returns true, or returns false if it is not enabled. An action must be deterministic:
+// it must not depend on anything outside the state, including map iteration order, and must not retain the copy.
 //
 // [Model.Check] explores a model, package modeltest connects it to tests, code and logs, and
 // command.Main("jobs", m.Module()) makes a program with every command of quorate. docs/checker.md

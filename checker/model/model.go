@@ -48,7 +48,7 @@ func (r *Rule[S]) Fair() *Rule[S] {
 	return r
 }
 
-// StronglyFair is like Fair, but it is enough that the action is enabled again and again.
+// StronglyFair is like Fair, but the action need only be enabled infinitely often, not continuously.
 func (r *Rule[S]) StronglyFair() *Rule[S] {
 	(*machine.Rule[S])(r).SetFair(true)
 	return r
@@ -89,8 +89,8 @@ func (m *Model[S]) Stabilizes(name string, goal func(s *S) bool) {
 	m.definition().AddLiveness(name, contract.EventuallyAlways, nil, goal)
 }
 
-// Refines claims that mapping turns each initial state of m into one of abstract, and each step into
-// a step of abstract or into no change. abstract must be complete.
+// Refines claims that mapping turns each initial state of m into an initial state of abstract, and each step of m
+// into a step of abstract or a stuttering step. abstract must be fully defined before the call.
 func Refines[S, A any](m *Model[S], abstract *Model[A], mapping func(s *S) A) {
 	machine.AddRefinement(m.definition(), abstract.definition(), mapping)
 }

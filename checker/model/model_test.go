@@ -80,7 +80,7 @@ func BenchmarkTwoPhase(b *testing.B) {
 func TestOrdinaryValues(t *testing.T) {
 	require.Equal(t, 10, states(t, jobs.Model()))
 
-	// A disabled action may leave anything in its copy, and a long state must be kept whole.
+	// A disabled action may leave garbage in its copy of the state, and a long state must not be truncated.
 	type nested struct {
 		lists map[int][]string
 		text  string

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// definition is a model without the type of its states.
+// definition is a model with its state type erased.
 type definition interface {
 	Name() string
 	SetConstants([]contract.Constant)
@@ -38,7 +38,7 @@ func moduleOf(build func(*Config) definition) *module.Module {
 		bug.Model = first.Name()
 		l.Mutations = append(l.Mutations, module.Mutated[string]{Mutation: bug, Override: func(on *string) { *on = bug.ID }})
 	}
-	if first.Build() == nil { // New reports an error.
+	if first.Build() == nil { // New reports a build error later.
 		l.Actions, l.Properties = first.Info().Actions, first.Info().Properties
 		listGuards(l, first.Guards())
 	}
@@ -74,7 +74,7 @@ func constant(c contract.Constant) module.Constant[constants] {
 	return module.Text(c.Name, "a number from 0", get, func(values *constants, text string) error {
 		n, err := strconv.ParseUint(strings.TrimSpace(text), 10, 31)
 		if err != nil {
-			return fmt.Errorf("%q is not a number from 0", text)
+			return fmt.Errorf("%q is not a non-negative number", text)
 		}
 		*values = maps.Clone(*values)
 		(*values)[c.Name] = int(n)

@@ -45,8 +45,8 @@ func (e Envelope[M]) String() string {
 	return fmt.Sprintf("%s to %s: %s", e.From, e.To, value.Format(reflect.ValueOf(e.Body)))
 }
 
-// Network is a field of a state that holds messages in flight, with the semantics of a value. The
-// zero value delivers each message exactly once, in any order. Set its faults in the initial state.
+// Network is a state field that holds messages in flight. It has value semantics. The zero value delivers each
+// message exactly once, in any order. Set its faults in the initial state.
 type Network[M any] struct {
 	// Lossy may lose any message, Duplicating may deliver it any number of times, and FIFO keeps
 	// the order of the messages from one actor to another.
@@ -86,13 +86,12 @@ func (n Network[M]) Len() int { return len(n.c.Items) }
 // All returns the messages in flight.
 func (n Network[M]) All() iter.Seq[Envelope[M]] { return slices.Values(n.c.Items) }
 
-// Receive adds an action that delivers a message of a network to handle, which returns false to leave
-// it in flight. A lossy network also gets the action "Lose", or "Lose" and name if that is taken. A
-// duplicating FIFO network gets name+"Again", which leaves a copy at the head of the queue.
-// Call it once for each network.
+// Receive adds an action that delivers a message of a network to handle, which returns false to leave the message
+// in flight. A lossy network also gets the action "Lose", or "Lose"+name if that name is taken. A duplicating FIFO
+// network gets name+"Again", which leaves a copy at the head of the queue. Call Receive once for each network.
 func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M], handle func(s *S, e Envelope[M]) bool) *Rule[S] {
 	d := m.definition()
-	codec, _ := value.Compile(reflect.TypeFor[Envelope[M]]()) // AddRule reports an error.
+	codec, _ := value.Compile(reflect.TypeFor[Envelope[M]]()) // AddRule reports any error from Compile.
 	same := func(a, b *Envelope[M]) bool {
 		return a.From == b.From && a.To == b.To && codec.Equal(unsafe.Pointer(a), unsafe.Pointer(b))
 	}
@@ -106,11 +105,12 @@ func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M],
 		c.Items = removed(c.Items, i)
 		return true
 	}
-	// A decoded network is sorted, so equal messages and those of one queue are neighbours. Under
-	// FIFO only the head of a queue is offered, also to be lost: losing a later one later is the same.
+	// A decoded network is sorted, so equal messages are adjacent, as are the messages of one queue. Under FIFO,
+	// only the head of a queue can be delivered or lost: losing a later message is equivalent to losing it when it
+	// reaches the head.
 	offered := func(s *S) (list []Envelope[M]) {
 		n := network(s)
-		list = n.c.Items // copied once a message is left out
+		list = n.c.Items // copied only when a message must be omitted
 		for i := len(list) - 1; i > 0; i-- {
 			if a, b := &n.c.Items[i-1], &n.c.Items[i]; n.FIFO && a.From == b.From && a.To == b.To || same(a, b) {
 				if len(list) == n.Len() {

@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
-// Set is a small set with the semantics of a value: changing a copy leaves the original alone. It
-// is several times faster in a state than a map. The zero value is empty.
+// Set is a small set with value semantics: changing a copy does not affect the original. In a state, it is several
+// times faster than a map. The zero value is empty.
 type Set[T comparable] struct{ c value.Collection[T] }
 
 // SetOf returns the set of the given items.
@@ -59,7 +59,7 @@ func appended[T any](items []T, item T) []T {
 	return longer
 }
 
-// removed returns the items without one. It leaves the original alone.
+// removed returns the items without the one at index i. It does not modify items.
 func removed[T any](items []T, i int) []T {
 	switch i {
 	case 0:

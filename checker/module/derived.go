@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Derived is a standing model that is a listed model with constants set. Such models are usually generated.
+// Derived defines a permanent model as a listed model with some constants changed. Such models are usually
+// generated.
 type Derived struct {
 	Name, Why string
 	// Base names the listed model. Set has the constants, as NAME=VALUE separated by spaces.

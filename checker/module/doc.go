@@ -2,9 +2,10 @@
 // its models with their expected counts, its mutations with the properties that detect them, its liveness models,
 // and its constants.
 //
-// Read [Listing], which a specification fills, and [Module], which [Of] makes of it:
+// Start with [Listing], which a specification fills in, and [Module], which [Of] builds from it:
 //
 //	var Module = module.Of(&module.Listing[Model, Rules]{…})
 //
-// This package does not explore. Package gate verifies the catalogue, and package command has the commands.
+// This package does not explore states. Package gate verifies the catalogue, and package command provides the
+// commands.
 package module

@@ -10,7 +10,7 @@ type Drop struct {
 	// Refused, if not nil, receives the first guard that disables an action.
 	Refused *Refusal
 
-	refusals *refusalSet // if not nil, gets every guard that refuses
+	refusals *refusalSet // if not nil, records every guard that disables an action
 }
 
 // Refusal is a guard that has refused an action.

@@ -12,11 +12,11 @@ type Listing[M, R any] struct {
 	Name, Doc string
 	Actions   []string
 	Mutants   []string
-	// Guards has the names of the guards, and GuardsOf those that an action asks for; nil:
-	// none has a name.
+	// Guards lists the guard names, and GuardsOf returns the guards of an action. Both are nil if guards are
+	// unnamed.
 	Guards   []string
 	GuardsOf func(action uint8) []Guard
-	// Example is a guard to name where one is wanted, as Action.Guard.
+	// Example is a sample guard for error messages, in the form Action.Guard.
 	Example    string
 	Properties []contract.Property
 	Models     []M
@@ -27,30 +27,31 @@ type Listing[M, R any] struct {
 	// About describes a model, except for its pin.
 	About     func(*M) Model
 	Constants []Constant[M]
-	// Assumed are those that the protocol assumes to be no larger than its models have them.
+	// Assumed lists the constants that must not be raised, because the protocol assumes the values in its models as
+	// upper limits.
 	Assumed []string
 	// Along holds the settings that must accompany a constant that cannot be raised alone.
 	Along map[string]Setting
-	// Wider are settings, other than larger numbers, that add behaviours which the protocol must survive.
+	// Wider lists settings, other than larger numbers, that add behaviours which the protocol must tolerate.
 	Wider []Setting
-	// Structural are properties of how states are represented. Like restated guards, they show no harm.
+	// Structural lists properties of the state representation. As with restated guards, violating one does not show
+	// real harm.
 	Structural []string
-	// Derived are further standing models, and Retitle gives one its name.
+	// Derived lists additional permanent models, and Retitle sets the name of such a model.
 	Derived []Derived
 	Retitle func(m *M, name string)
-	// Check, if there is one, refuses constants that do not fit each other, and Rename has
-	// the model itself know that it is called otherwise.
+	// Check, if set, rejects inconsistent constants. Rename stores a new name in the model.
 	Check     func(*M) error
 	Rename    func(m *M, name string)
 	Mutations []Mutated[R]
 	Lives     []Live
 	Pins      map[string]Pin
-	// Pinned is the file that has the pins, LivePinned that of live models.
+	// Pinned is the file that holds the pinned counts, and LivePinned the file for live models.
 	Pinned, LivePinned string
 	Clean              func() *R
-	// On, if there is one, has only some processes run rules that are not clean.
+	// On, if set, restricts mutated rules to the named processes.
 	On func(m *M, r *R, processes string) error
-	// New is a model under rules, without a guard.
+	// New builds a model with the given rules and dropped guard.
 	New func(*M, *R, Drop) Subject
 }
 
@@ -60,7 +61,7 @@ type Family[M any] struct {
 	Model     M
 }
 
-// Mutated is a bug put back: one rule overridden.
+// Mutated is a reintroduced bug, which overrides one rule.
 type Mutated[R any] struct {
 	Mutation
 	Override func(*R)
@@ -86,7 +87,7 @@ func Text[M any](name, values string, get func(*M) string, set func(*M, string) 
 	return Constant[M]{name, values, get, set}
 }
 
-// Number is a constant in a range.
+// Number returns an integer constant with a range of valid values.
 func Number[M any, N ~int | ~int32 | ~uint8](name string, least, most int, at func(*M) *N) Constant[M] {
 	return Constant[M]{name, fmt.Sprintf("%d to %d", least, most), func(m *M) string { return strconv.Itoa(int(*at(m))) }, func(m *M, text string) error {
 		v, err := strconv.Atoi(text)
@@ -98,7 +99,7 @@ func Number[M any, N ~int | ~int32 | ~uint8](name string, least, most int, at fu
 	}}
 }
 
-// Switch is a constant that is 0 or 1.
+// Switch returns a boolean constant, written as 0 or 1.
 func Switch[M any](name string, at func(*M) *bool) Constant[M] {
 	return Constant[M]{name, switchValues, func(m *M) string {
 		if *at(m) {
@@ -115,15 +116,14 @@ func Switch[M any](name string, at func(*M) *bool) Constant[M] {
 	}}
 }
 
-// Spec is a transition system over states of type S, as [checker.Spec] without its
-// sink: steps are handed to a function.
+// Spec is a transition system over states of type S. It is like [checker.Spec], but passes steps to a function
+// instead of a sink.
 type Spec[S any] interface {
 	Info() *contract.Info
 	// Init calls yield with each initial state.
 	Init(yield func(s *S))
-	// Next calls yield with every step from s, and bounded with each bound of the model
-	// that kept a step from being one. The state of a step belongs to Next again
-	// afterwards.
+	// Next calls yield with every step from s, and bounded with each bound that disabled a step. yield must not
+	// retain the step's state.
 	Next(s *S, yield func(Step[S]), bounded func(contract.Bound))
 	// Check returns the invariants that s violates.
 	Check(s *S) contract.Props
@@ -146,7 +146,7 @@ type Judge[S any] interface {
 	Atoms(s *S) contract.Atoms
 }
 
-// Steps is the set of steps of these actions.
+// Steps returns the set of steps of the given actions.
 func Steps[A ~uint8](actions ...A) contract.StepSet {
 	var s contract.StepSet
 	for _, a := range actions {
@@ -155,8 +155,7 @@ func Steps[A ~uint8](actions ...A) contract.StepSet {
 	return s
 }
 
-// Fair is that each of these actions, by each of n processes, is taken if it stays
-// possible.
+// Fair returns a weak fairness condition for each of the actions and each of n processes.
 func Fair[A interface {
 	~uint8
 	String() string

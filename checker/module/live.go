@@ -10,31 +10,31 @@ import (
 
 // Live is a model whose liveness properties are checked under the assumptions of its Liveness.
 type Live struct {
-	// Name of the model, which is one of the module's with constants set.
+	// Name is the name of the underlying model: one of the module's models, with constants set.
 	Name, Why string
 	Model     string
 	Set       []Setting
 	Liveness  *contract.Liveness
-	// Mutations of the module that it catches, each by a lasso.
+	// Mutations lists the module's mutations that this model catches with a lasso.
 	Mutations []LiveMutation
 	Pin       LivePin
-	// New is for live models that are systems of their own: one with constants set, under a
-	// mutation unless that is empty.
+	// New is set for a live model that is a separate system. It builds the model with the given constants and,
+	// unless it is empty, the mutation.
 	New func(set []Setting, mutation string) (Subject, error)
 }
 
 // LivePin holds the expected counts of a live model: states, states in the suffix, and fair components.
 type LivePin struct{ Distinct, Suffix, Fair uint64 }
 
-// LiveMutation is a mutation that keeps something from ever coming about: by Property, in
-// a lasso of Stem steps and a Cycle that repeats (0: nothing happens any more).
+// LiveMutation is a mutation that violates the liveness property Property. Its counterexample is a lasso with Stem
+// steps before a repeating Cycle. A Cycle of 0 means that the behaviour stutters forever.
 type LiveMutation struct {
 	ID, Property string
 	Stem, Cycle  int
 }
 
-// LiveModels returns the live models that the module lists. If it lists none, those are its models
-// whose specifications declare liveness properties themselves.
+// LiveModels returns the live models that the module lists. If it lists none, LiveModels returns the models whose
+// specifications declare liveness properties.
 func (m *Module) LiveModels() (list []Live) {
 	if len(m.Lives) > 0 {
 		return m.Lives
@@ -55,7 +55,7 @@ func (m *Module) LiveModels() (list []Live) {
 	return list
 }
 
-// RunLive checks a live model, with a mutation unless that is empty.
+// RunLive checks a live model, with the given mutation if it is not empty.
 func (m *Module) RunLive(l *Live, mutation string, opt checker.Options) (*liveness.Result, error) {
 	s, err := m.live(l, mutation)
 	if err != nil {
@@ -68,7 +68,7 @@ func (m *Module) RunLive(l *Live, mutation string, opt checker.Options) (*livene
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", l.Name, err)
 	}
-	res.Spec = l.Name // not that of the model, of which others may ask other things
+	res.Spec = l.Name // use the live model's name, since several live models may share one model
 	return res, nil
 }
 
@@ -86,7 +86,7 @@ func (m *Module) live(l *Live, mutation string) (none Subject, err error) {
 	return model.made(Variant{Mutation: mutation})
 }
 
-// LivePinOf has the numbers of a result that are pinned.
+// LivePinOf returns the pinned counts of a result.
 func LivePinOf(r *liveness.Result) LivePin {
 	return LivePin{Distinct: r.Distinct, Suffix: r.Suffix, Fair: r.Fair}
 }

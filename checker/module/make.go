@@ -15,7 +15,7 @@ import (
 // model.
 var ErrNoVariant = errors.New("the model has no such variant")
 
-// noVariant is ErrNoVariant with the names that there are.
+// noVariant is an ErrNoVariant whose message lists the valid names.
 type noVariant struct{ error }
 
 func (noVariant) Is(target error) bool { return target == ErrNoVariant }
@@ -28,7 +28,7 @@ func unknown(kind, name string, known []string) error {
 	return noVariant{report.Unknown(kind, name, known)}
 }
 
-// Of is the module of a listing.
+// Of builds a module from a listing.
 func Of[M, R any](l *Listing[M, R]) *Module {
 	b := &builder[M, R]{l, &Module{
 		Name: l.Name, Doc: l.Doc, Actions: l.Actions, Mutants: l.Mutants, Properties: l.Properties, Lives: l.Lives,
@@ -79,7 +79,7 @@ func Of[M, R any](l *Listing[M, R]) *Module {
 	return m
 }
 
-// builder makes a module of a listing.
+// builder builds a module from a listing.
 type builder[M, R any] struct {
 	*Listing[M, R]
 	module *Module
@@ -91,7 +91,7 @@ func (b *builder[M, R]) rename(m *M, name string) {
 	}
 }
 
-// model is a model without its types.
+// model returns m as a Model, with its types erased.
 func (b *builder[M, R]) model(m *M) *Model {
 	about := b.About(m)
 	about.module = b.module
@@ -134,7 +134,7 @@ func (b *builder[M, R]) apply(to *M, name string, list []Setting) (string, error
 			for _, c := range b.Constants {
 				names = append(names, c.Name)
 			}
-			return "", fmt.Errorf("%sno constant %q; there are %s", s.where(), s.Name, strings.Join(names, ", "))
+			return "", fmt.Errorf("%sunknown constant %q; known: %s", s.where(), s.Name, strings.Join(names, ", "))
 		}
 		if err := b.Constants[at].Set(to, s.Value); err != nil {
 			if !strings.HasSuffix(s.Where, s.Value) { // otherwise Where already includes the value
@@ -167,9 +167,9 @@ func (b *builder[M, R]) cleanRules() *R {
 	return new(R)
 }
 
-// make is a model under a variant.
+// make builds a variant of a model.
 func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
-	defer func() { // as checker.Interned does if a type cannot be a state
+	defer func() { // checker.Interned panics if a type cannot be a state
 		switch p := recover().(type) {
 		case nil:
 		case interface{ RuntimeError() }:
@@ -202,12 +202,12 @@ func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
 			return none, err
 		}
 	}
-	unchanged := *rules // New may write to them
+	unchanged := *rules // New may modify the rules
 	s := b.New(m, rules, drop)
 	if d, ok := s.Runnable.(guardDropper); ok && b.GuardsOf != nil {
 		s.Runnable = d.WithDroppedGuards(func(a contract.ActionID) map[string]checker.Runnable {
 			if v.DropGuard != "" {
-				return nil // only one can be dropped at a time
+				return nil // only one guard can be dropped at a time
 			}
 			without := map[string]checker.Runnable{}
 			for _, g := range b.GuardsOf(uint8(a)) {
@@ -219,12 +219,12 @@ func (b *builder[M, R]) make(m *M, v Variant) (none Subject, err error) {
 	return s, nil
 }
 
-// guardDropper is implemented by what checker.Erase returns.
+// guardDropper is implemented by the result of checker.Erase.
 type guardDropper interface {
 	WithDroppedGuards(without func(contract.ActionID) map[string]checker.Runnable) checker.Runnable
 }
 
-// unknownMutation names those that safety can catch.
+// unknownMutation returns an error that lists the mutations that safety properties can catch.
 func (m *Module) unknownMutation(id string) error {
 	var known []string
 	for i := range m.Mutations {
@@ -239,7 +239,7 @@ func (m *Module) unknownMutation(id string) error {
 func (b *Listing[M, R]) GuardNamed(name string) (Drop, error) {
 	action, guard, ok := strings.Cut(name, ".")
 	if !ok {
-		return Drop{}, fmt.Errorf("a guard is named Action.Guard, as %s, not %q", b.Example, name)
+		return Drop{}, fmt.Errorf("a guard must be named as Action.Guard, such as %s; got %q", b.Example, name)
 	}
 	if b.GuardsOf == nil {
 		return Drop{}, ErrNoVariant
@@ -258,8 +258,8 @@ func (b *Listing[M, R]) GuardNamed(name string) (Drop, error) {
 	return Drop{}, unknown("guard of "+action, guard, names)
 }
 
-// One returns the module whose only model is s. If s has liveness properties (it is a
-// liveness.Spec, or an interned contract.LiveSystem), that is a live model too.
+// One returns a module whose only model is s. If s has liveness properties, as a liveness.Spec or an interned
+// contract.LiveSystem, it is also a live model.
 func One[S any](s checker.Spec[S]) *Module {
 	info := s.Info()
 	return Of(&Listing[struct{}, struct{}]{

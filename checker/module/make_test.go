@@ -38,7 +38,7 @@ func TestSet(t *testing.T) {
 		{elect.Module(), "elect3_2", []module.Setting{{Name: "terms", Value: "1"}}, "elect3_1", ""},
 		{elect.Module(), "elect3_2", []module.Setting{{Name: "terms", Value: "9", Where: "f.toml:3"}}, "", "f.toml:3: terms=9: want a number from 1 to 4"},
 		{elect.Module(), "elect3_2", []module.Setting{{Name: "terms", Value: "9", Where: "-set terms=9"}}, "", "-set terms=9: want a number from 1 to 4"},
-		{elect.Module(), "elect3_2", []module.Setting{{Name: "epochs", Value: "1"}}, "", `no constant "epochs"; there are servers, terms`},
+		{elect.Module(), "elect3_2", []module.Setting{{Name: "epochs", Value: "1"}}, "", `unknown constant "epochs"; known: servers, terms`},
 	} {
 		name, err := set(c.of, c.model, c.list...)
 		assert.Equal(t, c.name, name)
@@ -73,5 +73,5 @@ func TestVariants(t *testing.T) {
 		assert.ErrorIs(t, err, module.ErrNoVariant)
 	}
 	_, err := spec.Module().Models[0].New(module.Variant{DropGuard: "BecomeLeader"})
-	assert.EqualError(t, err, `a guard is named Action.Guard, as BecomeLeader.HasMajority, not "BecomeLeader"`)
+	assert.EqualError(t, err, `a guard must be named as Action.Guard, such as BecomeLeader.HasMajority; got "BecomeLeader"`)
 }

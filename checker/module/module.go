@@ -14,49 +14,49 @@ type Module struct {
 	// Name is the value for -module.
 	Name, Doc string
 	Models    []Model
-	// Families are models that are there to be set to any size: known by name only, and
-	// not among all.
+	// Families lists models of configurable size. They can be selected only by name, and are not included in "all".
 	Families  []Model
 	Mutations []Mutation
 	Lives     []Live
-	// Actions are all; Mutants are those that only a mutation takes.
+	// Actions lists all actions. Mutants lists those that are taken only under a mutation.
 	Actions, Mutants []string
-	// Properties are those of every model.
+	// Properties lists the properties, which all models share.
 	Properties []contract.Property
-	// Guards are all guards, as Action.Guard, and Example is one to name where one is wanted.
+	// Guards lists all guards, in the form Action.Guard. Example is a sample guard for error messages.
 	Guards  []string
 	Example string
 	// Parting, if not nil, describes the step at which a mutation's counterexample leaves the unmutated protocol.
 	// It returns an error if that is not the expected step.
 	Parting func(mu *Mutation, trace []report.TraceStep) (string, error)
-	// Pinned is the file that has the numbers of the models, LivePinned that of live models.
+	// Pinned is the file that holds the pinned counts, and LivePinned the file for live models.
 	Pinned, LivePinned string
-	// Assumed are constants that the protocol assumes to be no larger than its models have them.
+	// Assumed lists the constants that must not be raised, because the protocol assumes the values in its models as
+	// upper limits.
 	Assumed []string
 	// Along holds the settings that must accompany a constant that cannot be raised alone.
 	Along map[string]Setting
-	// Wider are settings, other than larger numbers, that add behaviours which the protocol must survive.
+	// Wider lists settings, other than larger numbers, that add behaviours which the protocol must tolerate.
 	Wider []Setting
-	// Structural are properties of how states are represented. Like restated guards, they show no harm.
+	// Structural lists properties of the state representation. As with restated guards, violating one does not show
+	// real harm.
 	Structural []string
 
 	blank    func(name string) *Model
 	guardsIn func(*refusalSet) []string
 }
 
-// Model is a box that is explored to the end.
+// Model is a specification with bounds that are small enough for exhaustive exploration.
 type Model struct {
 	Name, Why, Constants string
-	// Deep models run in check-deep only.
+	// Deep marks a large model, which runs only with -deep or by name.
 	Deep bool
-	// Unsafe models are expected to violate a property: they show an assumption.
+	// Unsafe, if set, marks a model that is expected to violate a property, to show that an assumption is needed.
 	Unsafe string
-	// Of are the topics that meet in it, if they are several. Each may be left out, by the
-	// constant of its name with no- in front.
+	// Of lists the topics that the model combines, if there are several. The constant no-TOPIC disables a topic.
 	Of []string
-	// Meets is the sometimes property that shows them meeting.
+	// Meets names the Sometimes property that shows that the topics interact.
 	Meets string
-	// Base names the model that this one is [Derived] from, if it is.
+	// Base names the model from which this one is [Derived], if any.
 	Base string
 	Pin
 	// Orbits is the pinned number of states with symmetry, 0 if there is none. It lets a check use
@@ -75,20 +75,20 @@ type Model struct {
 type Pin struct {
 	Distinct uint64
 	Depth    int
-	// Projected is how many states differ in more than budgets.
+	// Projected is the number of distinct states when budget counters are ignored.
 	Projected uint64
 }
 
 // Value describes a constant: its current value and the accepted values.
 type Value struct{ Name, Value, Values string }
 
-// switchValues are those of a [Switch].
+// switchValues describes the valid values of a [Switch].
 const switchValues = "0 to 1"
 
 // IsSwitch reports that the constant is a boolean written as a number.
 func (v Value) IsSwitch() bool { return v.Values == switchValues }
 
-// Setting is a constant and the value that it is to have.
+// Setting assigns a value to a constant.
 type Setting struct {
 	Name, Value string
 	// Where is the source of the setting, for errors. It may be empty.
@@ -97,9 +97,9 @@ type Setting struct {
 
 // Variant is the change that a run makes to a model: none, one rule, or one guard.
 type Variant struct {
-	// Mutation is the id of one; DropGuard a guard taken away, named as Action.Guard.
+	// Mutation is a mutation id. DropGuard names a guard to remove, in the form Action.Guard.
 	Mutation, DropGuard string
-	// On names the processes whose software is so changed, as A,B; empty: all.
+	// On restricts the change to the named processes, such as "A,B". If it is empty, all processes are changed.
 	On string
 }
 
@@ -121,11 +121,11 @@ func (v Variant) String() string {
 // Mutation is an injected bug or, if Harmless gives a reason, a change that violates no property.
 type Mutation struct {
 	ID, Title, Source, Story string
-	// Model is the smallest model that catches it, by Property. A Sometimes property
-	// catches by never being reached. Empty: only live models can.
+	// Model is the smallest model that catches the mutation, and Property is the property that does so. A Sometimes
+	// property catches it by never being reached. Model is empty if only live models catch it.
 	Model, Property string
-	// Steps is the length of the shortest counterexample, 0 if a Sometimes property
-	// catches, or AnySteps.
+	// Steps is the length of the shortest counterexample, or AnySteps. It is 0 if a Sometimes property catches the
+	// mutation.
 	Steps    int
 	Harmless string
 }
@@ -141,10 +141,10 @@ func (m *Model) Doc() string {
 	return m.Why + ": " + m.Constants
 }
 
-// Module is the specification that it is a model of.
+// Module returns the module that the model belongs to.
 func (m *Model) Module() *Module { return m.module }
 
-// New is the model under a variant, to be explored.
+// New returns a runnable variant of the model.
 func (m *Model) New(v Variant) (checker.Runnable, error) {
 	s, err := m.made(v)
 	return s.Runnable, err
@@ -159,13 +159,13 @@ func (m *Model) RefusingGuards(opt checker.Options) (*checker.Result, []string, 
 	return r, m.module.guardsIn(refusals), err
 }
 
-// Set is the model with constants set.
+// Set returns a copy of the model with the given constants changed.
 func (m *Model) Set(list []Setting) (*Model, error) { return m.set(list) }
 
-// Values are the constants that Set may set.
+// Values returns the constants that Set can change.
 func (m *Model) Values() []Value { return m.values() }
 
-// Catches are the mutations that the model is the smallest to catch.
+// Catches returns the mutations for which this is the smallest catching model.
 func (m *Model) Catches() (ids []string) {
 	for i := range m.module.Mutations {
 		if mu := &m.module.Mutations[i]; mu.Model == m.Name {
@@ -175,7 +175,7 @@ func (m *Model) Catches() (ids []string) {
 	return ids
 }
 
-// Blank is the model that one of a file begins with, unless it is like another.
+// Blank returns the base of a model that is defined in a file without the key like.
 func (m *Module) Blank(name string) *Model { return m.blank(name) }
 
 // ModelNamed finds a model.
@@ -188,7 +188,7 @@ func (m *Module) MutationNamed(id string) (*Mutation, bool) {
 	return Named(m.Mutations, func(x *Mutation) bool { return x.ID == id })
 }
 
-// OnlyInTheEnd reports whether a mutation breaks no safety property, but one of liveness.
+// OnlyInTheEnd reports whether a mutation breaks a liveness property but no safety property.
 func (m *Module) OnlyInTheEnd(mu *Mutation) bool {
 	return (mu.Model == "" || mu.Harmless != "") && slices.ContainsFunc(m.Lives, func(l Live) bool {
 		return slices.ContainsFunc(l.Mutations, func(x LiveMutation) bool { return x.ID == mu.ID })

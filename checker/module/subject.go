@@ -25,7 +25,7 @@ func (s Subject) RunLiveness(opt checker.Options) (*liveness.Result, error) {
 	return s.live(nil, opt)
 }
 
-// Plain is a subject with states of type S.
+// Plain returns a Subject for a specification with states of type S.
 func Plain[S any](s checker.Spec[S]) Subject {
 	subject := Subject{Runnable: checker.Erase(s)}
 	if live, ok := liveness.Of(s); ok {
@@ -48,12 +48,12 @@ func runTuples(s liveness.Spec[checker.Tuple], opt checker.Options) (*liveness.R
 	return liveness.Run(s, opt)
 }
 
-// Interned is a subject of processes that exchange messages.
+// Interned returns a Subject for a system of processes that exchange messages.
 func Interned[R, M, G comparable](s contract.System[R, M, G]) Subject {
 	return tupleSubject(checker.Interned(s))
 }
 
-// Stepped is a subject that hands its steps to a function.
+// Stepped returns a Subject for a specification that passes its steps to a function.
 func Stepped[S any](s Spec[S]) Subject {
 	subject := Plain[S](stepped[S]{s})
 	if judge, ok := s.(Judge[S]); ok {
@@ -63,13 +63,13 @@ func Stepped[S any](s Spec[S]) Subject {
 			if l == nil && declares {
 				l = own.Liveness()
 			}
-			return liveness.Run(liveness.Spec[S](lasting[S]{stepped[S]{s}, judge, l}), opt)
+			return liveness.Run(liveness.Spec[S](liveAdapter[S]{stepped[S]{s}, judge, l}), opt)
 		}
 	}
 	return subject
 }
 
-// stepped hands the steps of a Spec to the checker.
+// stepped adapts a Spec to the checker.
 type stepped[S any] struct{ Spec[S] }
 
 func (l stepped[S]) Init(out *checker.Sink[S]) {
@@ -79,7 +79,7 @@ func (l stepped[S]) Init(out *checker.Sink[S]) {
 	})
 }
 
-// adapter has the functions that pass steps to one sink, so that they are allocated only once.
+// adapter holds the closures that pass steps to one sink, so that they are allocated only once.
 type adapter[S any] struct {
 	yield   func(Step[S])
 	bounded func(contract.Bound)
@@ -99,16 +99,16 @@ func (l stepped[S]) Next(s *S, out *checker.Sink[S]) {
 
 func (l stepped[S]) Check(s *S) (violated, reached contract.Props) { return l.Spec.Check(s), 0 }
 
-// lasting hands a Spec with predicates to the checker.
-type lasting[S any] struct {
+// liveAdapter adapts a Spec with liveness predicates to the checker.
+type liveAdapter[S any] struct {
 	stepped[S]
 	judge Judge[S]
 	asked *contract.Liveness
 }
 
-func (l lasting[S]) Liveness() *contract.Liveness { return l.asked }
+func (l liveAdapter[S]) Liveness() *contract.Liveness { return l.asked }
 
-func (l lasting[S]) Atoms(s *S) contract.Atoms { return l.judge.Atoms(s) }
+func (l liveAdapter[S]) Atoms(s *S) contract.Atoms { return l.judge.Atoms(s) }
 
 // Lasting returns a subject that is only checked for liveness.
 func Lasting[R, M, G comparable](s contract.LiveSystem[R, M, G]) Subject {

@@ -18,8 +18,7 @@ import (
 // Options limit how much of a domain is tested.
 type Options struct {
 	Context context.Context
-	// Samples is how many states are drawn; most satisfy the invariant. Default
-	// [DefaultSamples].
+	// Samples is the number of random states, most of which satisfy the invariant. The default is [DefaultSamples].
 	Samples int
 	// Seed selects the states. The result does not depend on Workers, which defaults to one for
 	// each core.
@@ -85,7 +84,7 @@ type Step struct {
 // and the next state, in which Step does not hold.
 type Induction struct {
 	Step string `json:"step"`
-	// Action is "" where Step fails within the state.
+	// Action is empty if Step fails in the state itself, without a transition.
 	Action string           `json:"action,omitempty"`
 	Told   string           `json:"told,omitempty"`
 	Before []contract.Field `json:"before,omitempty"`
@@ -202,7 +201,7 @@ func proofError[S any](p *contract.Proof[S], o *Options) error {
 	case n > 64:
 		errs = append(errs, fmt.Errorf("proof %s: %d conjuncts, want at most 64", p.Name, n))
 	case o.Samples < 0 || o.Workers < 0:
-		errs = append(errs, fmt.Errorf("proof %s: %d samples on %d workers", p.Name, o.Samples, o.Workers))
+		errs = append(errs, fmt.Errorf("proof %s: invalid options: %d samples, %d workers", p.Name, o.Samples, o.Workers))
 	case o.Only != "" && !known[o.Only]:
 		errs = append(errs, fmt.Errorf("proof %s has no step %s", p.Name, o.Only))
 	}

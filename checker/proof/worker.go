@@ -23,10 +23,10 @@ type proveWorker[S any] struct {
 	reached        [64]uint64
 	checks         uint64
 	fails          []found // by conjunct
-	breaks         []found // by conjunct that was dropped
+	breaks         []found // indexed by the dropped conjunct
 	alone          []uint64
-	against        []uint64 // by theorem: conjuncts without which it fails
-	tries          []int    // how often the steps from such a state were taken
+	against        []uint64 // for each theorem, the conjuncts without which it fails
+	tries          []int    // for each conjunct, the number of expanded states in which only it fails
 	under          map[failing]bool
 }
 
@@ -36,7 +36,7 @@ type failing struct {
 	action   contract.ActionID
 }
 
-// found is the smallest counterexample so far, and how many there were.
+// found holds the smallest counterexample so far, and the number of counterexamples.
 type found struct {
 	count uint64
 	least *Induction

@@ -10,7 +10,7 @@ func (p *Printer) Legend(v *Violation, legend string) {
 	p.Line("")
 }
 
-// Way writes, below a heading, a behaviour of which the last state matters.
+// Way writes a behaviour under a heading, followed by its last state.
 func (p *Printer) Way(trace []TraceStep) {
 	p.Line("")
 	p.Trace(trace)
@@ -36,7 +36,7 @@ func (p *Printer) Violates(v *Violation) {
 	p.paragraph("  ", "violates "+v.Name()+Prefixed(": ", v.Doc))
 }
 
-// brief is the step in its specification's words, or else its name.
+// brief returns the specification's sentence for the step, or else the step's name.
 func (t *TraceStep) brief() string {
 	if t.Sentence != "" {
 		return t.Sentence

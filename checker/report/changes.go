@@ -2,8 +2,7 @@ package report
 
 import "github.com/quorate/quorate/checker/contract"
 
-// Change is a field that differs between two states. A field that only one of
-// them has gives an empty value for the other.
+// Change is a field that differs between two states. If one state lacks the field, its value there is empty.
 type Change struct{ Path, Old, New string }
 
 func (c Change) String() string {
@@ -17,7 +16,7 @@ func (c Change) String() string {
 	}
 }
 
-// Changes lists the fields that differ, in the order of before. Fields that only after has come last.
+// Changes lists the fields that differ, in the order of before. Fields that exist only in after come last.
 func Changes(before, after []contract.Field) []Change {
 	now := make(map[string]string, len(after))
 	for _, f := range after {

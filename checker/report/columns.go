@@ -8,8 +8,8 @@ import (
 	"text/tabwriter"
 )
 
-// NewColumns returns a writer of text whose columns are separated by tabs. No line
-// ends in blanks. It writes when it is flushed.
+// NewColumns returns a writer that aligns tab-separated columns and trims trailing spaces. It buffers its output
+// until Flush.
 func NewColumns(w io.Writer) *tabwriter.Writer {
 	return tabwriter.NewWriter(&trimmer{w: w}, 0, 0, 2, ' ', 0)
 }
@@ -23,10 +23,10 @@ func TextOrJSON(w io.Writer, asJSON bool) (text io.Writer, lines *json.Encoder) 
 	return w, json.NewEncoder(io.Discard)
 }
 
-// trimmer leaves out blanks before the end of a line.
+// trimmer removes trailing spaces from each line.
 type trimmer struct {
 	w      io.Writer
-	blanks int // that may yet turn out not to be at an end
+	blanks int // pending spaces, written only if more text follows on the line
 }
 
 // Write implements io.Writer.

@@ -9,8 +9,8 @@ import (
 // Coverage reports the use and cost of each action, and behaviour that the model may exclude unintentionally.
 type Coverage struct {
 	Actions []ActionCoverage `json:"actions"`
-	// The rest of the time: Table is the insertion of states, with the judging of new
-	// ones; Idle the search for steps of states, after the last that was found.
+	// TableShare is the share of time spent inserting states and checking new ones. IdleShare is the share spent
+	// looking for more steps of a state after its last step was found.
 	TableShare float64 `json:"table_share"`
 	IdleShare  float64 `json:"idle_share"`
 	// Sampled is the number of states that were timed.
@@ -24,19 +24,19 @@ type Coverage struct {
 // ActionCoverage holds the counts of one action.
 type ActionCoverage struct {
 	Name string `json:"name"`
-	// Enabled counts states in which a step of the action was taken, Taken the steps,
-	// Within those inside of steps that carry out an exchange.
+	// Enabled counts the states in which the action was taken, and Taken counts its steps. Within counts its
+	// occurrences inside steps that perform a whole exchange.
 	Enabled uint64 `json:"enabled_states"`
 	Taken   uint64 `json:"taken"`
 	Within  uint64 `json:"within,omitempty"`
-	// New counts states that this action was the first to reach. With several workers
-	// it may be another of the same level.
+	// New counts the states that this action reached first. With several workers, another action of the same level
+	// may get the credit.
 	New uint64 `json:"new"`
-	// FirstDepth is the number of steps before the first; -1 if it was never taken.
+	// FirstDepth is the depth at which the action was first taken, or -1 if it never was.
 	FirstDepth int `json:"first_depth"`
-	// Share is the part of the time of the run that went into making its steps: in an
-	// interned System look-ups, and on first sight the action itself. TableShare is
-	// its part, by the number of steps, of the time that inserting states took.
+	// Share is the fraction of the run time spent generating the action's steps. In an interned System, that is
+	// cache lookups, plus the action itself on a miss. TableShare is the action's fraction of the time spent
+	// inserting states, in proportion to its steps.
 	Share      float64 `json:"share"`
 	TableShare float64 `json:"table_share"`
 }
@@ -48,10 +48,10 @@ func (p *Printer) coverage(c *Coverage) {
 	}
 	percent := func(x float64) string { return fmt.Sprintf("%.1f %%", 100*x) }
 	p.Line("")
-	p.Line("  coverage: of the time %s went into the table and the judging of new states, %s into looking for steps that are not enabled",
+	p.Line("  coverage: %s of the time was spent storing and checking new states, and %s evaluating disabled steps",
 		percent(c.TableShare), percent(c.IdleShare))
 	p.Line("  (estimated from %s states that were timed)", Thousands(c.Sampled))
-	Table(p, "actions: states with a step, steps taken, new states, depth of the first, time to make its steps, time in the table", c.Actions, func(a ActionCoverage) string {
+	Table(p, "actions: states with a step, steps taken, new states, first depth, time generating steps, time storing states", c.Actions, func(a ActionCoverage) string {
 		if a.Taken+a.Within == 0 {
 			return a.Name + "\tnever enabled"
 		}
@@ -61,7 +61,7 @@ func (p *Printer) coverage(c *Coverage) {
 		return fmt.Sprintf("%s\t%s\t%s\t%s\t%d\t%s\t%s", a.Name, Thousands(a.Enabled), Thousands(a.Taken), Thousands(a.New),
 			a.FirstDepth, percent(a.Share), percent(a.TableShare))
 	})
-	Table(p, "guards: true, false, in the distinct local states where they were asked", c.Guards, func(g contract.GuardCount) string {
+	Table(p, "guards: times true and false, over the distinct local states in which they were evaluated", c.Guards, func(g contract.GuardCount) string {
 		return fmt.Sprintf("%s.%s\t%s\t%s", g.Action, g.Guard, Thousands(g.True), Thousands(g.False))
 	})
 	for _, w := range c.Warnings {
@@ -72,7 +72,7 @@ func (p *Printer) coverage(c *Coverage) {
 // Warn adds warnings about vacuous results. It does so only for a complete run.
 func (c *Coverage) Warn(info *contract.Info, r *Result) {
 	if r.Status == Limit || r.Partial {
-		c.Warnings = append(c.Warnings, "the run did not come to its end: what was not met may be met later")
+		c.Warnings = append(c.Warnings, "the run stopped early: a complete run may cover more")
 		return
 	}
 	taken := map[string]bool{}
@@ -92,19 +92,19 @@ func (c *Coverage) Warn(info *contract.Info, r *Result) {
 	}
 	for _, p := range info.Properties {
 		if happens, known := taken[p.Subject]; judged[p.Name] && p.Subject != "" && known && !happens {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("%s holds of nothing: %s does not happen", p.Name, p.Subject))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s holds vacuously: %s never happens", p.Name, p.Subject))
 		}
 	}
 	for _, g := range c.Guards {
 		switch {
 		case g.True+g.False == 0:
 			if taken[g.Action] {
-				c.Warnings = append(c.Warnings, fmt.Sprintf("guard %s.%s is never asked", g.Action, g.Guard))
+				c.Warnings = append(c.Warnings, fmt.Sprintf("guard %s.%s is never evaluated", g.Action, g.Guard))
 			}
 		case g.False == 0:
-			c.Warnings = append(c.Warnings, fmt.Sprintf("guard %s.%s never refused anything, of %s times that it was asked", g.Action, g.Guard, Thousands(g.True)))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("guard %s.%s was true in all %s evaluations", g.Action, g.Guard, Thousands(g.True)))
 		case g.True == 0:
-			c.Warnings = append(c.Warnings, fmt.Sprintf("guard %s.%s was always false, %s times", g.Action, g.Guard, Thousands(g.False)))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("guard %s.%s was false in all %s evaluations", g.Action, g.Guard, Thousands(g.False)))
 		}
 	}
 }

@@ -37,15 +37,15 @@ func (r *Result) Behaviours(title string) []Behaviour {
 			})
 		}
 	}
-	add("found in", r.Witness, "the state that was looked for")
+	add("found in", r.Witness, "the matching state")
 	for _, w := range r.Witnesses {
 		add(w.Property+" reached in", w.Trace, "reaches "+w.Property+Prefixed(": ", w.Doc))
 	}
-	add("stuck after", r.StuckTrace, "nothing can happen any more")
+	add("stuck after", r.StuckTrace, "no further step is possible")
 	return list
 }
 
-// Counterexamples are violations, to be drawn.
+// Counterexamples converts violations to behaviours for drawing.
 func Counterexamples(title, legend string, processes []string, violations []Violation) []Behaviour {
 	var list []Behaviour
 	for _, v := range violations {
@@ -70,15 +70,14 @@ var diagramFiles embed.FS
 
 var diagramTemplates = template.Must(template.ParseFS(diagramFiles, "*.tmpl"))
 
-// WriteSVG writes the diagram as a picture that needs nothing else: no fonts, no
-// scripts. Pointing at a step shows the whole state after it. It is light or dark as
-// the viewer is.
+// WriteSVG writes the diagram as a self-contained SVG image, without fonts or scripts. Hovering over a step shows
+// the whole state after it. The image follows the viewer's light or dark theme.
 func (d *Behaviour) WriteSVG(w io.Writer) error {
 	return diagramTemplates.ExecuteTemplate(w, "diagram.svg.tmpl", draw(d))
 }
 
-// WritePage writes a page with the diagrams, in one file that loads nothing. The
-// arrow keys walk through the steps, and the state after a step stands beside it.
+// WritePage writes the diagrams as one self-contained HTML page. The arrow keys move through the steps, and a side
+// panel shows the state after the current step.
 func WritePage(w io.Writer, title string, list []Behaviour) error {
 	page := struct {
 		Title    string

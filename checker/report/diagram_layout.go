@@ -16,11 +16,11 @@ import (
 const (
 	drawMargin   = 24
 	drawNumbers  = 56 // the column of step numbers and of the loop
-	drawGutter   = 60 // between cards of neighbours, where messages travel
+	drawGutter   = 60 // the space between adjacent cards, used for message arrows
 	drawLane     = 6
 	drawLine     = 15
 	drawPad      = 8
-	drawBand     = 30 // of an arrow and its label above a card
+	drawBand     = 30 // the height of an arrow and its label above a card
 	drawGap      = 12
 	drawHead     = 30
 	drawMinCard  = 132
@@ -28,19 +28,19 @@ const (
 	drawMaxNotes = 300
 )
 
-const besideProcesses = "beside the processes" // the heading of what belongs to none
+const besideProcesses = "global state" // the heading of what belongs to none
 
-// TextWidth is the width of so many characters at 11 pixels.
+// TextWidth returns the width in pixels of n characters in the 11-pixel font.
 func TextWidth(n int) int { return (n*67 + 9) / 10 }
 
 func columnsOf(width int) int { return width * 10 / 67 }
 
-// drawing is a diagram with a place for everything.
+// drawing is a fully laid out diagram.
 type drawing struct {
 	Width, Height int
 	Title         string
 	Legend        []string
-	Head          int // where the names of the lifelines stand
+	Head          int // the y coordinate of the lifeline names
 	Lifelines     []drawnLine
 	Steps         []*drawnStep
 	Loop          *drawnLoop
@@ -68,7 +68,7 @@ type drawnStep struct {
 	Cards        []DrawnCard
 	Arrows       []drawnArrow
 	State        string // the whole state, as text
-	End          bool   // the last state once more
+	End          bool   // marks the repetition of the last state
 }
 
 type DrawnCard struct {
@@ -89,7 +89,7 @@ type drawnRun struct{ Class, Text string }
 
 type drawnArrow struct {
 	Path           string
-	Tone           string // of the line and its label: "", "lost", "copy", "waiting"
+	Tone           string // the style of the line and its label: "", "lost", "copy" or "waiting"
 	Label          string
 	LabelX, LabelY int
 	// Mark is drawn at the end: "head", "cross", "split" or "open".
@@ -105,7 +105,7 @@ type drawnLoop struct {
 	From         int
 }
 
-// drawnState is a state as the page shows it.
+// drawnState is a state in the form that the HTML page displays.
 type drawnState struct {
 	Step   string       `json:"step"`
 	Fields []drawnField `json:"fields"`
@@ -119,19 +119,19 @@ type drawnField struct {
 	Changed bool   `json:"changed,omitempty"`
 }
 
-// inFlight is a message between the step that sends it and that which takes it.
+// inFlight is a message that has been sent but not yet received.
 type inFlight struct {
 	text     string
 	from, to int
-	x, y     int // where it leaves the card, or the copy the original
+	x, y     int // the point where the arrow leaves its card, or where a duplicate leaves the original
 	lane     int
 	laneX    int
 	right    bool
 	copied   bool
 }
 
-// artist places the parts of a diagram, from the top down.
-type artist struct {
+// layout positions the parts of a diagram, from top to bottom.
+type layout struct {
 	d        *Behaviour
 	out      *drawing
 	card     int // width of a card
@@ -139,18 +139,18 @@ type artist struct {
 	columns  int
 	y        int
 	flight   []*inFlight
-	messages bool // steps report the messages that they receive and send
+	messages bool // whether steps report the messages that they receive and send
 }
 
 func draw(behaviour *Behaviour) *drawing {
 	d := new(*behaviour)
 	d.Processes = slices.Clone(d.Processes)
-	for n, s := range d.Trace { // those without a name have their number, as in text
+	for n, s := range d.Trace { // unnamed processes are labelled by number, as in the text report
 		for n > 0 && s.Process >= len(d.Processes) {
 			d.Processes = append(d.Processes, strconv.Itoa(len(d.Processes)))
 		}
 	}
-	a := &artist{d: d, out: &drawing{Title: d.Title, Bad: d.Bad, About: d.Verdict, Notation: d.Legend}}
+	a := &layout{d: d, out: &drawing{Title: d.Title, Bad: d.Bad, About: d.Verdict, Notation: d.Legend}}
 	a.messages = hasMessages(d.Trace)
 	a.columns = len(d.Processes)
 	for n, s := range d.Trace {
@@ -176,24 +176,24 @@ func draw(behaviour *Behaviour) *drawing {
 	return a.out
 }
 
-// column is that of a process; the environment is the last.
-func (a *artist) column(process int) int {
+// column returns the column of a process. The environment has the last column.
+func (a *layout) column(process int) int {
 	if process < 0 {
 		return len(a.d.Processes)
 	}
 	return process
 }
 
-func (a *artist) center(process int) int {
+func (a *layout) center(process int) int {
 	return drawMargin + drawNumbers + a.card/2 + a.column(process)*(a.card+drawGutter)
 }
 
-func (a *artist) notesX() int {
+func (a *layout) notesX() int {
 	return drawMargin + drawNumbers + a.columns*(a.card+drawGutter)
 }
 
-// owner is the process that a field belongs to, -1 if none.
-func (a *artist) owner(path string) (process int, name string) {
+// owner returns the process that a field belongs to, or -1 if there is none.
+func (a *layout) owner(path string) (process int, name string) {
 	part, name, ok := strings.Cut(path, ".")
 	if process = slices.Index(a.d.Processes, part); process < 0 {
 		return -1, path
@@ -226,11 +226,11 @@ func (t drawnText) String() string {
 }
 
 // fields returns the fields of state n by process. Global fields have the key -1.
-func (a *artist) fields(n int) map[int][]drawnText {
+func (a *layout) fields(n int) map[int][]drawnText {
 	by := map[int][]drawnText{}
 	for _, f := range a.d.Trace[n].Fields {
 		if f.Value == "" || a.messages && n > 0 && strings.HasPrefix(f.Path, "network.") {
-			continue // the arrows show it
+			continue // messages are shown as arrows
 		}
 		process, name := a.owner(f.Path)
 		by[process] = append(by[process], drawnText{Runs: []drawnRun{{"path", name + " "}, {"is", f.Value}}})
@@ -238,9 +238,9 @@ func (a *artist) fields(n int) map[int][]drawnText {
 	return by
 }
 
-// changes returns the changes of step n by process, or all fields for the first state. Global fields have the key
-// -1.
-func (a *artist) changes(n int) map[int][]drawnText {
+// changes returns the changes of step n by process, or all fields for the first state. Global fields have
+// the key -1.
+func (a *layout) changes(n int) map[int][]drawnText {
 	if n == 0 {
 		return a.fields(0)
 	}
@@ -256,7 +256,7 @@ func (a *artist) changes(n int) map[int][]drawnText {
 }
 
 // measure chooses the widths of cards and notes from their contents.
-func (a *artist) measure() {
+func (a *layout) measure() {
 	card, notes := 0, 0
 	for n, s := range a.d.Trace {
 		for process, lines := range a.changes(n) {
@@ -286,10 +286,10 @@ func (a *artist) measure() {
 	a.out.Width = max(a.out.Width, 2*drawMargin+TextWidth(utf8.RuneCountInString(a.d.Title))*13/11)
 }
 
-// legendWidth is what a window of 1280 pixels shows of a diagram, beside the panel.
+// legendWidth is the visible width of a diagram next to the side panel in a 1280-pixel window.
 const legendWidth = 840
 
-func (a *artist) heading() {
+func (a *layout) heading() {
 	a.y = drawMargin + 2*drawLine
 	a.out.Legend = Fold(a.d.Legend, columnsOf(min(a.out.Width, legendWidth)-2*drawMargin))
 	if len(a.out.Legend) > 0 {
@@ -312,7 +312,7 @@ func (a *artist) heading() {
 	a.y += drawHead + 6
 }
 
-// Fold breaks text into lines of so many characters.
+// Fold wraps text into lines of at most width characters.
 func Fold(text string, width int) []string {
 	var lines []string
 	for _, word := range strings.Fields(text) {
@@ -326,9 +326,9 @@ func Fold(text string, width int) []string {
 	return lines
 }
 
-// row places state n, with the cards that fill puts on the lifelines, and beside them those of the
-// lines that belong to no process.
-func (a *artist) row(n int, lines map[int][]drawnText, fill func(*drawnStep)) {
+// row lays out state n. fill puts the cards on the lifelines, and the lines that belong to no process go next to
+// them.
+func (a *layout) row(n int, lines map[int][]drawnText, fill func(*drawnStep)) {
 	s := &a.d.Trace[n]
 	row := &drawnStep{N: n, Y: a.y, Width: a.out.Width, State: Taken(s.Actor, s.Step, "") + "\n" + StateText(s.Fields)}
 	a.out.Steps = append(a.out.Steps, row)
@@ -344,17 +344,17 @@ func (a *artist) row(n int, lines map[int][]drawnText, fill func(*drawnStep)) {
 	a.y += drawGap
 }
 
-// whole places all of state n: the first, and once more that in which the behaviour ends.
-func (a *artist) whole(n int) {
+// whole lays out all fields of state n. It is used for the first state, and to repeat the last state.
+func (a *layout) whole(n int) {
 	fields := a.fields(n)
 	a.row(n, fields, func(row *drawnStep) {
 		row.End = n > 0
-		a.abreast(row, fields, a.y, "initial")
+		a.placeCards(row, fields, a.y, "initial")
 	})
 }
 
 // step lays out state n and the step that led to it.
-func (a *artist) step(n int) {
+func (a *layout) step(n int) {
 	s, changes := &a.d.Trace[n], a.changes(n)
 	a.row(n, changes, func(row *drawnStep) {
 		parts := append([]InnerStep{{Process: s.Process, Step: s.Step, Message: s.Message, Sends: s.Sends}}, s.Inner...)
@@ -365,7 +365,7 @@ func (a *artist) step(n int) {
 			if k == 0 && s.Process < 0 && s.Message != "" || part.Lost {
 				continue
 			}
-			var lines []drawnText // those of the environment are beside the processes
+			var lines []drawnText // the environment's changes go in the column for global fields
 			if part.Process >= 0 && !slices.ContainsFunc(parts[k+1:], func(p InnerStep) bool { return p.Process == part.Process && !p.Lost }) {
 				lines = changes[part.Process]
 				delete(changes, part.Process)
@@ -373,12 +373,12 @@ func (a *artist) step(n int) {
 			a.y = a.place(row, part.Process, part.Step, lines, a.y, "step")
 			a.send(part.Process, part.Sends)
 		}
-		a.abreast(row, changes, a.y+4, "changed") // without taking part
+		a.placeCards(row, changes, a.y+4, "changed") // processes that changed without taking part in the step
 	})
 }
 
-// abreast places a card for each process that has lines, all at one height.
-func (a *artist) abreast(row *drawnStep, lines map[int][]drawnText, y int, class string) {
+// placeCards places a card for each process that has lines, all at the same height.
+func (a *layout) placeCards(row *drawnStep, lines map[int][]drawnText, y int, class string) {
 	for process := range a.d.Processes {
 		if len(lines[process]) > 0 {
 			a.y = max(a.y, a.place(row, process, "", lines[process], y, class))
@@ -386,8 +386,8 @@ func (a *artist) abreast(row *drawnStep, lines map[int][]drawnText, y int, class
 	}
 }
 
-// place puts a card on the lifeline of a process and returns where it ends.
-func (a *artist) place(row *drawnStep, process int, title string, lines []drawnText, y int, class string) int {
+// place puts a card on the lifeline of a process and returns the card's bottom edge.
+func (a *layout) place(row *drawnStep, process int, title string, lines []drawnText, y int, class string) int {
 	c := DrawnCard{X: a.center(process) - a.card/2, Y: y, Width: a.card, Class: class}
 	room := columnsOf(a.card - 2*drawPad)
 	at := y + drawPad/2
@@ -395,7 +395,7 @@ func (a *artist) place(row *drawnStep, process int, title string, lines []drawnT
 		at += drawLine
 		c.Title = append(c.Title, drawnText{X: c.X + drawPad, Y: at - 2, Runs: []drawnRun{{"title", t}}})
 	}
-	for _, t := range broken(lines, room) {
+	for _, t := range wrapLines(lines, room) {
 		at += drawLine
 		t.X, t.Y = c.X+drawPad, at-2
 		c.Lines = append(c.Lines, t)
@@ -405,10 +405,10 @@ func (a *artist) place(row *drawnStep, process int, title string, lines []drawnT
 	return y + c.Height
 }
 
-func (a *artist) placeNotes(row *drawnStep, lines []drawnText, y int) int {
+func (a *layout) placeNotes(row *drawnStep, lines []drawnText, y int) int {
 	c := DrawnCard{X: a.notesX(), Y: y, Width: a.notes, Class: "notes"}
 	at := y + drawPad/2
-	for _, t := range broken(lines, columnsOf(a.notes-drawPad)) {
+	for _, t := range wrapLines(lines, columnsOf(a.notes-drawPad)) {
 		at += drawLine
 		t.X, t.Y = c.X, at-2
 		c.Lines = append(c.Lines, t)
@@ -418,8 +418,8 @@ func (a *artist) placeNotes(row *drawnStep, lines []drawnText, y int) int {
 	return y + c.Height
 }
 
-// broken wraps a field's new value onto a second line if it does not fit, and truncates it if necessary.
-func broken(lines []drawnText, room int) []drawnText {
+// wrapLines wraps a field's new value onto a second line if it does not fit, and truncates it if necessary.
+func wrapLines(lines []drawnText, room int) []drawnText {
 	var out []drawnText
 	for _, t := range lines {
 		if t.Len() <= room {
@@ -454,7 +454,7 @@ func cut(runs []drawnRun, room int) []drawnRun {
 	return runs
 }
 
-func (a *artist) state(n int) drawnState {
+func (a *layout) state(n int) drawnState {
 	s := &a.d.Trace[n]
 	out := drawnState{Step: cmp.Or(s.Sentence, Taken(s.Actor, s.Step, ""))}
 	changed := map[string]string{}
@@ -490,7 +490,7 @@ func (a *artist) state(n int) drawnState {
 }
 
 // end draws the area below the last step.
-func (a *artist) end() {
+func (a *layout) end() {
 	for i := range a.out.Lifelines {
 		a.out.Lifelines[i].Y2 = a.y - drawGap
 	}
@@ -499,7 +499,7 @@ func (a *artist) end() {
 	y := a.out.VerdictY + drawPad
 	verdict := a.d.Verdict
 	if l := a.d.Loop; l != nil && *l == len(a.d.Trace)-1 {
-		verdict = append([]string{"nothing happens any more"}, verdict...)
+		verdict = append([]string{"stutters forever"}, verdict...)
 	}
 	for _, text := range verdict {
 		for _, line := range Fold(text, columnsOf(a.out.Width-2*drawMargin-2*drawPad)*11/12) {
@@ -511,10 +511,10 @@ func (a *artist) end() {
 	a.out.Height = y + drawPad + drawMargin
 }
 
-// loop draws the way back from the last state.
-func (a *artist) loop() {
+// loop draws the arrow from the last state back to the start of the loop.
+func (a *layout) loop() {
 	if a.d.Loop == nil || *a.d.Loop < 0 || *a.d.Loop >= len(a.d.Trace)-1 {
-		return // of a loop at the last state: nothing happens any more, so there is no way back to draw
+		return // the behaviour stutters in the last state, so there is no arrow to draw
 	}
 	to, last := a.out.Steps[*a.d.Loop], a.out.Steps[len(a.d.Trace)-1]
 	x := drawMargin + 4
@@ -537,7 +537,7 @@ func (s *drawnStep) RowY() int       { return s.Y - drawGap/2 }
 func (s *drawnStep) RowHeight() int  { return s.Height + drawGap }
 func (l *drawnLoop) TextX() int      { return l.X - 6 }
 
-// NumberY is the line of the first card, below the arrow that leads to it.
+// NumberY returns the y coordinate of the step number: level with the first card, below the incoming arrow.
 func (s *drawnStep) NumberY() int {
 	if len(s.Cards) > 0 {
 		return s.Cards[0].Y + drawPad/2 + drawLine - 2

@@ -6,9 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// send puts the messages of a step in flight: each leaves the card that was placed
-// last, on the side of its receiver, and goes down in a lane of its own.
-func (a *artist) send(process int, sends []Sent) {
+// send puts the messages of a step in flight. Each arrow leaves the most recently placed card on the side that
+// faces its receiver, and runs down its own lane.
+func (a *layout) send(process int, sends []Sent) {
 	for _, m := range sends {
 		f := &inFlight{text: m.Message, from: process, to: m.To, right: a.center(m.To) >= a.center(process), y: a.y - 8}
 		f.x = a.center(process) - a.card/2
@@ -19,8 +19,8 @@ func (a *artist) send(process int, sends []Sent) {
 	}
 }
 
-// enter gives a message a lane that no other message in flight beside it has.
-func (a *artist) enter(f *inFlight) {
+// enter assigns a message a lane that no neighbouring message in flight uses.
+func (a *layout) enter(f *inFlight) {
 	for slices.ContainsFunc(a.flight, func(o *inFlight) bool { return o.from == f.from && o.right == f.right && o.lane == f.lane }) {
 		f.lane++
 	}
@@ -33,9 +33,9 @@ func (a *artist) enter(f *inFlight) {
 
 // receive draws the arrow of a message that a step receives or, if fate is set, its loss or duplication. A kept
 // message stays in flight.
-func (a *artist) receive(row *drawnStep, part *InnerStep, fate, kept bool) {
+func (a *layout) receive(row *drawnStep, part *InnerStep, fate, kept bool) {
 	y := a.y + drawBand - 6
-	var f *inFlight // of several with this text the one that was sent first
+	var f *inFlight // among messages with this text, the one that was sent first
 	if i := slices.IndexFunc(a.flight, func(f *inFlight) bool { return f.text == part.Message }); i >= 0 {
 		f = a.flight[i]
 		if !kept {
@@ -65,7 +65,7 @@ func (a *artist) receive(row *drawnStep, part *InnerStep, fate, kept bool) {
 		case fate || part.Lost:
 			x = f.laneX + (x-f.laneX)/3
 		}
-		arrow.Path, arrow.MarkX = a.way(f, x, y), x
+		arrow.Path, arrow.MarkX = a.arrowPath(f, x, y), x
 		arrow.label(a, f.laneX, x)
 		if f.copied {
 			arrow.Tone = "copy"
@@ -103,24 +103,24 @@ func (a *artist) receive(row *drawnStep, part *InnerStep, fate, kept bool) {
 	a.y += 4
 }
 
-// way is the path of a message: from where it left, down its lane, and across.
-func (a *artist) way(f *inFlight, x, y int) string {
+// arrowPath returns the SVG path of a message: from its origin, down its lane, and across to the receiver.
+func (a *layout) arrowPath(f *inFlight, x, y int) string {
 	return fmt.Sprintf("M%d %dH%dV%dH%d", f.x, f.y, f.laneX, y, x)
 }
 
-// label centers the text of an arrow between two places, within the drawing.
-func (r *drawnArrow) label(a *artist, x1, x2 int) {
+// label centers an arrow's text between two x coordinates, keeping it within the drawing.
+func (r *drawnArrow) label(a *layout, x1, x2 int) {
 	width := TextWidth(utf8.RuneCountInString(r.Label))
 	r.LabelX = max(drawMargin+drawNumbers, min((x1+x2-width)/2, a.out.Width-drawMargin-width))
 }
 
 // stillInFlight draws the messages that are still in flight in the last state.
-func (a *artist) stillInFlight() {
+func (a *layout) stillInFlight() {
 	for _, f := range a.flight {
 		y := a.y + 16
 		x := f.laneX + (a.center(f.to)-f.laneX)/2
 		arrow := drawnArrow{
-			Path: a.way(f, x, y), Tone: "waiting", Mark: "open", MarkX: x, MarkY: y,
+			Path: a.arrowPath(f, x, y), Tone: "waiting", Mark: "open", MarkX: x, MarkY: y,
 			Label: "in flight: " + f.text, LabelY: y - 6,
 		}
 		arrow.label(a, f.laneX, a.center(f.to))

@@ -22,9 +22,9 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-var updateGolden = flag.Bool("update", false, "write the files of testdata anew")
+var updateGolden = flag.Bool("update", false, "rewrite the golden files in testdata")
 
-// golden holds text to a file of testdata.
+// golden compares got with a file in testdata.
 func golden(t *testing.T, name string, got []byte) {
 	t.Helper()
 	path := filepath.Join("testdata", name)
@@ -34,11 +34,11 @@ func golden(t *testing.T, name string, got []byte) {
 	want, err := os.ReadFile(path)
 	require.NoError(t, err)
 	if !bytes.Equal(want, got) {
-		t.Errorf("%s differs from what is drawn now: look at both, and run go test ./checker/report -run %s -update", path, t.Name())
+		t.Errorf("%s differs from the new drawing: compare them, and run go test ./checker/report -run %s -update", path, t.Name())
 	}
 }
 
-// walk is a behaviour of so many steps, chosen by a seed.
+// walk returns a seeded random behaviour with the given number of steps.
 func walk[S any](spec explore.Spec[S], steps int, seed uint64) []report.TraceStep {
 	rnd := rand.New(rand.NewPCG(seed, 0))
 	info := spec.Info()
@@ -65,7 +65,7 @@ func walk[S any](spec explore.Spec[S], steps int, seed uint64) []report.TraceSte
 		if len(list) == 0 {
 			return next, false
 		}
-		// In an order of their own: that of the engine may change.
+		// Sort the steps, since the engine's order may change.
 		slices.SortFunc(list, func(a, b report.TraceStep) int {
 			return strings.Compare(fmt.Sprintf("%+v", a), fmt.Sprintf("%+v", b))
 		})
@@ -90,8 +90,8 @@ func busyRelay() *sample.Relay {
 	return &sample.Relay{Processes: 3, InFlight: 4, MaxSeq: 2, Budgets: [4]uint8{0, 2, 3, 3}}
 }
 
-// The picture of a behaviour in which messages cross, get lost and are doubled, that
-// ends in a loop.
+// TestDiagramGolden draws a behaviour that ends in a loop, and in which messages cross, are lost and are
+// duplicated.
 func TestDiagramGolden(t *testing.T) {
 	sys := busyRelay()
 	loop := 9
@@ -107,7 +107,7 @@ func TestDiagramGolden(t *testing.T) {
 	golden(t, "relay.html", page.Bytes())
 	golden(t, "relay.itf.json", []byte(itfOf(t, d)))
 
-	// Steps within a step, whose answers get lost.
+	// Exchange steps whose responses are lost.
 	sys = &sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 3, Immediate: true}
 	d = report.Behaviour{Title: "relay: found in 12 steps", Processes: sys.Info().Processes, Trace: walk(explore.Flat(sys), 12, 3)}
 	svg.Reset()
@@ -200,17 +200,17 @@ func TestDiagramsAreLaidOut(t *testing.T) {
 	}
 }
 
-// A process that the specification does not name has a lifeline all the same.
+// A process that the specification does not name still gets a lifeline.
 func TestDiagramsNumberProcesses(t *testing.T) {
 	value := func(v string) []contract.Field { return []contract.Field{{Path: "counter.value", Value: v}} }
 	d := report.Behaviour{Title: "counter", Trace: []report.TraceStep{{Process: -1, Fields: value("0")}, {Process: 1, Step: "Write", Fields: value("1")}}}
 	var svg bytes.Buffer
 	require.NoError(t, d.WriteSVG(&svg))
-	assert.Regexp(t, `(?s)class="name".*>0</text>.*class="name".*>1</text>.*beside the processes`, svg.String())
+	assert.Regexp(t, `(?s)class="name".*>0</text>.*class="name".*>1</text>.*global state`, svg.String())
 	assert.Empty(t, d.Processes)
 }
 
-// Text of a specification stays text.
+// Text from a specification is escaped.
 func TestDiagramsEscape(t *testing.T) {
 	evil := `</script><script>alert("x")</script>&`
 	d := report.Behaviour{

@@ -14,7 +14,7 @@ type Explanation struct {
 	// Counted reports that Cut.Actions is valid. That needs a breadth-first run of a specification that names its
 	// failing guards.
 	Counted bool `json:"counted"`
-	// Never has the actions that were not taken.
+	// Never lists the actions that were never taken.
 	Never []NeverTaken `json:"never,omitempty"`
 	// Hides is Info.Hides: behaviours that the model leaves out silently.
 	Hides []string `json:"hides,omitempty"`
@@ -34,7 +34,7 @@ type ActionCut struct {
 	States uint64 `json:"states"`
 }
 
-// NeverTaken is an action that was not taken, and, if it is known, why not.
+// NeverTaken is an action that was never taken, with the reason if it is known.
 type NeverTaken struct {
 	Name string `json:"name"`
 	Why  string `json:"why,omitempty"`
@@ -51,7 +51,7 @@ type OneShort struct {
 // explanation writes the scope of a verdict.
 func (p *Printer) explanation(x *Explanation) {
 	p.Line("")
-	p.Line("  what was covered, and what was not")
+	p.Line("  scope of the verdict")
 	for _, note := range x.Notes {
 		p.paragraph("    - ", note)
 	}
@@ -67,7 +67,7 @@ func (p *Printer) explanation(x *Explanation) {
 		p.paragraph("    - ", fmt.Sprintf("The model has no %s.", strings.Join(absent, ", no ")))
 	}
 	if !x.Counted && len(x.Cuts) > 0 {
-		p.paragraph("    - ", "Which actions the bounds cut was not counted: that is for breadth-first runs of specifications that say why steps are refused.")
+		p.paragraph("    - ", "The actions that bounds disabled were not counted: that needs a breadth-first run of a specification with named guards.")
 	}
 	var unknown, reasons []string
 	because := map[string][]string{}
@@ -85,14 +85,14 @@ func (p *Printer) explanation(x *Explanation) {
 		p.paragraph("    - ", fmt.Sprintf("Never taken, since %s: %s.", why, strings.Join(because[why], ", ")))
 	}
 	if len(unknown) > 0 {
-		p.paragraph("    - ", fmt.Sprintf("Never taken: %s. quorate why says what keeps replicas from one.", strings.Join(unknown, ", ")))
+		p.paragraph("    - ", fmt.Sprintf("Never taken: %s. Run quorate why to see the conditions that disable an action.", strings.Join(unknown, ", ")))
 	}
 	for _, h := range x.Hides {
 		p.paragraph("    - ", h)
 	}
 }
 
-// text is a limit in a sentence.
+// text describes the limit in a sentence.
 func (c *Cut) text(x *Explanation) string {
 	name := fmt.Sprintf("bound %q", c.Name)
 	switch c.Kind {
@@ -103,11 +103,11 @@ func (c *Cut) text(x *Explanation) string {
 	}
 	switch {
 	case c.States == 0 && !x.Complete:
-		return fmt.Sprintf("The %s was not met in what was looked at.", name)
+		return fmt.Sprintf("The %s was not reached in the explored states.", name)
 	case c.States == 0:
-		return fmt.Sprintf("The %s was never met: a higher one would show nothing new.", name)
+		return fmt.Sprintf("The %s was never reached: raising it would show nothing new.", name)
 	}
-	met := "kept a step from being taken"
+	met := "blocked a step"
 	if c.Kind == "budget" {
 		met = "was used up"
 	}
@@ -118,15 +118,14 @@ func (c *Cut) text(x *Explanation) string {
 	}
 	switch {
 	case len(cuts) > 0:
-		text += "; it alone refused " + strings.Join(cuts, ", ")
+		text += "; it alone disabled " + strings.Join(cuts, ", ")
 	case x.Counted && c.Kind == "budget":
-		text += ", in none of which a step would have spent more of it"
+		text += ", but no step there would have used more of it"
 	}
 	return text + "."
 }
 
-// paragraph writes a text in lines that fit a terminal, the first with a prefix and the
-// others as far from the margin.
+// paragraph wraps text to fit a terminal. The first line starts with prefix, and the others are indented to match.
 func (p *Printer) paragraph(prefix, text string) {
 	const width = 92
 	indent := strings.Repeat(" ", len(prefix))
@@ -144,7 +143,7 @@ type Witness struct {
 func (p *Printer) witnesses(r *Result) {
 	for _, w := range r.Witnesses {
 		p.Line("")
-		p.Line("  a shortest way to %s, %s%s", w.Property, StepsText(len(w.Trace)-1), Prefixed(": ", w.Doc))
+		p.Line("  a shortest path to %s, %s%s", w.Property, StepsText(len(w.Trace)-1), Prefixed(": ", w.Doc))
 		p.Way(w.Trace)
 	}
 	if len(r.Witnesses) > 0 {

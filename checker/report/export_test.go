@@ -1,4 +1,4 @@
 package report
 
-// Draw lays a behaviour out, for tests.
+// Draw exports draw for tests.
 var Draw = draw

@@ -5,7 +5,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/sample"
 )
 
-// grid is a [sample.Grid] as a specification.
+// grid adapts a [sample.Grid] to a specification.
 type grid struct{ sample.Grid }
 
 func (g *grid) Init(out *explore.Sink[sample.GridState])                      { g.Begin(out) }

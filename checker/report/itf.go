@@ -17,15 +17,14 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// The Informal Trace Format of Apalache (its ADR 015) is JSON: variables by name in
-// each state, and the state to which a lasso goes back. Fields of a description become
-// variables by the part of their path before the first dot, as records of the rest.
-// Messages in flight are a map from their text to the number of copies.
+// Apalache's Informal Trace Format (its ADR 015) is JSON. It lists the variables of each state by name, and the
+// state to which a lasso returns. A field's path up to the first dot names its variable, and the rest of the path
+// names a field of that record. Messages in flight are a map from their text to the number of copies.
 
 // itfMeta is the key of metadata in ITF.
 const itfMeta = "#meta"
 
-// NetworkPart begins the paths of messages in flight.
+// NetworkPart is the first element of the field paths of messages in flight.
 const NetworkPart = "network"
 
 // WriteITF writes the behaviour in the Informal Trace Format. The metadata of each state names the step that led to
@@ -33,7 +32,7 @@ const NetworkPart = "network"
 func (d *Behaviour) WriteITF(w io.Writer) error {
 	trace := d.Trace
 	if d.Loop != nil && *d.Loop < len(trace)-1 && slices.Equal(trace[len(trace)-1].Fields, trace[*d.Loop].Fields) {
-		trace = trace[:len(trace)-1] // it repeats the first of the loop
+		trace = trace[:len(trace)-1] // the last state repeats the first state of the loop
 	}
 	shapes := map[string]bool{} // whether a variable is a record
 	var vars []string
@@ -89,7 +88,7 @@ func itfStep(i int, s TraceStep) map[string]any {
 	return meta
 }
 
-// itfVariable is the value of a variable of a state.
+// itfVariable returns the ITF value of one variable of a state.
 func itfVariable(name string, fields []contract.Field, record bool) any {
 	if bag, ok := MessagesOf(name, fields); ok {
 		entries := [][]any{}
@@ -115,8 +114,8 @@ func itfVariable(name string, fields []contract.Field, record bool) any {
 	return values
 }
 
-// MessagesOf reads the messages in flight of a state of a System, as their text and
-// the number of copies; ok is false if the variable is something else.
+// MessagesOf returns the messages in flight in a System's state, each as its text and number of copies. ok is false
+// if the variable does not hold messages.
 func MessagesOf(name string, fields []contract.Field) (bag []contract.Field, ok bool) {
 	if name != NetworkPart {
 		return nil, false
@@ -163,33 +162,33 @@ const (
 	maxITFStates = 100_000
 	maxITFFields = 10_000
 	maxITFDepth  = 10
-	maxITFNumber = 10_000 // bytes of a number, or of a variant without a value
+	maxITFNumber = 10_000 // the maximum length in bytes of a number, or of a variant without a value
 )
 
 // ITF is a parsed behaviour: the recorded values of each state.
 type ITF struct {
-	// States have, for each, the values that it gives, by path and in order.
+	// States holds the recorded values of each state, sorted by path.
 	States [][]contract.Field
 	// Network has, for each state that records all messages in flight, the messages and their copy counts. It is
 	// nil for the other states.
 	Network [][]contract.Field
 	// Loop is the state that follows the last one, if any.
 	Loop *int
-	// Steps has, for each state, what the trace says about the step that led to it. It is nil if
-	// the trace names no step.
+	// Steps holds, for each state, the trace's label for the step that led to it. It is nil if the trace names no
+	// step.
 	Steps []ITFStep
 
-	values []itfValue // of each state, as a record
+	values []itfValue // each state, as a record
 }
 
 // ITFStep is a step as a trace names it. Either part may be empty.
 type ITFStep struct {
-	// Step is the name of an action, perhaps with arguments, as "Take(2)".
+	// Step is the name of an action, optionally with arguments, such as "Take(2)".
 	Step  string
 	Actor string
 }
 
-// itfStepOf reads the step from a state: from its metadata, or where Quint writes it.
+// itfStepOf reads a state's step from its metadata, or from Quint's own variable.
 func itfStepOf(state map[string]json.RawMessage) ITFStep {
 	var meta map[string]json.RawMessage
 	_ = json.Unmarshal(state[itfMeta], &meta) // the format allows any metadata
@@ -206,8 +205,8 @@ func itfStepOf(state map[string]json.RawMessage) ITFStep {
 
 const itfAction = "mbt::actionTaken"
 
-// ReadITF reads a behaviour in the Informal Trace Format as Apalache and Quint write it, or in
-// TLC's own JSON. Only the variables named are kept, or all if none is.
+// ReadITF reads a behaviour in the Informal Trace Format of Apalache and Quint, or in TLC's JSON format. If only is
+// not empty, it keeps only the named variables.
 func ReadITF(r io.Reader, only ...string) (*ITF, error) {
 	var file struct {
 		Params []string          `json:"params"` // constants, in the first state
@@ -222,7 +221,7 @@ func ReadITF(r io.Reader, only ...string) (*ITF, error) {
 		return nil, fmt.Errorf("ITF: %w", jsonError(err))
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return nil, errors.New("ITF: there is more after the end of the trace")
+		return nil, errors.New("ITF: unexpected data after the end of the trace")
 	}
 	if len(file.State) > 0 {
 		file.Counterexample = file.tlcTrace
@@ -238,7 +237,7 @@ func ReadITF(r io.Reader, only ...string) (*ITF, error) {
 		return nil, fmt.Errorf("ITF: %d states, want 1 to %d", n, maxITFStates)
 	}
 	if l := file.Loop; l != nil && (*l < 0 || *l >= len(file.States)) {
-		return nil, fmt.Errorf("ITF: loop goes back to state %d; there are 0 to %d", *l, len(file.States)-1)
+		return nil, fmt.Errorf("ITF: the loop returns to state %d, but the states are 0 to %d", *l, len(file.States)-1)
 	}
 	constants := map[string]bool{}
 	for _, name := range file.Params {
@@ -253,7 +252,7 @@ func ReadITF(r io.Reader, only ...string) (*ITF, error) {
 		if err != nil {
 			return nil, fmt.Errorf("ITF: state %d: %w", i, err)
 		}
-		full := map[string]string{} // names as the file has them
+		full := map[string]string{} // the variable names as spelled in the file
 		for name := range s {
 			plain := itfVariableName(name)
 			if plain == "" || constants[name] {
@@ -266,12 +265,12 @@ func ReadITF(r io.Reader, only ...string) (*ITF, error) {
 		}
 		for _, name := range file.Vars {
 			if _, ok := s[name]; !ok {
-				return nil, fmt.Errorf("ITF: state %d says nothing of variable %q", i, name)
+				return nil, fmt.Errorf("ITF: state %d has no value for variable %q", i, name)
 			}
 		}
 		for _, name := range only {
 			if _, ok := full[itfVariableName(name)]; !ok && i == 0 && s[name] == nil {
-				return nil, fmt.Errorf("ITF: state %d says nothing of variable %q", i, name)
+				return nil, fmt.Errorf("ITF: state %d has no value for variable %q", i, name)
 			}
 		}
 		var fields, network []contract.Field
@@ -306,7 +305,7 @@ func jsonError(err error) error {
 	case errors.As(err, &syntax):
 		return fmt.Errorf("%w, at byte %d", err, syntax.Offset)
 	case errors.As(err, &typed):
-		return fmt.Errorf("%s is a %s, at byte %d", typed.Field, typed.Value, typed.Offset)
+		return fmt.Errorf("%s has the unexpected JSON type %s, at byte %d", typed.Field, typed.Value, typed.Offset)
 	case errors.Is(err, io.EOF):
 		return errors.New("the file is empty")
 	}
@@ -343,7 +342,7 @@ func readITFVariable(path string, raw json.RawMessage, array itfKind, network *[
 	return none, nil
 }
 
-// eachITFPair takes the entries of a map whose keys are scalars.
+// eachITFPair calls take for each entry of a map whose keys are scalars.
 func eachITFPair(path string, entries json.RawMessage, take func(key string, value json.RawMessage) error) error {
 	if entries[0] != '[' {
 		return fmt.Errorf("%s: #map is not a list", path)
@@ -358,19 +357,19 @@ func eachITFPair(path string, entries json.RawMessage, take func(key string, val
 			return fmt.Errorf("%s: %w", path, err)
 		}
 		if !ok {
-			return fmt.Errorf("%s: a key of #map is neither number, truth value nor text", path)
+			return fmt.Errorf("%s: a key of #map is not a number, boolean or string", path)
 		}
 		return take(key, pair[1])
 	})
 }
 
-// eachITF takes the fields of an object, or the elements of an array, one by one.
+// eachITF calls take for each field of an object, or each element of an array.
 func eachITF(raw json.RawMessage, take func(name string, value json.RawMessage) error) error {
 	d := json.NewDecoder(bytes.NewReader(raw))
-	d.Token() // the bracket: the text is part of one that was read
+	d.Token() // skip the opening bracket; raw is part of a value that was already parsed
 	for n := 0; d.More(); n++ {
 		if n == maxITFFields {
-			return fmt.Errorf("more than %d values beside each other", maxITFFields)
+			return fmt.Errorf("an object or array has more than %d elements", maxITFFields)
 		}
 		var name string
 		if raw[0] == '{' {
@@ -405,7 +404,7 @@ func itfRecord(raw json.RawMessage) (map[string]json.RawMessage, error) {
 // itfSort matches the suffix that Apalache adds to a value of an uninterpreted type, as in A_OF_NODE.
 var itfSort = regexp.MustCompile(`^(.+)_OF_[A-Z_][A-Z0-9_]*$`)
 
-// itfText is a scalar as a description has it; ok is false for anything else.
+// itfText formats a scalar as a state description would. ok is false if raw is not a scalar.
 func itfText(raw json.RawMessage) (text string, ok bool, err error) {
 	switch raw[0] {
 	case '"':
@@ -414,7 +413,7 @@ func itfText(raw json.RawMessage) (text string, ok bool, err error) {
 	case 't', 'f':
 		return string(raw), true, nil
 	case 'n':
-		return "", false, errors.New("null is no value")
+		return "", false, errors.New("null is not a valid value")
 	case '[':
 		return "", false, nil
 	case '{':
@@ -424,7 +423,7 @@ func itfText(raw json.RawMessage) (text string, ok bool, err error) {
 	default:
 		n, ok := new(big.Int).SetString(string(raw[:min(len(raw), maxITFNumber)]), 10)
 		if !ok || len(raw) > maxITFNumber {
-			return "", false, fmt.Errorf("%.100s is no whole number, or has more than %d digits", raw, maxITFNumber)
+			return "", false, fmt.Errorf("%.100s is not an integer, or has more than %d digits", raw, maxITFNumber)
 		}
 		return n.String(), true, nil
 	}
@@ -447,7 +446,7 @@ func itfText(raw json.RawMessage) (text string, ok bool, err error) {
 	digits := strings.Trim(string(special.Big), `"`)
 	n, isNumber := new(big.Int).SetString(digits, 10)
 	if !isNumber {
-		return "", false, fmt.Errorf("#bigint is %s, no whole number", digits)
+		return "", false, fmt.Errorf("#bigint is %s, which is not an integer", digits)
 	}
 	return n.String(), true, nil
 }

@@ -18,7 +18,7 @@ const (
 	itfAtom
 	itfSequence // or a tuple
 	itfSet
-	itfArray // of TLC, which writes sets and sequences alike
+	itfArray // TLC writes both sets and sequences as arrays
 	itfRecordOf
 	itfMap
 )
@@ -26,8 +26,8 @@ const (
 // itfValue is a value of a trace.
 type itfValue struct {
 	kind  itfKind
-	text  string     // of an atom
-	keys  []itfValue // of a record or map
+	text  string     // set for an atom
+	keys  []itfValue // set for a record or map
 	items []itfValue
 }
 
@@ -49,7 +49,7 @@ func parseITFValue(path string, raw json.RawMessage, array itfKind, depth int) (
 	}
 	elements := func(kind itfKind, what string, raw json.RawMessage, take func(json.RawMessage) error) error {
 		if v.kind = kind; raw[0] != '[' {
-			return fmt.Errorf("%s: %s is no list", path, what)
+			return fmt.Errorf("%s: %s is not a list", path, what)
 		}
 		var inner error
 		err := eachITF(raw, func(_ string, raw json.RawMessage) error { inner = take(raw); return inner })
@@ -88,7 +88,7 @@ func parseITFValue(path string, raw json.RawMessage, array itfKind, depth int) (
 		v.kind = itfRecordOf
 		for _, name := range slices.Sorted(maps.Keys(record)) {
 			if strings.HasPrefix(name, "#") {
-				return v, fmt.Errorf("%s: %s is no value of ITF; name the variables to compare with -vars", path, name)
+				return v, fmt.Errorf("%s: %s is not a valid ITF value; name the variables to compare with -vars", path, name)
 			}
 			v.keys = append(v.keys, itfValue{kind: itfAtom, text: name})
 			if err := add(&v.items, path+"."+name, record[name]); err != nil {
@@ -117,7 +117,7 @@ func (v itfValue) String() string {
 	return "{" + strings.Join(parts, ", ") + "}"
 }
 
-// flatten appends the parts of a value by their paths: records and maps are taken apart.
+// flatten appends the value to fields, with one field for each leaf of a record or map.
 func (v itfValue) flatten(path string, fields []contract.Field) []contract.Field {
 	switch {
 	case v.kind == itfUnknown || v.kind == itfRecordOf && v.keys == nil:
@@ -138,7 +138,7 @@ type described struct {
 	fields []contract.Field // with paths that begin with . or [
 }
 
-// entry is an element of a collection that a model describes. In a text it may lack a key.
+// entry is an element of a collection in a model's state description. It may lack a key if it was parsed from text.
 type entry struct {
 	key string
 	described
@@ -175,7 +175,7 @@ func (d described) String() string {
 	return "{" + strings.Join(parts, ", ") + "}"
 }
 
-// entries returns the elements of a collection, and the text before its first one, as "Set(".
+// entries returns the elements of a collection, and the text before the first element, such as "Set(".
 func (d described) entries(keyed bool) (list []entry, opening string) {
 	if !d.isText {
 		for _, f := range d.fields {
@@ -204,7 +204,7 @@ func (d described) entries(keyed bool) (list []entry, opening string) {
 	return list, opening
 }
 
-// keyMarks stand between a key and its value.
+// keyMarks lists the separators between a key and its value.
 var keyMarks = []string{"|->", "->", ":>", ":", "="}
 
 // nesting calls visit for each position of a text that is outside quotes, with the number of
@@ -275,7 +275,8 @@ func splitOutside(text string, separators ...string) (parts []string) {
 	return parts
 }
 
-// differences appends where a model differs from the value: Old is the trace's, New the model's.
+// differences appends the differences between v and the model's value. Old is the value in the trace, and New the
+// value in the model.
 func (v itfValue) differences(path string, d described, list []Change) []Change {
 	if v.kind == itfRecordOf && !d.isText || v.kind == itfMap && !d.isText && v.sameKeys(d) {
 		for i, key := range v.keys {
@@ -321,7 +322,7 @@ func (v itfValue) matches(d described) bool {
 	if equal(list) {
 		return true
 	}
-	// Other ways to write it: one element with spaces, letters as in {AB}, or a flag for each member.
+	// Try other spellings: a single element with spaces, letters as in {AB}, or a flag for each member.
 	var other []entry
 	_, inner := unwrap(d.text)
 	switch {
@@ -351,14 +352,14 @@ func (v itfValue) matchesKeyed(d described) bool {
 	if v.kind == itfRecordOf && !d.isText {
 		return v.differences("", d, nil) == nil
 	}
-	if len(v.keys) == 2 && v.kind == itfRecordOf && v.keys[0].text == "tag" && v.keys[1].text == "value" { // a variant, as Some(3)
+	if len(v.keys) == 2 && v.kind == itfRecordOf && v.keys[0].text == "tag" && v.keys[1].text == "value" { // a variant, such as Some(3)
 		if rest, ok := strings.CutPrefix(d.text, v.items[0].text); ok && strings.IndexAny(rest, " ([{") == 0 {
 			_, inner := unwrap(strings.TrimSpace(rest))
 			return v.items[1].matches(describedText(rest)) || v.items[1].matches(describedText(inner))
 		}
 	}
 	list, _ := d.entries(true)
-	if v.kind == itfRecordOf { // it may leave out fields of the model
+	if v.kind == itfRecordOf { // a record may omit fields of the model
 		list = slices.DeleteFunc(list, func(e entry) bool {
 			return !slices.ContainsFunc(v.keys, func(key itfValue) bool { return key.matches(describedText(e.key)) })
 		})
@@ -368,7 +369,7 @@ func (v itfValue) matchesKeyed(d described) bool {
 	})
 }
 
-// pairUp reports whether there are n entries, and each number below n matches one of its own.
+// pairUp reports whether list has exactly n entries, and each index below n matches a different entry.
 func pairUp(n int, list []entry, match func(i int, e entry) bool) bool {
 	if n != len(list) {
 		return false
@@ -384,14 +385,14 @@ func pairUp(n int, list []entry, match func(i int, e entry) bool) bool {
 	return true
 }
 
-// Differences returns where the fields of a model's state differ from state i of the trace, apart
-// from the messages in flight. Old is the value in the trace, New that in the model.
+// Differences returns the differences between the fields of a model's state and state i of the trace, ignoring
+// messages in flight. Old is the value in the trace, and New the value in the model.
 func (f *ITF) Differences(i int, fields []contract.Field) (list []Change) {
 	var whole described
 	for _, field := range fields {
 		whole.fields = append(whole.fields, contract.Field{Path: "." + field.Path, Value: field.Value})
 	}
-	if i >= len(f.values) { // it was not read from a file
+	if i >= len(f.values) { // the trace was not read from a file
 		for _, want := range f.States[i] {
 			list = itfValue{kind: itfAtom, text: want.Value}.differences(want.Path, whole.at(want.Path), list)
 		}

@@ -8,23 +8,23 @@ import (
 // Memory is the size of the state store in bytes, at the end of the level where it was largest. It excludes the
 // engine's step caches and garbage collector overhead.
 type Memory struct {
-	// Tables has the fingerprints, or the places of states that are kept.
+	// Tables is the size of the hash tables, which hold fingerprints or the indexes of stored states.
 	Tables uint64 `json:"tables"`
 	// Filter is the size of the filter for fingerprints on disk. Suspects is the size of the states that await a
 	// lookup on disk.
 	Filter   uint64 `json:"filter,omitempty"`
 	Suspects uint64 `json:"suspects,omitempty"`
-	// Frontier has the states to be expanded.
+	// Frontier is the size of the states that await expansion.
 	Frontier uint64 `json:"frontier"`
 	// Parents is the size of the data from which counterexamples are rebuilt.
 	Parents uint64 `json:"parents"`
-	// States has all states, if the search is exact.
+	// States is the size of all stored states in an exact search.
 	States uint64 `json:"states,omitempty"`
 	// Disk is the size of the files.
 	Disk uint64 `json:"disk,omitempty"`
 }
 
-// Total is the sum without the disk.
+// Total returns the total memory use, excluding Disk.
 func (m *Memory) Total() uint64 {
 	return m.Tables + m.Filter + m.Suspects + m.Frontier + m.Parents + m.States
 }
@@ -34,7 +34,7 @@ func (m *Memory) text(distinct uint64) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "memory %s", mib(m.Total()))
 	if distinct >= fewStates {
-		fmt.Fprintf(&b, ", %.1f bytes a state", float64(m.Total())/float64(distinct))
+		fmt.Fprintf(&b, ", %.1f bytes per state", float64(m.Total())/float64(distinct))
 	}
 	for _, part := range []struct {
 		name  string

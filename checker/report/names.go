@@ -27,7 +27,7 @@ func Nearest(name string, known []string) string {
 	return best
 }
 
-// NearestOf asks whether the nearest of the known names was meant, if it is near.
+// NearestOf returns a "did you mean" suffix for the most similar known name, or "" if none is close.
 func NearestOf(name string, known []string) string {
 	nearest := slices.MinFunc(known, func(a, b string) int {
 		return distance(name, a) - distance(name, b)
@@ -38,7 +38,7 @@ func NearestOf(name string, known []string) string {
 	return fmt.Sprintf(", did you mean %q?", nearest)
 }
 
-// distance is the number of letters to insert, delete or replace to make b of a.
+// distance returns the edit distance between a and b.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

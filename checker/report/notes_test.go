@@ -13,7 +13,7 @@ import (
 )
 
 // A violation's report states its limits: other properties may be violated, and the violation may be harmless.
-func TestWhatAViolationLeavesOpen(t *testing.T) {
+func TestViolationNotes(t *testing.T) {
 	const ended, harmless = "-keep-going shows which other properties", "this model shows no harm"
 	for _, c := range []struct {
 		grid      sample.Grid

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/chromium"
 )
 
-// TestPageInABrowser walks through a page by its keys, on a screen and on a telephone: each step
-// comes in sight, the lanes keep their names, and nothing is written to the console.
+// TestPageInABrowser steps through a page with the keyboard, at desktop and phone sizes. Each step must scroll into
+// view, the lane names must stay visible, and the console must stay empty.
 func TestPageInABrowser(t *testing.T) {
 	page, err := os.ReadFile("testdata/relay.html")
 	require.NoError(t, err)

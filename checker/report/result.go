@@ -11,16 +11,16 @@ import (
 type Status string
 
 const (
-	// Holds: every reachable state was explored and no property is violated.
+	// Holds means that every reachable state was explored and no property is violated.
 	Holds Status = "holds"
-	// Violated: at least one property is violated.
+	// Violated means that at least one property is violated.
 	Violated Status = "violated"
 	// Limit means that a limit ended the run before it found a violation.
 	Limit Status = "limit"
 	// Found and Absent are the answers of Find.
 	Found  Status = "found"
 	Absent Status = "absent"
-	// Vacuous: no property is violated, but only because there was nothing to check.
+	// Vacuous means that no property is violated, but only because there was nothing to check.
 	Vacuous Status = "vacuous"
 )
 
@@ -42,9 +42,8 @@ type Order string
 const (
 	// BreadthFirst visits states level by level: counterexamples are shortest.
 	BreadthFirst Order = ""
-	// DepthFirst follows each behaviour to its end before it turns back. One
-	// worker; needs no queue of levels; a counterexample is the stack at the time,
-	// and rarely the shortest.
+	// DepthFirst follows each behaviour to its end before backtracking. It uses one worker and needs no queue. A
+	// counterexample is the current stack, which is rarely the shortest.
 	DepthFirst Order = "depth first"
 )
 
@@ -58,18 +57,17 @@ type Result struct {
 	Status    Status   `json:"status"`
 	// LimitedBy names the limit that ended the run if Status is Limit.
 	LimitedBy string `json:"limited_by,omitempty"`
-	// Vacuity says why nothing was checked if Status is Vacuous.
+	// Vacuity explains why nothing was checked if Status is Vacuous.
 	Vacuity string `json:"vacuity,omitempty"`
-	// Checkpoint is the one to go on from, if there is one and the run was ended.
+	// Checkpoint is the checkpoint to resume from, if the run ended early and wrote one.
 	Checkpoint *SavedAt `json:"checkpoint,omitempty"`
-	// Question is the question passed to Find.
+	// Question is the query passed to Find.
 	Question string `json:"question,omitempty"`
 	// Partial reports that the last level was not fully explored.
 	Partial bool `json:"partial,omitempty"`
 
-	// Order is that of the search. Only a breadth-first one has levels, and
-	// counterexamples that are shortest; of others Depth is that of the deepest
-	// behaviour that was followed.
+	// Order is the search order. Only a breadth-first search has levels and shortest counterexamples. For other
+	// orders, Depth is the length of the longest behaviour that was followed.
 	Order Order `json:"order,omitempty"`
 
 	// Distinct counts states, Generated the enabled steps that were taken from
@@ -83,7 +81,7 @@ type Result struct {
 	Unreduced uint64 `json:"unreduced,omitempty"`
 	// Projected counts states that differ in more than budget counters.
 	Projected uint64 `json:"projected,omitempty"`
-	// Depth is the number of levels, that of the initial states included.
+	// Depth is the number of levels, including the level of the initial states.
 	Depth int `json:"depth"`
 	// Widest is the number of states in the largest level.
 	Widest uint64 `json:"widest"`
@@ -92,27 +90,26 @@ type Result struct {
 
 	Actions []ActionCount `json:"actions"`
 	Bounds  []BoundCount  `json:"bounds"`
-	// Stuck counts states without a step that no bound explains; Stopped those
-	// whose only steps lie beyond a bound.
+	// Stuck counts the states that have no step, even beyond a bound. Stopped counts the states whose only steps
+	// lie beyond a bound.
 	Stuck   uint64 `json:"stuck"`
 	Stopped uint64 `json:"stopped"`
-	// StuckTrace is a shortest way to a stuck state, of a breadth-first search without a
+	// StuckTrace is a shortest path to a stuck state. It is set only by a breadth-first search that found no
 	// violation.
 	StuckTrace []TraceStep `json:"stuck_trace,omitempty"`
 
 	Properties []PropertyResult `json:"properties"`
-	// Violations has one counterexample for each violated property, the
-	// shortest; that which counts most comes first.
+	// Violations holds the shortest counterexample for each violated property, most important first.
 	Violations []Violation `json:"violations,omitempty"`
 	// Coverage holds the counts of actions and guards, if requested.
 	Coverage *Coverage `json:"coverage,omitempty"`
-	// Witnesses are shortest ways to Sometimes properties, if they were asked for.
+	// Witnesses holds shortest paths to the Sometimes properties, if requested.
 	Witnesses []Witness `json:"witnesses,omitempty"`
-	// Witness is the way to the state that Find looked for.
+	// Witness is the path to the state that Find matched.
 	Witness []TraceStep `json:"witness,omitempty"`
 
-	// Omission is the expected number of states that were missed because their
-	// fingerprint was taken. It is 0 if whole states were compared.
+	// Omission is the expected number of states missed through fingerprint collisions. It is 0 if whole states were
+	// compared.
 	Omission   float64 `json:"expected_omissions"`
 	Exact      bool    `json:"exact,omitempty"`
 	Workers    int     `json:"workers"`
@@ -123,21 +120,21 @@ type Result struct {
 	// Explanation describes the scope of the verdict, if Options.Explain is set.
 	Explanation *Explanation `json:"explanation,omitempty"`
 
-	Nearest [64][]TraceStep `json:"-"` // of a question: the way to the nearest state of each answer
+	Nearest [64][]TraceStep `json:"-"` // for a query, the path to the nearest state that matches each answer bit
 
-	// Orbits is how many states were explored if the search used symmetry and reports the counts of
-	// the search without it.
+	// Orbits is the number of states actually explored, if the search used symmetry but reports the unreduced
+	// counts.
 	Orbits uint64 `json:"orbits,omitempty"`
 	// FingerprintBits is 96 if fingerprints had more than the usual 64 bits.
 	FingerprintBits int `json:"fingerprint_bits,omitempty"`
-	// Ranks is how many processes shared the search, and BytesSent how much they sent each other
-	// since it was started or resumed.
+	// Ranks is the number of processes that shared the search. BytesSent is their total traffic since the search
+	// was started or resumed.
 	Ranks     int    `json:"ranks,omitempty"`
 	BytesSent uint64 `json:"bytes_sent,omitempty"`
 }
 
-// ActionCount is how often an action was taken: as a step, and within steps
-// that carry out an exchange of immediate messages.
+// ActionCount records how often an action was taken: as a step of its own, and within steps that perform an
+// exchange of immediate messages.
 type ActionCount struct {
 	Name   string `json:"name"`
 	Fired  uint64 `json:"fired"`
@@ -153,7 +150,7 @@ type BoundCount struct {
 	States uint64 `json:"states"`
 }
 
-// PropertyResult is the judgement of one property.
+// PropertyResult is the verdict on one property.
 type PropertyResult struct {
 	Name     string `json:"name"`
 	Kind     string `json:"kind"` // "invariant", "always", "sometimes"
@@ -162,8 +159,8 @@ type PropertyResult struct {
 	Verdict string `json:"verdict"`
 }
 
-// Violation is a violated property and the shortest way to it. For an Always
-// property it is the last step that violates.
+// Violation is a violated property with its shortest counterexample. For an Always property, the last step is the
+// violation.
 type Violation struct {
 	Property string      `json:"property"`
 	Kind     string      `json:"kind"`
@@ -172,9 +169,8 @@ type Violation struct {
 	Trace    []TraceStep `json:"trace"`
 	// Because names the part of the property that fails, and the processes involved.
 	Because []string `json:"because,omitempty"`
-	// Loop, of a liveness property, is the state of Trace that the last one equals:
-	// the behaviour repeats from there for ever. If it is the last one itself,
-	// nothing happens any more.
+	// Loop is set for a liveness property. It is the index of the state in Trace that equals the last state; the
+	// behaviour repeats from there forever. If Loop is the last index, the behaviour stutters.
 	Loop *int `json:"loop,omitempty"`
 	// Clause names the violated clause of a property that has several. Doc then describes it.
 	Clause string `json:"clause,omitempty"`
@@ -186,21 +182,21 @@ func (v *Violation) Name() string { return cmp.Or(v.Clause, v.Property) }
 // TraceStep is one state of a behaviour, and the step that led to it; the first
 // has none.
 type TraceStep struct {
-	// Process took the step; -1 for the environment and in the first state.
+	// Process is the process that took the step, or -1 for the environment and in the first state.
 	Process  int               `json:"process"`
 	Actor    string            `json:"actor,omitempty"`
 	Instance contract.Instance `json:"instance"`
-	// Step is the step in words, Message the message that it took.
+	// Step describes the step, and Message the message that it received.
 	Step    string `json:"step"`
 	Message string `json:"message,omitempty"`
 	// Kept reports that the message is still in flight afterwards.
 	Kept bool `json:"kept,omitempty"`
-	// Sends are the messages that the step puts in flight or, if the environment
-	// took it, those that Message became. Inner parts list their own.
+	// Sends lists the messages that the step puts in flight. For a step of the environment, it lists the messages
+	// that replace Message. Inner steps have their own lists.
 	Sends []Sent      `json:"sends,omitempty"`
 	Inner []InnerStep `json:"inner,omitempty"`
-	// OneShort are steps that a single guard refuses in this state; only at the end of
-	// a counterexample, and with Options.Explain.
+	// OneShort lists the steps that a single guard disables in this state. It is set only near the end of a
+	// counterexample, with Options.Explain.
 	OneShort []OneShort `json:"one_short,omitempty"`
 	// Sentence describes the step and its actor in plain words, if the specification provides that.
 	Sentence string `json:"-"`
@@ -221,7 +217,7 @@ type InnerStep struct {
 	Sends []Sent `json:"sends,omitempty"`
 }
 
-// Sent is a message that a step sends, and the number of the process that it goes to.
+// Sent is a message that a step sends, with the number of the receiving process.
 type Sent struct {
 	Message string `json:"message"`
 	To      int    `json:"to"`
@@ -232,7 +228,7 @@ func (r *Result) Caught() bool {
 	return len(r.Violations) > 0 && r.Violations[0].Restates == ""
 }
 
-// outcomes are the verdicts on the safety properties that do not restate a guard.
+// outcomes returns the verdicts on the safety properties that do not restate a guard.
 func (r *Result) outcomes() (verdicts []string) {
 	for _, p := range r.Properties {
 		if p.Restates == "" && p.Kind != "sometimes" {
@@ -253,18 +249,18 @@ func (r *Result) Never() []string {
 	return names
 }
 
-// Rate is the number of steps taken a second.
+// Rate returns the number of steps taken per second.
 func (r *Result) Rate() float64 {
 	if r.Seconds == 0 {
 		return 0
 	}
-	if r.Orbits > 0 { // most steps were counted, not taken
+	if r.Orbits > 0 { // with symmetry, most steps were counted without being taken
 		return float64(r.Generated) / r.Seconds * float64(r.Orbits) / float64(r.Distinct)
 	}
 	return float64(r.Generated) / r.Seconds
 }
 
-// Elapsed is the time that the run took.
+// Elapsed returns the duration of the run.
 func (r *Result) Elapsed() time.Duration { return time.Duration(r.Seconds * float64(time.Second)) }
 
 // NoViolation is the status of a simulation that completed without a violation. It proves nothing about the states

@@ -104,11 +104,11 @@ func WriteLasso(w io.Writer, trace []TraceStep, loop int) error {
 	return p.Err
 }
 
-// Printer remembers the first error, so that its callers need not.
+// Printer writes a report and keeps the first write error, so that callers need to check only once.
 type Printer struct {
 	W   io.Writer
 	Err error
-	// Brief: of a behaviour a line for each step, and no fields.
+	// Brief prints one line for each step of a behaviour, without fields.
 	Brief bool
 }
 
@@ -148,15 +148,15 @@ func (p *Printer) Behaviour(trace []TraceStep, loop *int) {
 			}
 		}
 		for _, o := range s.OneShort {
-			p.Line("         one guard short: %s: %s, of %s%s", o.Actor, o.Step, o.Guard, Prefixed("  <- ", o.Message))
+			p.Line("         one guard short: %s: %s, disabled by %s%s", o.Actor, o.Step, o.Guard, Prefixed("  <- ", o.Message))
 		}
 	}
 	switch {
 	case loop == nil:
 	case *loop == len(trace)-1:
-		p.Line("       and nothing happens any more")
+		p.Line("       and then it stutters forever")
 	default:
-		p.Line("       and again from state %d", *loop)
+		p.Line("       and then it repeats from state %d", *loop)
 		return
 	}
 	if !p.Brief && len(trace) > 1 {
@@ -164,7 +164,7 @@ func (p *Printer) Behaviour(trace []TraceStep, loop *int) {
 	}
 }
 
-// Whole writes a state, a line for each of its parts.
+// Whole writes a state, with one line for each of its parts.
 func (p *Printer) Whole(fields []contract.Field) {
 	for i := 0; i < len(fields); {
 		part, _, _ := strings.Cut(fields[i].Path, ".")
@@ -185,7 +185,7 @@ func (p *Printer) Whole(fields []contract.Field) {
 	}
 }
 
-// StateText is a state as Whole writes it, at the margin.
+// StateText returns a state in the format of Whole, without indentation.
 func StateText(fields []contract.Field) string {
 	var b strings.Builder
 	(&Printer{W: &b}).Whole(fields)
@@ -205,11 +205,11 @@ func (p *Printer) counts(r *Result) {
 	}
 	switch {
 	case r.Orbits > 0:
-		p.Line("  counted from %s states that differ in more than names (%s renamings)", Thousands(r.Orbits), Thousands(uint64(r.Symmetry)))
+		p.Line("  counted from %s states that are distinct up to symmetry (%s permutations)", Thousands(r.Orbits), Thousands(uint64(r.Symmetry)))
 	case r.Symmetry == 1:
-		p.Line("  symmetry gains nothing here: no process can take the place of another")
+		p.Line("  symmetry has no effect here: no processes are interchangeable")
 	case r.Symmetry > 1:
-		p.Line("  up to symmetry, %s renamings: they stand for %s states", Thousands(uint64(r.Symmetry)), Thousands(r.Unreduced))
+		p.Line("  up to symmetry (%s permutations); they represent %s states", Thousands(uint64(r.Symmetry)), Thousands(r.Unreduced))
 	}
 	if r.Projected > 0 {
 		p.Line("  %s distinct states without budgets", Thousands(r.Projected))
@@ -227,7 +227,7 @@ func (p *Printer) counts(r *Result) {
 		p.Line("  without a step: %s stuck, %s at a bound", Thousands(r.Stuck), Thousands(r.Stopped))
 	}
 	if n := len(r.StuckTrace); n > 0 {
-		p.Line("  nothing can happen any more after %s:", StepsText(n-1))
+		p.Line("  no further step is possible after %s:", StepsText(n-1))
 		p.Trace(r.StuckTrace)
 	}
 	// With a behaviour, write only the relevant details.
@@ -240,7 +240,7 @@ func (p *Printer) counts(r *Result) {
 		return c.Name + "\t" + c.Kind + "\t" + c.Verdict + Prefixed("\trestates ", c.Restates)
 	})
 	p.Actions("actions", "within steps", r.Actions, brief)
-	Table(p, "bounds, and in how many states they were met", bounds, func(b BoundCount) string {
+	Table(p, "bounds, and the number of states that reached them", bounds, func(b BoundCount) string {
 		limit := "-"
 		if b.Kind != "bound" {
 			limit = fmt.Sprint(b.Limit)
@@ -252,22 +252,22 @@ func (p *Printer) counts(r *Result) {
 // notes writes the remarks about a run.
 func (p *Printer) notes(r *Result) {
 	if r.Order == DepthFirst && len(r.Violations) > 0 {
-		p.Line("  depth first: a counterexample is the stack, and rarely the shortest; without -order dfs it is")
+		p.Line("  depth first: this counterexample is rarely the shortest; run without -order dfs to get the shortest")
 	}
 	if len(r.Violations) > 0 {
 		switch verdicts := r.outcomes(); {
 		case slices.Contains(verdicts, "open") && r.Status == Violated:
 			p.Line("  the run ended here: -keep-going shows which other properties are violated")
 		case !r.Caught() && len(verdicts) > 0:
-			p.Line("  a guard is crossed, and no other property is violated: this model shows no harm, a larger one may")
+			p.Line("  only a restated guard is violated: this model shows no harm, but a larger one may")
 		}
 	}
 	if c := r.Checkpoint; c != nil {
-		p.Line("  resume %s to go on from depth %d, with %s states", c.Dir, c.Depth, Thousands(c.Distinct))
+		p.Line("  resume %s to continue from depth %d, with %s states", c.Dir, c.Depth, Thousands(c.Distinct))
 	}
 }
 
-// Actions writes how often each was taken, and how often within other steps.
+// Actions writes how often each action was taken, both as a step and within other steps.
 func (p *Printer) Actions(title, within string, all []ActionCount, onlyTaken bool) {
 	actions := slices.DeleteFunc(slices.Clone(all), func(a ActionCount) bool { return onlyTaken && a.Fired+a.Within == 0 })
 	Table(p, title, actions, func(a ActionCount) string {
@@ -281,7 +281,7 @@ func (p *Printer) Actions(title, within string, all []ActionCount, onlyTaken boo
 	})
 }
 
-// Table writes a row for each of a list, whose columns are separated by tabs.
+// Table writes one row for each element of list. Columns are separated by tabs.
 func Table[T any](p *Printer, title string, list []T, row func(T) string) {
 	if len(list) == 0 {
 		return

@@ -6,15 +6,15 @@ import (
 	"fmt"
 )
 
-// tlcTrace is a counterexample as tlc -dumpTrace json writes it: states with their numbers from 1,
-// and the actions between them, each with the state before and after it.
+// tlcTrace is a counterexample in the format of tlc -dumpTrace json. It has the states, numbered from 1, and the
+// actions, each with its source and target state.
 type tlcTrace struct {
 	State  [][]json.RawMessage `json:"state"`
 	Action [][]json.RawMessage `json:"action"`
 }
 
-// read gives the states in order, and that to which the last action goes back, if it does.
-// It stores the name of each action by the index of the state that it leads to.
+// read stores the states in order and, if the last action closes a loop, the state to which it returns. It stores
+// each action's name at the index of its target state.
 func (t *tlcTrace) read(states *[]json.RawMessage, loop **int, actions map[int]string) error {
 	*states = make([]json.RawMessage, len(t.State))
 	for _, s := range t.State {
@@ -23,13 +23,13 @@ func (t *tlcTrace) read(states *[]json.RawMessage, loop **int, actions map[int]s
 			return err
 		}
 		if n < 1 || n > len(t.State) || (*states)[n-1] != nil {
-			return fmt.Errorf("state %d of %d, or it is there twice", n, len(t.State))
+			return fmt.Errorf("state number %d is a duplicate, or is outside 1 to %d", n, len(t.State))
 		}
 		(*states)[n-1] = s[1]
 	}
 	for _, a := range t.Action {
 		if len(a) != 3 {
-			return errors.New("an action without the state before it or after it")
+			return errors.New("an action lacks its source or target state")
 		}
 		var ends [2][]json.RawMessage
 		if err := errors.Join(json.Unmarshal(a[0], &ends[0]), json.Unmarshal(a[2], &ends[1])); err != nil {

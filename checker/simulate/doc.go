@@ -1,3 +1,3 @@
-// Package simulate walks through models at random that are too large to explore. A behaviour
-// follows from its seed and number alone, and a counterexample is made short.
+// Package simulate runs random walks on models that are too large to explore. Each behaviour is determined by the
+// seed and its number, and counterexamples are shortened.
 package simulate

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// grid is a [sample.Grid] as a specification.
+// grid adapts a [sample.Grid] to a specification.
 type grid struct{ sample.Grid }
 
 func (g *grid) Init(out *explore.Sink[sample.GridState])                      { g.Begin(out) }
@@ -18,7 +18,7 @@ func (g *grid) Next(s *sample.GridState, out *explore.Sink[sample.GridState]) { 
 
 func newGrid(g sample.Grid) *grid { return &grid{g} }
 
-// checkTrace wants every step of a behaviour to be one of the specification.
+// checkTrace checks that every step of a behaviour is a step of the specification.
 func checkTrace[S comparable](t *testing.T, spec explore.Spec[S], trace []report.TraceStep) {
 	t.Helper()
 	for n := 1; n < len(trace); n++ {

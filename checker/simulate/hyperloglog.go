@@ -8,10 +8,9 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// sketch estimates how many distinct fingerprints it was shown, in 16 KiB: it is a
-// HyperLogLog of 2^14 registers, whose standard error is 0.8 %. The estimator is that
-// of Ertl, "New cardinality estimation algorithms for HyperLogLog sketches", 2017,
-// section 4, which needs no correction for small or large counts.
+// sketch estimates the number of distinct fingerprints in 16 KiB of memory. It is a HyperLogLog with 2^14 registers
+// and a standard error of 0.8%. The estimator is from Ertl, "New cardinality estimation algorithms for HyperLogLog
+// sketches", 2017, section 4, and needs no correction for small or large counts.
 type sketch [1 << sketchBits]uint8
 
 const (
@@ -20,7 +19,7 @@ const (
 	sketchError = 1.04 / (1 << (sketchBits / 2))
 )
 
-// add shows it a fingerprint, which is mixed once more: those of tuples are sums.
+// add adds a fingerprint. It mixes the bits again, because the fingerprints of tuples are plain sums.
 func (s *sketch) add(fp uint64) {
 	h := store.Mix(fp^store.HashK1, store.HashK3)
 	rank := uint8(bits.LeadingZeros64(h<<sketchBits|1<<(sketchBits-1)) + 1)
@@ -32,7 +31,7 @@ func (s *sketch) add(fp uint64) {
 func (s *sketch) merge(other *sketch) {
 	for i := 0; i < len(s); i += 8 {
 		if binary.LittleEndian.Uint64(other[i:]) == 0 {
-			continue // most are, of one behaviour
+			continue // most registers are empty in the sketch of a single behaviour
 		}
 		for j := i; j < i+8; j++ {
 			s[j] = max(s[j], other[j])

@@ -23,36 +23,36 @@ import (
 
 // Options configures random simulation.
 type Options struct {
-	// Context ends the run early, with status Limit. nil: context.Background().
+	// Context ends the run early, with status Limit. The default is context.Background().
 	Context context.Context
-	// Workers is the number of goroutines that walk. 0: GOMAXPROCS.
+	// Workers is the number of goroutines. The default is GOMAXPROCS.
 	Workers int
 	// A behaviour depends only on Seed and its number, not on the number of workers or on other behaviours.
 	Seed uint64
-	// First is the number of the first behaviour, Behaviours how many there are at
-	// most. 0: until Duration is over.
+	// First is the number of the first behaviour, and Behaviours is the maximum number of behaviours. If it is 0,
+	// only Duration ends the run.
 	First, Behaviours uint64
-	// Depth is the number of steps after which a behaviour ends. 0: 100.
+	// Depth is the maximum number of steps in a behaviour. The default is 100.
 	Depth int
-	// Duration ends the run. 0: none.
+	// Duration limits the run time. 0 means no limit.
 	Duration time.Duration
 	// Properties names the properties to check; nil means all.
 	Properties []string
-	// Weights multiplies the chance of actions, by name; 0 switches one off.
+	// Weights multiplies the probability of the named actions. A weight of 0 disables the action.
 	Weights map[string]float64
 	// Even draws actions uniformly, apart from Weights. Otherwise each behaviour draws its own action weights,
 	// which reaches more states.
 	Even bool
-	// KeepGoing goes on after a violation.
+	// KeepGoing continues the run after a violation.
 	KeepGoing bool
 	// SkipValidation is as in checker.Options.
 	SkipValidation bool
-	// Raw leaves counterexamples as they were found.
+	// Raw disables the shortening of counterexamples.
 	Raw bool
-	// Show keeps the steps of the first behaviour, for a reader.
+	// Show records the steps of the first behaviour for display.
 	Show bool
-	// Swarm makes small searches of behaviours, each of at most so many states, in a
-	// part of the model. 0: walk.
+	// Swarm, if positive, replaces each random walk by a small search of at most that many states in a random part
+	// of the model.
 	Swarm int
 	// Progress and the following fields are as in checker.Options.
 	Progress        io.Writer
@@ -69,7 +69,7 @@ type Result struct {
 	Legend    string        `json:"legend,omitempty"`
 	Status    report.Status `json:"status"`
 	LimitedBy string        `json:"limited_by,omitempty"`
-	// Vacuity says why nothing was checked if Status is Vacuous.
+	// Vacuity explains why nothing was checked if Status is Vacuous.
 	Vacuity string `json:"vacuity,omitempty"`
 	Mode    string `json:"mode"` // "walks" or "swarm"
 	Seed    uint64 `json:"seed"`
@@ -85,8 +85,8 @@ type Result struct {
 	// standard error is DistinctError.
 	Distinct      uint64  `json:"distinct_estimate"`
 	DistinctError float64 `json:"distinct_error"`
-	// Lengths has the number of behaviours that ended after so many steps; Stuck
-	// those that found no step, Stopped those whose only steps lay beyond a bound.
+	// Lengths[n] is the number of behaviours that ended after n steps. Stuck counts those that had no step, and
+	// Stopped those whose only steps lay beyond a bound.
 	Lengths []uint64 `json:"lengths"`
 	Stuck   uint64   `json:"stuck"`
 	Stopped uint64   `json:"stopped"`
@@ -96,7 +96,7 @@ type Result struct {
 	Actions    []report.ActionCount `json:"actions"`
 	Properties []Property           `json:"properties"`
 	Violations []Violation          `json:"violations,omitempty"`
-	// Behaviour is the one that was asked to be shown.
+	// Behaviour is the behaviour that Options.Show recorded.
 	Behaviour []report.TraceStep `json:"behaviour,omitempty"`
 
 	Workers int     `json:"workers"`
@@ -106,33 +106,33 @@ type Result struct {
 // Property is the result of a simulation for one property.
 type Property struct {
 	report.PropertyResult
-	// Behaviours counts those that came by it: reached or violated it. First is the
-	// number of the first.
+	// Behaviours counts the behaviours that reached or violated the property. First is the number of the first of
+	// them.
 	Behaviours uint64 `json:"behaviours"`
 	First      uint64 `json:"first"`
 }
 
-// SeenViolation is a violation that a behaviour came by.
+// Violation is a violation that a random behaviour found.
 type Violation struct {
 	report.Violation
-	// Behaviour is its number, and Found how many steps it took; Trace may be shorter.
+	// Behaviour is the behaviour's number, and Found is its length before shortening. Trace may be shorter.
 	Behaviour uint64 `json:"behaviour"`
 	Found     int    `json:"found"`
 }
 
 // outcome is the result of one behaviour.
 type outcome struct {
-	steps, judged     uint64
+	steps, checked    uint64
 	length            int
 	stuck, stopped    bool
 	fired             []uint32
 	violated, reached contract.Props
 	edges             map[int][]uint32 // of violations
 	swarm             SwarmCounts
-	sketch            *sketch // of the checked states
+	sketch            *sketch // the sketch of the checked states
 }
 
-// simulation is a run of behaviours.
+// simulation holds the shared state of one run.
 type simulation[S any] struct {
 	spec    explore.Spec[S]
 	opt     Options
@@ -141,28 +141,28 @@ type simulation[S any] struct {
 	began   time.Time
 	ctx     context.Context
 
-	next     atomic.Uint64 // behaviours handed out
-	last     atomic.Uint64 // those beyond are not wanted: an earlier one violates
+	next     atomic.Uint64 // the number of behaviours handed out
+	last     atomic.Uint64 // later behaviours are not needed, because this one has a violation
 	mu       sync.Mutex    // guards the following fields
-	merged   uint64        // all before it are in result
+	merged   uint64        // all earlier behaviours are merged into result
 	early    map[uint64]*outcome
 	result   *Result
 	sketch   sketch
 	edges    map[int][]uint32
 	sketches sync.Pool
 	// for the progress report
-	behaviours, steps, judged atomic.Uint64
+	behaviours, steps, checked atomic.Uint64
 }
 
 // simulator is one worker of a simulation.
 type simulator[S any] struct {
 	*explore.Walker[S]
 	run *simulation[S]
-	// of the behaviour under way
-	character uint64
-	off       [math.MaxUint8 + 1]bool
-	path      []uint32 // its edges, of a walk
-	swarm     *swarm[S]
+	// seeds the action weights of the current behaviour
+	weightSeed uint64
+	off        [math.MaxUint8 + 1]bool
+	path       []uint32 // the edges of the current walk
+	swarm      *swarm[S]
 }
 
 // Run generates random behaviours of a specification and checks their states and steps.
@@ -208,7 +208,7 @@ func Run[S any](spec explore.Spec[S], opt Options) (*Result, error) {
 	for i, w := range walks {
 		wg.Go(func() {
 			if errs[i] = w.work(); errs[i] != nil {
-				run.last.Store(0) // the others end too
+				run.last.Store(0) // stop the other workers too
 			}
 		})
 	}
@@ -226,13 +226,13 @@ func newSimulation[S any](spec explore.Spec[S], opt Options) (*simulation[S], er
 	opt.Depth = cmp.Or(opt.Depth, 100)
 	switch {
 	case opt.Depth < 0:
-		return nil, fmt.Errorf("behaviours of %d steps: want at least 1", opt.Depth)
+		return nil, fmt.Errorf("invalid behaviour depth %d: want at least 1", opt.Depth)
 	case opt.Swarm < 0 || opt.Swarm > maxSwarm:
-		return nil, fmt.Errorf("a swarm of searches of %d states: want 1 to %d", opt.Swarm, maxSwarm)
+		return nil, fmt.Errorf("invalid swarm size of %d states: want 1 to %d", opt.Swarm, maxSwarm)
 	case opt.Duration < 0:
 		return nil, fmt.Errorf("simulation time %s must be positive", opt.Duration)
 	case opt.Behaviours == 0 && opt.Duration == 0 && opt.Context.Done() == nil:
-		return nil, fmt.Errorf("a simulation of %s needs an end: a number of behaviours, or a time", info.Name)
+		return nil, fmt.Errorf("a simulation of %s needs a limit: a number of behaviours, or a duration", info.Name)
 	case opt.First+opt.Behaviours < opt.First:
 		return nil, fmt.Errorf("behaviour numbers overflow: first %d, count %d", opt.First, opt.Behaviours)
 	}
@@ -272,13 +272,13 @@ func (run *simulation[S]) newOutcome() *outcome {
 	return &outcome{fired: make([]uint32, len(run.info.Actions)), edges: map[int][]uint32{}, sketch: run.sketches.Get().(*sketch)}
 }
 
-// actionWeights gives each action its weight.
+// actionWeights returns the weight of each action.
 func actionWeights(info *contract.Info, named map[string]float64) ([]float64, error) {
 	weights := slices.Repeat([]float64{1}, len(info.Actions))
 	for name, w := range named {
 		i := slices.Index(info.Actions, name)
 		if i < 0 {
-			return nil, fmt.Errorf("%s has no action %q to weigh; it has %s", info.Name, name, strings.Join(info.Actions, ", "))
+			return nil, fmt.Errorf("cannot set a weight: %s has no action %q; known: %s", info.Name, name, strings.Join(info.Actions, ", "))
 		}
 		if !(w >= 0 && w <= 1e9) {
 			return nil, fmt.Errorf("the weight of %s is %v: want 0 to 1e9", name, w)
@@ -288,7 +288,7 @@ func actionWeights(info *contract.Info, named map[string]float64) ([]float64, er
 	return weights, nil
 }
 
-// work takes behaviours until there are none left.
+// work runs behaviours until none is left.
 func (w *simulator[S]) work() (err error) {
 	defer w.Recover(&err)
 	run := w.run
@@ -310,11 +310,11 @@ func (w *simulator[S]) work() (err error) {
 	}
 }
 
-// take adds the outcome of a behaviour to the result, in the order of numbers.
+// take merges the outcome of a behaviour into the result, in the order of behaviour numbers.
 func (run *simulation[S]) take(k uint64, o *outcome) {
 	run.behaviours.Add(1)
 	run.steps.Add(o.steps)
-	run.judged.Add(o.judged)
+	run.checked.Add(o.checked)
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	run.early[k] = o
@@ -329,12 +329,12 @@ func (run *simulation[S]) take(k uint64, o *outcome) {
 	}
 }
 
-// add counts behaviour k, after all before it.
+// add counts behaviour k. All earlier behaviours must have been counted.
 func (run *simulation[S]) add(k uint64, o *outcome) {
 	r := run.result
 	r.Behaviours++
 	r.Steps += o.steps
-	r.Judged += o.judged
+	r.Judged += o.checked
 	run.sketch.merge(o.sketch)
 	*o.sketch = sketch{}
 	run.sketches.Put(o.sketch)
@@ -379,7 +379,7 @@ func (run *simulation[S]) add(k uint64, o *outcome) {
 func (run *simulation[S]) finish(walks []*simulator[S]) (_ *Result, err error) {
 	defer explore.Recover(&err)
 	r := run.result
-	// Of an interrupted run some outcomes wait for one that never came.
+	// After an interrupt, some outcomes still wait for an earlier behaviour that never finished.
 	rest := slices.Sorted(maps.Keys(run.early))
 	for _, k := range rest {
 		if k <= run.last.Load() {
@@ -442,12 +442,11 @@ func (run *simulation[S]) finish(walks []*simulator[S]) (_ *Result, err error) {
 	return r, nil
 }
 
-// walk takes behaviour k, and ends it after a step that violates a property; nil if it was
-// interrupted.
+// walk runs behaviour k, and stops after a step that violates a property. It returns nil if it was interrupted.
 func (w *simulator[S]) walk(k uint64) *outcome {
 	o := w.run.newOutcome()
-	random := chance(w.run.opt.Seed, k)
-	w.character, w.path = random, w.path[:0]
+	random := hashPair(w.run.opt.Seed, k)
+	w.weightSeed, w.path = random, w.path[:0]
 	soFar := func() []uint32 { return slices.Clone(w.path) }
 	w.Begin()
 	if len(w.Children) == 0 {
@@ -458,7 +457,7 @@ func (w *simulator[S]) walk(k uint64) *outcome {
 		if n%64 == 0 && w.run.ctx.Err() != nil {
 			return nil
 		}
-		if end := w.judge(o, soFar); end {
+		if end := w.checkSuccessors(o, soFar); end {
 			return o
 		}
 		w.path = append(w.path, choice.Edge)
@@ -472,28 +471,28 @@ func (w *simulator[S]) walk(k uint64) *outcome {
 		}
 		state := choice.State
 		w.Enumerate(&state)
-		random = chance(random, uint64(n))
+		random = hashPair(random, uint64(n))
 		if len(w.Children) == 0 {
 			o.stuck, o.stopped = w.Sink.Met == 0, w.Sink.Met != 0
 			return o
 		}
-		if choice = w.draw(random); choice == nil { // all are switched off
+		if choice = w.draw(random); choice == nil { // all enabled actions have weight 0
 			o.stopped = true
 			return o
 		}
 	}
 }
 
-// judge checks every successor and reports whether one violates a property. It builds the path so far
+// checkSuccessors checks every successor and reports whether one violates a property. It builds the path so far
 // only if needed.
-func (w *simulator[S]) judge(o *outcome, soFar func() []uint32) (end bool) {
+func (w *simulator[S]) checkSuccessors(o *outcome, soFar func() []uint32) (end bool) {
 	var by [64]*explore.Child[S]
 	for i := range w.Children {
 		k := &w.Children[i]
 		violated, reached := w.Check(k)
 		violated |= k.Violated
 		o.reached |= reached | k.Reached
-		o.judged++
+		o.checked++
 		o.sketch.add(k.Fp)
 		for v := violated &^ o.violated; v != 0; v &= v - 1 {
 			p := bits.TrailingZeros64(uint64(v))
@@ -511,38 +510,38 @@ func (w *simulator[S]) judge(o *outcome, soFar func() []uint32) (end bool) {
 	return o.violated&^w.Restating != 0
 }
 
-// liking returns the current behaviour's weight for an action. Varying the weights keeps the behaviours from all
-// missing the same states.
-func (w *simulator[S]) liking(a contract.ActionID) float64 {
+// randomWeight returns the current behaviour's weight for an action. Varying the weights keeps the behaviours from
+// all missing the same states.
+func (w *simulator[S]) randomWeight(a contract.ActionID) float64 {
 	if w.off[a] {
 		return 0
 	}
 	if w.run.opt.Even {
 		return w.run.weights[a]
 	}
-	return w.run.weights[a] * likings[chance(w.character^store.HashK0, uint64(a))%uint64(len(likings))]
+	return w.run.weights[a] * randomWeights[hashPair(w.weightSeed^store.HashK0, uint64(a))%uint64(len(randomWeights))]
 }
 
-// likings were compared by how soon known bugs are found. All alike misses twice as
-// many in the same time; wider ones, or one draw for each process, find fewer too.
-var likings = [...]float64{0.1, 0.5, 1, 1, 2, 5}
+// randomWeights were tuned by how quickly they find known bugs. Equal weights miss twice as many bugs in the same
+// time. A wider range, or separate weights for each process, also finds fewer.
+var randomWeights = [...]float64{0.1, 0.5, 1, 1, 2, 5}
 
-// draw draws an action by its weight among those of the children, and then one of its
-// children; nil if all have weight 0.
+// draw picks an enabled action by weight, and then one of that action's successors. It returns nil if all weights
+// are 0.
 func (w *simulator[S]) draw(random uint64) *explore.Child[S] {
 	best, action, before := math.Inf(1), -1, -1
 	for i := range w.Children {
 		a := int(w.Children[i].Instance.Action)
-		if a == before { // those of an action mostly follow each other
+		if a == before { // the successors of one action are usually adjacent
 			continue
 		}
 		before = a
-		weight := w.liking(w.Children[i].Instance.Action)
+		weight := w.randomWeight(w.Children[i].Instance.Action)
 		if weight == 0 {
 			continue
 		}
-		// The least of exponential variates falls to each by its rate.
-		u := float64(chance(random, uint64(a))>>11+1) / (1 << 53)
+		// Among exponential variates, each is the smallest with a probability proportional to its rate.
+		u := float64(hashPair(random, uint64(a))>>11+1) / (1 << 53)
 		if key := -math.Log(u) / weight; key < best {
 			best, action = key, a
 		}
@@ -550,7 +549,7 @@ func (w *simulator[S]) draw(random uint64) *explore.Child[S] {
 	return w.anyOf(random, func(k *explore.Child[S]) bool { return int(k.Instance.Action) == action })
 }
 
-// anyOf draws one of the children that are wanted; nil if none is.
+// anyOf picks a random successor for which wanted is true. It returns nil if there is none.
 func (w *simulator[S]) anyOf(random uint64, wanted func(*explore.Child[S]) bool) (chosen *explore.Child[S]) {
 	var least uint64
 	for i := range w.Children {
@@ -558,26 +557,26 @@ func (w *simulator[S]) anyOf(random uint64, wanted func(*explore.Child[S]) bool)
 		if !wanted(k) {
 			continue
 		}
-		if h := w.lot(k, random); chosen == nil || h < least {
+		if h := w.stepHash(k, random); chosen == nil || h < least {
 			least, chosen = h, k
 		}
 	}
 	return chosen
 }
 
-// chance is a random number that follows from two others, of which one may count
-// up: hash is mixed twice, since the fold of one product keeps neighbours alike.
-func chance(a, b uint64) uint64 {
+// hashPair derives a random number from two inputs, one of which may be a counter. It mixes twice, because a single
+// folded multiplication leaves consecutive inputs correlated.
+func hashPair(a, b uint64) uint64 {
 	return store.Mix(store.Mix(a^store.HashK0, b^store.HashK1)^b*store.Spread, store.HashK3) ^ a
 }
 
-// lot returns a step's random number, derived from its contents instead of its position.
-func (w *simulator[S]) lot(k *explore.Child[S], random uint64) uint64 {
+// stepHash returns a step's random number, derived from its contents instead of its position.
+func (w *simulator[S]) stepHash(k *explore.Child[S], random uint64) uint64 {
 	step := uint64(k.Instance.Args)<<16 ^ uint64(k.Instance.Action)<<8 ^ uint64(uint8(k.Process))
-	return chance(k.Fp^random, step)
+	return hashPair(k.Fp^random, step)
 }
 
-// report reports on a simulation.
+// report starts periodic progress reports, and returns a function that stops them.
 func (run *simulation[S]) report() (stop func()) {
 	o := explore.Options{
 		Progress: run.opt.Progress, ProgressEvery: run.opt.ProgressEvery,
@@ -585,9 +584,9 @@ func (run *simulation[S]) report() (stop func()) {
 	}
 	rate := explore.Meter{At: run.began}
 	return explore.LinesOf(&o, run.began, func(now time.Time) string {
-		judged := run.judged.Load()
-		return fmt.Sprintf("%s, %s of seed %d: %s behaviours, %s steps, %s states judged, %s/s%s, %.0f s",
+		checked := run.checked.Load()
+		return fmt.Sprintf("%s, %s of seed %d: %s behaviours, %s steps, %s states checked, %s/s%s, %.0f s",
 			run.info.Name, run.result.Mode, run.opt.Seed, explore.Round(float64(run.behaviours.Load())), explore.Round(float64(run.steps.Load())),
-			explore.Round(float64(judged)), explore.Round(rate.Read(now, judged)), explore.MemoryText(), now.Sub(run.began).Seconds())
+			explore.Round(float64(checked)), explore.Round(rate.Read(now, checked)), explore.MemoryText(), now.Sub(run.began).Seconds())
 	})
 }

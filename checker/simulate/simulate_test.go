@@ -152,9 +152,9 @@ func TestSimulationEnds(t *testing.T) {
 	assert.Equal(t, report.Limit, r.Status)
 
 	for want, opt := range map[string]Options{
-		"needs an end":               {},
-		"behaviours of -1":           {Depth: -1, Behaviours: 1},
-		"a swarm of searches":        {Swarm: -1, Behaviours: 1},
+		"needs a limit":              {},
+		"behaviour depth -1":         {Depth: -1, Behaviours: 1},
+		"invalid swarm size":         {Swarm: -1, Behaviours: 1},
 		"simulation time -1s":        {Duration: -time.Second},
 		"behaviour numbers overflow": {First: math.MaxUint64, Behaviours: 2},
 		`no property "Flat"`:         {Properties: []string{"Flat"}, Behaviours: 1},
@@ -181,7 +181,7 @@ func TestSimulationText(t *testing.T) {
 	b.Reset()
 	require.NoError(t, r.WriteText(&b, nil))
 	assert.Contains(t, b.String(), "proves nothing")
-	assert.Contains(t, b.String(), "actions switched off")
+	assert.Contains(t, b.String(), "actions disabled")
 }
 
 // A swarm's memory is fixed, and evicted states are counted.

@@ -9,21 +9,20 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// maxSwarm bounds the states of one search of a swarm, and so the memory of a worker.
+// maxSwarm limits the states of one swarm search, and thereby the memory of a worker.
 const maxSwarm = 1 << 26
 
 // SwarmCounts holds the totals over the searches of a swarm.
 type SwarmCounts struct {
-	// States is how many states a search expands at most.
+	// States is the maximum number of states that one search expands.
 	States int `json:"states"`
-	// Expanded counts states that were expanded, by several searches perhaps.
+	// Expanded counts expansions. A state that several searches expand is counted each time.
 	Expanded uint64 `json:"expanded"`
-	// Exhausted counts searches that saw all of their part of the model, as far as
-	// its depth; the others ended at States.
+	// Exhausted counts the searches that covered their whole part of the model, up to their depth limit. The others
+	// stopped at States.
 	Exhausted uint64 `json:"exhausted"`
-	// Forgotten counts fingerprints that had to make room for others: their states
-	// may have been expanded twice. Nothing is taken for seen that was not, but for
-	// collisions of fingerprints.
+	// Forgotten counts evicted fingerprints, whose states may have been expanded twice. An unvisited state is never
+	// treated as visited, except through a fingerprint collision.
 	Forgotten uint64 `json:"forgotten"`
 	// Off counts actions switched off, over all searches.
 	Off uint64 `json:"switched_off"`
@@ -39,32 +38,32 @@ func (c *SwarmCounts) add(o *SwarmCounts) {
 	c.Bytes = o.Bytes
 }
 
-// swarm is the memory of a worker for one search after the other.
+// swarm holds the memory that a worker reuses for its searches.
 type swarm[S any] struct {
 	memory bounded
 	stack  explore.Stack[S]
 	list   []explore.Entry[S] // scratch
 }
 
-// search is a depth-first search of at most so many states, with a depth, an order
-// and some actions switched off that are drawn from its number; nil if interrupted.
-// Narrow searches that differ reach more than a wide one that does not end.
+// search runs the bounded depth-first search number k. Its depth limit, action order and disabled actions are
+// derived from k. It returns nil if it was interrupted. Many different narrow searches reach more states than one
+// wide search that never ends.
 func (w *simulator[S]) search(k uint64) *outcome {
 	o := w.run.newOutcome()
 	s := w.swarm
 	clear(s.memory.slots)
 	s.stack.N = 0
 	o.swarm.Bytes = uint64(len(s.memory.slots)) * 8
-	random := chance(w.run.opt.Seed^store.HashK2, k)
-	w.character = random
+	random := hashPair(w.run.opt.Seed^store.HashK2, k)
+	w.weightSeed = random
 	o.swarm.Off = w.switchOff(random)
 	depth := w.searchDepth(random)
 
 	w.Begin()
-	if w.judge(o, s.stack.Path) {
+	if w.checkSuccessors(o, s.stack.Path) {
 		return o
 	}
-	w.pushKids(&o.swarm, 1, random)
+	w.pushSuccessors(&o.swarm, 1, random)
 	for s.stack.N > 0 {
 		top := s.stack.Top()
 		if top.Expanded || int(top.Depth) > depth {
@@ -84,16 +83,16 @@ func (w *simulator[S]) search(k uint64) *outcome {
 		if len(w.Children) == 0 {
 			continue
 		}
-		if w.judge(o, s.stack.Path) {
+		if w.checkSuccessors(o, s.stack.Path) {
 			return o
 		}
 		for i := range w.Children {
-			if w.liking(w.Children[i].Instance.Action) > 0 {
+			if w.randomWeight(w.Children[i].Instance.Action) > 0 {
 				o.fired[w.Children[i].Instance.Action]++
 				o.steps++
 			}
 		}
-		w.pushKids(&o.swarm, top.Depth+1, random)
+		w.pushSuccessors(&o.swarm, top.Depth+1, random)
 	}
 	o.swarm.Exhausted = 1
 	return o
@@ -103,7 +102,7 @@ func (w *simulator[S]) search(k uint64) *outcome {
 func (w *simulator[S]) switchOff(random uint64) (n uint64) {
 	share := random >> 8 % 4 // of 10
 	for a := range w.Info.Actions {
-		if w.off[a] = chance(random^store.HashK3, uint64(a))%10 < share; w.off[a] {
+		if w.off[a] = hashPair(random^store.HashK3, uint64(a))%10 < share; w.off[a] {
 			n++
 		}
 	}
@@ -115,14 +114,14 @@ func (w *simulator[S]) searchDepth(random uint64) int {
 	return min(w.run.opt.Depth, quarter*int(1+random>>16%4))
 }
 
-// pushKids pushes the unvisited successors in a random order that favours actions with higher weights. It fixes
-// the order before querying the visited table, whose evictions depend on the order of queries.
-func (w *simulator[S]) pushKids(c *SwarmCounts, depth uint32, random uint64) {
+// pushSuccessors pushes the unvisited successors in a random order that favours actions with higher weights. It
+// fixes the order before querying the visited table, whose evictions depend on the order of queries.
+func (w *simulator[S]) pushSuccessors(c *SwarmCounts, depth uint32, random uint64) {
 	s := w.swarm
 	s.list = s.list[:0]
 	for i := range w.Children {
 		k := &w.Children[i]
-		if depth > 1 && w.liking(k.Instance.Action) == 0 {
+		if depth > 1 && w.randomWeight(k.Instance.Action) == 0 {
 			continue
 		}
 		s.list = append(s.list, explore.Entry[S]{State: k.State, Fp: k.Fp, Edge: k.Edge, Depth: depth, Lot: w.shuffle(k, random, depth)})
@@ -144,17 +143,17 @@ func (w *simulator[S]) pushKids(c *SwarmCounts, depth uint32, random uint64) {
 	}
 }
 
-// shuffle is the place of a child among its siblings; the greatest is on top.
+// shuffle returns the sort key of a successor among its siblings. The greatest key ends up on top of the stack.
 func (w *simulator[S]) shuffle(k *explore.Child[S], random uint64, depth uint32) float32 {
-	h := w.lot(k, chance(random, uint64(depth)))
+	h := w.stepHash(k, hashPair(random, uint64(depth)))
 	if depth == 1 {
 		return float32(h >> 40)
 	}
-	return float32(h>>40) * float32(w.liking(k.Instance.Action))
+	return float32(h>>40) * float32(w.randomWeight(k.Instance.Action))
 }
 
-// bounded remembers fingerprints in a fixed space: buckets of a cache line, in which
-// a new one takes the place of another when all eight are taken.
+// bounded is a fixed-size set of fingerprints. Each bucket is one cache line with eight slots, and an insertion
+// into a full bucket evicts an entry.
 type bounded struct {
 	slots []uint64
 	shift uint

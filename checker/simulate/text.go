@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// WriteText writes the simulation for a reader. Reproduce, if not nil, gives the
-// command that takes one behaviour again.
+// WriteText writes the result as human-readable text. reproduce, if not nil, returns the command that reproduces a
+// behaviour.
 func (r *Result) WriteText(w io.Writer, reproduce func(behaviour uint64) string) error {
 	return r.write(&report.Printer{W: w}, reproduce)
 }
@@ -31,7 +31,7 @@ func (r *Result) write(p *report.Printer, reproduce func(behaviour uint64) strin
 		}
 		p.Line("  counterexample to %s, %d steps%s", v.Name(), steps, report.Prefixed("; it restates the guard ", v.Restates))
 		if steps != v.Found {
-			p.Line("  (found after %d steps; what it does not need was left out, and the rest taken again)", v.Found)
+			p.Line("  (found after %d steps, then shortened and replayed)", v.Found)
 		}
 		p.Legend(&v.Violation, r.Legend)
 		p.Trace(v.Trace)
@@ -56,35 +56,35 @@ func (r *Result) counts(p *report.Printer) {
 		behaviours = "searches"
 	}
 	p.Line("  seed %d, %s from %d: %s, of at most %d steps; %s steps taken", r.Seed, behaviours, r.First, report.Thousands(r.Behaviours), r.Depth, report.Thousands(r.Steps))
-	p.Line("  %s states judged (all successors of what was visited), about %s of them distinct (HyperLogLog, standard error %.1f %%)",
+	p.Line("  %s states checked (all successors of the visited states), about %s of them distinct (HyperLogLog, standard error %.1f %%)",
 		report.Thousands(r.Judged), report.Thousands(r.Distinct), 100*r.DistinctError)
 	if p.Brief && len(r.Violations) > 0 {
 		return
 	}
 	if s := r.Swarm; s != nil {
-		p.Line("  %s states expanded, at most %s a search; %s searches saw all of their part; on average %.1f of %d actions switched off",
+		p.Line("  %s states expanded, at most %s per search; %s searches covered their whole part; on average %.1f of %d actions disabled",
 			report.Thousands(s.Expanded), report.Thousands(uint64(s.States)), report.Thousands(s.Exhausted), float64(s.Off)/float64(max(r.Behaviours, 1)), len(r.Actions))
-		p.Line("  %s of fingerprints for each worker; %s were forgotten to make room, and their states may have been expanded again",
+		p.Line("  %s of fingerprints for each worker; %s were evicted, and their states may have been expanded again",
 			explore.BinaryBytes(s.Bytes), report.Thousands(s.Forgotten))
 		p.Line("  depth of searches: %s", quantiles(r.Lengths))
 	} else {
 		p.Line("  length of behaviours: %s; %s ended stuck, %s at a bound", quantiles(r.Lengths), report.Thousands(r.Stuck), report.Thousands(r.Stopped))
 	}
-	p.Line("  %.2f s, %s states judged a second, workers %d", r.Seconds, explore.Round(float64(r.Judged)/max(r.Seconds, 1e-9)), r.Workers)
+	p.Line("  %.2f s, %s states checked per second, workers %d", r.Seconds, explore.Round(float64(r.Judged)/max(r.Seconds, 1e-9)), r.Workers)
 	if len(r.Violations) == 0 {
 		p.Line("  a simulation proves nothing about the states that it did not visit: use check, if the model is small enough")
 	}
 	// With a behaviour, write only the relevant details.
 	brief := len(r.Violations)+len(r.Behaviour) > 0
 	properties := slices.DeleteFunc(slices.Clone(r.Properties), func(c Property) bool { return brief && c.Behaviours == 0 })
-	report.Table(p, "properties, and how many "+behaviours+" came by them", properties, func(c Property) string {
+	report.Table(p, "properties, and how many "+behaviours+" reached or violated them", properties, func(c Property) string {
 		row := c.Name + "\t" + c.Kind + "\t" + c.Verdict + "\t"
 		if c.Behaviours > 0 {
 			row += fmt.Sprintf("%s, first %d", report.Thousands(c.Behaviours), c.First)
 		}
 		return row + report.Prefixed("\trestates ", c.Restates)
 	})
-	p.Actions("actions taken", "within steps judged", r.Actions, brief)
+	p.Actions("actions taken", "within checked steps", r.Actions, brief)
 }
 
 // quantiles formats the quantiles of a histogram.
@@ -109,7 +109,7 @@ func quantiles(counts []uint64) string {
 	return fmt.Sprintf("shortest %d, quartiles %d, %d, %d, longest %d", at(0), at(0.25), at(0.5), at(0.75), at(1))
 }
 
-// Drawings has one for each counterexample, or else the behaviour that was asked for.
+// Drawings returns one behaviour to draw for each counterexample, or else the behaviour that Options.Show recorded.
 func (r *Result) Drawings(title string) []report.Behaviour {
 	var violations []report.Violation
 	for _, v := range r.Violations {

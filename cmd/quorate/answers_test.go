@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// What is asked wrongly is refused, and what ended early has no verdict.
+// Invalid requests are rejected, and a run that ends early has no verdict.
 func TestNoWrongAnswers(t *testing.T) {
 	for _, c := range []struct {
 		args string
@@ -18,7 +18,7 @@ func TestNoWrongAnswers(t *testing.T) {
 		{"check -model commit -drop-guard BecomeLeader.IsFetcher", exitUsage, "unknown guard of BecomeLeader"},
 		{"check -model commit -workers -1", exitUsage, "-workers -1"},
 		{"check -model commit -max-depth -1", exitUsage, "-max-depth -1"},
-		{"check -property ElectionSafety", exitUsage, "go with -model"},
+		{"check -property ElectionSafety", exitUsage, "require -model"},
 		{"check -max-states 1", exitLimit, "no verdict"},
 		{"check -mutate no-truncation", exitViolated, "caught: LogTruncated is never reached"},
 		{"check -model lost-disk", exitHolds, "as expected"},
@@ -27,12 +27,12 @@ func TestNoWrongAnswers(t *testing.T) {
 		{"find -model commit replicas[9].epoch>0", exitUsage, "out of range"},
 		{"find -model commit eventually(replicas[9].epoch>0)", exitUsage, "out of range"},
 		{"find -model commit exposed==1||eventually(exposd==2)", exitUsage, "unknown name exposd (column 24)"},
-		{"find -model commit eventually(changed(\"rolle\"))", exitUsage, "has a field \"rolle\"; there are"},
+		{"find -model commit eventually(changed(\"rolle\"))", exitUsage, "has a field \"rolle\"; known fields:"},
 		{"find -details -model commit never(exposed==1)&&finally(chosen==1)", exitHolds, "HandleFetchRequest"},
 		{"find -model commit exposed==1&&next(chosen==0)&&eventually(exposed==0)", exitViolated, "absent"},
 		{"find -model commit -max-depth 3 finally(chosen==1)", exitLimit, "limit"},
 		{"graph -model truncation -max-states 0", exitUsage, "-max-states 0"},
-		{"history check -register-ops -1 .", exitUsage, "cannot be negative"},
+		{"history check -register-ops -1 .", exitUsage, "neither may be negative"},
 	} {
 		var out, errs bytes.Buffer
 		code := run(context.Background(), fields(c.args), &out, &errs)
@@ -50,7 +50,7 @@ func fields(text string) []string {
 	return list
 }
 
-// A run that is interrupted says so, and nothing of what it did not see.
+// An interrupted run reports the interrupt, and makes no claim about unexplored states.
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()

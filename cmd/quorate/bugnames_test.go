@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// Names of bugs and of live models are found, in whatever case, or the nearest is said.
+// Names of bugs and live models are case-insensitive, and an unknown name yields a suggestion.
 func TestNamesOfBugsAndLiveModels(t *testing.T) {
 	for _, c := range []struct {
 		args string

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/spec/audit"
 )
 
-// campaignFlags are those of the subcommands of campaign.
+// campaignFlags holds the flags of the campaign subcommands.
 type campaignFlags struct {
 	out, tracegen string
 	index, tasks  int
@@ -64,7 +64,7 @@ flags is a list of words, as ["-set", "epochs=3"]. Each job writes one file to -
 		return c
 	}
 	sub("jobs", "List the jobs of a plan", "List the jobs of a plan, one on each line, with their indexes.", f.list)
-	run := sub("run", "Run the jobs that the scheduler assigns, or all", `Run the job whose index is SLURM_ARRAY_TASK_ID or JOB_COMPLETION_INDEX. Under mpiexec or
+	run := sub("run", "Run the jobs that the scheduler assigns, or all jobs", `Run the job whose index is SLURM_ARRAY_TASK_ID or JOB_COMPLETION_INDEX. Under mpiexec or
 srun, the ranks share the jobs. Otherwise, run all jobs and print the report.
 
 Jobs that this build has finished are skipped. On SIGTERM, a job saves its progress and
@@ -78,7 +78,7 @@ failure. Exits with 3 while jobs are missing or inconclusive, and with 1 if one 
 	return cmd
 }
 
-// runModels runs a command about models in this process.
+// runModels runs a model-checking command in this process.
 func runModels(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return (&command.Program{Name: "quorate", Modules: audit.Modules}).Run(ctx, args, stdout, stderr)
 }

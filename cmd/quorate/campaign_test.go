@@ -54,7 +54,7 @@ func TestBadPlans(t *testing.T) {
 		"[[check]]\nmodels = ['comit']":    `"commit"`,
 		"[[check]]\nmodels = ['commit']\nflags = ['--resume=x']": "not allowed",
 		"[[mutations]]": "names no mutation",
-		"[[check]]\nmodels = ['commit']\nflags = ['-set', 'x=1']": "no constant",
+		"[[check]]\nmodels = ['commit']\nflags = ['-set', 'x=1']": "unknown constant",
 		"\xff\xfe[\x00": "save it as UTF-8",
 	} {
 		require.NoError(t, os.WriteFile("plan.toml", []byte(plan), 0o644))

@@ -17,14 +17,13 @@ func newDefects() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "defects",
 		Short: "Inject defects into the implementation and show which check catches each",
-		Long: `Put defects into the implementation and show which check finds each, and after how
-many simulated runs: every flush is left out in turn, and core and storage break their
-rules one at a time. The source stays as it is: changed copies are compiled in its place,
-once, with a switch for each defect.
+		Long: `Inject defects into the implementation, and show which check finds each one and after how
+many simulated runs. Each flush is omitted in turn, and each rule of the core and the
+storage layer is broken in turn. The source files are not modified: patched copies are
+compiled once, with a switch for each defect.
 
-It needs the go command, and a working copy of the module as the working directory.
-It takes some two minutes. Exits with 1 if something goes unnoticed, with 2 if it could
-not be tried.`,
+Run it in a checkout of the module, with the go command installed. It takes about two
+minutes. Exits with 1 if a defect is not detected, and with 2 if the checks could not run.`,
 		Example: `  quorate defects
   quorate defects -only candidate-unflushed`,
 		Args: cobra.NoArgs,
@@ -34,12 +33,12 @@ not be tried.`,
 	}
 	command.Profiled(cmd)
 	f := cmd.Flags()
-	f.IntVar(&o.Seeds, "seeds", 200, "the last seed to try for a defect of the core")
-	f.IntVar(&o.FlushSeeds, "flush-seeds", 40, "the last seed to try for a flush")
-	f.IntVar(&o.More, "more", 10, "how many seeds to go on after the first finding, for the checks that have found nothing")
-	f.IntVar(&o.Workers, "workers", 2, "how many defects to try at once")
-	f.BoolVar(&o.Walk, "walk", false, "have a replica with each defect walk along the state graphs of small models, too: some minutes more")
-	f.StringVar(&only, "only", "", "try only what matches this regular expression: names of defects, and of files with flushes")
+	f.IntVar(&o.Seeds, "seeds", 200, "the highest seed to try for each defect in the core")
+	f.IntVar(&o.FlushSeeds, "flush-seeds", 40, "the highest seed to try for each omitted flush")
+	f.IntVar(&o.More, "more", 10, "number of further seeds to try after the first finding, for the checks that have found nothing")
+	f.IntVar(&o.Workers, "workers", 2, "number of defects to try in parallel")
+	f.BoolVar(&o.Walk, "walk", false, "also run the model-based tests on each defect (takes a few more minutes)")
+	f.StringVar(&only, "only", "", "try only the defects, and the files with flushes, whose names match this regular expression")
 	return cmd
 }
 
@@ -82,9 +81,9 @@ func runDefects(cmd *cobra.Command, only string, o defects.Options) error {
 	}
 	if found := append(clean.Found, tests.Found...); len(found) > 0 {
 		f := found[0]
-		return fmt.Errorf("without a defect, %s finds at seed %d: %s", f.By, f.Seed, f.What)
+		return fmt.Errorf("the unmodified code fails: %s reports at seed %d: %s", f.By, f.Seed, f.What)
 	}
-	fmt.Fprintf(out, "without a defect: %d seeds and all tests, nothing found\n", clean.Seeds)
+	fmt.Fprintf(out, "unmodified code: %d seeds and all tests pass\n", clean.Seeds)
 
 	done, all := 0, len(flushes)+len(list)
 	progress := func(name string, err error) {

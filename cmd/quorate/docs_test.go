@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Commands in documents print what the documents say. A line with nothing but an
-// ellipsis is any number of lines.
+// Commands in the documents print the output that the documents show. A line with only an ellipsis matches any
+// number of lines.
 func TestCommandsOfTheDocuments(t *testing.T) {
 	t.Chdir("../..")
 	for _, file := range []string{"README.md", "docs/change-the-protocol.md", "docs/speed.md", "docs/doctor.md", "docs/kafka-logs.md", "docs/partitions.md"} {
@@ -24,19 +24,19 @@ func TestCommandsOfTheDocuments(t *testing.T) {
 			block, _, _ = strings.Cut(block, "```")
 			line, want, ok := strings.Cut(strings.Replace(block, "$ go run ./cmd/quorate ", "$ quorate ", 1), "\n")
 			require.True(t, ok && strings.HasPrefix(line, "$ quorate "), "%s: %q", file, line)
-			_, stdout, stderr := quorate(words(line)[2:]...) // patterns too, as shells of Windows do
+			_, stdout, stderr := quorate(words(line)[2:]...) // pass glob patterns unexpanded, as Windows shells do
 			assert.Empty(t, stderr, line)
 			assert.Regexp(t, pattern(want), stdout, line)
 		}
 	}
 }
 
-// TestCommandsOfTheManual runs the other commands of all pages, in their order. Long ones are cut
-// short, and the reader's own input is a sample. Those that need more, or have no short form, are only parsed.
+// TestCommandsOfTheManual runs the remaining commands of all pages, in order. Long runs are cut short, and sample
+// files replace the reader's own input. Commands that need more than that, or cannot be shortened, are only parsed.
 func TestCommandsOfTheManual(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
-	t.Chdir(t.TempDir()) // for what they write
+	t.Chdir(t.TempDir()) // a scratch directory for the files that the commands write
 	for _, name := range []string{"README.md", "CONTRIBUTING.md", "docs", "kafka", "traces"} {
 		require.NoError(t, os.Symlink(filepath.Join(root, name), name))
 	}
@@ -89,7 +89,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 	assert.Greater(t, len(seen), 60)
 }
 
-// pattern is what matches a text in which some lines are left out.
+// pattern returns a regular expression for a text in which ellipses stand for omitted lines.
 func pattern(text string) string {
 	var b strings.Builder
 	b.WriteString(`(?s)^`)

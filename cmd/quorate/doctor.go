@@ -28,7 +28,7 @@ func newDoctor() *cobra.Command {
 
 Give any mix of logs (of Kafka's controllers and brokers, or of kraftd), configurations, data
 directories, and zip or tar archives of them. "-" is standard input, for pasted lines. With
--bootstrap-controller, the running nodes are asked too. Nothing is changed. See docs/doctor.md.
+-bootstrap-controller, the running nodes are queried too. Nothing is changed. See docs/doctor.md.
 
 Exit codes: 0 nothing is wrong, 1 a cause was found, 2 usage, 3 not enough evidence.`,
 		Example: `  quorate doctor support-bundle.zip
@@ -66,8 +66,8 @@ Exit codes: 0 nothing is wrong, 1 a cause was found, 2 usage, 3 not enough evide
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&controllers, "bootstrap-controller", "", "also ask the controllers at these `HOST:PORT`s, separated by commas")
-	f.StringVar(&clientFile, "command-config", "", "properties `FILE` with security.protocol, ssl.* and sasl.* keys, or a node's")
+	f.StringVar(&controllers, "bootstrap-controller", "", "also query the controllers at these `HOST:PORT`s, separated by commas")
+	f.StringVar(&clientFile, "command-config", "", "properties `FILE` with security.protocol, ssl.* and sasl.* keys, or a node's configuration file")
 	f.DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for the controllers")
 	out.register(cmd)
 	return cmd

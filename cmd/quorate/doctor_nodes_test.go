@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/impl/sasl"
 )
 
-// TestDoctorAsksNodes: a node without a majority gives its own diagnosis.
+// A node that cannot reach a majority reports its own diagnosis.
 func TestDoctorAsksNodes(t *testing.T) {
 	addr := loopback.Addr(t)
 	code, text, _ := quorate("doctor", "-bootstrap-controller", addr)

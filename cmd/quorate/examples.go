@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/traces/recorded"
 )
 
-// examples are the files that the examples of the commands name, by where they name them.
+// examples holds the files that the help examples use, keyed by directory.
 var examples = map[string]fs.FS{"docs/models": models.Files, "traces/recorded": recorded.Files}
 
 func newExamples() *cobra.Command {
@@ -37,7 +37,7 @@ files are not overwritten.`,
 					fmt.Fprintf(cmd.OutOrStdout(), "%s is there already\n", dir)
 					continue
 				}
-				// Beside, since a part of them would count as there already.
+				// Write to a temporary directory first, since a partial copy would later count as complete.
 				part := dir + ".part"
 				err := errors.Join(os.RemoveAll(part), os.CopyFS(part, examples[at]))
 				if err == nil {

@@ -9,10 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestExamplesInAnEmptyFolder: an installed program has the files that its help names.
+// An installed program can write the files that its help examples use.
 func TestExamplesInAnEmptyFolder(t *testing.T) {
 	t.Chdir(t.TempDir())
-	require.NoError(t, os.MkdirAll("docs/models.part/election.toml", 0o755)) // of one that was broken off
+	require.NoError(t, os.MkdirAll("docs/models.part/election.toml", 0o755)) // left over from an interrupted run
 	for _, c := range []struct {
 		args string
 		code int

@@ -22,9 +22,8 @@ func explained(t *testing.T, args ...string) *checker.Result {
 	return &r
 }
 
-// What the bounds of a run cut is what quorate why says of each action: two ways of
-// counting, the one beside the run, from the states that met a bound, and the other over
-// all states.
+// check -explain and the why command must agree on the actions that bounds disable. The first counts during the
+// run, in the states that reach a bound; the second counts over all states.
 func TestExplainCountsAsWhyDoes(t *testing.T) {
 	for _, model := range []string{"commit", "flush", "truncation"} {
 		r := explained(t, "-model", model, "-workers", "2")
@@ -59,7 +58,7 @@ func TestExplainCountsAsWhyDoes(t *testing.T) {
 				delete(counted, key)
 			}
 		}
-		for key := range counted { // why knows nothing of what the network does
+		for key := range counted { // the why command does not cover network actions
 			assert.Regexp(t, `^(Duplicate|CloseConnection), `, key, model)
 		}
 	}
@@ -73,8 +72,8 @@ func TestExplain(t *testing.T) {
 	}{
 		{"-model commit", exitHolds, []string{
 			"Every state that the model can reach within its bounds was judged, 11,707 of them.",
-			`The bound "epochs" kept a step from being taken in 11,706 states; it alone refused BecomeCandidate in 11,706.`,
-			"The budget of 1 client records was used up in 9,837 states; it alone refused Append in 9,837.",
+			`The bound "epochs" blocked a step in 11,706 states; it alone disabled BecomeCandidate in 11,706.`,
+			"The budget of 1 client records was used up in 9,837 states; it alone disabled Append in 9,837.",
 			"The model has no crashes, no lost disks,",
 			"Never taken, since the model allows no resignations: CheckQuorumResign, Resign.",
 			"Silent: no response to BeginQuorumEpoch ever arrives.", "Stand: only some replicas may become candidates, in epoch 1 {A}.",
@@ -82,30 +81,30 @@ func TestExplain(t *testing.T) {
 		{"-model commit -exact -property ElectionSafety", exitHolds, []string{"Whole states were compared", "Not judged: LogMatching, "}},
 		{"-model upgrade -symmetry", exitHolds, []string{"2 renamings in all", "MergeFlush: each write is flushed"}},
 		{"-model commit -max-depth 4", exitLimit, []string{"ended before its end (depth): behaviours of up to 3 steps"}},
-		{"-model commit -order dfs", exitHolds, []string{"Which actions the bounds cut was not counted"}},
-		{"-model lease", exitHolds, []string{"was not counted"}},
+		{"-model commit -order dfs", exitHolds, []string{"The actions that bounds disabled were not counted"}},
+		{"-model lease", exitHolds, []string{"were not counted"}},
 		{"-model figure8 -mutate KAFKA-12619", exitViolated, []string{
-			"one guard short: C: BecomeLeader, of HasMajority", "of NotGranted", // whose vote it was is one of several as short
-			"no shorter behaviour violates", "in flight was not met in what was looked at."}},
+			"one guard short: C: BecomeLeader, disabled by HasMajority", "disabled by NotGranted", // the voter varies among equally short counterexamples
+			"no shorter behaviour violates", "in flight was not reached in the explored states."}},
 		{"-model flush -mutate KAFKA-10533 -order dfs", exitViolated, []string{"one guard short: ", "the counterexample is rarely the shortest"}},
 	} {
 		code, stdout, stderr := quorate(append([]string{"check", "-explain"}, strings.Fields(c.args)...)...)
 		assert.Equal(t, c.code, code, "%s\n%s", c.args, stderr)
-		text := strings.Join(strings.Fields(stdout), " ") // lines are broken anywhere
+		text := strings.Join(strings.Fields(stdout), " ") // the output may wrap anywhere
 		for _, s := range c.says {
 			assert.Contains(t, text, s, c.args)
 		}
-		assert.Contains(t, stdout, "  what was covered, and what was not\n    - ", c.args)
+		assert.Contains(t, stdout, "  scope of the verdict\n    - ", c.args)
 	}
 	_, stdout, _ := quorate("check", "-model", "flush", "-mutate", "KAFKA-10533")
 	assert.NotContains(t, stdout, "one guard short")
-	assert.NotContains(t, stdout, "what was covered")
+	assert.NotContains(t, stdout, "scope of the verdict")
 	code, _, stderr := quorate("check", "-explain")
 	assert.Equal(t, exitUsage, code)
-	assert.Contains(t, stderr, "go with -model")
+	assert.Contains(t, stderr, "require -model")
 }
 
-// What is said to be one guard short is in the last three states of a counterexample.
+// The "one guard short" notes appear only in the last three states of a counterexample.
 func TestExplainMarksTheLastStates(t *testing.T) {
 	r := explained(t, "-model", "flush", "-mutate", "KAFKA-10533")
 	trace := r.Violations[0].Trace
@@ -131,7 +130,7 @@ func TestCheckWhy(t *testing.T) {
 	for args, says := range map[string]string{
 		"check -model commit -why BecomeLeader -explain": "cannot be used with",
 		"check -model commit -why Becom":                 `no action "Becom"`,
-		"check -why BecomeLeader":                        "go with -model",
+		"check -why BecomeLeader":                        "require -model",
 	} {
 		code, _, stderr := quorate(strings.Fields(args)...)
 		assert.Equal(t, exitUsage, code, args)
@@ -139,8 +138,7 @@ func TestCheckWhy(t *testing.T) {
 	}
 }
 
-// Why of a state of a counterexample: step 20 of this one is before C has B's vote, and
-// in state 21 it has.
+// why -step examines one state of a counterexample. Here C lacks B's vote in state 20, and has it in state 21.
 func TestWhyStep(t *testing.T) {
 	bug := "why -model figure8 -mutate KAFKA-12619 BecomeLeader -step "
 	for _, c := range []struct {
@@ -153,8 +151,8 @@ func TestWhyStep(t *testing.T) {
 		{bug + "0", exitViolated, "BecomeLeader of figure8 in state 0 of the counterexample to CommittedStable\n"},
 		{"why -model flush -mutate KAFKA-10533 BecomeLeader -step 0", exitViolated, "A: BecomeLeader: refused by IsCandidate, then HasMajority\n"},
 		{bug + "23", exitUsage, "has states 0 to 22, and no state 23"},
-		{bug + "-1", exitUsage, "-step wants the number of a state"},
-		{bug + "1 -at exposed==1", exitUsage, "no -at"},
+		{bug + "-1", exitUsage, "-step needs a non-negative state number"},
+		{bug + "1 -at exposed==1", exitUsage, "cannot be used with -at"},
 		{"why -model commit BecomeLeader -step 1", exitUsage, "no property of commit is violated"},
 		{"why -model election -mutate majority-of-one-less Append -step 1", exitViolated, "the model allows no client records"},
 	} {
@@ -164,8 +162,8 @@ func TestWhyStep(t *testing.T) {
 	}
 }
 
-// Pictures tell of the part of a property that fails, as text does.
-func TestDiagramsSayWhichPartFails(t *testing.T) {
+// Diagrams name the failing part of a property, as the text report does.
+func TestDiagramsNameFailingPart(t *testing.T) {
 	because := "C leads epoch 4 and holds [L2C] there"
 	for _, format := range []string{"text", "svg", "html"} {
 		_, stdout, _ := quorate("check", "-model", "figure8", "-mutate", "KAFKA-12619", "-format", format)

@@ -41,8 +41,8 @@ performs a whole exchange in one step, action and process are those of its first
   quorate diff -model commit records=1 records=2 -count
   quorate diff -model upgrade pre-vote=none pre-vote=all -fields epoch,leader,voted
   quorate diff -model commit base drop=SendFetch.LogFlushed -fields log,flushed -actions BecomeLeader`},
-	"why": {About: `Models of the module election report every guard and bound that refuses a step. Those
-of bootstrap, clusterid and kafkasql report the steps that a single guard refuses. The
+	"why": {About: `Models of the module election report every guard and bound that disables a step. Those
+of bootstrap, clusterid and kafkasql report the steps that a single guard disables. The
 other modules have no named guards.`, Example: `  quorate why -model commit Resign
   quorate why -model vote-restart BecomeLeader
   quorate why -model commit BecomeLeader -at 'any(replicas, .role == "Candidate")'

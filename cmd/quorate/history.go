@@ -64,13 +64,13 @@ cross-check does not cause 3: the column register then shows how many operations
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if c.limits.Ops < 0 || c.limits.Time < 0 {
-				return fmt.Errorf("-register-ops %d, -register-time %s: they cannot be negative", c.limits.Ops, c.limits.Time)
+				return fmt.Errorf("-register-ops %d, -register-time %s: neither may be negative", c.limits.Ops, c.limits.Time)
 			}
 			if c.objects.Time <= 0 {
-				return fmt.Errorf("-object-time %s: it must be positive", c.objects.Time)
+				return fmt.Errorf("-object-time %s: must be positive", c.objects.Time)
 			}
 			if c.objects.Orders <= 0 {
-				return fmt.Errorf("-object-orders %d: it must be positive", c.objects.Orders)
+				return fmt.Errorf("-object-orders %d: must be positive", c.objects.Orders)
 			}
 			list, err := historyFiles(args)
 			if err != nil {
@@ -83,17 +83,17 @@ cross-check does not cause 3: the column register then shows how many operations
 	command.Profiled(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
-	f.StringVar(&c.pictures, "picture", "", "a directory for porcupine's pages, one for each run that is not linearizable, with its marks beside the operations")
-	f.StringVar(&c.initial, "initial", "", "the initial value of each register or key, for histories of a key-value store (default: nothing)")
-	f.IntVar(&c.limits.Ops, "register-ops", 500, "how many operations to search for an order of the register")
-	f.DurationVar(&c.objects.Time, "object-time", 30*time.Second, "how long to search for an order of a history of objects")
-	f.IntVar(&c.objects.Orders, "object-orders", 500_000, "how many beginnings of orders to remember in that search, some 150 bytes each")
-	f.DurationVar(&c.limits.Time, "register-time", 0, "how long to search for one, for each run (default 1s)")
+	f.StringVar(&c.pictures, "picture", "", "directory in which to write an HTML timeline of each run that is not linearizable")
+	f.StringVar(&c.initial, "initial", "", "the initial value of each register or key, for histories of a key-value store (default: absent)")
+	f.IntVar(&c.limits.Ops, "register-ops", 500, "maximum number of operations in the register cross-check")
+	f.DurationVar(&c.objects.Time, "object-time", 30*time.Second, "time limit for checking a history of objects")
+	f.IntVar(&c.objects.Orders, "object-orders", 500_000, "maximum number of partial orders cached while checking a history of objects, about 150 bytes each")
+	f.DurationVar(&c.limits.Time, "register-time", 0, "time limit for the register cross-check of each run (default 1s)")
 	return cmd
 }
 
-// historyFile is a history on disk. Its name is that of its directory, if
-// tracegen may have written it, else its own.
+// historyFile is a history on disk. It is named after its directory if the file name looks like tracegen's, and
+// after the file otherwise.
 type historyFile struct{ name, path string }
 
 func isHistoryFile(name string) bool {
@@ -115,7 +115,7 @@ func historyFiles(args []string) ([]historyFile, error) {
 			continue
 		}
 		before := len(list)
-		err = filepath.WalkDir(arg+string(filepath.Separator), func(path string, d fs.DirEntry, err error) error { // it may be a link
+		err = filepath.WalkDir(arg+string(filepath.Separator), func(path string, d fs.DirEntry, err error) error { // the trailing separator follows a symlink
 			if err != nil || d.IsDir() || !isHistoryFile(d.Name()) {
 				return err
 			}
@@ -136,30 +136,31 @@ func historyFiles(args []string) ([]historyFile, error) {
 	return list, nil
 }
 
-// historyCheck is `quorate history check`.
+// historyCheck implements `quorate history check`.
 type historyCheck struct {
 	out      io.Writer
 	lines    *json.Encoder
-	pictures string // a directory; empty: none
+	pictures string // the directory for pictures; empty for none
 	limits   linear.Limits
 	objects  linear.Limits
 	initial  string // the initial value of keys; if empty, the history's own
 }
 
-// judgement is the JSON result for any kind of history.
-type judgement struct {
+// commonReport is the part of the JSON result that all kinds of history share.
+type commonReport struct {
 	Name    string `json:"name"`
 	Run     string `json:"run"`
-	Object  string `json:"object,omitempty"` // none: a log
+	Object  string `json:"object,omitempty"` // empty for the history of a log
 	Verdict string `json:"verdict"`
 	Why     string `json:"why,omitempty"`
-	// Picture is where the page is, NoPicture why there is none.
+	// Picture is the path of the page. NoPicture is the reason why none was written.
 	Picture   string `json:"picture,omitempty"`
 	NoPicture string `json:"noPicture,omitempty"`
 }
 
-// drawn notes the page of a violation, or why there is none: the verdict stands without it.
-func (j *judgement) drawn(page string, violation *linear.Violation, err error) {
+// setPicture records the page of a violation, or the reason why it was not written. The verdict does not depend on
+// it.
+func (j *commonReport) setPicture(page string, violation *linear.Violation, err error) {
 	if err != nil {
 		j.NoPicture = err.Error()
 	} else if violation != nil {
@@ -167,13 +168,13 @@ func (j *judgement) drawn(page string, violation *linear.Violation, err error) {
 	}
 }
 
-func (j *judgement) pictureText() string {
+func (j *commonReport) pictureText() string {
 	return report.Prefixed("\n  picture: ", j.Picture) + report.Prefixed("\n  no picture: ", j.NoPicture)
 }
 
-// historyReport is the result of one run on a log, as JSON.
+// historyReport is the JSON result for the history of a log.
 type historyReport struct {
-	judgement
+	commonReport
 	Operations      int `json:"operations"`
 	Clients         int `json:"clients"`
 	Appends         int `json:"appends"`
@@ -189,7 +190,7 @@ type historyReport struct {
 	Register historyPart `json:"register"`
 }
 
-// historyPart is one of the two checks.
+// historyPart is the result of one of the two checks of a log.
 type historyPart struct {
 	Verdict  string `json:"verdict"`
 	Searched int    `json:"searched"`
@@ -204,7 +205,7 @@ func partOf(r *linear.Result) historyPart {
 	return p
 }
 
-// exitOf is the exit code of a verdict.
+// exitOf returns the exit code for a verdict.
 func exitOf(v linear.Verdict) command.Verdict {
 	return [...]command.Verdict{linear.Linearizable: command.Holds, linear.NotLinearizable: command.Violated, linear.Undecided: command.Limit}[v]
 }
@@ -225,7 +226,7 @@ func (c *historyCheck) run(list []historyFile) error {
 			return err
 		}
 		if c.initial != "" && object != history.KeyValue {
-			return fmt.Errorf("-initial %s: %s is a history of %s, and only one of a %s begins with something", c.initial, file.path, cmp.Or(object, "a log"), history.KeyValue)
+			return fmt.Errorf("-initial %s: %s is a history of %s, but only a %s history has an initial value", c.initial, file.path, cmp.Or(object, "a log"), history.KeyValue)
 		}
 		if object != "" {
 			text, v, err := c.object(file, i)
@@ -243,7 +244,7 @@ func (c *historyCheck) run(list []historyFile) error {
 		}
 		r, v, err := c.check(file, i)
 		if err != nil {
-			if i > 0 { // else there is nothing but the head
+			if i > 0 { // otherwise the table has only its header
 				table.Flush()
 			}
 			return err
@@ -300,17 +301,17 @@ func (c *historyCheck) check(file historyFile, n int) (*historyReport, linear.Ve
 	}
 	s := &res.Stats
 	r := &historyReport{
-		judgement:  judgement{Name: file.name, Run: res.Run, Verdict: res.Verdict.String(), Why: res.Why},
-		Operations: s.Ops(), Clients: s.Clients, Appends: s.Appends, Reads: s.Reads,
+		commonReport: commonReport{Name: file.name, Run: res.Run, Verdict: res.Verdict.String(), Why: res.Why},
+		Operations:   s.Ops(), Clients: s.Clients, Appends: s.Appends, Reads: s.Reads,
 		Known: s.Known, Unknown: s.Unknown, Failed: s.Failed,
 		LeaderChanges: s.LeaderChanges, InFailover: s.InFailover, ConcurrentReads: s.ConcurrentReads,
 		Log: partOf(&res.Log), Register: partOf(&res.Register),
 	}
-	r.drawn(opt.Picture, res.Log.Violation, err)
+	r.setPicture(opt.Picture, res.Log.Violation, err)
 	return r, res.Verdict, nil
 }
 
-// committedLog is the log that was recorded beside a history, nil if there is none.
+// committedLog returns the committed log recorded next to a history, or nil if there is none.
 func committedLog(path string) ([]history.Record, error) {
 	for _, ext := range []string{".ndjson.zst", ".ndjson"} {
 		log, err := history.ReadLog(filepath.Join(filepath.Dir(path), history.LogFile+ext))
@@ -321,7 +322,8 @@ func committedLog(path string) ([]history.Record, error) {
 	return nil, nil
 }
 
-// registerText is the second opinion; of one that is undecided, how far it came.
+// registerText formats the result of the register cross-check. If that is undecided, it shows the number of
+// operations checked.
 func (r *historyReport) registerText() string {
 	if r.Register.Verdict == linear.Undecided.String() {
 		return fmt.Sprintf("%s (%d of %d searched)", r.Register.Verdict, r.Register.Searched, r.Operations)

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/traces/history"
 )
 
-// aHistory is two clients of a log that begins with a control record. One append
-// has no answer, and is read later.
+// aHistory is a history of two clients on a log that begins with a control record. One append has no response, and
+// is read later.
 var aHistory = []string{
 	`{"v":1,"type":"history","run":"seed 7","clock":"tick"}`,
 	`{"type":"append","client":1,"call":10,"return":14,"outcome":"ok","value":"1-1","offset":1}`,
@@ -27,7 +27,7 @@ var aHistory = []string{
 	`{"type":"mark","what":"leader change","from":22,"to":31}`,
 }
 
-// tampered changes one thing in a line of aHistory.
+// tampered returns aHistory with one replacement in one line.
 func tampered(line int, old, changed string) []string {
 	lines := append([]string{}, aHistory...)
 	lines[line] = strings.Replace(lines[line], old, changed, 1)
@@ -76,8 +76,7 @@ func TestHistoryCheck(t *testing.T) {
 	}
 }
 
-// TestHistoryCheckFiles: what is not a history is an error, and one violation
-// among several runs is what counts.
+// A file that is not a history is an error, and one violation among several runs determines the exit code.
 func TestHistoryCheckFiles(t *testing.T) {
 	code, _, stderr := quorate("history", "check", t.TempDir())
 	require.Equal(t, exitUsage, code)
@@ -92,7 +91,7 @@ func TestHistoryCheckFiles(t *testing.T) {
 	require.Equal(t, exitViolated, code, stdout)
 	require.Contains(t, stdout, filepath.Join(good, "history.ndjson")+" ")
 
-	// So is one of Jepsen in a directory.
+	// A Jepsen history in a directory is found too.
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "history.edn"), []byte("{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value 5}\n"), 0o600))
 	code, stdout, stderr = quorate("history", "check", dir)
@@ -101,9 +100,9 @@ func TestHistoryCheckFiles(t *testing.T) {
 	require.Equal(t, exitHolds, code, stdout+stderr)
 	code, _, stderr = quorate("history", "check", "-initial", "5", good)
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, stderr, "is a history of a log, and only one of a key-value begins with something")
+	require.Contains(t, stderr, "is a history of a log, but only a key-value history has an initial value")
 
-	// A compressed one is found as well.
+	// A compressed history is found too.
 	dir = t.TempDir()
 	w, err := history.Create(filepath.Join(dir, "history.ndjson.zst"), history.Header{Run: "z", Clock: "tick"})
 	require.NoError(t, err)
@@ -113,7 +112,7 @@ func TestHistoryCheckFiles(t *testing.T) {
 	require.Equal(t, exitHolds, code, stdout+stderr)
 }
 
-// TestLinkToFolder: what is below a link to a folder is found, whatever is looked for.
+// Every command that searches a directory follows a symlink to it.
 func TestLinkToFolder(t *testing.T) {
 	metadata := t.TempDir()
 	log, err := os.ReadFile("../../traces/metadatalog/testdata/KAFKA-13173.log")
@@ -146,7 +145,7 @@ func TestHistoryCheckPicture(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, all, 1, "none of a run that is linearizable")
 
-	// A picture that cannot be written costs no verdict.
+	// A picture that cannot be written does not affect the verdict.
 	require.NoError(t, os.Mkdir(filepath.Join(pictures, "1-seed-7.html"), 0o700))
 	code, stdout, _ = quorate("history", "check", "-picture", pictures, bad)
 	require.Equal(t, exitViolated, code)
@@ -165,8 +164,7 @@ func TestHistoryCheckJSON(t *testing.T) {
 	require.Equal(t, "linearizable", r.Register.Verdict)
 }
 
-// TestHistoryCheckLimit: a second opinion that is undecided is said to be, and
-// changes no verdict.
+// An undecided cross-check is reported, and does not change the verdict.
 func TestHistoryCheckLimit(t *testing.T) {
 	code, stdout, _ := quorate("history", "check", "-register-ops", "2", writeHistory(t, aHistory...))
 	require.Equal(t, exitHolds, code, stdout)

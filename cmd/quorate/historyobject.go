@@ -8,9 +8,9 @@ import (
 	"github.com/quorate/quorate/traces/history"
 )
 
-// objectReport is the result of a run on objects, as JSON.
+// objectReport is the JSON result for a history of objects.
 type objectReport struct {
-	judgement
+	commonReport
 	Operations int `json:"operations"`
 	Clients    int `json:"clients"`
 	Reads      int `json:"reads"`
@@ -31,7 +31,7 @@ func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, 
 	if c.initial != "" {
 		h.Initial = c.initial
 	}
-	r := &objectReport{judgement: judgement{Name: file.name, Run: h.Run, Object: h.Object}, Operations: len(h.Ops)}
+	r := &objectReport{commonReport: commonReport{Name: file.name, Run: h.Run, Object: h.Object}, Operations: len(h.Ops)}
 	clients := make(map[int32]bool)
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -51,7 +51,7 @@ func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, 
 	if res.Violation != nil {
 		r.Why = res.Violation.Text
 	}
-	r.drawn(page, res.Violation, err)
+	r.setPicture(page, res.Violation, err)
 	text := fmt.Sprintf("%s: %s, %d operations of %d clients (%d reads), %d of unknown outcome, %d failed: %s", r.Name, r.Object,
 		r.Operations, r.Clients, r.Reads, r.Unknown, r.Failed, r.Verdict)
 	return text + report.Prefixed("\n  ", r.Why) + r.pictureText(), res.Verdict, c.lines.Encode(r)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// aStore is two clients of a key-value store, one of whose writes has no answer.
+// aStore is a history of two clients of a key-value store. One write has no response.
 var aStore = []string{
 	`{"v":1,"type":"history","object":"key-value","run":"a store","clock":"ns"}`,
 	`{"type":"put","client":1,"call":10,"return":14,"outcome":"ok","key":"a","value":"1"}`,
@@ -26,7 +26,7 @@ func TestHistoryCheckObjects(t *testing.T) {
 		says  []string
 	}{
 		{"linearizable", aStore, exitHolds, []string{"seed-7: key-value, 3 operations of 2 clients (1 reads), 1 of unknown outcome, 0 failed: linearizable"}},
-		{"a stale read", stale, exitViolated, []string{"failed: not linearizable", "client 1 (called at 30): a: get 1", "picture: "}},
+		{"a stale read", stale, exitViolated, []string{"failed: not linearizable", "client 1 then received (called at 30): a: get 1", "picture: "}},
 		{"another object", append([]string{`{"v":1,"type":"history","object":"queue","run":"r","clock":"ns"}`}, aStore[1:]...), exitUsage, []string{`history.ndjson:1: `, `found "queue"`}},
 		{"malformed", append(append([]string{}, aStore...), `{"type":"pop"}`), exitUsage, []string{"history.ndjson:6: ", `"pop"`}},
 		{"torn", append(append([]string{}, aStore...), `{"type":"get","cl`), exitUsage, []string{"history.ndjson:6: "}},
@@ -62,7 +62,7 @@ func TestHistoryCheckRecorded(t *testing.T) {
 	require.Contains(t, stdout, `"object":"cluster-id","verdict":"linearizable"`)
 	code, stdout, stderr = quorate("history", "check", "-object-time", "0s", testdata)
 	require.Equal(t, exitUsage, code, stdout)
-	require.Contains(t, stderr, "-object-time 0s: it must be positive")
+	require.Contains(t, stderr, "-object-time 0s: must be positive")
 	code, stdout, _ = quorate("history", "check", "-object-time", "1ns", filepath.Join(testdata, "registry-kills.ndjson.zst"))
 	require.Equal(t, exitLimit, code, stdout)
 	require.Contains(t, stdout, "undecided")

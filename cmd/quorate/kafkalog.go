@@ -29,7 +29,7 @@ Exit codes: 0 a timeline was printed, 2 an unreadable file, or no line about a q
 		Example: `  quorate kafka-log server-1.log server-2.log server-3.log
   quorate kafka-log /var/log/kafka
   kubectl logs my-cluster-controller-3 | quorate kafka-log -`,
-		Args: some("kafka-log: which logs? Give those of all controllers, or their directory"),
+		Args: some("kafka-log: no logs given: name the logs of all controllers, or their directory"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			timeline, err := kafkalog.ReadTimeline(args...)
 			if timeline.Empty() {

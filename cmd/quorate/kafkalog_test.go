@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/traces/kafkalog"
 )
 
-// TestKafkaLog: what happened, by logs of any level, and for programs too.
+// kafka-log builds a timeline from logs of any level, as text or JSON.
 func TestKafkaLog(t *testing.T) {
 	logs := []string{"kafka-log"}
 	for _, id := range []string{"3", "1", "2"} {
@@ -36,12 +36,12 @@ func TestKafkaLog(t *testing.T) {
 	require.Contains(t, stderr, other+": no quorum message or error in 1 lines")
 	code, _, stderr = quorate("kafka-log")
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, stderr, "which logs?")
+	require.Contains(t, stderr, "no logs given")
 }
 
-// TestKafkaLogOfSome: without the log of a node the others are judged, and it is named, in a run
-// that is kept too.
-func TestKafkaLogOfSome(t *testing.T) {
+// If one node's log is missing, the other nodes are still validated and the missing node is named, also after an
+// import.
+func TestKafkaLogWithMissingNode(t *testing.T) {
 	logs := []string{"../../traces/kafkalog/testdata/kafka-4.4.0-2.log.zst", "../../traces/kafkalog/testdata/kafka-4.4.0-1.log.zst"}
 	dir := filepath.Join(t.TempDir(), "run")
 	code, stdout, stderr := quorate(append([]string{"trace", "import", "kafka-log", "-o", dir}, logs...)...)

@@ -22,19 +22,18 @@ import (
 
 const limited = "QUORATE_TEST_LIMITS"
 
-// Small files that ask for much, large ones, and devices that never end are refused at once, or
-// decided in little memory: each in a process that stays below 256 MiB and takes less
-// than 5 s of a processor.
+// Expensive small files, huge files and endless devices are either rejected at once or decided in little memory.
+// Each case runs in a process that must stay below 256 MiB and 5 s of CPU time.
 func TestLimits(t *testing.T) {
 	if line := os.Getenv(limited); line != "" {
 		if strings.Contains(line, " -exact") {
-			leave((192 + 16) << 20) // what the checker leaves to Go, and room for some levels
+			limitAddressSpace((192 + 16) << 20) // the checker's reserve for the Go runtime, plus room for a few levels
 		}
-		if strings.Contains(line, " -checkpoint ") { // no file has room for one
+		if strings.Contains(line, " -checkpoint ") { // limit the file size so that no checkpoint fits
 			require.NoError(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 4096, Max: 4096}))
 		}
 		fmt.Println("exit", program.Run(context.Background(), strings.Fields(line), os.Stdout, os.Stdout))
-		status, _ := os.ReadFile("/proc/self/status") // what getrusage says is also of the process that started this one
+		status, _ := os.ReadFile("/proc/self/status") // getrusage would include the memory of the parent process
 		_, peak, _ := strings.Cut(string(status), "VmHWM:")
 		fmt.Println("peak", strings.Fields(peak)[0])
 		os.Exit(0)
@@ -84,10 +83,10 @@ func TestLimits(t *testing.T) {
 		{"large trace", "trace check " + large.Name(), "large: no events", 2},
 		{"endless run", "trace check -run /dev/zero " + run, "/dev/zero: larger than 1048576 bytes", 2},
 		{"large run", "trace check -run " + large.Name() + " " + run, "large: larger than 1048576 bytes", 2},
-		{"endless models", "check -file /dev/zero", "/dev/zero: more than 1048576 bytes", 2},
-		{"large models", "check -file " + large.Name(), "large: more than 1048576 bytes", 2},
-		{"endless replay", "replay -model election /dev/zero", "/dev/zero: more than 8388608 bytes", 2},
-		{"no memory", "check -model five-epochs -exact", "out of memory", 3}, // whole states fill it soonest
+		{"endless models", "check -file /dev/zero", "/dev/zero: the file exceeds the limit of 1048576 bytes", 2},
+		{"large models", "check -file " + large.Name(), "large: the file exceeds the limit of 1048576 bytes", 2},
+		{"endless replay", "replay -model election /dev/zero", "/dev/zero: the file exceeds the limit of 8388608 bytes", 2},
+		{"no memory", "check -model five-epochs -exact", "out of memory", 3}, // whole states exhaust the memory fastest
 		{"full disk", "check -model flush -checkpoint-every 1ns -checkpoint " + t.TempDir(), "failed, and the search goes on", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -108,8 +107,8 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// leave is ulimit -v, so that this process can have so many bytes of addresses more.
-func leave(bytes uint64) {
+// limitAddressSpace acts like ulimit -v: it lets this process map only the given number of additional bytes.
+func limitAddressSpace(bytes uint64) {
 	status, _ := os.ReadFile("/proc/self/statm")
 	var pages uint64
 	_, err := fmt.Sscan(string(status), &pages)

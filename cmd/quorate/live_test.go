@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/spec/audit"
 )
 
-// TestLiveByName asks single live models, and liveness bugs, of the specification and of
-// the concerns.
+// TestLiveByName checks individual live models and liveness bugs, of the core specification and of the other
+// modules.
 func TestLiveByName(t *testing.T) {
 	for _, c := range []struct {
 		args string
@@ -29,22 +29,22 @@ func TestLiveByName(t *testing.T) {
 			"damaged-counts-as-recent: a commit counts as recent", "The only image is damaged", "with mutation damaged-counts-as-recent", "CheckpointCompletes", "DamageObject(image 1",
 		}},
 		{"live -mutate etcd-8243 -property CatchesUp", exitViolated, []string{"A asks around whether it would be elected", "more: -details"}},
-		{"live -mutate no-deadline", exitViolated, []string{"UnknownEnds", "StrangerEnds"}}, // in both models that are meant for it
+		{"live -mutate no-deadline", exitViolated, []string{"UnknownEnds", "StrangerEnds"}}, // checked in both models that should catch it
 		{"live -mutate no-deadline -model live-cluster-id-wrong -format json", exitViolated, []string{`{"model":"live-cluster-id-wrong","module":"clusterid","mutation":"no-deadline"`}},
 		{"live -mutate wall-clock -model live-kafkasql-t", exitHolds, []string{"wall-clock: rows have the time", "CheckpointCompletes"}},
-		{"live -mutate wall-clock", exitUsage, []string{"wall-clock is a safety bug: name the live model"}},
-		{"live -mutate no-deadline -model live-kafkasql-t", exitUsage, []string{"no-deadline is a mutation of clusterid, and the live model live-kafkasql-t is of kafkasql"}},
+		{"live -mutate wall-clock", exitUsage, []string{"wall-clock is a safety bug: use -model to name the live model"}},
+		{"live -mutate no-deadline -model live-kafkasql-t", exitUsage, []string{"mutation no-deadline belongs to module clusterid, but live model live-kafkasql-t belongs to module kafkasql"}},
 		{"live -model live-kafkasql-writer -set crashes=0", exitHolds, []string{"RecoveryEnds"}},
 		{"live -model live-append -set records=0", exitHolds, []string{"live-append: holds", "CatchesUp"}},
 		{"live -model live-append -set recordz=0", exitUsage, []string{`live-append has no constant "recordz"`}},
-		{"live -set records=0", exitUsage, []string{"-set goes with -model or -mutate"}},
+		{"live -set records=0", exitUsage, []string{"-set requires -model or -mutate"}},
 		{"live -mutate no-deadlin", exitUsage, []string{`unknown mutation "no-deadlin", did you mean "no-deadline"`}},
 		{"live -model live-kafkasql", exitUsage, []string{`unknown live model "live-kafkasql", did you mean "live-kafkasql-t"`}},
 		{"live -help", exitHolds, []string{"live-kafkasql-writer", "live-bootstrap", "damaged-counts-as-recent", "etcd-8243"}},
 		{"__complete live -model live-c", exitHolds, []string{"live-cluster-id-booting\tthe same of a cluster"}},
 		{"__complete live -mutate mov", exitHolds, []string{"moving-target\tan instance is ready only when"}},
 		{"check -mutate moving-target", exitUsage, []string{"moving-target breaks only a liveness property; check it with: quorate live -mutate moving-target"}},
-		{"check -mutate moving-target -model kafkasql-t-endless", exitHolds, []string{"kafkasql-t-endless"}}, // no safety property sees it
+		{"check -mutate moving-target -model kafkasql-t-endless", exitHolds, []string{"kafkasql-t-endless"}}, // no safety property detects it
 		{"bugs show moving-target", exitHolds, []string{"Other instances write continuously", "RecoveryEnds"}},
 	} {
 		code, stdout, stderr := quorate(strings.Fields(c.args)...)
@@ -58,20 +58,20 @@ func TestLiveByName(t *testing.T) {
 	}
 }
 
-// TestLiveDrawn draws the lasso of a concern.
+// TestLiveDrawn draws a lasso from a module other than the core specification.
 func TestLiveDrawn(t *testing.T) {
 	for format, says := range map[string]string{"html": "<html", "svg": "<svg"} {
 		file := filepath.Join(t.TempDir(), "bug")
 		code, stdout, stderr := quorate("live", "-mutate", "moving-target", "-format", format, "-o", file)
 		require.Equal(t, exitViolated, code, stdout+stderr)
-		drawn, err := os.ReadFile(file)
+		setPicture, err := os.ReadFile(file)
 		require.NoError(t, err)
-		assert.Contains(t, string(drawn), says, format)
-		assert.Contains(t, string(drawn), "Apply", format)
+		assert.Contains(t, string(setPicture), says, format)
+		assert.Contains(t, string(setPicture), "Apply", format)
 	}
 }
 
-// TestLiveMutationsAreKnown: what a live model of a concern catches is a mutation of it.
+// Every mutation that a live model claims to catch is a mutation of that model's module.
 func TestLiveMutationsAreKnown(t *testing.T) {
 	for _, m := range audit.Modules {
 		for _, l := range m.Lives {
@@ -85,7 +85,7 @@ func TestLiveMutationsAreKnown(t *testing.T) {
 	}
 }
 
-// A live model that is not as pinned says so in words, and what to do.
+// If a live model's counts differ from its pins, the report explains the difference and the next step.
 func TestLiveNotAsPinned(t *testing.T) {
 	m := *audit.Modules[2]
 	m.Lives = slices.Clone(m.Lives)
@@ -93,5 +93,5 @@ func TestLiveNotAsPinned(t *testing.T) {
 	var out strings.Builder
 	p := &command.Program{Name: "p", Modules: []*module.Module{&m}}
 	assert.Equal(t, exitViolated, p.Run(t.Context(), []string{"live", "-model", m.Lives[0].Name}, &out, &out))
-	assert.Regexp(t, `(?s)pinned are 1,234 states.*check -module `+m.Name, out.String())
+	assert.Regexp(t, `(?s)expected 1,234 states.*check -module `+m.Name, out.String())
 }

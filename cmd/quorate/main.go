@@ -22,7 +22,7 @@ import (
 
 func main() { program.Main() }
 
-// program has the commands for any specification, and those about Kafka.
+// program has the generic checker commands and the Kafka-specific ones.
 var program = &command.Program{
 	Name: "quorate", Short: "Explore executable specifications",
 	Example: `  quorate models
@@ -38,7 +38,7 @@ var program = &command.Program{
 		all := []*cobra.Command{newTraceCommand(), newHistoryCommand(), newDoctor(), newKafkaLog(), newMetadata(), newDefects()}
 		for _, cmd := range all {
 			cmd.GroupID = groupRuns
-			matching(cmd)
+			expandGlobs(cmd)
 		}
 		return append(all, prove, newCampaign(), newExamples())
 	},
@@ -46,8 +46,7 @@ var program = &command.Program{
 
 const groupRuns = "runs"
 
-// one and some are for commands with one argument, and with at least one, or else this
-// error.
+// one and some require exactly one argument and at least one argument. missing is the error message otherwise.
 func one(missing string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) != 1 {
@@ -61,11 +60,11 @@ func some(missing string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error { return one(missing)(cmd, args[:min(len(args), 1)]) }
 }
 
-// matching has a command, and those below it, take a pattern as the files that match it: shells of
-// Windows leave that to programs.
-func matching(cmd *cobra.Command) {
+// expandGlobs makes a command and its subcommands expand glob patterns in their arguments, because Windows shells
+// do not.
+func expandGlobs(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
-		matching(sub)
+		expandGlobs(sub)
 	}
 	if run := cmd.RunE; run != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {

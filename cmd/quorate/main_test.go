@@ -20,7 +20,7 @@ var run = program.Run
 
 type verdict = gate.Verdict
 
-// Exit codes, as the documentation has them.
+// The documented exit codes.
 const (
 	exitHolds    = 0
 	exitViolated = 1
@@ -39,7 +39,7 @@ func TestExitCodes(t *testing.T) {
 	for _, row := range []struct {
 		args string
 		code int
-		says string // on either output
+		says string // expected on stdout or stderr
 	}{
 		{"check -model elect3_2", exitHolds, "elect3_2: holds"},
 		{"check --model elect3_2 --model 2pc3", exitHolds, "2pc3: holds"},
@@ -65,9 +65,9 @@ func TestExitCodes(t *testing.T) {
 		{"trace import kafka-lgo x", exitUsage, `unknown command "kafka-lgo", did you mean "kafka-log"?`},
 		{"history chekc", exitUsage, `unknown command "chekc", did you mean "check"?`},
 		{"bugs show", exitUsage, "bugs show needs one bug id: `"},
-		{"simulate -seed x", exitUsage, `invalid argument "x" for "--seed" flag: want a whole number from 0`},
-		{"simulate -seed=-1", exitUsage, "flag: want a whole number from 0"},
-		{"simulate -seed 99999999999999999999", exitUsage, "not so large"},
+		{"simulate -seed x", exitUsage, `invalid argument "x" for "--seed" flag: want a non-negative whole number`},
+		{"simulate -seed=-1", exitUsage, "flag: want a non-negative whole number"},
+		{"simulate -seed 99999999999999999999", exitUsage, "out of range"},
 		{"check -max-depth x", exitUsage, "flag: want a whole number"},
 		{"check -json=maybe", exitUsage, "flag: want true or false"},
 		{"bugs shwo KAFKA-12619", exitUsage, "unknown command"},
@@ -81,15 +81,15 @@ func TestExitCodes(t *testing.T) {
 		{"find -model elect3_2 leader==3", exitUsage, "unknown name leader"},
 		{"find -model kafkasql-t ready", exitUsage, "There are: commits (image, offset, usable), instances (id, phase, offset,"},
 		{"find -model elect3_3 -max-depth 2 leaders==1", exitLimit, "limit"},
-		{"find leaders==1", exitUsage, "which model?"},
-		{"find -model elect3_2", exitUsage, "which question?"},
+		{"find leaders==1", exitUsage, "no model is selected"},
+		{"find -model elect3_2", exitUsage, "find needs a query"},
 		{"find -model elect3_2 leaders == 1", exitUsage, "in quotes"},
 		{"find -model commit any(replicas,.role==\"Leadr\")", exitUsage, `unknown role "Leadr", did you mean "Leader"?`},
 		{"find -model commit action==\"BecomeLeadr\"", exitUsage, `did you mean "BecomeLeader"?`},
 		{"find -model commit any(messages,.kind==\"Fetc\")", exitUsage, `did you mean "Fetch"?`},
 		{"find -model commit any(replicas,.id==\"D\")", exitUsage, `unknown id "D"`},
-		{"check -model 2pc3 -resume=", exitUsage, "-resume wants the name of a directory"},
-		{"check -model 2pc3 -checkpoint=", exitUsage, "-checkpoint wants the name of a directory"},
+		{"check -model 2pc3 -resume=", exitUsage, "-resume needs the name of a directory"},
+		{"check -model 2pc3 -checkpoint=", exitUsage, "-checkpoint needs the name of a directory"},
 		{"check -model commit -set epochs=", exitUsage, "-set epochs=: want"},
 		{"graph -model 2pc3 -format dot", exitHolds, "digraph"},
 		{"graph -model 2pc3 -format svg", exitUsage, "known: dot, json"},
@@ -107,7 +107,7 @@ func TestExitCodes(t *testing.T) {
 	}
 }
 
-// Every command that groups others refuses what is none of them, and does nothing alone.
+// A command that only groups subcommands rejects an unknown subcommand, and does nothing by itself.
 func TestGroupsRefuseOthers(t *testing.T) {
 	groups := 0
 	var walk func(*cobra.Command)
@@ -151,7 +151,7 @@ func TestGraphWritesJSON(t *testing.T) {
 	assert.Len(t, g.Steps, 1145)
 }
 
-// TestNames: what commands know by name they must know once, and be able to make.
+// Every name that the commands accept is unique, and its model or variant can be built.
 func TestNames(t *testing.T) {
 	seen := map[string]bool{}
 	models, _ := gate.Cases(audit.Modules)

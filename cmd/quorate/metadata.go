@@ -36,7 +36,7 @@ Exit codes: 0 accepted, 1 a rule is broken or committed records are lost, 2 no l
 damaged or unreadable file.`,
 		Example: `  quorate metadata check /var/lib/kafka/data
   quorate metadata check -format html -o cluster.html controller-1 controller-2 controller-3`,
-		Args: some("metadata check: which log? Give the directory __cluster_metadata-0 of a controller or broker, or one above it"),
+		Args: some("metadata check: no log given: name the __cluster_metadata-0 directory of a controller or broker, or a parent directory"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := out.validate("metadata check"); err != nil {
 				return err

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// In a rolling upgrade only some replicas run the changed software. A or C stand in
-// vote-restart, so it is B whom both ask; and B never stands.
+// In a rolling upgrade, only some replicas run the changed software. In vote-restart only A and C are candidates,
+// so both request B's vote.
 func TestMutationOnSomeReplicas(t *testing.T) {
 	for _, c := range []struct {
 		args string
@@ -22,7 +22,7 @@ func TestMutationOnSomeReplicas(t *testing.T) {
 		{"check -model vote-restart -drop-guard BecomeLeader.HasMajority -on B", exitHolds, "holds"},
 		{"check -model commit -mutate figure-8 -on D", exitUsage, `unknown replica "D"; the replicas are {ABC}`},
 		{"check -model commit -mutate figure-8 -on none", exitUsage, "no replica runs the mutated software"},
-		{"check -model commit -on A", exitUsage, "needs -mutate or -drop-guard, whose replicas it selects"},
+		{"check -model commit -on A", exitUsage, "selects the replicas for -mutate or -drop-guard, and needs one of them"},
 		{"check -model elect3_2 -mutate vote-twice -on A", exitUsage, "no such variant"},
 	} {
 		code, stdout, stderr := quorate(strings.Fields(c.args)...)

@@ -24,28 +24,28 @@ func write(t *testing.T, text string) string {
 	return file
 }
 
-// Whatever is wrong in a file is named, with its line, before anything is explored.
-func TestModelFilesThatAreWrong(t *testing.T) {
+// Every mistake in a model file is reported with its line number, before any exploration.
+func TestInvalidModelFiles(t *testing.T) {
 	for _, c := range []struct{ text, says string }{
 		{``, `m.toml:1: no [[model]]`},
 		{"\n[[model]\nname = 'a'", `m.toml:2:`},
-		{"voters = 3\n[[model]]\nname = 'a'", `m.toml:1: "voters" stands outside of a [[model]]`},
-		{"[[modle]]\nname = 'a'", `m.toml:1: "modle" stands outside`},
+		{"voters = 3\n[[model]]\nname = 'a'", `m.toml:1: key "voters" is outside any [[model]] table`},
+		{"[[modle]]\nname = 'a'", `m.toml:1: key "modle" is outside`},
 		{"[[model]]\nname\u00a0=\u00a0'a'\n\u00a0voters = 8", `m.toml:3: voters=8: want a number`},
 		{"[[model]]\nname = “a”", `m.toml:2:8: unexpected character U+201C '“'`},
 		{"model = [1, 2]", "model must be a list of tables"},
 		{"\n[[model]]\nepochs = 1", `m.toml:2: name is ""`},
 		{"[[model]]\nname = 'a,b'", `m.toml:2: name is "a,b"; want letters`},
-		{"[[model]]\nname = 3", `m.toml:2: name is 3; want a text`},
+		{"[[model]]\nname = 3", `m.toml:2: name is 3; want a quoted string`},
 		{"[[model]]\nname = 'a'\nname = 'b'", `m.toml:3:`},
 		{"[[model]]\nname = 'a'\n[[model]]\n# two\nname = 'a'", `m.toml:5: model "a" is already defined`},
 		{"[[model]]\nname = 'a'\n\nepoch = 2", `m.toml:4: unknown key "epoch", did you mean "epochs"?`},
 		{"[[model]]\nname = 'a'\nin_flight = 7", `m.toml:3: in-flight=7: want a number from 1 to 6`},
-		{"[[model]]\nname = 'a'\nin_flight = 1\nin-flight = 1", `m.toml:4: in-flight is in_flight once more`},
+		{"[[model]]\nname = 'a'\nin_flight = 1\nin-flight = 1", `m.toml:4: in-flight duplicates the key in_flight`},
 		{"[[model]]\nname = 'a'\nrecords = 256", `m.toml:3: records=256: want a number from 0 to 255`},
 		{"[[model]]\nname = 'a'\nvoters = 8", `m.toml:3: voters=8: want a number from 1 to 7`},
 		{"[[model]]\nname = 'a'\nvoters = 'many'", `m.toml:3: voters=many: want a number`},
-		{"[[model]]\nname = 'a'\nvoters = 1.5", `m.toml:3: voters: 1.5 is neither a number`},
+		{"[[model]]\nname = 'a'\nvoters = 1.5", `m.toml:3: voters: 1.5 is not a number`},
 		{"[[model]]\nname = 'a'\nvoters = 4\nobservers = 4", `m.toml:1: a voters=4 observers=4: the model has 4 voters and 4 observers, want at most 7 replicas in total`},
 		{"[[model]]\nname = 'a'\nstand = [['A'], 'B']", `must not mix lists and other values`},
 		{"[[model]]\nname = 'a'\nstand = [['A'], ['F']]\nepochs = 2", `m.toml:3: stand=A/F: unknown replica "F"`},
@@ -54,14 +54,14 @@ func TestModelFilesThatAreWrong(t *testing.T) {
 		{"[[model]]\nname = 'a'\nmerge_flush = 1", `m.toml:3: merge-flush=1: "1" is neither true nor false`},
 		{"[[model]]\nname = 'a'\nimmediate = ['Vote', 'Ping']", `m.toml:3: immediate=Vote,Ping: unknown message kind "Ping"`},
 		{"[[model]]\nname = 'a'\nlike = 'figure9'", `m.toml:3: like: unknown model "figure9", did you mean "figure8"?`},
-		{"[[model]]\nname = 'a'\nlike = 'figure8'\nmodule = 'election'", `m.toml:4: like already sets the module: remove one of them`},
+		{"[[model]]\nname = 'a'\nlike = 'figure8'\nmodule = 'election'", `m.toml:4: the keys module and like cannot be used together, since like already sets the module`},
 		{"[[model]]\nname = 'a'\nmodule = 'elections'", `m.toml:3: unknown module "elections"`},
 		{"[[model]]\nname = 'a'\nmutation = 'KAFKA-1'", `m.toml:3: unknown mutation "KAFKA-1"`},
-		{"[[model]]\nname = 'a'\ndrop_guard = 'BecomeLeader'", `m.toml:3: a guard is named Action.Guard`},
+		{"[[model]]\nname = 'a'\ndrop_guard = 'BecomeLeader'", `m.toml:3: a guard must be named as Action.Guard`},
 		{"[[model]]\nname = 'a'\nexpect = 'fails'", `m.toml:3: expect is "fails"; want "holds"`},
 		{"[[model]]\nname = 'a'\nexpect = 'violates Safety'", `m.toml:3: expect: unknown property "Safety"`},
-		{"[[model]]\nname = 'a'\nexpect = 'never ElectionSafety'", `m.toml:3: ElectionSafety is of the kind always`},
-		{"[[model]]\nname = 'a'\ndistinct = 'many'", `m.toml:3: distinct is many; want a number from 1`},
+		{"[[model]]\nname = 'a'\nexpect = 'never ElectionSafety'", `m.toml:3: ElectionSafety is a property of kind always`},
+		{"[[model]]\nname = 'a'\ndistinct = 'many'", `m.toml:3: distinct is many; want a positive number`},
 		{"[[model]]\nname = 'a'\nmodule = 'examples/elect'\nservers = 9", `m.toml:4: servers=9: want a number from 1 to 4`},
 		{"[[model]]\nname = 'a'\nmodule = 'examples/twophase'\nepochs = 2", `m.toml:4: unknown key "epochs"`},
 	} {
@@ -76,7 +76,7 @@ func TestModelFilesThatAreWrong(t *testing.T) {
 	assert.Contains(t, stderr, "none.toml")
 }
 
-// A model of a file is explored as one of the list is, and held to what it expects.
+// A model from a file is explored like a built-in one, and checked against its expected result.
 func TestModelFiles(t *testing.T) {
 	file := write(t, `
 [[model]]
@@ -107,7 +107,7 @@ expect = "violates OneLeaderPerTerm"
 	assert.Equal(t, exitViolated, code)
 	assert.Contains(t, stdout, "pinned are 20 and")
 
-	// What flags change is not held to what the file expects.
+	// The file's expected result does not apply if flags change the model.
 	code, stdout, _ = quorate("check", "-file", file, "-model", "mine", "-mutate", "vote-twice")
 	assert.Equal(t, exitViolated, code)
 	assert.NotContains(t, stdout, "EXPECTED")
@@ -123,10 +123,10 @@ expect = "violates OneLeaderPerTerm"
 	assert.Contains(t, stdout, "BecomeLeader")
 	code, _, stderr = quorate("find", "-file", file, "leaders == 1")
 	assert.Equal(t, exitUsage, code)
-	assert.Contains(t, stderr, "one model at a time, of again, mine, two-votes")
+	assert.Contains(t, stderr, "this command takes a single model, but several are selected: again, mine, two-votes")
 }
 
-// The files of docs/models say what they expect, and get it.
+// The files in docs/models state their expected results, and meet them.
 func TestModelsOfTheDocuments(t *testing.T) {
 	files, err := filepath.Glob("../../docs/models/*.toml")
 	require.NoError(t, err)
@@ -141,7 +141,7 @@ func TestModelsOfTheDocuments(t *testing.T) {
 	}
 }
 
-// A model with its own constants set once more, all at once, is the same model.
+// Setting all constants of a model to their current values yields the same model.
 func TestSetIsInverse(t *testing.T) {
 	for i := range models.Models {
 		m := &models.Models[i]
@@ -170,11 +170,11 @@ func TestSet(t *testing.T) {
 		{"check -model vote-restart -set crashes=0", exitHolds, "vote-restart crashes=0: holds"},
 		{"check -model vote-restart -set stays_down=false -set crashes=1 -max-depth 3", exitLimit, "limit"},
 		{"check -model elect -set servers=9", exitUsage, "-set servers=9: want a number from 1 to 4"},
-		{"check -model elect -set voters=3", exitUsage, `no constant "voters"; there are servers, terms`},
+		{"check -model elect -set voters=3", exitUsage, `unknown constant "voters"; known: servers, terms`},
 		{"check -model figure8 -set epochs", exitUsage, "-set epochs: want NAME=VALUE"},
-		{"check -model figure8 -set epochs=2 -set epochs=3", exitUsage, "epochs is set already, by -set epochs=2"},
-		{"check -model figure8 -set epoch=2", exitUsage, "-set epoch=2: no constant"},
-		{"check -set epochs=2", exitUsage, "-set goes with -model or -file"},
+		{"check -model figure8 -set epochs=2 -set epochs=3", exitUsage, "epochs is already set by -set epochs=2"},
+		{"check -model figure8 -set epoch=2", exitUsage, "-set epoch=2: unknown constant"},
+		{"check -set epochs=2", exitUsage, "-set requires -model or -file"},
 		{"check -model nothing*", exitUsage, "unknown model"},
 		{"check -model [", exitUsage, "syntax error in pattern"},
 		{"graph -model 2pc -set managers=2", exitHolds, "digraph"},

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A counterexample that was written for other tools is a behaviour of the protocol with
-// the mutation, and of the clean one up to where it leaves it.
+// An exported counterexample is accepted with the mutation. Without the mutation, it is accepted only up to the
+// first mutated step.
 func TestReplayOfCounterexamples(t *testing.T) {
 	for _, c := range []struct{ model, mutation, leaves string }{
 		{"figure8", "KAFKA-12619", "rejected at state 15"},
@@ -52,10 +52,10 @@ func TestReplayRefuses(t *testing.T) {
 	}{
 		{[]string{"replay", file, "-model", "2pc3"}, exitHolds, "2pc3: accepted, 2 steps"},
 		{[]string{"replay", file, "-model", "2pc3", "-max-states", "1"}, exitLimit, "more than 1 states"},
-		{[]string{"replay", file, "-model", "2pc3", "-max-states", "0"}, exitUsage, "want a number from 1"},
+		{[]string{"replay", file, "-model", "2pc3", "-max-states", "0"}, exitUsage, "must be at least 1"},
 		{[]string{"replay", file, "-model", "figure8"}, exitUsage, `variable "r1"; figure8 has A, B, C`},
 		{[]string{"replay", file, "-model", "2pc3", "-vars", "q"}, exitUsage, `variable "q"`},
-		{[]string{"replay", file}, exitUsage, "which model?"},
+		{[]string{"replay", file}, exitUsage, "no model is selected"},
 		{[]string{"replay", file + "x", "-model", "2pc3"}, exitUsage, "no such file"},
 	} {
 		code, stdout, stderr := quorate(c.args...)
@@ -96,18 +96,18 @@ func TestFormats(t *testing.T) {
 			require.NoError(t, os.Remove(file))
 		}
 	}
-	// A file is not left behind when there is nothing to show, nor after a mistake.
+	// No output file is left behind if there is nothing to show, or after an error.
 	code, _, stderr := quorate("check", "-model", "2pc3", "-format", "svg", "-o", file)
 	assert.Equal(t, exitHolds, code)
 	assert.Contains(t, stderr, "no behaviour to show")
 	assert.NoFileExists(t, file)
 	for args, says := range map[string]string{
 		"check -model 2pc3 -format png":                   `unknown format "png"`,
-		"check -model 2pc3 -format svg -json":             "want one of them",
-		"check -model 2pc3 -report junit":                 "to which file?",
+		"check -model 2pc3 -format svg -json":             "cannot be used together",
+		"check -model 2pc3 -report junit":                 "needs an output file",
 		"check -model 2pc3 -report xml -o r":              `unknown report "xml"`,
-		"check -model 2pc3 -report json -format svg -o r": "one run writes one file",
-		"check -model 2pc3 -o r":                          "-o is for",
+		"check -model 2pc3 -report json -format svg -o r": "both would write the -o file",
+		"check -model 2pc3 -o r":                          "-o requires",
 		"check -model 2pc3 -format svg -o no/such/dir":    "-o: create no/such/dir: no such file",
 		"check -model nothing -format svg -o r":           "unknown model",
 	} {
@@ -119,7 +119,7 @@ func TestFormats(t *testing.T) {
 	assert.NoFileExists(t, "r")
 }
 
-// junit is what readers of JUnit's XML look at.
+// junit is the part of JUnit XML that its consumers read.
 type junit struct {
 	Tests    int `xml:"tests,attr"`
 	Failures int `xml:"failures,attr"`
@@ -139,7 +139,7 @@ func TestReports(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "report")
 	code, stdout, _ := quorate("check", "-model", "2pc3,elect3_2", "-report", "junit", "-o", file)
 	require.Equal(t, exitHolds, code)
-	assert.Regexp(t, `(?m)^2 runs +2 as they should be`, stdout)
+	assert.Regexp(t, `(?m)^2 runs +2 as expected`, stdout)
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	timeless := regexp.MustCompile(`time="[\d.]+"|"workers" value="\d+"`).ReplaceAllString(string(text), `-`)
@@ -181,7 +181,7 @@ func TestReports(t *testing.T) {
 	assert.Equal(t, "limit", report.Runs[1].Status)
 	assert.Positive(t, report.Runs[1].Distinct)
 
-	// Before the end there is no verdict, and a reader of JUnit must not see a pass.
+	// A run that ends early has no verdict, and must not appear as a pass in JUnit XML.
 	quorate("check", "-model", "elect3_3", "-max-depth", "3", "-report", "junit", "-o", file)
 	text, err = os.ReadFile(file)
 	require.NoError(t, err)
@@ -190,7 +190,7 @@ func TestReports(t *testing.T) {
 	assert.Equal(t, suites.Tests, suites.Skipped, "%s", text)
 }
 
-// Every command has examples, and they are ones of commands and flags that exist.
+// Every command has examples, which use only existing commands and flags.
 func TestHelp(t *testing.T) {
 	root := program.Command()
 	var visit func(cmd *cobra.Command)
@@ -200,7 +200,7 @@ func TestHelp(t *testing.T) {
 			assert.NotEmpty(t, cmd.Example, "%s has no example", cmd.CommandPath())
 		}
 		for _, line := range strings.Split(cmd.Example, "\n") {
-			line, _, _ = strings.Cut(line, " | ") // what follows is another program
+			line, _, _ = strings.Cut(line, " | ") // ignore the rest of a pipeline
 			words := words(line)
 			if len(words) == 0 || words[0] != "quorate" {
 				continue
@@ -227,7 +227,7 @@ func TestHelp(t *testing.T) {
 	assert.Regexp(t, `^quorate .+, go\d`, stdout)
 }
 
-// dashes writes flags with two, as package cobra wants them.
+// dashes rewrites flags with two dashes, as package cobra requires.
 func dashes(args []string) []string {
 	args = slices.Clone(args)
 	for i, a := range args {
@@ -238,7 +238,7 @@ func dashes(args []string) []string {
 	return args
 }
 
-// words splits a line as a shell does, as far as examples go.
+// words splits a line like a shell, with just enough syntax for the examples.
 func words(line string) []string {
 	var list []string
 	for _, m := range regexp.MustCompile(`'([^']*)'|(\S+)`).FindAllStringSubmatch(line, -1) {

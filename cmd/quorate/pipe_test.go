@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A reader that goes away ends a run early, but for one that writes a file: that has
-// to be whole, and the exit code that of the verdict.
-func TestNobodyReads(t *testing.T) {
+// Closing standard output ends a run early, unless the run writes a file. The file must then be complete, and the
+// exit code must reflect the verdict.
+func TestClosedStdout(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "trace.itf.json")
 	for args, want := range map[string]int{
 		"check -model elect3_2 -mutate vote-twice -format itf -o " + file: exitViolated,

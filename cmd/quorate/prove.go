@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft/proofs"
 )
 
-// deepSamples is how many states -deep draws for each proof.
+// deepSamples is the number of states that -deep draws for each proof.
 const deepSamples = 3_000_000
 
 type proveFlags struct {
@@ -76,7 +76,7 @@ That is evidence, not proof. The states depend on -seed, and not on -workers.`,
 	flags.DurationVar(&f.timeout, "timeout", logic.DefaultTimeout, "with -smt: time limit for each call of the solver")
 	flags.StringVar(&f.emit, "emit", "", "with -smt: write the obligations to this directory as SMT-LIB, and solve none")
 	flags.BoolVar(&f.refine, "refine", false, "check that the specification refines the proof's model")
-	flags.StringSliceVar(&f.models, "model", nil, "with -refine: check only these models, as deeply as -deep does")
+	flags.StringSliceVar(&f.models, "model", nil, "with -refine: check only these models, with the limits of -deep")
 	flags.IntVar(&f.samples, "samples", proof.DefaultSamples, "number of random states for each proof")
 	flags.BoolVar(&f.deep, "deep", false, fmt.Sprintf("use %d random states, %d solver seeds, or up to %d states of every model", deepSamples, deepSeeds, deepRefinement.States))
 	flags.Uint64Var(&f.seed, "seed", 1, "seed of the random states or of the solver")
@@ -112,7 +112,7 @@ func proofNames() []string {
 	return names
 }
 
-// variant reads the mutation, which may be one that only proofs know, and the guard.
+// variant parses the mutation and the dropped guard. The mutation may be one that exists only for the proofs.
 func (f *proveFlags) variant() (kraft.Variant, error) {
 	var v kraft.Variant
 	var err error
@@ -160,7 +160,7 @@ func (f *proveFlags) chosen(v kraft.Variant, names []string) ([]contract.Proof[p
 	return list, nil
 }
 
-// checkMode refuses flags that the chosen kind of check would ignore.
+// checkMode rejects flags that the selected kind of check would ignore.
 func (f *proveFlags) checkMode(cmd *cobra.Command, names []string) error {
 	mode, ignored := "without -smt or -refine", []string{"solver", "timeout", "emit", "model"}
 	switch {
@@ -175,7 +175,7 @@ func (f *proveFlags) checkMode(cmd *cobra.Command, names []string) error {
 	}
 	for _, name := range ignored {
 		if cmd.Flags().Changed(name) {
-			return fmt.Errorf("-%s has no effect %s: leave it out", name, mode)
+			return fmt.Errorf("-%s has no effect %s: remove it", name, mode)
 		}
 	}
 	return nil
@@ -184,9 +184,9 @@ func (f *proveFlags) checkMode(cmd *cobra.Command, names []string) error {
 func (f *proveFlags) prove(cmd *cobra.Command, names []string) error {
 	switch {
 	case f.samples < 1:
-		return fmt.Errorf("-samples %d: want a number from 1", f.samples)
+		return fmt.Errorf("-samples %d: must be at least 1", f.samples)
 	case f.workers < 0:
-		return fmt.Errorf("-workers %d: want a number from 1, or 0 for one for each core", f.workers)
+		return fmt.Errorf("-workers %d: must be positive, or 0 for one worker per core", f.workers)
 	case f.timeout <= 0:
 		return fmt.Errorf("-timeout %v: want a positive duration, such as 2m", f.timeout)
 	case f.deep:

@@ -15,7 +15,7 @@ func TestProve(t *testing.T) {
 	for _, row := range []struct {
 		args string
 		code int
-		says string // on either output
+		says string // expected on stdout or stderr
 	}{
 		{"prove commit-safety -samples 20000", exitHolds, "commit-safety: every step holds"},
 		{"prove commit-safety -mutate KAFKA-12619 -samples 5000", exitViolated, "commit-safety: fails: HighWatermarkIsMajoritys, ExposedIsChosen"},

@@ -25,7 +25,7 @@ var (
 // axiomReplicas is the size of the sets for which the axioms are evaluated. -deep adds one.
 const axiomReplicas = 4
 
-// refinedModels returns the models of -model, that of the mutation, or all.
+// refinedModels returns the models that -model names, or else the mutation's model, or else all models.
 func (f *proveFlags) refinedModels(v kraft.Variant) ([]*kraft.Model, error) {
 	names := f.models
 	if names == nil && v.Mutation != nil && v.Mutation.Model != "" {

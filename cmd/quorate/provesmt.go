@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/logic"
 )
 
-// deepSeeds is how many solver seeds -deep uses.
+// deepSeeds is the number of solver seeds that -deep uses.
 const deepSeeds = 3
 
 const installSolver = `Install z3 or cvc5, for example with "apt-get install z3" or "brew install z3".
@@ -254,11 +254,11 @@ func emitObligations(w io.Writer, t *logic.Theory, facts []*logic.Fact, dir stri
 
 // proofProgress reports progress on the schedule that -progress selects.
 type proofProgress struct {
-	w       io.Writer // nil: no progress is reported
+	w       io.Writer // nil disables progress reports
 	inPlace bool
 	every   time.Duration
 	due     time.Time
-	width   int // of the line on the terminal
+	width   int // the width of the current terminal line
 }
 
 func (f *proveFlags) proofProgress(cmd *cobra.Command) *proofProgress {

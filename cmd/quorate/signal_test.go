@@ -18,8 +18,8 @@ import (
 
 const signalled = "QUORATE_TEST_ARGS"
 
-// A run that is told to end writes a last checkpoint, leaves no other files, and says where
-// to go on: by SIGTERM, as service managers and containers do, as by SIGINT.
+// On SIGINT or SIGTERM, a run writes a last checkpoint, leaves no other files, and prints how to resume. Service
+// managers and containers send SIGTERM.
 func TestSignals(t *testing.T) {
 	if args := os.Getenv(signalled); args != "" {
 		os.Args = append(os.Args[:1], strings.Fields(args)...)
@@ -44,14 +44,14 @@ func TestSignals(t *testing.T) {
 		require.NoError(t, err)
 		require.Empty(t, files)
 
-		// What only reads has nothing to say, and ends at once.
+		// A command that is still reading its input exits at once, without output.
 		for _, command := range []string{"replay -model election ", "history check "} {
 			pipe := filepath.Join(dir, "pipe")
 			require.NoError(t, syscall.Mkfifo(pipe, 0o600))
 			cmd = exec.Command(os.Args[0], "-test.run=^TestSignals$")
 			cmd.Env = append(os.Environ(), signalled+"="+command+pipe)
 			require.NoError(t, cmd.Start())
-			w, err := os.OpenFile(pipe, os.O_WRONLY, 0) // when it reads
+			w, err := os.OpenFile(pipe, os.O_WRONLY, 0) // blocks until the command opens the pipe
 			require.NoError(t, err)
 			require.NoError(t, cmd.Process.Signal(s))
 			require.Error(t, cmd.Wait())

@@ -19,7 +19,7 @@ func simulateCommand(t *testing.T, args ...string) (code int, out, errs string) 
 	return code, stdout.String(), stderr.String()
 }
 
-// The command that a counterexample ends with gives the same counterexample.
+// The command printed after a counterexample reproduces that counterexample.
 func TestSimulateReproduces(t *testing.T) {
 	for _, args := range [][]string{
 		{"-model", "figure8", "-mutate", "KAFKA-12619", "-seed", "5", "-seconds", "60"},
@@ -57,12 +57,12 @@ func TestSimulateAnswers(t *testing.T) {
 	assert.Contains(t, out, "    5  ", "the steps of the behaviour")
 
 	for want, args := range map[string][]string{
-		"which model?":          {},
+		"no model is selected":  {},
 		"-depth 0":              {"-model", "commit", "-depth", "0"},
 		"want Action=number":    {"-model", "commit", "-weight", "Crash"},
 		`no action "Crush"`:     {"-model", "commit", "-weight", "Crush=2"},
 		"be used together":      {"-model", "commit", "-behaviour", "1", "-behaviours", "2"},
-		"goes with -swarm":      {"-model", "commit", "-swarm-states", "9"},
+		"requires -swarm":       {"-model", "commit", "-swarm-states", "9"},
 		"numbered from 0":       {"-model", "commit", "-behaviour", "-4"},
 		"-seconds -1":           {"-model", "commit", "-seconds", "-1"},
 		`unknown mutation "no"`: {"-model", "commit", "-mutate", "no"},
@@ -73,7 +73,7 @@ func TestSimulateAnswers(t *testing.T) {
 	}
 }
 
-// TestSimulateJSONNamesTheVariant as the reports of the other commands do.
+// The JSON report of simulate names the variant, like the reports of the other commands.
 func TestSimulateJSONNamesTheVariant(t *testing.T) {
 	for _, mutation := range []string{"", "no-fencing"} {
 		_, out, errs := simulateCommand(t, "-model", "lease", "-mutate", mutation, "-behaviours", "1", "-json")

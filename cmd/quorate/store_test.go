@@ -6,8 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// TestCheckpointsNeedBreadthFirst: a search that takes no checkpoints refuses to be
-// asked for them, rather than begin anew and say nothing.
+// A search that cannot write checkpoints rejects the checkpoint flags, instead of silently starting over.
 func TestCheckpointsNeedBreadthFirst(t *testing.T) {
 	for _, search := range [][]string{{"-order", "dfs"}, {"-counterexamples", "2"}} {
 		for _, flag := range []string{"-checkpoint", "-resume"} {

@@ -12,11 +12,11 @@ func TestSymmetryFlag(t *testing.T) {
 		code int
 		says string
 	}{
-		{"check -model commit -symmetry", exitHolds, "up to symmetry, 2 renamings: they stand for 11,707 states"},
-		{"check -model figure8,2pc10 -symmetry -max-depth 3", exitLimit, "symmetry gains nothing here"},
+		{"check -model commit -symmetry", exitHolds, "up to symmetry (2 permutations); they represent 11,707 states"},
+		{"check -model figure8,2pc10 -symmetry -max-depth 3", exitLimit, "symmetry has no effect here"},
 		{"check -model 2pc10 -symmetry", exitHolds, "3,300 distinct states, 43,297 steps"},
 		{"check -model vote-restart -symmetry -mutate KAFKA-10661", exitViolated, "violates"},
-		{"check -symmetry", exitUsage, "go with -model"},
+		{"check -symmetry", exitUsage, "require -model"},
 		{"find -model commit -symmetry true", exitUsage, "symmetry cannot be used with a question, which may distinguish processes"},
 	} {
 		code, out, err := quorate(fields(row.args)...)

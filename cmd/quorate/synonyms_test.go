@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A question in the words of Raft has the answer that it has in Kafka's.
-func TestWordsOfRaft(t *testing.T) {
+// A query in Raft's terms gives the same result as in Kafka's terms.
+func TestRaftSynonyms(t *testing.T) {
 	kafka := strings.NewReplacer("term", "epoch", "state", "role", "candidate", "Candidate")
 	ask := func(question string) (answer, notes string) {
 		code, out, notes := quorate("find", "-model", "election", "-workers", "1", question)

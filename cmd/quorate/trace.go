@@ -29,13 +29,13 @@ func newTraceCommand() *cobra.Command {
 
 var traceExits = [...]command.Verdict{traces.Accepted: command.Holds, traces.Rejected: command.Violated, traces.OutOfBudget: command.Limit}
 
-// traceReport is the result of one run as JSON.
+// traceReport is the JSON result of one run.
 type traceReport struct {
 	Name string `json:"name"`
 	*traces.Result
-	// Concerns is about bootstrap and cluster ids, if that was recorded.
+	// Concerns is the result for the bootstrap and cluster-id events, if they were recorded.
 	Concerns *setup.Result `json:"concerns,omitempty"`
-	// Calls is about state machines and the results of appends, if those were recorded.
+	// Calls is the result for the state machine calls and append results, if they were recorded.
 	Calls *calls.Result `json:"calls,omitempty"`
 }
 
@@ -63,7 +63,7 @@ read or written, 3 a search budget was used up before an answer.`,
 		Example: `  quorate trace check traces/recorded
   quorate trace check -hidden 0 out/run
   quorate trace check -kafka-log raft-1.log raft-2.log raft-3.log`,
-		Args: some("trace check: which runs? Give directories that hold files node-*.ndjson, or such files themselves"),
+		Args: some("trace check: no runs given: name directories with node-*.ndjson files, or the files themselves"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt.NoInvariants = !invariants
 			if err := out.Check(); err != nil {
@@ -96,13 +96,13 @@ read or written, 3 a search budget was used up before an answer.`,
 	command.Profiled(cmd)
 	out.Register(cmd)
 	f := cmd.Flags()
-	f.Lookup("format").Usage = "text, json, or the past of a rejected run as svg, html or itf"
-	f.Lookup("output").Usage = "write the picture of a rejected run to this file; of an accepted run there is none"
+	f.Lookup("format").Usage = "output format: text or json, or svg, html or itf for the steps that led to a rejection"
+	f.Lookup("output").Usage = "write the picture of a rejected run to this file; an accepted run has no picture"
 	hiddenFlags(cmd, &opt)
 	f.BoolVar(&asJSON, "json", false, "print a line of JSON for each run")
 	f.BoolVar(&stats, "stats", false, "print the cost: events per second, memory, hidden steps")
 	f.BoolVar(&invariants, "invariants", true, "check the properties of the specification too")
-	f.BoolVar(&kafkaLog, "kafka-log", false, "the files are logs of one cluster of Apache Kafka (docs/kafka-logs.md)")
+	f.BoolVar(&kafkaLog, "kafka-log", false, "read the files as the logs of one Apache Kafka cluster (docs/kafka-logs.md)")
 	f.StringVar(&runFile, "run", "", "a run.json to use for all runs")
 	return cmd
 }
@@ -119,7 +119,7 @@ func hiddenFlags(cmd *cobra.Command, opt *traces.Options) {
 	}
 }
 
-// kafkaLogs is the run of a cluster of Apache Kafka.
+// kafkaLogs converts the logs of an Apache Kafka cluster to a recorded run.
 func kafkaLogs(w io.Writer, args []string) ([]traces.Recording, error) {
 	log, err := kafkalog.Read(args...)
 	if err != nil {
@@ -146,7 +146,7 @@ func nameOf(files []string) string {
 	return dir
 }
 
-// recordings takes directories one by one, and files together as one run.
+// recordings treats each directory separately, and all files together as one run.
 func recordings(args []string) ([]traces.Recording, error) {
 	var list []traces.Recording
 	var files []string
@@ -281,11 +281,11 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, opt traces.Options
 	return cmp.Or(errors.Join(show(), out.Finish()), worst.Err())
 }
 
-// oneRecording is the run of a directory that has one, for a command.
+// oneRecording returns the run in a directory, which must hold exactly one. command is used in errors.
 func oneRecording(command, dir string) (rec traces.Recording, err error) {
 	list, err := traces.Recordings(dir)
 	if err == nil && (len(list) != 1 || list[0].Run == nil) {
-		err = fmt.Errorf("trace %s: %s holds %d runs: one is needed, with its run.json", command, dir, len(list))
+		err = fmt.Errorf("trace %s: %s holds %d runs: name a directory with a single run and its run.json", command, dir, len(list))
 	}
 	if err == nil {
 		rec = list[0]

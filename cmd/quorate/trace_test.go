@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// aTrace is a quorum of one that elects itself and commits a record.
+// aTrace is the trace of a single voter that elects itself and commits a record.
 var aTrace = []string{
 	`{"v":1,"node":{"id":4},"inc":1,"seq":1,"step":1,"action":"Restart","state":{"role":"Unattached","epoch":0,"hw":-1},"durable":{"election":true,"logEnd":0}}`,
 	`{"v":1,"node":{"id":4},"inc":1,"seq":2,"step":2,"action":"BecomeProspective","state":{"role":"Prospective"}}`,
@@ -72,7 +72,7 @@ func TestTraceCheckJSON(t *testing.T) {
 	require.Equal(t, len(aTrace), r.Stats.Events)
 }
 
-// Without an answer there is nothing to print but why.
+// For malformed input, only the error is printed.
 func TestTraceCheckMalformed(t *testing.T) {
 	bad := writeTrace(t, append(aTrace[:2:2], "x")...)
 	code, out := traceCheck(t, bad)
@@ -85,7 +85,7 @@ func TestTraceCheckMalformed(t *testing.T) {
 	code, out = traceCheck(t, writeTrace(t, aTrace...), writeTrace(t, changed...), bad)
 	require.Equal(t, exitUsage, code)
 	require.Contains(t, out, "accepted")
-	require.Contains(t, out, "state.hw: specification 1, trace 0") // what was found before
+	require.Contains(t, out, "state.hw: specification 1, trace 0") // the results of the earlier runs are still printed
 }
 
 func TestTraceCheckCountsAll(t *testing.T) {
@@ -108,7 +108,7 @@ func TestTraceCheckCountsAll(t *testing.T) {
 func TestTraceCheckUsage(t *testing.T) {
 	code, out := traceCheck(t)
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, out, "which runs?")
+	require.Contains(t, out, "no runs given")
 	require.Contains(t, out, "node-*.ndjson")
 	code, out = traceCheck(t, "-help")
 	require.Equal(t, exitHolds, code)
@@ -127,14 +127,14 @@ func TestTraceCheckHidden(t *testing.T) {
 	require.Contains(t, out, "--hidden -1")
 }
 
-// Files of one directory are a run with its run.json.
+// Files from one directory form a run that uses the directory's run.json.
 func TestTraceCheckFiles(t *testing.T) {
 	dir, other := writeTrace(t, aTrace...), writeTrace(t, aTrace...)
 	file, runFile := filepath.Join(dir, "node-4.ndjson"), filepath.Join(dir, "run.json")
 	code, out := traceCheck(t, file)
 	require.Equal(t, exitHolds, code, out)
 	require.NoError(t, os.WriteFile(runFile, []byte(`{"voters":[4,5],"preVote":true}`), 0o600))
-	code, out = traceCheck(t, file) // one of two does not elect itself
+	code, out = traceCheck(t, file) // one of two voters cannot elect itself
 	require.Equal(t, exitViolated, code, out)
 	second := filepath.Join(dir, "node-5.ndjson")
 	require.NoError(t, os.WriteFile(second, []byte(strings.Replace(aTrace[0], `"id":4`, `"id":5`, 1)+"\n"), 0o600))
@@ -143,17 +143,17 @@ func TestTraceCheckFiles(t *testing.T) {
 	require.NoError(t, os.WriteFile(runFile, []byte(`{"voters":[4],"observers":[5],"preVote":true}`), 0o600))
 	code, out = traceCheck(t, file, second)
 	require.Equal(t, exitHolds, code, out)
-	require.Contains(t, out, "\n"+dir+"  2 ") // the run is called by its directory
+	require.Contains(t, out, "\n"+dir+"  2 ") // the run is named after its directory
 	require.NoError(t, os.WriteFile(runFile, []byte(`{"voters":[4],"observer":[5]}`), 0o600))
 	code, out = traceCheck(t, file, second)
 	require.Equal(t, exitUsage, code, out)
 	require.Contains(t, out, runFile+`: unknown field "observer"`)
-	code, out = traceCheck(t, file, filepath.Join(other, "node-4.ndjson")) // of no one directory
+	code, out = traceCheck(t, file, filepath.Join(other, "node-4.ndjson")) // the files share no directory
 	require.Equal(t, exitUsage, code, out)
 	require.Contains(t, out, "node 4 already has a trace, "+file)
 }
 
-// A rejection can be drawn, and there is nothing to draw if there is none.
+// A rejected run can be drawn, and an accepted run yields no picture.
 func TestTraceCheckPicture(t *testing.T) {
 	changed := append([]string{}, aTrace...)
 	changed[5] = strings.Replace(changed[5], `"hw":1`, `"hw":0`, 1)
@@ -187,8 +187,8 @@ func TestTraceCheckPicture(t *testing.T) {
 	require.Contains(t, out, "png")
 }
 
-// A last line that ends too soon is passed over, and the report says so; a disk that was lost is
-// a hidden step, and a rejection says how to allow it.
+// A truncated last line is skipped and reported. A lost disk is a hidden step, and the rejection explains how to
+// allow it.
 func TestTraceCheckTornAndLost(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "node-4.ndjson")
 	write := func(text string) { require.NoError(t, os.WriteFile(file, []byte(text), 0o600)) }

@@ -28,7 +28,7 @@ These fields can be removed from all events: ` + strings.Join(traces.Degradable(
 The whole trace of a node can also be removed. The new run.json lists the missing data;
 ` + "`quorate trace check -hidden N`" + ` searches for the unrecorded steps.`,
 		Example: "  quorate trace degrade -o out/less -without action,log,durable,hw -lose 3 out/run/seed-1",
-		Args:    one("trace degrade: which run? One directory that holds files node-*.ndjson"),
+		Args:    one("trace degrade: name one run, a directory with node-*.ndjson files"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
 				return errors.New("trace degrade needs an output directory: -o DIR")
@@ -55,9 +55,9 @@ The whole trace of a node can also be removed. The new run.json lists the missin
 		},
 	}
 	f := cmd.Flags()
-	f.StringVarP(&out, "output", "o", "", "the directory to write, which must not hold a run (required)")
+	f.StringVarP(&out, "output", "o", "", "the output directory, which must not already hold a run (required)")
 	f.StringSliceVar(&without, "without", nil, "fields to remove from every event")
-	f.Int32SliceVar(&nodes, "lose", nil, "nodes whose traces are lost")
+	f.Int32SliceVar(&nodes, "lose", nil, "nodes whose traces to remove")
 	command.Complete(cmd, "without", command.Fixed(traces.Degradable()...))
 	return cmd
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTraceDegrade: what is taken away is not missed, as run.json says what it is.
+// A degraded run is still accepted, because its run.json lists the removed data.
 func TestTraceDegrade(t *testing.T) {
 	run := writeTrace(t, aTrace...)
 	dir := filepath.Join(t.TempDir(), "less")
@@ -27,7 +27,7 @@ func TestTraceDegrade(t *testing.T) {
 	}{
 		{[]string{"-o", dir, run}, filepath.Join(dir, "run.json")},
 		{[]string{run}, "trace degrade needs an output directory: -o DIR"},
-		{[]string{"-o", dir}, "which run?"},
+		{[]string{"-o", dir}, "name one run"},
 		{[]string{"-o", t.TempDir(), "-without", "everything", run}, `field "everything" cannot be omitted: want one of action, digest`},
 		{[]string{"-o", t.TempDir(), "-lose", "9", run}, "node 9 is not in the run"},
 	} {

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// hardEvents is how many events a hard case has.
+// hardEvents is the number of events in a hard case.
 const hardEvents = 100
 
 func newTraceHard() *cobra.Command {
@@ -27,16 +27,16 @@ func newTraceHard() *cobra.Command {
 		Use:    "hard",
 		Hidden: true, // for validator development: see docs/benchmarks.md
 		Short:  "Benchmark the validator on short, sparsely recorded runs",
-		Long: fmt.Sprintf(`Time the validator on short runs of which little was recorded.
+		Long: fmt.Sprintf(`Time the validator on short, sparsely recorded runs.
 
-A run of three voters is simulated for each seed, with a bad network and crashes. The file of
-one node is left out, and of the events of the others their names, how their logs changed,
-what became durable, whom they follow and voted for, and where their logs start, are flushed
-and end in which epoch. %d events are left of them. Each case is decided twice: as it was, and
-with one of its last events changed to what should not be. It is allowed as many hidden steps
-between two messages of the lost node as it took there at most.
+For each seed, a run of three voters is simulated with network faults and crashes. One node's
+trace is removed. The other nodes' events lose their action names, log changes, durable state,
+leader, vote, log start offset, flushed offset and last epoch. %d events are kept.
 
-Exit codes: 0 all decided, and none rejected as it was; 1 otherwise.`, hardEvents),
+Each case is validated twice: unchanged, and with one of its last events corrupted. The limit on
+hidden steps is the most steps that the removed node took between two of its messages.
+
+Exit codes: 0 every case was decided and no unchanged case was rejected, 1 otherwise.`, hardEvents),
 		Example: "  quorate trace hard -seeds 1-200",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -48,25 +48,25 @@ Exit codes: 0 all decided, and none rejected as it was; 1 otherwise.`, hardEvent
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&seeds, "seeds", "1-200", "a seed, or a range of them")
-	f.BoolVar(&everywhere, "everywhere", false, "allow hidden steps at all nodes, not only at the one that lost its file")
+	f.StringVar(&seeds, "seeds", "1-200", "a seed, or a range of seeds such as 1-200")
+	f.BoolVar(&everywhere, "everywhere", false, "allow hidden steps at all nodes, not only at the node whose trace was removed")
 	f.BoolVar(&each, "each", false, "print a line for each case")
 	return cmd
 }
 
-// seedRange reads N or N-M.
+// seedRange parses N or N-M.
 func seedRange(text string) (first, last uint64, err error) {
 	var n int
 	if n, err = fmt.Sscanf(text, "%d-%d", &first, &last); n == 1 && fmt.Sprint(first) == text {
 		last, err = first, nil
 	}
 	if err != nil || first > last || text != fmt.Sprint(first) && text != fmt.Sprintf("%d-%d", first, last) {
-		return 0, 0, fmt.Errorf("seeds %q: a number, or two with a dash between", text)
+		return 0, 0, fmt.Errorf("invalid seeds %q: want a number N or a range N-M", text)
 	}
 	return first, last, nil
 }
 
-// hardRun is a simulated run as hard cases are made of.
+// hardRun simulates the run from which a seed's hard cases are derived.
 func hardRun(seed uint64) (*traces.Run, []event.Event, error) {
 	cfg := sim.Config{Seed: seed, Voters: 3, Observers: -1, Steps: 200}
 	setup, err := cfg.Setup()
@@ -91,7 +91,7 @@ func timeHard(w io.Writer, first, last uint64, everywhere, each bool) error {
 		took     []time.Duration
 		verdicts [3]int
 	}
-	sums := []*sum{{name: "as it was"}, {name: "changed"}}
+	sums := []*sum{{name: "unchanged"}, {name: "changed"}}
 	passed := 0
 	for seed := first; seed <= last; seed++ {
 		run, events, err := hardRun(seed)
@@ -125,7 +125,7 @@ func timeHard(w io.Writer, first, last uint64, everywhere, each bool) error {
 		}
 	}
 	if each {
-		fmt.Fprintln(table) // which ends its columns
+		fmt.Fprintln(table) // an empty line ends the column alignment
 	}
 	fmt.Fprint(table, "case\truns\taccepted\trejected\tout of budget\tmedian CPU\t99 %\tlongest\n")
 	for _, s := range sums {
@@ -143,7 +143,7 @@ func timeHard(w io.Writer, first, last uint64, everywhere, each bool) error {
 		return err
 	}
 	if passed > 0 {
-		fmt.Fprintf(w, "%d cases passed over: too few events, or none that could be changed\n", passed)
+		fmt.Fprintf(w, "%d cases skipped: too few events, or none that could be changed\n", passed)
 	}
 	if sums[0].verdicts[traces.Rejected] > 0 || sums[0].verdicts[traces.OutOfBudget]+sums[1].verdicts[traces.OutOfBudget] > 0 {
 		return command.Violated

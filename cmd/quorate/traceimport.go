@@ -41,7 +41,7 @@ is its line number in the log. To validate logs directly, with log lines in a re
 
 Exit codes: 0 read, 2 a line that cannot be read.`,
 		Example: "  quorate trace import kafka-log -o out/kafka raft-1.log raft-2.log raft-3.log",
-		Args:    some("trace import kafka-log: which logs?"),
+		Args:    some("trace import kafka-log: no logs given"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
 				return errors.New("trace import kafka-log needs an output directory: -o DIR")
@@ -58,13 +58,13 @@ Exit codes: 0 read, 2 a line that cannot be read.`,
 				fmt.Fprintf(w, "node %d: %d events\n", id, len(log.Events[id]))
 			}
 			for _, id := range log.Missing {
-				fmt.Fprintf(w, "node %d: no log; what others received of it counts as sent\n", id)
+				fmt.Fprintf(w, "node %d: no log; the messages that others received from it are assumed to have been sent\n", id)
 			}
 			unknownLines(w, log)
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&out, "output", "o", "", "the directory to write, which must not hold a run (required)")
+	cmd.Flags().StringVarP(&out, "output", "o", "", "the output directory, which must not already hold a run (required)")
 	return cmd
 }
 
@@ -75,7 +75,7 @@ func unknownLines(w io.Writer, log *kafkalog.Log) {
 	}
 	for _, kind := range slices.Sorted(maps.Keys(log.Unknown)) {
 		u := log.Unknown[kind]
-		fmt.Fprintf(w, "passed over: %d lines %q of a kind that is not known, the first is %s:%d\n", u.Count, kind, u.File, u.Line)
+		fmt.Fprintf(w, "skipped %d unrecognized lines of kind %q; the first is %s:%d\n", u.Count, kind, u.File, u.Line)
 	}
 }
 

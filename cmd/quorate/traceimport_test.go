@@ -11,7 +11,7 @@ import (
 
 const kafkaLogFile = "../../traces/kafkalog/testdata/initial-election.log.zst"
 
-// TestImportKafkaLog: what is imported is accepted, like the log itself.
+// An imported log is accepted, like the original log.
 func TestImportKafkaLog(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	code, stdout, stderr := quorate("trace", "import", "kafka-log", "-o", dir, kafkaLogFile)
@@ -31,10 +31,10 @@ func TestImportKafkaLog(t *testing.T) {
 	require.Contains(t, stderr, "needs an output directory: -o DIR")
 	code, _, stderr = quorate("trace", "import", "kafka-log")
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, stderr, "which logs?")
+	require.Contains(t, stderr, "no logs given")
 }
 
-// TestKafkaLogWithPreVote: another run.json may say that the software asks for pre-votes.
+// A custom run.json can declare that the nodes use Pre-Vote.
 func TestKafkaLogWithPreVote(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "run.json")
 	require.NoError(t, os.WriteFile(file, []byte(`{"voters":[0,1,2],"observers":[3],"preVote":true}`), 0o600))
@@ -44,7 +44,7 @@ func TestKafkaLogWithPreVote(t *testing.T) {
 	require.Contains(t, out, "initial-election.log.zst:")
 }
 
-// TestKafkaLogMalformed: the line is named.
+// The error for a malformed log names the line.
 func TestKafkaLogMalformed(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "raft.log")
 	require.NoError(t, os.WriteFile(file, []byte("INFO org.apache.kafka.raft.QuorumState - [Node 0] Completed transition to Elder(epoch=0) from null\n"), 0o600))
@@ -55,7 +55,7 @@ func TestKafkaLogMalformed(t *testing.T) {
 	}
 }
 
-// A log that says no messages cannot be judged, and is no rejection.
+// A log that records no messages cannot be validated, which is not the same as a rejection.
 func TestKafkaLogWithoutTrace(t *testing.T) {
 	text, err := os.ReadFile("../../traces/kafkalog/testdata/lines.log")
 	require.NoError(t, err)

@@ -15,13 +15,13 @@ func newTraceLines() *cobra.Command {
 		Short: "Print a binary or JSON trace as JSON lines",
 		Long: `Print the events of a file as lines of JSON.
 
-Nodes record in a binary form where the file's name ends in .events; it says the same
-as the lines, in fewer bytes and for less processor time. A file of lines is printed as
-it would be written.
+A file whose name ends in .events is in a binary format, which holds the same data as JSON
+lines but takes less space and CPU time. A file of JSON lines is printed in its normalized
+form.
 
 Exit codes: 0 all printed, 2 malformed input.`,
 		Example: `  quorate trace lines out/run/node-1.events.zst | jq 'select(.action == "BecomeLeader")'`,
-		Args:    one("trace lines: which file? One"),
+		Args:    one("trace lines: name exactly one trace file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r, err := event.Open(args[0])
 			if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// A file in the binary form reads as the lines that say the same.
+// A binary trace prints as the equivalent JSON lines.
 func TestTraceLines(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "node-1"+event.BinaryExt)

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What nodes recorded of bootstrap and cluster ids is judged with their traces.
+// The recorded bootstrap and cluster-id events are validated together with the traces.
 func TestTraceConcerns(t *testing.T) {
 	const name = "concerns-4.ndjson"
 	for _, c := range []struct {

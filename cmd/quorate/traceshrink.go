@@ -20,7 +20,7 @@ func newTraceShrink() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shrink -o DIR RUN",
 		Short: "Minimize a rejected run",
-		Long: `Reduce a rejected run to the fewest events that are still rejected.
+		Long: `Reduce a rejected run to the smallest run that is still rejected.
 
 First, only the events that the rejected event depends on are kept. Then whole nodes and
 single events are removed, as long as the run is rejected at the same event for the same
@@ -31,7 +31,7 @@ it is printed. An interrupt ends the search and writes the best result so far.
 Exit codes: 0 written, 1 the run is not rejected, 2 malformed input or a file that cannot
 be read or written, 3 written after an interrupt.`,
 		Example: "  quorate trace shrink -o out/less out/run",
-		Args:    one("trace shrink: which run? One directory that holds files node-*.ndjson"),
+		Args:    one("trace shrink: name one run, a directory with node-*.ndjson files"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case out == "":
@@ -39,7 +39,7 @@ be read or written, 3 written after an interrupt.`,
 			case most < 1 || most > traces.MaxHidden:
 				return fmt.Errorf("trace shrink: --most %d: want a number from 1 to %d", most, traces.MaxHidden)
 			case tries < 1:
-				return fmt.Errorf("trace shrink: --tries %d: want a number from 1", tries)
+				return fmt.Errorf("trace shrink: --tries %d: must be at least 1", tries)
 			}
 			rec, err := oneRecording("shrink", args[0])
 			if err != nil {
@@ -58,7 +58,7 @@ be read or written, 3 written after an interrupt.`,
 				return err
 			}
 			w := cmd.OutOrStdout()
-			fmt.Fprintf(w, "%d events; the rejected one depends on %d; %d are left, after %d runs\n\n%s\n\n", s.Before, s.Past-1, s.Left, s.Tries, s.Rejection.Text())
+			fmt.Fprintf(w, "%d events; the rejected event depends on %d; %d are left, after %d runs\n\n%s\n\n", s.Before, s.Past-1, s.Left, s.Tries, s.Rejection.Text())
 			check := "quorate trace check"
 			if s.Hidden > 0 {
 				check += fmt.Sprintf(" -hidden %d -hidden-at %s", s.Hidden, strings.Trim(strings.ReplaceAll(fmt.Sprint(s.HiddenAt), " ", ","), "[]"))
@@ -73,12 +73,12 @@ be read or written, 3 written after an interrupt.`,
 	}
 	progress.Register(cmd)
 	f := cmd.Flags()
-	f.StringVarP(&out, "output", "o", "", "the directory to write, which must not hold a run (required)")
+	f.StringVarP(&out, "output", "o", "", "the output directory, which must not already hold a run (required)")
 	hiddenFlags(cmd, &opt)
-	f.Lookup("hidden").Usage = "how many hidden steps the run as it is may have between two events of a node (default 0)"
-	f.Lookup("hidden-at").Usage = "the nodes that may take them (default all)"
-	f.IntVar(&most, "most", 4, "how many events of a node may be left out in a row")
-	f.IntVar(&tries, "tries", 1000, "how many runs to validate at most")
+	f.Lookup("hidden").Usage = "hidden steps allowed between a node's events in the original run (default 0)"
+	f.Lookup("hidden-at").Usage = "the nodes that may take hidden steps (default all)"
+	f.IntVar(&most, "most", 4, "maximum number of consecutive events to remove from a node")
+	f.IntVar(&tries, "tries", 1000, "maximum number of candidate runs to validate")
 	return cmd
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/traces"
 )
 
-// TestTraceShrink: what is left of a rejected run is rejected by the command that is printed.
+// The printed command rejects the shrunk run.
 func TestTraceShrink(t *testing.T) {
 	list, err := traces.Recordings("../../traces/recorded/seed-19")
 	require.NoError(t, err)
@@ -33,7 +33,7 @@ func TestTraceShrink(t *testing.T) {
 	require.Equal(t, exitViolated, code, errs)
 	require.Contains(t, text, "state.epoch")
 
-	// An interrupt ends it with what was found.
+	// An interrupt ends the search and keeps the best result so far.
 	ctx, interrupt := context.WithCancel(context.Background())
 	interrupt()
 	var stdout, stderr bytes.Buffer

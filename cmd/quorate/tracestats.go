@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/traces"
 )
 
-// sampleEvery is how often a running validation is measured, in events.
+// sampleEvery is the number of events between two measurements of a running validation.
 const sampleEvery = 10_000
 
-// sample is a running validation after so many events.
+// sample is one measurement of a running validation.
 type sample struct {
 	events int64
 	cpu    time.Duration
@@ -28,7 +28,7 @@ type measure struct {
 	samples []sample
 }
 
-// watch lets a validation be measured.
+// watch installs the hook that measures a validation.
 func (m *measure) watch(opt *traces.Options) {
 	m.began = time.Now()
 	m.samples = []sample{m.now(0)}

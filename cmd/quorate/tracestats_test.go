@@ -6,8 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTraceStats: a run of thousands of events is measured at each power of ten that it
-// reaches, and at its end; the numbers are the machine's.
+// A run of thousands of events is measured at each power of ten and at its end. The values depend on the machine.
 func TestTraceStats(t *testing.T) {
 	code, out := traceCheck(t, "-stats", "../../traces/recorded/real-1")
 	require.Equal(t, exitHolds, code, out)

@@ -27,7 +27,7 @@ the effect of omitting a field.
 Exit codes: 0 all accepted, 1 one rejected, 2 malformed input, 3 a search budget was used up
 before an answer.`,
 		Example: "  quorate trace strength traces/recorded/seed-3",
-		Args:    some("trace strength: of which runs? Give directories that hold files node-*.ndjson, or such files themselves"),
+		Args:    some("trace strength: no runs given: name directories with node-*.ndjson files, or the files themselves"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			list, err := recordings(args)
 			if err != nil {

@@ -19,23 +19,23 @@ func TestWhy(t *testing.T) {
 	}{
 		{"why -model commit Resign", exitViolated, []string{"never enabled in commit: the model allows no resignations"}},
 		{"why -model commit BecomeLeader", exitHolds, []string{"enabled in 11 of 11,707 states of commit, first after 4 steps", "HasMajority  in 11,707 states  alone in 16"}},
-		{"why -model commit LeaveResigned", exitViolated, []string{"never enabled in the 11,707 states", "IsResigned", "in no state is it one condition short", "a bound of the model"}},
-		// Nobody leads without votes: the guard alone refuses, nearest where one stands.
-		{"why -model commit -set silent=Vote,BeginQuorumEpoch BecomeLeader", exitViolated, []string{"alone in", "only HasMajority refuses it, after 1 step\n", "A stands for election in epoch 1"}},
+		{"why -model commit LeaveResigned", exitViolated, []string{"never enabled in the 11,707 states", "IsResigned", "in no state does a single condition disable it", "a bound of the model"}},
+		// Without votes there is no leader: only this guard disables the action, first in a state with a candidate.
+		{"why -model commit -set silent=Vote,BeginQuorumEpoch BecomeLeader", exitViolated, []string{"alone in", "only HasMajority disables it, after 1 step\n", "A stands for election in epoch 1"}},
 		{"why -model commit -set silent=Vote HandleVoteResponse", exitViolated, []string{"loses every answer to Vote"}},
-		{"why -model commit HandleEndQuorumEpochRequest", exitViolated, []string{"nobody who could take it: no message"}},
+		{"why -model commit HandleEndQuorumEpochRequest", exitViolated, []string{"no process can take it: no message"}},
 		{"why -model vote-restart BecomeLeader -at any(replicas,.role==\"Candidate\")", exitViolated, []string{
 			": BecomeLeader: refused by HasMajority\n", "B: BecomeLeader: refused by IsCandidate, then HasMajority"}},
 		{"why -model vote-restart HandleVoteRequest -at any(messages,.kind==\"Vote\")", exitHolds, []string{"HandleVoteRequest  <- Vote ", "is enabled"}},
 		{"why -model commit Append -at any(replicas,.end==2)", exitViolated, []string{"budget of client records (a bound of the model)"}},
 		{"why -model four-epochs -max-states 1000 Resign", exitViolated, []string{"allows no resignations"}},
-		{"why -model four-epochs -max-states 1000 LeaveResigned", exitLimit, []string{"in none of the", "that were looked at (states)"}},
+		{"why -model four-epochs -max-states 1000 LeaveResigned", exitLimit, []string{"not enabled in any of the", "explored states of four-epochs (states)"}},
 		{"why -model commit -drop-guard BecomeLeader.HasMajority BecomeLeader", exitHolds, []string{"first after 1 step\n"}},
 		{"why -model commit BecomeLeder", exitUsage, []string{`no action "BecomeLeder"; it has`}},
-		{"why -model elect3_2 BecomeLeader", exitUsage, []string{"cannot report why steps are refused"}},
+		{"why -model elect3_2 BecomeLeader", exitUsage, []string{"cannot report why steps are disabled"}},
 		{"why -model commit BecomeLeader -at exposd==1", exitUsage, []string{"unknown name exposd"}},
-		{"why -model commit BecomeLeader -at exposed==9", exitUsage, []string{"no state of commit answers"}},
-		{"why BecomeLeader", exitUsage, []string{"which model?"}},
+		{"why -model commit BecomeLeader -at exposed==9", exitUsage, []string{"no state of commit matches"}},
+		{"why BecomeLeader", exitUsage, []string{"no model is selected"}},
 		{"why -model commit", exitUsage, []string{"1 arg"}},
 	} {
 		code, stdout, stderr := quorate(strings.Fields(c.args)...)
@@ -46,8 +46,7 @@ func TestWhy(t *testing.T) {
 	}
 }
 
-// In how many states an action is enabled, and refused, is counted the same by any
-// number of workers.
+// The counts of states in which an action is enabled or disabled do not depend on the number of workers.
 func TestWhyWritesJSON(t *testing.T) {
 	var first *ask.WhyResult
 	for _, workers := range []string{"1", "3"} {
@@ -61,7 +60,7 @@ func TestWhyWritesJSON(t *testing.T) {
 			assert.LessOrEqual(t, w.Conditions[i].Alone, w.Conditions[i].States)
 			assert.LessOrEqual(t, w.Conditions[i].Alone, w.Conditions[i].Instances)
 			assert.Equal(t, w.Conditions[i].Alone > 0, len(w.Conditions[i].Nearest) > 0)
-			w.Conditions[i].Nearest = nil // of several equally near states any
+			w.Conditions[i].Nearest = nil // any of several equally near states may be reported
 		}
 		w.Nearest = nil
 		if first == nil {

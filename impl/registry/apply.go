@@ -17,9 +17,9 @@ import (
 )
 
 // ErrRewound means that the journal has lost records that were already applied.
-var ErrRewound = errors.New("the journal has lost records that were applied here")
+var ErrRewound = errors.New("the journal has lost records that this instance already applied")
 
-// run starts the database and applies the journal to it, until the instance ends.
+// run opens the database and applies the journal to it, until the instance stops.
 func (i *Instance) run() {
 	i.fail(i.follow()) // ignored after Close
 }
@@ -120,7 +120,7 @@ func (a *applier) step(group int) error {
 
 // apply applies decoded records in one transaction, and wakes their writers.
 func (a *applier) apply(records []journal.Record, ops []*state.Op) error {
-	if err := a.sameLine(records[0]); err != nil {
+	if err := a.checkNotRewound(records[0]); err != nil {
 		return err
 	}
 	group := make([]state.Record, len(records))
@@ -146,19 +146,19 @@ func (a *applier) apply(records []journal.Record, ops []*state.Op) error {
 	return err
 }
 
-// sameLine checks, at the start of an epoch, that the journal still has the last applied record. A journal that
-// lost its tail and grew again has different records from there on.
-func (a *applier) sameLine(first journal.Record) error {
+// checkNotRewound checks, at the start of an epoch, that the journal still has the last applied record. A journal
+// that lost its tail and grew again has different records from that point on.
+func (a *applier) checkNotRewound(first journal.Record) error {
 	if a.position.Offset < 0 || first.Epoch == a.position.Epoch {
 		return nil
 	}
 	epoch, known, err := journal.EpochOf(a.i.ctx, a.i.cfg.Journal, a.position.Offset)
-	if err != nil || !known { // it is trimmed
+	if err != nil || !known { // the record was trimmed
 		return err
 	}
 	if epoch != a.position.Epoch {
 		a.i.record(trace.Event{Action: trace.NoticeRewind, Offset: a.position.Offset, Epoch: a.position.Epoch})
-		return fmt.Errorf("%w: offset %d is of epoch %d now, and was of %d", ErrRewound, a.position.Offset, epoch, a.position.Epoch)
+		return fmt.Errorf("%w: offset %d now has epoch %d, but had epoch %d", ErrRewound, a.position.Offset, epoch, a.position.Epoch)
 	}
 	return nil
 }
@@ -172,7 +172,7 @@ func (a *applier) answer(ops []*state.Op, results []state.Result) {
 	}
 	for k, op := range ops {
 		if w := a.i.waiters[op.Request]; w != nil {
-			w <- results[k] // there is room
+			w <- results[k] // the channel is buffered
 			delete(a.i.waiters, op.Request)
 		}
 	}
@@ -191,7 +191,7 @@ func sumOf(records []journal.Record) string {
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }
 
-// waitReady waits until the instance serves.
+// waitReady waits until the instance is ready to serve.
 func (i *Instance) waitReady(ctx context.Context) error {
 	select {
 	case <-i.ready:

@@ -11,9 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// specified is a recorded run in the words of the specification, which counts an offset
-// as that of the next record, and an image as two halves. Every life of an instance is one
-// of its instances.
+// specified translates a recorded run to the specification's terms, in which an offset is that of the next record
+// and an image has two halves. Each start of an instance becomes a separate instance.
 func specified(events []trace.Event, records int) kafkasql.Run {
 	run := kafkasql.Run{Keep: 2, Records: records}
 	number := map[string]int{}
@@ -34,7 +33,7 @@ func specified(events []trace.Event, records int) kafkasql.Run {
 			continue // an append may be recorded after it was applied
 		case trace.CollectGarbage:
 			if strings.HasSuffix(e.Key, ".json") {
-				continue // the commit beside an image
+				continue // the manifest stored next to an image
 			}
 		case trace.Install, trace.BecomeReady, trace.FinishCapture:
 			step.Offset = int(e.Offset) + 1
@@ -52,7 +51,7 @@ func specified(events []trace.Event, records int) kafkasql.Run {
 	return run
 }
 
-// followable is a recorded run, of any length, in the words of the specification.
+// followable translates a recorded run of any length to the specification's events.
 func followable(events []trace.Event) (run []kafkasql.Event) {
 	for _, e := range events {
 		f := kafkasql.Event{
@@ -115,7 +114,7 @@ func TestConform(t *testing.T) {
 	require.Equal(t, second.ID, c.Began().From.ID)
 	_ = c.digest()
 	c.stop()
-	w.judge()
+	w.validate()
 
 	events, err := trace.Read(strings.NewReader(w.lines.String()))
 	require.NoError(t, err)
@@ -126,7 +125,7 @@ func TestConform(t *testing.T) {
 	n, err = kafkasql.Follow(followable(events), 2)
 	require.NoError(t, err, "%d of %d steps", n, len(events))
 
-	// One that leaves a step out, or takes one twice, is none.
+	// A run that omits or repeats a step is rejected.
 	for i, s := range run.Steps {
 		switch s.Action {
 		case trace.Crash, trace.CollectGarbage, trace.DamageObject, trace.TrimJournal:
@@ -142,11 +141,11 @@ func TestConform(t *testing.T) {
 		_, err := kafkasql.Conform(other)
 		require.Error(t, err, "without step %d, %+v", i, s)
 	}
-	noticed(t, followable(events))
+	requireDetected(t, followable(events))
 }
 
-// noticed removes or alters, one at a time, the events that others depend on, and requires a rejection.
-func noticed(t *testing.T, run []kafkasql.Event) {
+// requireDetected removes or alters, one at a time, the events that others depend on, and requires a rejection.
+func requireDetected(t *testing.T, run []kafkasql.Event) {
 	t.Helper()
 	last := map[string]int{}
 	for i, e := range run {

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Types of calls, and outcomes, as histories have them (traces/README.md).
+// Call types and outcomes, as spelled in histories (traces/README.md).
 const (
 	register = "register"
 	latest   = "latest"
@@ -50,8 +50,8 @@ type answer struct {
 	Schema  string
 }
 
-// ask has a client call a registry, and keeps when. The status is 0 if there was no answer.
-func (f *fleet) ask(c *http.Client, op *call, url string, body []byte) (a answer, status int) {
+// request sends a client's request to a registry and records its times. The status is 0 if there was no response.
+func (f *fleet) request(c *http.Client, op *call, url string, body []byte) (a answer, status int) {
 	op.Call = int64(time.Since(f.began))
 	var resp *http.Response
 	var err error
@@ -84,7 +84,7 @@ func (f *fleet) keep(op call) {
 // write, since each subject has one writer. It deletes every fifth subject, and every tenth permanently.
 func (f *fleet) write(ctx context.Context, client int, acknowledged *atomic.Int64) {
 	c := &http.Client{Timeout: 2 * time.Second}
-	whole := false // no registration of the subject may still be under way
+	whole := false // whether no registration of the subject can still be in flight
 	for k := 0; ctx.Err() == nil; k++ {
 		f.mu.Lock()
 		url := f.urls[(client+k/50)%len(f.urls)]
@@ -93,7 +93,7 @@ func (f *fleet) write(ctx context.Context, client int, acknowledged *atomic.Int6
 		op := call{Type: register, Client: client, Subject: fmt.Sprintf("s-%d-%d", client, k/2), Schema: fmt.Sprintf(`{"type":"enum","name":"e%d_%d","symbols":[%s]}`, client, k/2, symbols)}
 		body, err := json.Marshal(map[string]string{"schema": op.Schema})
 		require.NoError(f.t, err)
-		a, status := f.ask(c, &op, url+"/subjects/"+op.Subject+"/versions", body)
+		a, status := f.request(c, &op, url+"/subjects/"+op.Subject+"/versions", body)
 		if status == http.StatusOK {
 			op.ID, op.Outcome = a.ID, answered
 			acknowledged.Add(1)
@@ -111,7 +111,7 @@ func (f *fleet) write(ctx context.Context, client int, acknowledged *atomic.Int6
 		}
 		switch {
 		case status == 0:
-			time.Sleep(5 * time.Millisecond) // it is down, or stands still
+			time.Sleep(5 * time.Millisecond) // the process is down or paused
 		case op.Outcome == answered && k%4 < 2:
 			f.read(c, call{Type: latest, Client: client, Subject: op.Subject}, url+"/subjects/"+op.Subject+"/versions/latest")
 			f.read(c, call{Type: byID, Client: client, ID: op.ID}, fmt.Sprint(url, "/schemas/ids/", op.ID))
@@ -159,19 +159,19 @@ func (f *fleet) requireSubjects(subjects []string, withDeleted bool) (deletions 
 }
 
 func (f *fleet) read(c *http.Client, op call, url string) {
-	a, status := f.ask(c, &op, url, nil)
+	a, status := f.request(c, &op, url, nil)
 	switch {
 	case status == http.StatusOK && op.Type == latest:
 		op.Outcome, op.Schema, op.ID, op.Version = answered, a.Schema, a.ID, a.Version
 	case status == http.StatusOK:
 		op.Outcome, op.Schema = answered, a.Schema
 	case status == http.StatusNotFound:
-		op.Outcome = answered // there is none
+		op.Outcome = answered // the subject does not exist
 	}
 	f.keep(op)
 }
 
-// save writes the history as `quorate history check` reads it.
+// save writes the history in the format of `quorate history check`.
 func (f *fleet) save(to string) {
 	file, err := os.Create(to)
 	require.NoError(f.t, err)

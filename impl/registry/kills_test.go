@@ -73,8 +73,8 @@ func (f *fleet) launch(n int) {
 	require.Fail(f.t, "it does not listen", "%v %v: %s", lines.Err(), cmd.Wait(), text)
 }
 
-// tell records a fault that is injected into a process.
-func (f *fleet) tell(n int, action string) {
+// recordFault records a fault that is injected into a process.
+func (f *fleet) recordFault(n int, action string) {
 	b, err := json.Marshal(trace.Event{Action: action, Instance: fmt.Sprint("process ", n), Offset: -1})
 	require.NoError(f.t, err)
 	_, err = f.trace.Write(append(b, '\n'))
@@ -86,11 +86,11 @@ func (f *fleet) end(n int, s syscall.Signal) {
 	cmd := f.cmds[n]
 	_ = cmd.Process.Signal(s) // it may have exited because its next records were trimmed
 	_ = cmd.Wait()
-	f.tell(n, trace.Crash)
+	f.recordFault(n, trace.Crash)
 }
 
-// suffer kills and stops processes, one after the other, until a context ends.
-func (f *fleet) suffer(ctx context.Context, r *rand.Rand) (kills, stops int) {
+// injectFaults kills and pauses processes, one at a time, until the context ends.
+func (f *fleet) injectFaults(ctx context.Context, r *rand.Rand) (kills, stops int) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -102,9 +102,9 @@ func (f *fleet) suffer(ctx context.Context, r *rand.Rand) (kills, stops int) {
 			if f.cmds[n].Process.Signal(syscall.SIGSTOP) != nil {
 				continue
 			}
-			f.tell(n, trace.Pause)
+			f.recordFault(n, trace.Pause)
 			time.Sleep(time.Duration(100+r.IntN(900)) * time.Millisecond)
-			f.tell(n, trace.Resume)
+			f.recordFault(n, trace.Resume)
 			_ = f.cmds[n].Process.Signal(syscall.SIGCONT)
 			stops++
 			continue
@@ -165,7 +165,7 @@ func TestLinearizable(t *testing.T) {
 // Processes that are repeatedly killed and paused take only steps that the specification allows.
 func TestKilledProcesses(t *testing.T) {
 	records, faults := int64(1_000), 6
-	long := os.Getenv("CI") != "" && !testing.Short() // and in make check-deep
+	long := os.Getenv("CI") != "" && !testing.Short() // also true in make check-deep
 	if long {
 		records, faults = 10_000, 30
 	}
@@ -176,7 +176,7 @@ func TestKilledProcesses(t *testing.T) {
 	f.trace, err = os.OpenFile(filepath.Join(f.dir, "trace"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	require.NoError(t, err)
 	t.Cleanup(func() { f.trace.Close() })
-	t.Cleanup(func() { // those that a failure leaves
+	t.Cleanup(func() { // stop the processes that a failed test leaves running
 		for _, cmd := range f.cmds {
 			if cmd != nil {
 				_ = cmd.Process.Kill()
@@ -201,12 +201,12 @@ func TestKilledProcesses(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	for acknowledged.Load() < records || kills+stops < faults {
 		require.NoError(t, ctx.Err(), "%d records, %d kills and %d stops", acknowledged.Load(), kills, stops)
-		if kills+stops > 5*faults { // on a machine so slow that the records would never come
+		if kills+stops > 5*faults { // give up on a machine too slow to ever write enough records
 			time.Sleep(10 * time.Millisecond)
 			continue
 		}
 		one, done := context.WithTimeout(enough, time.Second)
-		k, s := f.suffer(one, r)
+		k, s := f.injectFaults(one, r)
 		done()
 		kills, stops = kills+k, stops+s
 	}
@@ -216,7 +216,7 @@ func TestKilledProcesses(t *testing.T) {
 	for n := range f.cmds {
 		f.end(n, syscall.SIGTERM)
 	}
-	// Nothing that was acknowledged is missing, on a disk that is new.
+	// An instance with an empty disk has every acknowledged write.
 	require.NoError(t, os.RemoveAll(filepath.Join(f.dir, "node0")))
 	f.launch(0)
 	deletions := 0

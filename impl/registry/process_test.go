@@ -51,8 +51,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// child is a registry that starts, takes ten writes, and makes a checkpoint; at a point of
-// which it sends itself a signal.
+// child runs a registry that starts, takes ten writes and makes a checkpoint. It sends itself a signal at the
+// configured point.
 func child(dir string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -138,7 +138,7 @@ func spawn(t tester, env map[string]string) *exec.Cmd {
 	return cmd
 }
 
-// 6: a process is killed at every point of a checkpoint and of a restore. The next one has all acknowledged writes,
+// Scenario 6: a process is killed at every point of a checkpoint and of a restore. The next one has all acknowledged writes,
 // never restores an incomplete image, and collects the leftovers.
 func crashSweep(w *world) {
 	dir, images := w.t.TempDir(), w.t.TempDir()
@@ -156,7 +156,7 @@ func crashSweep(w *world) {
 		status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus)
 		require.True(w.t, ok && status.Signaled() && status.Signal() == syscall.SIGKILL, "%s: %s", point, err)
 		switch point {
-		case "fetched", "verified", "migrated": // it did not come to write
+		case "fetched", "verified", "migrated": // the child was killed before it wrote
 		default:
 			written += 10
 		}
@@ -193,8 +193,8 @@ func crashSweep(w *world) {
 	require.Empty(w.t, trace.Judge(events, 2))
 }
 
-// The zombie of scenario 8 as a process that is stopped (SIGSTOP) while it uploads, over a
-// journal that is a topic of Kafka.
+// TestStoppedProcess runs scenario 8 with a real process, which gets SIGSTOP while it uploads. The journal is a
+// Kafka topic.
 func TestStoppedProcess(t *testing.T) {
 	w := newWorld(t, mutation{})
 	c := w.kafka()
@@ -238,5 +238,5 @@ func TestStoppedProcess(t *testing.T) {
 	d := w.start("", w.each(c))
 	require.Equal(t, list[1].ID, d.Began().From.ID)
 	require.Equal(t, b.digest(), d.digest())
-	w.judge()
+	w.validate()
 }

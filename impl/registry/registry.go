@@ -29,7 +29,7 @@ import (
 	"github.com/quorate/quorate/impl/registry/trace"
 )
 
-// Config of an instance.
+// Config configures an instance.
 type Config struct {
 	// Dir holds the instance's files, and must not be shared. It is created if needed.
 	Dir string
@@ -43,8 +43,8 @@ type Config struct {
 	// Keep is the number of images to keep (default 2). Older ones are deleted after Grace (default 1 hour).
 	Keep  int
 	Grace time.Duration
-	// A checkpoint is due when the newest one, by any instance, is older than Every (0 means never) and at least
-	// Least records behind (default 1). The first check is delayed by up to Jitter.
+	// A checkpoint is due when the newest checkpoint of any instance is older than Every and at least Least records
+	// behind. An Every of 0 means never, and Least defaults to 1. The first check is delayed by up to Jitter.
 	Every, Jitter time.Duration
 	Least         int64
 	// Trim trims the journal after each checkpoint.
@@ -54,9 +54,9 @@ type Config struct {
 	CheckpointCPU float64
 	// StateDigest makes checkpoints record a digest of all rows, which restores compare.
 	StateDigest bool
-	// AcceptNewJournal: see [checkpoint.ErrForeign].
+	// AcceptNewJournal starts with an empty database instead of failing with [checkpoint.ErrForeign].
 	AcceptNewJournal bool
-	// Version of the program.
+	// Version is the version of the program.
 	Version string
 	Trace   *trace.Recorder
 	Metrics prometheus.Registerer
@@ -66,11 +66,11 @@ type Config struct {
 	Hook func(point string) error
 }
 
-// DefaultCheckpointCPU is the share of one CPU that checkpoints use. They are not urgent, and concurrent reads and
-// writes are.
+// DefaultCheckpointCPU is the default share of one CPU for checkpoints. It is low because concurrent reads and
+// writes are more urgent.
 const DefaultCheckpointCPU = 0.25
 
-// Instance of a registry.
+// Instance is a running registry.
 type Instance struct {
 	cfg     Config
 	id      string
@@ -84,8 +84,8 @@ type Instance struct {
 	wg     sync.WaitGroup
 
 	mu      sync.Mutex
-	err     error                        // why it ended
-	db      *state.DB                    // once there is one
+	err     error                        // why the instance stopped
+	db      *state.DB                    // nil until the database is open
 	waiters map[string]chan state.Result // by request
 	next    int64                        // the next offset to apply
 	applied chan struct{}                // closed when next moves
@@ -175,7 +175,7 @@ func Start(cfg Config) (*Instance, error) {
 		i.wg.Wait()
 		if db := i.DB(); db != nil {
 			if err := db.Close(); err != nil {
-				slog.Warn("close the database", "err", err)
+				slog.Warn("cannot close the database", "err", err)
 			}
 		}
 		unlock()
@@ -188,7 +188,7 @@ func Start(cfg Config) (*Instance, error) {
 // database.
 func lock(dir string) (unlock func(), err error) {
 	if runtime.GOOS == "windows" {
-		return func() {}, nil // there are none
+		return func() {}, nil // this system has no file locks
 	}
 	if unlock, err = node.LockDir(dir); err != nil {
 		return nil, fmt.Errorf("lock %s: %w", dir, err)
@@ -276,7 +276,7 @@ func (i *Instance) fail(err error) {
 	i.mu.Lock()
 	if i.err == nil && i.ctx.Err() == nil {
 		i.err = err
-		slog.Error("the registry ends", "instance", i.id, "err", err)
+		slog.Error("the registry is stopping after an error", "instance", i.id, "err", err)
 	}
 	i.mu.Unlock()
 	i.cancel()
@@ -306,9 +306,9 @@ func (i *Instance) WaitApplied(ctx context.Context, offset int64) error {
 	}
 }
 
-// Write appends an operation and waits until this instance has applied it, so later reads here see it. offset is
-// the record's. A refusal by the registry is in the result. With ErrNotReady or [journal.NotLeaderError] nothing
-// was written, and with ErrUnknown the outcome is unknown.
+// Write appends an operation and waits until this instance has applied it, so later reads here see it. It returns
+// the record's offset. If the registry rejects the operation, the reason is in the result. With ErrNotReady or
+// [journal.NotLeaderError] nothing was written, and with ErrUnknown the outcome is unknown.
 func (i *Instance) Write(ctx context.Context, op state.Op) (r state.Result, offset int64, err error) {
 	if !i.IsReady() {
 		return r, 0, ErrNotReady

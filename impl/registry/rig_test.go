@@ -55,10 +55,10 @@ type world struct {
 	t       tester
 	ctx     context.Context
 	rules   checkpoint.Rules
-	without bool // no checkpoint is ever made
+	without bool // if set, no checkpoint is ever made
 	journal journal.Journal
-	mem     *journal.Memory // the journal, unless it is another
-	dir     string          // of the images
+	mem     *journal.Memory // the journal, unless a scenario uses another kind
+	dir     string          // the directory of the images
 	store   *faulty
 	trace   *trace.Recorder
 	lines   *lines
@@ -100,8 +100,8 @@ func newWorld(t tester, m mutation) *world {
 	return w
 }
 
-// judge checks the recorded events against the properties.
-func (w *world) judge() {
+// validate checks the recorded events against the properties.
+func (w *world) validate() {
 	w.t.Helper()
 	require.NoError(w.t, w.trace.Err())
 	events, err := trace.Read(strings.NewReader(w.lines.String()))
@@ -140,7 +140,7 @@ func (w *world) launch(dir string, adjust ...func(*registry.Config)) *inst {
 
 func (n *inst) stop() { n.once.Do(func() { n.Close() }) }
 
-// start launches one and waits until it is ready.
+// start launches an instance and waits until it is ready.
 func (w *world) start(dir string, adjust ...func(*registry.Config)) *inst {
 	w.t.Helper()
 	n := w.launch(dir, adjust...)
@@ -155,7 +155,7 @@ func (w *world) start(dir string, adjust ...func(*registry.Config)) *inst {
 	return n
 }
 
-// refused launches one that must not become ready, and returns its error.
+// refused launches an instance that must not become ready, and returns its error.
 func (w *world) refused(adjust ...func(*registry.Config)) error {
 	w.t.Helper()
 	n := w.launch("", adjust...)
@@ -181,7 +181,7 @@ func reg(subject, text string) state.Op {
 	return state.Op{Type: state.OpRegister, Subject: subject, SchemaType: "AVRO", Schema: text}
 }
 
-// fill registers so many schemas.
+// fill registers count schemas.
 func (n *inst) fill(name string, count int) {
 	n.w.t.Helper()
 	for i := range count {
@@ -189,7 +189,7 @@ func (n *inst) fill(name string, count int) {
 	}
 }
 
-// digest of everything up to the end of the journal.
+// digest returns the digest of the rows once the whole journal is applied.
 func (n *inst) digest() string {
 	n.w.t.Helper()
 	b, err := n.w.journal.Bounds(n.w.ctx)
@@ -200,7 +200,7 @@ func (n *inst) digest() string {
 	return d
 }
 
-// checkpoint makes one, unless the world is without.
+// checkpoint makes a checkpoint, unless checkpoints are disabled in this world.
 func (n *inst) checkpoint() checkpoint.Commit {
 	n.w.t.Helper()
 	if n.w.without {
@@ -211,7 +211,7 @@ func (n *inst) checkpoint() checkpoint.Commit {
 	return c
 }
 
-// metric is the value of a counter or gauge, summed over its labels.
+// metric returns the value of a counter or gauge, summed over its labels.
 func (n *inst) metric(name string) (sum float64) {
 	n.w.t.Helper()
 	families, err := n.reg.Gather()
@@ -281,7 +281,7 @@ func flip(b []byte) []byte {
 	return c
 }
 
-// at calls a function once, at a point.
+// at returns an option that calls f once, at the named hook point.
 func at(point string, f func() error) func(*registry.Config) {
 	var once sync.Once
 	return func(c *registry.Config) {

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// impatience is how long a trial waits for something that a mutation prevents.
-const impatience = 3 * time.Second
+// trialTimeout is how long a trial waits for something that a mutation prevents.
+const trialTimeout = 3 * time.Second
 
 func neverDue(time.Duration, int64, time.Duration, int64) bool { return false }
 
@@ -37,7 +37,7 @@ func init() {
 	scenarios[27] = startUp
 }
 
-// 1: the journal is trimmed past the image, and the restored instance has all data.
+// Scenario 1: the journal is trimmed past the image, and the restored instance has all data.
 func restoreIsUsed(w *world) {
 	a := w.start("")
 	a.fill("a", 40)
@@ -55,7 +55,7 @@ func restoreIsUsed(w *world) {
 	require.EqualValues(w.t, 7, b.metric("start_records_replayed"))
 }
 
-// operation is a random one, which may well be refused.
+// operation returns a random operation, which the registry may reject.
 func operation(r *rand.Rand) state.Op {
 	subject := fmt.Sprint("s", r.IntN(6))
 	switch r.IntN(10) {
@@ -78,8 +78,7 @@ func operation(r *rand.Rand) state.Op {
 	return op
 }
 
-// 2: image and tail, the whole journal, and an instance that never stopped: the same rows,
-// wherever the image was taken.
+// Scenario 2: a restore from any image, a full replay, and an instance that never stopped all have the same rows.
 func equality(w *world) {
 	r := rand.New(rand.NewPCG(2, 2))
 	a := w.start("")
@@ -111,7 +110,7 @@ func equality(w *world) {
 
 func notUsable(checkpoint.Commit, checkpoint.View) error { return errors.New("not now") }
 
-// 3: a restored instance does not reuse the id of a deleted schema.
+// Scenario 3: a restored instance does not reuse the id of a deleted schema.
 func hiddenState(w *world) {
 	a := w.start("")
 	a.fill("a", 3)
@@ -130,7 +129,7 @@ func hiddenState(w *world) {
 	require.Equal(w.t, a.digest(), b.digest())
 }
 
-// during holds a checkpoint of a at a point, does something, and lets it go on.
+// during pauses a checkpoint at a hook point, calls do, and then lets the checkpoint finish.
 func (w *world) during(point string, do func(a *inst)) (*inst, checkpoint.Commit) {
 	adjust, reached, resume := pausing(point)
 	w.t.Cleanup(resume)
@@ -154,7 +153,7 @@ func (w *world) during(point string, do func(a *inst)) (*inst, checkpoint.Commit
 	return a, <-made
 }
 
-// 4: writes continue during a checkpoint. The image matches its position, and no write is lost or duplicated.
+// Scenario 4: writes continue during a checkpoint. The image matches its position, and no write is lost or duplicated.
 func writesDuring(w *world) {
 	var end int64
 	a, c := w.during("mid-copy", func(a *inst) {
@@ -169,7 +168,7 @@ func writesDuring(w *world) {
 	require.Equal(w.t, a.digest(), b.digest())
 }
 
-// 5: reads go on, too.
+// Scenario 5: reads continue during a checkpoint.
 func readsDuring(w *world) {
 	_, c := w.during("mid-upload", func(a *inst) {
 		for range 100 {
@@ -180,7 +179,7 @@ func readsDuring(w *world) {
 	require.NotEmpty(w.t, c.ID)
 }
 
-// 7: two instances at once: both are answered, and a start takes the greater offset.
+// Scenario 7: two instances checkpoint at once. Both succeed, and a start uses the image with the greater offset.
 func twoAtOnce(w *world) {
 	adjust, reached, resume := pausing("before-commit")
 	w.t.Cleanup(resume)
@@ -207,8 +206,8 @@ func twoAtOnce(w *world) {
 	require.Equal(w.t, newer.ID, w.start("").Began().From.ID)
 }
 
-// 20: the store is down: the registry serves, the checkpoint is tried again, and not only
-// after the whole interval.
+// Scenario 20: while the store is down, the registry keeps serving, and retries the checkpoint before the full
+// interval has passed.
 func storeDown(w *world) {
 	down := errors.New("the store is down")
 	w.store.set(func(string, string) error { return down })
@@ -234,7 +233,7 @@ func storeDown(w *world) {
 	require.Eventually(w.t, func() bool { return a.metric("ck_age_seconds") > age+0.3 }, w.patient, time.Millisecond)
 }
 
-// 23: one instance alone: at no point of a checkpoint do reads or writes stand still.
+// Scenario 23: on a single instance, reads and writes never stall at any point of a checkpoint.
 func single(w *world) {
 	for _, point := range []string{"before-capture", "mid-copy", "after-copy", "mid-upload", "after-upload", "before-commit"} {
 		_, c := w.during(point, func(a *inst) {
@@ -248,7 +247,7 @@ func single(w *world) {
 	}
 }
 
-// 24: there is no room for the copy: the attempt is over, and nothing else.
+// Scenario 24: if there is no room for the copy, only the checkpoint attempt fails.
 func diskFull(w *world) {
 	for _, point := range []string{"mid-copy", "after-copy"} {
 		a := w.start("", at(point, func() error { return syscall.ENOSPC }))
@@ -262,7 +261,7 @@ func diskFull(w *world) {
 		a.fill(point, 5)
 		_, err = a.Checkpoint(w.ctx)
 		require.NoError(w.t, err, "the next one is made")
-		// SQLite itself, without a place to write to.
+		// SQLite itself fails when it has nowhere to write.
 		require.NoError(w.t, os.RemoveAll(filepath.Join(a.dir, "images")))
 		_, err = a.Checkpoint(w.ctx)
 		require.Error(w.t, err)
@@ -293,7 +292,7 @@ func diskFull(w *world) {
 	require.Len(w.t, left, 1)
 }
 
-// 25: three starts are interrupted, and the fourth uses their download.
+// Scenario 25: three starts are interrupted, and the fourth uses their download.
 func killedRestores(w *world) {
 	a := w.start("")
 	a.fill("a", 20)
@@ -337,7 +336,7 @@ func killedRestores(w *world) {
 	require.Equal(w.t, want, b.digest())
 }
 
-// 27: a start replays only the tail, however long the journal is. cmd/ckbench measures the time saved.
+// Scenario 27: a start replays only the tail, however long the journal is. bench/ckbench measures the time saved.
 func startUp(w *world) {
 	a := w.start("")
 	a.fill("a", 600)

@@ -30,7 +30,7 @@ func init() {
 	scenarios[22] = clockSkew
 }
 
-// 8: an instance that was paused for two checkpoints and a trim commits late. No instance restores its image or
+// Scenario 8: an instance that was paused for two checkpoints and a trim commits late. No instance restores its image or
 // reads trimmed offsets. (TestStoppedProcess does the same to a process.)
 func zombie(w *world) {
 	adjust, reached, resume := pausing("mid-upload")
@@ -63,7 +63,7 @@ func zombie(w *world) {
 	require.Len(w.t, left, 4, "its image is garbage")
 }
 
-// 9: any damage to an image is detected, and the previous one is used.
+// Scenario 9: any damage to an image is detected, and the previous one is used.
 func corruption(w *world) {
 	a := w.start("", func(c *registry.Config) { c.StateDigest = false })
 	a.fill("a", 40)
@@ -84,7 +84,7 @@ func corruption(w *world) {
 		"a flipped bit":        flip,
 		"the image of another": func([]byte) []byte { return other },
 		"a letter in a text": func(b []byte) []byte {
-			// SQLite itself would not notice this one.
+			// SQLite's integrity check would not detect this damage.
 			raw := expandBytes(w.t, b)
 			at := bytes.Index(raw, []byte("schema 7 of b"))
 			require.Positive(w.t, at)
@@ -101,7 +101,7 @@ func corruption(w *world) {
 	}
 }
 
-// 10: if no image is usable and the journal is untrimmed, it is replayed, and that is reported.
+// Scenario 10: if no image is usable and the journal is untrimmed, it is replayed, and that is reported.
 func noneUsableWhole(w *world) {
 	a := w.start("")
 	a.fill("a", 20)
@@ -113,8 +113,8 @@ func noneUsableWhole(w *world) {
 	require.EqualValues(w.t, 1, b.metric("images_rejected_total"))
 }
 
-// 11: no image can be used and the journal is not whole: there is no state to be had, and
-// the first record that is missing is named.
+// Scenario 11: if no image is usable and the journal is trimmed, the start fails and names the first missing
+// record.
 func noneUsableTrimmed(w *world) {
 	a := w.start("")
 	a.fill("a", 20)
@@ -130,7 +130,7 @@ func noneUsableTrimmed(w *world) {
 	require.Equal(w.t, first.Offset, missing.Start)
 	require.Zero(w.t, missing.First)
 	require.Len(w.t, missing.Reasons, 2)
-	// The same if one is whole, but the record after it is gone.
+	// The start also fails if an image is intact, but the record after it was trimmed.
 	a.fill("c", 20)
 	third := a.checkpoint()
 	a.fill("d", 20)
@@ -140,7 +140,7 @@ func noneUsableTrimmed(w *world) {
 	require.Equal(w.t, third.Offset+1, missing.First)
 }
 
-// overtaken is a journal whose list of checkpoints is read, and then much happens.
+// overtaken is a journal that lets other instances advance just after its checkpoint list is read.
 type overtaken struct {
 	*journal.Memory
 	since func()
@@ -155,8 +155,8 @@ func (o *overtaken) Checkpoints(ctx context.Context) ([][]byte, error) {
 	return all, err
 }
 
-// An instance that is paused between reading the list and choosing reads it again, since the journal is trimmed and
-// newer images exist.
+// An instance that is paused between reading the checkpoint list and choosing an image rereads the list, since the
+// journal was trimmed and newer images exist.
 func TestTrimmedWhileChoosing(t *testing.T) {
 	for _, whole := range []bool{true, false} {
 		w := newWorld(t, mutation{})
@@ -180,11 +180,11 @@ func TestTrimmedWhileChoosing(t *testing.T) {
 		b := w.start("")
 		require.Equal(t, a.digest(), b.digest())
 		require.NotNil(t, b.Began().From)
-		w.judge()
+		w.validate()
 	}
 }
 
-// 13: after every trim, whichever one image is damaged, a start has everything.
+// Scenario 13: after every trim, a start recovers all data even if any one image is damaged.
 func trimSafety(w *world) {
 	a := w.start("")
 	for round := range 4 {
@@ -248,7 +248,7 @@ func (e *endless) grow(ctx context.Context) {
 	op := reg("endless", time.Duration(e.n).String())
 	b, err := op.Encode()
 	if err == nil {
-		_, _ = e.Append(ctx, b) // closed: the test is over
+		_, _ = e.Append(ctx, b) // fails only when the journal is closed at the end of the test
 	}
 }
 
@@ -257,7 +257,7 @@ func (e *endless) Bounds(ctx context.Context) (journal.Bounds, error) {
 	return e.Memory.Bounds(ctx)
 }
 
-// 14: an instance becomes ready though the end of the journal moves all the time.
+// Scenario 14: an instance becomes ready although the journal keeps growing.
 func continuousWriters(w *world) {
 	w.journal = &endless{Memory: w.mem}
 	a := w.start("")
@@ -266,7 +266,7 @@ func continuousWriters(w *world) {
 	require.Less(w.t, b.Began().End, int64(1000))
 }
 
-// 15: a journal is recreated under the same name. The old images are not used, and starting empty needs the
+// Scenario 15: a journal is recreated under the same name. The old images are not used, and starting empty needs the
 // operator's consent.
 func recreated(w *world) {
 	a := w.start("")
@@ -287,8 +287,8 @@ func recreated(w *world) {
 	require.Equal(w.t, b.digest(), c.digest())
 }
 
-// 16: the journal lost its tail: an image that has it is not used, not even when the
-// journal has grown past it; and an instance that has it ends.
+// Scenario 16: the journal loses its tail. An image that includes the lost records is not used, even after the
+// journal has grown past it, and an instance that applied them stops.
 func ahead(w *world) {
 	a := w.start("")
 	a.fill("a", 10)
@@ -305,7 +305,7 @@ func ahead(w *world) {
 	b := w.start("")
 	require.EqualValues(w.t, 9, b.Began().From.Offset)
 	require.EqualValues(w.t, 1, b.metric("images_rejected_total"))
-	for range 3 { // and past the offset of the image
+	for range 3 { // grow the journal past the offset of the image
 		b.fill("c", 10)
 		c := w.start("")
 		require.EqualValues(w.t, 9, c.Began().From.Offset)
@@ -315,7 +315,7 @@ func ahead(w *world) {
 	require.Greater(w.t, b.Next(), lost.Offset+1)
 }
 
-// 17: a newer binary takes an image of an older one, and changes a copy of it.
+// Scenario 17: a newer binary restores an older binary's image, and migrates a copy of it.
 func upgrade(w *world) {
 	a := w.start("", func(c *registry.Config) { c.Schema = 1 })
 	a.fill("a", 20)
@@ -343,8 +343,8 @@ func upgrade(w *world) {
 	require.Equal(w.t, state.SchemaVersion, b.checkpoint().Schema)
 }
 
-// 18: an older binary passes over an image of a newer one, and takes an older image; if
-// there is none and the journal is not whole, it does not serve.
+// Scenario 18: an older binary skips a newer binary's image and uses an older image. If there is none and the
+// journal is trimmed, it does not serve.
 func downgrade(w *world) {
 	old := func(c *registry.Config) { c.Schema = 1 }
 	a := w.start("", old)
@@ -365,8 +365,8 @@ func downgrade(w *world) {
 	require.Equal(w.t, first.Offset+1, missing.First)
 }
 
-// 19: a record that this binary does not know: the instance does not pass over it, does
-// not serve, and publishes no image.
+// Scenario 19: an instance stops at a record that it does not understand. It does not skip the record, serve, or
+// publish an image.
 func unknownOperation(w *world) {
 	a := w.start("")
 	a.fill("a", 10)
@@ -387,7 +387,7 @@ func unknownOperation(w *world) {
 	require.Empty(w.t, list)
 }
 
-// 21: a lost list is rebuilt from the manifests. Without those, and with a trimmed journal, no instance serves.
+// Scenario 21: a lost list is rebuilt from the manifests. Without those, and with a trimmed journal, no instance serves.
 func listLost(w *world) {
 	a := w.start("")
 	a.fill("a", 10)
@@ -423,7 +423,7 @@ func listLost(w *world) {
 	require.ErrorAs(w.t, w.refused(), &missing)
 }
 
-// 22: clocks that are an hour off do not affect the choice of image, and cost one checkpoint more or less.
+// Scenario 22: clocks that are an hour off do not affect the choice of image, and cost one checkpoint more or less.
 func clockSkew(w *world) {
 	clock := func(d time.Duration) func(*registry.Config) {
 		return func(c *registry.Config) { c.Now = func() time.Time { return time.Now().Add(d) } }
@@ -438,8 +438,8 @@ func clockSkew(w *world) {
 		require.Equal(w.t, newer.ID, b.Began().From.ID)
 		b.stop()
 	}
-	// One that is fast takes the newest for old, and makes one more; one that is slow takes
-	// it for young, and makes none.
+	// An instance with a fast clock considers the newest checkpoint old and makes another. One with a slow clock
+	// considers it recent and makes none.
 	fast.fill("c", 1)
 	once := func(d time.Duration) int {
 		before := len(must(slow.Checkpoints(w.ctx))(w.t))
@@ -457,7 +457,7 @@ func clockSkew(w *world) {
 	require.Equal(w.t, 0, once(-time.Hour))
 }
 
-// age of the newest commit, by the clock of an instance.
+// age returns the age of the newest commit, by the instance's clock.
 func (n *inst) age() time.Duration {
 	list := must(n.Checkpoints(n.w.ctx))(n.w.t)
 	return n.cfg.Now().Sub(time.UnixMilli(list[len(list)-1].Time))

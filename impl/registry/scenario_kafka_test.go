@@ -19,7 +19,7 @@ func init() {
 	scenarios[26] = brokerFaults
 }
 
-// kafka has the world's journal be a topic of a cluster of three brokers.
+// kafka replaces the world's journal by a topic on a cluster of three brokers.
 func (w *world) kafka() *kfake.Cluster {
 	w.t.Helper()
 	c, err := kfake.NewCluster(kfake.NumBrokers(3))
@@ -37,12 +37,12 @@ func (w *world) open(c *kfake.Cluster) *journal.Kafka {
 	return k
 }
 
-// each gives an instance a journal of its own, as another process has.
+// each gives every instance its own journal client, as a separate process would have.
 func (w *world) each(c *kfake.Cluster) func(*registry.Config) {
 	return func(cfg *registry.Config) { cfg.Journal = w.open(c) }
 }
 
-// 12: a registry refuses a topic with time-based retention unless that is allowed, and then detects missing
+// Scenario 12: a registry refuses a topic with time-based retention unless that is allowed, and then detects missing
 // records.
 func retentionByTime(w *world) {
 	c, err := kfake.NewCluster(kfake.NumBrokers(1))
@@ -68,13 +68,13 @@ func retentionByTime(w *world) {
 	a := w.start("")
 	a.fill("a", 10)
 	a.stop()
-	_, err = k.TrimTo(w.ctx, 5) // as time would
+	_, err = k.TrimTo(w.ctx, 5) // simulate time-based retention
 	require.NoError(w.t, err)
 	var missing *checkpoint.MissingError
 	require.ErrorAs(w.t, w.refused(), &missing)
 }
 
-// 26: with brokers that report failure after succeeding, and with moving leaders, every write and checkpoint
+// Scenario 26: with brokers that report failure after succeeding, and with moving leaders, every write and checkpoint
 // appears once.
 func brokerFaults(w *world) {
 	c := w.kafka()

@@ -25,7 +25,7 @@ func TestScenario(t *testing.T) {
 		t.Run(fmt.Sprintf("%02d", n), func(t *testing.T) {
 			w := newWorld(t, mutation{})
 			scenarios[n](w)
-			w.judge()
+			w.validate()
 		})
 	}
 }
@@ -43,10 +43,10 @@ func TestAllScenarios(t *testing.T) {
 	require.Equal(t, 27, slices.Max(sorted()))
 }
 
-// mutations, each with the scenarios that must notice it.
+// mutations lists each mutation with the scenarios that must detect it.
 var mutations = []struct {
 	mutation
-	noticed []int
+	requireDetected []int
 }{
 	{mutation{name: "no checkpoint is made", without: true}, []int{1, 3, 4, 5, 7, 13, 17, 18, 21, 23, 25, 27}},
 	{mutation{name: "read on at the offset of the image", change: func(r *checkpoint.Rules) {
@@ -114,14 +114,14 @@ var mutations = []struct {
 // Each mutation is detected by its scenarios. A scenario that passes without its rule would prove nothing.
 func TestMutation(t *testing.T) {
 	for _, m := range mutations {
-		for _, n := range m.noticed {
+		for _, n := range m.requireDetected {
 			t.Run(fmt.Sprintf("%02d %s", n, m.name), func(t *testing.T) {
 				try := &trial{T: t}
 				done := make(chan struct{})
 				go func() {
 					defer close(done)
 					w := newWorld(try, m.mutation)
-					w.patient = impatience
+					w.patient = trialTimeout
 					scenarios[n](w)
 				}()
 				<-done

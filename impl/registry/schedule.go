@@ -13,7 +13,7 @@ import (
 )
 
 // ErrNoStore means that no image store is configured.
-var ErrNoStore = errors.New("no store of images is configured")
+var ErrNoStore = errors.New("no image store is configured")
 
 // none is the store of an instance that makes no checkpoints.
 type none struct{}
@@ -25,8 +25,8 @@ func (none) Get(context.Context, string) (io.ReadCloser, error) {
 func (none) List(context.Context, string) ([]objects.Object, error) { return nil, nil }
 func (none) Delete(context.Context, string) error                   { return nil }
 
-// Checkpoint makes a checkpoint of this instance's database, while it keeps serving. Errors: ErrNotReady,
-// ErrNoStore, [checkpoint.ErrBusy].
+// Checkpoint makes a checkpoint of this instance's database, while the instance keeps serving. It may return
+// ErrNotReady, ErrNoStore or [checkpoint.ErrBusy].
 func (i *Instance) Checkpoint(ctx context.Context) (checkpoint.Commit, error) {
 	if i.cfg.Objects == nil {
 		return checkpoint.Commit{}, ErrNoStore
@@ -137,7 +137,7 @@ func (i *Instance) schedule() {
 			return
 		}
 		wait = look
-		if err := i.tend(i.ctx); err != nil {
+		if err := i.checkpointIfDue(i.ctx); err != nil {
 			// Retry with a backoff, sooner than the full interval.
 			failures = min(failures+1, 6)
 			wait = min(look<<failures, i.cfg.Every)
@@ -148,8 +148,9 @@ func (i *Instance) schedule() {
 	}
 }
 
-// tend makes a checkpoint if one is due, and then trims and collects. If it cannot determine that, none is due.
-func (i *Instance) tend(ctx context.Context) error {
+// checkpointIfDue makes a checkpoint if one is due, and then trims the journal and deletes old images. If it cannot
+// determine whether a checkpoint is due, it makes none.
+func (i *Instance) checkpointIfDue(ctx context.Context) error {
 	kept, v, err := i.manager.Kept(ctx, false)
 	if len(kept) > 0 {
 		i.newest = time.UnixMilli(kept[0].Time)

@@ -37,5 +37,5 @@ func TestGuardCounts(t *testing.T) {
 	assert.NotZero(t, at["SendFetch.LogFlushed"].True)
 	assert.NotZero(t, at["SendFetch.LogFlushed"].False)
 	assert.Zero(t, at["ServeRead.ReadConfirmed"].True, "the model has no reads")
-	assert.Contains(t, r.Coverage.Warnings, "LinearizableRead holds of nothing: ServeRead does not happen")
+	assert.Contains(t, r.Coverage.Warnings, "LinearizableRead holds vacuously: ServeRead never happens")
 }

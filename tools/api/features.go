@@ -81,7 +81,7 @@ func isType(o types.Object) bool { _, ok := o.(*types.TypeName); return ok }
 func (a *api) addType(name string, t types.Type) {
 	a.resolved[name] = a.spell(t)
 	if alias, ok := t.(*types.Alias); ok && alias.TypeParams().Len() > 0 {
-		a.resolved[name], _, _ = strings.Cut(a.resolved[name], "[") // its uses have the type arguments
+		a.resolved[name], _, _ = strings.Cut(a.resolved[name], "[") // strip the type parameters, since each use supplies type arguments
 	}
 	switch u := t.Underlying().(type) {
 	case *types.Struct:

@@ -33,7 +33,7 @@ func main() {
 	write := flag.String("write", "", "record the API in this `file`")
 	flag.Parse()
 	if (*write == "") == (flag.NArg() == 0) {
-		log.Fatal("want either -write FILE, or the files of releases")
+		log.Fatal("want either -write FILE, or the API files of the releases to compare with")
 	}
 	current, err := load(modules...)
 	if err != nil {
@@ -79,7 +79,7 @@ func (a *api) breaks(released map[string]string) (broken []string) {
 		case !ok:
 			broken = append(broken, key+" is gone")
 		case is != was:
-			broken = append(broken, fmt.Sprintf("%s was %s, and is %s", key, was, is))
+			broken = append(broken, fmt.Sprintf("%s changed from %s to %s", key, was, is))
 		}
 	}
 	return broken

@@ -1,5 +1,5 @@
-// Command vet is go vet from source: it needs nothing compiled, and so is quick for a GOOS
-// for which nothing has been. What does not compile there is an error.
+// Command vet runs go vet from source. It needs no compiled packages, so it is fast for a GOOS with an empty build
+// cache. Code that does not compile for that GOOS is an error.
 package main
 
 import (

@@ -1,7 +1,6 @@
-// Command vulndb lays out Go's vulnerability reports, as the module
-// golang.org/x/vulndb carries them, as the database that govulncheck reads
-// (https://go.dev/doc/security/vuln/database). It is for machines that reach a
-// module proxy and not the database.
+// Command vulndb converts the vulnerability reports in the module golang.org/x/vulndb to the database format that
+// govulncheck reads (https://go.dev/doc/security/vuln/database). It is for machines that can reach a module proxy
+// but not the database.
 //
 //	vulndb MODULE-DIR OUT
 package main
@@ -16,7 +15,7 @@ import (
 	"time"
 )
 
-// report is what the index needs of an OSV report.
+// report holds the fields of an OSV report that the index needs.
 type report struct {
 	ID       string    `json:"id"`
 	Modified time.Time `json:"modified"`

@@ -20,8 +20,8 @@ const (
 	MaxTerms   = 4
 )
 
-// State has one column for each server and, below, one for each term, with the sets of messages sent in it. Servers
-// are bits of a set; 0 means none.
+// State has one array element for each server, followed by one for each term with the sets of messages sent in that
+// term. Sets of servers are bit masks, and 0 means none.
 type State struct {
 	Role  [MaxServers]uint8
 	Term  [MaxServers]uint8
@@ -53,17 +53,17 @@ const (
 // OneLeaderPerTerm is the only property.
 const OneLeaderPerTerm checker.Props = 1
 
-// Spec is the election among so many servers, up to a term.
+// Spec specifies the election for a given number of servers and terms.
 type Spec struct {
 	Servers, Terms int
-	// VoteTwice leaves out that a server votes once in a term.
+	// VoteTwice removes the rule that a server votes only once in a term.
 	VoteTwice bool
 }
 
-// New checks the constants.
+// New validates the constants and returns a Spec.
 func New(servers, terms int) (*Spec, error) {
 	if servers < 1 || servers > MaxServers || terms < 1 || terms > MaxTerms {
-		return nil, fmt.Errorf("elect: %d servers and %d terms; at most %d and %d fit", servers, terms, MaxServers, MaxTerms)
+		return nil, fmt.Errorf("elect: %d servers and %d terms; want 1 to %d servers and 1 to %d terms", servers, terms, MaxServers, MaxTerms)
 	}
 	return &Spec{Servers: servers, Terms: terms}, nil
 }
@@ -121,8 +121,7 @@ func (m *Spec) Next(s *State, out *checker.Sink[State]) {
 	}
 }
 
-// receive has the steps in which server i takes a message. It sees all that
-// were ever sent.
+// receive emits the steps in which server i receives a message. Every message that was ever sent can be received.
 func (m *Spec) receive(s *State, i int, out *checker.Sink[State]) {
 	term := s.Term[i]
 	for n := max(int(term), 1); n <= m.Terms; n++ {

@@ -16,7 +16,7 @@ import (
 
 var large = flag.Bool("large", false, "explore millions of states by one worker too")
 
-// TestCounts holds the counts against those of rumur, Spin and TLC.
+// TestCounts compares the state counts with those of rumur, Spin and TLC.
 func TestCounts(t *testing.T) {
 	for _, row := range []struct {
 		servers, terms      int

@@ -1,4 +1,4 @@
 package elect
 
-// Permutations are all ways to rename n servers.
+// Permutations returns all permutations of n servers.
 func Permutations(n int) [][MaxServers]uint8 { return permutations[n] }

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Module lists the election, and a mistake, so that commands know it.
+// Module returns the election and one mutation of it, for use with package command.
 func Module() *module.Module {
 	return module.Of(&module.Listing[Spec, bool]{
 		Name: "examples/elect", Doc: "a Raft-like election whose counts other checkers know",
@@ -24,7 +24,7 @@ func Module() *module.Module {
 			module.Number("servers", 1, MaxServers, func(m *Spec) *int { return &m.Servers }),
 			module.Number("terms", 1, MaxTerms, func(m *Spec) *int { return &m.Terms }),
 		},
-		Rename: func(*Spec, string) {}, // it is called by its constants
+		Rename: func(*Spec, string) {}, // the name is derived from the constants
 		Mutations: []module.Mutated[bool]{{
 			Mutation: module.Mutation{ID: "vote-twice", Title: "a server votes more than once in a term", Source: "a common slip", Model: "elect3_2", Property: "OneLeaderPerTerm", Steps: 8},
 			Override: func(twice *bool) { *twice = true },

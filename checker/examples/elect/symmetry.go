@@ -2,7 +2,7 @@ package elect
 
 import "math/bits"
 
-// permutations has, for each number of servers, all ways to rename them.
+// permutations[n] lists all permutations of n servers.
 var permutations = func() (all [MaxServers + 1][][MaxServers]uint8) {
 	all[0] = [][MaxServers]uint8{{}}
 	for n := range MaxServers {
@@ -18,8 +18,8 @@ var permutations = func() (all [MaxServers + 1][][MaxServers]uint8) {
 	return all
 }()
 
-// Canonical implements [checker.SymmetricSpec]: servers may be exchanged. Of the
-// images in which they are in the order of their marks, it takes the least.
+// Canonical implements [checker.SymmetricSpec] for interchangeable servers. Among the permutations that sort the
+// servers by mark, it picks the one that yields the least state.
 func (m *Spec) Canonical(s *State) {
 	var marks [MaxServers]uint64
 	for i := range m.Servers {
@@ -64,7 +64,7 @@ func (m *Spec) sorts(p *[MaxServers]uint8, marks *[MaxServers]uint64) bool {
 	return true
 }
 
-// Rename is s with server i called p[i].
+// Rename returns s with each server i renamed to p[i].
 func (m *Spec) Rename(s *State, p [MaxServers]uint8) State {
 	set := func(x uint8) (y uint8) {
 		for i := range m.Servers {
@@ -91,7 +91,7 @@ func (m *Spec) Rename(s *State, p [MaxServers]uint8) State {
 	return t
 }
 
-// less orders images of one state, field by field.
+// less compares two permutations of a state, field by field.
 func less(a, b *State) bool {
 	for i := range a.Voted {
 		if a.Voted[i] != b.Voted[i] {

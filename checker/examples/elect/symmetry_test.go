@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/examples/elect"
 )
 
-// TestSymmetricCounts holds the counts against those of TLC and rumur.
+// TestSymmetricCounts compares the state counts with those of TLC and rumur.
 func TestSymmetricCounts(t *testing.T) {
 	for _, workers := range []int{1, 2, 8} {
 		for _, exact := range []bool{false, true} {
@@ -51,7 +51,7 @@ func TestSymmetryIsExact(t *testing.T) {
 	}
 }
 
-// TestCounterexampleUpToSymmetry is as short, and one of the specification itself.
+// With symmetry, a counterexample is equally short, and is a real behaviour of the specification.
 func TestCounterexampleUpToSymmetry(t *testing.T) {
 	m, err := elect.New(3, 2)
 	require.NoError(t, err)

@@ -18,7 +18,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// tracer writes the events of etcd's hooks as lines for modeltest.Conform. Nodes count from 0 there.
+// tracer logs the events from etcd's tracing hooks for modeltest.Conform. The log numbers nodes from 0.
 type tracer struct{ *slog.Logger }
 
 func actor(id string) int {
@@ -27,7 +27,7 @@ func actor(id string) int {
 }
 
 func (l tracer) TraceEvent(e *raft.TracingEvent) {
-	// Some hooks run in the middle of a step. Their lines leave out what is still to change.
+	// Some hooks run in the middle of a step, so their lines omit the fields that are about to change.
 	role := []any{"actor", actor(e.NodeID), "role", e.Role, "term", e.State.Term}
 	state := append(role, "vote", actor(e.State.Vote), "commit", e.State.Commit, "last", e.LogSize)
 	switch m := e.Message; {
@@ -46,13 +46,13 @@ func (l tracer) TraceEvent(e *raft.TracingEvent) {
 
 func (l tracer) message(action string, m *raft.TracingMessage) {
 	body := []any{"type", m.Type, "term", m.Term, "index", m.Index, "entries", m.EntryLength, "commit", m.Commit, "reject", m.Reject}
-	if m.Type != "MsgAppResp" { // there it is a hint, which is not specified
+	if m.Type != "MsgAppResp" { // in MsgAppResp this field is a hint, which the model does not specify
 		body = append(body, "logTerm", m.LogTerm)
 	}
 	l.Info(action, "from", actor(m.From), "to", actor(m.To), slog.Group("body", body...))
 }
 
-// fault logs what the network does to a message.
+// fault logs a network fault that affects a message.
 func (l tracer) fault(action string, m *raftpb.Message) {
 	l.message(action, &raft.TracingMessage{
 		Type: m.GetType().String(), From: strconv.FormatUint(m.GetFrom(), 10), To: strconv.FormatUint(m.GetTo(), 10), Term: m.GetTerm(),
@@ -79,7 +79,7 @@ type run struct {
 	forgetsVote bool
 }
 
-// batch is the most entries in a message.
+// batch is the maximum number of entries in a message.
 const batch = 3
 
 // record returns the run's log. The hooks sleep for each message, so it uses a virtual clock.
@@ -148,8 +148,8 @@ func (r run) execute(t *testing.T, trace tracer) {
 	}
 }
 
-// restarting reorders the two events of a start. InitState comes before the node has read its disk, and
-// BecomeFollower, which has the state, after that.
+// restarting reorders the two events of a node's start. etcd emits InitState before the node has read its disk, and
+// BecomeFollower, which carries the state, afterwards.
 type restarting struct {
 	tracer
 	started bool

@@ -47,14 +47,14 @@ type Message struct {
 	Type                                  Type
 	Term, Index, LogTerm, Entries, Commit int
 	Reject                                bool
-	// Log is the sender's, up to the last entry of an App. The receiver reads only the entries after Index.
+	// Log is the sender's log, up to the last entry of an App. The receiver reads only the entries after Index.
 	Log Log
 }
 
 // Envelope is a message with its sender and receiver.
 type Envelope = model.Envelope[Message]
 
-// Storage is what survives a crash.
+// Storage is the state that survives a crash.
 type Storage struct {
 	Term, Commit int
 	Vote         model.Actor
@@ -72,12 +72,12 @@ type Node struct {
 	Role               Role
 	KnowsLeader        bool
 	Granted            model.Set[model.Actor]
-	Match              []int // of a leader
+	Match              []int // used only by a leader
 	Outbox             []Envelope
 	Disk               Storage
 }
 
-// Cluster is the state.
+// Cluster is the state of the model.
 type Cluster struct {
 	Nodes   []Node `model:"by=Actor"`
 	Network model.Network[Message]

@@ -2,7 +2,7 @@ package gallery
 
 import "github.com/quorate/quorate/checker/model"
 
-// Contender is a node of a ring, and the ids on their way to it.
+// Contender is a node of a ring, with the ids in flight to it.
 type Contender struct {
 	Initiator, Started, Lost, Won bool
 	Inbox                         model.Set[model.Actor]

@@ -1,3 +1,3 @@
-// Package gallery specifies ten known protocols with package model. Each has a bug to switch on, and as many
-// states as its specification in the TLA+ examples (github.com/tlaplus/Examples).
+// Package gallery specifies ten well-known protocols with package model. Each has an optional bug, and the same
+// number of states as its specification in the TLA+ examples (github.com/tlaplus/Examples).
 package gallery

@@ -2,7 +2,7 @@ package gallery
 
 import "github.com/quorate/quorate/checker/model"
 
-// Machine is a node that counts the messages that it sent, less those that it received.
+// Machine is a node that tracks its balance: messages sent minus messages received.
 type Machine struct {
 	Active, Black    bool
 	Balance, Pending int8
@@ -16,7 +16,8 @@ type Machines struct {
 	TokenBlack bool
 }
 
-// EWD998 is Safra's detection of termination, in which messages take time. A node turns black when it receives one.
+// EWD998 is Safra's termination detection, in which message delivery takes time. A node turns black when it
+// receives a message.
 func EWD998(c *model.Config) *model.Model[Machines] {
 	n, most := c.Int("nodes", 2), int8(c.Int("messages", 3))
 	staysWhite := c.Bug("stay-white", "a node that receives a message keeps its colour", "Sound")

@@ -15,7 +15,7 @@ import (
 
 var large = flag.Bool("large", false, "also check the models of more than 25,000 states")
 
-// protocol is a model with the number of states for some values of one constant, and its bug.
+// protocol is a model, with its bug and its expected state counts for some values of one constant.
 type protocol struct {
 	name, constant string
 	states         map[int]int
@@ -27,7 +27,8 @@ func checkOf[S any](build func(*model.Config) *model.Model[S]) func(*model.Confi
 	return func(c *model.Config) (*model.Result, error) { return build(c).Check(checker.Options{Workers: 1}) }
 }
 
-// The counts are TLC's, for the specifications in the TLA+ examples. The bug is checked with the least value.
+// The expected counts come from running TLC on the TLA+ examples. Each bug is checked with the smallest value of
+// the constant.
 var protocols = []protocol{
 	{"alternatingbit", "capacity", map[int]int{2: 240}, "no-wait", "NothingSkipped", checkOf(AlternatingBit)},
 	{"changroberts", "nodes", map[int]int{3: 137}, "forward-all", "OneWinner", checkOf(ChangRoberts)},

@@ -8,7 +8,8 @@ type Note struct {
 	Ack, Release bool
 }
 
-// Process has a logical clock, the time of each process's request that it knows, and the acknowledgements of its own.
+// Process has a logical clock, the time of each request that it knows of, and the acknowledgements of its own
+// request.
 type Process struct {
 	Clock    uint8
 	Requests [3]uint8
@@ -22,7 +23,8 @@ type Mutex struct {
 	Network   model.Network[Note]
 }
 
-// LamportMutex is mutual exclusion by logical clocks. A process enters when all have acknowledged its request, and it is the oldest.
+// LamportMutex is mutual exclusion by logical clocks. A process enters when all others have acknowledged its
+// request and that request is the oldest.
 func LamportMutex(c *model.Config) *model.Model[Mutex] {
 	clocks, noTies := c.Int("clocks", 3), c.Bug("ignore-ties", "requests of the same time do not block each other", "Exclusive")
 	all := model.Range[model.Actor](3)

@@ -51,7 +51,7 @@ func Paxos(c *model.Config) *model.Model[PaxosState] {
 			return false
 		}
 		for p := range s.Promises.All() {
-			for q := range s.Promises.All() { // p and q are a majority, and p has its latest vote.
+			for q := range s.Promises.All() { // p and q are a majority, and p has the latest vote in that majority.
 				majority := p.Ballot == v.Ballot && q.Ballot == v.Ballot && p.From != q.From && p.Last.Ballot >= q.Last.Ballot
 				if majority && (p.Last.Ballot == 0 || p.Last.Value == v.Value || forgets) {
 					return s.Proposals.Add(v)

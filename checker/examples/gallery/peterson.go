@@ -9,7 +9,8 @@ type Lock struct {
 	Turn  model.Actor
 }
 
-// Peterson is Peterson's lock. A thread announces its wish, gives way, and enters unless the other one wants to and has the turn.
+// Peterson is Peterson's lock. A thread sets its flag, yields the turn, and enters unless the other thread has both
+// its flag set and the turn.
 func Peterson(c *model.Config) *model.Model[Lock] {
 	const idle, announce, giveWay, wait, inside, leave = 0, 1, 2, 3, 4, 5
 	greedy := c.Bug("take-turn", "a thread takes the turn instead of giving it away", "Exclusive")

@@ -7,7 +7,8 @@ type Counters struct {
 	Count []uint8 `model:"by=Actor"`
 }
 
-// TokenRing is Dijkstra's self-stabilizing ring (EWD426). From any counters, it ends with a single token.
+// TokenRing is Dijkstra's self-stabilizing ring (EWD426). From any initial counters, it converges to a single
+// token.
 func TokenRing(c *model.Config) *model.Model[Counters] {
 	n := c.Int("nodes", 4)
 	values := n

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/checker/model"
 )
 
-// Phase is how far a party to a transaction has come.
+// Phase is the state of a coordinator or participant in a transaction.
 type Phase uint8
 
 const (
@@ -50,7 +50,7 @@ func TwoPhase(c *model.Config) *model.Model[Transaction] {
 	return m
 }
 
-// change sets a variable that has the value from, and reports whether it had.
+// change sets *v to to if it equals from, and reports whether it did.
 func change[T comparable](v *T, from, to T) (ok bool) {
 	ok, *v = *v == from, to
 	return ok

@@ -1,5 +1,5 @@
-// Command jugs measures four litres with a jug of three and a jug of five. It is a whole
-// program around the checker, in one file: the first one of docs/speed.md.
+// Command jugs measures four litres with a jug of three and a jug of five. It is a complete
+// checker program in one file, and the first example of docs/speed.md.
 package main
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/checker"
 )
 
-// state is how much is in each jug. Its size must be a multiple of 8.
+// state holds the amount of water in each jug. Its size must be a multiple of 8.
 type state struct {
 	Small, Big uint8
 	_          [6]uint8

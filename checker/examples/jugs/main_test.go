@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// docs/speed.md shows this program, how it becomes a module of its own beside a clone, and
-// what that prints.
+// TestModuleOfItsOwn follows docs/speed.md: it builds this program as a separate Go module next to a clone, and
+// compares the output with the document.
 func TestModuleOfItsOwn(t *testing.T) {
 	source, err := os.ReadFile("main.go")
 	require.NoError(t, err)
@@ -20,7 +20,7 @@ func TestModuleOfItsOwn(t *testing.T) {
 	require.NoError(t, err)
 	_, rest, ok := strings.Cut(string(text), "```go\n"+string(source)+"```\n")
 	require.True(t, ok, "docs/speed.md has another program")
-	blocks := strings.SplitN(rest, "```\n", 5) // commands and what they print
+	blocks := strings.SplitN(rest, "```\n", 5) // alternating commands and output
 
 	dir := t.TempDir()
 	root, err := filepath.Abs("../../..")

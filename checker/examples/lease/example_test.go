@@ -42,7 +42,7 @@ func Example() {
 	//   c1: Write(token 1)
 }
 
-// Two clients may think that they have the lock, with fencing too.
+// Even with fencing, two clients may believe that they hold the lock.
 func ExampleSpec_find() {
 	m, _ := lease.New(2, 2)
 	r, err := checker.Find(m, "believers == 2 && stored == 1", checker.Options{Workers: 1})
@@ -69,7 +69,7 @@ func ExampleSpec_find() {
 	//          storage: last write token 1, newest token 1
 }
 
-// A counterexample can be drawn, and handed to other tools.
+// A counterexample can be drawn, or exported for other tools.
 func ExampleSpec_draw() {
 	m, _ := lease.New(2, 2)
 	m.NoFencing = true

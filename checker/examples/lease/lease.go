@@ -1,6 +1,5 @@
-// Package lease is a lock that its server lends for a time, and the storage that the
-// lock is for. A client that was paused does not know that its time is over; fencing
-// tokens keep it from doing harm. It is the example of docs/speed.md.
+// Package lease specifies a lock with leases, and the storage that the lock protects. A paused client does not know
+// that its lease has expired; fencing tokens prevent it from doing harm. It is the example of docs/speed.md.
 //
 // Read [Spec.Next] first.
 package lease
@@ -13,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// MaxClients bounds Spec.Clients, MaxTokens Spec.Tokens.
+// MaxClients bounds Spec.Clients, and MaxTokens bounds Spec.Tokens.
 const (
 	MaxClients = 4
 	MaxTokens  = 9
@@ -23,8 +22,8 @@ const (
 type State struct {
 	Holder   uint8             // the lock's holder according to the server, from 1; 0 for none
 	Token    uint8             // the last token that was handed out
-	Stored   uint8             // the token of the last write that storage took
-	Newest   uint8             // the highest token of any write that storage took
+	Stored   uint8             // the token of the last write that storage accepted
+	Newest   uint8             // the highest token of any write that storage accepted
 	Believes [MaxClients]uint8 // the token of each client that thinks it has the lock
 }
 
@@ -42,17 +41,17 @@ const (
 	TwoBelieve
 )
 
-// Spec is the lock with so many clients, until so many tokens were handed out.
+// Spec specifies the lock for a given number of clients and tokens.
 type Spec struct {
 	Clients, Tokens int
 	// NoFencing makes storage accept every write. It is the bug to find.
 	NoFencing bool
 }
 
-// New checks the constants.
+// New validates the constants and returns a Spec.
 func New(clients, tokens int) (*Spec, error) {
 	if clients < 1 || clients > MaxClients || tokens < 1 || tokens > MaxTokens {
-		return nil, fmt.Errorf("lease: %d clients and %d tokens; at most %d and %d fit", clients, tokens, MaxClients, MaxTokens)
+		return nil, fmt.Errorf("lease: %d clients and %d tokens; want 1 to %d clients and 1 to %d tokens", clients, tokens, MaxClients, MaxTokens)
 	}
 	return &Spec{Clients: clients, Tokens: tokens}, nil
 }
@@ -93,7 +92,7 @@ func (m *Spec) Next(s *State, out *checker.Sink[State]) {
 			out.Commit(c, checker.Instance{Action: Release}, 0, 0)
 		}
 	}
-	if s.Holder != 0 { // its time is over, and it need not notice
+	if s.Holder != 0 { // the lease expires, and the holder may not notice
 		t := out.Slot()
 		*t = *s
 		t.Holder = 0

@@ -30,7 +30,7 @@ func TestFencing(t *testing.T) {
 	assert.Error(t, err)
 }
 
-// What docs/speed.md shows of this package is what is here.
+// TestDocument checks that the code quoted in docs/speed.md matches this package.
 func TestDocument(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/speed.md")
 	require.NoError(t, err)
@@ -46,7 +46,7 @@ func TestDocument(t *testing.T) {
 	for _, block := range blocks {
 		code, _, ok := strings.Cut(block, "```")
 		require.True(t, ok, "a block without an end")
-		for part := range strings.SplitSeq(code, "\n…\n") { // what is left out
+		for part := range strings.SplitSeq(code, "\n…\n") { // an ellipsis marks omitted code
 			part = strings.Trim(part, "\n…")
 			shown++
 			assert.Contains(t, source, part, "docs/speed.md shows what is not in checker/examples")

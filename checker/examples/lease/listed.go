@@ -12,7 +12,7 @@ type model struct {
 	clients, tokens int
 }
 
-// Module lists the lock, and the mistake to be found, so that commands know it.
+// Module returns the lock and its mutation, for use with package command.
 func Module() *module.Module {
 	return module.Of(&module.Listing[model, Spec]{
 		Name: "examples/lease", Doc: "a lock that is lent for a time, and the storage that it is for",

@@ -1,4 +1,4 @@
-// Command leases has all commands for one specification, the lock of package lease.
+// Command leases provides all checker commands for the lock of package lease.
 package main
 
 import (

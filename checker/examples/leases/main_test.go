@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestCommandsOfTheManual runs those of this program in docs/speed.md.
+// TestCommandsOfTheManual runs the leases commands that docs/speed.md shows.
 func TestCommandsOfTheManual(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/speed.md")
 	require.NoError(t, err)

@@ -14,14 +14,14 @@ import (
 // MaxProcesses bounds the number of processes.
 const MaxProcesses = 6
 
-// State has where each process is.
+// State holds the program counter of each process.
 type State struct {
 	At [MaxProcesses]uint8
 	//lint:ignore U1000 a state is a multiple of 8 bytes
 	spare [2]uint8
 }
 
-// Where a process is.
+// Values of a process's program counter.
 const (
 	Idle uint8 = iota
 	Waiting
@@ -35,20 +35,20 @@ const (
 	Leave
 )
 
-// Spec is processes that share a lock. A process may stay idle for ever, but not
-// critical.
+// Spec specifies processes that share a lock. A process may stay idle forever, but must eventually leave the
+// critical section.
 type Spec struct {
 	Processes int
-	// Strong: a process that could enter again and again does, as with a fair lock.
-	// Otherwise only one that could enter all the time does, and it is the others
-	// that decide for how long it can.
+	// Strong selects strong fairness, as with a fair lock: a process that can enter infinitely often eventually
+	// enters. Otherwise a process must enter only if it can do so continuously, which the other processes can
+	// prevent.
 	Strong bool
 }
 
-// New checks the constant.
+// New validates the constant and returns a Spec.
 func New(processes int) (*Spec, error) {
 	if processes < 1 || processes > MaxProcesses {
-		return nil, fmt.Errorf("mutex: %d processes; at most %d fit", processes, MaxProcesses)
+		return nil, fmt.Errorf("mutex: %d processes; want 1 to %d", processes, MaxProcesses)
 	}
 	return &Spec{Processes: processes}, nil
 }
@@ -121,8 +121,8 @@ func (m *Spec) Describe(s *State) []checker.Field {
 	return list
 }
 
-// Atoms implements [liveness.Spec]: of each process whether it waits, and
-// whether it is critical; and whether anybody is.
+// Atoms implements [liveness.Spec]. The atoms report whether each process is waiting or critical, and whether any
+// process is critical.
 func (m *Spec) Atoms(s *State) contract.Atoms {
 	var set contract.Atoms
 	for i := range m.Processes {

@@ -12,8 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/liveness"
 )
 
-// With a lock that only looks at who could enter all the time, a process starves:
-// whenever it could enter, another one does.
+// Under weak fairness a process can starve: whenever it could enter, another process enters instead.
 func ExampleSpec() {
 	m, err := mutex.New(2)
 	if err != nil {
@@ -56,7 +55,7 @@ func TestSafety(t *testing.T) {
 	r, err := checker.Run(m, checker.Options{})
 	require.NoError(t, err)
 	assert.Equal(t, checker.Holds, r.Status)
-	assert.EqualValues(t, 256, r.Distinct) // 2^6 without a critical one, 6 * 2^5 with
+	assert.EqualValues(t, 256, r.Distinct) // 2^6 states with no critical process, and 6 * 2^5 with one
 }
 
 func TestStarvation(t *testing.T) {
@@ -67,7 +66,7 @@ func TestStarvation(t *testing.T) {
 			m.Strong = strong
 			r, err := liveness.Run(m, checker.Options{})
 			require.NoError(t, err)
-			starves := n > 1 && !strong // alone nobody takes the lock away
+			starves := n > 1 && !strong // a single process has no competitor
 			assert.Equal(t, starves, r.Status == checker.Violated, "%d processes, strong %v", n, strong)
 			assert.NotZero(t, r.Fair)
 		}
@@ -77,6 +76,6 @@ func TestStarvation(t *testing.T) {
 func TestBadConstants(t *testing.T) {
 	for _, n := range []int{-1, 0, mutex.MaxProcesses + 1} {
 		_, err := mutex.New(n)
-		assert.ErrorContains(t, err, "at most 6 fit")
+		assert.ErrorContains(t, err, "want 1 to 6")
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// Module lists the commit, so that commands know it.
+// Module returns two-phase commit, for use with package command.
 func Module() *module.Module {
 	return module.Of(&module.Listing[Spec, struct{}]{
 		Name: "examples/twophase", Doc: "two-phase commit, whose counts other checkers know",
@@ -17,7 +17,7 @@ func Module() *module.Module {
 			return module.Model{Name: m.Info().Name, Why: fmt.Sprintf("two-phase commit, %d resource managers", m.Managers), Constants: map[int]string{10: "for -symmetry"}[m.Managers]}
 		},
 		Constants: []module.Constant[Spec]{module.Number("managers", 1, MaxManagers, func(m *Spec) *int { return &m.Managers })},
-		Rename:    func(*Spec, string) {}, // it is called by its constants
+		Rename:    func(*Spec, string) {}, // the name is derived from the constants
 		New:       func(m *Spec, _ *struct{}, _ module.Drop) module.Subject { return module.Plain(m) },
 	})
 }

@@ -2,8 +2,8 @@ package twophase
 
 import "slices"
 
-// Canonical implements [checker.SymmetricSpec]: resource managers may be exchanged.
-// All that is known is known of each by itself, so sorting them is enough.
+// Canonical implements [checker.SymmetricSpec] for interchangeable resource managers. No manager's state refers to
+// another manager, so sorting them is enough.
 func (m *Spec) Canonical(s *State) {
 	var columns [MaxManagers]uint8
 	for r := range m.Managers {

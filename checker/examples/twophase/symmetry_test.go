@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/examples/twophase"
 )
 
-// TestSymmetricCounts holds the counts against an independent enumeration.
+// TestSymmetricCounts compares the state counts with an independent enumeration.
 func TestSymmetricCounts(t *testing.T) {
 	for _, row := range []struct {
 		managers            int

@@ -1,5 +1,5 @@
-// Package twophase is two-phase commit, the example that most checkers have, so
-// its counts are known.
+// Package twophase specifies two-phase commit. Most model checkers include this example, so its state counts are
+// known.
 //
 // Read [Spec.Next] first.
 package twophase
@@ -54,13 +54,13 @@ const (
 // Consistent is the only property.
 const Consistent checker.Props = 1
 
-// Spec is two-phase commit with so many resource managers.
+// Spec specifies two-phase commit for a given number of resource managers.
 type Spec struct{ Managers int }
 
-// New checks the constant.
+// New validates the constant and returns a Spec.
 func New(managers int) (*Spec, error) {
 	if managers < 1 || managers > MaxManagers {
-		return nil, fmt.Errorf("twophase: %d resource managers; at most %d fit", managers, MaxManagers)
+		return nil, fmt.Errorf("twophase: %d resource managers; want 1 to %d", managers, MaxManagers)
 	}
 	return &Spec{Managers: managers}, nil
 }

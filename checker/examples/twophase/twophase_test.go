@@ -16,7 +16,7 @@ import (
 
 var large = flag.Bool("large", false, "explore ten million states too")
 
-// TestCounts holds the counts against those of rumur, Spin and TLC.
+// TestCounts compares the state counts with those of rumur, Spin and TLC.
 func TestCounts(t *testing.T) {
 	for _, row := range []struct {
 		managers            int
@@ -50,7 +50,7 @@ func TestCounts(t *testing.T) {
 	assert.Error(t, err)
 }
 
-// TestGraph has the same counts from an independent search.
+// TestGraph checks that an independent search yields the same counts.
 func TestGraph(t *testing.T) {
 	m, err := twophase.New(3)
 	require.NoError(t, err)

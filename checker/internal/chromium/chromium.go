@@ -22,14 +22,14 @@ func Run(t *testing.T, url string) string {
 		}
 	}
 	if browser == "" {
-		t.Skip("there is no Chromium")
+		t.Skip("Chromium is not installed")
 	}
 	args := []string{
 		"--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
 		"--disable-sync", "--enable-logging=stderr", "--user-data-dir=" + t.TempDir(), "--virtual-time-budget=5000", "--dump-dom",
 	}
 	if os.Geteuid() == 0 {
-		args = append(args, "--no-sandbox") // without it Chromium does not start as root
+		args = append(args, "--no-sandbox") // Chromium needs this flag to run as root
 	}
 	var console bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), browser, append(args, url)...)

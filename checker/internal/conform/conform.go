@@ -34,8 +34,8 @@ type Subject interface {
 // Arguments is implemented by a Subject that knows which keys describe a step's argument.
 type Arguments interface {
 	IsArgument(action int, key string) bool
-	// Select makes Steps skip the arguments that accept refuses, before it takes the step. Only Label, and Compare
-	// with the keys of arguments, may be called on that Step. Nil accepts all.
+	// Select makes Steps skip the arguments that accept rejects, before the step is taken. accept may call only the
+	// Step's Label, and its Compare with argument keys. A nil function accepts all arguments.
 	Select(accept func(Step) bool)
 	// Disabled returns the name of a guard that keeps an action from being taken with an argument, or "".
 	Disabled(Step) string
@@ -49,7 +49,7 @@ type Step interface {
 	Label() string
 	// State returns the state after the step.
 	State() string
-	// Compare reports whether the step has a value for a key, and whether that is the logged one.
+	// Compare reports whether the step has a value for a key, and whether that value equals the logged one.
 	Compare(key string, logged gjson.Result) (known, equal bool)
 	// Value returns the step's value for a key, as text.
 	Value(key string) string
@@ -72,15 +72,15 @@ type Options struct {
 	// Skew is how far the timestamps of different logs may be off. Events that are closer than that
 	// may have happened in any order.
 	Skew time.Duration
-	// MaxCandidates bounds the states that the program may be in at one time. Beyond it there is no
-	// verdict. 0 means 100,000.
+	// MaxCandidates limits the number of simultaneous candidate states. If it is exceeded, there is no verdict. 0
+	// means 100,000.
 	MaxCandidates int
 }
 
 // Limit returns MaxCandidates, or its default.
 func (o Options) Limit() int { return cmp.Or(o.MaxCandidates, 100_000) }
 
-// candidate is a state, and how many events of each log led to it.
+// candidate is a possible state of the program, with the number of events consumed from each log.
 type candidate struct {
 	state    string
 	consumed []int
@@ -94,15 +94,16 @@ type run struct {
 	result  *Result
 	keys    map[string]bool // whether any step had a value for the key
 
-	event  *event          // that is being matched
-	accept func(Step) bool // whether a step has its argument
+	event  *event          // the event being matched
+	accept func(Step) bool // reports whether a step has the event's argument
 
 	next []candidate
 	seen map[string]bool
 	key  []byte
 }
 
-// Run validates logs, one for each process or one in all. An error means that a log is unreadable.
+// Run validates logs: either one for each process, or a single combined log. An error means that a log is
+// unreadable.
 func Run(ctx context.Context, s Subject, logs []Log, o Options) (*Result, error) {
 	o.MaxCandidates = o.Limit()
 	r := &run{Subject: s, options: o, result: &Result{Skipped: map[string]int{}}, keys: map[string]bool{}, seen: map[string]bool{}}
@@ -148,7 +149,7 @@ func Run(ctx context.Context, s Subject, logs []Log, o Options) (*Result, error)
 		case err != nil:
 			return nil, err
 		case ended && r.result.Events == 0:
-			return nil, fmt.Errorf("no line of the log is an event: its \"msg\" must be one of %q", s.Actions())
+			return nil, fmt.Errorf("the log has no events: the \"msg\" of an event must be one of %q", s.Actions())
 		case ended:
 			return r.checkSpelling(r.finish(Accepted), names.used), nil
 		case len(r.next) == 0:
@@ -158,7 +159,7 @@ func Run(ctx context.Context, s Subject, logs []Log, o Options) (*Result, error)
 	}
 }
 
-// add adds a candidate unless it is there.
+// add adds a candidate unless it is already present.
 func (r *run) add(state string, consumed []int) {
 	if len(r.next) == 1 && len(r.seen) == 0 { // A single candidate, the usual case, needs no table.
 		r.seen[string(r.keyOf(r.next[0].state, r.next[0].consumed))] = true
@@ -181,7 +182,7 @@ func (r *run) keyOf(state string, consumed []int) []byte {
 	return r.key
 }
 
-// addHidden adds all that hidden actions lead to.
+// addHidden adds all states that are reachable through hidden actions.
 func (r *run) addHidden() {
 	for i := 0; i < len(r.next) && len(r.next) <= r.options.MaxCandidates; i++ {
 		c := r.next[i]
@@ -201,7 +202,8 @@ func (r *run) violated(s Step, state string) string {
 	return r.Violated(state)
 }
 
-// advance lets each candidate take each event that may be its next. It reports whether none is left.
+// advance applies to each candidate every event that may come next for it. It reports whether all events were
+// consumed.
 func (r *run) advance(candidates []candidate) (ended bool, err error) {
 	for i, s := range r.streams {
 		least, most := candidates[0].consumed[i], 0

@@ -21,14 +21,14 @@ const (
 // Result is the outcome of [Run].
 type Result struct {
 	Verdict Verdict `json:"verdict"`
-	// Events counts those that were explained.
+	// Events counts the events that matched a step.
 	Events int `json:"events"`
-	// MostCandidates is the most states that the program may have been in at one time.
+	// MostCandidates is the largest number of simultaneous candidate states.
 	MostCandidates int `json:"most_candidates"`
 	// Compared are the keys that were checked, and Ignored those that the specification has no value for.
 	Compared []string `json:"compared"`
 	Ignored  []string `json:"ignored,omitempty"`
-	// Skipped counts the lines whose message is no action, by message.
+	// Skipped counts, by message, the lines whose message is not an action.
 	Skipped     map[string]int `json:"skipped,omitempty"`
 	Explanation string         `json:"explanation,omitempty"`
 }
@@ -52,7 +52,7 @@ func (r *Result) String() string {
 		for _, n := range r.Skipped {
 			lines += n
 		}
-		text += fmt.Sprintf("  skipped %d lines whose message is no action, such as %.40q\n", lines, names[:min(5, len(names))])
+		text += fmt.Sprintf("  skipped %d lines whose message is not an action, such as %.40q\n", lines, names[:min(5, len(names))])
 	}
 	return text
 }
@@ -119,12 +119,12 @@ func (r *run) explain(candidates []candidate) string {
 				fmt.Fprintf(&b, "  %s %s\n", m.label, strings.Join(m.differences, ", and "))
 			}
 			if len(misses[e]) > 0 {
-				fmt.Fprintln(&b, "  No other enabled step comes nearer.")
+				fmt.Fprintln(&b, "  No other enabled step is a closer match.")
 				state = misses[e][0].from
 			} else {
 				fmt.Fprintf(&b, "  %s. These are: %s\n", r.disabled(state, e), r.enabled(state, e.action))
 			}
-			fmt.Fprintf(&b, "  The state before it (possible states: %d):\n", len(candidates))
+			fmt.Fprintf(&b, "  The state before this event (possible states: %d):\n", len(candidates))
 			for _, f := range r.Describe(state) {
 				fmt.Fprintf(&b, "    %s: %s\n", f.Path, f.Value)
 			}

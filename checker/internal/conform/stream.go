@@ -45,7 +45,7 @@ func newMessages(actions, stutter []string, skipped map[string]int) (*messages, 
 	}
 	for _, name := range stutter {
 		if _, taken := m.exact[name]; taken {
-			return nil, fmt.Errorf("%q is an action, so it cannot be a message that only reports the state", name)
+			return nil, fmt.Errorf("%q is an action, so it cannot also be a stuttering message", name)
 		}
 		m.exact[name], m.folded[value.Fold(name)] = Stutter, Stutter
 	}
@@ -77,7 +77,7 @@ type stream struct {
 	timed    bool
 	events   []*event
 	first    int      // the number of events[0]
-	recent   []*event // the last few before it
+	recent   []*event // the last few events before events[0]
 }
 
 func newStream(log Log, m *messages, timed bool) *stream {
@@ -99,10 +99,10 @@ func IsTrace(log *Log) bool {
 	if len(line) == 0 || more && gjson.ValidBytes(line) || gjson.GetBytes(line, "msg").Type == gjson.String {
 		return false
 	}
-	return !bytes.HasPrefix(line, []byte("time=")) // That is slog's text format, for which parse has advice.
+	return !bytes.HasPrefix(line, []byte("time=")) // The line is in slog's text format; parse returns a helpful error for that.
 }
 
-// window drops the events before one number, and reads those up to another.
+// window drops the events numbered below from, and reads ahead up to event number to.
 func (s *stream) window(from, to int) error {
 	const remembered = 3
 	for ; s.first < from; s.first++ {
@@ -136,7 +136,7 @@ func (s *stream) at(n int) *event {
 	return s.events[n-s.first]
 }
 
-// parse returns nil for a line that is no event.
+// parse parses one line. It returns nil if the line is not an event.
 func (s *stream) parse(line []byte) (_ *event, err error) {
 	if len(line) == 0 {
 		return nil, nil
@@ -163,7 +163,7 @@ func (s *stream) parse(line []byte) (_ *event, err error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("its time is not in the form of RFC 3339: %w", err)
+		return nil, fmt.Errorf("the time is not in RFC 3339 format: %w", err)
 	}
 	if e.action, named = s.messages.action(message); !named {
 		return nil, nil

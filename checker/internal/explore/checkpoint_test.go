@@ -300,7 +300,7 @@ func TestCanceledRunsSayWhereToGoOn(t *testing.T) {
 		assert.Equal(t, r.Depth-partLevels(r), r.Checkpoint.Depth)
 		var text strings.Builder
 		require.NoError(t, r.WriteText(&text))
-		assert.Contains(t, text.String(), fmt.Sprintf("resume %s to go on from depth %d, with %s states\n", opt.Checkpoint, r.Checkpoint.Depth, report.Thousands(r.Checkpoint.Distinct)))
+		assert.Contains(t, text.String(), fmt.Sprintf("resume %s to continue from depth %d, with %s states\n", opt.Checkpoint, r.Checkpoint.Depth, report.Thousands(r.Checkpoint.Distinct)))
 		got, err := Run(spec, Options{Resume: opt.Checkpoint, KeepGoing: true})
 		require.NoError(t, err)
 		assert.Equal(t, figures(want), figures(got))

@@ -36,11 +36,11 @@ func TestCoverage(t *testing.T) {
 		assert.Equal(t, r.Distinct, fresh, "every state but the first was reached by an action")
 		assert.InDelta(t, 1, share, 1e-6)
 		assert.Contains(t, c.Warnings, "Never is never reached")
-		assert.Contains(t, c.Warnings, "OfWall holds of nothing: Never does not happen")
+		assert.Contains(t, c.Warnings, "OfWall holds vacuously: Never never happens")
 		assert.Len(t, c.Warnings, 2, "%q", c.Warnings)
 		var b bytes.Buffer
 		require.NoError(t, r.WriteText(&b))
-		assert.Contains(t, b.String(), "warning: OfWall holds of nothing")
+		assert.Contains(t, b.String(), "warning: OfWall holds vacuously")
 	}
 	r, err := Run(NewGrid(sample.Grid{Side: 30}), Options{Coverage: true, MaxDepth: 5})
 	require.NoError(t, err)

@@ -47,7 +47,7 @@ func TestStuck(t *testing.T) {
 		require.Len(t, r.StuckTrace, 2)
 		var text bytes.Buffer
 		require.NoError(t, r.WriteBrief(&text))
-		assert.Contains(t, text.String(), "  without a step: 2 stuck, 0 at a bound\n  nothing can happen any more after 1 step:\n")
+		assert.Contains(t, text.String(), "  without a step: 2 stuck, 0 at a bound\n  no further step is possible after 1 step:\n")
 		assert.Contains(t, text.String(), "at: 0 -> 1")
 		assert.Len(t, r.Behaviours(""), 1)
 	}

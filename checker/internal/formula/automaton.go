@@ -10,15 +10,14 @@ import (
 	"sync"
 )
 
-// A temporal question is evaluated on finite behaviours. After a step, the remainder is again a question (its
+// A temporal query is evaluated on finite behaviours. After a step, the remainder is again a query (its
 // progression). There are finitely many: each is a choice between sets of obligations for the rest of the
 // behaviour. They are the states of a deterministic automaton, which is built on demand.
 
-// formula is a node of a question in negation normal form. Nodes are numbered, and
-// equal ones are one.
+// formula is a node of a query in negation normal form. Nodes are numbered, and equal nodes share a number.
 type formula struct {
 	kind formulaKind
-	atom int // predicate, of atoms
+	atom int // the predicate's number, for atom nodes
 	a, b int // nodes
 	text string
 }
@@ -36,7 +35,7 @@ const (
 	formulaNext     // there is a next state, and a holds there
 	formulaWeakNext // if there is a next state, a holds there
 	formulaUntil    // b holds at some time, and a until then
-	formulaRelease  // b holds up to when a does too, or to the end
+	formulaRelease  // b holds until a and b both hold, or to the end
 )
 
 // obligation is a condition on the next state. A strong one also requires that a next state exists.
@@ -45,11 +44,11 @@ type obligation struct {
 	strong bool
 }
 
-// choice is a set of sets of obligations, one of which must be met: sorted, and none
-// within another.
+// choice lists alternative sets of obligations, one of which must be met. It is sorted, and no set contains
+// another.
 type choice []uint64
 
-// Automaton progresses one question.
+// Automaton evaluates one query by formula progression.
 type Automaton struct {
 	nodes  []formula
 	index  map[formula]int
@@ -70,7 +69,7 @@ type transitionKey struct {
 	atoms uint64
 }
 
-// Limits of a question.
+// Limits of a query.
 const (
 	maxObligations = 64
 	MaxAtoms       = 64
@@ -98,11 +97,10 @@ func (m *Automaton) node(f formula) int {
 	return i
 }
 
-// Build translates a phrase, or its negation. The predicates of it are numbered by
-// atom.
+// Build translates a phrase, or its negation, to formula nodes. The function atom numbers the predicates.
 func (m *Automaton) Build(p *Phrase, negated bool, atom func(*Phrase) int) int {
 	if m.built++; m.built > maxProgress {
-		panic(&PredicateError{errors.New("the question is too large")})
+		panic(&PredicateError{errors.New("the query is too large")})
 	}
 	sub := func(i int) int { return m.Build(p.Parts[i], negated, atom) }
 	// The cases below translate a phrase. Its negation uses the dual of each node.
@@ -149,10 +147,10 @@ func (m *Automaton) Build(p *Phrase, negated bool, atom func(*Phrase) int) int {
 		return eventually(join(formula{kind: formulaAnd, a: last, b: sub(0)}), p.Parts[0].Text+" in the last state")
 	case "until":
 		return join(formula{kind: formulaUntil, a: sub(0), b: sub(1), text: p.Parts[1].Text})
-	case "before": // P, while Q has not been
+	case "before": // P holds before Q has ever held
 		q := not(p.Parts[1])
 		return m.Build(&Phrase{Op: "until", Parts: []*Phrase{q, and(p.Parts[0], q)}, Text: p.Text}, negated, atom)
-	case "since": // Q, and from the next state on P
+	case "since": // Q holds, and P holds from the next state on
 		rest := m.Build(&Phrase{Op: "always", Parts: p.Parts[:1]}, negated, atom)
 		n := join(formula{kind: formulaWeakNext, a: rest})
 		return eventually(join(formula{kind: formulaAnd, a: sub(1), b: n}), p.Parts[1].Text)
@@ -180,7 +178,7 @@ func (m *Automaton) must(node int, strong bool) choice {
 	if !ok {
 		i = len(m.oblige)
 		if i == maxObligations {
-			panic(&PredicateError{fmt.Errorf("the question is too large: it has more than %d pending obligations", maxObligations)})
+			panic(&PredicateError{fmt.Errorf("the query is too large: it has more than %d pending obligations", maxObligations)})
 		}
 		m.number[o] = i
 		m.oblige = append(m.oblige, o)
@@ -249,7 +247,7 @@ func bothOf(a, b choice) choice {
 	return out.least()
 }
 
-// least leaves out sets that have another one in them.
+// least removes every set that is a superset of another.
 func (c choice) least() choice {
 	slices.SortFunc(c, func(a, b uint64) int { return cmp.Or(bits.OnesCount64(a)-bits.OnesCount64(b), cmp.Compare(a, b)) })
 	var out choice
@@ -259,12 +257,12 @@ func (c choice) least() choice {
 		}
 	}
 	if len(out) > maxChoice {
-		panic(&PredicateError{fmt.Errorf("the question is too large: there are more than %d ways to answer it at once", maxChoice)})
+		panic(&PredicateError{fmt.Errorf("the query is too large: it has more than %d alternatives in one state", maxChoice)})
 	}
 	return out
 }
 
-// state numbers a choice.
+// state returns the automaton state that represents a choice.
 func (m *Automaton) state(c choice) uint32 {
 	key := make([]byte, 0, 8*len(c))
 	for _, x := range c {
@@ -274,7 +272,7 @@ func (m *Automaton) state(c choice) uint32 {
 		return q
 	}
 	if len(m.states) == maxProgress {
-		panic(&PredicateError{fmt.Errorf("the question is too large: its automaton has more than %d states", maxProgress)})
+		panic(&PredicateError{fmt.Errorf("the query is too large: its automaton has more than %d states", maxProgress)})
 	}
 	q := uint32(len(m.states))
 	m.known[string(key)] = q
@@ -282,7 +280,7 @@ func (m *Automaton) state(c choice) uint32 {
 	return q
 }
 
-// Begin is the automaton after the first state of a behaviour.
+// Begin returns the automaton state after the first state of a behaviour.
 func (m *Automaton) Begin(root int, atoms uint64) uint32 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -290,7 +288,7 @@ func (m *Automaton) Begin(root int, atoms uint64) uint32 {
 	return m.state(m.expand(root, atoms))
 }
 
-// Step is the automaton after one more state.
+// Step returns the automaton state after one more state of the behaviour.
 func (m *Automaton) Step(q uint32, atoms uint64) uint32 {
 	key := transitionKey{q, atoms}
 	m.mu.RLock()
@@ -315,7 +313,7 @@ func (m *Automaton) Step(q uint32, atoms uint64) uint32 {
 	return to
 }
 
-// Accepts reports whether a behaviour that ends in q answers the question.
+// Accepts reports whether a behaviour that ends in q matches the query.
 func (m *Automaton) Accepts(q uint32) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

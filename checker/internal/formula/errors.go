@@ -2,7 +2,7 @@ package formula
 
 import "fmt"
 
-// PredicateError reports a predicate that fails to evaluate in some state. It is an error in the question, not in
+// PredicateError reports a predicate that fails to evaluate in some state. It is an error in the query, not in
 // the model.
 type PredicateError struct{ Cause error }
 

@@ -8,22 +8,22 @@ import (
 	"unicode/utf8"
 )
 
-// A question of Find is a predicate, or joins predicates by words about time:
+// A query of Find is a predicate, or several predicates joined by temporal operators:
 //
-//	question  = sequence
+//	query     = sequence
 //	sequence  = binary { "then" binary [ "while" binary ] }
 //	binary    = or [ ( "until" | "before" | "since" ) or ]
 //	or        = and { ( "or" | "||" ) and }
 //	and       = unary { ( "and" | "&&" ) unary }
 //	unary     = ( "eventually" | "always" | "never" | "next" | "finally" | "not" | "!" ) unary
-//	          | "(" question ")" | predicate
+//	          | "(" query ")" | predicate
 //
 // Text without a temporal operator is a single expr-lang predicate.
 
-// timeWords are the words that make a question one about time.
-var timeWords = []string{"then", "while", "until", "before", "since", "eventually", "always", "never", "next", "finally"}
+// temporalOperators lists the temporal operators.
+var temporalOperators = []string{"then", "while", "until", "before", "since", "eventually", "always", "never", "next", "finally"}
 
-// QuestionError is a question that cannot be read, and where.
+// QuestionError reports an invalid query and the position of the error.
 type QuestionError struct {
 	Text  string
 	At    int // byte
@@ -40,10 +40,11 @@ func (e *QuestionError) Error() string {
 	if strings.Contains(e.Text, "\n") {
 		where = fmt.Sprintf("line %d, %s", line, where)
 	}
-	return fmt.Sprintf("question: %s (%s)\n | %s\n | %s^", e.Cause, where, shown, strings.Repeat(".", column))
+	return fmt.Sprintf("query: %s (%s)\n | %s\n | %s^", e.Cause, where, shown, strings.Repeat(".", column))
 }
 
-// token is a piece of a question, as far as words about time and brackets need it.
+// token is a lexical element of a query. The scanner distinguishes only enough to find temporal operators and
+// brackets.
 type token struct {
 	at, end int
 	text    string
@@ -52,7 +53,7 @@ type token struct {
 	time    bool
 }
 
-// scan cuts a question into tokens. Strings and comments are as in expr-lang.
+// scan splits a query into tokens. Strings and comments follow the syntax of expr-lang.
 func scan(text string) ([]token, error) {
 	var list []token
 	var open []token
@@ -60,7 +61,7 @@ func scan(text string) ([]token, error) {
 		return nil, &QuestionError{text, at, fmt.Sprintf(format, args...)}
 	}
 	if !utf8.ValidString(text) {
-		return nil, &QuestionError{strings.ToValidUTF8(text, "?"), 0, "it is not UTF-8"}
+		return nil, &QuestionError{strings.ToValidUTF8(text, "?"), 0, "the query is not valid UTF-8"}
 	}
 	for i := 0; i < len(text); {
 		c, size := utf8.DecodeRuneInString(text[i:])
@@ -76,7 +77,7 @@ func scan(text string) ([]token, error) {
 		case strings.HasPrefix(text[i:], "/*"):
 			n := strings.Index(text[i:], "*/")
 			if n < 0 {
-				return fail(i, "the comment does not end")
+				return fail(i, "unterminated comment")
 			}
 			i += n + 2
 			continue
@@ -88,7 +89,7 @@ func scan(text string) ([]token, error) {
 				t.end++
 			}
 			if t.end >= len(text) {
-				return fail(i, "the string does not end")
+				return fail(i, "unterminated string")
 			}
 			t.end++
 		case unicode.IsLetter(c) || c == '_' || c == '$':
@@ -101,12 +102,12 @@ func scan(text string) ([]token, error) {
 			}
 			t.word = true
 			name := len(list) > 0 && strings.HasSuffix(list[len(list)-1].text, ".")
-			t.time = !name && slices.Contains(timeWords, text[i:t.end])
+			t.time = !name && slices.Contains(temporalOperators, text[i:t.end])
 		case strings.ContainsRune("([{", c):
 			t.text = string(c)
 			open = append(open, t)
 			if len(open) > maxNesting {
-				return fail(i, "more than %d brackets within each other", maxNesting)
+				return fail(i, "brackets are nested more than %d deep", maxNesting)
 			}
 		case strings.ContainsRune(")]}", c):
 			if len(open) == 0 {
@@ -135,12 +136,12 @@ func scan(text string) ([]token, error) {
 	return list, nil
 }
 
-// maxNesting bounds brackets and prefixes within each other.
+// maxNesting limits the nesting depth of brackets and prefix operators.
 const maxNesting = 200
 
-// Phrase is a parsed question: an operator with its operands, or a predicate.
+// Phrase is a parsed query: an operator with its operands, or a predicate.
 type Phrase struct {
-	Op      string // "", a word about time, "and", "or", "not"
+	Op      string // "", a temporal operator, "and", "or" or "not"
 	Parts   []*Phrase
 	Holding []*Phrase // for "then": the condition before part i, or nil
 	At      int
@@ -154,7 +155,7 @@ type parser struct {
 	deep int
 }
 
-// ParseQuestion reads a question.
+// ParseQuestion reads a query.
 func ParseQuestion(text string) (*Phrase, error) {
 	list, err := scan(text)
 	if err != nil {
@@ -168,7 +169,7 @@ func (p *parser) fail(at int, format string, args ...any) error {
 	return &QuestionError{p.text, at, fmt.Sprintf(format, args...)}
 }
 
-// place is where token i begins, or the text ends.
+// place returns the offset of token i, or the end of the text if there is no such token.
 func (p *parser) place(i int) int {
 	if i < len(p.list) {
 		return p.list[i].at
@@ -176,12 +177,12 @@ func (p *parser) place(i int) int {
 	return len(p.text)
 }
 
-// splits are the places of operators in a range, outside of brackets.
+// splits returns the indexes of the given operators in a range of tokens, outside brackets.
 func (p *parser) splits(lo, hi int, ops ...string) []int {
 	var at []int
 	for i := lo; i < hi; i++ {
 		t := &p.list[i]
-		if t.depth == p.list[lo].depth && slices.Contains(ops, t.text) && (t.time || !slices.Contains(timeWords, t.text)) {
+		if t.depth == p.list[lo].depth && slices.Contains(ops, t.text) && (t.time || !slices.Contains(temporalOperators, t.text)) {
 			at = append(at, i)
 		}
 	}
@@ -190,7 +191,7 @@ func (p *parser) splits(lo, hi int, ops ...string) []int {
 
 func (p *parser) question(lo, hi int) (*Phrase, error) {
 	if p.deep++; p.deep > 4*maxNesting {
-		return nil, p.fail(p.place(lo), "more than %d operators within each other", 4*maxNesting)
+		return nil, p.fail(p.place(lo), "operators are nested more than %d deep", 4*maxNesting)
 	}
 	defer func() { p.deep-- }()
 	if lo >= hi {
@@ -201,17 +202,17 @@ func (p *parser) question(lo, hi int) (*Phrase, error) {
 		return p.phrase("", lo, hi), nil
 	}
 	for _, i := range p.splits(lo, hi, "?", ";") {
-		return nil, p.fail(p.place(i), "beside a word about time, put what has %q in it in parentheses", p.list[i].text)
+		return nil, p.fail(p.place(i), "an operand of a temporal operator that contains %q must be in parentheses", p.list[i].text)
 	}
 	if at := p.splits(lo, hi, "then"); len(at) > 0 {
 		return p.sequence(lo, hi, at)
 	}
 	if at := p.splits(lo, hi, "while"); len(at) > 0 {
-		return nil, p.fail(p.place(at[0]), `"while" says what holds up to what follows a "then": P then Q while R`)
+		return nil, p.fail(p.place(at[0]), `"while" must follow a "then": P then Q while R`)
 	}
 	if at := p.splits(lo, hi, "until", "before", "since"); len(at) > 0 {
 		if len(at) > 1 {
-			return nil, p.fail(p.place(at[1]), "which of %q and %q comes first? Use parentheses", p.list[at[0]].text, p.list[at[1]].text)
+			return nil, p.fail(p.place(at[1]), "the precedence of %q and %q is ambiguous: add parentheses", p.list[at[0]].text, p.list[at[1]].text)
 		}
 		return p.joined(p.list[at[0]].text, lo, hi, at)
 	}
@@ -236,7 +237,7 @@ func (p *parser) question(lo, hi int) (*Phrase, error) {
 	case first.text == "(" && p.closes(lo) == hi-1:
 		return p.question(lo+1, hi-1)
 	}
-	return nil, p.fail(p.place(word), "%q cannot stand within a predicate", p.list[word].text)
+	return nil, p.fail(p.place(word), "%q cannot be used inside a predicate", p.list[word].text)
 }
 
 func (p *parser) missing(at int) error {
@@ -246,7 +247,7 @@ func (p *parser) missing(at int) error {
 	return p.fail(p.place(at), "a predicate is missing")
 }
 
-// closes is where the bracket at i is closed.
+// closes returns the index of the bracket that closes the one at i.
 func (p *parser) closes(i int) int {
 	for j := i + 1; j < len(p.list); j++ {
 		if p.list[j].depth == p.list[i].depth {
@@ -284,7 +285,7 @@ func (p *parser) sequence(lo, hi int, at []int) (*Phrase, error) {
 		if w := p.splits(lo, i, "while"); len(w) > 0 {
 			switch {
 			case n == 0:
-				return nil, p.fail(p.place(w[0]), `"while" says what holds up to what follows a "then": P then Q while R`)
+				return nil, p.fail(p.place(w[0]), `"while" must follow a "then": P then Q while R`)
 			case len(w) > 1:
 				return nil, p.fail(p.place(w[1]), `one "while" for each "then"`)
 			}

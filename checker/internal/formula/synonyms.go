@@ -9,10 +9,10 @@ import (
 	"github.com/expr-lang/expr/ast"
 )
 
-// Synonyms replaces, in predicates, the names that others give to fields.
+// Synonyms rewrites alternative field names in predicates to the specification's own names.
 type Synonyms struct {
 	Meant map[string]string
-	Call  string // a function that takes the path of a field
+	Call  string // the name of a function whose argument is a field path
 	used  []string
 }
 
@@ -39,8 +39,8 @@ func (s *Synonyms) replace(node ast.Node) {
 	}
 }
 
-// Tell lists the replaced names, since the answer uses the new ones. w may be nil.
-func (s *Synonyms) Tell(w io.Writer) {
+// Report writes the replaced names to w, since the output uses the new names. w may be nil.
+func (s *Synonyms) Report(w io.Writer) {
 	if w == nil {
 		return
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
-// logSubject presents a definition to the log validator. It is its own current step. Bounds do not
-// apply, since a real program may exceed them.
+// logSubject adapts a definition to the log validator, and also implements conform.Step for the current step.
+// Bounds do not apply, since a real program may exceed them.
 type logSubject[S any] struct {
 	*Definition[S]
 	worker, checker *Worker[S]
@@ -33,7 +33,7 @@ type argumentKey struct {
 	key    string
 }
 
-// LogSubject returns a definition that was built without an error, for package conform.
+// LogSubject adapts the definition to package conform. Build must have succeeded.
 func (d *Definition[S]) LogSubject() conform.Subject { return d.logSubject(dropped{}) }
 
 func (d *Definition[S]) logSubject(drop dropped) conform.Subject {

@@ -113,7 +113,7 @@ func (d *Definition[S]) AddView(name string, get func(*S) any) {
 func (d *Definition[S]) AddSymmetry(domain value.Domain) {
 	d.change("a symmetry")
 	if slices.ContainsFunc(d.domains, func(other value.Domain) bool { return other.Type == domain.Type }) || domain.Type.PkgPath() == "" {
-		d.Fail("the symmetric values of type %s need a named type of their own, declared symmetric once", domain.Type)
+		d.Fail("symmetric values of type %s need their own named type, which may be declared symmetric only once", domain.Type)
 	}
 	d.domains = append(d.domains, domain)
 }
@@ -146,7 +146,7 @@ func (d *Definition[S]) Symmetric() bool { return len(d.domains) > 0 }
 // Live reports whether there are liveness properties.
 func (d *Definition[S]) Live() bool { return len(d.liveness) > 0 }
 
-// maxPermutations bounds the work of one canonical state.
+// maxPermutations limits the number of permutations tried to canonicalize one state.
 const maxPermutations = 40320
 
 // Build validates the definition and freezes it.
@@ -187,7 +187,7 @@ func (d *Definition[S]) build() {
 	names := map[string]bool{}
 	unique := func(kind, name string) string {
 		if names[kind+name] || name == "" {
-			d.Fail("every %s needs a name of its own, and %q is empty or used twice", kind, name)
+			d.Fail("every %s needs a unique name, but %q is empty or used twice", kind, name)
 		}
 		names[kind+name] = true
 		return name

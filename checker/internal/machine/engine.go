@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/checker/module"
 )
 
-// program is a Definition without the type of its states. The engine is compiled against it once,
-// here, and not again for each specification.
+// program is a Definition with its state type erased. The engine is instantiated for it once, in this package,
+// instead of once for each specification.
 type program interface {
 	Initial() []string
 	Describe(state []byte) []contract.Field
@@ -53,10 +53,10 @@ func (d *Definition[S]) Guards() (guards [][]string) {
 	return guards
 }
 
-// Info returns the names of a definition that was built without an error.
+// Info returns the definition's description for the engine. Build must have succeeded.
 func (d *Definition[S]) Info() *contract.Info { return d.info }
 
-// Subject returns the definition for the engine, without one guard of an action if guard is above 0.
+// Subject adapts the definition to the engine. If guard is above 0, that guard of the action is dropped.
 func (d *Definition[S]) Subject(action contract.ActionID, guard int) module.Subject {
 	if guard > 0 {
 		return newSubject(d, d.info, d.fairness(), dropped{action, guard})
@@ -250,7 +250,7 @@ func (s *spec[W]) Canonical(state *W) {
 	s.release(w)
 }
 
-// LogSubject lets the command replay validate logs on encoded states of any size.
+// LogSubject lets the replay command validate logs on encoded states of any size.
 func (s *spec[W]) LogSubject() conform.Subject { return s.logSubject(s.drop) }
 
 type liveSpec[W any] struct {

@@ -10,11 +10,11 @@ import (
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
-// Rule is an action, whatever the type of its argument.
+// Rule is an action with its argument type erased.
 type Rule[S any] struct {
 	owner *Definition[S]
 	name  string
-	typ   reflect.Type // of the argument
+	typ   reflect.Type // the argument's type
 	// listed is the number of arguments if they do not depend on the state, and otherwise -1.
 	listed       int
 	actors       bool
@@ -37,7 +37,7 @@ type None struct{}
 type Arguments[S, P any] struct {
 	List   []P
 	Choose func(*S) []P
-	// Actor, if set, returns who takes the step.
+	// Actor, if set, returns the actor that takes the step.
 	Actor func(*P) int
 }
 

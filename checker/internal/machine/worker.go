@@ -16,20 +16,19 @@ type Step struct {
 	Actor int
 	// State is the encoded successor, unless Bound is set.
 	State []byte
-	// Bound is, from 1, the bound that keeps the step out of the model.
+	// Bound is the 1-based index of the bound that excludes the step from the model.
 	Bound    int
 	Violated contract.Props
 	argument unsafe.Pointer
 }
 
-// dropped names a guard, from 1, that is taken as true.
+// dropped identifies a guard that is treated as always true. Guards are numbered from 1.
 type dropped struct {
 	action contract.ActionID
 	guard  int
 }
 
-// Worker evaluates a definition, in one goroutine. Every function of the user gets a copy of the
-// state of its own.
+// Worker evaluates a definition in one goroutine. Every user-supplied function gets its own copy of the state.
 type Worker[S any] struct {
 	parent, work  S
 	source, other S
@@ -45,7 +44,7 @@ type Worker[S any] struct {
 	best          []byte
 }
 
-// NewWorker returns a worker of a definition that was built without an error.
+// NewWorker returns a worker for the definition. Build must have succeeded.
 func (d *Definition[S]) NewWorker() *Worker[S] {
 	w := &Worker[S]{d: d, deep: d.codec.Deep(), plain: len(d.bounds) == 0}
 	for _, p := range d.properties {

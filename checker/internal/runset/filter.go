@@ -2,14 +2,14 @@ package runset
 
 import "math/bits"
 
-// filter is a Bloom filter whose bits for one key lie in one cache line. The line is
-// given by the high bits of the key, so that sorted keys are added from front to back.
+// filter is a blocked Bloom filter: all bits of a key lie in one cache line. The key's high bits select the line,
+// so sorted keys are added sequentially.
 type filter struct{ words []uint64 }
 
 const (
 	lineWords = 8
-	// probes is how many bits a key sets. Five is close to the best from 4 to 12 bits
-	// of filter a key, and the set does not know how large it will become.
+	// probes is the number of bits that a key sets. Five is nearly optimal for 4 to 12 filter bits per key, and the
+	// final size of the set is not known in advance.
 	probes = 5
 )
 
@@ -18,8 +18,8 @@ func (f filter) line(key uint64) []uint64 {
 	return f.words[hi*lineWords : hi*lineWords+lineWords : hi*lineWords+lineWords]
 }
 
-// spots gives nine bits for each probe. The high bits of the key, which are the same for
-// all keys of a line, are spread over the others.
+// spots returns nine hash bits for each probe. It mixes the key's high bits, which are equal for all keys of a
+// line, into the other bits.
 func spots(key uint64) uint64 {
 	hi, lo := bits.Mul64(key^0x9e3779b97f4a7c15, 0xd6e8feb86659fd93)
 	return hi ^ lo

@@ -50,7 +50,7 @@ func (b *pageBuilder) add(key uint64) {
 	b.keys = append(b.keys, key)
 }
 
-// finish encodes the keys and forgets them. The result is valid until the next call.
+// finish encodes the keys as a page and resets the builder. The result is valid until the next call.
 func (b *pageBuilder) finish() []byte {
 	p := b.page[:]
 	clear(p)
@@ -67,7 +67,7 @@ func (b *pageBuilder) finish() []byte {
 	return p
 }
 
-// putBits sets the bits from at on, which are zero, to v.
+// putBits writes v at bit offset at. The bits there must be zero.
 func putBits(p []byte, at int, v uint64) {
 	i, shift := at/8, uint(at%8)
 	binary.LittleEndian.PutUint64(p[i:], binary.LittleEndian.Uint64(p[i:])|v<<shift)
@@ -85,11 +85,11 @@ func decodePage(p []byte, keys []uint64) (_ []uint64, damage string) {
 	n := int(binary.LittleEndian.Uint16(p[8:]))
 	width := int(p[10])
 	if n == 0 || width > 64 || (n-1)*width > payloadBits {
-		return keys, "impossible header under a valid checksum"
+		return keys, "the header is invalid although the checksum matches"
 	}
 	keys = append(keys, key)
 	payload, at := p[pageHeader:], 0
-	if width <= 57 { // seven bits may precede it in its first byte
+	if width <= 57 { // the value may start up to seven bits into its first byte
 		mask := uint64(1)<<width - 1
 		for range n - 1 {
 			key += binary.LittleEndian.Uint64(payload[at>>3:]) >> (at & 7) & mask
@@ -114,7 +114,7 @@ func decodePage(p []byte, keys []uint64) (_ []uint64, damage string) {
 	return keys, ""
 }
 
-// pageSum is the checksum of a page whose own field counts as zero.
+// pageSum returns the checksum of a page, treating the checksum field as zero.
 func pageSum(p []byte) uint32 {
 	sum := crc32.Update(0, castagnoli, p[:12])
 	sum = crc32.Update(sum, castagnoli, []byte{0, 0, 0, 0})

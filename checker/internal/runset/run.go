@@ -28,13 +28,13 @@ type Run struct {
 	File     string `json:"file"` // within the directory of the set
 	Keys     uint64 `json:"keys"`
 	Bytes    int64  `json:"bytes"`
-	Checksum uint32 `json:"checksum"` // of its index, which has those of its pages below it
+	Checksum uint32 `json:"checksum"` // the checksum of the run's index; each page has its own
 }
 
 // CorruptError reports a damaged file.
 type CorruptError struct {
 	File   string
-	Page   int // -1: the index
+	Page   int // -1 for the index
 	Damage string
 }
 
@@ -62,7 +62,7 @@ type run struct {
 	synced bool
 }
 
-// runWriter writes one.
+// runWriter writes a run.
 type runWriter struct {
 	path  string
 	f     file
@@ -73,7 +73,7 @@ type runWriter struct {
 	last  uint64
 }
 
-// add takes the next key, not smaller than the one before it. Equal ones are one.
+// add appends a key, which must not be smaller than the previous key. Duplicates are dropped.
 func (w *runWriter) add(key uint64) error {
 	if w.keys > 0 {
 		if key == w.last {
@@ -137,7 +137,7 @@ func openRun(dir string, want Run) (*run, error) {
 	first, got, err := readIndex(f, path)
 	if err == nil {
 		if got.File = want.File; got != want {
-			err = &CorruptError{path, -1, fmt.Sprintf("it has %d keys, %d bytes and checksum %08x; the manifest says %d, %d and %08x",
+			err = &CorruptError{path, -1, fmt.Sprintf("the file has %d keys, %d bytes and checksum %08x; the manifest records %d, %d and %08x",
 				got.Keys, got.Bytes, got.Checksum, want.Keys, want.Bytes, want.Checksum)}
 		}
 	}
@@ -158,18 +158,18 @@ func readIndex(f *os.File, path string) ([]uint64, Run, error) {
 	}
 	size := info.Size()
 	if size < trailerSize {
-		return damaged("%d bytes are too few", size)
+		return damaged("the file has only %d bytes", size)
 	}
 	var trailer [trailerSize]byte
 	if _, err := f.ReadAt(trailer[:], size-trailerSize); err != nil {
 		return nil, Run{}, named("read", path, err)
 	}
 	if string(trailer[20:]) != magic {
-		return damaged("it does not end as a run does")
+		return damaged("the trailer is missing or invalid")
 	}
 	keys, pages := binary.LittleEndian.Uint64(trailer[:]), binary.LittleEndian.Uint64(trailer[8:])
 	if pages > uint64(size)/pageSize || int64(pages)*(pageSize+8)+trailerSize != size {
-		return damaged("%d pages do not make %d bytes", pages, size)
+		return damaged("a page count of %d does not match the file size of %d bytes", pages, size)
 	}
 	index := make([]byte, pages*8+16)
 	if _, err := f.ReadAt(index, int64(pages)*pageSize); err != nil {
@@ -187,9 +187,9 @@ func readIndex(f *os.File, path string) ([]uint64, Run, error) {
 }
 
 const (
-	// spanPages is how many pages are read at once.
+	// spanPages is the maximum number of pages read at once.
 	spanPages = 64
-	// gapPages is how many pages without a use are read along rather than skipped.
+	// gapPages is the longest gap of unneeded pages that is read rather than skipped.
 	gapPages = 3
 )
 
@@ -219,7 +219,7 @@ func (s *span) decode(page int) ([]uint64, error) {
 	at := (page - s.from) * pageSize
 	keys, damage := decodePage(s.buf[at:at+pageSize], s.keys[:0])
 	if damage == "" && keys[0] != s.r.first[page] {
-		damage = "it is another page than the index says"
+		damage = "the page does not match the index"
 	}
 	if damage != "" {
 		return nil, &CorruptError{s.r.path, page, damage}
@@ -263,10 +263,10 @@ func (r *run) lookup(keys []uint64, found []bool) error {
 	return nil
 }
 
-// pageOf is the page, not before from, that would have key; -1: none.
+// pageOf returns the page, at or after from, that would contain key, or -1 if there is none.
 func (r *run) pageOf(from int, key uint64) int {
 	rest := r.first[from:]
-	step := 1 // keys are usually dense: look near first
+	step := 1 // keys are usually dense, so try nearby pages first
 	for step < len(rest) && rest[step] <= key {
 		step *= 2
 	}
@@ -275,7 +275,7 @@ func (r *run) pageOf(from int, key uint64) int {
 	return from + low + sort.Search(high-low, func(i int) bool { return rest[low+i] > key }) - 1
 }
 
-// worthReading is how many pages from page on to read at once.
+// worthReading returns the number of pages to read at once, starting at page.
 func (r *run) worthReading(page int, keys []uint64) int {
 	limit := min(page+spanPages, len(r.first))
 	last := page

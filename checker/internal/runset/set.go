@@ -10,19 +10,19 @@ import (
 	"path/filepath"
 )
 
-// Options of a set.
+// Options configures a Set.
 type Options struct {
-	// Filter is zeroed memory for the Bloom filter, at least eight words. Ten bits a
-	// key let about 1 of 100 absent keys pass; five, 1 of 10.
+	// Filter is zeroed memory for the Bloom filter, at least eight words. The false positive rate is about 1% with
+	// ten bits per key, and about 10% with five.
 	Filter []uint64
-	// MaxRuns is how many runs there may be before they are merged into one. 0: 16.
+	// MaxRuns is the number of runs allowed before they are merged into one. The default is 16.
 	MaxRuns int
 
 	create func(path string) (file, error) // for tests
 }
 
-// Set is a set of keys on disk. Add must not run beside any other method; MayContain,
-// Touch and Lookup may run beside each other.
+// Set is a set of keys on disk. Add must not run concurrently with any other method. MayContain, Touch and Lookup
+// may run concurrently with each other.
 type Set struct {
 	dir    string
 	opt    Options
@@ -31,10 +31,10 @@ type Set struct {
 	next   int // number of the next file
 }
 
-// Create makes an empty set in a directory, which exists and has no runs.
+// Create creates an empty set in dir, which must exist and contain no runs.
 func Create(dir string, opt Options) (*Set, error) {
 	if old, _ := filepath.Glob(filepath.Join(dir, "run-*")); len(old) > 0 {
-		return nil, fmt.Errorf("%s has runs already, as %s", dir, filepath.Base(old[0]))
+		return nil, fmt.Errorf("%s already contains runs, such as %s", dir, filepath.Base(old[0]))
 	}
 	return newSet(dir, opt)
 }
@@ -73,7 +73,7 @@ func (s *Set) open(runs []Run) error {
 	for _, want := range runs {
 		var number int
 		if _, err := fmt.Sscanf(want.File, "run-%d", &number); err != nil || want.File != fileName(number) || known[want.File] {
-			return fmt.Errorf("%s: the manifest names run %q, which cannot be", s.dir, want.File)
+			return fmt.Errorf("%s: the manifest has an invalid run name %q", s.dir, want.File)
 		}
 		known[want.File] = true
 		s.next = max(s.next, number+1)
@@ -89,7 +89,7 @@ func (s *Set) open(runs []Run) error {
 			return true
 		})
 		if err == nil && keys != want.Keys {
-			err = &CorruptError{r.path, -1, fmt.Sprintf("its pages have %d keys, its index says %d", keys, want.Keys)}
+			err = &CorruptError{r.path, -1, fmt.Sprintf("the pages hold %d keys, but the index records %d", keys, want.Keys)}
 		}
 		if err != nil {
 			return err
@@ -156,7 +156,7 @@ func (s *Set) write(fill func(*runWriter) error) (*run, error) {
 	return r, nil
 }
 
-// merge makes one run of all.
+// merge merges all runs into one.
 func (s *Set) merge() error {
 	var failed error
 	merged, err := s.write(func(w *runWriter) error {
@@ -203,7 +203,7 @@ type source struct {
 	next func() (uint64, bool)
 }
 
-// mergeHeap has the run with the least next key first.
+// mergeHeap is a min-heap of runs, ordered by their next key.
 type mergeHeap []source
 
 func (h mergeHeap) Len() int           { return len(h) }
@@ -232,7 +232,7 @@ func (s *Set) Lookup(keys []uint64, found []bool) error {
 	return nil
 }
 
-// Len is the number of keys, those in several runs counted in each.
+// Len returns the number of keys. A key that is in several runs is counted once for each.
 func (s *Set) Len() (n uint64) {
 	for _, r := range s.runs {
 		n += r.Keys
@@ -240,7 +240,7 @@ func (s *Set) Len() (n uint64) {
 	return n
 }
 
-// Bytes is the size of the runs on disk.
+// Bytes returns the size of the runs on disk.
 func (s *Set) Bytes() (n uint64) {
 	for _, r := range s.runs {
 		n += uint64(r.Bytes)
@@ -248,7 +248,7 @@ func (s *Set) Bytes() (n uint64) {
 	return n
 }
 
-// Sync makes all runs durable and gives the manifest with which to Open them.
+// Sync makes all runs durable and returns the manifest to pass to Open.
 func (s *Set) Sync() ([]Run, error) {
 	list := make([]Run, 0, len(s.runs))
 	for _, r := range s.runs {
@@ -268,7 +268,7 @@ func (s *Set) Sync() ([]Run, error) {
 	return list, d.Sync()
 }
 
-// Close closes the files and leaves them.
+// Close closes the files without deleting them.
 func (s *Set) Close() error {
 	var errs []error
 	for _, r := range s.runs {

@@ -21,7 +21,7 @@ func options() Options { return Options{Filter: make([]uint64, 1<<12)} }
 
 func sorted(keys map[uint64]bool) []uint64 { return slices.Sorted(maps.Keys(keys)) }
 
-// batch draws keys: dense and sparse ones, neighbours, and both ends.
+// batch returns random keys: dense and sparse ones, adjacent ones, and the minimum and maximum.
 func batch(r *rand.Rand, n int) map[uint64]bool {
 	keys := map[uint64]bool{}
 	base, spread := r.Uint64(), r.IntN(63)+1
@@ -44,7 +44,7 @@ func lookup(t *testing.T, s *Set, keys []uint64) []bool {
 	return found
 }
 
-func TestSetKeepsWhatItWasGiven(t *testing.T) {
+func TestSetContainsAddedKeys(t *testing.T) {
 	for seed := range uint64(12) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		dir := t.TempDir()
@@ -85,7 +85,7 @@ func TestSetKeepsWhatItWasGiven(t *testing.T) {
 	}
 }
 
-func TestAddRefusesDisorder(t *testing.T) {
+func TestAddRejectsUnsortedKeys(t *testing.T) {
 	s, err := Create(t.TempDir(), options())
 	require.NoError(t, err)
 	assert.ErrorContains(t, s.Add(slices.Values([]uint64{1, 3, 3, 2})), "comes after")
@@ -97,7 +97,7 @@ func TestAddRefusesDisorder(t *testing.T) {
 	assert.Len(t, files, 1, "an empty batch or a failed one leaves no file")
 }
 
-func TestFilterLetsFewPass(t *testing.T) {
+func TestFilterFalsePositives(t *testing.T) {
 	const keys = 100_000
 	for _, c := range []struct {
 		bits int
@@ -120,8 +120,8 @@ func TestFilterLetsFewPass(t *testing.T) {
 	}
 }
 
-// TestDamageIsNoticed flips a bit of every seventh byte of a set and cuts it in many places: what
-// was asked for comes out right, or the damage is told.
+// TestDamageIsNoticed flips a bit in every seventh byte of a set, and truncates the set at many offsets. Each
+// lookup must return the right result or report the damage.
 func TestDamageIsNoticed(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Create(dir, options())
@@ -155,7 +155,7 @@ func TestDamageIsNoticed(t *testing.T) {
 		}
 	}
 
-	// Damage after opening is seen by who reads the page.
+	// Damage that occurs after Open is detected when the page is read.
 	require.NoError(t, opened(good))
 	s, err = Open(dir, runs, options())
 	require.NoError(t, err)
@@ -172,13 +172,13 @@ func TestDamageIsNoticed(t *testing.T) {
 	assert.ErrorIs(t, err, os.ErrNotExist)
 }
 
-// brittle fails to write when its budget is spent.
-type brittle struct {
+// failingFile fails writes once its byte budget is spent.
+type failingFile struct {
 	*os.File
 	left *int
 }
 
-func (b brittle) Write(p []byte) (int, error) {
+func (b failingFile) Write(p []byte) (int, error) {
 	if *b.left -= len(p); *b.left < 0 {
 		return 0, syscall.ENOSPC
 	}
@@ -192,7 +192,7 @@ func TestFullDisk(t *testing.T) {
 	opt.MaxRuns = 2
 	opt.create = func(path string) (file, error) {
 		f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
-		return brittle{f, &left}, err
+		return failingFile{f, &left}, err
 	}
 	s, err := Create(dir, opt)
 	require.NoError(t, err)
@@ -232,7 +232,7 @@ func TestMergedFilesAreRemoved(t *testing.T) {
 	assert.NoFileExists(t, filepath.Join(dir, before[0].File))
 	assert.Equal(t, []bool{true, true, false, true}, lookup(t, s, []uint64{1, 2, 3, 5}))
 
-	// What a manifest does not name was written after it.
+	// A run that is missing from the manifest was written after the manifest.
 	runs, err := s.Sync()
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "run-000099"), nil, 0o644))
@@ -241,14 +241,14 @@ func TestMergedFilesAreRemoved(t *testing.T) {
 	assert.NoFileExists(t, filepath.Join(dir, "run-000099"))
 	require.NoError(t, again.Close())
 	_, err = Open(dir, append(runs, runs[0]), options())
-	assert.ErrorContains(t, err, "cannot be")
+	assert.ErrorContains(t, err, "invalid run name")
 	_, err = Create(dir, options())
-	assert.ErrorContains(t, err, "has runs already")
+	assert.ErrorContains(t, err, "already contains runs")
 	_, err = Create(t.TempDir(), Options{Filter: make([]uint64, 3)})
 	assert.ErrorContains(t, err, "too small")
 }
 
-func TestLookupsRunSideBySide(t *testing.T) {
+func TestConcurrentLookups(t *testing.T) {
 	s, err := Create(t.TempDir(), options())
 	require.NoError(t, err)
 	keys := sorted(batch(rand.New(rand.NewPCG(5, 5)), 50_000))
@@ -276,7 +276,7 @@ func FuzzDecodePage(f *testing.F) {
 	f.Fuzz(func(t *testing.T, page []byte, seal bool) {
 		p := make([]byte, pageSize)
 		copy(p, page)
-		if seal { // let it reach what comes after the checksum
+		if seal { // fix the checksum, to exercise the code after that check
 			sum := pageSum(p)
 			p[12], p[13], p[14], p[15] = byte(sum), byte(sum>>8), byte(sum>>16), byte(sum>>24)
 		}

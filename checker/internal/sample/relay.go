@@ -6,9 +6,8 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Relay is a small System that uses everything that a System may: processes
-// ping each other and count answers; messages get lost and doubled; a process
-// may forget. It is not a protocol.
+// Relay is a small test System that uses every feature of the interface; it is not a real protocol. Processes ping
+// each other and count responses, messages are lost and duplicated, and a process may forget its state.
 type Relay struct {
 	Conn      bool // one message in flight for each pair
 	Immediate bool // a ping and its answer are one step
@@ -17,7 +16,7 @@ type Relay struct {
 	Budgets   [4]uint8 // limits: forget, lose, double
 	Processes int
 	// mutations
-	CountTwice bool // an answer is counted without having been waited for
+	CountTwice bool // a bug: an unexpected response is counted too
 	Panics     bool
 }
 
@@ -201,7 +200,7 @@ func (y *Relay) CheckOne(r *RelayR, g *RelayG) contract.Props {
 	if r.Seq > g.Highest[r.ID] {
 		return relaySeqSeen
 	}
-	if r.Phase == 1 && r.Seq == 0 && g.Answers >= 1 { // only steps of others bring this about
+	if r.Phase == 1 && r.Seq == 0 && g.Answers >= 1 { // only the steps of other processes can make this true
 		return relayLagging
 	}
 	return 0

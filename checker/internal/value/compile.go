@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Order is how the order and repetition of a Collection's items count.
+// Order determines whether the order and multiplicity of a Collection's items are significant.
 type Order uint8
 
 // The orders.
@@ -18,8 +18,8 @@ const (
 	Queues
 )
 
-// Collection is a list whose encoding sorts the items. Nobody may change Items in place, so copies
-// can share it.
+// Collection is a list whose encoding sorts the items. Items must not be modified in place, so that copies can
+// share it.
 type Collection[T any] struct {
 	Items []T
 	Order Order
@@ -62,9 +62,9 @@ const (
 type op struct {
 	kind   kind
 	offset uintptr
-	n      int    // bytes of opRaw, elements of opArray
-	domain int    // from 1: the domain of opSymmetric, or of the indexes of an array or slice
-	elem   *Codec // of containers; for opSymmetric, the plain encoding
+	n      int    // the number of bytes for opRaw, or of elements for opArray
+	domain int    // the 1-based domain of an opSymmetric value, or of an array's or slice's indexes
+	elem   *Codec // the element codec of a container; for opSymmetric, the plain encoding
 	key    *Codec
 	typ    reflect.Type
 }
@@ -74,11 +74,11 @@ type Codec struct {
 	typ  reflect.Type
 	size uintptr
 	ops  []op
-	// pointers is set if the type holds any, and deep if an assignment shares mutable memory.
+	// pointers is set if the type contains pointers, and deep if an assignment shares mutable memory.
 	pointers, deep bool
 	// flat is set if a value's memory is its encoding.
 	flat bool
-	// shared are the operations that Detach has work for.
+	// shared lists the operations whose memory Detach must copy.
 	shared  []op
 	domains []domain
 }
@@ -125,7 +125,7 @@ func (k *compiler) codec(t reflect.Type, path string) (*Codec, error) {
 	if c := k.done[t]; c != nil {
 		return c, nil
 	}
-	// Only a type with slices or maps can meet itself here, and then both flags are right.
+	// Only a type with slices or maps can refer to itself, and for such a type both flags are correct.
 	c := &Codec{typ: t, size: t.Size(), domains: k.domains, pointers: true, deep: true}
 	k.done[t] = c
 	var ops []op

@@ -6,7 +6,7 @@ import (
 	"unsafe"
 )
 
-// Reset lets the memory of all slices that s has decoded or copied be used again.
+// Reset releases for reuse the memory of all slices that s has decoded or copied.
 func (s *Scratch) Reset() { s.used = 0 }
 
 // allocate returns a slice of n elements with arbitrary contents, and no spare capacity: two
@@ -34,8 +34,8 @@ func uvarint(b []byte) (uint64, []byte) {
 	return u, b[n:]
 }
 
-// Decode overwrites the value at p with the one that b begins with, and returns the rest of b.
-// Maps are never nil. Slices are valid until Reset.
+// Decode decodes the first value in b into the memory at p, and returns the rest of b. Maps are never nil. Slices
+// are valid until Reset.
 func (s *Scratch) Decode(b []byte, c *Codec, p unsafe.Pointer) []byte {
 	for i := range c.ops {
 		o := &c.ops[i]
@@ -124,8 +124,7 @@ func (s *Scratch) decodeMap(b []byte, o *op, m reflect.Value) []byte {
 	return b
 }
 
-// Detach makes the value at p, a copy by assignment, independent of its original. Its slices are
-// valid until Reset.
+// Detach turns the shallow copy at p into a deep copy. Its slices are valid until Reset.
 func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) {
 	for i := range c.shared {
 		o := &c.shared[i]

@@ -1,5 +1,5 @@
-// Package value derives from an ordinary Go type what the checker needs of a state: a canonical
-// encoding, deep copies, permutation of symmetric values, printing, and comparison with JSON.
+// Package value implements the checker's state operations for ordinary Go types: a canonical encoding, deep copies,
+// permutation of symmetric values, printing, and comparison with JSON.
 //
 // [Compile] turns a type into a list of operations on its memory, so that encoding and decoding
 // use no reflection, except for maps. Equal values have equal encodings: a nil slice or map equals

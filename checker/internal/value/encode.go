@@ -11,7 +11,7 @@ import (
 
 // Scratch is the working memory of one goroutine.
 type Scratch struct {
-	// Permutation, if set, gives for each domain the position to which each of its values moves.
+	// Permutation, if set, maps each value of each domain to its new position.
 	Permutation [][]int
 
 	items   []item
@@ -21,7 +21,7 @@ type Scratch struct {
 	strings map[string]string
 }
 
-// item locates the encoding of an element, whose first key bytes decide its place.
+// item locates the encoding of an element. Items are sorted by the bytes from from to key.
 type item struct{ from, key, to int }
 
 // slice and collection are the memory layouts of []T and Collection[T].
@@ -181,7 +181,8 @@ func (s *Scratch) appendMap(b []byte, o *op, m reflect.Value) []byte {
 	return s.sort(b, s.items[first].from, first, false)
 }
 
-// sort puts the items from first on, which are at the end of b, in order. It writes their count and them at start.
+// sort sorts the items from index first on, which are encoded at the end of b. It writes their count and the sorted
+// items at offset start.
 func (s *Scratch) sort(b []byte, start, first int, distinct bool) []byte {
 	items := s.items[first:]
 	s.items = s.items[:first]

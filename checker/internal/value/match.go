@@ -9,7 +9,7 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// Fold returns a name without case and separators, so that log_len, logLen and LogLen are one name.
+// Fold removes case and separators from a name, so that log_len, logLen and LogLen compare equal.
 func Fold(name string) string {
 	return strings.ToLower(separators.Replace(name))
 }
@@ -87,7 +87,7 @@ func matchesList(list reflect.Value, entries []gjson.Result, ordered bool) bool 
 	if list.Len() != len(entries) {
 		return false
 	}
-	owner := make([]int, len(entries)) // of each item, from 1
+	owner := make([]int, len(entries)) // the 1-based index of the item matched to each entry
 	var place func(entry int, seen []bool) bool
 	place = func(entry int, seen []bool) bool {
 		for i := range owner {

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/checker/model"
 )
 
-// maxEdges bounds the state graph that Drive covers, and pathLength how far a path goes on after
-// the edge that it was made for.
+// maxEdges limits the state graph that Drive covers. pathLength limits how far a path continues after its target
+// edge.
 const (
 	maxEdges   = 2_000_000
 	pathLength = 100
@@ -228,7 +228,7 @@ func (v *driver[S]) shortest(f *failure) *failure {
 	return f
 }
 
-// shrink removes runs of steps for as long as the rest is a path of the model and still fails.
+// shrink removes sequences of steps as long as the remainder is a path of the model and still fails.
 func (v *driver[S]) shrink(f *failure) *failure {
 	for length := len(f.steps) - 1; length > 0; length-- {
 		for from := 0; from+length < len(f.steps); from++ {

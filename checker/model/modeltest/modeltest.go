@@ -58,7 +58,7 @@ func definition[S any](t testing.TB, m *model.Model[S]) *machine.Definition[S] {
 	return d
 }
 
-// Logs are the logs of one run: one for each process, or one in all.
+// Logs holds the logs of one run: either one for each process, or a single combined log.
 //
 // A log has JSON lines, as from slog.NewJSONHandler. A line whose message names an action is an event
 // of that action; other lines are skipped and counted. Each attribute of an event is compared with
@@ -86,8 +86,8 @@ type Logs struct {
 	// Skew is how far the timestamps of different logs may be off. Events that are closer than that
 	// may have happened in any order.
 	Skew time.Duration
-	// MaxCandidates bounds the states that the program may be in at one time. Beyond it there is no
-	// verdict. 0 means 100,000.
+	// MaxCandidates limits the number of states that the program may be in at one time. If it is exceeded, there is
+	// no verdict. 0 means 100,000.
 	MaxCandidates int
 }
 
@@ -110,7 +110,7 @@ func Conform[S any](t testing.TB, m *model.Model[S], logs Logs) {
 	t.Log(text)
 }
 
-// Validate is [Conform] outside a test. It returns a report, and an error unless the logs are accepted.
+// Validate is like [Conform] for use outside tests. It returns a report, and an error unless the logs are accepted.
 func Validate[S any](ctx context.Context, m *model.Model[S], logs Logs) (string, error) {
 	d := (*machine.Definition[S])(m)
 	if err := d.Build(); err != nil {

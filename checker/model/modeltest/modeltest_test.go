@@ -34,7 +34,7 @@ func failure(t *testing.T, f func(testing.TB)) string {
 	return r.text
 }
 
-// stack takes the newest job instead of the oldest.
+// stack is a buggy implementation that takes the newest job instead of the oldest.
 func stack(r *modeltest.Run[jobs.State]) {
 	var all []jobs.Job
 	r.On("Put", func(j jobs.Job) { all = append(all, j) })
@@ -51,7 +51,7 @@ func TestFailures(t *testing.T) {
 		"after 3 steps":        func(t testing.TB) { modeltest.DriveRandom(t, m, stack, modeltest.Random{}) },
 		"queue is [b]":         func(t testing.TB) { modeltest.Replay(t, m, stack, "Put(b)", "Put(a)", "Take") },
 		"Take, is not enabled": func(t testing.TB) { modeltest.Replay(t, m, stack, "Take") },
-		"Put has no function":  func(t testing.TB) { modeltest.Drive(t, m, func(*modeltest.Run[jobs.State]) {}) },
+		"Put has no handler":   func(t testing.TB) { modeltest.Drive(t, m, func(*modeltest.Run[jobs.State]) {}) },
 		"want func(jobs.Job)": func(t testing.TB) {
 			modeltest.Drive(t, m, func(r *modeltest.Run[jobs.State]) { r.On("Put", func(int) {}) })
 		},
@@ -111,7 +111,7 @@ func TestValidate(t *testing.T) {
 		require.Equal(t, c.err, err, text)
 		require.Contains(t, text, c.want)
 	}
-	for log, want := range map[string]string{"": "no line of the log is an event", `{"msg":"hello"}`: "no line", put + "\npanic: x": "log1:2: the line is not a JSON object"} {
+	for log, want := range map[string]string{"": "the log has no events", `{"msg":"hello"}`: "the log has no events", put + "\npanic: x": "log1:2: the line is not a JSON object"} {
 		_, err := modeltest.Validate(t.Context(), jobs.Model(), modeltest.Logs{Readers: logs(log)})
 		require.ErrorContains(t, err, want)
 	}
@@ -150,7 +150,7 @@ func TestRejectedSteps(t *testing.T) {
 	}
 }
 
-// The store is an actor without an element in Token, and the message has a field of the same name.
+// The store is an actor that has no element in the Token array, and the message also has a field named Token.
 func TestAttributesOfAMessage(t *testing.T) {
 	type write struct{ Token int }
 	type state struct {

@@ -22,7 +22,7 @@ type Run[S any] struct {
 	handlers    map[string]reflect.Value
 	comparisons []func(*S) error
 	cleanups    []func()
-	mistake     error // in the test's own setup
+	mistake     error // an error in the test's own setup
 }
 
 // On sets the function that performs an action on the implementation. It takes the action's
@@ -107,12 +107,12 @@ func (r *Run[S]) checkSetup() error {
 	for _, name := range r.d.Info().Actions {
 		f, ok := r.handlers[name]
 		if !ok {
-			return fmt.Errorf("action %s has no function: call On(%[1]q, ...)", name)
+			return fmt.Errorf("action %s has no handler: call On(%[1]q, ...)", name)
 		}
 		checks = checks || f.Type().NumOut() > 0
 	}
 	if !checks {
-		return errors.New("nothing is checked: call modeltest.Compare, or return an error from a function of On")
+		return errors.New("nothing is checked: call modeltest.Compare, or return an error from a handler passed to On")
 	}
 	return nil
 }

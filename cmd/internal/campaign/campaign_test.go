@@ -43,7 +43,7 @@ func TestAssigned(t *testing.T) {
 	}
 }
 
-// An interrupted job goes on with its next seed, and the result is that of one uninterrupted job.
+// An interrupted job resumes at its next seed, and its result equals that of an uninterrupted job.
 func TestInterruptedJobKeepsItsWork(t *testing.T) {
 	var ran []int
 	run := func(dir, build string, jobs []Job, interruptAt int) *Report {
@@ -82,7 +82,7 @@ func TestInterruptedJobKeepsItsWork(t *testing.T) {
 	require.Equal(t, want.Findings, run(dir, "one", jobs, 0).Findings)
 	require.Equal(t, []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, ran)
 
-	// A damaged result is none, and results of different builds are not merged.
+	// A damaged result counts as missing, and results of different builds are not merged.
 	require.NoError(t, os.WriteFile(resultPath(dir, &jobs[2]), []byte("{"), 0o644))
 	mixed := run(dir, "two", jobs[:1], 0)
 	require.Equal(t, []int{1, 2}, mixed.Missing)

@@ -47,7 +47,7 @@ type Job struct {
 	Count uint64   `json:"count,omitempty"`
 }
 
-// Command returns the command line of a job, without its first done seeds or behaviours.
+// Command returns the command line of a job, skipping the first done seeds or behaviours.
 func (j *Job) Command(done uint64) []string {
 	switch first, left := j.First+done, j.Count-done; j.Kind {
 	case kindSim:
@@ -94,7 +94,7 @@ type plan struct {
 var reserved = strings.Fields(`seeds seed behaviour behaviours first-behaviour seconds for all-met pairs out json format
 	o output report model module checkpoint resume mpi larger why witness h help`)
 
-// Read returns the jobs of a plan. It asks quorate for the names of models and mutations.
+// Read returns the jobs of a plan. It runs quorate to list the models and mutations.
 func Read(ctx context.Context, file string, quorate Program) ([]Job, error) {
 	p, err := parse(file)
 	if err != nil {
@@ -118,7 +118,7 @@ func parse(file string) (*plan, error) {
 	case err != nil:
 		return nil, err
 	case len(text) > maxPlanBytes:
-		return nil, fmt.Errorf("%s: a plan has at most %d bytes", file, maxPlanBytes)
+		return nil, fmt.Errorf("%s: the plan exceeds the limit of %d bytes", file, maxPlanBytes)
 	case bytes.IndexByte(text, 0) >= 0:
 		return nil, fmt.Errorf("%s is UTF-16 or binary: save it as UTF-8", file)
 	}
@@ -152,7 +152,7 @@ func (s *splitter) split(p *plan) error {
 			first, err1 := strconv.ParseUint(strings.TrimSpace(from), 10, 63)
 			last, err2 := strconv.ParseUint(strings.TrimSpace(to), 10, 63)
 			if err1 != nil || err2 != nil || last < first {
-				return fmt.Errorf("[[sim]]: seeds = %q: want numbers and ranges, as \"1-2000\"", t.Seeds)
+				return fmt.Errorf("[[sim]]: seeds = %q: want numbers and ranges, such as \"1-2000\"", t.Seeds)
 			}
 			if err := s.add(Job{Kind: kindSim, Args: []string{"sim", "-check"}, First: first, Count: last - first + 1}, cmp.Or(t.PerJob, 1000), t.Flags); err != nil {
 				return err
@@ -196,7 +196,7 @@ func (s *splitter) split(p *plan) error {
 	return nil
 }
 
-// add splits the range of a job into jobs of a size.
+// add splits the range of j into jobs of the given size.
 func (s *splitter) add(j Job, size uint64, flags []string) error {
 	for _, flag := range flags {
 		if name, _, _ := strings.Cut(strings.TrimLeft(flag, "-"), "="); strings.HasPrefix(flag, "-") && slices.Contains(reserved, name) {
@@ -228,7 +228,7 @@ func (s *splitter) models(patterns []string, deep bool, flags []string) ([]strin
 	return s.matching("model", patterns, deep, args...)
 }
 
-// matching returns the names that match patterns, among those that a command of quorate lists.
+// matching runs a quorate command that lists names, and returns those that match the patterns.
 func (s *splitter) matching(kind string, patterns []string, deep bool, args ...string) (names []string, err error) {
 	type entry struct {
 		Name, ID           string

@@ -16,9 +16,9 @@ import (
 type Report struct {
 	Jobs  int               `json:"jobs"`
 	Build map[string]string `json:"build"`
-	// Missing are the jobs that have not finished. Findings include what they have done so far.
+	// Missing lists the jobs that have not finished. Findings include their partial results.
 	Missing []int `json:"missing"`
-	// Stale counts those of them whose result is of another build than the newest result.
+	// Stale counts the missing jobs whose result comes from a different build than the newest result.
 	Stale int `json:"stale,omitempty"`
 	Findings
 }
@@ -64,7 +64,7 @@ func (r *result) isOf(builds map[string]string) bool {
 	return true
 }
 
-// Verdict returns the exit code: 3 while jobs are missing, whatever the others have found.
+// Verdict returns the exit code. It is 3 while jobs are missing, even if others have failed.
 func (r *Report) Verdict() command.Verdict {
 	switch {
 	case len(r.Missing) > 0:
@@ -77,7 +77,7 @@ func (r *Report) Verdict() command.Verdict {
 	return command.Holds
 }
 
-// WriteText writes the report for a reader.
+// WriteText writes the report as human-readable text.
 func (r *Report) WriteText(w io.Writer) error {
 	var b strings.Builder
 	for _, program := range slices.Sorted(maps.Keys(r.Build)) {
@@ -103,13 +103,13 @@ func (r *Report) WriteText(w io.Writer) error {
 		fmt.Fprintf(&b, "missing: %s\n", ranges(r.Missing))
 	}
 	if r.Stale > 0 {
-		fmt.Fprintf(&b, "%d of them have results of an older build: run them again\n", r.Stale)
+		fmt.Fprintf(&b, "%d of them have results from an older build: run them again\n", r.Stale)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-// ranges writes ascending numbers as sbatch --array takes them: 0-3,7.
+// ranges formats ascending numbers in the syntax of sbatch --array, such as 0-3,7.
 func ranges(numbers []int) string {
 	var parts []string
 	for from, to := 0, 0; from < len(numbers); from = to + 1 {

@@ -15,27 +15,26 @@ import (
 // result is the file that a job writes.
 type result struct {
 	Job Job `json:"job"`
-	// Build has the SHA-256 of each program that ran it.
+	// Build holds the SHA-256 of each program that ran the job.
 	Build   map[string]string `json:"build"`
 	Written time.Time         `json:"written"`
-	// Done counts the seeds or behaviours, from the first, that the findings are of.
+	// Done is the number of leading seeds or behaviours that the findings cover.
 	Done     uint64 `json:"done"`
 	Finished bool   `json:"finished"`
 	Findings
 }
 
-// Findings are the part of results that is merged. They do not depend on timing, nor on how a plan
-// is split.
+// Findings is the mergeable part of a result. It does not depend on timing or on how the plan is split.
 type Findings struct {
 	Totals map[string]uint64 `json:"totals"`
-	// Coverage counts how often things happened, by group and name. Those that did not have 0.
+	// Coverage counts events by group and name. An event that never happened has the count 0.
 	Coverage map[string]map[string]uint64 `json:"coverage"`
 	Failures []Failure                    `json:"failures"`
-	// Inconclusive are the searches that a limit in the plan has ended.
+	// Inconclusive lists the searches that reached a limit set in the plan.
 	Inconclusive []Failure `json:"inconclusive,omitempty"`
 }
 
-// Failure is something that went wrong, and the command that repeats it.
+// Failure describes a failed check, with the command that reproduces it.
 type Failure struct {
 	What   string `json:"what"`
 	Repeat string `json:"repeat"`
@@ -68,8 +67,7 @@ func resultPath(dir string, j *Job) string {
 	return filepath.Join(dir, fmt.Sprintf("job-%05d.json", j.Index))
 }
 
-// load returns the result of a job, or nil if it has none. A file that is damaged, or of another
-// plan, is none.
+// load returns the result of a job. It returns nil if the file is missing, damaged, or from another plan.
 func load(dir string, j *Job) (*result, error) {
 	text, err := os.ReadFile(resultPath(dir, j))
 	if os.IsNotExist(err) {

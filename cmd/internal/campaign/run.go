@@ -21,7 +21,7 @@ import (
 // Runner runs jobs, and writes their results to a directory.
 type Runner struct {
 	Dir string
-	// Programs are quorate and, if a job needs it, tracegen. Builds has their identities.
+	// Programs holds quorate and, if a job needs it, tracegen. Builds holds their SHA-256 hashes.
 	Programs map[string]Program
 	Builds   map[string]string
 	Log      io.Writer
@@ -32,8 +32,8 @@ func NeedsTracegen(jobs []Job) bool {
 	return slices.ContainsFunc(jobs, func(j Job) bool { return j.Kind == kindSim })
 }
 
-// Run runs the jobs that this build has not finished yet, until the context ends. A job that
-// cannot be run does not keep the others from it.
+// Run runs the jobs that this build has not finished yet, until the context ends. If one job cannot be started, the
+// others still run.
 func (r *Runner) Run(ctx context.Context, jobs []Job) (err error) {
 	if err := os.MkdirAll(r.Dir, 0o755); err != nil {
 		return err
@@ -58,7 +58,7 @@ func (r *Runner) runJob(ctx context.Context, j *Job) (outcome string, err error)
 	}
 	checkpoint := strings.TrimSuffix(resultPath(r.Dir, j), ".json") + ".checkpoint"
 	if res == nil || !maps.Equal(res.Build, build) {
-		// The empty result records which build and job a checkpoint is of.
+		// The empty result records which build and job a checkpoint belongs to.
 		res = &result{Job: *j, Build: build, Findings: newFindings()}
 		if err := os.RemoveAll(checkpoint); err != nil {
 			return "", err
@@ -142,7 +142,7 @@ func (r *result) addSim(d *json.Decoder, _ int) error {
 	return nil
 }
 
-// search is what check and simulate report.
+// search is the JSON output of check and simulate.
 type search struct {
 	Module, Status, Vacuity     string
 	LimitedBy                   string `json:"limited_by"`
@@ -155,8 +155,8 @@ type search struct {
 	}
 }
 
-// coverSearch counts 1 for each action and goal that a search has reached. How often it did would
-// depend on where it was interrupted.
+// coverSearch counts 1 for each action and goal that a search reached. The real counts would depend on where the
+// search was interrupted.
 func (r *result) coverSearch(s *search) {
 	mark := func(group, name string, reached bool) {
 		if r.cover(group, name, 0); reached {

@@ -9,14 +9,14 @@ import (
 
 // Assigned returns the jobs of this process, and reports whether a scheduler has assigned them.
 //
-// Task i of a Slurm array or a Kubernetes indexed Job runs job i or, if tasks is not 0, every
-// tasks-th job from there on. If index is not negative, it takes the place of the scheduler's. The
-// ranks of mpiexec or srun share the jobs of their task.
+// Task i of a Slurm array or a Kubernetes indexed Job runs job i. If tasks is not 0, it also runs jobs i+tasks,
+// i+2*tasks and so on. A non-negative index overrides the scheduler's index. The ranks of mpiexec or srun share the
+// jobs of their task.
 func Assigned(jobs []Job, index, tasks int, getenv func(string) string) (mine []Job, scheduled bool, err error) {
 	for _, name := range []string{"SLURM_ARRAY_TASK_ID", "JOB_COMPLETION_INDEX"} {
 		if text := getenv(name); text != "" && index < 0 {
 			if index, err = strconv.Atoi(text); err != nil || index < 0 {
-				return nil, false, fmt.Errorf("%s=%s: want a number from 0", name, text)
+				return nil, false, fmt.Errorf("%s=%s: want a non-negative number", name, text)
 			}
 		}
 	}

@@ -16,5 +16,5 @@ func Used() time.Duration {
 	return 100 * time.Duration(ticks(kernel)+ticks(user))
 }
 
-// ticks are of 100 ns. (Filetime.Nanoseconds would take a length for a date.)
+// ticks returns a duration in units of 100 ns. Filetime.Nanoseconds would treat the value as a date.
 func ticks(t syscall.Filetime) int64 { return int64(t.HighDateTime)<<32 | int64(t.LowDateTime) }

@@ -7,8 +7,7 @@ import (
 	"runtime/debug"
 )
 
-// Write writes the name of a program, the version of its module, which names the commit, and
-// the Go that built it.
+// Write writes the program's name, its module version (which includes the commit), and the Go version of the build.
 func Write(w io.Writer, name string) {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// FormatVersion of [Commit].
+// FormatVersion is the version of the [Commit] format.
 const FormatVersion = 1
 
 // Commit is the record that publishes a checkpoint. A copy is stored beside the image, so that a lost list can be
@@ -35,23 +35,23 @@ type Commit struct {
 	Size   int64  `json:"size"`
 	SHA256 string `json:"sha256"`
 	Codec  string `json:"codec"`
-	// Schema is the layout of the image's tables, Vocabulary the highest version of any
-	// operation in it.
+	// Schema is the version of the image's table layout. Vocabulary is the highest version of any operation in the
+	// image.
 	Schema     int    `json:"dbSchemaVersion"`
 	Vocabulary int    `json:"opVocabularyVersion"`
 	App        string `json:"appVersion"`
-	// State is the digest of the rows, if it was asked for.
+	// State is the digest of the rows, if one was requested.
 	State string `json:"stateDigest,omitempty"`
 	Rows  int64  `json:"rows"`
 	Raw   int64  `json:"rawBytes"`
-	// Time is when it was committed, by the committer's clock, in milliseconds since 1970. It is not used to order
+	// Time is the commit time on the committer's clock, in milliseconds since 1970. It is not used to order
 	// checkpoints.
 	Time int64 `json:"timestamp"`
-	// The durations of the stages, and how much of that was spent pausing for other work ([Manager.Share]).
+	// These are the durations of the stages. Rested is the part spent pausing for other work ([Manager.Share]).
 	Capture, Verify, Upload, Rested time.Duration
 }
 
-// Encode is the record.
+// Encode returns the commit as a journal record.
 func (c *Commit) Encode() ([]byte, error) {
 	c.FormatVersion = FormatVersion
 	return json.Marshal(c)
@@ -60,7 +60,7 @@ func (c *Commit) Encode() ([]byte, error) {
 // ErrFormat means that a record is not a commit, or has a format that this version does not know.
 var ErrFormat = errors.New("not a checkpoint of a known format")
 
-// Decode is the inverse of [Commit.Encode]. Errors: ErrFormat.
+// Decode is the inverse of [Commit.Encode]. It returns ErrFormat for an invalid record.
 func Decode(record []byte) (Commit, error) {
 	var c Commit
 	if err := json.Unmarshal(record, &c); err != nil {

@@ -77,7 +77,7 @@ func TestUsable(t *testing.T) {
 	}{
 		{with(9, nil), nil},
 		{with(10, nil), nil},
-		{with(8, nil), nil}, // its record is trimmed, and the next one remains
+		{with(8, nil), nil}, // the image's last record is trimmed, but the next one remains
 		{with(7, nil), ErrBeforeStart},
 		{with(12, nil), ErrAhead},
 		{with(11, nil), ErrOtherEpoch},
@@ -115,7 +115,7 @@ func TestGarbage(t *testing.T) {
 		want bool
 	}{
 		{key(4), time.Hour, kept, true},
-		{key(5), time.Hour, kept, true}, // of the same record, and not kept
+		{key(5), time.Hour, kept, true}, // at the same offset as a kept image, but not kept itself
 		{key(6), time.Hour, kept, false},
 		{key(4), time.Minute, kept, false},
 		{key(4), time.Hour, kept[:1], false},

@@ -20,7 +20,7 @@ import (
 func (m *Manager) download(ctx context.Context, c Commit, to string, workers int, r *Restored) (expanded, err error) {
 	path := filepath.Join(m.Dir, "image-"+c.SHA256)
 	if in, err := os.Open(path); err == nil {
-		expanded, err = m.pour(ctx, c, in, io.Discard, to, workers, r)
+		expanded, err = m.unpack(ctx, c, in, io.Discard, to, workers, r)
 		in.Close()
 		if err == nil {
 			r.Cached = true
@@ -38,7 +38,7 @@ func (m *Manager) download(ctx context.Context, c Commit, to string, workers int
 	if err != nil {
 		return nil, err
 	}
-	expanded, err = m.pour(ctx, c, in, out, to, workers, r)
+	expanded, err = m.unpack(ctx, c, in, out, to, workers, r)
 	// No flush is needed, since the copy is verified before each use.
 	if err = errors.Join(err, out.Close()); err == nil {
 		err = os.Rename(tmp, path)
@@ -49,9 +49,9 @@ func (m *Manager) download(ctx context.Context, c Commit, to string, workers int
 	return expanded, nil
 }
 
-// pour reads an image, copies it to keep, and decompresses it. On an error the image is not the committed one, and
-// the output must be discarded.
-func (m *Manager) pour(ctx context.Context, c Commit, in io.Reader, keep io.Writer, to string, workers int, r *Restored) (expanded, err error) {
+// unpack reads an image, copies it to keep, and decompresses it. An error means that the image does not match its
+// commit, and the output must be discarded.
+func (m *Manager) unpack(ctx context.Context, c Commit, in io.Reader, keep io.Writer, to string, workers int, r *Restored) (expanded, err error) {
 	began := m.Now()
 	h := sha256.New()
 	read := &counter{w: io.MultiWriter(keep, h)}
@@ -110,7 +110,7 @@ func expand(in io.Reader, to string, most int64, workers int) error {
 // largestWindow is the largest compression window that the encoder uses.
 const largestWindow = 8 << 20
 
-var errTooLong = errors.New("the image is longer than was committed")
+var errTooLong = errors.New("the image is larger than its committed size")
 
 // atMost is a writer that fails beyond a number of bytes.
 type atMost struct {

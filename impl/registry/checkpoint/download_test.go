@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// An image is expanded before its digest is known, and so to no more than it is to be.
+// An image is decompressed before its digest is verified, so the output is limited to the committed size.
 func TestExpandAtMost(t *testing.T) {
 	z, err := zstd.NewWriter(nil)
 	require.NoError(t, err)

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/impl/registry/trace"
 )
 
-// codec of images.
+// codec is the compression format of images.
 const codec = "zstd"
 
 // Manager makes one instance's checkpoints, and restores those of any instance.
@@ -32,9 +32,9 @@ type Manager struct {
 	Rules   Rules
 	// Dir holds the temporary files of attempts and restores.
 	Dir string
-	// Instance names this start of the process, App its version.
+	// Instance identifies this start of the process, and App is the program's version.
 	Instance, App string
-	// Schema is the layout of tables that this binary has.
+	// Schema is the version of the table layout that this binary uses.
 	Schema int
 	// Keep is the number of images to keep, at least 2. Older ones are deleted after Grace.
 	Keep  int
@@ -57,13 +57,13 @@ type Manager struct {
 	attempts int
 }
 
-// Source of a checkpoint.
+// Source is the database that a checkpoint copies.
 type Source interface {
 	CopyTo(ctx context.Context, path string, p *pace.Pacer) error
 }
 
 // ErrBusy means that this instance is already making a checkpoint.
-var ErrBusy = errors.New("a checkpoint is being made")
+var ErrBusy = errors.New("a checkpoint is already in progress")
 
 func (m *Manager) hook(point string) error {
 	if m.Hook == nil {
@@ -78,7 +78,7 @@ func (m *Manager) record(e trace.Event) {
 }
 
 // Make makes a checkpoint of a database while others read and write it. A failure changes nothing, except that it
-// may leave an unreferenced object. Errors: ErrBusy.
+// may leave an unreferenced object. Make returns ErrBusy if another checkpoint is in progress.
 func (m *Manager) Make(ctx context.Context, src Source) (c Commit, err error) {
 	if !m.mu.TryLock() {
 		return c, ErrBusy
@@ -179,10 +179,10 @@ func (m *Manager) upload(ctx context.Context, stored string, c *Commit, p *pace.
 	}
 	size, sum, err := m.digest(ctx, c.Key, p)
 	if err != nil {
-		return fmt.Errorf("read the upload again: %w", err)
+		return fmt.Errorf("read back the uploaded image: %w", err)
 	}
 	if err := m.Rules.Intact(*c, size, sum); err != nil {
-		return fmt.Errorf("read the upload again: %w", err)
+		return fmt.Errorf("read back the uploaded image: %w", err)
 	}
 	c.Upload = m.Now().Sub(began)
 	m.Metrics.stage("upload", c.Upload)
@@ -239,7 +239,7 @@ func (m *Manager) commit(ctx context.Context, c *Commit) error {
 	}
 	// Write the manifest first, since the list can be rebuilt from it.
 	if err := putBytes(ctx, m.Objects, ManifestOf(c.Key), b); err != nil {
-		return fmt.Errorf("write the commit beside the image: %w", err)
+		return fmt.Errorf("write the image's manifest: %w", err)
 	}
 	for try := 1; ; try++ {
 		err = m.Journal.AddCheckpoint(ctx, b)

@@ -105,10 +105,10 @@ func (m *Manager) View(ctx context.Context) (View, error) {
 	v := View{Schema: m.Schema, Vocabulary: state.Vocabulary}
 	var err error
 	if v.Journal, err = m.Journal.ID(ctx); err != nil {
-		return v, fmt.Errorf("identity of the journal: %w", err)
+		return v, fmt.Errorf("read the journal's identity: %w", err)
 	}
 	if v.Bounds, err = m.Journal.Bounds(ctx); err != nil {
-		return v, fmt.Errorf("bounds of the journal: %w", err)
+		return v, fmt.Errorf("read the journal's bounds: %w", err)
 	}
 	v.Epoch = func(offset int64) (int32, bool) {
 		epoch, known, _ := journal.EpochOf(ctx, m.Journal, offset) // the caller notices if ctx has ended
@@ -117,9 +117,9 @@ func (m *Manager) View(ctx context.Context) (View, error) {
 	return v, nil
 }
 
-// Restore creates a database in the file to, from the best usable image, or an empty one if the journal is
-// untrimmed. With acceptNew, a journal that matches no checkpoint is accepted as new. Errors: *MissingError,
-// ErrForeign.
+// Restore creates a database in the file to. It uses the best usable image, or creates an empty database if the
+// journal is untrimmed. With acceptNew, a journal that matches no checkpoint is accepted as new. It may return a
+// *MissingError or ErrForeign.
 func (m *Manager) Restore(ctx context.Context, to string, acceptNew bool) (Restored, error) {
 	for try := 1; ; try++ {
 		r, late, err := m.restore(ctx, to, acceptNew)
@@ -133,7 +133,8 @@ func (m *Manager) Restore(ctx context.Context, to string, acceptNew bool) (Resto
 	}
 }
 
-// restore reports late if the images or records that it saw were deleted meanwhile. Newer ones exist then.
+// restore makes one attempt. It sets late if the images or records that it chose were deleted in the meantime, in
+// which case newer ones exist.
 func (m *Manager) restore(ctx context.Context, to string, acceptNew bool) (r Restored, late bool, err error) {
 	began := m.Now()
 	v, err := m.View(ctx)
@@ -154,7 +155,7 @@ func (m *Manager) restore(ctx context.Context, to string, acceptNew bool) (r Res
 	// The list may be partly or wholly lost while the images remain.
 	beside, err := Manifests(ctx, m.Objects, "images/")
 	if err != nil {
-		slog.Warn("cannot look for images", "err", err)
+		slog.Warn("cannot list the images", "err", err)
 	}
 	beside = slices.DeleteFunc(beside, func(c Commit) bool {
 		return slices.ContainsFunc(commits, func(l Commit) bool { return l.ID == c.ID })
@@ -164,7 +165,7 @@ func (m *Manager) restore(ctx context.Context, to string, acceptNew bool) (r Res
 	}
 	now, err := m.Journal.Bounds(ctx)
 	if err != nil {
-		return r, false, fmt.Errorf("bounds of the journal: %w", err)
+		return r, false, fmt.Errorf("read the journal's bounds: %w", err)
 	}
 	if now.Start > v.Start || !m.Rules.MayReplay(v) {
 		return r, t.gone || now.Start > v.Start, &MissingError{First: t.first, Start: v.Start, Reasons: t.reasons}
@@ -175,7 +176,7 @@ func (m *Manager) restore(ctx context.Context, to string, acceptNew bool) (r Res
 	}
 	m.record(trace.Event{Action: trace.ReplayAll, Offset: -1})
 	if len(t.reasons) > 0 {
-		slog.Warn("no checkpoint can be used: the whole journal is replayed", "records", v.End)
+		slog.Warn("no usable checkpoint: replaying the whole journal", "records", v.End)
 	}
 	r.Next = v.Start
 	return r, false, removeDB(to)
@@ -187,8 +188,8 @@ type trial struct {
 	v  View
 	to string
 	r  *Restored
-	// About the unusable images: the reasons, how many belong to another journal, the offset after the newest one
-	// that the journal has been trimmed past, and whether a listed one is gone.
+	// These describe the unusable images: why each is unusable, how many belong to another journal, the offset
+	// after the newest image that the journal was trimmed past, and whether a listed image is missing.
 	reasons []error
 	foreign int
 	first   int64
@@ -233,7 +234,7 @@ func (t *trial) try(ctx context.Context, commits []Commit) (ok bool, err error) 
 		}
 		t.r.Rejected++
 		m.Metrics.rejected(err)
-		slog.Warn("a checkpoint is not used", "id", c.ID, "offset", c.Offset, "reason", err)
+		slog.Warn("skipping an unusable checkpoint", "id", c.ID, "offset", c.Offset, "reason", err)
 		t.reasons = append(t.reasons, fmt.Errorf("checkpoint %s of offset %d: %w", c.ID, c.Offset, err))
 	}
 	return false, nil
@@ -327,7 +328,7 @@ func removeDB(path string) error {
 func putBytes(ctx context.Context, s objects.Store, key string, b []byte) error {
 	err := s.Put(ctx, key, bytes.NewReader(b))
 	if errors.Is(err, objects.ErrExist) {
-		return nil // it is this attempt's own, since the key has its id
+		return nil // the existing object is from this attempt, since the key contains its id
 	}
 	return err
 }

@@ -21,16 +21,16 @@ type View struct {
 
 // Reasons why a checkpoint is unusable.
 var (
-	ErrOtherJournal = errors.New("it is of another journal")
-	ErrBeforeStart  = errors.New("the journal no longer has the record after it")
-	ErrAhead        = errors.New("it is ahead of the journal, which has lost its tail")
-	ErrOtherEpoch   = errors.New("the journal has another record at its offset: it has lost its tail, and grown again")
-	ErrNewer        = errors.New("it was made by a newer version")
+	ErrOtherJournal = errors.New("the checkpoint belongs to another journal")
+	ErrBeforeStart  = errors.New("the journal no longer has the record that follows the checkpoint")
+	ErrAhead        = errors.New("the checkpoint is ahead of the journal, which has lost its tail")
+	ErrOtherEpoch   = errors.New("the journal has a different record at the checkpoint's offset: it lost its tail and grew again")
+	ErrNewer        = errors.New("the checkpoint was made by a newer version")
 )
 
 // Rules are all decisions of the protocol. Tests replace one at a time to show that it is needed.
 type Rules struct {
-	// Usable returns why an image cannot be restored, judging by its commit alone.
+	// Usable returns why an image cannot be restored, based only on its commit.
 	Usable func(c Commit, v View) error
 	// Order sorts commits into the order in which they are tried.
 	Order func(commits []Commit)
@@ -56,7 +56,7 @@ type Rules struct {
 	Due func(age time.Duration, records int64, every time.Duration, least int64) bool
 }
 
-// DefaultRules are the rules.
+// DefaultRules returns the rules used in production.
 func DefaultRules() Rules {
 	return Rules{
 		Usable: usable, Order: order, Intact: intact, Inside: inside,
@@ -80,7 +80,7 @@ func usable(c Commit, v View) error {
 	}
 	epoch, known := v.Epoch(c.Offset)
 	if !known && c.Offset+1 == v.Start {
-		return nil // the record itself is trimmed, which [trimTo] never does to the oldest kept image's
+		return nil // the record is already trimmed; [trimTo] never trims the last record of the oldest kept image
 	}
 	if !known || epoch != c.Epoch {
 		return ErrOtherEpoch

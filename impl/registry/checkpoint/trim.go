@@ -14,7 +14,7 @@ import (
 )
 
 // ErrNotCovered means that fewer images were verified than must be kept.
-var ErrNotCovered = errors.New("nothing is trimmed")
+var ErrNotCovered = errors.New("the journal was not trimmed")
 
 // Kept returns the usable images to keep, best first. With deep, each is read and verified. Otherwise only its
 // existence and size are checked.
@@ -68,8 +68,8 @@ type Trimmed struct {
 	Kept []Commit
 }
 
-// Trim verifies the kept images, and trims the journal up to the end of the oldest. With dry, it only reports that.
-// Errors: ErrNotCovered.
+// Trim verifies the kept images, and trims the journal up to the end of the oldest. With dry, it only reports the
+// planned trim. It returns ErrNotCovered if too few images are valid.
 func (m *Manager) Trim(ctx context.Context, dry bool) (t Trimmed, err error) {
 	kept, v, err := m.Kept(ctx, true)
 	if err != nil {
@@ -77,7 +77,7 @@ func (m *Manager) Trim(ctx context.Context, dry bool) (t Trimmed, err error) {
 	}
 	t = Trimmed{Start: v.Start, To: m.Rules.TrimTo(kept, m.Keep), Kept: kept}
 	if t.To < 0 {
-		return t, fmt.Errorf("%s, and --keep asks for %d: %w", good(len(kept)), m.Keep, ErrNotCovered)
+		return t, fmt.Errorf("%s, but --keep requires %d: %w", good(len(kept)), m.Keep, ErrNotCovered)
 	}
 	if dry || t.To <= t.Start {
 		return t, nil
@@ -103,8 +103,8 @@ func good(n int) string {
 	return fmt.Sprintf("there are %d good images", n)
 }
 
-// Collect deletes the images that are no longer needed, and returns their keys. It first verifies the kept ones,
-// since a damaged one makes an older one needed.
+// Collect deletes the images that are no longer needed, and returns their keys. It first verifies the kept images,
+// because an older image must be kept in place of a damaged one.
 func (m *Manager) Collect(ctx context.Context) (deleted []string, err error) {
 	kept, v, err := m.Kept(ctx, true)
 	if err != nil {

@@ -26,7 +26,7 @@ func (c *command) checkpoint() *cobra.Command {
 		Use: "now", Short: "Create a checkpoint on a running instance and wait for it", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var made checkpoint.Commit
-			if err := c.ask(cmd.Context(), http.MethodPost, base+"/checkpoints", &made); err != nil {
+			if err := c.request(cmd.Context(), http.MethodPost, base+"/checkpoints", &made); err != nil {
 				return err
 			}
 			return table(cmd.OutOrStdout(), []checkpoint.Commit{made}, nil)
@@ -67,7 +67,7 @@ func (c *command) checkpoint() *cobra.Command {
 				return err
 			}
 			if len(all) == 0 {
-				return fmt.Errorf("--objects %s: there is no image", where)
+				return fmt.Errorf("--objects %s: no images found", where)
 			}
 			if bad > 0 {
 				return fmt.Errorf("%d of %d images cannot be used", bad, len(all))
@@ -79,7 +79,7 @@ func (c *command) checkpoint() *cobra.Command {
 		cmd.Flags().StringVar(&base, "url", "http://127.0.0.1:8081", "URL of an instance")
 	}
 	for _, cmd := range []*cobra.Command{list, verify} {
-		cmd.Flags().StringVar(&where, "objects", "", "where images are")
+		cmd.Flags().StringVar(&where, "objects", "", "location of the checkpoint images")
 	}
 	parent.AddCommand(now, list, verify)
 	return parent
@@ -91,10 +91,10 @@ func (c *command) restore() *cobra.Command {
 		Use: "restore --to FILE", Short: "Export a checkpoint as a SQLite file (default: the newest valid one)", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if to == "" {
-				return usageError{errors.New("--to must be given")}
+				return usageError{errors.New("--to is required")}
 			}
 			if _, err := os.Stat(to); err == nil {
-				return fmt.Errorf("%s exists: it is not overwritten", to)
+				return fmt.Errorf("%s already exists and will not be overwritten", to)
 			}
 			all, store, err := c.commits(cmd.Context(), "", where)
 			if err != nil {
@@ -120,9 +120,9 @@ func (c *command) restore() *cobra.Command {
 			return errors.Join(append(reasons, errors.New("there is no image to restore"))...)
 		},
 	}
-	cmd.Flags().StringVar(&where, "objects", "", "where images are")
+	cmd.Flags().StringVar(&where, "objects", "", "location of the checkpoint images")
 	cmd.Flags().StringVar(&to, "to", "", "file to write, which must not exist")
-	cmd.Flags().StringVar(&id, "id", "", "checkpoint to restore; none: the one with the greatest offset that is good")
+	cmd.Flags().StringVar(&id, "id", "", "checkpoint to restore (default: the valid checkpoint with the greatest offset)")
 	return cmd
 }
 
@@ -133,19 +133,19 @@ func (c *command) trim() *cobra.Command {
 		Use: "trim", Short: "Verify the retained checkpoints, then trim the journal up to the oldest", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var t checkpoint.Trimmed
-			if err := c.ask(cmd.Context(), http.MethodPost, fmt.Sprintf("%s/trim?dryRun=%t", base, dry), &t); err != nil {
+			if err := c.request(cmd.Context(), http.MethodPost, fmt.Sprintf("%s/trim?dryRun=%t", base, dry), &t); err != nil {
 				return err
 			}
 			verb := "is trimmed"
 			if dry {
 				verb = "would be trimmed"
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "the journal began at offset %d and %s to %d, which these cover:\n", t.Start, verb, max(t.To, t.Start))
+			fmt.Fprintf(cmd.OutOrStdout(), "the journal began at offset %d and %s to %d; these checkpoints cover the trimmed records:\n", t.Start, verb, max(t.To, t.Start))
 			return table(cmd.OutOrStdout(), t.Kept, nil)
 		},
 	}
 	cmd.Flags().StringVar(&base, "url", "http://127.0.0.1:8081", "URL of an instance")
-	cmd.Flags().BoolVar(&dry, "dry-run", false, "only say what would be done")
+	cmd.Flags().BoolVar(&dry, "dry-run", false, "print the planned trim without performing it")
 	return cmd
 }
 
@@ -153,7 +153,7 @@ func (c *command) trim() *cobra.Command {
 func (c *command) commits(ctx context.Context, base, where string) ([]checkpoint.Commit, objects.Store, error) {
 	if where == "" && base != "" {
 		var all []checkpoint.Commit
-		err := c.ask(ctx, http.MethodGet, base+"/checkpoints", &all)
+		err := c.request(ctx, http.MethodGet, base+"/checkpoints", &all)
 		return all, nil, err
 	}
 	store, err := c.needStore(ctx, where)
@@ -174,9 +174,9 @@ func manager(store objects.Store) (*checkpoint.Manager, func(), error) {
 		func() { os.RemoveAll(dir) }, nil
 }
 
-// ask asks an instance.
-func (c *command) ask(ctx context.Context, method, url string, v any) error {
-	t, err := secured(c.tls)
+// request sends an HTTP request to an instance and decodes the response into v.
+func (c *command) request(ctx context.Context, method, url string, v any) error {
+	t, err := loadTLS(c.tls)
 	if err != nil {
 		return err
 	}

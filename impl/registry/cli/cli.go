@@ -27,11 +27,11 @@ const (
 	exitFailed  = 1
 	exitUsage   = 2
 	exitMissing = 3 // no checkpoint is usable, and the journal is trimmed
-	exitForeign = 4 // checkpoints are of another journal, or the journal lost its tail
+	exitForeign = 4 // the checkpoints belong to another journal, or the journal lost its tail
 )
 
-// Main runs the command and returns the exit code. openers are by scheme. It changes the umask of
-// the process, so that files are not world-readable.
+// Main runs the command and returns the exit code. openers is keyed by URL scheme. Main changes the umask of the
+// process, so that files are not world-readable.
 func Main(openers map[string]Opener, args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -48,13 +48,13 @@ func (c *command) root() *cobra.Command {
 		Long: `A journal-backed schema registry that starts from checkpoints.
 Flags may be given with one dash or with two.
 
-Exit codes: 0 done, 1 it failed, 2 usage, 3 no checkpoint can be used and the journal is
-not whole, 4 the journal is not that of the checkpoints.`,
+Exit codes: 0 success, 1 failure, 2 usage, 3 no checkpoint is usable and the journal has
+been trimmed, 4 the journal does not match the checkpoints.`,
 		Version:      version(),
 		SilenceUsage: true, SilenceErrors: true,
 		Args: subcommand, RunE: needsSubcommand,
 	}
-	root.PersistentFlags().StringVar(&c.tls, "tls", "", "file with security.protocol=SSL and ssl.* as kraftd has them: registries are reached by TLS, and so are the nodes of their quorum")
+	root.PersistentFlags().StringVar(&c.tls, "tls", "", "properties file with security.protocol=SSL and ssl.* keys, as for kraftd; enables TLS for the API and the quorum")
 	root.AddCommand(c.run(), c.checkpoint(), c.restore(), c.trim(), c.judge(), versionCommand())
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	return root
@@ -81,18 +81,18 @@ func subcommand(cmd *cobra.Command, args []string) error {
 }
 
 func needsSubcommand(cmd *cobra.Command, _ []string) error {
-	return errors.Join(cmd.Help(), usageError{fmt.Errorf("%s: a command must be given", cmd.CommandPath())})
+	return errors.Join(cmd.Help(), usageError{fmt.Errorf("%s: a subcommand is required", cmd.CommandPath())})
 }
 
 // noArgs refuses positional arguments.
 func noArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return usageError{fmt.Errorf("%s takes no argument, and %q was given", cmd.CommandPath(), args[0])}
+		return usageError{fmt.Errorf("%s takes no arguments, but got %q", cmd.CommandPath(), args[0])}
 	}
 	return nil
 }
 
-// normalise lets flags be written with one dash, as those of quorate and kraftd are.
+// normalise lets long flags be written with a single dash, as in quorate and kraftd.
 func normalise(root *cobra.Command, args []string) []string {
 	args = slices.Clone(args)
 	for i, arg := range args {
@@ -161,7 +161,7 @@ func (c *command) store(ctx context.Context, where string) (objects.Store, error
 // needStore is like store, but the store must exist and have images.
 func (c *command) needStore(ctx context.Context, where string) (objects.Store, error) {
 	if where == "" {
-		return nil, usageError{errors.New("--objects must be given")}
+		return nil, usageError{errors.New("--objects is required")}
 	}
 	if !strings.Contains(where, "://") {
 		if info, err := os.Stat(where); err != nil {

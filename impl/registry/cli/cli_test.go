@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 )
 
-// asCommand has the test binary be the command.
+// asCommand is the environment variable that makes the test binary run as the registry command.
 const asCommand = "REGISTRY_TEST_COMMAND"
 
 func TestMain(m *testing.M) {
@@ -38,7 +38,7 @@ func process(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// do runs the command to its end.
+// do runs the command and waits for it to exit.
 func do(t *testing.T, code int, args ...string) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -72,7 +72,7 @@ func serve(t *testing.T, args ...string) (*exec.Cmd, string) {
 	return cmd, url
 }
 
-// The commands, on a registry that is killed and started again.
+// TestCommands runs the commands against a registry that is killed and restarted.
 func TestCommands(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
@@ -84,7 +84,7 @@ func TestCommands(t *testing.T) {
 	require.NoError(t, err)
 	for i, say := range []string{"there are 0 good images", "there is 1 good image", ""} {
 		if say != "" {
-			require.Contains(t, do(t, 1, "trim", "--dry-run", "--url", url), say+", and --keep asks for 2: nothing is trimmed")
+			require.Contains(t, do(t, 1, "trim", "--dry-run", "--url", url), say+", but --keep requires 2: the journal was not trimmed")
 		}
 		_, err := client.CreateSchema(ctx, fmt.Sprint("s", i), sr.Schema{Schema: `"int"`})
 		require.NoError(t, err)
@@ -115,7 +115,7 @@ func TestCommands(t *testing.T) {
 	img, err := state.Inspect(ctx, to, true, nil)
 	require.NoError(t, err)
 	require.NotEmpty(t, img.Digest)
-	require.Contains(t, do(t, 1, "restore", "--objects", images, "--to", to), "is not overwritten")
+	require.Contains(t, do(t, 1, "restore", "--objects", images, "--to", to), "will not be overwritten")
 	files, err := filepath.Glob(filepath.Join(images, "images", "*", "*.zst"))
 	require.NoError(t, err)
 	require.Len(t, files, 3)
@@ -125,17 +125,17 @@ func TestCommands(t *testing.T) {
 	require.Contains(t, do(t, 1, "checkpoint", "verify", "--objects", images), "3 of 3 images cannot be used")
 	require.Contains(t, do(t, 1, "restore", "--objects", images, "--to", to+"2"), "there is no image to restore")
 	require.NoFileExists(t, to+"2")
-	require.Contains(t, do(t, 1, "trim", "--url", url), "there are 0 good images, and --keep asks for 2: nothing is trimmed")
+	require.Contains(t, do(t, 1, "trim", "--url", url), "there are 0 good images, but --keep requires 2: the journal was not trimmed")
 
 	require.Contains(t, do(t, 0, "judge", events), "2 starts, 1 from an image, 3 commits")
 	text, err := os.ReadFile(events)
 	require.NoError(t, err)
 	wrong := filepath.Join(dir, "wrong")
 	require.NoError(t, os.WriteFile(wrong, bytes.Replace(text, []byte(`"action":"ReplayAll"`), []byte(`"action":"GiveUp"`), 1), 0o644))
-	require.Contains(t, do(t, 1, "judge", wrong), "it had given up")
+	require.Contains(t, do(t, 1, "judge", wrong), "the instance acted after it gave up")
 	require.Contains(t, do(t, 1, "judge", to), "line 1")
 	require.Contains(t, do(t, 1, "judge", os.DevNull), "no event")
-	require.Contains(t, do(t, exitUsage, "judge"), "wants one file")
+	require.Contains(t, do(t, exitUsage, "judge"), "needs exactly one trace file")
 	f, err := os.Open(events)
 	require.NoError(t, err)
 	defer f.Close()
@@ -157,26 +157,26 @@ func TestOneDash(t *testing.T) {
 // A usage error names the offending argument.
 func TestUsage(t *testing.T) {
 	for want, args := range map[string][]string{
-		"--dir must be given":     {"run"},
+		"--dir is required":       {"run"},
 		"--checkpoint-cpu is 0":   {"run", "--dir", "x", "--checkpoint-cpu", "0"},
 		"--checkpoint-cpu is NaN": {"run", "--dir", "x", "--checkpoint-cpu", "nan"},
 		"--checkpoint-cpu is 2":   {"run", "--dir", "x", "--checkpoint-cpu", "2"},
 		"--keep is 1":             {"run", "--dir", "x", "--keep", "1"},
 		"is not id@host:port":     {"run", "--dir", t.TempDir(), "--voters", "x"},
-		"--peers must name":       {"run", "--dir", t.TempDir(), "--voters", "1@localhost:1,2@localhost:2"},
+		"--peers must list":       {"run", "--dir", t.TempDir(), "--voters", "1@localhost:1,2@localhost:2"},
 		"this command supports only directories; use the one in impl/registry/cloud for buckets": {"run", "--dir", t.TempDir(), "--objects", "s3://bucket"},
-		"--to must be given":       {"restore"},
-		"--objects must be given":  {"checkpoint", "verify"},
+		"--to is required":         {"restore"},
+		"--objects is required":    {"checkpoint", "verify"},
 		"--super-user needs --tls": {"run", "--dir", "x", "--super-user", "User:CN=a"},
 		"must be SSL":              {"run", "--dir", "x", "--tls", os.DevNull},
 		"--sasl-user and --sasl-password-file need --sasl-mechanism": {"run", "--dir", "x", "--brokers", "x", "--sasl-user", "a"},
 		"needs --objects, the location of the checkpoints":           {"run", "--dir", "x", "--every", "1h"},
-		"--every is less than 0":                                     {"run", "--dir", "x", "--every", "-1s"},
-		"--grace is less than 0":                                     {"run", "--dir", "x", "--grace", "-1h"},
+		"--every must not be negative":                               {"run", "--dir", "x", "--every", "-1s"},
+		"--grace must not be negative":                               {"run", "--dir", "x", "--grace", "-1h"},
 		"does not include this node (--id 7)":                        {"run", "--dir", t.TempDir(), "--id", "7", "--voters", "1@localhost:1"},
 		"unknown command \"what\"":                                   {"what"},
 		"did you mean verify":                                        {"checkpoint", "verifi"},
-		"a command must be given":                                    {"checkpoint"},
+		"a subcommand is required":                                   {"checkpoint"},
 		"takes no argument":                                          {"run", "what"},
 		"unknown flag":                                               {"trim", "--what"},
 		"unknown shorthand flag":                                     {"trim", "-what"},
@@ -190,7 +190,7 @@ func TestUsage(t *testing.T) {
 		require.Contains(t, do(t, exitFailed, append(args, "--objects", none)...), "no such file or directory")
 		require.NoDirExists(t, none)
 	}
-	require.Contains(t, do(t, exitFailed, "checkpoint", "verify", "--objects", t.TempDir()), "there is no image")
+	require.Contains(t, do(t, exitFailed, "checkpoint", "verify", "--objects", t.TempDir()), "no images found")
 	require.Contains(t, do(t, exitFailed, "checkpoint", "now", "--url", "http://127.0.0.1:1"), "connection refused")
 	require.Contains(t, do(t, exitFailed, "run", "--dir", t.TempDir(), "--brokers", "127.0.0.1:1"), "127.0.0.1:1")
 }

@@ -27,7 +27,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 
 	t.Run("quick start", func(t *testing.T) {
 		script := strings.SplitN(scripts[0][1], "\n", 3)[2] // as with an installed registry
-		// The default of --url is spelled out, to be moved like other addresses.
+		// Spell out the default of --url, so that it is remapped like the other addresses.
 		script = regexp.MustCompile(`registry (checkpoint (now|list)|trim)`).ReplaceAllString(script, "$0 --url http://127.0.0.1:8081")
 		out := shell(t, script+"\ntest -s copy.db")
 		for _, s := range []string{`"subject":"users-value"`, `"id":2`, "good", "would be trimmed to"} {
@@ -48,7 +48,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 	})
 }
 
-// shell runs a script in which no command may fail, with a free port of loopback for each address.
+// shell runs a script in which no command may fail, replacing each address with a free loopback port.
 func shell(t *testing.T, script string) string {
 	for _, program := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
@@ -56,7 +56,7 @@ func shell(t *testing.T, script string) string {
 		}
 	}
 	moved := map[string]string{}
-	port := 10000 + os.Getpid()%900 // below those that the system hands out
+	port := 10000 + os.Getpid()%900 // below the ephemeral port range
 	script = regexp.MustCompile(`[\w.]+:\d{4}\b`).ReplaceAllStringFunc(script, func(address string) string {
 		for ; moved[address] == ""; port++ {
 			require.Less(t, port, 11000, "no free ports")

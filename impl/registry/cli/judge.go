@@ -16,7 +16,7 @@ func (c *command) judge() *cobra.Command {
 		Example: `  registry judge events`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return usageError{fmt.Errorf("%s wants one file of events", cmd.CommandPath())}
+				return usageError{fmt.Errorf("%s needs exactly one trace file", cmd.CommandPath())}
 			}
 			return nil
 		},
@@ -31,19 +31,19 @@ func (c *command) judge() *cobra.Command {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
 			if len(events) == 0 {
-				return fmt.Errorf("%s: there is no event", args[0])
+				return fmt.Errorf("%s: the file has no events", args[0])
 			}
 			count := func(actions ...string) int { return trace.Count(events, actions...) }
 			fmt.Fprintf(cmd.OutOrStdout(), "%d events: %d starts, %d from an image, %d commits, %d trims, %d objects collected\n",
 				len(events), count(trace.Start), count(trace.Install), count(trace.AppendCommit), count(trace.TrimJournal), count(trace.CollectGarbage))
 			found := trace.Judge(events, keep)
 			if len(found) == 0 {
-				fmt.Fprintln(cmd.OutOrStdout(), "nothing is violated")
+				fmt.Fprintln(cmd.OutOrStdout(), "no property is violated")
 				return nil
 			}
 			return errors.Join(found...)
 		},
 	}
-	cmd.Flags().IntVar(&keep, "keep", 2, "images that were kept")
+	cmd.Flags().IntVar(&keep, "keep", 2, "number of images that the instances were configured to keep")
 	return cmd
 }

@@ -23,9 +23,9 @@ import (
 func TestEveryPortIsAuthorized(t *testing.T) {
 	a := tlstest.NewAuthority(t, "us")
 	adminFile := keysOf(t, a, "admin")
-	admin, err := secured(adminFile)
+	admin, err := loadTLS(adminFile)
 	require.NoError(t, err)
-	guest, err := secured(keysOf(t, a, "guest"))
+	guest, err := loadTLS(keysOf(t, a, "guest"))
 	require.NoError(t, err)
 	for _, voters := range []string{"", "1@" + loopback.Addr(t)} {
 		api, dir := loopback.Addr(t), filepath.Join(t.TempDir(), "all")
@@ -62,7 +62,7 @@ func TestEveryPortIsAuthorized(t *testing.T) {
 			}
 		}
 
-		// An instance that the leader refuses must not take the refusal for an offset.
+		// An instance that the leader rejects must not mistake the error response for an offset.
 		_, err = server.Peers{1: url}.By(clientOf(guest)).Propose(t.Context(), 1, 'o', nil)
 		require.ErrorContains(t, err, "User:CN=guest,O=Quorate is not authorized")
 		require.NotErrorIs(t, err, journal.ErrUnknown)
@@ -72,7 +72,7 @@ func TestEveryPortIsAuthorized(t *testing.T) {
 		require.NoError(t, r.Body.Close())
 		do(t, 0, "checkpoint", "now", "--tls", adminFile, "--url", url)
 		require.NoError(t, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
-			if err == nil { // else a temporary file has gone
+			if err == nil { // otherwise a temporary file was removed in the meantime
 				require.Zero(t, info.Mode().Perm()&0o007, path)
 			}
 			return nil

@@ -28,7 +28,7 @@ import (
 
 type runFlags struct {
 	dir, listen, objects, trace string
-	// Of the embedded journal.
+	// These flags configure the embedded journal.
 	id             int32
 	voters, peers  []string
 	cluster        string
@@ -62,31 +62,31 @@ func (c *command) run() *cobra.Command {
 	p := cmd.Flags()
 	p.StringArrayVar(&f.superUsers, "super-user", nil, "User:NAME of a certificate with access to the API and the journal, as in Kafka's super.users; repeatable. All others get only health checks")
 	p.StringVar(&f.dir, "dir", "", "data directory of this instance (required)")
-	p.StringVar(&f.listen, "listen", "127.0.0.1:8081", "where to serve HTTP")
+	p.StringVar(&f.listen, "listen", "127.0.0.1:8081", "address on which to serve HTTP")
 	p.StringVar(&f.objects, "objects", "", "directory for checkpoint images, shared by all instances; without it no checkpoints are made")
-	p.StringVar(&f.trace, "trace", "", "file to which events are appended")
-	p.Int32Var(&f.id, "id", 1, "id of this node of the embedded journal")
+	p.StringVar(&f.trace, "trace", "", "file to which trace events are appended")
+	p.Int32Var(&f.id, "id", 1, "id of this node in the embedded journal's quorum")
 	p.StringSliceVar(&f.voters, "voters", nil, "id@host:port of all nodes of the embedded journal; default: only this node")
 	p.StringSliceVar(&f.peers, "peers", nil, "id=URL of the registries of all nodes")
-	p.StringVar(&f.cluster, "cluster-id", "registry", "cluster id that all nodes have")
-	p.StringSliceVar(&f.brokers, "brokers", nil, "host:port of Kafka brokers; the journal is then a topic")
-	p.StringVar(&f.topic, "topic", "kafkasql-journal", "topic of the journal; the topic of checkpoints has the suffix -checkpoints")
-	p.BoolVar(&f.allowRetention, "allow-retention", false, "accept a topic from which brokers delete by time or size")
-	p.DurationVar(&f.every, "every", 0, "age of the newest checkpoint at which another is made; 0: never")
-	p.DurationVar(&f.jitter, "jitter", 30*time.Second, "longest random delay of the first check whether a checkpoint is due")
+	p.StringVar(&f.cluster, "cluster-id", "registry", "cluster id, which must be the same on all nodes")
+	p.StringSliceVar(&f.brokers, "brokers", nil, "host:port of Kafka brokers, to store the journal in a Kafka topic")
+	p.StringVar(&f.topic, "topic", "kafkasql-journal", "Kafka topic of the journal; checkpoints are listed in TOPIC-checkpoints")
+	p.BoolVar(&f.allowRetention, "allow-retention", false, "accept a topic with time- or size-based retention")
+	p.DurationVar(&f.every, "every", 0, "make a checkpoint when the newest one is this old; 0 means never")
+	p.DurationVar(&f.jitter, "jitter", 30*time.Second, "maximum random delay before first checking whether a checkpoint is due")
 	p.Int64Var(&f.least, "least", 1, "minimum number of records between checkpoints")
 	p.IntVar(&f.keep, "keep", 2, "number of images to keep, at least 2")
-	p.DurationVar(&f.grace, "grace", time.Hour, "how long to keep other images; must be longer than any restore")
-	p.Float64Var(&f.cpu, "checkpoint-cpu", registry.DefaultCheckpointCPU, "share of one CPU for checkpoints, above 0; 1: no limit")
+	p.DurationVar(&f.grace, "grace", time.Hour, "how long to keep older images; must be longer than any restore")
+	p.Float64Var(&f.cpu, "checkpoint-cpu", registry.DefaultCheckpointCPU, "share of one CPU for checkpoints, above 0; 1 means no limit")
 	p.BoolVar(&f.trim, "trim", false, "trim the journal after each checkpoint, up to the oldest image that is kept")
 	p.BoolVar(&f.digest, "state-digest", false, "store a digest of all rows in each checkpoint")
-	p.BoolVar(&f.accept, "accept-new-journal", false, "start empty if all checkpoints are of another journal")
+	p.BoolVar(&f.accept, "accept-new-journal", false, "start with an empty database if all checkpoints belong to another journal")
 	return cmd
 }
 
-// SpareThreads is how much GOMAXPROCS exceeds the number of CPUs. Copying the database computes for long without
-// yielding. With no spare threads, Go makes other goroutines wait up to 10 ms each time, whereas the operating
-// system schedules a waking thread at once.
+// SpareThreads is the amount by which GOMAXPROCS exceeds the number of CPUs. Copying the database runs for a long
+// time without yielding. With no spare threads, Go makes other goroutines wait up to 10 ms each time, whereas the
+// operating system schedules a waking thread at once.
 const SpareThreads = 3
 
 func (c *command) serve(ctx context.Context, f *runFlags) error {
@@ -94,27 +94,27 @@ func (c *command) serve(ctx context.Context, f *runFlags) error {
 		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + SpareThreads) // Go's default respects a container's limit
 	}
 	if f.dir == "" {
-		return usageError{errors.New("--dir must be given")}
+		return usageError{errors.New("--dir is required")}
 	}
 	if f.keep < 2 {
-		return usageError{fmt.Errorf("--keep is %d, and must be at least 2", f.keep)}
+		return usageError{fmt.Errorf("--keep is %d, but must be at least 2", f.keep)}
 	}
 	for _, d := range []struct {
 		flag string
 		less bool
 	}{{"every", f.every < 0}, {"jitter", f.jitter < 0}, {"grace", f.grace < 0}, {"least", f.least < 0}} {
 		if d.less {
-			return usageError{fmt.Errorf("--%s is less than 0", d.flag)}
+			return usageError{fmt.Errorf("--%s must not be negative", d.flag)}
 		}
 	}
 	if f.every > 0 && f.objects == "" {
 		return usageError{fmt.Errorf("--every %v needs --objects, the location of the checkpoints", f.every)}
 	}
 	if !(f.cpu > 0 && f.cpu <= 1) {
-		return usageError{fmt.Errorf("--checkpoint-cpu is %v, and must be more than 0 and at most 1", f.cpu)}
+		return usageError{fmt.Errorf("--checkpoint-cpu is %v, but must be more than 0 and at most 1", f.cpu)}
 	}
 	var err error
-	if f.tls, err = secured(c.tls); err != nil {
+	if f.tls, err = loadTLS(c.tls); err != nil {
 		return err
 	}
 	if len(f.superUsers) > 0 && f.tls == nil {
@@ -217,7 +217,7 @@ func (f *runFlags) journal(ctx context.Context) (j journal.Journal, quorum *jour
 		return nil, nil, usageError{fmt.Errorf("--voters does not include this node (--id %d)", f.id)}
 	}
 	if len(cfg.Voters) > 1 && len(peers) < len(cfg.Voters) {
-		return nil, nil, usageError{errors.New("--peers must name the registries of all voters: a write goes to the one that leads")}
+		return nil, nil, usageError{errors.New("--peers must list the registries of all voters, because writes are forwarded to the leader")}
 	}
 	quorum, err = journal.OpenKRaft(cfg, peers.By(clientOf(f.tls)))
 	return quorum, quorum, err

@@ -20,9 +20,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// secured reads keys and certificates as a file with Kafka's ssl.* keys describes them. It returns nil without a
-// file.
-func secured(file string) (*ssl.TLS, error) {
+// loadTLS loads the keys and certificates named in a properties file with Kafka's ssl.* keys. It returns nil if
+// file is empty.
+func loadTLS(file string) (*ssl.TLS, error) {
 	if file == "" {
 		return nil, nil
 	}
@@ -31,12 +31,12 @@ func secured(file string) (*ssl.TLS, error) {
 		return nil, usageError{err}
 	}
 	if c.Protocol != config.TLS {
-		return nil, usageError{fmt.Errorf("%s: security.protocol is %s, and must be SSL", file, c.Protocol)}
+		return nil, usageError{fmt.Errorf("%s: security.protocol is %s, but must be SSL", file, c.Protocol)}
 	}
 	return kraftd.TLS(c.SSL)
 }
 
-// dialer connects by TLS.
+// dialer returns a dial function that uses TLS.
 func dialer(t *ssl.TLS) func(ctx context.Context, network, addr string) (net.Conn, error) {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		host, _, err := net.SplitHostPort(addr)
@@ -68,14 +68,14 @@ type brokerFlags struct{ tls, mechanism, user, password string }
 
 func (f *brokerFlags) add(cmd *cobra.Command) {
 	p := cmd.Flags()
-	p.StringVar(&f.tls, "brokers-tls", "", "file with security.protocol=SSL and ssl.* as Kafka's clients have them: brokers are connected to by TLS")
-	p.StringVar(&f.mechanism, "sasl-mechanism", "", "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512: what brokers ask for")
-	p.StringVar(&f.user, "sasl-user", "", "who the registry is for brokers")
-	p.StringVar(&f.password, "sasl-password-file", "", "file with the password, which a command line would show to others")
+	p.StringVar(&f.tls, "brokers-tls", "", "properties file with security.protocol=SSL and ssl.* keys, as for Kafka's clients; enables TLS to the brokers")
+	p.StringVar(&f.mechanism, "sasl-mechanism", "", "SASL mechanism for the brokers: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512")
+	p.StringVar(&f.user, "sasl-user", "", "SASL user name for the brokers")
+	p.StringVar(&f.password, "sasl-password-file", "", "file that holds the SASL password")
 }
 
 func (f *brokerFlags) options() (options []kgo.Opt, err error) {
-	t, err := secured(f.tls)
+	t, err := loadTLS(f.tls)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func (f *brokerFlags) options() (options []kgo.Opt, err error) {
 	}
 	m := mechanisms[strings.ToUpper(f.mechanism)]
 	if m == nil {
-		return nil, usageError{fmt.Errorf("--sasl-mechanism is %s, and must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", f.mechanism)}
+		return nil, usageError{fmt.Errorf("--sasl-mechanism is %s, but must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", f.mechanism)}
 	}
 	return append(options, kgo.SASL(m)), nil
 }

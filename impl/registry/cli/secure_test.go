@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 )
 
-// keysOf writes a file as Kafka's tools have it, with a certificate of an authority.
+// keysOf writes a TLS properties file in the format of Kafka's tools, with a certificate signed by a.
 func keysOf(t *testing.T, a *tlstest.Authority, name string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -57,7 +57,7 @@ func TestTLS(t *testing.T) {
 		})
 	}
 	client := func(name string) *http.Client {
-		keys, err := secured(keysOf(t, a, name))
+		keys, err := loadTLS(keysOf(t, a, name))
 		require.NoError(t, err)
 		return clientOf(keys)
 	}

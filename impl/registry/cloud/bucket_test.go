@@ -49,7 +49,7 @@ func TestAbort(t *testing.T) {
 	}
 }
 
-// A registry over a bucket starts from an image, of a journal that has lost its beginning.
+// A registry on a bucket starts from an image after its journal was trimmed.
 func TestRegistry(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()

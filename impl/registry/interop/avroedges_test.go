@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// edges are values of attributes that are unusual or nearly valid.
+// edges lists attribute values that are unusual or nearly valid.
 var edges = map[string]string{
 	"name":        `["größe", "名前", "𝒜", "a-b", "1a", "_", "", "a", "N1", "N2", "x.N1", "y.N2", ".N1", "x..N", "x.int", "int", "record", 1]`,
 	"namespace":   `["", "x", "y", "ä.b", "a-b", "x.", null, 1]`,

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// serve starts a registry that is empty.
+// serve starts an empty registry.
 func serve(t *testing.T) (url string) {
 	t.Helper()
 	r, err := registry.Start(registry.Config{Dir: t.TempDir(), Journal: journal.NewMemory("m"), Version: "1.2"})
@@ -43,7 +43,7 @@ func javaScriptClient(t *testing.T) client {
 	}
 }
 
-// Each request of the API is answered as clients expect it, errors too: they read the codes.
+// Every API request gets the response that clients expect, including the error codes, which clients interpret.
 func TestTable(t *testing.T) {
 	for name, client := range map[string]func(*testing.T) client{"python": pythonClient, "javascript": javaScriptClient} {
 		t.Run(name, func(t *testing.T) {
@@ -65,6 +65,6 @@ func TestLanguages(t *testing.T) {
 		read += c(t, url, "read", dir)
 	}
 	t.Log(read)
-	// 8 messages; KafkaJS's client knows none of the files of Protobuf itself, and so not one.
+	// There are 8 messages. KafkaJS's client lacks Protobuf's well-known files, so it cannot read one of them.
 	require.Equal(t, 8+8+7, strings.Count(read, " reads "))
 }

@@ -17,11 +17,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// tool is a program with packages of its own, which the file of one of its package managers
-// names.
+// tool is a program whose dependencies are listed in a package manager's file.
 type tool struct {
 	program, file string
-	install       []string // run where the file is
+	install       []string // the install command, run in the directory of the file
 }
 
 var (
@@ -54,7 +53,7 @@ func (o tool) dir(t *testing.T) string {
 	if _, err := os.Stat(done); err == nil {
 		return dir
 	}
-	require.NoError(t, os.RemoveAll(dir)) // it was cut off
+	require.NoError(t, os.RemoveAll(dir)) // an earlier installation was interrupted
 	require.NoError(t, os.MkdirAll(dir, 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, o.file), b, 0o644))
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)

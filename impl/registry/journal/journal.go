@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Record of a journal.
+// Record is a record of a journal.
 type Record struct {
 	Offset int64
 	// Epoch is that of the leader that appended the record. If two logs with one identity have different records at
@@ -20,10 +20,9 @@ type Record struct {
 	Value []byte
 }
 
-// Bounds of a journal.
+// Bounds is the range of offsets in a journal.
 type Bounds struct {
-	// Start is the first offset that can still be read, End the one after the last
-	// record that is committed.
+	// Start is the first offset that can still be read, and End is the offset after the last committed record.
 	Start, End int64
 }
 
@@ -37,11 +36,12 @@ type Journal interface {
 	// EpochAt returns the epoch of the record at an offset, which may be the one just before Start. It returns
 	// ErrNoEpoch if the epoch is unknown or there is no such record.
 	EpochAt(ctx context.Context, offset int64) (int32, error)
-	// Append appends a record and returns its offset when it is committed. Errors:
-	// ErrUnknown, *NotLeaderError.
+	// Append appends a record and returns its offset once it is committed. It may return ErrUnknown or a
+	// *NotLeaderError.
 	Append(ctx context.Context, value []byte) (offset int64, err error)
-	// Read waits for records from an offset on, and returns some in order, with the offset to read next. It may
-	// return none with next above from, if it skipped foreign records. Errors: *HoleError.
+	// Read waits for records starting at from, and returns a batch of them in order, with the offset to read next.
+	// The batch may be empty, with next above from, if Read skipped records that are not journal operations. It
+	// returns a *HoleError if the journal lacks the offset.
 	Read(ctx context.Context, from int64) (records []Record, next int64, err error)
 	// TrimTo moves the journal's start to an offset, or shortly before it, and returns the new start.
 	TrimTo(ctx context.Context, offset int64) (start int64, err error)
@@ -49,7 +49,7 @@ type Journal interface {
 	Checkpoints(ctx context.Context) ([][]byte, error)
 	// AddCheckpoint appends a record to the list. It returns the same errors as Append.
 	AddCheckpoint(ctx context.Context, value []byte) error
-	// Close ends all calls.
+	// Close closes the journal and interrupts all pending calls.
 	Close() error
 }
 
@@ -75,7 +75,7 @@ func EpochOf(ctx context.Context, j Journal, offset int64) (epoch int32, known b
 		if errors.Is(err, ErrClosed) {
 			return 0, false, err
 		}
-		slog.Warn("the journal does not say of which epoch a record is: asking again", "offset", offset, "err", err)
+		slog.Warn("cannot read a record's epoch from the journal: retrying", "offset", offset, "err", err)
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
@@ -93,7 +93,7 @@ type HoleError struct {
 
 // Error implements error.
 func (e *HoleError) Error() string {
-	return fmt.Sprintf("offset %d is not in the journal, which is from %d to %d", e.Offset, e.Bounds.Start, e.Bounds.End)
+	return fmt.Sprintf("offset %d is not in the journal, whose bounds are %d to %d", e.Offset, e.Bounds.Start, e.Bounds.End)
 }
 
 // NotLeaderError means that this node is not the leader, and appended nothing.

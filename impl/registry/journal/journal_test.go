@@ -117,7 +117,7 @@ func TestJournals(t *testing.T) {
 	}
 }
 
-// The identity, the list and the start of an embedded journal are there after a crash.
+// The identity, the checkpoint list and the start offset of an embedded journal survive a crash.
 func TestKRaftRestart(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -148,7 +148,7 @@ func TestKRaftRestart(t *testing.T) {
 	require.NoError(t, err, "of the record before the start too")
 }
 
-// flaky is a journal that cannot be asked for an epoch, so many times.
+// flaky is a journal whose epoch lookups fail a given number of times.
 type flaky struct {
 	journal.Journal
 	failures int
@@ -173,7 +173,7 @@ func TestEpochOf(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 }
 
-// silent are peers that accept a write, signal that, and never respond.
+// silent implements peers that accept a write, signal that they did, and never respond.
 type silent struct {
 	journal.Peers
 	took chan int32
@@ -185,7 +185,7 @@ func (s silent) Propose(ctx context.Context, leader int32, _ byte, _ []byte) (in
 	return 0, journal.ErrUnknown
 }
 
-// A write does not wait for a leader that stands still once another leads.
+// A write stops waiting for an unresponsive leader once another leader is elected.
 func TestWriteToReplacedLeader(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -206,7 +206,7 @@ func TestWriteToReplacedLeader(t *testing.T) {
 		t.Cleanup(k.Kill)
 		nodes = append(nodes, k)
 	}
-	for i := 0; ; i++ { // until it is one that does not lead
+	for i := 0; ; i++ { // retry until the node is a follower
 		done := make(chan error, 1)
 		go func() {
 			_, err := nodes[i%len(nodes)].Append(ctx, []byte("x"))

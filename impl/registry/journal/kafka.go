@@ -18,8 +18,8 @@ import (
 // KafkaConfig names the cluster and the topics of a journal.
 type KafkaConfig struct {
 	Brokers []string
-	// Topic holds the journal, and Checkpoints the list. Missing ones are created with one partition and the
-	// settings that CheckTopic requires.
+	// Topic holds the journal, and Checkpoints holds the list of checkpoints. Missing topics are created with one
+	// partition and the required retention settings.
 	Topic, Checkpoints string
 	// Replication is the replication factor of created topics. -1 means the cluster's default.
 	Replication int16
@@ -43,7 +43,7 @@ type Kafka struct {
 
 	mu     sync.Mutex
 	reader *kgo.Client // of Read
-	next   int64       // where it stands
+	next   int64       // the reader's current offset
 	closed bool
 }
 
@@ -52,15 +52,16 @@ type RetentionError struct{ Topic, Key, Value, Want string }
 
 // Error implements error.
 func (e *RetentionError) Error() string {
-	return fmt.Sprintf("topic %s has %s=%s, and must have %s: records would be lost that no checkpoint covers", e.Topic, e.Key, e.Value, e.Want)
+	return fmt.Sprintf("topic %s has %s=%s, but needs %s: otherwise the brokers may delete records that no checkpoint covers", e.Topic, e.Key, e.Value, e.Want)
 }
 
-// wanted are the settings that a topic must have.
+// wanted lists the settings that a topic must have.
 var wanted = []struct{ key, value string }{
 	{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"},
 }
 
-// OpenKafka opens a journal, or makes one. Errors: *RetentionError.
+// OpenKafka opens a journal, creating its topics if needed. It returns a *RetentionError if the brokers could
+// delete records.
 func OpenKafka(ctx context.Context, cfg KafkaConfig) (*Kafka, error) {
 	options := append([]kgo.Opt{kgo.SeedBrokers(cfg.Brokers...), kgo.ClientID("registry")}, cfg.Options...)
 	// By default the client is idempotent and waits for all replicas, so a retry never duplicates a record.
@@ -80,8 +81,8 @@ func OpenKafka(ctx context.Context, cfg KafkaConfig) (*Kafka, error) {
 	return k, nil
 }
 
-// The brokers' default batch limit less the client's allowance for the header, and the limit of topics created
-// here, which fits the largest schema.
+// These are the brokers' default batch limit, less the client's allowance for the header, and the limit of the
+// topics created here, which fits the largest schema.
 const (
 	defaultBatch = 1_000_012
 	madeBatch    = "5242880"
@@ -102,7 +103,7 @@ func (k *Kafka) open(ctx context.Context) error {
 		if !errors.Is(err, kerr.UnknownTopicOrPartition) || time.Now().After(end) {
 			return fmt.Errorf("look up the topics: %w", err)
 		}
-		// Create only missing topics, so that others need no permission to create.
+		// Create only missing topics, so that existing topics need no create permission.
 		for _, t := range topics {
 			if errors.Is(t.Err, kerr.UnknownTopicOrPartition) {
 				if err := k.make(ctx, t.Topic); err != nil {
@@ -130,12 +131,12 @@ func (k *Kafka) make(ctx context.Context, topic string) error {
 func (k *Kafka) identify(topics kadm.TopicDetails) error {
 	for _, t := range topics {
 		if len(t.Partitions) != 1 {
-			return fmt.Errorf("topic %s has %d partitions, and must have one: the order between them is not kept", t.Topic, len(t.Partitions))
+			return fmt.Errorf("topic %s has %d partitions, but must have exactly one to keep its records in order", t.Topic, len(t.Partitions))
 		}
 	}
 	id := topics[k.cfg.Topic].ID
 	if id == (kadm.TopicID{}) && !k.cfg.NoImages {
-		return fmt.Errorf("the brokers do not report the id of topic %s (Kafka does from 2.8 on), so images of a deleted topic with the same name could not be rejected. Use newer brokers, or no images", k.cfg.Topic)
+		return fmt.Errorf("the brokers do not report the id of topic %s, so images of a deleted topic with the same name cannot be detected: use Kafka 2.8 or later, or run without checkpoints", k.cfg.Topic)
 	}
 	k.id = id.String()
 	return nil
@@ -243,7 +244,7 @@ func (k *Kafka) consumer(topic string, from int64) (*kgo.Client, error) {
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().At(from)}}),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepControlRecords(), // they move the position
+		kgo.KeepControlRecords(), // control records advance the position
 		kgo.FetchMaxWait(500 * time.Millisecond),
 	}, k.cfg.Options...)...)
 }
@@ -269,7 +270,7 @@ func (k *Kafka) produce(ctx context.Context, topic string, value []byte) (int64,
 	case err == nil:
 		return r.Offset, nil
 	case errors.Is(err, kerr.MessageTooLarge):
-		return 0, fmt.Errorf("append to topic %s: %w: it takes %d bytes (max.message.bytes)", topic, ErrTooLarge, k.largest.Load())
+		return 0, fmt.Errorf("append to topic %s: %w: the limit is %d bytes (max.message.bytes)", topic, ErrTooLarge, k.largest.Load())
 	}
 	return 0, fmt.Errorf("append to topic %s: %w: %w", topic, ErrUnknown, err)
 }

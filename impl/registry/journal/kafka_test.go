@@ -51,7 +51,7 @@ func TestWriteEnds(t *testing.T) {
 	close(silent)
 }
 
-// A journal whose topics are there needs no right to make any.
+// A journal whose topics exist needs no permission to create topics.
 func TestNoRightToCreate(t *testing.T) {
 	c, cfg := brokers(t)
 	k, err := journal.OpenKafka(t.Context(), cfg)

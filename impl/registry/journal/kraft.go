@@ -24,13 +24,13 @@ const (
 	kindTrim       = 't' // the offset at which all nodes must start their logs, in 8 bytes
 )
 
-// readBytes is how much of the log is read at once.
+// readBytes is the number of bytes read from the log at once.
 const readBytes = 1 << 20
 
-// KRaft is a journal on an embedded node, alone or in a quorum. The list of checkpoints shares its log: a
+// KRaft is a journal on an embedded node, alone or in a quorum. The list of checkpoints shares its log. A
 // checkpoint is appended after the records that it covers, so it is trimmed only when it is too old to use. A
-// node's snapshot therefore holds only the journal's identity. A node that was away for long gets that, and a newer
-// image from the image store.
+// node's snapshot therefore holds only the journal's identity. A node that has fallen far behind gets that
+// snapshot, and then a newer image from the image store.
 type KRaft struct {
 	n     *node.Node
 	peers Peers // nil if requests cannot be forwarded
@@ -41,7 +41,7 @@ type KRaft struct {
 	trim        int64 // the requested log start
 	changed     chan struct{}
 
-	trimming sync.Mutex // one at a time
+	trimming sync.Mutex // serializes trims
 
 	stop context.CancelFunc
 	wg   sync.WaitGroup
@@ -54,9 +54,9 @@ type checkpointAt struct {
 
 // Peers forwards requests to the journal of the quorum's leader.
 type Peers interface {
-	// End is [KRaft.EndAsLeader] there.
+	// End calls [KRaft.EndAsLeader] on the leader.
 	End(ctx context.Context, leader int32) (int64, error)
-	// Propose is [KRaft.ProposeAsLeader] there.
+	// Propose calls [KRaft.ProposeAsLeader] on the leader.
 	Propose(ctx context.Context, leader int32, kind byte, value []byte) (offset int64, err error)
 }
 
@@ -115,7 +115,7 @@ func (k *KRaft) maintain(ctx context.Context) {
 		k.mu.Unlock()
 		s := k.n.State()
 		if id == "" && s.Role == core.Leader {
-			// A failure is retried, and of two identities the first counts.
+			// A failure is retried. If two identities are appended, the first one wins.
 			_, _, _ = k.n.Propose(ctx, [][]byte{append([]byte{kindGenesis}, rand.Text()...)})
 		}
 		if trim > int64(s.LogStart) && trim <= s.Applied {
@@ -232,7 +232,8 @@ func (k *KRaft) Bounds(ctx context.Context) (Bounds, error) {
 	}
 }
 
-// EndAsLeader returns the end of the committed records, which only a leader knows. Errors: *NotLeaderError.
+// EndAsLeader returns the end of the committed records, which only a leader knows. Other nodes return a
+// *NotLeaderError.
 func (k *KRaft) EndAsLeader(ctx context.Context) (int64, error) {
 	end, err := k.n.Read(ctx)
 	return end, mapError(err)
@@ -284,8 +285,8 @@ func (k *KRaft) propose(ctx context.Context, kind byte, value []byte) (int64, er
 	}
 }
 
-// lastWord is how long to wait for a replaced leader to report a record's outcome.
-const lastWord = time.Second
+// replacedLeaderGrace is how long to wait for a replaced leader to report a record's outcome.
+const replacedLeaderGrace = time.Second
 
 // forward asks the leader to append. It waits for an unresponsive leader until another one is elected.
 func (k *KRaft) forward(ctx context.Context, leader int32, kind byte, value []byte) (int64, error) {
@@ -294,13 +295,13 @@ func (k *KRaft) forward(ctx context.Context, leader int32, kind byte, value []by
 	go func() {
 		replaced := func() bool { now := int32(k.n.Leader()); return now >= 0 && now != leader }
 		if k.until(ctx, replaced) == nil {
-			time.AfterFunc(lastWord, cancel)
+			time.AfterFunc(replacedLeaderGrace, cancel)
 		}
 	}()
 	return k.peers.Propose(ctx, leader, kind, value)
 }
 
-// ProposeAsLeader appends a record if this node leads. Errors: those of Append.
+// ProposeAsLeader appends a record if this node leads. It returns the same errors as Append.
 func (k *KRaft) ProposeAsLeader(ctx context.Context, kind byte, value []byte) (int64, error) {
 	switch kind {
 	case kindOp, kindCheckpoint, kindTrim:

@@ -13,7 +13,7 @@ type Memory struct {
 	id          string
 	epoch       int32
 	start       int64
-	records     []Record // from start on
+	records     []Record // the records from offset start on
 	end         int64
 	checkpoints [][]byte
 	changed     chan struct{} // closed at each change

@@ -84,7 +84,7 @@ func renameNew(from, to, guard string) error {
 			break
 		}
 		if !errors.Is(err, fs.ErrExist) || tries == 500 {
-			return fmt.Errorf("keep others from writing %s: %v", to, err) // not ErrExist, since the object may not exist
+			return fmt.Errorf("lock %s against other writers: %v", to, err) // not ErrExist, since the object may not exist
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -97,17 +97,17 @@ func renameNew(from, to, guard string) error {
 	return os.Rename(from, to)
 }
 
-// flushed is the number of bytes after which the file is written back. Dirty pages would otherwise delay flushes of
-// other files on the disk, such as a journal.
-const flushed = 1 << 20
+// writeBackBytes is the number of bytes after which the file is written back. Dirty pages would otherwise delay
+// flushes of other files on the disk, such as a journal.
+const writeBackBytes = 1 << 20
 
 func copyFlushed(f *os.File, r io.Reader) error {
 	for at := int64(0); ; {
-		n, err := io.CopyN(f, r, flushed)
+		n, err := io.CopyN(f, r, writeBackBytes)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
-		if n < flushed {
+		if n < writeBackBytes {
 			return f.Sync()
 		}
 		if err := writeBack(f, at, n); err != nil {

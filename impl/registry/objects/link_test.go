@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// WithoutLinks is a directory on a file system that has none.
+// WithoutLinks returns a Dir that behaves as on a file system without hard links.
 func WithoutLinks(t *testing.T) *Dir {
 	d, err := NewDir(t.TempDir())
 	require.NoError(t, err)

@@ -15,7 +15,7 @@ type Store interface {
 	// Put writes an object from r. If it returns nil, the object is complete and durable. If it fails earlier,
 	// there is no object. With ErrExist, nothing was changed.
 	Put(ctx context.Context, key string, r io.Reader) error
-	// Get reads an object. Errors: ErrNotExist.
+	// Get reads an object. It returns ErrNotExist if there is none.
 	Get(ctx context.Context, key string) (io.ReadCloser, error)
 	// List returns the objects whose keys have a prefix, sorted by key.
 	List(ctx context.Context, prefix string) ([]Object, error)
@@ -29,11 +29,11 @@ type Sweeper interface {
 	Sweep(ctx context.Context, age time.Duration) error
 }
 
-// Object that is kept.
+// Object describes a stored object.
 type Object struct {
 	Key  string
 	Size int64
-	// Time when it was written, by the store's clock.
+	// Time is when the object was written, by the store's clock.
 	Time time.Time
 }
 

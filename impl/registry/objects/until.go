@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// Until reads from r, and fails as soon as the context has ended.
+// Until returns a reader that reads from r and fails once the context has ended.
 func Until(ctx context.Context, r io.Reader) io.Reader { return untilReader{ctx, r} }
 
 type untilReader struct {

@@ -17,7 +17,7 @@ const (
 // Pacer throttles one piece of work, which one goroutine does at a time. A nil *Pacer never rests.
 type Pacer struct {
 	share  float64
-	began  time.Time // of the slice
+	began  time.Time // the start of the current slice
 	rested time.Duration
 }
 
@@ -59,12 +59,12 @@ func (p *Pacer) Rested() time.Duration {
 	return p.rested
 }
 
-// Reader reads from r, a little at a time, and rests between. It fails when the context
-// has ended.
+// Reader returns a reader that reads from r in small chunks and rests between them. It fails once the context has
+// ended.
 func (p *Pacer) Reader(ctx context.Context, r io.Reader) io.Reader { return reader{ctx, p, r} }
 
-// little is the number of bytes in one read, which can be compressed within a slice.
-const little = 64 << 10
+// chunkBytes is the number of bytes in one read, which can be compressed within a slice.
+const chunkBytes = 64 << 10
 
 type reader struct {
 	ctx context.Context
@@ -76,5 +76,5 @@ func (r reader) Read(b []byte) (int, error) {
 	if err := r.p.Step(r.ctx); err != nil {
 		return 0, err
 	}
-	return r.r.Read(b[:min(len(b), little)])
+	return r.r.Read(b[:min(len(b), chunkBytes)])
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// work works for a slice.
+// work keeps the CPU busy for one slice.
 func work() {
 	for began := time.Now(); time.Since(began) < slice; {
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Language of schemas.
+// Language is a schema language, such as Avro.
 type Language interface {
 	// Parse parses a schema with its references. An incomplete or invalid schema is an error, meant for its author.
 	Parse(text string, refs []Reference) (Schema, error)
@@ -18,7 +18,7 @@ type Language interface {
 
 // Tolerant is a [Language] in which other registries have accepted invalid schemas.
 type Tolerant interface {
-	// ParseFlawed is like Parse, but also accepts those.
+	// ParseFlawed is like Parse, but also accepts those invalid schemas.
 	ParseFlawed(text string, refs []Reference) (Schema, error)
 }
 
@@ -33,7 +33,7 @@ func Flaw(s Schema) error {
 // Reference is a schema that others refer to by name. In a list, each comes before those that refer to it.
 type Reference struct{ Name, Text string }
 
-// Schema that was parsed.
+// Schema is a parsed schema.
 type Schema interface {
 	// Text returns the text that a registry stores: the whole schema, in the usual form.
 	Text() string
@@ -59,7 +59,7 @@ func JSON(v any) string {
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(v); err != nil {
-		panic(fmt.Sprintf("a value that was read from JSON has none: %v", err))
+		panic(fmt.Sprintf("cannot encode a value that was decoded from JSON: %v", err))
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// ask makes a request, and wants an answer that clients can read: JSON, with an error its code.
+// ask sends a request, and checks that the response is JSON and that an error has an error code.
 func ask(t *testing.T, base, method, path, body string) (status int, answer any) {
 	t.Helper()
 	r, err := http.NewRequest(method, base+path, strings.NewReader(body))
@@ -53,7 +53,7 @@ func TestAPI(t *testing.T) {
 	base := quorum(t, 1, nil)[0].http.URL
 	b, err := os.ReadFile("testdata/api.txt")
 	require.NoError(t, err)
-	asked := map[string]bool{}
+	peerClient := map[string]bool{}
 	mux := http.NewServeMux()
 	for _, r := range server.Routes {
 		mux.HandleFunc(r.Method+" "+r.Path, func(http.ResponseWriter, *http.Request) {})
@@ -72,7 +72,7 @@ func TestAPI(t *testing.T) {
 		r, err := http.NewRequest(method, path, nil)
 		require.NoError(t, err)
 		_, pattern := mux.Handler(r)
-		asked[pattern] = true
+		peerClient[pattern] = true
 
 		status, answer := ask(t, base, method, path, body)
 		code, text, _ := strings.Cut(line, " ")
@@ -90,7 +90,7 @@ func TestAPI(t *testing.T) {
 	status, _ := ask(t, base+"/", "GET", "/config", "") // a base that ends with a slash
 	require.Equal(t, 200, status)
 	for _, r := range server.Routes {
-		require.True(t, asked[r.Method+" "+r.Path], "%s %s is asked for nowhere", r.Method, r.Path)
+		require.True(t, peerClient[r.Method+" "+r.Path], "%s %s is asked for nowhere", r.Method, r.Path)
 	}
 }
 

@@ -59,11 +59,11 @@ func (s *Server) setConfig(r *http.Request) (any, error) {
 				value = strings.ToLower(value)
 			}
 			if value != "" && !slices.Contains(of.allowed, value) {
-				return nil, &state.Refusal{Code: http.StatusUnprocessableEntity, Message: fmt.Sprintf("%s is %v, and must be one of %s", name, b[name], strings.Join(of.allowed, ", "))}
+				return nil, &state.Refusal{Code: http.StatusUnprocessableEntity, Message: fmt.Sprintf("%s is %v, but must be one of %s", name, b[name], strings.Join(of.allowed, ", "))}
 			}
 			op.Settings[name] = value
 		case b[name] != nil:
-			return nil, &state.Refusal{Code: http.StatusUnprocessableEntity, Message: fmt.Sprintf("%s is not served by this registry, and would be dropped; served are compatibility, %s", name, strings.Join(slices.Sorted(maps.Keys(settings)), " and "))}
+			return nil, &state.Refusal{Code: http.StatusUnprocessableEntity, Message: fmt.Sprintf("%s is not supported by this registry; the supported settings are compatibility, %s", name, strings.Join(slices.Sorted(maps.Keys(settings)), " and "))}
 		}
 	}
 	if op.Level == "" && len(op.Settings) == 0 {
@@ -107,7 +107,7 @@ func (s *Server) deleteMode(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if subject == "" && flagOf(r, "recursive") {
-		return nil, &state.Refusal{Code: 42205, Message: "recursive is not served: delete the mode of each subject"}
+		return nil, &state.Refusal{Code: 42205, Message: "recursive is not supported: delete the mode of each subject"}
 	}
 	result, err := s.do(r.Context(), state.Op{Type: state.OpDeleteMode, Subject: subject})
 	return map[string]string{"mode": cmp.Or(result.Level, state.ReadWrite)}, err

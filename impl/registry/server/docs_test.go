@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The manual has the table of routes, all of them and no other.
+// The manual's table lists exactly the routes that the server has.
 func TestDocs(t *testing.T) {
 	var table strings.Builder
 	for _, r := range server.Routes {

@@ -14,8 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 )
 
-// Enums of 60,001 symbols are registered and compared by a process that stays below 256 MiB and
-// takes less than 5 s of a processor.
+// Registering and comparing enums of 60,001 symbols takes less than 256 MiB and 5 s of CPU time.
 func TestLargeEnum(t *testing.T) {
 	const child = "REGISTRY_TEST_LIMITS"
 	if os.Getenv(child) == "" {

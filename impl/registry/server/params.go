@@ -14,14 +14,14 @@ func flagOf(r *http.Request, name string) bool {
 	return ok
 }
 
-// deletedOnly parses that parameter, also under the name that the Python client uses. An ignored name or value
-// would list live subjects instead.
+// deletedOnly parses the deletedOnly parameter, including the spelling that the Python client uses. Ignoring a name
+// or value would list live subjects instead.
 func deletedOnly(r *http.Request) (only bool, err error) {
 	for _, name := range []string{"deletedOnly", "deleted_only"} {
 		text := r.URL.Query().Get(name)
 		is, err := strconv.ParseBool(strings.ToLower(text))
 		if err != nil && text != "" {
-			return false, &state.Refusal{Code: http.StatusBadRequest, Message: fmt.Sprintf("%s is %q, and must be true or false", name, text)}
+			return false, &state.Refusal{Code: http.StatusBadRequest, Message: fmt.Sprintf("%s is %q, but must be true or false", name, text)}
 		}
 		only = only || is
 	}
@@ -38,7 +38,7 @@ func scopeOf(r *http.Request) (string, error) { return plain(r.PathValue("subjec
 func subjectOf(r *http.Request) (string, error) {
 	subject, err := scopeOf(r)
 	if err == nil && subject == "" {
-		err = &state.Refusal{Code: 42208, Message: fmt.Sprintf("%s is a context, and no subject", r.PathValue("subject"))}
+		err = &state.Refusal{Code: 42208, Message: fmt.Sprintf("%s is a context, not a subject", r.PathValue("subject"))}
 	}
 	return subject, err
 }
@@ -47,7 +47,7 @@ func subjectOf(r *http.Request) (string, error) {
 func plain(subject string) (string, error) {
 	name := strings.TrimPrefix(subject, defaultContext)
 	if strings.HasPrefix(name, ":.") {
-		return "", &state.Refusal{Code: 42208, Message: fmt.Sprintf("Subject %s is in a context of its own: only the default one is served", subject)}
+		return "", &state.Refusal{Code: 42208, Message: fmt.Sprintf("Subject %s is in a non-default context: only the default context is supported", subject)}
 	}
 	return name, nil
 }
@@ -95,7 +95,7 @@ func page[T any](r *http.Request, all []T, err error) (any, error) {
 		}
 		n, err := strconv.Atoi(text)
 		if err != nil {
-			return nil, &state.Refusal{Code: http.StatusBadRequest, Message: fmt.Sprintf("%s is %q, and must be a number", name, text)}
+			return nil, &state.Refusal{Code: http.StatusBadRequest, Message: fmt.Sprintf("%s is %q, but must be a number", name, text)}
 		}
 		bounds[name] = n
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/impl/registry/journal"
 )
 
-// quorumAnswer is a server's response to another server of its quorum.
-type quorumAnswer struct {
+// quorumResponse is a server's response to another server of its quorum.
+type quorumResponse struct {
 	Offset int64 `json:"offset"`
 	// NotLeader means that nothing was done. Leader is the leader's id, or -1 if it is unknown.
 	NotLeader bool  `json:"notLeader,omitempty"`
@@ -29,7 +29,7 @@ type quorumAnswer struct {
 // quorum registers the routes for the other nodes' servers.
 func (s *Server) quorum() {
 	tell := func(w http.ResponseWriter, offset int64, err error) {
-		a := quorumAnswer{Offset: offset, Unknown: errors.Is(err, journal.ErrUnknown)}
+		a := quorumResponse{Offset: offset, Unknown: errors.Is(err, journal.ErrUnknown)}
 		if err != nil {
 			a.Error = err.Error()
 		}
@@ -63,20 +63,20 @@ func (s *Server) quorum() {
 	})
 }
 
-// Peers are the URLs of the servers of a quorum, by node.
+// Peers maps each node id of a quorum to the URL of its server.
 type Peers map[int32]string
 
 var _ journal.Peers = Peers(nil)
 
 // By returns the peers, reached with the given HTTP client.
-func (p Peers) By(c *http.Client) journal.Peers { return asked{p, c} }
+func (p Peers) By(c *http.Client) journal.Peers { return peerClient{p, c} }
 
-type asked struct {
+type peerClient struct {
 	peers Peers
 	by    *http.Client
 }
 
-func (a asked) ask(ctx context.Context, leader int32, method, path string, body []byte) (int64, error) {
+func (a peerClient) ask(ctx context.Context, leader int32, method, path string, body []byte) (int64, error) {
 	base := a.peers[leader]
 	if base == "" {
 		return 0, &journal.NotLeaderError{Leader: leader}
@@ -87,7 +87,7 @@ func (a asked) ask(ctx context.Context, leader int32, method, path string, body 
 	}
 	answer, err := a.by.Do(r)
 	if refused := (*net.OpError)(nil); errors.As(err, &refused) && refused.Op == "dial" {
-		return 0, &journal.NotLeaderError{Leader: -1} // it never got there
+		return 0, &journal.NotLeaderError{Leader: -1} // the request never reached the leader
 	}
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", journal.ErrUnknown, err)
@@ -95,13 +95,13 @@ func (a asked) ask(ctx context.Context, leader int32, method, path string, body 
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK { // refused before it reached the journal, unless a proxy failed
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<10))
-		err := fmt.Errorf("the leader at %s answered %s: %s", base, answer.Status, bytes.TrimSpace(text))
+		err := fmt.Errorf("the leader at %s responded with %s: %s", base, answer.Status, bytes.TrimSpace(text))
 		if answer.StatusCode >= http.StatusInternalServerError {
 			err = fmt.Errorf("%w: %w", journal.ErrUnknown, err)
 		}
 		return 0, err
 	}
-	var told quorumAnswer
+	var told quorumResponse
 	if err := json.NewDecoder(io.LimitReader(answer.Body, 1<<16)).Decode(&told); err != nil {
 		return 0, fmt.Errorf("%w: %s: %s: %w", journal.ErrUnknown, base, answer.Status, err)
 	}
@@ -119,20 +119,20 @@ func (a asked) ask(ctx context.Context, leader int32, method, path string, body 
 // A paused leader never responds, and may have been replaced. These are the timeouts for a request that can be
 // retried, and for a write, which the leader itself times out sooner.
 const (
-	endPatience   = 2 * time.Second
-	writePatience = 40 * time.Second
+	endTimeout   = 2 * time.Second
+	writeTimeout = 40 * time.Second
 )
 
 // End implements [journal.Peers].
-func (a asked) End(ctx context.Context, leader int32) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, endPatience)
+func (a peerClient) End(ctx context.Context, leader int32) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, endTimeout)
 	defer cancel()
 	return a.ask(ctx, leader, http.MethodGet, "/internal/end", nil)
 }
 
 // Propose implements [journal.Peers].
-func (a asked) Propose(ctx context.Context, leader int32, kind byte, value []byte) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, writePatience)
+func (a peerClient) Propose(ctx context.Context, leader int32, kind byte, value []byte) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	return a.ask(ctx, leader, http.MethodPost, "/internal/records/"+url.PathEscape(string(kind)), value)
 }

@@ -28,7 +28,7 @@ type schemaBody struct {
 // wire converts a schema for a response, in the requested form.
 func (s *Server) wire(r *http.Request, v state.Schema) (schemaBody, error) {
 	if r.URL.Query().Get("findTags") != "" {
-		return schemaBody{}, &state.Refusal{Code: http.StatusUnprocessableEntity, Message: "findTags is not served: the tags are in the schema and its metadata"}
+		return schemaBody{}, &state.Refusal{Code: http.StatusUnprocessableEntity, Message: "findTags is not supported: the tags are in the schema and its metadata"}
 	}
 	b := schemaBody{
 		Subject: v.Subject, Version: v.Version, ID: v.ID, SchemaType: v.Type, Schema: v.Text, References: v.References, Metadata: v.Metadata, RuleSet: v.RuleSet, Deleted: v.Deleted,
@@ -297,8 +297,8 @@ func (s *Server) config(r *http.Request) (any, error) {
 	c := map[string]any{}
 	for name, of := range settings {
 		var value string
-		own, err := s.db().Settings(r.Context(), subject)
-		if value = own[name]; value == "" && orDefault && err == nil {
+		registerAdminRoutes, err := s.db().Settings(r.Context(), subject)
+		if value = registerAdminRoutes[name]; value == "" && orDefault && err == nil {
 			value, err = s.db().Setting(r.Context(), subject, name)
 		}
 		if err != nil {

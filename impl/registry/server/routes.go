@@ -2,7 +2,7 @@ package server
 
 import "net/http"
 
-// Route of the API.
+// Route describes one route of the API.
 type Route struct {
 	Method, Path string
 	// Query lists the supported parameters. Others are ignored, as in other registries.

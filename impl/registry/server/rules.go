@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/impl/registry/state"
 )
 
-// rules are the parts of a rule set that clients must be able to parse. An unparsable one would lock them out of
-// all later versions of the subject, which inherit it.
+// rules holds the parts of a rule set that clients must be able to parse. An unparsable rule set would lock them
+// out of all later versions of the subject, which inherit it.
 type rules struct {
 	MigrationRules, DomainRules, EncodingRules []rule
 }
@@ -57,16 +57,16 @@ func metadata(raw json.RawMessage) (json.RawMessage, error) {
 			properties[name] = fmt.Sprint(value)
 		}
 	}
-	kept := json.RawMessage(schema.JSON(v))
+	storedText := json.RawMessage(schema.JSON(v))
 	var readable struct {
 		Tags       map[string][]string
 		Properties map[string]string
 		Sensitive  []string
 	}
-	if err := json.Unmarshal(kept, &readable); err != nil {
+	if err := json.Unmarshal(storedText, &readable); err != nil {
 		return nil, invalid("metadata: %v", err)
 	}
-	return kept, nil
+	return storedText, nil
 }
 
 // object parses a JSON object, and returns nil for null.

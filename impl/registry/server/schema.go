@@ -49,9 +49,9 @@ func (s *Server) sent(r *http.Request) (v state.Schema, err error) {
 			return v, err
 		}
 		if is := (*json.UnmarshalTypeError)(nil); errors.As(err, &is) {
-			return v, invalid("%s of the request cannot be of JSON's type %s", cmp.Or(strings.TrimPrefix(is.Field, "schemaBody."), "the body"), is.Value)
+			return v, invalid("%s of the request must not be a JSON %s", cmp.Or(strings.TrimPrefix(is.Field, "schemaBody."), "the body"), is.Value)
 		}
-		return v, invalid("the request is no JSON: %v", err)
+		return v, invalid("the request is not valid JSON: %v", err)
 	}
 	b.Schema = strings.TrimPrefix(b.Schema, "\ufeff") // a byte order mark, from a file saved on Windows
 	v = state.Schema{Type: strings.ToUpper(b.SchemaType), Text: b.Schema, References: b.References, ID: max(b.ID, 0), Version: max(b.Version, 0)}
@@ -62,11 +62,11 @@ func (s *Server) sent(r *http.Request) (v state.Schema, err error) {
 		return v, invalid("type %s is not one of %s", b.SchemaType, strings.Join(schemaTypes, ", "))
 	}
 	if strings.TrimSpace(b.Schema) == "" {
-		return v, invalid("it is empty")
+		return v, invalid("the schema is empty")
 	}
 	switch {
 	case len(b.TagsToAdd)+len(b.TagsToRemove) > 0 || b.Propagate:
-		return v, invalid("schemaTagsToAdd, schemaTagsToRemove and propagateSchemaTags are not served: write the tags into the schema")
+		return v, invalid("schemaTagsToAdd, schemaTagsToRemove and propagateSchemaTags are not supported: write the tags into the schema")
 	case v.ID > math.MaxInt32:
 		return v, invalid("id %d is greater than 2^31-1", v.ID)
 	case v.Version > math.MaxInt32:
@@ -187,8 +187,8 @@ func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, erro
 	return p, nil
 }
 
-// same returns the newest of some versions that is equivalent to a schema. If the schema has no metadata or rules,
-// any match.
+// same returns the newest of the given versions that is equivalent to a schema. If the schema has no metadata or
+// rules, those are not compared.
 func (s *Server) same(ctx context.Context, v state.Schema, p schema.Schema, versions []state.Schema) (state.Schema, bool) {
 	for _, old := range slices.Backward(versions) {
 		if old.Type != v.Type || !slices.Equal(old.References, v.References) ||
@@ -263,12 +263,12 @@ func (s *Server) incompatible(ctx context.Context, subject, level string, v stat
 		}
 		if !strings.HasPrefix(level, "FORWARD") {
 			for _, why := range p.CannotRead(before, policy == lenient) {
-				bad = append(bad, fmt.Sprintf("it cannot read what version %d wrote: %s", old.Version, why))
+				bad = append(bad, fmt.Sprintf("the new schema cannot read data written with version %d: %s", old.Version, why))
 			}
 		}
 		if !strings.HasPrefix(level, "BACKWARD") && ctx.Err() == nil {
 			for _, why := range before.CannotRead(p, policy == lenient) {
-				bad = append(bad, fmt.Sprintf("version %d cannot read what it writes: %s", old.Version, why))
+				bad = append(bad, fmt.Sprintf("version %d cannot read data written with the new schema: %s", old.Version, why))
 			}
 		}
 	}

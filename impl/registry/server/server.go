@@ -31,7 +31,7 @@ const (
 	maxRecord = 2 * maxBody
 )
 
-// Config of a server.
+// Config configures a server.
 type Config struct {
 	Registry *registry.Instance
 	// Quorum is the embedded journal, if any, which serves the requests of the other nodes' servers.
@@ -45,7 +45,7 @@ type Config struct {
 	Timeout time.Duration
 }
 
-// Server answers requests.
+// Server serves the registry's HTTP API.
 type Server struct {
 	cfg      Config
 	mux      *http.ServeMux
@@ -55,10 +55,10 @@ type Server struct {
 
 	mu     sync.Mutex
 	parsed map[string]schema.Schema // keyed by the GUIDs of the schema and its references
-	bytes  int                      // of their texts
+	bytes  int                      // the total size of the cached schemas' texts
 }
 
-// New makes a server.
+// New returns a server.
 func New(cfg Config) *Server {
 	if cfg.Timeout == 0 {
 		cfg.Timeout = 30 * time.Second
@@ -70,7 +70,7 @@ func New(cfg Config) *Server {
 	for _, route := range Routes {
 		s.mux.Handle(route.Method+" "+route.Path, s.serve(route))
 	}
-	s.own()
+	s.registerAdminRoutes()
 	return s
 }
 
@@ -104,7 +104,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	// There is no such route. Clients can parse errors only in JSON.
 	status := statusOnly{ResponseWriter: w, code: http.StatusNotFound}
 	h.ServeHTTP(&status, r)
-	refusal(w, &state.Refusal{Code: status.code, Message: fmt.Sprintf("HTTP %d %s: %s %s is not served", status.code, http.StatusText(status.code), r.Method, r.URL.Path)})
+	refusal(w, &state.Refusal{Code: status.code, Message: fmt.Sprintf("HTTP %d %s: %s %s is not supported", status.code, http.StatusText(status.code), r.Method, r.URL.Path)})
 }
 
 // principal returns the name of the client, in Kafka's form.

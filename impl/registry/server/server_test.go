@@ -33,7 +33,7 @@ type member struct {
 	client   *sr.Client
 }
 
-// quorum starts so many members that form a quorum.
+// quorum starts a quorum with the given number of members.
 func quorum(t *testing.T, size int, store objects.Store) []*member {
 	t.Helper()
 	var voters []node.Voter
@@ -54,7 +54,7 @@ func quorum(t *testing.T, size int, store objects.Store) []*member {
 	for i, v := range voters {
 		k, err := journal.OpenKRaft(node.Config{
 			ID: v.ID, Dir: filepath.Join(dir, fmt.Sprint(i), "log"), Voters: voters, Listener: listeners[i], ClusterID: "registry",
-			Core: core.Config{ElectionTimeout: 300, FetchTimeout: 30_000}, // no leader is lost here, however busy the machine is
+			Core: core.Config{ElectionTimeout: 300, FetchTimeout: 30_000}, // long timeouts, so that a busy machine does not cause a leader change
 		}, peers)
 		require.NoError(t, err)
 		metrics := prometheus.NewRegistry()
@@ -201,7 +201,7 @@ func TestQuorum(t *testing.T) {
 		_, err = c.SchemaByVersion(ctx, fmt.Sprint("s", i), 1) // from the same instance
 		require.NoError(t, err)
 	}
-	// The largest schema also goes from one that does not lead to the one that does.
+	// A follower can forward the largest schema to the leader.
 	i := slices.IndexFunc(members, func(m *member) bool { return m.journal.Node().State().Role != core.Leader })
 	for size, code := range map[int]int{4<<20 - 200: 0, 4 << 20: 41300} {
 		_, err := members[i].client.CreateSchema(ctx, "large", sr.Schema{Schema: fmt.Sprintf(`{"type":"fixed","name":"f","size":1,"doc":"%s"}`, strings.Repeat("x", size))})
@@ -211,7 +211,7 @@ func TestQuorum(t *testing.T) {
 			requireCode(t, err, code)
 		}
 	}
-	for _, m := range members { // also by one that does not lead
+	for _, m := range members { // followers too
 		answer, err := http.Post(m.http.URL+"/checkpoints", "", nil)
 		require.NoError(t, err)
 		answer.Body.Close()

@@ -40,7 +40,7 @@ func (s *Server) register(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if op.ID == 0 && op.Version != 0 {
-		return nil, &state.Refusal{Code: 42205, Message: fmt.Sprintf("Subject %s: a schema comes with a version only where it comes with an id", subject)}
+		return nil, &state.Refusal{Code: 42205, Message: fmt.Sprintf("Subject %s: a schema may specify a version only if it also specifies an id", subject)}
 	}
 	p, err := s.parse(r.Context(), v)
 	if err != nil {
@@ -101,15 +101,15 @@ func (s *Server) next(r *http.Request, subject string, v state.Schema, p schema.
 		return nil, &state.Refusal{Code: http.StatusConflict, Message: fmt.Sprintf("Schema being registered is incompatible with an earlier schema for subject \"%s\": %s", subject, strings.Join(bad, "; "))}
 	}
 	op := registration(subject, v)
-	if op.Schema, err = s.kept(r, subject, v, p); err != nil {
+	if op.Schema, err = s.storedText(r, subject, v, p); err != nil {
 		return nil, err
 	}
 	op.Checked, op.Level = latest.Version, level
 	return s.registered(ctx, op, v)
 }
 
-// kept returns the text under which a schema is stored.
-func (s *Server) kept(r *http.Request, subject string, v state.Schema, p schema.Schema) (string, error) {
+// storedText returns the text under which a schema is stored.
+func (s *Server) storedText(r *http.Request, subject string, v state.Schema, p schema.Schema) (string, error) {
 	normalize, err := s.db().Setting(r.Context(), subject, normalizeSetting)
 	if err != nil {
 		return "", err
@@ -138,8 +138,9 @@ func (s *Server) registered(ctx context.Context, op state.Op, v state.Schema) (a
 	return registered(v, given)
 }
 
-// registered returns the response to a registration. A client caches what it sent under the id, unless the response
-// has more. So it includes rules and metadata, which may be inherited, and the text as the client sent it.
+// registered returns the response to a registration. A client caches the schema that it sent under the returned id,
+// unless the response includes a schema. The response therefore includes the rules and metadata, which may be
+// inherited, and the text as the client sent it.
 func registered(v state.Schema, given string) (any, error) {
 	guid, err := v.GUID()
 	if v.Metadata == nil && v.RuleSet == nil {
@@ -148,8 +149,8 @@ func registered(v state.Schema, given string) (any, error) {
 	return schemaBody{ID: v.ID, Version: v.Version, GUID: guid, SchemaType: v.Type, Schema: given, References: v.References, Metadata: v.Metadata, RuleSet: v.RuleSet}, err
 }
 
-// delete deletes a subject or a version. It writes a record that older binaries cannot read only if deleted schemas
-// are the sole obstacle.
+// delete deletes a subject or a version. It uses the newer record format, which older binaries cannot read, only if
+// references from deleted schemas would otherwise block the deletion.
 func (s *Server) delete(ctx context.Context, op state.Op) (state.Result, error) {
 	result, err := s.do(ctx, op)
 	if op.Permanent || result.Refused == nil || result.Refused.Code != state.CodeReferenced {

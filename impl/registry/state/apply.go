@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// Record of the journal.
+// Record is a record of the journal.
 type Record struct {
 	Offset int64
 	Epoch  int32
@@ -20,9 +20,9 @@ type Record struct {
 }
 
 // ErrOrder means that a record is not after the last applied one.
-var ErrOrder = errors.New("record is not after the last one applied")
+var ErrOrder = errors.New("the record's offset is not after the last applied offset")
 
-// statements of the writer.
+// statements holds the writer's prepared statements.
 type statements struct {
 	all []*sql.Stmt
 
@@ -30,7 +30,7 @@ type statements struct {
 	subject, nextVersion, addVersion, version, ofSchema                    *sql.Stmt
 	latest, versions, softDelete, dropVersion, used, referenced            *sql.Stmt
 	config, setConfig, dropConfig                                          *sql.Stmt
-	setting, set, unset, unsetAll, thisVersion, liveUnder, hashOf          *sql.Stmt // from settingsVersion on
+	setting, set, unset, unsetAll, thisVersion, liveUnder, hashOf          *sql.Stmt // prepared only from settingsVersion on
 }
 
 func (s *statements) prepare(ctx context.Context, c *sql.Conn, version int) error {
@@ -116,7 +116,7 @@ func (d *DB) ApplyDecoded(ctx context.Context, records []Record, ops []*Op) (res
 		if e != nil && strings.Contains(e.Error(), "no transaction is active") {
 			e = nil // SQLite has already rolled back, as it does when the disk is full
 		}
-		return nil, errors.Join(fmt.Errorf("write %s: %w", d.path, err), e, d.recall(context.WithoutCancel(ctx)))
+		return nil, errors.Join(fmt.Errorf("write %s: %w", d.path, err), e, d.loadCached(context.WithoutCancel(ctx)))
 	}
 	var last int64
 	if err := d.conn.QueryRowContext(ctx, `SELECT off FROM position`).Scan(&last); err != nil {
@@ -229,17 +229,18 @@ func hashOf(schemaType, text, refs string) []byte {
 	return h.Sum(nil)
 }
 
-// said holds a schema's references, metadata and rules.
-type said struct {
+// extras holds a schema's references, metadata and rules.
+type extras struct {
 	References []Reference     `json:"references,omitempty"`
 	Metadata   json.RawMessage `json:"metadata,omitempty"`
 	RuleSet    json.RawMessage `json:"ruleSet,omitempty"`
 }
 
-// saidText returns their stored form, which is a plain list if there are only references.
-func saidText(refs []Reference, metadata, ruleSet string) (string, error) {
+// encodeExtras returns the stored form of a schema's references, metadata and rules. It is a plain list if there
+// are only references.
+func encodeExtras(refs []Reference, metadata, ruleSet string) (string, error) {
 	if metadata != "" || ruleSet != "" {
-		b, err := json.Marshal(said{refs, json.RawMessage(metadata), json.RawMessage(ruleSet)})
+		b, err := json.Marshal(extras{refs, json.RawMessage(metadata), json.RawMessage(ruleSet)})
 		return string(b), err
 	}
 	if len(refs) == 0 {
@@ -251,11 +252,11 @@ func saidText(refs []Reference, metadata, ruleSet string) (string, error) {
 
 func (d *DB) register(ctx context.Context, op *Op) (Result, error) {
 	s := &d.stmts
-	if op.badSaid != nil {
-		return Result{}, refuse(42201, "Invalid schema: metadata or ruleSet: %v", op.badSaid)
+	if op.extrasErr != nil {
+		return Result{}, refuse(42201, "Invalid schema: metadata or ruleSet: %v", op.extrasErr)
 	}
 	if op.ID != 0 {
-		return d.bring(ctx, op)
+		return d.importSchema(ctx, op)
 	}
 	id := 0
 	if err := s.findSchema.QueryRowContext(ctx, op.sum).Scan(&id); err != nil && !errors.Is(err, sql.ErrNoRows) {
@@ -272,11 +273,11 @@ func (d *DB) register(ctx context.Context, op *Op) (Result, error) {
 			return Result{}, err
 		}
 	}
-	if err := d.referable(ctx, op.References); err != nil {
+	if err := d.checkReferences(ctx, op.References); err != nil {
 		return Result{}, err
 	}
 	if op.Level != "" {
-		if err := d.unchanged(ctx, op); err != nil {
+		if err := d.checkUnchanged(ctx, op); err != nil {
 			return Result{}, err
 		}
 	}
@@ -295,8 +296,8 @@ func (d *DB) register(ctx context.Context, op *Op) (Result, error) {
 	return Result{ID: id, Version: version}, err
 }
 
-// referable refuses references to missing versions.
-func (d *DB) referable(ctx context.Context, refs []Reference) error {
+// checkReferences rejects references to missing versions.
+func (d *DB) checkReferences(ctx context.Context, refs []Reference) error {
 	for _, r := range refs {
 		_, deleted, err := d.findVersion(ctx, r.Subject, r.Version)
 		if err != nil {
@@ -311,7 +312,7 @@ func (d *DB) referable(ctx context.Context, refs []Reference) error {
 
 // add stores a schema under an id, and advances the id counter past it.
 func (d *DB) add(ctx context.Context, id int, op *Op, sum []byte) error {
-	if _, err := d.stmts.addSchema.ExecContext(ctx, id, sum, op.SchemaType, op.Schema, op.said); err != nil {
+	if _, err := d.stmts.addSchema.ExecContext(ctx, id, sum, op.SchemaType, op.Schema, op.extras); err != nil {
 		return err
 	}
 	d.nextID = max(d.nextID, id+1)
@@ -323,8 +324,8 @@ func (d *DB) add(ctx context.Context, id int, op *Op, sum []byte) error {
 	return nil
 }
 
-// unchanged refuses a registration whose compatibility check is out of date.
-func (d *DB) unchanged(ctx context.Context, op *Op) error {
+// checkUnchanged rejects a registration whose compatibility check is out of date.
+func (d *DB) checkUnchanged(ctx context.Context, op *Op) error {
 	latest, err := d.latestVersion(ctx, op.Subject)
 	if err != nil {
 		return err

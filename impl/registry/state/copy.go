@@ -19,13 +19,14 @@ import (
 const stepPages = 32
 
 // ErrNoRoom means that a copy would fill the disk, and so block writes to the database on it.
-var ErrNoRoom = errors.New("no room for a copy of the database")
+var ErrNoRoom = errors.New("not enough disk space for a copy of the database")
 
 // spare is the space that a copy must leave free.
 const spare = 8 << 20
 
-// room checks that the disk has space for a copy, half as much again for its compressed form, and spare.
-func (d *DB) room() error {
+// checkSpace checks that the disk has room for a copy, for its compressed form at half the size, and for the spare
+// space.
+func (d *DB) checkSpace() error {
 	var size int64
 	for _, suffix := range []string{"", "-wal"} {
 		if info, err := os.Stat(d.path + suffix); err == nil {
@@ -37,18 +38,18 @@ func (d *DB) room() error {
 		return fmt.Errorf("free space of %s: %w", filepath.Dir(d.path), err)
 	}
 	if need := size + size/2 + spare; free < need {
-		return fmt.Errorf("%w: %s has %d MB free, and %d are needed", ErrNoRoom, filepath.Dir(d.path), free>>20, need>>20)
+		return fmt.Errorf("%w: %s has %d MB free, but %d MB are needed", ErrNoRoom, filepath.Dir(d.path), free>>20, need>>20)
 	}
 	return nil
 }
 
 // CopyTo writes a consistent copy of the database to a new file, throttled by p, while others read and write. It
-// does not flush the copy. Errors: ErrNoRoom.
+// does not flush the copy. It returns ErrNoRoom if the disk is too full.
 func (d *DB) CopyTo(ctx context.Context, path string, p *pace.Pacer) error {
 	if _, err := os.Lstat(path); !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("copy to %s: %w", path, errors.Join(os.ErrExist, err))
 	}
-	if err := d.room(); err != nil {
+	if err := d.checkSpace(); err != nil {
 		return err
 	}
 	// Use a separate connection, so that the long read does not occupy one of the readers'.

@@ -22,7 +22,7 @@ const walBytes = 4 << 20
 type DB struct {
 	path    string
 	write   *sql.DB
-	conn    *sql.Conn // of the writer
+	conn    *sql.Conn // the writer's connection
 	read    *sql.DB
 	stmts   statements
 	version int
@@ -45,24 +45,23 @@ type Position struct {
 	Journal string
 	// Offset is the offset of the last applied record, or -1.
 	Offset int64
-	// Epoch of that record.
+	// Epoch is the epoch of the last applied record.
 	Epoch int32
-	// Schema is the version of the tables' layout, Vocabulary the highest of any
-	// operation applied.
+	// Schema is the version of the table layout. Vocabulary is the highest version of any applied operation.
 	Schema, Vocabulary int
 }
 
 // Open opens or creates the database in a file, and migrates it to the given schema version (0 means
-// [SchemaVersion]). Errors: ErrNewer.
+// [SchemaVersion]). It returns ErrNewer if the file has a newer version.
 func Open(ctx context.Context, path string, schema int) (*DB, error) {
 	if schema == 0 {
 		schema = SchemaVersion
 	}
 	d := &DB{path: path, version: schema, free: free}
 	var err error
-	// shrink merges the write-ahead log, not the writer, so that no write pays for the backlog of a copy. The
-	// driver sets the journal mode after all _pragma parameters, which matters: before synchronous(off) it would
-	// flush the whole file.
+	// The write-ahead log is merged by shrink instead of the writer, so that no write pays for the backlog of a
+	// copy. The order matters: the driver sets the journal mode after all _pragma parameters, and setting it before
+	// synchronous(off) would flush the whole file.
 	if d.write, err = sql.Open("sqlite", dsn(path, "_journal_mode=wal", "_pragma=synchronous(off)", "_pragma=wal_autocheckpoint(0)", "_pragma=cache_size(-16000)")); err != nil {
 		return nil, err
 	}
@@ -74,7 +73,7 @@ func Open(ctx context.Context, path string, schema int) (*DB, error) {
 		err = d.stmts.prepare(ctx, d.conn, schema)
 	}
 	if err == nil {
-		err = d.recall(ctx)
+		err = d.loadCached(ctx)
 	}
 	if err == nil {
 		// A reader merges the write-ahead log, so readers must not flush either.
@@ -92,8 +91,8 @@ func Open(ctx context.Context, path string, schema int) (*DB, error) {
 	return d, nil
 }
 
-// recall loads the values that the writer keeps in memory.
-func (d *DB) recall(ctx context.Context) error {
+// loadCached loads the values that the writer keeps in memory.
+func (d *DB) loadCached(ctx context.Context) error {
 	p, err := position(ctx, d.conn)
 	if err != nil {
 		return err

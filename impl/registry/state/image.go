@@ -49,7 +49,7 @@ func Look(ctx context.Context, path string) (img Image, err error) {
 	}
 	defer func() { err = errors.Join(err, done()) }()
 	if img.Position, err = position(ctx, db); err != nil {
-		err = fmt.Errorf("%s: where it stands: %w", path, err)
+		err = fmt.Errorf("%s: read the journal position: %w", path, err)
 	}
 	return img, err
 }
@@ -75,7 +75,7 @@ func Inspect(ctx context.Context, path string, digest bool, p *pace.Pacer) (img 
 		return img, fmt.Errorf("%s: %s", path, verdict)
 	}
 	if img.Position, err = position(ctx, db); err != nil {
-		return img, fmt.Errorf("%s: where it stands: %w", path, err)
+		return img, fmt.Errorf("%s: read the journal position: %w", path, err)
 	}
 	for _, t := range tablesOf(img.Schema) {
 		var n int64
@@ -99,7 +99,7 @@ func (d *DB) Digest(ctx context.Context) (string, error) {
 
 // DigestAt returns the digest, and the position at which it was taken.
 func (d *DB) DigestAt(ctx context.Context) (at Position, digest string, err error) {
-	// All from one snapshot.
+	// Read everything from one snapshot.
 	tx, err := d.read.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
 	if err != nil {
 		return at, "", err
@@ -160,7 +160,7 @@ func digestTable(ctx context.Context, q querier, h hash.Hash, table, order strin
 }
 
 // Migrate atomically migrates a file to a schema version (0 means [SchemaVersion]). Like [DB], it does not flush.
-// Errors: ErrNewer.
+// It returns ErrNewer if the file has a newer version.
 func Migrate(ctx context.Context, path string, schema int) error {
 	if schema == 0 {
 		schema = SchemaVersion

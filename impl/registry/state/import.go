@@ -9,12 +9,12 @@ import (
 	"fmt"
 )
 
-// bring imports a schema with the id, and optionally the version, that it has in another registry.
-func (d *DB) bring(ctx context.Context, op *Op) (Result, error) {
+// importSchema imports a schema with the id, and optionally the version, that it has in another registry.
+func (d *DB) importSchema(ctx context.Context, op *Op) (Result, error) {
 	if op.ID < 0 || op.Version < 0 {
-		return Result{}, errNotPermitted("Ids and versions are greater than 0")
+		return Result{}, errNotPermitted("Ids and versions must be greater than 0")
 	}
-	if err := d.referable(ctx, op.References); err != nil {
+	if err := d.checkReferences(ctx, op.References); err != nil {
 		return Result{}, err
 	}
 	// The other registry may have two ids for one schema. The second gets a distinct hash.
@@ -29,7 +29,7 @@ func (d *DB) bring(ctx context.Context, op *Op) (Result, error) {
 	if !isNew && !bytes.Equal(there, sum) && !bytes.Equal(there, salted[:]) {
 		return Result{}, errNotPermitted("Overwrite new schema with id %d is not permitted.", op.ID)
 	}
-	version, done, err := d.place(ctx, op)
+	version, done, err := d.importVersion(ctx, op)
 	if err != nil || done {
 		return Result{ID: op.ID, Version: version}, err
 	}
@@ -48,8 +48,8 @@ func (d *DB) bring(ctx context.Context, op *Op) (Result, error) {
 	return Result{ID: op.ID, Version: version}, err
 }
 
-// place returns the version for an imported schema. done is set if it already has that version.
-func (d *DB) place(ctx context.Context, op *Op) (version int, done bool, err error) {
+// importVersion returns the version for an imported schema. done is set if the schema already has that version.
+func (d *DB) importVersion(ctx context.Context, op *Op) (version int, done bool, err error) {
 	if op.Version == 0 {
 		var deleted bool
 		err := d.stmts.ofSchema.QueryRowContext(ctx, op.Subject, op.ID).Scan(&version, &deleted)
@@ -68,7 +68,7 @@ func (d *DB) place(ctx context.Context, op *Op) (version int, done bool, err err
 	case schema == op.ID && !deleted:
 		return op.Version, true, nil
 	case schema != 0:
-		return 0, false, errNotPermitted("Subject %s has another schema, or a deleted one, as version %d", op.Subject, op.Version)
+		return 0, false, errNotPermitted("Subject %s already has a different or deleted schema as version %d", op.Subject, op.Version)
 	}
 	_, err = d.stmts.thisVersion.ExecContext(ctx, op.Subject, op.Version)
 	return op.Version, false, err

@@ -61,9 +61,9 @@ func (d *DB) mayChange(ctx context.Context, op *Op, look func(ctx context.Contex
 	case mode == ReadOnly || mode == ReadOnlyOverride:
 		return errNotPermitted("Subject %s is in read-only mode", op.Subject)
 	case op.Type == OpRegister && op.ID != 0 && mode != Import:
-		return errNotPermitted("Subject %s is not in import mode: only there a schema comes with an id", op.Subject)
+		return errNotPermitted("Subject %s is not in import mode: a schema may specify an id only in import mode", op.Subject)
 	case op.Type == OpRegister && op.ID == 0 && mode == Import:
-		return errNotPermitted("Subject %s is in import mode: a schema must come with its id", op.Subject)
+		return errNotPermitted("Subject %s is in import mode: the schema must specify its id", op.Subject)
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func (d *DB) changeMode(ctx context.Context, op *Op) (Result, error) {
 			return Result{}, err
 		}
 		if live > 0 {
-			return Result{}, errNotPermitted("Cannot import since found existing subjects: %d versions would stand beside those that come with their ids. force=true imports all the same", live)
+			return Result{}, errNotPermitted("Cannot import since found existing subjects: %d versions exist. Set force=true to import anyway", live)
 		}
 	}
 	_, err = d.stmts.set.ExecContext(ctx, op.Subject, modeSetting, op.Mode)
@@ -101,7 +101,7 @@ func (d *DB) changeMode(ctx context.Context, op *Op) (Result, error) {
 // setAll changes configuration settings.
 func (d *DB) setAll(ctx context.Context, op *Op) error {
 	if _, ok := op.Settings[modeSetting]; ok {
-		return refuse(42204, "A mode is no part of a configuration")
+		return refuse(42204, "The mode cannot be set as part of a configuration")
 	}
 	for name, value := range op.Settings {
 		var err error

@@ -28,7 +28,7 @@ const (
 // Op is a journal record. It is self-contained, so that applying it is deterministic: anything generated or looked
 // up is resolved before the append.
 type Op struct {
-	// Vocabulary is the version of operations that this one needs.
+	// Vocabulary is the minimum vocabulary version needed to apply this operation.
 	Vocabulary int    `json:"v"`
 	Type       string `json:"type"`
 	// Request identifies the waiting writer, and has no other effect.
@@ -48,23 +48,23 @@ type Op struct {
 	// that was used. If either has changed, the operation is refused and may be retried. An empty Level means no
 	// check.
 	Checked int    `json:"checked,omitempty"`
-	Level   string `json:"level,omitempty"` // of OpSetConfig too
+	Level   string `json:"level,omitempty"` // also used by OpSetConfig
 	// Settings are changed by OpSetConfig, and "" removes one. With them, Level may be "" to keep the level.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Mode is the mode for OpSetMode. Force sets it even if schemas exist.
 	Mode  string `json:"mode,omitempty"`
 	Force bool   `json:"force,omitempty"`
-	// For deletions. Version 0 is the latest.
+	// Version is the version to delete; 0 means the latest.
 	Version   int  `json:"version,omitempty"`
 	Permanent bool `json:"permanent,omitempty"`
 	// PastDeleted allows a soft deletion although deleted schemas refer to its target.
 	PastDeleted bool `json:"pastDeleted,omitempty"`
 
-	// Derived when an OpRegister is decoded: the stored references, metadata and rules, any error in them, and the
-	// schema's hash.
-	said    string
-	badSaid error
-	sum     []byte
+	// These fields are derived when an OpRegister is decoded: the stored references, metadata and rules, any error
+	// in them, and the schema's hash.
+	extras    string
+	extrasErr error
+	sum       []byte
 }
 
 // Reference is one schema's reference to another.
@@ -91,19 +91,19 @@ func (o *Op) Encode() ([]byte, error) {
 	return json.Marshal(o)
 }
 
-// DecodeOp is the inverse of [Op.Encode]. Errors: ErrUnknownOp.
+// DecodeOp is the inverse of [Op.Encode]. It returns ErrUnknownOp for a record that this binary cannot apply.
 func DecodeOp(record []byte) (*Op, error) {
 	var o Op
 	if err := json.Unmarshal(record, &o); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnknownOp, err)
 	}
 	if o.Vocabulary < 1 || o.Vocabulary > Vocabulary {
-		return nil, fmt.Errorf("%w: %q of vocabulary %d, and this binary knows %d", ErrUnknownOp, o.Type, o.Vocabulary, Vocabulary)
+		return nil, fmt.Errorf("%w: %q needs vocabulary %d, but this binary supports %d", ErrUnknownOp, o.Type, o.Vocabulary, Vocabulary)
 	}
 	switch o.Type {
 	case OpRegister:
-		o.said, o.badSaid = saidText(o.References, o.Metadata, o.RuleSet)
-		o.sum = hashOf(o.SchemaType, o.Schema, o.said)
+		o.extras, o.extrasErr = encodeExtras(o.References, o.Metadata, o.RuleSet)
+		o.sum = hashOf(o.SchemaType, o.Schema, o.extras)
 		return &o, nil
 	case OpDeleteVersion, OpDeleteSubject, OpSetConfig, OpDeleteConfig:
 		return &o, nil

@@ -26,12 +26,12 @@ type Schema struct {
 
 // GUID returns an id that is equal for equal schemas, in any instance of this registry.
 func (s *Schema) GUID() (string, error) {
-	text, err := saidText(s.References, string(s.Metadata), string(s.RuleSet))
+	text, err := encodeExtras(s.References, string(s.Metadata), string(s.RuleSet))
 	h := hashOf(s.Type, s.Text, text)
 	return fmt.Sprintf("%x-%x-%x-%x-%x", h[:4], h[4:6], h[6:8], h[8:10], h[10:16]), err
 }
 
-// SchemaByGUID is the inverse of [Schema.GUID]. Errors: a [*Refusal].
+// SchemaByGUID is the inverse of [Schema.GUID]. It returns a [*Refusal] if there is no such schema.
 func (d *DB) SchemaByGUID(ctx context.Context, guid string) (Schema, error) {
 	var id int
 	first, err := hex.DecodeString(strings.ReplaceAll(guid, "-", ""))
@@ -63,7 +63,7 @@ func (d *DB) Subjects(ctx context.Context, prefix string, deleted bool) ([]strin
 	return kept, nil
 }
 
-// Versions returns a subject's versions. Errors: a [*Refusal].
+// Versions returns a subject's versions, or a [*Refusal] if it has none.
 func (d *DB) Versions(ctx context.Context, subject string, deleted bool) ([]int, error) {
 	versions, err := list[int](ctx, d.read, `SELECT version FROM versions WHERE subject = ? AND deleted <= ? ORDER BY version`, subject, deleted)
 	if err == nil && len(versions) == 0 {
@@ -77,7 +77,7 @@ func (d *DB) DeletedSubjects(ctx context.Context, prefix string) ([]string, erro
 	return list[string](ctx, d.read, `SELECT subject FROM versions WHERE substr(subject, 1, length(?)) = ? GROUP BY subject HAVING min(deleted) = 1 ORDER BY subject`, prefix, prefix)
 }
 
-// DeletedVersions returns a subject's deleted versions. Errors: a [*Refusal].
+// DeletedVersions returns a subject's deleted versions, or a [*Refusal] if it has none.
 func (d *DB) DeletedVersions(ctx context.Context, subject string) ([]int, error) {
 	if _, err := d.Versions(ctx, subject, true); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (d *DB) DeletedVersions(ctx context.Context, subject string) ([]int, error)
 	return list[int](ctx, d.read, `SELECT version FROM versions WHERE subject = ? AND deleted = 1 ORDER BY version`, subject)
 }
 
-// Version returns a version of a subject, where 0 is the latest. Errors: a [*Refusal].
+// Version returns a version of a subject, or a [*Refusal] if there is none. Version 0 is the latest.
 func (d *DB) Version(ctx context.Context, subject string, version int, deleted bool) (Schema, error) {
 	s := Schema{Subject: subject}
 	var refs string
@@ -101,7 +101,7 @@ func (d *DB) Version(ctx context.Context, subject string, version int, deleted b
 	if err != nil {
 		return s, err
 	}
-	return s, s.parseSaid(refs)
+	return s, s.decodeExtras(refs)
 }
 
 // Schemas returns all versions of a subject in order or, if subject is "", of all subjects with a prefix.
@@ -118,7 +118,7 @@ func (d *DB) Schemas(ctx context.Context, subject, prefix string, deleted bool) 
 		if err := rows.Scan(&s.Subject, &s.Version, &s.Deleted, &s.ID, &s.Type, &s.Text, &refs); err != nil {
 			return nil, err
 		}
-		if err := s.parseSaid(refs); err != nil {
+		if err := s.decodeExtras(refs); err != nil {
 			return nil, err
 		}
 		all = append(all, s)
@@ -128,7 +128,7 @@ func (d *DB) Schemas(ctx context.Context, subject, prefix string, deleted bool) 
 
 // Knows reports whether a schema with exactly this text, references, metadata and rules has an id.
 func (d *DB) Knows(ctx context.Context, s Schema) (bool, error) {
-	text, err := saidText(s.References, string(s.Metadata), string(s.RuleSet))
+	text, err := encodeExtras(s.References, string(s.Metadata), string(s.RuleSet))
 	if err != nil {
 		return false, err
 	}
@@ -185,7 +185,7 @@ func (d *DB) Mode(ctx context.Context, subject string, orDefault bool) (string, 
 	return modeOf(ctx, subject, d.look)
 }
 
-// SchemaByID returns the schema with an id. Errors: a [*Refusal].
+// SchemaByID returns the schema with an id, or a [*Refusal] if there is none.
 func (d *DB) SchemaByID(ctx context.Context, id int) (Schema, error) {
 	s := Schema{ID: id}
 	var refs string
@@ -196,10 +196,10 @@ func (d *DB) SchemaByID(ctx context.Context, id int) (Schema, error) {
 	if err != nil {
 		return s, err
 	}
-	return s, s.parseSaid(refs)
+	return s, s.decodeExtras(refs)
 }
 
-// Uses returns the subjects and versions that use a schema. Errors: a [*Refusal].
+// Uses returns the subjects and versions that use a schema, or a [*Refusal] if the id is unknown.
 func (d *DB) Uses(ctx context.Context, id int, deleted bool) ([]Schema, error) {
 	if _, err := d.SchemaByID(ctx, id); err != nil {
 		return nil, err
@@ -220,9 +220,9 @@ func (d *DB) Uses(ctx context.Context, id int, deleted bool) ([]Schema, error) {
 	return all, rows.Err()
 }
 
-// Lookup finds a schema under a subject. Errors: a [*Refusal].
+// Lookup finds a schema under a subject. It returns a [*Refusal] if there is no match.
 func (d *DB) Lookup(ctx context.Context, subject, schemaType, text string, references []Reference, deleted bool) (Schema, error) {
-	refs, err := saidText(references, "", "")
+	refs, err := encodeExtras(references, "", "")
 	if err != nil {
 		return Schema{}, err
 	}
@@ -271,15 +271,15 @@ func (d *DB) Level(ctx context.Context, subject string, orDefault bool) (level s
 	return DefaultLevel, nil
 }
 
-// parseSaid is the inverse of saidText.
-func (s *Schema) parseSaid(text string) error {
+// decodeExtras is the inverse of encodeExtras.
+func (s *Schema) decodeExtras(text string) error {
 	if !strings.HasPrefix(text, "{") {
 		if text == "" {
 			return nil
 		}
 		return json.Unmarshal([]byte(text), &s.References)
 	}
-	var beside said
+	var beside extras
 	err := json.Unmarshal([]byte(text), &beside)
 	s.References, s.Metadata, s.RuleSet = beside.References, beside.Metadata, beside.RuleSet
 	return err

@@ -32,7 +32,7 @@ const settingsVersion = 3
 var SchemaVersion = len(migrations)
 
 // ErrNewer means that a newer binary created the file.
-var ErrNewer = errors.New("layout of the database is newer than this version knows")
+var ErrNewer = errors.New("the database layout is newer than this version supports")
 
 // versionOf returns a file's schema version, or 0 if it is empty.
 func versionOf(ctx context.Context, q querier) (int, error) {
@@ -48,7 +48,7 @@ func migrate(ctx context.Context, c *sql.Conn, to int) error {
 		return err
 	}
 	if from > to {
-		return fmt.Errorf("schema version %d, and this binary has %d: %w", from, to, ErrNewer)
+		return fmt.Errorf("the file has schema version %d, but this binary supports %d: %w", from, to, ErrNewer)
 	}
 	if from == to {
 		return nil

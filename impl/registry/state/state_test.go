@@ -96,8 +96,7 @@ func TestOperations(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, Position{Journal: "j1", Offset: j.records[len(j.records)-1].Offset, Epoch: 1, Schema: SchemaVersion, Vocabulary: 1}, p)
 
-	// However the records are cut into transactions, and wherever a copy is taken, the
-	// rows are the same.
+	// The rows do not depend on how the records are grouped into transactions, or on when a copy is taken.
 	want, err := d.Digest(ctx)
 	require.NoError(t, err)
 	for cut := 1; cut < len(j.records); cut += 3 {
@@ -122,8 +121,7 @@ func TestOperations(t *testing.T) {
 	}
 }
 
-// between calls a function whenever it is asked for its error, which a copy does after each
-// step.
+// between is a context that calls a function from Err, which a copy calls after each step.
 type between struct {
 	context.Context
 	call func()
@@ -134,9 +132,8 @@ func (b between) Err() error {
 	return b.Context.Err()
 }
 
-// A copy that others write beside, between any two of its steps, is of one moment; also
-// where it is read at a pace.
-func TestCopyBesideWriter(t *testing.T) {
+// A copy is a consistent snapshot, even with writes between any two of its steps, and also when it is throttled.
+func TestCopyDuringWrites(t *testing.T) {
 	ctx := context.Background()
 	dir := t.TempDir()
 	d, j := open(t, dir), &journal{t: t}
@@ -174,7 +171,7 @@ func TestCopyBesideWriter(t *testing.T) {
 	require.ErrorIs(t, d.CopyTo(canceled, filepath.Join(dir, "other"), nil), context.Canceled)
 }
 
-// A copy that would leave no room for the database itself is not begun.
+// A copy that would leave no room for the database itself does not start.
 func TestNoRoom(t *testing.T) {
 	ctx := context.Background()
 	dir := t.TempDir()
@@ -191,7 +188,7 @@ func TestNoRoom(t *testing.T) {
 	require.NoError(t, d.CopyTo(ctx, copied, nil))
 }
 
-// A record that is not known stops everything after it, and nothing before.
+// An unknown record blocks all later records, and no earlier ones.
 func TestUnknownOperation(t *testing.T) {
 	ctx := context.Background()
 	d, j := open(t, t.TempDir()), &journal{t: t}
@@ -207,7 +204,7 @@ func TestUnknownOperation(t *testing.T) {
 	require.ErrorIs(t, err, ErrOrder)
 }
 
-// An older layout is brought up to date, and has the same rows; a newer one is not opened.
+// An older layout is migrated and keeps its rows. A newer layout is rejected.
 func TestMigrate(t *testing.T) {
 	ctx := context.Background()
 	path := filepath.Join(t.TempDir(), "db")
@@ -217,7 +214,7 @@ func TestMigrate(t *testing.T) {
 	before, err := d.Digest(ctx)
 	require.NoError(t, err)
 	require.NoError(t, d.Close())
-	require.NoError(t, Migrate(ctx, path, 0)) // tables that are new are empty
+	require.NoError(t, Migrate(ctx, path, 0)) // the new tables are empty
 	img, err := Inspect(ctx, path, true, nil)
 	require.NoError(t, err)
 	require.Equal(t, SchemaVersion, img.Schema)
@@ -272,7 +269,7 @@ func TestImport(t *testing.T) {
 }
 
 // Different references, metadata or rules make a different schema, and are stored.
-func TestSaid(t *testing.T) {
+func TestExtras(t *testing.T) {
 	ctx := context.Background()
 	d, j := open(t, t.TempDir()), &journal{t: t}
 	plain, ruled := register("a", "x"), register("a", "x")
@@ -323,7 +320,8 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// A deletion that deleted schemas stood in the way of stays refused when its record is replayed.
+// A deletion that was rejected because of references from deleted schemas is still rejected when its record is
+// replayed.
 func TestDeletedReferrers(t *testing.T) {
 	d, j := open(t, t.TempDir()), &journal{t: t}
 	require.NoError(t, d.Begin(t.Context(), "j"))

@@ -94,7 +94,7 @@ func TestLiveModelWithTooFewEpochsIsRefused(t *testing.T) {
 	require.ErrorAs(t, err, &limit)
 	assert.Equal(t, "epochs of A", limit.Bound)
 	assert.NotEmpty(t, limit.Trace)
-	assert.ErrorContains(t, err, `the bound "epochs of A" keeps steps from being taken`)
+	assert.ErrorContains(t, err, `the bound "epochs of A" blocks steps`)
 }
 
 // If no vote is ever granted, First keeps standing for election although it could win.

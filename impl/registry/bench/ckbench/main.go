@@ -50,10 +50,10 @@ func shapes(most int) (all []shape) {
 }
 
 func main() {
-	out := flag.String("out", "", "directory of the table and the plots; none: only print")
-	most := flag.Int("most", 1_000_000, "records of the longest journal")
-	only := flag.String("only", "", "rows, bytes and records of each of the only shape that is measured anew, as 100000x1000x1; none: all")
-	scratch := flag.String("scratch", "", "directory for journals and databases, which needs 5 GB (a temporary one)")
+	out := flag.String("out", "", "directory for the table and the plots (default: only print the table)")
+	most := flag.Int("most", 1_000_000, "maximum number of records in a journal")
+	only := flag.String("only", "", "measure only this shape, given as ROWSxBYTESxRECORDS, such as 100000x1000x1 (default: all)")
+	scratch := flag.String("scratch", "", "directory for journals and databases, with 5 GB free (default: a temporary directory)")
 	flag.Parse()
 	runtime.GOMAXPROCS(runtime.NumCPU() + cli.SpareThreads) // as the registry does
 	slog.SetDefault(slog.New(slog.NewTextHandler(io.Discard, nil)))
@@ -61,7 +61,7 @@ func main() {
 	if *only != "" {
 		var s shape
 		if n, err := fmt.Sscanf(*only, "%dx%dx%d", &s.rows, &s.payload, &s.factor); n != 3 || s.rows < 1 || s.payload < 1 || s.factor < 1 {
-			fmt.Fprintf(os.Stderr, "ckbench: -only %q: want rows, bytes and records of each, as 100000x1000x1 (%v)\n", *only, err)
+			fmt.Fprintf(os.Stderr, "ckbench: -only %q: want ROWSxBYTESxRECORDS, such as 100000x1000x1 (%v)\n", *only, err)
 			os.Exit(2)
 		}
 		list = []shape{s}
@@ -84,7 +84,7 @@ func run(out, scratch string, list []shape, keep bool) error {
 	defer os.RemoveAll(dir)
 	var all []result
 	if keep {
-		if all, err = recall(out); err != nil {
+		if all, err = readResults(out); err != nil {
 			return err
 		}
 	}
@@ -109,8 +109,8 @@ func run(out, scratch string, list []shape, keep bool) error {
 	return nil
 }
 
-// recall reads earlier results.
-func recall(out string) (all []result, err error) {
+// readResults reads the results of earlier runs.
+func readResults(out string) (all []result, err error) {
 	b, err := os.ReadFile(filepath.Join(out, "results.json"))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil

@@ -24,7 +24,7 @@ import (
 type sample struct {
 	shape
 	raw, stored int64
-	// Of each checkpoint.
+	// These have one entry for each checkpoint.
 	total, work, capture, pause []time.Duration
 	// Latencies of writes and reads, when idle and during a checkpoint.
 	writeIdle, writeDuring, readIdle, readDuring []time.Duration
@@ -43,7 +43,7 @@ type result struct {
 	WriteIdle, WriteDuring, ReadIdle, ReadDuring latency
 	Without, With                                time.Duration
 	Tail                                         int64
-	// Load average when it was measured.
+	// Load is the load average at the time of the measurement.
 	Load string
 }
 
@@ -82,7 +82,7 @@ func latencyOf(d []time.Duration) latency {
 // and are equally long, so other load affects both alike.
 const (
 	enough = 3000
-	fewest = 3  // checkpoints, unless one alone has ten times enough reads
+	fewest = 3  // the minimum number of checkpoints, unless a single one yields ten times enough reads
 	most   = 40 // checkpoints
 	// Bounds on a period without a checkpoint.
 	shortTurn, longTurn = 200 * time.Millisecond, 20 * time.Second
@@ -231,10 +231,10 @@ func measure(ctx context.Context, dir string, s shape) (r sample, err error) {
 // measure reliably.
 const starts = 5
 
-// restored checks that an instance began with an image, and has the rows of a full replay.
+// restored checks that an instance started from an image, and has the same rows as a full replay.
 func restored(ctx context.Context, i *registry.Instance, tail int64, want string) error {
 	if i.Began().From == nil || i.Replayed() != tail {
-		return fmt.Errorf("it replayed %d records, and the tail is %d", i.Replayed(), tail)
+		return fmt.Errorf("the instance replayed %d records, but the tail has %d", i.Replayed(), tail)
 	}
 	got, err := i.DB().Digest(ctx)
 	if err == nil && got != want {
@@ -252,7 +252,7 @@ func start(ctx context.Context, cfg registry.Config) (*registry.Instance, error)
 	case <-i.Ready():
 		return i, nil
 	case <-i.Done():
-		return nil, errors.Join(i.Err(), errors.New("it did not start"))
+		return nil, errors.Join(i.Err(), errors.New("the instance did not start"))
 	case <-ctx.Done():
 		return nil, errors.Join(ctx.Err(), i.Close())
 	}

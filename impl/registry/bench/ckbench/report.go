@@ -68,7 +68,7 @@ func fit(x, y []float64) (a, b float64) {
 	}
 	b = (s*sxy - sx*sy) / (s*sxx - sx*sx)
 	a = (sy - b*sx) / s
-	if !(a >= 0) { // also if there are fewer than two points
+	if !(a >= 0) { // also true for NaN, with fewer than two points
 		return 0, sxy / sxx
 	}
 	return a, b

@@ -1,5 +1,5 @@
-// Package avro is Avro as a [schema.Language]. It accepts the schemas that Avro's Java library
-// accepts, and finds the same pairs compatible: clients use that library to read the data.
+// Package avro implements [schema.Language] for Avro. It accepts the same schemas as Avro's Java library and finds
+// the same pairs compatible, because clients use that library to read the data.
 package avro
 
 import (
@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/registry/schema"
 )
 
-// Language is Avro.
+// Language implements [schema.Language] for Avro.
 type Language struct{}
 
 type parsed struct {

@@ -46,7 +46,7 @@ func TestCompatible(t *testing.T) {
 	require.Len(t, parse(`"int"`).CannotRead(parse(`"long"`), false), 1)
 }
 
-// A mistake that other registries let pass costs a schema no default that is right.
+// A schema with a mistake that other registries tolerate keeps all of its valid defaults.
 func TestFlawed(t *testing.T) {
 	record := func(fields string) string {
 		return `{"type":"record","name":"A","namespace":"my-db","fields":[` + fields + `]}`
@@ -68,7 +68,7 @@ func TestFlawed(t *testing.T) {
 	}
 }
 
-// Verdicts of Avro's Java library 1.12.0, which make clients compares on many more schemas.
+// The verdicts match those of Avro's Java library 1.12.0. "make clients" compares many more schemas.
 func TestAsJava(t *testing.T) {
 	record := func(attributes, fields string) string {
 		return `{"type":"record",` + attributes + `,"fields":[` + fields + `]}`

@@ -29,7 +29,7 @@ type node struct {
 	symbols    map[string]bool
 	hasDefault bool // an enum has a default symbol
 	size       int64
-	element    *node // of an array or map
+	element    *node // set for an array or map
 	branches   []*node
 	byLabel    map[string]*node // the branches
 }
@@ -46,7 +46,7 @@ type field struct {
 	name       string
 	aliases    []string
 	typ        *node
-	hasDefault bool // and it is valid
+	hasDefault bool // whether the field has a valid default
 }
 
 var primitives = []string{"null", "boolean", "int", "long", "float", "double", "bytes", "string"}
@@ -96,7 +96,7 @@ func decode(text string) (doc any, err error) {
 		return nil, err
 	}
 	if strings.TrimSpace(text[d.InputOffset():]) != "" {
-		return nil, errors.New("text follows the end of the schema")
+		return nil, errors.New("unexpected text after the end of the schema")
 	}
 	return doc, nil
 }
@@ -169,7 +169,7 @@ func (p *parser) schema(v any, space string, to **node) {
 		case v["type"] == nil:
 			p.fail("%s has no type", schema.JSON(v))
 		case !ok:
-			p.flawed("the type of a schema object must be a string: remove the object around it")
+			p.flawed("the type of a schema object must be a string: remove the enclosing object")
 			p.schema(v["type"], space, to)
 		case kind == "array" || kind == "map":
 			*to = &node{kind: kind}
@@ -263,7 +263,7 @@ func (p *parser) checkName(part, what, whole string) {
 		valid = valid && r <= 0xffff && (r == '_' || unicode.IsLetter(r) || i > 0 && unicode.IsDigit(r))
 	}
 	if !valid {
-		p.flawed("invalid %s name %q: use letters, digits and underscores, and no digit first", what, whole)
+		p.flawed("invalid %s name %q: use letters, digits and underscores, and do not start with a digit", what, whole)
 	}
 }
 

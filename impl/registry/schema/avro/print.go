@@ -15,8 +15,8 @@ var attributes = map[string][]string{
 	"array": {"items"}, "map": {"values"},
 }
 
-// printer writes the JSON of a parsed schema in the usual form, so that the order of attributes
-// and the spelling of names do not make it another schema.
+// printer writes the JSON of a parsed schema in a canonical form, so that attribute order and the spelling of names
+// do not make equal schemas differ.
 type printer struct {
 	strings.Builder
 	// If named is set, each type is defined where it is first used. defined lists those written.

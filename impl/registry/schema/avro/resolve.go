@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// promotions lists, for a reader's type, the other types of a writer that it reads.
+// promotions lists, for each reader type, the other writer types that it can read.
 var promotions = map[string][]string{
 	"long": {"int"}, "float": {"int", "long"}, "double": {"int", "long", "float"}, "bytes": {"string"}, "string": {"bytes"},
 }
@@ -36,7 +36,7 @@ func (m *mismatch) String() string {
 
 // resolution applies Avro's schema resolution to a reader's and a writer's types.
 type resolution struct {
-	results map[[2]*node]*mismatch // of named types; nil also while a pair is being compared
+	results map[[2]*node]*mismatch // cached results for named types; also nil while a pair is being compared
 	steps   int
 }
 

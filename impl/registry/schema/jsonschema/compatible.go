@@ -14,8 +14,8 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// comparison decides whether a reader's schema accepts every value that a writer's allows. It answers yes only if
-// that follows from their keywords, so some compatible pairs are refused.
+// comparison decides whether a reader's schema accepts every value that a writer's schema allows. It is
+// conservative: it relies only on the keywords, so it rejects some compatible pairs.
 type comparison struct {
 	*effort
 	docs    map[string]any // the documents of both schemas, by location
@@ -122,7 +122,7 @@ func (c *comparison) direct(at string, r *jsonschema.Schema, w writes) (gaps []s
 	}
 	if r.Bool != nil {
 		if !*r.Bool {
-			gap("nothing is accepted any more")
+			gap("no value is accepted any more")
 		}
 		return gaps
 	}
@@ -131,7 +131,7 @@ func (c *comparison) direct(at string, r *jsonschema.Schema, w writes) (gaps []s
 		return gaps
 	}
 	if r.Enum != nil || r.Const != nil {
-		gap("only some values are accepted, and others could be written")
+		gap("the reader accepts only certain values, but the writer allows others")
 	}
 	for _, part := range append([]*jsonschema.Schema{r.Ref, r.RecursiveRef}, r.AllOf...) {
 		gaps = append(gaps, c.gaps(at, part, w)...)
@@ -140,16 +140,16 @@ func (c *comparison) direct(at string, r *jsonschema.Schema, w writes) (gaps []s
 		gaps = append(gaps, c.gaps(at, r.DynamicRef.Ref, w)...)
 	}
 	if len(r.AnyOf) > 0 && !c.oneOf(at, r.AnyOf, w, false) {
-		gap("what was written may be none of the alternatives of anyOf")
+		gap("a written value may match none of the alternatives of anyOf")
 	}
 	if len(r.OneOf) > 0 && !c.oneOf(at, r.OneOf, w, true) {
-		gap("what was written may not be exactly one of the alternatives of oneOf")
+		gap("a written value may not match exactly one of the alternatives of oneOf")
 	}
 	if r.Not != nil && !c.never(at, w, r.Not) {
-		gap("what was written may be what not excludes")
+		gap("a written value may match the schema that \"not\" excludes")
 	}
 	if r.If != nil && !c.conditional(at, r, w) {
-		gap("what was written may not keep to if, then and else")
+		gap("a written value may not satisfy the if/then/else condition")
 	}
 	if w.kinds&(integer|fraction) != 0 {
 		gaps = append(gaps, numbers(at, r, w)...)
@@ -209,7 +209,7 @@ func (c *comparison) oneOf(at string, all []*jsonschema.Schema, w writes, only b
 
 // never reports whether a schema accepts none of the written values.
 func (c *comparison) never(at string, w writes, s *jsonschema.Schema) bool {
-	if c.apart(w, c.written(s), 4) {
+	if c.disjoint(w, c.written(s), 4) {
 		return true
 	}
 	lenient := c.lenient
@@ -218,8 +218,8 @@ func (c *comparison) never(at string, w writes, s *jsonschema.Schema) bool {
 	return slices.ContainsFunc(w.none, func(n *jsonschema.Schema) bool { return len(c.gaps(at, n, c.written(s))) == 0 })
 }
 
-// apart reports whether two sets of values are disjoint.
-func (e *effort) apart(a, b writes, depth int) bool {
+// disjoint reports whether two sets of values have no value in common.
+func (e *effort) disjoint(a, b writes, depth int) bool {
 	e.spend(10)
 	if a.kinds&b.kinds == 0 {
 		return true
@@ -236,7 +236,7 @@ func (e *effort) apart(a, b writes, depth int) bool {
 		for _, name := range s.Required {
 			in, _ := a.member(name)
 			of, _ := b.member(name)
-			if e.apart(in, of, depth-1) {
+			if e.disjoint(in, of, depth-1) {
 				return true
 			}
 		}
@@ -271,7 +271,7 @@ func numbers(at string, r *jsonschema.Schema, w writes) (gaps []string) {
 			in, ex := of(s)
 			return in != nil && (sign*in.Cmp(limit) > 0 || !exclusive && in.Cmp(limit) == 0) || ex != nil && sign*ex.Cmp(limit) >= 0
 		}) {
-			gaps = append(gaps, fmt.Sprintf("%s: %s is %s, and was less strict", at, what, limit.RatString()))
+			gaps = append(gaps, fmt.Sprintf("%s: %s is %s, which is stricter than the writer's", at, what, limit.RatString()))
 		}
 	}
 	lower := func(s *jsonschema.Schema) (in, ex *big.Rat) { return s.Minimum, s.ExclusiveMinimum }
@@ -284,7 +284,7 @@ func numbers(at string, r *jsonschema.Schema, w writes) (gaps []string) {
 		!w.some(func(s *jsonschema.Schema) bool {
 			return s.MultipleOf != nil && new(big.Rat).Quo(s.MultipleOf, m).IsInt()
 		}) {
-		gaps = append(gaps, fmt.Sprintf("%s: multipleOf is %s, and was less strict", at, m.RatString()))
+		gaps = append(gaps, fmt.Sprintf("%s: multipleOf is %s, which is stricter than the writer's", at, m.RatString()))
 	}
 	return gaps
 }
@@ -293,10 +293,10 @@ func numbers(at string, r *jsonschema.Schema, w writes) (gaps []string) {
 func limits(at, what string, r *jsonschema.Schema, w writes, of func(*jsonschema.Schema) (least, most *int)) (gaps []string) {
 	least, most := of(r)
 	if least != nil && *least > 0 && !w.some(func(s *jsonschema.Schema) bool { l, _ := of(s); return l != nil && *l >= *least }) {
-		gaps = append(gaps, fmt.Sprintf("%s: at least %d %s are asked for, and fewer could be written", at, *least, what))
+		gaps = append(gaps, fmt.Sprintf("%s: at least %d %s are required, but the writer allows fewer", at, *least, what))
 	}
 	if most != nil && !w.some(func(s *jsonschema.Schema) bool { _, m := of(s); return m != nil && *m <= *most }) {
-		gaps = append(gaps, fmt.Sprintf("%s: at most %d %s are accepted, and more could be written", at, *most, what))
+		gaps = append(gaps, fmt.Sprintf("%s: at most %d %s are accepted, but the writer allows more", at, *most, what))
 	}
 	return gaps
 }
@@ -304,7 +304,7 @@ func limits(at, what string, r *jsonschema.Schema, w writes, of func(*jsonschema
 func texts(at string, r *jsonschema.Schema, w writes) []string {
 	gaps := limits(at, "characters", r, w, func(s *jsonschema.Schema) (least, most *int) { return s.MinLength, s.MaxLength })
 	if r.Pattern != nil && !w.some(func(s *jsonschema.Schema) bool { return s.Pattern != nil && s.Pattern.String() == r.Pattern.String() }) {
-		gaps = append(gaps, fmt.Sprintf("%s: the pattern is %s, and was another", at, r.Pattern))
+		gaps = append(gaps, fmt.Sprintf("%s: the pattern %s differs from the writer's", at, r.Pattern))
 	}
 	return gaps
 }
@@ -312,13 +312,13 @@ func texts(at string, r *jsonschema.Schema, w writes) []string {
 func (c *comparison) arrays(at string, r *jsonschema.Schema, w writes) []string {
 	gaps := limits(at, "items", r, w, func(s *jsonschema.Schema) (least, most *int) { return s.MinItems, s.MaxItems })
 	if r.UniqueItems && !w.some(func(s *jsonschema.Schema) bool { return s.UniqueItems }) {
-		gaps = append(gaps, at+": items must be unique, and were not")
+		gaps = append(gaps, at+": items must be unique, but the writer allows duplicates")
 	}
 	if r.Contains != nil && !w.some(func(s *jsonschema.Schema) bool {
 		return s.Contains != nil && len(c.gaps(at, r.Contains, c.written(s.Contains))) == 0 && len(c.gaps(at, s.Contains, c.written(r.Contains))) == 0 &&
 			equal(r.MinContains, s.MinContains) && equal(r.MaxContains, s.MaxContains)
 	}) {
-		gaps = append(gaps, at+": contains was another")
+		gaps = append(gaps, at+": \"contains\" differs from the writer's")
 	}
 	if r.UnevaluatedItems != nil {
 		gaps = append(gaps, at+": unevaluatedItems cannot be compared")
@@ -363,14 +363,14 @@ func (c *comparison) objects(at string, r *jsonschema.Schema, w writes) []string
 	}
 	for _, name := range r.Required {
 		if !required[name] {
-			gaps = append(gaps, fmt.Sprintf("%s: property %s is required, and was not", at, name))
+			gaps = append(gaps, fmt.Sprintf("%s: property %s is required, but is optional for the writer", at, name))
 		}
 	}
 	gaps = append(gaps, c.dependent(at, r, w)...)
 	if r.PropertyNames != nil && !w.some(func(s *jsonschema.Schema) bool {
 		return s.PropertyNames != nil && len(c.gaps(at, r.PropertyNames, c.written(s.PropertyNames))) == 0
 	}) {
-		gaps = append(gaps, at+": propertyNames was less strict")
+		gaps = append(gaps, at+": propertyNames is stricter than the writer's")
 	}
 	if r.UnevaluatedProperties != nil {
 		gaps = append(gaps, at+": unevaluatedProperties cannot be compared")
@@ -390,9 +390,9 @@ func (c *comparison) objects(at string, r *jsonschema.Schema, w writes) []string
 		for _, s := range apply {
 			switch g := c.gaps(at+"/"+name, s, values); {
 			case len(g) > 0 && !named:
-				gaps = append(gaps, fmt.Sprintf("%s: property %s is new, and could be written with any value before: additionalProperties was not false", at, name))
+				gaps = append(gaps, fmt.Sprintf("%s: property %s is new, but the writer allows any value for it because additionalProperties is not false", at, name))
 			case len(g) > 0 && !byReader && s == nothing:
-				gaps = append(gaps, fmt.Sprintf("%s: property %s is gone, and additionalProperties is false", at, name))
+				gaps = append(gaps, fmt.Sprintf("%s: property %s was removed, and additionalProperties is false", at, name))
 			default:
 				gaps = append(gaps, g...)
 			}
@@ -419,8 +419,8 @@ func (c *comparison) others(at string, r *jsonschema.Schema, w writes) (gaps []s
 		}
 		return nil
 	}
-	// accepted reports whether a schema accepts all additional properties that one of the writer's allows, except
-	// those that match a pattern of the reader.
+	// accepted reports whether a schema accepts all additional properties that one of the writer's schemas allows,
+	// except those that match a pattern of the reader.
 	accepted := func(s, by *jsonschema.Schema, except map[jsonschema.Regexp]*jsonschema.Schema) bool {
 		for re, p := range by.PatternProperties {
 			if same(except, re) == nil && len(c.gaps(at+"/*", s, c.written(p))) > 0 {
@@ -432,7 +432,7 @@ func (c *comparison) others(at string, r *jsonschema.Schema, w writes) (gaps []s
 	}
 	for _, s := range rest {
 		if !w.some(func(by *jsonschema.Schema) bool { return accepted(s, by, r.PatternProperties) }) {
-			gaps = append(gaps, at+": additionalProperties is stricter than it was")
+			gaps = append(gaps, at+": additionalProperties is stricter than the writer's")
 		}
 	}
 	for re, s := range r.PatternProperties {
@@ -440,7 +440,7 @@ func (c *comparison) others(at string, r *jsonschema.Schema, w writes) (gaps []s
 			p := same(by.PatternProperties, re)
 			return p != nil && len(c.gaps(at+"/*", s, c.written(p))) == 0 || accepted(s, by, nil)
 		}) {
-			gaps = append(gaps, fmt.Sprintf("%s: properties like %s could be written with other values before", at, re))
+			gaps = append(gaps, fmt.Sprintf("%s: the writer allows other values for properties that match %s", at, re))
 		}
 	}
 	return gaps
@@ -456,12 +456,12 @@ func (c *comparison) dependent(at string, r *jsonschema.Schema, w writes) (gaps 
 	}
 	for _, name := range slices.Sorted(maps.Keys(asked)) {
 		if values, _ := w.member(name); values.kinds == 0 {
-			continue // no object has it
+			continue // no written object has this property
 		}
 		with := w.and(&jsonschema.Schema{Required: []string{name}}).and(before[name]...)
 		for _, s := range asked[name] {
 			if len(c.gaps(at, s, with)) > 0 {
-				gaps = append(gaps, fmt.Sprintf("%s: more is asked of an object with property %s", at, name))
+				gaps = append(gaps, fmt.Sprintf("%s: objects with property %s have stricter requirements than the writer's", at, name))
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-// Package jsonschema is JSON Schema as a [schema.Language].
+// Package jsonschema implements [schema.Language] for JSON Schema.
 package jsonschema
 
 import (
@@ -21,8 +21,8 @@ import (
 // Language is JSON Schema. A schema without a draft is read as draft 7, as registry clients do.
 type Language struct{}
 
-// count numbers the parsed schemas. Each gets its own location, so that a subschema shows which of two it belongs
-// to.
+// count numbers the parsed schemas. Each gets a unique location, which identifies the schema that a subschema
+// belongs to.
 var count atomic.Int64
 
 type parsed struct {
@@ -51,7 +51,7 @@ func (Language) Parse(text string, refs []schema.Reference) (schema.Schema, erro
 	}
 	var s *jsonschema.Schema
 	if !bounded(func() { s, err = c.Compile(root) }) {
-		return nil, errors.New("a pattern of its $schema takes too long")
+		return nil, errors.New("a pattern in the schema's $schema takes too long to match")
 	}
 	if err != nil {
 		return nil, errors.New(strings.ReplaceAll(err.Error(), root, ""))
@@ -61,8 +61,8 @@ func (Language) Parse(text string, refs []schema.Reference) (schema.Schema, erro
 	return &parsed{s, root, doc, compact.String(), schema.JSON(doc)}, err
 }
 
-// Limits beyond which compiling is slow: the compiler searches all subschemas for each one, repeats that for hidden
-// locations, and traverses nested schemas from each level.
+// Beyond these limits, compiling is slow. For each subschema the compiler searches all others, it repeats that for
+// locations unknown to the draft, and it traverses nested schemas once for each level.
 const (
 	maxDepth  = 200
 	maxHidden = 1000
@@ -123,12 +123,12 @@ func checkShape(doc any) error {
 	case long != "":
 		return fmt.Errorf("the number %.40s has more than %d digits when written without an exponent", long, maxDigits)
 	case deepest > maxDepth:
-		return fmt.Errorf("it is nested %d deep, at most %d are allowed", deepest, maxDepth)
+		return fmt.Errorf("the schema is nested %d levels deep; the limit is %d", deepest, maxDepth)
 	case parts > maxParts:
-		return fmt.Errorf("it has %d schemas within it, at most %d are allowed: split it, and refer to the parts", parts, maxParts)
+		return fmt.Errorf("the schema has %d subschemas; the limit is %d: split it, and use references", parts, maxParts)
 	case len(places) > maxHidden:
-		return fmt.Errorf("it refers to %d places where its draft has no schemas, at most %d are allowed: "+
-			"name them definitions instead of $defs, or say in $schema that it is of draft 2019-09 or later", len(places), maxHidden)
+		return fmt.Errorf("the schema refers to %d locations that its draft does not treat as schemas; the limit is %d: "+
+			"use definitions instead of $defs, or set $schema to draft 2019-09 or later", len(places), maxHidden)
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func TestParse(t *testing.T) {
 	parse(t, `{"$id":"http://example.com/a.json","items":{"$ref":"b/c.json"}}`, schema.Reference{Name: "http://example.com/b/c.json", Text: `{}`})
 }
 
-// many is a list of parts with numbers in the place of #.
+// many returns n copies of part, with # replaced by the index.
 func many(n int, part string) string {
 	all := make([]string, n)
 	for i := range all {
@@ -55,7 +55,7 @@ func TestLarge(t *testing.T) {
 	used := cpu(t, func() {
 		require.Empty(t, after.CannotRead(before, false))
 		require.Len(t, before.CannotRead(after, false), 1)
-		// Each alternative of one is compared with each of the other.
+		// Every alternative of one schema is compared with every alternative of the other.
 		before, after = parse(t, `{"oneOf":[`+many(100, `{"const":"S#"}`)+`]}`), parse(t, `{"oneOf":[`+many(101, `{"const":"S#"}`)+`]}`)
 		require.Empty(t, after.CannotRead(before, false))
 		before, after = parse(t, `{"oneOf":[`+many(3000, `{"minLength":#}`)+`]}`), parse(t, `{"oneOf":[`+many(3001, `{"minLength":#}`)+`]}`)
@@ -70,15 +70,15 @@ func TestLarge(t *testing.T) {
 	require.Less(t, used, 10*time.Second, "one match that is given up, and not a hundred")
 	require.Less(t, rusage(t).Maxrss, int64(256<<10), "KiB")
 	_, err := Language{}.Parse(strings.Repeat(`{"items":`, 1000)+"{}"+strings.Repeat("}", 1000), nil)
-	require.ErrorContains(t, err, "nested 1000 deep, at most 200")
+	require.ErrorContains(t, err, "nested 1000 levels deep; the limit is 200")
 	_, err = Language{}.Parse(`{"properties":{`+many(maxParts, `"S#":true`)+`}}`, nil)
-	require.ErrorContains(t, err, "at most 30000 are allowed")
+	require.ErrorContains(t, err, "the limit is 30000")
 	defs := func(n int) string {
 		return many(n, `"S#":{}`) + `},"properties":{` + many(n, `"S#":{"$ref":"@/$defs/S#"}`) + `}}`
 	}
 	text := strings.ReplaceAll(`{"$defs":{`+defs(maxHidden+1), "@", "#")
 	_, err = Language{}.Parse(text, nil)
-	require.ErrorContains(t, err, "at most 1000 are allowed")
+	require.ErrorContains(t, err, "the limit is 1000")
 	parse(t, `{"$schema":"https://json-schema.org/draft/2020-12/schema",`+text[1:])
 }
 
@@ -106,7 +106,7 @@ func TestCompatible(t *testing.T) {
 		{`{"type":"number"}`, `{"type":"integer"}`, true, true},
 		{`{"type":"integer"}`, `{"type":"number"}`, false, false},
 		{`{"type":"integer"}`, `{"type":"string"}`, false, false},
-		// One optional property more: others could have written it with any value.
+		// Adding an optional property is incompatible, since old writers could have given it any value.
 		{`{"type":"object","properties":{"a":{},"b":{"type":"string"}}}`, `{"type":"object","properties":{"a":{}}}`, false, true},
 		{`{"type":"object","properties":{"a":{},"b":{"type":"string"}},"additionalProperties":false}`, `{"type":"object","properties":{"a":{}},"additionalProperties":false}`, true, true},
 		{`{"type":"object","properties":{"a":{}},"additionalProperties":false}`, `{"type":"object","properties":{"a":{},"b":{}},"additionalProperties":false}`, false, true},
@@ -129,7 +129,7 @@ func TestCompatible(t *testing.T) {
 	}
 }
 
-// maker makes schemas and documents of a few words, so that they often meet.
+// maker generates schemas and documents from a small vocabulary, so that they often match.
 type maker struct{ *rand.Rand }
 
 func pick[T any](m maker, all ...T) T { return all[m.IntN(len(all))] }
@@ -205,7 +205,7 @@ func (m maker) schema(depth int) any {
 	return s
 }
 
-// change changes a schema at one place or another.
+// change modifies a schema in a random place.
 func (m maker) change(v any, depth int) any {
 	s, ok := v.(map[string]any)
 	if !ok || m.IntN(6) == 0 {
@@ -267,7 +267,7 @@ func TestCompatibleWithDocuments(t *testing.T) {
 	require.Greater(t, witnessed*100, (pairs-compatible)*75)
 }
 
-// Patterns are taken that JavaScript without its flag u, Java and Python take.
+// Patterns are accepted if Java, Python and JavaScript without the u flag accept them.
 func TestLoosePatterns(t *testing.T) {
 	for pattern, matches := range map[string]string{`^[a-z\-\_]+$`: "a-_", `^[\w-.]+\@x$`: "a-.@x", `^\p{L}$`: "é"} {
 		s := parse(t, schema.JSON(map[string]any{"pattern": pattern}))
@@ -276,7 +276,7 @@ func TestLoosePatterns(t *testing.T) {
 	}
 }
 
-// A number that exact arithmetic cannot hold is refused, wherever it stands.
+// A number too large for exact arithmetic is rejected anywhere in a schema.
 func TestLongNumbers(t *testing.T) {
 	for _, shape := range []string{`{"multipleOf":N}`, `{"maximum":N}`, `{"minLength":N}`, `{"enum":[N,1]}`, `{"items":{"const":[N]}}`} {
 		for _, n := range []string{"1e9999999", "1E-9999999", "1e99999999999999999999", "1" + strings.Repeat("0", maxDigits)} {

@@ -33,8 +33,8 @@ func kindsOf(s *jsonschema.Schema) (k kinds) {
 	return k
 }
 
-// writes is a set of values that a writer may produce: those of some kinds that all of some schemas accept, and
-// that none of some others accepts.
+// writes is a set of values that a writer may produce. A value belongs to it if it has one of the given kinds,
+// every required schema accepts it, and no excluded schema does.
 type writes struct {
 	*effort
 	all, none []*jsonschema.Schema
@@ -46,7 +46,7 @@ func (e *effort) written(all ...*jsonschema.Schema) writes {
 	return writes{effort: e, kinds: every}.and(all...)
 }
 
-// and returns the values that more schemas also accept.
+// and narrows the set to the values that the given schemas also accept.
 func (w writes) and(more ...*jsonschema.Schema) writes {
 	w.all, w.none = slices.Clip(w.all), slices.Clip(w.none)
 	var add func(s *jsonschema.Schema)
@@ -92,7 +92,7 @@ func (w writes) cases() []writes {
 			parts = append(parts, w.and(a))
 		}
 		if len(s.AnyOf) == 0 {
-			w.spend(100 * len(s.OneOf) * len(s.OneOf)) // and as much memory
+			w.spend(100 * len(s.OneOf) * len(s.OneOf)) // the memory use is quadratic too
 			for i, a := range s.OneOf {
 				part := w.and(a)
 				part.none = slices.Concat(part.none, s.OneOf[:i], s.OneOf[i+1:])
@@ -235,7 +235,7 @@ func asSchema(v any) []*jsonschema.Schema {
 	return nil
 }
 
-// nothing accepts nothing.
+// nothing is a schema that accepts no value.
 var nothing = func() *jsonschema.Schema {
 	no := false
 	return &jsonschema.Schema{Bool: &no}

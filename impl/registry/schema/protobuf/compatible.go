@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// alike groups the kinds that are compatible on the wire, according to Protobuf's guide.
-var alike = [][]protoreflect.Kind{
+// compatibleKinds groups the kinds that are compatible on the wire, according to Protobuf's guide.
+var compatibleKinds = [][]protoreflect.Kind{
 	{protoreflect.Int32Kind, protoreflect.Int64Kind, protoreflect.Uint32Kind, protoreflect.Uint64Kind, protoreflect.BoolKind},
 	{protoreflect.Int32Kind, protoreflect.Int64Kind, protoreflect.Uint32Kind, protoreflect.Uint64Kind, protoreflect.EnumKind},
 	{protoreflect.Sint32Kind, protoreflect.Sint64Kind},
@@ -50,7 +50,7 @@ func (c *comparison) messages(reader, writer interface {
 		}
 		r := of[w.Name()]
 		if r == nil {
-			c.gap("message %s is gone", w.FullName())
+			c.gap("message %s was removed", w.FullName())
 			continue
 		}
 		c.fields(r, w)
@@ -79,10 +79,10 @@ func (c *comparison) fields(reader, writer protoreflect.MessageDescriptor) {
 		r := ofReader[w.Number()]
 		if r == nil {
 			if w.Cardinality() == protoreflect.Required {
-				c.gap("field %s is required, and gone", w.FullName())
+				c.gap("required field %s was removed", w.FullName())
 			}
 			if o := oneof(w); o != nil && kept[o.Name()] {
-				c.gap("field %s of oneof %s was removed: a reader would take the oneof for unset", w.FullName(), o.Name())
+				c.gap("field %s of oneof %s was removed: a reader would treat the oneof as unset", w.FullName(), o.Name())
 			}
 			continue
 		}
@@ -91,7 +91,7 @@ func (c *comparison) fields(reader, writer protoreflect.MessageDescriptor) {
 	for i := range reader.Fields().Len() {
 		r := reader.Fields().Get(i)
 		if w := ofWriter[r.Number()]; r.Cardinality() == protoreflect.Required && (w == nil || w.Cardinality() != protoreflect.Required) {
-			c.gap("field %s is required, and was not", r.FullName())
+			c.gap("field %s is required, but is not required for the writer", r.FullName())
 		}
 	}
 	// A reader keeps only the last field of a oneof.
@@ -108,7 +108,7 @@ func (c *comparison) fields(reader, writer protoreflect.MessageDescriptor) {
 		}
 		for _, w := range before[min(1, len(before)):] {
 			if oneof(w) == nil || oneof(w) != oneof(before[0]) {
-				c.gap("fields %s and %s are in one oneof, and could both be set", before[0].FullName(), w.FullName())
+				c.gap("fields %s and %s are in one oneof, but the writer may set both", before[0].FullName(), w.FullName())
 				break
 			}
 		}
@@ -135,7 +135,7 @@ func oneof(f protoreflect.FieldDescriptor) protoreflect.OneofDescriptor {
 // field compares two fields with the same number.
 func (c *comparison) field(r, w protoreflect.FieldDescriptor) {
 	if r.IsMap() != w.IsMap() || r.IsList() != w.IsList() {
-		c.gap("field %s was %s, and is %s", w.FullName(), typeOf(w), typeOf(r))
+		c.gap("field %s changed from %s to %s", w.FullName(), typeOf(w), typeOf(r))
 		return
 	}
 	if r.IsMap() {
@@ -143,14 +143,14 @@ func (c *comparison) field(r, w protoreflect.FieldDescriptor) {
 		c.field(r.MapValue(), w.MapValue())
 		return
 	}
-	same := r.Kind() == w.Kind() || slices.ContainsFunc(alike, func(group []protoreflect.Kind) bool {
+	same := r.Kind() == w.Kind() || slices.ContainsFunc(compatibleKinds, func(group []protoreflect.Kind) bool {
 		return slices.Contains(group, r.Kind()) && slices.Contains(group, w.Kind())
 	})
 	if same && r.Message() != nil {
 		same = within(r.Message()) == within(w.Message())
 	}
 	if !same {
-		c.gap("field %s was %s, and is %s", w.FullName(), typeOf(w), typeOf(r))
+		c.gap("field %s changed from %s to %s", w.FullName(), typeOf(w), typeOf(r))
 		return
 	}
 	if r.Message() != nil {

@@ -1,4 +1,4 @@
-// Package protobuf is Protobuf as a [schema.Language]. A schema arrives as text or, from some clients, as a
+// Package protobuf implements [schema.Language] for Protobuf. A schema arrives as text or, from some clients, as a
 // serialized descriptor in base64. It is stored as text.
 package protobuf
 
@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 )
 
-// Language is Protobuf.
+// Language implements [schema.Language] for Protobuf.
 type Language struct{}
 
 // root is the file name given to a schema.
@@ -65,8 +65,8 @@ func (Language) Parse(text string, refs []schema.Reference) (schema.Schema, erro
 	return p, err
 }
 
-// maxLine is the longest source line in bytes, if it is the only long one. The compiler rescans a line for each of
-// its tokens.
+// maxLine is the length limit in bytes for a schema with a single long line. The compiler rescans a line for each
+// of its tokens.
 const maxLine = 100_000
 
 func checkLines(source string) error {
@@ -76,7 +76,7 @@ func checkLines(source string) error {
 		squares += len(line) * len(line)
 	}
 	if squares > maxLine*maxLine {
-		return fmt.Errorf("it has lines of up to %d bytes, which take too long to read: break them", longest)
+		return fmt.Errorf("the schema has lines of up to %d bytes, which take too long to parse: add line breaks", longest)
 	}
 	return nil
 }
@@ -93,8 +93,8 @@ func serialized(text string) *descriptorpb.FileDescriptorProto {
 	return d
 }
 
-// nameFields sets the fields' JSON names. Descriptors embedded in programs lack them, and the compiler would take
-// them all for "".
+// nameFields sets the fields' JSON names. Descriptors embedded in programs lack them, and the compiler would treat
+// them all as "".
 func nameFields(all []*descriptorpb.DescriptorProto) {
 	for _, m := range all {
 		for _, f := range m.Field {

@@ -51,7 +51,7 @@ message Order {
 	require.Equal(t, b, c)
 	t.Log(s.Text())
 	t.Log(s.Normal())
-	// A program has its descriptors without names for JSON.
+	// Descriptors embedded in a program have no JSON names.
 	raw, err := base64.StdEncoding.DecodeString(b)
 	require.NoError(t, err)
 	var d descriptorpb.FileDescriptorProto
@@ -125,23 +125,23 @@ message A {
 	t.Log(again.Text())
 }
 
-// A long line takes the square of its length.
+// The time to parse a line is quadratic in its length.
 func TestLongLines(t *testing.T) {
 	message := `syntax = "proto3"; message A {` + strings.Repeat(" ", 100)
 	parse(t, message+strings.Repeat("\n", maxLine)+"}")
 	_, err := Language{}.Parse(message+strings.Repeat(" ", maxLine)+"}", nil)
-	require.ErrorContains(t, err, "lines of up to 100131 bytes, which take too long to read: break them")
+	require.ErrorContains(t, err, "lines of up to 100131 bytes, which take too long to parse: add line breaks")
 }
 
-// The numbers of a oneof's fields may lie on both sides of others.
+// The field numbers of a oneof may be interleaved with those of other fields.
 func TestOneofNumbers(t *testing.T) {
 	a := parse(t, `syntax = "proto3"; message A { oneof o { int32 a = 1; int32 d = 4; } int32 b = 2; oneof p { int32 e = 5; int32 c = 3; } }`)
 	b := parse(t, `syntax = "proto3"; message A { int32 b = 2; oneof o { int32 d = 4; int32 a = 1; } oneof p { int32 c = 3; int32 e = 5; } }`)
 	require.Equal(t, a.Normal(), b.Normal())
 }
 
-// Writers name a nested message by its place, among which the entries of maps count: the text
-// that is kept of a descriptor has them all where they were.
+// Writers identify a nested message by its index, which also counts map entries. The text stored for a descriptor
+// must preserve these indexes.
 func TestNestedPlaces(t *testing.T) {
 	for _, body := range []string{
 		`message In {} map<string, string> m = 1; message After {}`,

@@ -11,7 +11,7 @@ import (
 	_ "gocloud.dev/blob/fileblob" // file://
 )
 
-// openers by scheme.
+// openers maps each URL scheme to its opener.
 var openers = map[string]cli.Opener{"file": cloud.Open}
 
 func main() { os.Exit(cli.Main(openers, os.Args[1:])) }

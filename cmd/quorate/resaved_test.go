@@ -13,18 +13,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// alone is the beginning of the trace of a voter that is the only one.
+// alone is the start of a trace of a single-voter quorum.
 const alone = `{"v":1,"node":{"id":1,"dir":"ihQrOpc40tuTCPkS2JD4BQ"},"inc":1,"seq":1,"step":1,"action":"Restart","state":{"role":"Unattached","epoch":0,"leader":-1,"voted":-1,"hw":-1,"logStart":0,"logEnd":0,"lastEpoch":0,"flushed":0,"digest":"0000000000000000"},"durable":{"election":true,"logEnd":0}}
 {"v":1,"node":{"id":1,"dir":"ihQrOpc40tuTCPkS2JD4BQ"},"inc":1,"seq":2,"step":1,"action":"BecomeProspective","state":{"role":"Prospective","epoch":0,"leader":-1,"voted":-1,"hw":-1,"logStart":0,"logEnd":0,"lastEpoch":0,"flushed":0,"digest":"0000000000000000"}}
 {"v":1,"node":{"id":1,"dir":"ihQrOpc40tuTCPkS2JD4BQ"},"inc":1,"seq":3,"step":1,"action":"BecomeCandidate","state":{"role":"Candidate","epoch":1,"leader":-1,"voted":1,"hw":-1,"logStart":0,"logEnd":0,"lastEpoch":0,"flushed":0,"digest":"0000000000000000"},"durable":{"election":true}}
 `
 
-// costs are lines of a report that differ from run to run.
+// costs matches the lines of a report that vary from run to run.
 var costs = regexp.MustCompile(`(?m)^.* steps/s, .*\n.*\n`)
 
-// Files that editors, Windows and spreadsheets have saved again say what they said, or the cause is
-// named.
-func TestSavedAgain(t *testing.T) {
+// Files that an editor, Windows or a spreadsheet has re-saved give the same result, or an error that names the
+// cause.
+func TestResavedFiles(t *testing.T) {
 	forms := map[string]func(text string) string{
 		"with a byte order mark":         func(text string) string { return "\ufeff" + text },
 		"with carriage returns":          func(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") },
@@ -46,7 +46,7 @@ func TestSavedAgain(t *testing.T) {
 	for _, c := range []struct {
 		name, text string
 		command    func(file string) []string
-		packed     bool // it may be compressed, or of UTF-16
+		packed     bool // whether the file may be compressed or in UTF-16
 	}{
 		{"models.toml", "# of two\n[[model]]\nname = 'small'\nvoters = 2\nepochs = 1\n", func(file string) []string { return []string{"check", "-file", file} }, false},
 		{"t.itf.json", "{\"vars\": [\"A\"],\n\"states\": [{\"A\": {\"role\": \"Unattached\"}},\n{\"A\": {\"role\": \"Candidate\"}}]}\n", func(file string) []string { return []string{"replay", "-model", "election", file} }, false},
@@ -65,7 +65,7 @@ func TestSavedAgain(t *testing.T) {
 		for name, form := range forms {
 			_, got, errs := ask(form(c.text))
 			if !c.packed && (name == "of UTF-16" || strings.HasPrefix(name, "compressed")) {
-				require.Contains(t, errs, "no text in UTF-8", "%s %s", c.name, name)
+				require.Contains(t, errs, "not UTF-8 text", "%s %s", c.name, name)
 				continue
 			}
 			require.Empty(t, errs, "%s %s", c.name, name)

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/impl/registry/journal"
 )
 
-// own registers the routes that are specific to this registry.
-func (s *Server) own() {
+// registerAdminRoutes registers the routes that are specific to this registry.
+func (s *Server) registerAdminRoutes() {
 	// An instance is live until it fails, and ready when it serves.
 	s.mux.HandleFunc("GET /health/live", func(w http.ResponseWriter, _ *http.Request) {
 		if err := s.cfg.Registry.Err(); err != nil {
@@ -70,7 +70,7 @@ func reply(w http.ResponseWriter, v any, err error) {
 	case err == nil:
 		w.Header().Set("Content-Type", "application/json")
 		if err := json.NewEncoder(w).Encode(v); err != nil {
-			return // the client has gone
+			return // the client has disconnected
 		}
 	case errors.As(err, &notLeader):
 		http.Error(w, err.Error(), http.StatusMisdirectedRequest)

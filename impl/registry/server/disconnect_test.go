@@ -32,8 +32,8 @@ func (w watched) CannotRead(writer schema.Schema, lenient bool) []string {
 	return w.Schema.CannotRead(writer.(watched).Schema, lenient)
 }
 
-// Whenever a client goes, no further schema is parsed or compared for it, and nothing is registered.
-func TestClientHasGone(t *testing.T) {
+// Once a client disconnects, no further schema is parsed or compared for it, and nothing is registered.
+func TestClientDisconnects(t *testing.T) {
 	const versions = 4
 	m := quorum(t, 1, nil)[0]
 	enum := func(i int) string {
@@ -45,7 +45,7 @@ func TestClientHasGone(t *testing.T) {
 	}
 	require.NoError(t, m.client.SetCompatibility(t.Context(), sr.SetCompatibility{Level: sr.CompatFullTransitive}, "s")[0].Err)
 	defer func() { server.Languages["AVRO"] = avro.Language{} }()
-	for goes := 1; goes <= 1+3*versions; goes++ { // each is parsed, and compared both ways
+	for goes := 1; goes <= 1+3*versions; goes++ { // each version is parsed, and compared in both directions
 		ctx, cancel := context.WithCancel(t.Context())
 		works := 0
 		server.Languages["AVRO"] = watched{works: func() {

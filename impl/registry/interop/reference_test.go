@@ -31,7 +31,7 @@ type maker struct {
 
 func pick[T any](m *maker, all ...T) T { return all[m.IntN(len(all))] }
 
-// avro is a random type. Names come again in other schemas, and not in the same.
+// avro returns a random Avro type. Names repeat across schemas, but not within one schema.
 func (m *maker) avro(depth int) any {
 	if depth == 0 || m.IntN(3) > 0 {
 		return pick(m, "int", "long", "float", "double", "string", "bytes", "boolean", "null")
@@ -73,7 +73,7 @@ func (m *maker) avro(depth int) any {
 	return map[string]any{"type": "record", "name": name, "namespace": pick(m, "x", "x", "y"), "doc": "<d>", "fields": fields}
 }
 
-// change changes a type at one place.
+// change modifies a type in one place.
 func (m *maker) change(v any, depth int) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -137,7 +137,7 @@ func TestAvroPairs(t *testing.T) {
 			err = errors.Join(err, e)
 		}
 		if err != nil || pair[0].Text() == pair[1].Text() {
-			continue // a name came twice
+			continue // a name was defined twice
 		}
 		all = append(all, pair)
 		fmt.Fprintf(&in, "%s\t%s\n", schema.JSON(reader), schema.JSON(writer))
@@ -160,7 +160,7 @@ func TestAvroPairs(t *testing.T) {
 	fmt.Printf("interop: Avro: %d pairs of schemas, of which %d are compatible\n", pairs, compatible)
 }
 
-// fields are those of a random message.
+// fields returns the fields of a random message.
 func (m *maker) fields() map[int]string {
 	all := map[int]string{}
 	for n := 1; n < 5; n++ {

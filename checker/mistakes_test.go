@@ -27,8 +27,8 @@ type (
 	leaseSink  = checker.Sink[lease.State]
 )
 
-// slippedLease is the lease example with one more action, Renew, or with a method changed.
-type slippedLease struct {
+// faultyLease is the lease example with an extra action, Renew, or with one method changed.
+type faultyLease struct {
 	*lease.Spec
 	renew func(s *leaseState, out *leaseSink) // called when the lock is held
 	init  func(out *leaseSink)
@@ -38,7 +38,7 @@ type slippedLease struct {
 
 var renew = checker.Instance{Action: lease.Release + 1}
 
-func (m slippedLease) Info() *checker.Info {
+func (m faultyLease) Info() *checker.Info {
 	info := m.Spec.Info()
 	info.Name, info.FormatStep = "m", nil
 	if m.renew != nil {
@@ -50,7 +50,7 @@ func (m slippedLease) Info() *checker.Info {
 	return info
 }
 
-func (m slippedLease) Init(out *leaseSink) {
+func (m faultyLease) Init(out *leaseSink) {
 	if m.init != nil {
 		m.init(out)
 		return
@@ -58,21 +58,21 @@ func (m slippedLease) Init(out *leaseSink) {
 	m.Spec.Init(out)
 }
 
-func (m slippedLease) Next(s *leaseState, out *leaseSink) {
+func (m faultyLease) Next(s *leaseState, out *leaseSink) {
 	m.Spec.Next(s, out)
 	if m.renew != nil && s.Holder != 0 {
 		m.renew(s, out)
 	}
 }
 
-func (m slippedLease) Check(s *leaseState) (violated, reached checker.Props) {
+func (m faultyLease) Check(s *leaseState) (violated, reached checker.Props) {
 	if violated, reached = m.Spec.Check(s); m.check != nil {
 		return m.check(s, violated, reached)
 	}
 	return violated, reached
 }
 
-func (m slippedLease) module() *module.Module {
+func (m faultyLease) module() *module.Module {
 	if m.Spec == nil {
 		m.Spec = &lease.Spec{Clients: 2, Tokens: 3}
 	}
@@ -85,11 +85,11 @@ func emit[S any](out *checker.Sink[S], i checker.Instance, t S) {
 }
 
 func renewing(f func(s *leaseState, out *leaseSink)) *module.Module {
-	return slippedLease{renew: f}.module()
+	return faultyLease{renew: f}.module()
 }
 
 func checking(f func(s *leaseState, violated, reached checker.Props) (checker.Props, checker.Props)) *module.Module {
-	return slippedLease{check: f}.module()
+	return faultyLease{check: f}.module()
 }
 
 // run runs a command of a program around a module, and returns its output on one line.
@@ -99,14 +99,14 @@ func run(m *module.Module, args string) (code int, text string) {
 	return code, strings.Join(strings.Fields(out.String()), " ")
 }
 
-type slip struct {
+type fault struct {
 	name   string
 	module func() *module.Module
 	code   int
 	want   string // parts of the output, separated by …
 }
 
-func (s *slip) try(t *testing.T, args string) {
+func (s *fault) try(t *testing.T, args string) {
 	code, text := run(s.module(), args)
 	assert.Equal(t, s.code, code, "%s: %s: %s", s.name, args, text)
 	for part := range strings.SplitSeq(s.want, "…") {
@@ -118,9 +118,9 @@ func with(f func(s *leaseState, out *leaseSink)) func() *module.Module {
 	return func() *module.Module { return renewing(f) }
 }
 
-func stepSlips() []slip {
+func stepMistakes() []fault {
 	const differs = "two calls of Next give different steps for the same state, first at action Renew"
-	return []slip{
+	return []fault{
 		{"t := s for t := *s", with(func(s *leaseState, out *leaseSink) {
 			t := s
 			t.Holder = 0
@@ -167,18 +167,18 @@ func stepSlips() []slip {
 			t.Holder = 0
 		}), 2, "the successor by action Renew is modified after out.Commit"},
 		{"an action without a name", with(func(s *leaseState, out *leaseSink) { emit(out, checker.Instance{Action: 9}, *s) }), 2, "action number 9, but Info.Actions has only 5 names"},
-		{"an index out of range", with(Renew), 2, "index out of range…panic in action Renew…slips_test.go:…after 1 step…lock.token: 0 -> 1"},
+		{"an index out of range", with(Renew), 2, "index out of range…panic in action Renew…mistakes_test.go:…after 1 step…lock.token: 0 -> 1"},
 	}
 }
 
-// Renew panics as soon as somebody has the lock.
+// Renew panics as soon as any client holds the lock.
 func Renew(s *leaseState, _ *leaseSink) { _ = make([]int, 1)[s.Holder] }
 
-// Every command that takes steps notices a mistake in one.
-func TestSlipsInSteps(t *testing.T) {
+// Every command that takes steps detects a mistake in a step.
+func TestMistakesInSteps(t *testing.T) {
 	trace := filepath.Join(t.TempDir(), "trace.json")
 	require.NoError(t, os.WriteFile(trace, []byte(`{"states":[{"lock":{"token":0}},{"lock":{"token":1}},{"lock":{"token":1}},{"lock":{"token":2}}]}`), 0o644))
-	for _, s := range stepSlips() {
+	for _, s := range stepMistakes() {
 		for _, args := range []string{
 			"check", "check -model m", "check -model m -exact", "check -model m -order dfs", "check -model m -counterexamples 2", "check -model m -witness all",
 			"simulate -behaviours 20 -workers 1", "simulate -swarm -behaviours 4 -workers 1", "find token==9", "find eventually(token==9)", "graph", "replay " + trace,
@@ -189,19 +189,19 @@ func TestSlipsInSteps(t *testing.T) {
 	}
 }
 
-func TestSlipsInPropertiesAndInfo(t *testing.T) {
+func TestMistakesInPropertiesAndInfo(t *testing.T) {
 	type props = checker.Props
 	check := func(f func(s *leaseState, violated, reached props) (props, props)) func() *module.Module {
 		return func() *module.Module { return checking(f) }
 	}
-	info := func(f func(*checker.Info)) func() *module.Module { return slippedLease{info: f}.module }
+	info := func(f func(*checker.Info)) func() *module.Module { return faultyLease{info: f}.module }
 	commit := func(violated, reached props) func() *module.Module {
 		return with(func(s *leaseState, out *leaseSink) {
 			*out.Slot() = *s
 			out.Commit(-1, renew, violated, reached)
 		})
 	}
-	for _, s := range []slip{
+	for _, s := range []fault{
 		{"Check swaps its results", check(func(_ *leaseState, v, r props) (props, props) { return r, v }), 2, "Check reports the Sometimes property TwoBelieve as violated"},
 		{"an invariant is returned as reached", check(func(s *leaseState, _, r props) (props, props) { return 0, r | lease.NoStaleWrite.If(s.Token == 2) }), 2, "Check reports the invariant property NoStaleWrite as reached"},
 		{"Commit swaps its arguments", commit(0, lease.NoStaleWrite), 2, "action Renew reports the invariant property NoStaleWrite as reached"},
@@ -213,7 +213,7 @@ func TestSlipsInPropertiesAndInfo(t *testing.T) {
 			s.Believes[0], s.Believes[1] = min(s.Believes[0], s.Believes[1]), max(s.Believes[0], s.Believes[1])
 			return v, r
 		}), 2, "Check modifies the state"},
-		{"Check divides by zero", check(func(s *leaseState, v, r props) (props, props) { return v.If(1/(2-int(s.Token)) > 0), r }), 2, "divide by zero…panic in a property of Check…slips_test.go:…lock.token: 1 -> 2"},
+		{"Check divides by zero", check(func(s *leaseState, v, r props) (props, props) { return v.If(1/(2-int(s.Token)) > 0), r }), 2, "divide by zero…panic in a property of Check…mistakes_test.go:…lock.token: 1 -> 2"},
 		{"Check remembers earlier states", func() *module.Module {
 			calls := 0
 			return checking(func(_ *leaseState, _, r props) (props, props) { calls++; return lease.NoStaleWrite.If(calls == 1), r })
@@ -229,22 +229,22 @@ func TestSlipsInPropertiesAndInfo(t *testing.T) {
 }
 
 func TestVacuousRuns(t *testing.T) {
-	lazy := slippedLease{Spec: &lease.Spec{Clients: 1, Tokens: 3}}.module
-	noTokens := slippedLease{Spec: &lease.Spec{Clients: 2}, info: func(i *checker.Info) { i.Properties = i.Properties[:1] }}.module
-	noProperties := slippedLease{Spec: &lease.Spec{Clients: 1, Tokens: 3}, info: func(i *checker.Info) { i.Properties = nil }}.module
-	sound := slippedLease{}.module
-	for args, slips := range map[string][]slip{
+	lazy := faultyLease{Spec: &lease.Spec{Clients: 1, Tokens: 3}}.module
+	noTokens := faultyLease{Spec: &lease.Spec{Clients: 2}, info: func(i *checker.Info) { i.Properties = i.Properties[:1] }}.module
+	noProperties := faultyLease{Spec: &lease.Spec{Clients: 1, Tokens: 3}, info: func(i *checker.Info) { i.Properties = nil }}.module
+	sound := faultyLease{}.module
+	for args, slips := range map[string][]fault{
 		"check -model m": {
 			{"a goal is never reached", lazy, 1, "m: vacuous no model of m reaches TwoBelieve"},
 			{"a bound is left at 0", noTokens, 1, "m: vacuous no step was taken…raise the bound tokens"},
 			{"no property", noProperties, 1, "no property was checked"},
-			{"no initial state", slippedLease{init: func(*leaseSink) {}}.module, 2, "has no initial state"},
-			{"Init changes the slot without assigning it", slippedLease{init: func(out *leaseSink) {
+			{"no initial state", faultyLease{init: func(*leaseSink) {}}.module, 2, "has no initial state"},
+			{"Init changes the slot without assigning it", faultyLease{init: func(out *leaseSink) {
 				out.Slot().Token = 3
 				out.Commit(-1, checker.Instance{}, 0, 0)
 				out.Commit(-1, checker.Instance{}, 0, 0)
 			}}.module, 0, "m: holds"},
-			{"a bound has no name", slippedLease{info: func(i *checker.Info) { i.Bounds = nil }}.module, 0, "bound 0 bound - 28"},
+			{"a bound has no name", faultyLease{info: func(i *checker.Info) { i.Bounds = nil }}.module, 0, "bound 0 bound - 28"},
 		},
 		"check": {
 			{"a goal is never reached", lazy, 1, "Never reached in any model of m: TwoBelieve…Do not pin"},
@@ -257,7 +257,7 @@ func TestVacuousRuns(t *testing.T) {
 		"check -model lease -set clients=1 -property TwoBelieve": {{"only that goal is asked for", lease.Module, 1, "never reached: TwoBelieve"}},
 		"check -model m -property=":                              {{"an empty variable", sound, 2, "-property is empty"}},
 		"check -model m -larger 1s":                              {{"nothing to raise", sound, 2, "no numeric constant"}},
-		"check -model m -counterexamples 2": {{"only a restated guard is violated", slippedLease{Spec: &lease.Spec{Clients: 2, Tokens: 3, NoFencing: true},
+		"check -model m -counterexamples 2": {{"only a restated guard is violated", faultyLease{Spec: &lease.Spec{Clients: 2, Tokens: 3, NoFencing: true},
 			info: func(i *checker.Info) { i.Properties[0].Restates = "Fenced" }}.module, 1, "counterexample to NoStaleWrite"}},
 		"simulate -behaviours 5":                   {{"no property", noProperties, 1, "vacuous: no property"}, {"no step", noTokens, 1, "vacuous: no step"}},
 		"simulate -behaviours 5 -weight Acquire=0": {{"the only step is off", sound, 1, "vacuous: no step"}},
@@ -270,7 +270,7 @@ func TestVacuousRuns(t *testing.T) {
 	}
 }
 
-// The models of a module may be too large to search for a goal that one of them misses.
+// A module's other models may be too large to search for a goal that one model misses.
 func TestGoalInLargeModule(t *testing.T) {
 	large := func() *module.Module {
 		return module.Of(&module.Listing[string, struct{}]{
@@ -281,8 +281,8 @@ func TestGoalInLargeModule(t *testing.T) {
 			},
 		})
 	}
-	(&slip{"one model", large, 0, "Goals that this model never reaches: 1. check -module m fails unless"}).try(t, "check -model a")
-	(&slip{"all models", large, 1, "no model of m reaches TwoBelieve"}).try(t, "check -json")
+	(&fault{"one model", large, 0, "Goals that this model never reaches: 1. check -module m fails unless"}).try(t, "check -model a")
+	(&fault{"all models", large, 1, "no model of m reaches TwoBelieve"}).try(t, "check -json")
 }
 
 // A bound that blocks every step is legal if the user has set it.
@@ -293,39 +293,39 @@ func TestBoundSetToZeroIsLegal(t *testing.T) {
 				Name: "m", Models: []int{tokens}, About: func(*int) module.Model { return module.Model{Name: "m"} },
 				Constants: []module.Constant[int]{module.Number("tokens", 0, 3, func(n *int) *int { return n })},
 				New: func(n *int, _ *struct{}, _ module.Drop) module.Subject {
-					return module.Plain(slippedLease{Spec: &lease.Spec{Clients: 2, Tokens: *n}})
+					return module.Plain(faultyLease{Spec: &lease.Spec{Clients: 2, Tokens: *n}})
 				},
 			})
 		}
 	}
-	(&slip{"set", listed(3), 0, "m: holds…tokens bound - 1"}).try(t, "check -model m -set tokens=0")
-	(&slip{"listed", listed(0), 1, "raise the bound tokens"}).try(t, "check -model m -set tokens=0")
+	(&fault{"set", listed(3), 0, "m: holds…tokens bound - 1"}).try(t, "check -model m -set tokens=0")
+	(&fault{"listed", listed(0), 1, "raise the bound tokens"}).try(t, "check -model m -set tokens=0")
 }
 
-// slippedCommit is two-phase commit with a wrong Canonical, Next or Check.
-type slippedCommit struct {
+// faultyCommit is two-phase commit with a wrong Canonical, Next or Check.
+type faultyCommit struct {
 	*twophase.Spec
-	slip string
+	fault string
 }
 
-func (m slippedCommit) Canonical(s *twophase.State) {
+func (m faultyCommit) Canonical(s *twophase.State) {
 	prepared := s.Prepared
-	if m.Spec.Canonical(s); m.slip == "field" {
+	if m.Spec.Canonical(s); m.fault == "field" {
 		s.Prepared = prepared
 	}
 }
 
-func (m slippedCommit) Next(s *twophase.State, out *checker.Sink[twophase.State]) {
-	if m.Spec.Next(s, out); m.slip == "step" && s.RM[0] == twophase.Aborted && s.RM[1] == twophase.Working {
+func (m faultyCommit) Next(s *twophase.State, out *checker.Sink[twophase.State]) {
+	if m.Spec.Next(s, out); m.fault == "step" && s.RM[0] == twophase.Aborted && s.RM[1] == twophase.Working {
 		t := *s
 		t.RM[1] = twophase.Committed
 		emit(out, checker.Instance{Action: twophase.RMChooseToAbort}, t)
 	}
 }
 
-func (m slippedCommit) Check(s *twophase.State) (violated, reached checker.Props) {
+func (m faultyCommit) Check(s *twophase.State) (violated, reached checker.Props) {
 	violated, reached = m.Spec.Check(s)
-	return violated | twophase.Consistent.If(m.slip == "property" && s.RM[0] == twophase.Aborted && s.RM[1] == twophase.Working), reached
+	return violated | twophase.Consistent.If(m.fault == "property" && s.RM[0] == twophase.Aborted && s.RM[1] == twophase.Working), reached
 }
 
 type shortFingerprint struct{ *lease.Spec }
@@ -334,11 +334,11 @@ func (shortFingerprint) Fingerprint(s *leaseState) uint64 {
 	return 1 + uint64(s.Holder)<<8 + uint64(s.Token)<<16
 }
 
-func TestSlipsThatMergeStates(t *testing.T) {
-	commit := func(slip string) func() *module.Module {
-		return func() *module.Module { return module.One(slippedCommit{&twophase.Spec{Managers: 3}, slip}) }
+func TestMistakesThatMergeStates(t *testing.T) {
+	commit := func(fault string) func() *module.Module {
+		return func() *module.Module { return module.One(faultyCommit{&twophase.Spec{Managers: 3}, fault}) }
 	}
-	for _, s := range []slip{
+	for _, s := range []fault{
 		{"no slip", commit(""), 0, "holds"},
 		{"Canonical misses a field", commit("field"), 2, "invalid symmetry…field"},
 		{"one process has a step of its own", commit("step"), 2, "invalid symmetry…has no counterpart in the other"},
@@ -346,7 +346,7 @@ func TestSlipsThatMergeStates(t *testing.T) {
 	} {
 		s.try(t, "check -model 2pc3 -symmetry")
 	}
-	short := slip{"Fingerprint misses a field", func() *module.Module {
+	short := fault{"Fingerprint misses a field", func() *module.Module {
 		return module.One(shortFingerprint{&lease.Spec{Clients: 2, Tokens: 3, NoFencing: true}})
 	},
 		2, "Fingerprint is the same for two states that differ"}
@@ -356,8 +356,8 @@ func TestSlipsThatMergeStates(t *testing.T) {
 
 // counter is a binary tree of 65,535 states, with a mistake in an action that only one leaf enables.
 type counter struct {
-	lateSlip bool
-	scratch  *[2]uint32 // that Next shares between workers
+	lateMistake bool
+	scratch     *[2]uint32 // a buffer that Next wrongly shares between workers
 }
 
 func (counter) Info() *checker.Info {
@@ -377,13 +377,13 @@ func (c counter) Next(s *[2]uint32, out *checker.Sink[[2]uint32]) {
 			emit(out, checker.Instance{}, *c.scratch)
 		}
 	}
-	if c.lateSlip && *s == [2]uint32{15, 12345} {
+	if c.lateMistake && *s == [2]uint32{15, 12345} {
 		out.Slot()[0] = 99
 		out.Commit(-1, checker.Instance{Action: 1}, 0, 0)
 	}
 }
 
-func TestSlipsInLargerModels(t *testing.T) {
+func TestMistakesInLargerModels(t *testing.T) {
 	_, err := checker.Run(counter{true, new([2]uint32)}, checker.Options{Workers: 1})
 	require.ErrorContains(t, err, "action Late depends on what out.Slot() held")
 	var mistake *checker.ModelError
@@ -399,16 +399,16 @@ func TestSlipsInLargerModels(t *testing.T) {
 	assert.Equal(t, 1, r.Workers, "workers would share the scratch state")
 }
 
-// slippedRing is the token ring with one mistake.
-type slippedRing struct {
+// faultyRing is the token ring with one mistake.
+type faultyRing struct {
 	*tokenRing
-	slip  string
+	fault string
 	calls int
 }
 
-func (r *slippedRing) Info() *checker.Info {
+func (r *faultyRing) Info() *checker.Info {
 	info := r.tokenRing.Info()
-	switch r.slip {
+	switch r.fault {
 	case "MaxInFlight":
 		info.MaxInFlight = 0
 	case "Budgets":
@@ -417,11 +417,11 @@ func (r *slippedRing) Info() *checker.Info {
 	return info
 }
 
-func (r *slippedRing) Local(m *member, b checker.Budget, out *checker.Steps[member, handover]) {
+func (r *faultyRing) Local(m *member, b checker.Budget, out *checker.Steps[member, handover]) {
 	if r.tokenRing.Local(m, b, out); len(out.List) == 0 {
 		return
 	}
-	switch step := &out.List[0]; r.slip {
+	switch step := &out.List[0]; r.fault {
 	case "modifies":
 		m.HasToken = 0
 	case "SendN":
@@ -437,8 +437,8 @@ func (r *slippedRing) Local(m *member, b checker.Budget, out *checker.Steps[memb
 	}
 }
 
-func (r *slippedRing) CheckOne(m *member, _ *nothing) checker.Props {
-	if r.slip == "CheckOne" {
+func (r *faultyRing) CheckOne(m *member, _ *nothing) checker.Props {
+	if r.fault == "CheckOne" {
 		m.HasToken = 0
 	}
 	return 0
@@ -448,7 +448,7 @@ type outlinedRing struct{ *tokenRing }
 
 func (outlinedRing) Outline(m *member, _ contract.Sight) member { return member{ID: m.ID} }
 
-// symmetricRing claims that its members may be exchanged, though each has one neighbour.
+// symmetricRing wrongly claims that its members are interchangeable, although each has a fixed neighbour.
 type symmetricRing struct{ *tokenRing }
 
 func (symmetricRing) Interchangeable() [][]uint8                   { return [][]uint8{{0, 1, 2}} }
@@ -460,7 +460,7 @@ func (symmetricRing) PermuteMessage(p contract.Perm, m *handover) handover {
 	return handover{m.From, p[m.To]}
 }
 
-func TestSlipsInSystems(t *testing.T) {
+func TestMistakesInSystems(t *testing.T) {
 	system := func(sys checker.System[member, handover, nothing]) func() *module.Module {
 		return func() *module.Module {
 			return module.Of(&module.Listing[struct{}, struct{}]{
@@ -469,10 +469,10 @@ func TestSlipsInSystems(t *testing.T) {
 			})
 		}
 	}
-	ring := func(slip string, copies uint8) func() *module.Module {
-		return system(&slippedRing{tokenRing: &tokenRing{copies}, slip: slip})
+	ring := func(fault string, copies uint8) func() *module.Module {
+		return system(&faultyRing{tokenRing: &tokenRing{copies}, fault: fault})
 	}
-	for _, s := range []slip{
+	for _, s := range []fault{
 		{"a budget of 0 is legal", ring("", 0), 0, "holds"},
 		{"MaxInFlight is not set", ring("MaxInFlight", 1), 1, "vacuous…Info.MaxInFlight is 0…messages in flight 0 1"},
 		{"Budgets lacks entry 0", ring("Budgets", 1), 2, `budget "copies" is entry 0 of Info.Budgets`},
@@ -486,53 +486,53 @@ func TestSlipsInSystems(t *testing.T) {
 	} {
 		s.try(t, "check -model ring")
 	}
-	(&slip{"PermuteMessage misses a field", system(symmetricRing{&tokenRing{0}}), 2, "invalid symmetry"}).try(t, "check -model ring -symmetry")
+	(&fault{"PermuteMessage misses a field", system(symmetricRing{&tokenRing{0}}), 2, "invalid symmetry"}).try(t, "check -model ring -symmetry")
 }
 
-// slippedMutex is the mutex example with a mistake, or with a bound.
-type slippedMutex struct {
+// faultyMutex is the mutex example with a mistake, or with a bound.
+type faultyMutex struct {
 	*mutex.Spec
-	slip  string
+	fault string
 	calls *int
 }
 
-func (m slippedMutex) Next(s *mutex.State, out *checker.Sink[mutex.State]) {
-	if m.slip == "bounded" && s.At[0] == mutex.Waiting {
+func (m faultyMutex) Next(s *mutex.State, out *checker.Sink[mutex.State]) {
+	if m.fault == "bounded" && s.At[0] == mutex.Waiting {
 		out.Bounded(0)
 		return
 	}
-	if m.Spec.Next(s, out); m.slip == "retries" && s.At[0] == mutex.Waiting {
+	if m.Spec.Next(s, out); m.fault == "retries" && s.At[0] == mutex.Waiting {
 		*out.Slot() = *s
 		out.Commit(0, checker.Instance{Action: mutex.Enter}, 0, 0)
 	}
-	if m.slip == "modifies" {
+	if m.fault == "modifies" {
 		s.At[0] = mutex.Idle
 	}
 }
 
-func (m slippedMutex) Atoms(s *mutex.State) contract.Atoms {
-	if *m.calls++; m.slip == "remembers" && *m.calls > 8 { // after each of the 8 states
+func (m faultyMutex) Atoms(s *mutex.State) contract.Atoms {
+	if *m.calls++; m.fault == "remembers" && *m.calls > 8 { // once each of the 8 states has been seen
 		return 0
 	}
-	if m.slip == "panics" {
+	if m.fault == "panics" {
 		_ = make([]int, 2)[s.At[0]]
 	}
 	return m.Spec.Atoms(s)
 }
 
-func TestSlipsInLiveness(t *testing.T) {
-	lock := func(strong bool, slip string) func() *module.Module {
+func TestMistakesInLiveness(t *testing.T) {
+	lock := func(strong bool, fault string) func() *module.Module {
 		return func() *module.Module {
-			return module.One(slippedMutex{&mutex.Spec{Processes: 2, Strong: strong}, slip, new(int)})
+			return module.One(faultyMutex{&mutex.Spec{Processes: 2, Strong: strong}, fault, new(int)})
 		}
 	}
-	for _, s := range []slip{
+	for _, s := range []fault{
 		{"weak fairness", lock(false, ""), 1, "EveryoneEnters"},
 		{"strong fairness", lock(true, ""), 0, "hold"},
 		{"a fair action may change nothing", lock(true, "retries"), 0, "hold"},
 		{"Next writes to the state", lock(true, "modifies"), 2, "Next modifies the state"},
 		{"Atoms panics", lock(true, "panics"), 2, "panic in a property of Atoms…p1.at: waiting -> critical"},
-		{"Atoms remembers", lock(false, "remembers"), 2, "the counterexample to EveryoneEnters is no fair loop that violates it"},
+		{"Atoms remembers", lock(false, "remembers"), 2, "the counterexample to EveryoneEnters is not a fair loop that violates the property"},
 		{"a bound is met", lock(true, "bounded"), 2, "no verdict…-within-bounds"},
 	} {
 		s.try(t, "live")
@@ -541,6 +541,6 @@ func TestSlipsInLiveness(t *testing.T) {
 			s.try(t, "check")
 		}
 	}
-	(&slip{"within the bound", lock(true, "bounded"), 1, `violated (within the bounds: bound 0)…the bound "bound 0" blocks a step at the end`}).try(t, "live -within-bounds")
-	(&slip{"safety alone", lock(false, ""), 0, "Liveness was not checked: mine live -model mutex2"}).try(t, "check -model mutex2")
+	(&fault{"within the bound", lock(true, "bounded"), 1, `violated (within the bounds: bound 0)…the bound "bound 0" blocks a step at the end`}).try(t, "live -within-bounds")
+	(&fault{"safety alone", lock(false, ""), 0, "Liveness was not checked: mine live -model mutex2"}).try(t, "check -model mutex2")
 }

@@ -22,14 +22,14 @@ func (b *batch) more(ctx context.Context, j journal.Journal) error {
 		return err
 	}
 	for _, r := range records {
-		op, _ := state.DecodeOp(r.Value) // applying it reports the error
+		op, _ := state.DecodeOp(r.Value) // an error is reported when the record is applied
 		b.ops = append(b.ops, op)
 	}
 	b.records, b.next = append(b.records, records...), next
 	return nil
 }
 
-// aheadBytes is how much of the journal is read while the image downloads.
+// aheadBytes is the number of journal bytes to read while the image downloads.
 const aheadBytes = 16 << 20
 
 // readAhead reads and decodes the records after an image while the image downloads. Call stop before anything else
@@ -57,7 +57,7 @@ func (i *Instance) readAhead(from, end int64) (stop func()) {
 	}
 }
 
-// read waits for records from an offset on.
+// read waits for records starting at the given offset.
 func (i *Instance) read(from int64) (batch, error) {
 	b := i.ahead
 	i.ahead = batch{}

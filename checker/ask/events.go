@@ -10,13 +10,12 @@ import (
 // Events is a search for behaviours in which several events occur. The caller numbers the events,
 // and a set of them is a bit mask.
 type Events struct {
-	// After returns the events of a behaviour that had the events before, and then takes a step of an
-	// action that reaches some Sometimes properties.
+	// After returns the set of events after one more step, given the set before the step, the step's action, and
+	// the Sometimes properties that the step reaches.
 	After func(before uint64, action contract.ActionID, reached contract.Props) uint64
-	// Visit is called with each distinct set of events that some behaviour has, and reports
-	// whether to go on.
+	// Visit is called with each distinct set of events that some behaviour has, and reports whether to continue.
 	Visit func(events uint64) bool
-	// Limit is how many states are expanded at most.
+	// Limit is the maximum number of states to expand.
 	Limit int
 }
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// namesOf lists the names that a question may use, including the fields of structured values.
+// namesOf lists the names that a query may use, including the fields of structured values.
 func namesOf(env map[string]any) string {
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(env)) {
@@ -45,8 +45,8 @@ func partsOf(value any) (parts []string) {
 // noField matches the predicate language's error for an unknown field.
 var noField = regexp.MustCompile(`type (\S+) has no field (\w+)`)
 
-// tellNames adds to the error of a question with an unknown name which names there are.
-func tellNames(err error, env map[string]any) error {
+// addKnownNames appends the list of valid names to a query's unknown-name error.
+func addKnownNames(err error, env map[string]any) error {
 	text := err.Error()
 	if strings.Contains(text, "unknown name ") {
 		return fmt.Errorf("%w\nThere are: %s", err, namesOf(env))

@@ -15,8 +15,8 @@ import (
 // a set of states forever.
 type question struct {
 	*contract.LivenessProperty
-	// constrained: once the premise holds, Q and Steps are avoided, from there on.
-	// The other forms avoid them in the cycle only.
+	// constrained means that Q and Steps must be avoided from the moment the premise holds. The other forms avoid
+	// them only in the cycle.
 	constrained bool
 }
 
@@ -29,9 +29,8 @@ func (q question) satisfied(a contract.Atoms) bool { return q.Q != 0 && a&q.Q ==
 // layers searches up to four copies of the graph, indexed by two bits: whether the premise has held without the
 // goal since, and whether the suffix has begun.
 type layers struct {
-	seen []uint8 // by state, bit of layer
-	// for a way back, if asked for: the node before, and the edge that leads on from
-	// it; sameState if the layer changes and not the state
+	seen []uint8 // for each state, one bit for each layer
+	// if paths are recorded, the previous node and the edge from it; sameState if only the layer changes
 	parent, edge []uint32
 	queue        []uint32 // nodes: state*4 + layer
 }
@@ -39,14 +38,14 @@ type layers struct {
 const (
 	layerPending = 2
 	layerSuffix  = 1
-	layerJudged  = layerPending | layerSuffix
+	layerChecked = layerPending | layerSuffix
 	sameState    = ^uint32(0)
 	noNode       = ^uint32(0)
 )
 
-// spreadOut searches all layers. With a goal, it records parents, stops at the first state of layer judged that
-// satisfies it, and returns that node.
-func (l *liveRun[S]) spreadOut(q question, goal func(s uint32) bool) (*layers, uint32) {
+// searchLayers searches all layers. With a goal, it records parents, stops at the first state in layerChecked that
+// satisfies the goal, and returns that node.
+func (l *liveRun[S]) searchLayers(q question, goal func(s uint32) bool) (*layers, uint32) {
 	y := &layers{seen: make([]uint8, l.n)}
 	if goal != nil {
 		y.parent, y.edge = make([]uint32, 4*l.n), make([]uint32, 4*l.n)
@@ -63,7 +62,7 @@ func (l *liveRun[S]) spreadOut(q question, goal func(s uint32) bool) (*layers, u
 		node := s*4 + uint32(layer)
 		if goal != nil {
 			y.parent[node], y.edge[node] = parent, edge
-			if layer == layerJudged && goal(s) {
+			if layer == layerChecked && goal(s) {
 				hit = node
 				return
 			}
@@ -103,7 +102,7 @@ func (l *liveRun[S]) spreadOut(q question, goal func(s uint32) bool) (*layers, u
 	return y, hit
 }
 
-// back gives the numbers of successors that lead to a node, as for retrace.
+// back returns the path to a node as successor numbers, the form that retrace takes.
 func (y *layers) back(node uint32) []uint32 {
 	var edges []uint32
 	for node != noNode {
@@ -116,9 +115,9 @@ func (y *layers) back(node uint32) []uint32 {
 	return edges
 }
 
-// judgeAll checks the selected properties.
-func (l *liveRun[S]) judgeAll(r *Result, selected []string) error {
-	region, _ := l.spreadOut(anything, nil)
+// checkAll checks the selected properties.
+func (l *liveRun[S]) checkAll(r *Result, selected []string) error {
+	region, _ := l.searchLayers(anything, nil)
 	suffix := region.states(func(uint32) bool { return true })
 	r.Suffix = uint64(len(suffix))
 	if err := l.checkBounds(r, suffix); err != nil {
@@ -126,21 +125,21 @@ func (l *liveRun[S]) judgeAll(r *Result, selected []string) error {
 	}
 	all := findFair(&l.liveGraph, suffix, nil)
 	r.Components, r.NonTrivial, r.Fair, r.FairEnds = all.all, all.loops, uint64(len(all.list)), all.stutter
-	r.Hopeless = all.hopeless(func(_, e uint32) bool { return !l.never(e) && region.seen[l.to[e]]>>layerJudged&1 == 1 })
+	r.Hopeless = all.doomed(func(_, e uint32) bool { return !l.never(e) && region.seen[l.to[e]]>>layerChecked&1 == 1 })
 	r.Idle = l.idle(suffix)
 	for i := range l.live.Properties {
 		p := &l.live.Properties[i]
 		if selected != nil && !slices.Contains(selected, p.Name) {
 			continue
 		}
-		if err := l.judge(r, p, all); err != nil {
+		if err := l.checkProperty(r, p, all); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// refuteBound reports a violation instead of err if that is about a bound which the model claims to suffice.
+// refuteBound converts err to a violation if it concerns a bound that the model claims to be sufficient.
 func (l *liveRun[S]) refuteBound(r *Result, err error) error {
 	limit, ok := err.(*LimitError)
 	for _, claim := range l.live.Suffices {
@@ -154,19 +153,19 @@ func (l *liveRun[S]) refuteBound(r *Result, err error) error {
 	return err
 }
 
-// states returns the states of layer judged for which keep holds.
+// states returns the states in layerChecked for which keep holds.
 func (y *layers) states(keep func(uint32) bool) []uint32 {
 	var list []uint32
 	for s, seen := range y.seen {
-		if seen>>layerJudged&1 == 1 && keep(uint32(s)) {
+		if seen>>layerChecked&1 == 1 && keep(uint32(s)) {
 			list = append(list, uint32(s))
 		}
 	}
 	return list
 }
 
-// idle names fairness conditions that are never enabled in the suffix: they ask for
-// nothing, and may be a mistake.
+// idle returns the fairness conditions that are never enabled in the suffix. They have no effect, which may
+// indicate a mistake.
 func (l *liveRun[S]) idle(suffix []uint32) []string {
 	var ever uint64
 	for _, s := range suffix {
@@ -181,7 +180,7 @@ func (l *liveRun[S]) idle(suffix []uint32) []string {
 	return names
 }
 
-func (l *liveRun[S]) judge(r *Result, p *contract.LivenessProperty, all *fairComponents) error {
+func (l *liveRun[S]) checkProperty(r *Result, p *contract.LivenessProperty, all *fairComponents) error {
 	q := question{p, p.Form == contract.Eventually || p.Form == contract.LeadsTo}
 	verdict := PropertyResult{Name: p.Name, Form: p.Form.String(), Doc: p.Doc, Verdict: "holds"}
 	defer func() { r.Properties = append(r.Properties, verdict) }()
@@ -192,7 +191,7 @@ func (l *liveRun[S]) judge(r *Result, p *contract.LivenessProperty, all *fairCom
 		}
 		return nil
 	}
-	reach, _ := l.spreadOut(q, nil)
+	reach, _ := l.searchLayers(q, nil)
 	avoids := p.Form != contract.EventuallyAlways
 	states := reach.states(func(s uint32) bool { return !avoids || !q.satisfied(l.atoms[s]) })
 	var cut func(s, e uint32) bool
@@ -210,7 +209,7 @@ func (l *liveRun[S]) judge(r *Result, p *contract.LivenessProperty, all *fairCom
 		return nil
 	}
 	verdict.Verdict, r.Status = "violated", report.Violated
-	way, hit := l.spreadOut(q, func(s uint32) bool { return bad[fair.scc.part[s]] })
+	way, hit := l.searchLayers(q, func(s uint32) bool { return bad[fair.scc.part[s]] })
 	entry := hit / 4
 	stem := way.back(hit)
 	cycle := l.cycle(fair.scc, entry, !avoids, q)
@@ -222,7 +221,7 @@ func (l *liveRun[S]) judge(r *Result, p *contract.LivenessProperty, all *fairCom
 	loop := len(stem) - 1
 	visits, ok := l.revisit(trace, edges)
 	if !ok || !l.refutes(q, visits, loop) {
-		return explore.NotRepeatable(l.info, "the counterexample to "+p.Name+" is no fair loop that violates it")
+		return explore.NotRepeatable(l.info, "the counterexample to "+p.Name+" is not a fair loop that violates the property")
 	}
 	var met uint64
 	for _, v := range visits[loop:] {
@@ -250,8 +249,8 @@ func (l *liveRun[S]) vacuous(q question, all *fairComponents) bool {
 		return len(all.list) == 0
 	}
 	premise := question{&contract.LivenessProperty{Form: contract.LeadsTo, P: q.P}, false}
-	reach, _ := l.spreadOut(premise, nil)
-	return !slices.ContainsFunc(all.list, func(c []uint32) bool { return reach.seen[c[0]]>>layerJudged&1 == 1 })
+	reach, _ := l.searchLayers(premise, nil)
+	return !slices.ContainsFunc(all.list, func(c []uint32) bool { return reach.seen[c[0]]>>layerChecked&1 == 1 })
 }
 
 // checkBounds returns an error for a bound that is hit in the suffix, unless it disables only steps that the
@@ -272,7 +271,7 @@ func (l *liveRun[S]) checkBounds(r *Result, suffix []uint32) error {
 			continue
 		}
 		if !l.excused(bit) {
-			trace, err := l.wayTo(func(s uint32) bool { return l.masks[l.bounded[s]]>>bit&1 == 1 })
+			trace, err := l.pathTo(func(s uint32) bool { return l.masks[l.bounded[s]]>>bit&1 == 1 })
 			if err != nil {
 				return err
 			}
@@ -293,7 +292,7 @@ func (l *liveRun[S]) checkSpending(spec budgeted[S], suffix []uint32, b contract
 			if l.never(e) || spec.SpentOf(l.states.at(s), b) == spec.SpentOf(l.states.at(l.to[e]), b) {
 				continue
 			}
-			trace, err := l.wayTo(func(t uint32) bool { return t == s }, e-l.first[s])
+			trace, err := l.pathTo(func(t uint32) bool { return t == s }, e-l.first[s])
 			if err != nil {
 				return err
 			}
@@ -306,8 +305,8 @@ func (l *liveRun[S]) checkSpending(spec budgeted[S], suffix []uint32, b contract
 	return nil
 }
 
-// wayTo is a shortest way to a state of the suffix for which goal holds, and then more steps.
-func (l *liveRun[S]) wayTo(goal func(s uint32) bool, more ...uint32) ([]report.TraceStep, error) {
-	way, hit := l.spreadOut(anything, goal)
+// pathTo returns a shortest path to a suffix state that satisfies goal, extended by the steps in more.
+func (l *liveRun[S]) pathTo(goal func(s uint32) bool, more ...uint32) ([]report.TraceStep, error) {
+	way, hit := l.searchLayers(anything, goal)
 	return explore.Retrace[S](l.spec, l.info, append(way.back(hit), more...))
 }
