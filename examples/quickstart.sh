@@ -1,7 +1,7 @@
 #!/bin/sh
-# Three nodes from nothing to a failover and a snapshot, judged at the end. `make demo`
-# builds what it needs and runs it; it takes about half a minute, leaves its files in
-# out/demo, and no process behind.
+# Starts three nodes, forces a failover and a snapshot, and validates their traces.
+# `make demo` builds the programs and runs this script. It takes about half a minute,
+# writes its files to out/demo, and leaves no process running.
 set -eu
 cd "$(dirname "$0")/.."
 dir=out/demo
@@ -31,7 +31,7 @@ say "three nodes are formatted"
 id=$($kraftd random-uuid)
 for i in 1 2 3; do
 	eval "port=\$port$i"
-	# Snapshots after a few kilobytes, so that there is something to see.
+	# Snapshots after a few kilobytes, so that the demo reaches one.
 	cat > "$dir/node$i.properties" <<END
 node.id=$i
 process.roles=controller
@@ -51,7 +51,7 @@ start() {
 	$kraftd start -config "$dir/node$1.properties" >> "$dir/node$1.out" 2>> "$dir/node$1.log" &
 	eval "pid$1=$!"
 }
-# describe prints what the leader says; it waits for one.
+# describe waits for a leader and prints its view of the quorum.
 describe() { $kraftd quorum describe "$@" -timeout 20s -bootstrap-controller "$all"; }
 leader() { describe -status | awk '/^LeaderId/ { print $2 }'; }
 # end SIGNAL NODE
@@ -62,7 +62,7 @@ end() {
 	eval "pid$2=''"
 }
 latest() { ls "$dir/data$1/__cluster_metadata-0" 2> /dev/null | grep '\.checkpoint$' | tail -1; }
-# await WHAT COMMAND...: until the command succeeds
+# await WHAT COMMAND...: retries the command until it succeeds
 await() {
 	what=$1; shift
 	n=0
@@ -114,7 +114,7 @@ describe -replication -human-readable
 say "all stop"
 for i in 1 2 3; do end TERM $i; done
 
-say "what they did is held against the specification"
-# That a disk was lost is no event of anybody's: it is the one hidden step.
+say "the traces are validated against the specification"
+# No node records the loss of a disk, so that is the only hidden step.
 $quorate trace check -hidden 1 "$dir/traces"/node-*.ndjson
 echo accepted

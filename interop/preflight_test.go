@@ -70,7 +70,7 @@ func TestPreflight(t *testing.T) {
 			works := false
 			eventually(t, "kraftd works, exits or refuses itself", func() bool {
 				works = strings.Contains(p.out.String(), "msg=registered") && run("health").Run() == nil
-				return works || !p.running() || strings.Contains(p.out.String(), "not one of super.users")
+				return works || !p.running() || strings.Contains(p.out.String(), "the principal is not in super.users")
 			})
 			require.Equal(t, safe, works)
 		})

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 )
 
-// disk is a file to which the floor and the node of etcd's raft append. It is filled with zeros first
-// and written from the start again when it is full, so that a flush has no sizes or blocks to write.
+// disk is the log file of the floor and of the etcd/raft node. It is preallocated with zeros and wraps around when
+// full, so a flush never has to write file metadata.
 type disk struct {
 	file *os.File
 	at   int64

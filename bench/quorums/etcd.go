@@ -16,9 +16,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// raftNode drives etcd's raft, which is a library without disk and network, in the way that was the
-// fastest for it: all that waits is one proposal, a leader sends before it flushes, and the log is a
-// file with room ahead. Timeouts are those of etcd.
+// raftNode drives etcd/raft, which has no storage or transport of its own, in the fastest way that we found: all
+// waiting writes form one proposal, the leader sends before it flushes, and the log file is preallocated. It uses
+// etcd's timeouts.
 type raftNode struct {
 	id       uint64
 	raw      *raft.RawNode
@@ -29,7 +29,7 @@ type raftNode struct {
 	writes   chan raftWrite
 	received chan *pb.Message
 	peers    [size + 1]chan *pb.Message
-	waiting  map[uint64]chan error // by the number at the start of a value
+	waiting  map[uint64]chan error // keyed by the number at the start of the value
 	last     uint64
 }
 
@@ -38,7 +38,7 @@ type raftWrite struct {
 	done  chan error
 }
 
-var errNotLeader = errors.New("it does not lead")
+var errNotLeader = errors.New("this node is not the leader")
 
 func startEtcd(c config) (node, error) {
 	d, err := newDisk(c.Dir)
@@ -96,12 +96,12 @@ func (n *raftNode) propose(value []byte) error {
 	if !n.leads() {
 		return errNotLeader
 	}
-	w := raftWrite{append([]byte(nil), value...), make(chan error, 1)} // it keeps the value
+	w := raftWrite{append([]byte(nil), value...), make(chan error, 1)} // the library retains the value, so copy it
 	n.writes <- w
 	return <-w.done
 }
 
-// run has the node to itself.
+// run is the event loop. No other goroutine uses the raft state.
 func (n *raftNode) run(every time.Duration) error {
 	tick := time.NewTicker(every)
 	var batch []*pb.Entry
@@ -141,7 +141,7 @@ func (n *raftNode) entry(w raftWrite) *pb.Entry {
 	return &pb.Entry{Data: w.value}
 }
 
-// refuse ends all that wait.
+// refuse fails all waiting writes.
 func (n *raftNode) refuse() {
 	for _, done := range n.waiting {
 		done <- errNotLeader

@@ -19,8 +19,8 @@ type floor struct {
 	mu      sync.Mutex
 	more    sync.Cond
 	log     []byte        // values; mu guards this and the following fields
-	start   int64         // offset of log; all nodes have the earlier data
-	flushed [size]int64   // by each node, -1: it was not heard of
+	start   int64         // offset of the first byte of log; all nodes have the earlier data
+	flushed [size]int64   // durable end offset of each node, or -1 if unknown
 	waiting []floorWriter // ascending
 }
 
@@ -29,7 +29,7 @@ type floorWriter struct {
 	done chan struct{}
 }
 
-// floorKept is how much is kept at most that all have.
+// floorKept is the maximum number of fully replicated bytes to keep in memory.
 const floorKept = 8 << 20
 
 var floorDone = sync.Pool{New: func() any { return make(chan struct{}, 1) }}
@@ -69,7 +69,7 @@ func startFloor(c config) (node, error) {
 	return n, nil
 }
 
-// exit ends a process on which the others cannot count any more.
+// exit terminates the process after a fatal error.
 func exit(err error) {
 	os.Stderr.WriteString(err.Error() + "\n")
 	os.Exit(1)
@@ -94,7 +94,7 @@ func (n *floor) propose(value []byte) error {
 	return nil
 }
 
-// after waits for bytes behind an offset. They stay as they are.
+// after waits until the log has bytes after an offset and returns them. The bytes are never modified.
 func (n *floor) after(at int64) []byte {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -104,8 +104,8 @@ func (n *floor) after(at int64) []byte {
 	return n.log[at-n.start : len(n.log) : len(n.log)]
 }
 
-// has records a node's durable end offset. Data on two of three nodes is committed.
-func (n *floor) has(node int, end int64) {
+// recordFlushed records a node's durable end offset. Data on two of three nodes is committed.
+func (n *floor) recordFlushed(node int, end int64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.flushed[node] = end
@@ -128,7 +128,7 @@ func (n *floor) flush(d *disk) error {
 			return err
 		}
 		at += int64(len(b))
-		n.has(0, at)
+		n.recordFlushed(0, at)
 	}
 }
 
@@ -141,7 +141,7 @@ func (n *floor) serve(node int, conn net.Conn) error {
 			return err
 		}
 		offset := int64(binary.BigEndian.Uint64(at[:]))
-		n.has(node, offset)
+		n.recordFlushed(node, offset)
 		b := n.after(offset)
 		out = append(binary.BigEndian.AppendUint64(out[:0], uint64(len(b))), b...)
 		if _, err := conn.Write(out); err != nil {

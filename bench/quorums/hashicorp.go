@@ -12,8 +12,8 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 )
 
-// theirs is a node of hashicorp's raft, with its newer log and the defaults otherwise.
-type theirs struct{ *raft.Raft }
+// hashicorpNode is a hashicorp/raft node with the newer log store and otherwise default settings.
+type hashicorpNode struct{ *raft.Raft }
 
 func startHashicorp(c config) (node, error) {
 	cfg := raft.DefaultConfig()
@@ -47,21 +47,21 @@ func startHashicorp(c config) (node, error) {
 		return nil, err
 	}
 	r, err := raft.NewRaft(cfg, machine{}, log, store, snapshots, transport)
-	return theirs{r}, err
+	return hashicorpNode{r}, err
 }
 
-func (t theirs) leads() bool { return t.State() == raft.Leader }
+func (t hashicorpNode) leads() bool { return t.State() == raft.Leader }
 
-func (t theirs) propose(value []byte) error { return t.Apply(value, 0).Error() }
+func (t hashicorpNode) propose(value []byte) error { return t.Apply(value, 0).Error() }
 
-// machine does nothing.
+// machine is a state machine that does nothing.
 type machine struct{}
 
 func (machine) Apply(*raft.Log) any                 { return nil }
-func (machine) Snapshot() (raft.FSMSnapshot, error) { return nothing{}, nil }
+func (machine) Snapshot() (raft.FSMSnapshot, error) { return noopMachine{}, nil }
 func (machine) Restore(r io.ReadCloser) error       { return r.Close() }
 
-type nothing struct{}
+type noopMachine struct{}
 
-func (nothing) Persist(s raft.SnapshotSink) error { return s.Close() }
-func (nothing) Release()                          {}
+func (noopMachine) Persist(s raft.SnapshotSink) error { return s.Close() }
+func (noopMachine) Release()                          {}

@@ -1,5 +1,5 @@
-// Command quorums measures how fast quorums commit, beside each other in one run on one machine:
-// ours, etcd's raft, hashicorp's, and a floor, which is a log on three disks without consensus.
+// Command quorums compares the commit latency and throughput of several replicated logs on one machine: Quorate,
+// etcd/raft, hashicorp/raft, and "floor", a baseline that writes to three disks without consensus.
 //
 //	go run . -n 200 -for 60ms
 //	go run . -dir /dev/shm -clients 1,256 -only quorate,etcd
@@ -35,11 +35,11 @@ import (
 // config is the configuration of a node.
 type config struct {
 	ID     int      // from 1
-	Addrs  []string // at which the others reach each node
+	Addrs  []string // the address at which peers reach each node
 	Listen string
 	Dir    string
-	Quick  bool   // timeouts of 100 ms, not the default ones
-	Trace  string // a directory for the trace, empty: none
+	Quick  bool   // use 100 ms timeouts instead of the defaults
+	Trace  string // the trace directory, or empty for no trace
 }
 
 // node is a replica of a quorum.
@@ -49,7 +49,7 @@ type node interface {
 	leads() bool
 }
 
-// quorums are those that are measured, by the name that is printed.
+// quorums lists the implementations to measure, with their printed names.
 var quorums = []struct {
 	name  string
 	start func(config) (node, error)
@@ -67,18 +67,18 @@ const plain = "quorate-plain"
 func main() {
 	serveIfNode()
 	var o options
-	flag.StringVar(&o.dir, "dir", os.TempDir(), "where the nodes keep their files; on a tmpfs a flush is free")
-	flag.StringVar(&o.trace, "trace", "", "a directory for the traces of our nodes, for quorate trace check; default: none")
-	flag.IntVar(&o.times, "n", 5, "how often each is run, by turns; the median counts")
-	flag.IntVar(&o.size, "bytes", 100, "the size of a value")
-	flag.DurationVar(&o.lasts, "for", 700*time.Millisecond, "how long a run lasts")
+	flag.StringVar(&o.dir, "dir", os.TempDir(), "directory for the nodes' files; flushes cost nothing on a tmpfs")
+	flag.StringVar(&o.trace, "trace", "", "directory for Quorate's traces, for quorate trace check; default: no traces")
+	flag.IntVar(&o.times, "n", 5, "number of runs of each quorum, in alternation; the median is reported")
+	flag.IntVar(&o.size, "bytes", 100, "size of each value in bytes")
+	flag.DurationVar(&o.lasts, "for", 700*time.Millisecond, "duration of each run")
 	flag.DurationVar(&o.delay, "delay", 0, "one-way network delay between the nodes")
 	flag.DurationVar(&o.pause, "pause", 0, "mean time between the writes of one writer; default: each follows the previous one")
-	flag.BoolVar(&o.quick, "quick", false, "with -kill or -stop: timeouts of 100 ms")
-	clients := flag.String("clients", "1,16,256", "how many writers there are, separated by commas")
-	only := flag.String("only", "", "quorums, separated by commas; default: all")
-	kill := flag.Bool("kill", false, "measure how long there is no leader after kill -9")
-	stop := flag.Bool("stop", false, "the same after SIGSTOP")
+	flag.BoolVar(&o.quick, "quick", false, "with -kill or -stop, use timeouts of 100 ms")
+	clients := flag.String("clients", "1,16,256", "comma-separated numbers of concurrent writers")
+	only := flag.String("only", "", "comma-separated quorums to measure; default: all")
+	kill := flag.Bool("kill", false, "measure the time without a leader after kill -9")
+	stop := flag.Bool("stop", false, "measure the time without a leader after SIGSTOP")
 	flag.Parse()
 	err := o.choose(*only, *clients)
 	switch {
@@ -88,7 +88,7 @@ func main() {
 	case o.delay < 0 || o.pause < 0:
 		err = errors.New("-delay and -pause must not be negative")
 	case o.times < 1 || o.size < 8 || o.lasts <= 0 || *kill && *stop:
-		err = errors.New("want -n of at least 1, -bytes of at least 8, -for above 0, and one of -kill and -stop")
+		err = errors.New("invalid flags: -n must be at least 1, -bytes at least 8 and -for positive, and -kill and -stop cannot be combined")
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "quorums:", err)
@@ -108,7 +108,7 @@ func main() {
 	}
 }
 
-// options of a run.
+// options holds the settings of a run.
 type options struct {
 	dir, trace          string
 	times, size         int
@@ -135,24 +135,24 @@ func (o *options) choose(only, clients string) error {
 	for text := range strings.SplitSeq(clients, ",") {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
-			return fmt.Errorf("%q writers: want numbers from 1, separated by commas", text)
+			return fmt.Errorf("invalid number of writers %q: want positive numbers, separated by commas", text)
 		}
 		o.clients = append(o.clients, n)
 	}
 	return nil
 }
 
-// turnsOfOneStart is how many turns the same processes take. Where their files happen to lie makes a
-// quorum some 4 % quicker or slower for all its life.
-const turnsOfOneStart = 20
+// turnsPerStart is the number of turns after which the processes are restarted. The placement of its files on
+// disk makes a quorum about 4 % faster or slower for as long as it runs.
+const turnsPerStart = 20
 
-// commits measures and prints a table. CPU time and allocations are of all nodes, for a commit.
+// commits measures commits and prints a table. CPU time and allocations are per commit, summed over all nodes.
 func (o *options) commits() error {
 	fmt.Printf("| | writers | commits/s | p50 µs | p99 µs | CPU µs | allocations | p50 to ours |\n|---|---:|---:|---:|---:|---:|---:|---:|\n")
 	for _, n := range o.clients {
 		runs := make([][]result, len(o.names))
-		for left := o.times; left > 0; left -= turnsOfOneStart {
-			if err := o.takeTurns(min(left, turnsOfOneStart), n, runs); err != nil {
+		for left := o.times; left > 0; left -= turnsPerStart {
+			if err := o.runTurns(min(left, turnsPerStart), n, runs); err != nil {
 				return err
 			}
 		}
@@ -160,14 +160,14 @@ func (o *options) commits() error {
 			of := func(field func(result) float64) float64 { return median(runs[i], field) }
 			fmt.Printf("| %s | %d | %.0f | %.0f | %.0f | %.1f | %.1f | %s |\n", name, n,
 				of(func(r result) float64 { return r.Rate }), of(func(r result) float64 { return r.P50 }), of(func(r result) float64 { return r.P99 }),
-				of(func(r result) float64 { return r.CPU }), of(func(r result) float64 { return r.Allocs }), o.toOurs(runs, i))
+				of(func(r result) float64 { return r.CPU }), of(func(r result) float64 { return r.Allocs }), o.ratioToQuorate(runs, i))
 		}
 	}
 	return nil
 }
 
-// takeTurns starts the quorums, and adds the results of some turns to the runs of each.
-func (o *options) takeTurns(turns, writers int, runs [][]result) error {
+// runTurns starts the quorums, runs the given number of turns, and appends each quorum's results to runs.
+func (o *options) runTurns(turns, writers int, runs [][]result) error {
 	var up []*quorum
 	for _, name := range o.names {
 		q, err := o.start(name)
@@ -190,19 +190,19 @@ func (o *options) takeTurns(turns, writers int, runs [][]result) error {
 	return nil
 }
 
-// toOurs is how a p50 compares with ours: the median of the rounds, and where that lies in 19 of 20
-// cases.
-func (o *options) toOurs(runs [][]result, i int) string {
-	ours := slices.Index(o.names, quorums[0].name)
-	if ours < 0 || ours == i {
+// ratioToQuorate formats the ratio of a quorum's p50 to Quorate's: the median over the rounds and its 95 % confidence
+// interval.
+func (o *options) ratioToQuorate(runs [][]result, i int) string {
+	quorateNode := slices.Index(o.names, quorums[0].name)
+	if quorateNode < 0 || quorateNode == i {
 		return ""
 	}
 	ratios := make([]float64, o.times)
 	for k := range ratios {
-		ratios[k] = runs[i][k].P50 / runs[ours][k].P50
+		ratios[k] = runs[i][k].P50 / runs[quorateNode][k].P50
 	}
 	slices.Sort(ratios)
-	off := int(math.Ceil(0.98 * math.Sqrt(float64(o.times)))) // of the ranks around the middle
+	off := int(math.Ceil(0.98 * math.Sqrt(float64(o.times)))) // half-width of the interval, in ranks
 	low, high := max(0, o.times/2-off), min(o.times-1, o.times/2+off)
 	return fmt.Sprintf("%.2f (%.2f to %.2f)", median(ratios, func(v float64) float64 { return v }), ratios[low], ratios[high])
 }
@@ -213,7 +213,7 @@ func (o *options) failovers(signal syscall.Signal) error {
 	for range o.times {
 		for _, name := range o.names {
 			if name == "floor" {
-				continue // its leader is not elected
+				continue // this quorum has a fixed leader
 			}
 			q, err := o.start(name)
 			if err != nil {

@@ -15,7 +15,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestQuorums: each quorum commits, and but for the floor has another leader when one is killed.
+// Every quorum commits, and all except the floor elect a new leader after the leader is killed.
 func TestQuorums(t *testing.T) {
 	for _, q := range quorums {
 		t.Run(q.name, func(t *testing.T) {

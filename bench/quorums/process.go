@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// nodeCommand is the argument with which this program is a node.
+// nodeCommand is the argument that makes this program run as a node.
 const nodeCommand = "node"
 
 type setup struct {
@@ -30,7 +30,7 @@ type request struct {
 	Do            string
 	Clients, Size int
 	Lasts, Pause  time.Duration
-	Seed          uint64 // of the arrivals
+	Seed          uint64 // seed for the arrival times
 }
 
 type answer struct {
@@ -49,12 +49,12 @@ type usage struct {
 
 // result holds the writers' latencies in microseconds, and the resources that all nodes used per commit.
 type result struct {
-	Commits        int // also those before and after the time that counts
+	Commits        int // includes commits outside the measured period
 	Rate, P50, P99 float64
 	CPU, Allocs    float64
 }
 
-// serveIfNode does not return in a process that is a node.
+// serveIfNode runs a node and exits if this process was started as a node. Otherwise it returns.
 func serveIfNode() {
 	if len(os.Args) == 3 && os.Args[1] == nodeCommand {
 		if err := serve(os.Args[2]); err != nil {
@@ -64,7 +64,7 @@ func serveIfNode() {
 	}
 }
 
-// serve is the life of a node's process.
+// serve is the main function of a node process.
 func serve(text string) error {
 	var s setup
 	if err := json.Unmarshal([]byte(text), &s); err != nil {
@@ -91,7 +91,7 @@ func serve(text string) error {
 		} else if err != nil {
 			return err
 		}
-		a, err := answerTo(n, r)
+		a, err := responseTo(n, r)
 		if err != nil {
 			a.Error = err.Error()
 		}
@@ -101,7 +101,7 @@ func serve(text string) error {
 	}
 }
 
-func answerTo(n node, r request) (a answer, err error) {
+func responseTo(n node, r request) (a answer, err error) {
 	switch r.Do {
 	case "leads":
 		a.Leads = n.leads()
@@ -135,8 +135,7 @@ func used() (usage, error) {
 	return usage{time.Duration(r.Utime.Nano() + r.Stime.Nano()), m.Mallocs}, nil
 }
 
-// load has writers propose one value after the other, first for a third of the time without
-// counting.
+// load runs writers that propose values back to back. It first warms up for a third of the duration.
 func load(n node, r request) (result, error) {
 	var counts, over atomic.Bool
 	var counted atomic.Int64
@@ -173,7 +172,7 @@ func load(n node, r request) (result, error) {
 	counts.Store(true)
 	began := time.Now()
 	for time.Sleep(r.Lasts); counted.Load() == 0; {
-		time.Sleep(time.Millisecond) // a busy machine
+		time.Sleep(time.Millisecond) // the machine is busy; keep waiting
 	}
 	over.Store(true)
 	lasted := time.Since(began)
@@ -181,8 +180,8 @@ func load(n node, r request) (result, error) {
 	return summarize(all, commits, lasted, failure)
 }
 
-// arrivals proposes values at random times, first for a third of the time without counting. A write
-// that starts late counts from when it was due.
+// arrivals proposes values at random times, after warming up for a third of the duration. The latency of a late
+// write is measured from its scheduled time.
 func arrivals(n node, r request) (result, error) {
 	var mu sync.Mutex
 	var all []time.Duration

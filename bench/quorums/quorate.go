@@ -11,15 +11,15 @@ import (
 	replica "github.com/quorate/quorate/impl/node"
 )
 
-// ours is a node of Quorate with a machine that does nothing, and Kafka's timeouts.
-type ours struct {
+// quorateNode is a Quorate node with a no-op state machine and Kafka's timeouts.
+type quorateNode struct {
 	*replica.Node
 }
 
-func startQuorate(c config) (node, error) { return startOurs(c, false) }
-func startPlain(c config) (node, error)   { return startOurs(c, true) }
+func startQuorate(c config) (node, error) { return startQuorateNode(c, false) }
+func startPlain(c config) (node, error)   { return startQuorateNode(c, true) }
 
-func startOurs(c config, plain bool) (node, error) {
+func startQuorateNode(c config, plain bool) (node, error) {
 	cfg := replica.Config{ID: core.ReplicaID(c.ID), Dir: c.Dir, ClusterID: "quorums", Listen: c.Listen, Machine: idle{}, DisablePipelining: plain}
 	if c.Quick {
 		cfg.Core = core.Config{ElectionTimeout: 100, FetchTimeout: 100}
@@ -34,15 +34,15 @@ func startOurs(c config, plain bool) (node, error) {
 		cfg.Trace = filepath.Join(c.Trace, fmt.Sprintf("node-%d.ndjson", c.ID))
 	}
 	n, err := replica.Start(cfg)
-	return ours{n}, err
+	return quorateNode{n}, err
 }
 
-func (o ours) propose(value []byte) error {
+func (o quorateNode) propose(value []byte) error {
 	_, _, err := o.Propose(context.Background(), [][]byte{value})
 	return err
 }
 
-func (o ours) leads() bool {
+func (o quorateNode) leads() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 500*time.Millisecond)
 	defer cancel()
 	_, err := o.Read(ctx)

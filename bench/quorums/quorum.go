@@ -16,8 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 )
 
-// quorum is three processes of this program, each with a node. A process is asked by a line of JSON
-// and answers with one.
+// quorum is three child processes, each running one node. Requests and responses are single lines of JSON.
 type quorum struct {
 	dir   string
 	nodes []*process
@@ -130,7 +129,7 @@ func (q *quorum) leader() (int, error) {
 		for i, p := range q.nodes {
 			a, err := p.do(request{Do: "leads"})
 			if err != nil {
-				return 0, fmt.Errorf("node %d: %w: %s", i+1, err, q.said(i))
+				return 0, fmt.Errorf("node %d: %w: %s", i+1, err, q.output(i))
 			}
 			if a.Leads {
 				return i, nil
@@ -140,8 +139,8 @@ func (q *quorum) leader() (int, error) {
 	return 0, errors.New("no leader within 20 s")
 }
 
-// said returns the output of a node that exited.
-func (q *quorum) said(i int) []byte {
+// output returns the output of a node that exited.
+func (q *quorum) output(i int) []byte {
 	text, _ := os.ReadFile(filepath.Join(q.dir, strconv.Itoa(i+1)+".err"))
 	return text[max(0, len(text)-500):]
 }
@@ -183,7 +182,7 @@ func (q *quorum) used() (sum usage, err error) {
 	return sum, nil
 }
 
-// failover sends the leader a signal, and returns how long it took until another has committed.
+// failover sends a signal to the leader and returns the time until a new leader commits.
 func (q *quorum) failover(signal syscall.Signal) (time.Duration, error) {
 	if _, err := q.measure(request{Clients: 1, Size: 100, Lasts: 300 * time.Millisecond}); err != nil {
 		return 0, err
@@ -192,7 +191,7 @@ func (q *quorum) failover(signal syscall.Signal) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	// A leader may be lost at any time between two of its messages.
+	// Wait a random time, because a leader can fail at any point between two heartbeats.
 	time.Sleep(time.Duration(time.Now().UnixNano() % int64(200*time.Millisecond)))
 	first := make(chan answer, size)
 	for i, p := range q.nodes {

@@ -175,5 +175,5 @@ func TestFormatEvenVoters(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, bytes.Replace(b, []byte("1@127.0.0.1:9091"), []byte("1@127.0.0.1:9091,2@127.0.0.1:9092"), 1), 0o600))
 	code, _, errs := command("format", "-config", file, "-cluster-id", "c")
 	require.Equal(t, 0, code)
-	require.Equal(t, "kraftd format: warning: 2 voters survive the loss of 0, no more than 1 would: an even number of voters gains nothing. 3 survive the loss of 1\n", errs)
+	require.Equal(t, "kraftd format: warning: 2 voters survive the loss of 0, the same as 1: an even number of voters gains nothing. 3 survive the loss of 1\n", errs)
 }

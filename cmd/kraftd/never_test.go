@@ -37,7 +37,7 @@ var mistakes = map[string]func(*owner){
 		o.runs()
 		o.set("controller.quorum.voters", "")
 		o.set("controller.quorum.bootstrap.servers", "127.0.0.1:1")
-		o.refused(2, "the quorum is static, with voters [1], and none are configured")
+		o.refused(2, "a static quorum with voters [1], but no voters are configured")
 	},
 	"rely on `controller.quorum.voters` in a dynamic": func(o *owner) {
 		o.set("controller.quorum.voters", "")
@@ -84,7 +84,7 @@ var mistakes = map[string]func(*owner){
 		o.format()
 		o.runs()
 		require.NoError(o, os.RemoveAll(o.log("")))
-		o.warned("this voter has run before, and its log is gone")
+		o.warned("this voter has run before, but its log is gone")
 	},
 	"format most voters anew": formatMostVoters,
 }
@@ -268,7 +268,7 @@ func formatMostVoters(only *owner) {
 			o.commits(before)
 		}
 	}
-	nodes[0].refused(1, "Nothing was cut")
+	nodes[0].refused(1, "Nothing was truncated")
 	require.True(t, hasAlice(nodes[0]))
 	stopAll(empty, running)
 

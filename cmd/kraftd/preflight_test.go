@@ -69,7 +69,7 @@ func TestPreflight(t *testing.T) {
 	tls := stores(t, tlstest.NewAuthority(t, "ca"), "node") + "listener.security.protocol.map=CONTROLLER:SSL\nssl.client.auth=required\nsuper.users=User:CN=node,O=Quorate\n"
 	_, otherTrust, _ := strings.Cut(stores(t, tlstest.NewAuthority(t, "other"), "node"), "storepass\n")
 	check("", "SAFE")
-	check("node.id=2\ncontroller.quorum.voters=2@"+addr, "the directory is that of another node")
+	check("node.id=2\ncontroller.quorum.voters=2@"+addr, "the directory belongs to another node")
 	check("authorizer.class.name=\nsuper.users=", "the cluster has ACLs")
 	check("process.roles=broker", "this node is a broker")
 	check("confluent.balancer.enable=true", "Confluent Server")

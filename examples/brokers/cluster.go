@@ -28,10 +28,10 @@ func findJava() (*java, error) {
 			return &java{program, filepath.Join(filepath.Dir(jars[len(jars)-1]), "*")}, nil
 		}
 	}
-	return nil, errors.New("the jars of Kafka were not found: set KAFKA_HOME, or run make interop")
+	return nil, errors.New("Kafka's jars were not found: set KAFKA_HOME, or run make interop")
 }
 
-// cluster are the controllers, and the brokers behind them.
+// cluster holds the controllers, followed by the brokers.
 type cluster struct{ nodes []*process }
 
 const controllers, brokers = 0, nodes
@@ -51,7 +51,7 @@ func newCluster(kraftd, dir string, java *java) (*cluster, error) {
 	c := new(cluster)
 	var voters []string
 	for i := range 2 * nodes {
-		addr, _, err := loopback.Hold() // until this program ends
+		addr, _, err := loopback.Hold() // the port stays reserved until the program exits
 		if err != nil {
 			return nil, err
 		}
@@ -81,7 +81,7 @@ func newCluster(kraftd, dir string, java *java) (*cluster, error) {
 	return c, nil
 }
 
-// end leaves no process behind.
+// end kills all processes of the cluster.
 func (c *cluster) end() {
 	for _, p := range c.nodes {
 		p.kill()

@@ -11,12 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// load is an idempotent producer that writes one message after the other, and a consumer group.
+// load is an idempotent producer that writes messages sequentially, and a consumer group that reads them.
 type load struct {
 	producer, group *kgo.Client
 	admin           *kadm.Client
 	written         atomic.Int64
-	longest         atomic.Int64 // that a message took, in ns
+	longest         atomic.Int64 // highest message latency, in ns
 	read            sync.Map
 	stop            chan struct{}
 	stopped         chan error
@@ -26,7 +26,7 @@ func connect(addrs []string, opts ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(append(opts, kgo.SeedBrokers(addrs...), kgo.MetadataMinAge(100*time.Millisecond), kgo.MetadataMaxAge(2*time.Second))...)
 }
 
-// newLoad makes the topic, as soon as there are brokers for it.
+// newLoad creates the topic as soon as enough brokers are available.
 func newLoad(ctx context.Context, addrs []string) (*load, error) {
 	l := &load{stop: make(chan struct{}), stopped: make(chan error, 1)}
 	var err error
@@ -38,7 +38,7 @@ func newLoad(ctx context.Context, addrs []string) (*load, error) {
 	}
 	l.admin = kadm.NewClient(l.producer)
 	two := "2"
-	return l, until(ctx, "there are three brokers", func() bool {
+	return l, until(ctx, "three brokers are registered", func() bool {
 		short, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
 		_, err := l.admin.CreateTopic(short, 6, nodes, map[string]*string{"min.insync.replicas": &two}, topic)
@@ -71,12 +71,12 @@ func (l *load) start(ctx context.Context) {
 	}()
 }
 
-// since is how many messages there are, and how long the slowest took since the last call.
+// since returns the number of messages written, and the highest latency since the previous call.
 func (l *load) since() (written int64, longest time.Duration) {
 	return l.written.Load(), time.Duration(l.longest.Swap(0))
 }
 
-// inSync waits until each partition has a leader, and so many replicas that are in sync.
+// inSync waits until each partition has a leader and n in-sync replicas.
 func (l *load) inSync(ctx context.Context, n int) error {
 	return until(ctx, fmt.Sprintf("%d replicas are in sync", n), func() bool {
 		topics, err := l.admin.ListTopics(ctx, topic)
@@ -86,13 +86,13 @@ func (l *load) inSync(ctx context.Context, n int) error {
 	})
 }
 
-// finish ends the writing, and waits until all is read.
+// finish stops the producer and waits until the consumers have read all messages.
 func (l *load) finish(ctx context.Context) (written, read int64, err error) {
 	close(l.stop)
 	if err := <-l.stopped; err != nil {
 		return l.written.Load(), 0, err
 	}
-	err = until(ctx, "all is read", func() bool {
+	err = until(ctx, "all messages are read", func() bool {
 		read = 0
 		l.read.Range(func(any, any) bool { read++; return true })
 		return read >= l.written.Load()

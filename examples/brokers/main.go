@@ -1,10 +1,10 @@
-// Command brokers runs three brokers of Apache Kafka on three kraftd, kills one of them and the active
-// controller with -9 while clients write and read, and prints what happened. `make demo` runs it.
+// Command brokers runs three Apache Kafka brokers with three kraftd controllers. While clients write and read, it
+// kills one broker and the active controller with SIGKILL, and prints the result. `make demo` runs it.
 //
 //	brokers -kraftd bin/kraftd -dir out/brokers
 //
-// It needs Java 17, and Kafka's jars: those of KAFKA_HOME, or what make interop has fetched. Without
-// them it says so. It exits with 0 if nothing was lost, 1 if not.
+// It needs Java 17 and Kafka's jars, from KAFKA_HOME or downloaded by make interop, and reports if they are
+// missing. It exits with 0 if no message was lost, and with 1 otherwise.
 package main
 
 import (
@@ -24,7 +24,7 @@ import (
 
 func main() {
 	kraftd := flag.String("kraftd", "bin/kraftd", "the program")
-	dir := flag.String("dir", "out/brokers", "where files go; what is there is deleted")
+	dir := flag.String("dir", "out/brokers", "directory for data and logs; its contents are deleted")
 	flag.Parse()
 	java, err := findJava()
 	if err != nil {
@@ -40,9 +40,9 @@ func main() {
 }
 
 const (
-	nodes   = 3
-	topic   = "orders"
-	patient = 3 * time.Minute // a busy machine starts Java slowly
+	nodes       = 3
+	topic       = "orders"
+	waitTimeout = 3 * time.Minute // a busy machine starts Java slowly
 )
 
 func run(ctx context.Context, kraftd, dir string, java *java) error {
@@ -63,7 +63,7 @@ func run(ctx context.Context, kraftd, dir string, java *java) error {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, patient)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	if l, err = newLoad(ctx, c.addrs(brokers)); err != nil {
 		return err
@@ -81,14 +81,14 @@ func run(ctx context.Context, kraftd, dir string, java *java) error {
 	if err := l.inSync(ctx, nodes-1); err != nil {
 		return err
 	}
-	say("it is fenced, and the others lead its partitions")
+	say("the broker is fenced, and the other brokers lead its partitions")
 
 	active, err := c.active(ctx, 0)
 	if err != nil {
 		return err
 	}
 	active.kill()
-	say("controller %d, which is the active one, is killed with -9", active.id)
+	say("the active controller, %d, is killed with -9", active.id)
 	next, err := c.active(ctx, active.id)
 	if err != nil {
 		return err
@@ -102,15 +102,15 @@ func run(ctx context.Context, kraftd, dir string, java *java) error {
 	}
 	say("broker %d is back, and in sync", dead.id)
 	written, read, err := l.finish(ctx)
-	say("the group has read all")
+	say("the consumer group has read all messages")
 	if err != nil || read < written {
-		return fmt.Errorf("%d messages were acknowledged, and %d of them read: %w", written, read, err)
+		return fmt.Errorf("%d messages were acknowledged, but only %d were read: %w", written, read, err)
 	}
-	fmt.Printf("%d messages were acknowledged, and all of them read: nothing is lost\n", written)
+	fmt.Printf("%d messages were acknowledged, and all of them were read: nothing is lost\n", written)
 	return nil
 }
 
-// active is the controller that leads, another than one.
+// active waits for an active controller other than node but, and returns it.
 func (c *cluster) active(ctx context.Context, but int) (*process, error) {
 	client, err := connect(c.addrs(controllers))
 	if err != nil {
@@ -118,7 +118,7 @@ func (c *cluster) active(ctx context.Context, but int) (*process, error) {
 	}
 	defer client.Close()
 	var found *process
-	err = until(ctx, "there is an active controller", func() bool {
+	err = until(ctx, "a controller is active", func() bool {
 		m, err := kadm.NewClient(client).BrokerMetadata(ctx)
 		if err != nil || m.Controller <= 0 || int(m.Controller) == but {
 			return false
@@ -129,12 +129,12 @@ func (c *cluster) active(ctx context.Context, but int) (*process, error) {
 	return found, err
 }
 
-// until waits for something.
+// until polls ok until it returns true or the context ends.
 func until(ctx context.Context, what string, ok func() bool) error {
 	for !ok() {
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%w: still not so: %s", ctx.Err(), what)
+			return fmt.Errorf("%w while waiting until %s", ctx.Err(), what)
 		case <-time.After(50 * time.Millisecond):
 		}
 	}

@@ -1,13 +1,12 @@
-// Command configs sets and reads configurations of topics with kadm, the admin client of
-// franz-go, at whichever node of a quorum leads. It serves the demo (quickstart.sh), and
-// shows how a Go program administers kraftd.
+// Command configs sets and reads topic configurations on the quorum's leader with kadm, the admin client of
+// franz-go. The demo (quickstart.sh) uses it, and it shows how to administer kraftd from Go.
 //
 //	configs -bootstrap 127.0.0.1:9091,127.0.0.1:9092 set TOPIC NAME VALUE
 //	configs -bootstrap … fill TOPIC N     as many changes, one after the other
 //	configs -bootstrap … get TOPIC
 //	configs free N                        N free ports of loopback
 //
-// It exits with 0 if that was done, 1 if not, 2 for a usage error.
+// It exits with 0 on success, 1 on failure and 2 on a usage error.
 package main
 
 import (
@@ -108,8 +107,8 @@ func get(ctx context.Context, adm *kadm.Client, topic string) error {
 	})
 }
 
-// atLeader does something until it was the leader that was asked: kadm asks any node for
-// configurations of topics, and only the leader answers. What is set twice is set once.
+// atLeader retries do until the request reaches the leader. kadm sends topic configuration requests to any node,
+// but only the leader serves them. Setting a configuration is idempotent, so retries are safe.
 func atLeader(ctx context.Context, do func() error) error {
 	for {
 		err := do()
@@ -124,8 +123,8 @@ func atLeader(ctx context.Context, do func() error) error {
 	}
 }
 
-// free prints ports of loopback that are free now, of those that no system gives to whoever
-// asks for any: they are for programs that start later.
+// free prints unused loopback ports for programs that start later. The ports are outside the ephemeral range, so
+// the system does not assign them in the meantime.
 func free(count string) error {
 	n, err := strconv.Atoi(count)
 	if err != nil || n < 1 || n > 100 {
@@ -139,7 +138,7 @@ func free(count string) error {
 		if err != nil {
 			return err
 		}
-		defer l.Close() // all at the end, so that nobody else takes one meanwhile
+		defer l.Close() // keep all ports open until the end, so that no other process takes one
 		fmt.Println(port)
 		n--
 	}

@@ -1,6 +1,5 @@
-// Command counter counts, on three nodes in one process: the smallest state machine that
-// impl/node can replicate. It adds, kills the leader, adds again, and prints what every
-// node has in the end.
+// Command counter replicates a counter, the smallest useful state machine for impl/node, on three nodes in one
+// process. It adds numbers, kills the leader, adds more, and prints each node's final value.
 package main
 
 import (
@@ -34,7 +33,7 @@ func (c *counter) Apply(b node.Batch) error {
 	return nil
 }
 
-// Snapshot implements [node.Machine]: one record has the number.
+// Snapshot implements [node.Machine]. The snapshot is one record that holds the value.
 func (c *counter) Snapshot() (func(node.SnapshotWriter) error, error) {
 	now := binary.AppendVarint(nil, c.value.Load())
 	return func(w node.SnapshotWriter) error { return w.Append([][]byte{now}) }, nil
@@ -109,14 +108,14 @@ func run(dir string) (values []int64, err error) {
 	}
 	for _, c := range counters {
 		for c.value.Load() != 55 && ctx.Err() == nil {
-			time.Sleep(time.Millisecond) // it hears of the last ones a little later
+			time.Sleep(time.Millisecond) // a follower learns of the last commits slightly later
 		}
 		values = append(values, c.value.Load())
 	}
 	return values, nil
 }
 
-// add has a number added once, by whichever node leads.
+// add adds a number exactly once, through the current leader.
 func add(ctx context.Context, nodes []*node.Node, n int64) (leader int, err error) {
 	record := binary.AppendVarint(nil, n)
 	for i := 0; ctx.Err() == nil; i = (i + 1) % len(nodes) {
@@ -125,7 +124,7 @@ func add(ctx context.Context, nodes []*node.Node, n int64) (leader int, err erro
 		case err == nil:
 			return i, nil
 		case errors.Is(err, node.ErrUnknown):
-			return 0, err // to add it again might add it twice
+			return 0, err // a retry might add the number twice
 		}
 		time.Sleep(5 * time.Millisecond)
 	}

@@ -78,7 +78,7 @@ func routes(n *replicated.Node, metrics prometheus.Gatherer, backups string) htt
 	handle("POST /snapshot", func(ctx context.Context, _ *http.Request) ([]byte, error) { return nil, n.Snapshot(ctx) })
 	handle("PUT /backups/{name}", func(ctx context.Context, r *http.Request) ([]byte, error) {
 		if !filepath.IsLocal(r.PathValue("name")) {
-			return nil, status{http.StatusBadRequest, "the name leaves the directory of backups"}
+			return nil, status{http.StatusBadRequest, "the backup name must not point outside the backup directory"}
 		}
 		return nil, n.Backup(ctx, filepath.Join(backups, r.PathValue("name")))
 	})
@@ -96,7 +96,7 @@ func write(ctx context.Context, n *replicated.Node, r *http.Request) error {
 	if r.URL.Query().Has("if") {
 		c.If = &old
 	}
-	if !utf8.ValidString(c.Key) || !utf8.ValidString(old) { // JSON would change them
+	if !utf8.ValidString(c.Key) || !utf8.ValidString(old) { // JSON encoding would alter invalid UTF-8
 		return status{http.StatusBadRequest, "the key and the condition must be UTF-8"}
 	}
 	encoded, err := json.Marshal(c)
@@ -107,12 +107,12 @@ func write(ctx context.Context, n *replicated.Node, r *http.Request) error {
 	if session := r.Header.Get("Session"); session == "" {
 		result, err = n.Apply(ctx, encoded)
 	} else if seq, bad := strconv.ParseUint(r.Header.Get("Sequence"), 10, 64); bad != nil {
-		err = status{http.StatusBadRequest, "the header Session needs a number in the header Sequence"}
+		err = status{http.StatusBadRequest, "the Session header requires a numeric Sequence header"}
 	} else {
 		result, err = n.ApplyOnce(ctx, replicated.Session(session), seq, encoded)
 	}
 	if err == nil && string(result) != done {
-		return status{http.StatusConflict, "the key has another value"}
+		return status{http.StatusConflict, "the key has a different value"}
 	}
 	return err
 }

@@ -28,8 +28,8 @@ import (
 func main() {
 	var cfg replicated.Config
 	flag.IntVar(&cfg.ID, "id", 1, "id of this node")
-	flag.StringVar(&cfg.Dir, "dir", "", "directory of its files")
-	flag.StringVar(&cfg.Addr, "addr", "127.0.0.1:7071", "host:port at which the other nodes reach it")
+	flag.StringVar(&cfg.Dir, "dir", "", "directory for this node's files")
+	flag.StringVar(&cfg.Addr, "addr", "127.0.0.1:7071", "host:port at which the other nodes reach this node")
 	flag.BoolVar(&cfg.Bootstrap, "bootstrap", false, "create a cluster")
 	flag.Func("join", "join the cluster of these comma-separated `addresses`", func(s string) error {
 		cfg.Join = strings.Split(s, ",")

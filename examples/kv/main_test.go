@@ -42,7 +42,7 @@ func (s *service) start() *service {
 	return s
 }
 
-// do returns the status and the body of a response. It repeats a request that meets no service, or no leader.
+// do returns the status and body of a response. It retries while the service is down or has no leader.
 func (s *service) do(method, path, body string, headers ...string) string {
 	s.t.Helper()
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: time.Minute}
@@ -68,7 +68,7 @@ func (s *service) do(method, path, body string, headers ...string) string {
 	}
 }
 
-// The walk through docs/embedding.md.
+// TestService follows the walkthrough in docs/embedding.md.
 func TestService(t *testing.T) {
 	backups := filepath.Join(t.TempDir(), "backups")
 	start := func(cfg replicated.Config) *service {

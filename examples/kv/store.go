@@ -11,7 +11,7 @@ type store struct{ values map[string][]byte }
 
 func newStore() *store { return &store{values: map[string][]byte{}} }
 
-// command changes a key. With If, it does so only if the key has that value.
+// command changes a key. If the field If is set, the key must currently have that value.
 type command struct {
 	Key    string
 	Value  []byte
@@ -51,7 +51,8 @@ func (s *store) Query(key []byte) []byte {
 	return nil
 }
 
-// Snapshot copies the map, because it is written while commands go on. Values never change in place.
+// Snapshot copies the map, because commands continue while the snapshot is written. Values are never modified in
+// place.
 func (s *store) Snapshot() (func(io.Writer) error, error) {
 	values := maps.Clone(s.values)
 	return func(w io.Writer) error { return json.NewEncoder(w).Encode(values) }, nil

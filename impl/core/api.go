@@ -11,7 +11,7 @@ import (
 // back; where it starts does not matter.
 type Ticks int64
 
-// Never is a time that does not come.
+// Never is a time that is never reached, for timers that are not set.
 const Never Ticks = math.MaxInt64
 
 // ReplicaID is the configured id of a replica (node.id).
@@ -23,8 +23,8 @@ const NoReplica ReplicaID = -1
 // Epoch numbers election rounds. Epoch 0 has no leader and no records.
 type Epoch int32
 
-// MaxEpoch is the last epoch. The number above it is kept free, so that an epoch
-// can be counted up and compared; no message and no disk may hold it.
+// MaxEpoch is the highest valid epoch, in messages and on disk. The next number is reserved so that incrementing an
+// epoch cannot overflow.
 const MaxEpoch Epoch = math.MaxInt32 - 1
 
 // Offset is a position in the log. All ends are exclusive.
@@ -37,10 +37,10 @@ const UnknownOffset Offset = -1
 // version 18): a new high watermark alone does not wake such a fetch.
 const NoHighWatermark Offset = math.MaxInt64
 
-// DirectoryID is the id of a log directory; zero: not known.
+// DirectoryID is the id of a log directory. The zero value means unknown.
 type DirectoryID [16]byte
 
-// String is the id as Kafka prints it (unpadded base64url), empty if not known.
+// String returns the id in Kafka's format (unpadded base64url), or "" if the id is unknown.
 func (d DirectoryID) String() string {
 	if d == (DirectoryID{}) {
 		return ""
@@ -57,16 +57,16 @@ type ReplicaKey struct {
 // NoKey stands for no replica.
 var NoKey = ReplicaKey{ID: NoReplica}
 
-// ConnID names a connection that the driver accepted. The core only hands it back.
+// ConnID identifies a connection that the driver accepted. It is opaque to the core.
 type ConnID uint64
 
-// ClientID names a client operation in progress. The core only hands it back.
+// ClientID identifies a client operation in progress. It is opaque to the core.
 type ClientID uint64
 
 // FlushID numbers the Flush effects of a replica, from 1.
 type FlushID uint64
 
-// Role of a replica.
+// Role is a replica's role in the protocol.
 type Role uint8
 
 // Roles.
@@ -86,7 +86,7 @@ func (r Role) String() string { return roleNames[r] }
 // ErrorCode is a Kafka protocol error code.
 type ErrorCode int16
 
-// Error codes that the core gives or understands.
+// Error codes that the core returns or handles.
 const (
 	None                    ErrorCode = 0
 	NotLeaderOrFollower     ErrorCode = 6
@@ -108,53 +108,51 @@ const (
 // PendingAppends is the default of Config.MaxPendingAppends.
 const PendingAppends = 10_000
 
-// Config of a replica. Zero limits get Kafka's defaults, and so do zero times where they fit
-// those that are set ([Config.WithTimes]). Times that cannot work together are refused.
+// Config configures a replica. Limits that are zero get Kafka's defaults. So do timeouts that are zero, adjusted to
+// fit the timeouts that are set ([Config.WithTimes]). Inconsistent timeouts are rejected.
 type Config struct {
 	ID        ReplicaID
 	Directory DirectoryID
-	// Voters is the static voter set, which counts as long as the log has none (see
-	// [DiskState].VoterSets). Directory ids are optional; one that is given must match. A
-	// replica that is not in the set in force is an observer.
+	// Voters is the static voter set, which applies while the log has no voter set (see [DiskState].VoterSets).
+	// Directory ids are optional, but must match if given. A replica outside the current voter set is an observer.
 	Voters []ReplicaKey
-	// Info is that of this replica in a voter set (see [Voter]). A leader writes it into
-	// the set, where that has another one. Empty: it does not.
+	// Info is this replica's [Voter].Info. As leader, the replica updates its entry in the voter set if the entry
+	// differs. An empty Info disables the update.
 	Info string
-	// Bootstrap are the replicas that one without a leader may ask; more may come
-	// (InputBootstrap). Empty: the voters. Replicas that are not voters may stand here too.
+	// Bootstrap lists the replicas to contact when no leader is known. It defaults to the voters, and may include
+	// non-voters. InputBootstrap adds more.
 	Bootstrap []ReplicaID
 
-	// PreVote: Kafka 4 (KIP-996). Without it the behaviour before 4.0.
+	// PreVote enables Pre-Vote (KIP-996), as in Kafka 4. If false, elections work as before Kafka 4.0.
 	PreVote bool
-	// GrantPreVoteAfterEnd: an EndQuorumEpoch makes a follower forget that it has
-	// fetched from the leader, so that it grants pre-votes at once (KAFKA-20895,
-	// not in a release of Kafka).
+	// GrantPreVoteAfterEnd makes a follower grant pre-votes immediately after an EndQuorumEpoch, as if it had never
+	// fetched from the leader (KAFKA-20895, not in any Kafka release).
 	GrantPreVoteAfterEnd bool
 
-	ElectionTimeout    Ticks // T; each timer is uniform in [T, 2T). 1000
-	FetchTimeout       Ticks // 2000; check-quorum is 1.5 times, the heartbeat half of it
+	ElectionTimeout    Ticks // default 1000; for a value T, each timer is uniform in [T, 2T)
+	FetchTimeout       Ticks // default 2000; check-quorum uses 1.5 times this, heartbeats half of it
 	ElectionBackoffMax Ticks // 1000
 	RequestTimeout     Ticks // 2000
 	RetryBackoff       Ticks // 20
-	// MaxFetchWait is how long a fetch may wait at the leader for something new: 500, or a
-	// quarter of the shorter of FetchTimeout and RequestTimeout.
+	// MaxFetchWait is how long the leader may hold a fetch while it has no new data. The default is 500, or a
+	// quarter of the shorter of FetchTimeout and RequestTimeout if that is less.
 	MaxFetchWait Ticks
-	// AppendLinger is how long a leader waits for more records before it writes:
-	// 25 in Kafka; zero means zero here: each append is written at once.
+	// AppendLinger is how long a leader waits for more records before it writes a batch. Zero writes each append
+	// immediately. Kafka's default is 25.
 	AppendLinger Ticks
 
-	MaxBatchRecords   int   // records of one AppendData; a larger append is refused. 10000
-	MaxBatchBytes     int   // bytes of the records of one AppendData. 8 MiB
-	MaxPendingAppends int   // appends not completed; more are refused. PendingAppends
-	MaxFetchBytes     int32 // limit of the Fetch requests sent. 8 MiB
-	MaxSnapshotBytes  int32 // limit of a chunk of a snapshot, asked for and given. 8 MiB
+	MaxBatchRecords   int   // records per batch; a larger append is rejected; default 10000
+	MaxBatchBytes     int   // record bytes per batch; default 8 MiB
+	MaxPendingAppends int   // limit on incomplete appends; default PendingAppends
+	MaxFetchBytes     int32 // MaxBytes of outgoing Fetch requests; default 8 MiB
+	MaxSnapshotBytes  int32 // size limit of requested and served snapshot chunks; default 8 MiB
 
-	// Seed of the random timeouts. Replicas and incarnations should differ.
+	// Seed seeds the random timeouts. Each replica and incarnation should use a different seed.
 	Seed uint64
-	// Trace: give Event effects.
+	// Trace enables OpEvent effects.
 	Trace bool
-	// Attach, with Trace: the first event holds the replica's whole state, because earlier incarnations
-	// were not recorded.
+	// Attach makes the first trace event hold the replica's whole state, for use when earlier incarnations were not
+	// recorded. It requires Trace.
 	Attach bool
 
 	// FetchWindow is how many fetches a voter may have in flight to this leader, up to [MaxFetchWindow].
@@ -177,7 +175,7 @@ type EpochStart struct {
 	Start Offset
 }
 
-// EpochEnd is an epoch and the offset where it ends. Epoch -1: none.
+// EpochEnd is an epoch and its end offset. An Epoch of -1 means that there is no such epoch.
 type EpochEnd struct {
 	Epoch Epoch
 	End   Offset
@@ -188,26 +186,25 @@ var NoEpochEnd = EpochEnd{Epoch: -1, End: UnknownOffset}
 
 // DiskState is the state that the driver recovered at startup. All of it is durable.
 type DiskState struct {
-	// Election is the quorum-state file; HasElection false: there was none.
+	// Election is the content of the quorum-state file. HasElection is false if the file does not exist.
 	Election    Election
 	HasElection bool
 	// LogStart is 0, or where the first of Snapshots ends.
 	LogStart Offset
 	LogEnd   Offset
-	// Epochs has one entry for each epoch that has a record at or above LogStart,
-	// ascending in both: the first starts at LogStart.
+	// Epochs has one entry for each epoch with a record at or above LogStart, in ascending order of epoch and
+	// offset. The first entry starts at LogStart.
 	Epochs []EpochStart
-	// Snapshots are the complete ones, ascending. Each ends in the log or at its start.
+	// Snapshots lists the complete snapshots in ascending order. Each ends inside the log or at its start.
 	Snapshots []Snapshot
-	// VoterSets are the voter sets of the log by offset, ascending: that of the zero
-	// checkpoint, or of the snapshot at the log start, and those of KRaftVoters records
-	// behind it. None: kraft.version is 0.
+	// VoterSets lists the log's voter sets in offset order: first the set from the zero checkpoint or from the
+	// snapshot at the log start, then the sets from later KRaftVoters records. It is empty at kraft.version 0.
 	VoterSets []VoterSet
 	// Committed is the offset below which an earlier process knew the log to be committed, or 0. It is
 	// not a high watermark: it only bounds truncation.
 	Committed Offset
-	// Recovered are the offsets of voter sets that a recovery wrote (spec/recovery). They may differ
-	// from the set before in any way.
+	// Recovered lists the offsets of voter sets written by a recovery (spec/recovery). Such a set may differ
+	// arbitrarily from the previous set.
 	Recovered []Offset
 }
 
@@ -221,10 +218,10 @@ type SnapshotID struct {
 // NoSnapshot stands for no snapshot.
 var NoSnapshot SnapshotID
 
-// Snapshot is one that is held.
+// Snapshot describes a snapshot that the replica stores.
 type Snapshot struct {
 	ID   SnapshotID
-	Size int64 // of the file, in bytes
+	Size int64 // file size in bytes
 }
 
 // MessageKind is a request type of the protocol.
@@ -249,11 +246,11 @@ type BatchInfo struct {
 	Base  Offset // offset of the first record
 	End   Offset // offset after the last record
 	Epoch Epoch
-	// Control: a batch of control records.
+	// Control is set for a batch of control records.
 	Control bool
-	// Count of records; End-Base here, as nothing is ever compacted.
+	// Count is the number of records. It equals End-Base, because the log is never compacted.
 	Count int64
-	// Size in bytes, so that the core can hand on a prefix of whole batches.
+	// Size is the batch size in bytes, which lets the core append a prefix of whole batches.
 	Size int
 	// Controls are the records of a control batch, nil if all are LeaderChange.
 	Controls []ControlRecord
@@ -262,31 +259,30 @@ type BatchInfo struct {
 // Message holds the fields of a request or response that the protocol uses. Each field has one meaning,
 // and its comment names the messages that carry it. In others it is zero.
 //
-// The core keeps no pointer into a message that it was given after Step returns,
-// and the driver keeps none into one of an Op after it has carried out the Op.
+// The core retains no pointer into an input message after Step returns. The driver must retain no pointer into an
+// Op's message after it has executed the Op.
 type Message struct {
 	Kind     MessageKind
 	Response bool
 
 	// From is the sender of a request: candidate, leader or fetching replica.
 	From ReplicaKey
-	// To is the voter that a Vote or BeginQuorumEpoch request is meant for (VoterId,
-	// VoterDirectoryId). ID NoReplica: not stated.
+	// To is the intended recipient of a Vote or BeginQuorumEpoch request (VoterId, VoterDirectoryId). Its ID is
+	// NoReplica if the request names no recipient.
 	To ReplicaKey
 	// Epoch is the epoch that the sender states (in Fetch and FetchSnapshot
 	// CurrentLeaderEpoch).
 	Epoch Epoch
 
-	// Error of a response. A top-level error is not a response here but an
-	// InputRequestFailed.
+	// Error is the error code of a response. The driver reports a top-level error as InputRequestFailed instead.
 	Error ErrorCode
-	// Leader that a response names, NoReplica if none.
+	// Leader is the leader named in a response, or NoReplica.
 	Leader ReplicaID
 
-	// PreVote: Vote request and response. The response lacks it on the wire, so the requester fills it
-	// in.
+	// PreVote marks a Vote request or response as a pre-vote. Responses do not carry it on the wire, so the
+	// requester fills it in.
 	PreVote bool
-	// Granted: Vote response.
+	// Granted is set in a Vote response that grants the vote.
 	Granted bool
 
 	// Offset is the log end offset in a Vote request, the fetch offset in a Fetch
@@ -295,32 +291,32 @@ type Message struct {
 	// LastEpoch is the epoch of the record before Offset (Vote, Fetch requests).
 	LastEpoch Epoch
 
-	// HighWatermark: Fetch requests (the follower's, NoHighWatermark before version 18) and Fetch
-	// responses; UnknownOffset if not known.
+	// HighWatermark is the sender's high watermark in a Fetch request or response, or UnknownOffset. In requests
+	// before version 18 it is NoHighWatermark.
 	HighWatermark Offset
-	// MaxWait: Fetch requests. MaxBytes: those, and FetchSnapshot requests.
+	// MaxWait is used in Fetch requests, and MaxBytes in Fetch and FetchSnapshot requests.
 	MaxWait  Ticks
 	MaxBytes int32
-	// Diverging: Fetch response; Epoch -1 if none (see NoEpochEnd).
+	// Diverging is the diverging epoch in a Fetch response, or NoEpochEnd if the logs do not diverge.
 	Diverging EpochEnd
 	// InBatch is the number of records between the start of a batch in the receiver's log and the offset
 	// in it that a Fetch names: Offset in a request, Diverging.End in a response. It is 0 at a batch
 	// boundary. It is not on the wire: the receiver fills it in.
 	InBatch Offset
-	// Batches and Records: Fetch response; summaries of the whole batches in Records.
+	// Batches and Records are used in Fetch responses. Batches describes the whole batches in Records.
 	Batches []BatchInfo
 	Records []byte
 
-	// SnapshotID: FetchSnapshot, and a Fetch response that sends the follower to a
-	// snapshot; NoSnapshot if it does not.
+	// SnapshotID is used in FetchSnapshot, and in a Fetch response that redirects the follower to a snapshot.
+	// Otherwise it is NoSnapshot.
 	SnapshotID SnapshotID
-	// Position of the first byte: FetchSnapshot. Size of all bytes and the Chunk that
-	// begins at Position: its response.
+	// Position is the first byte of a FetchSnapshot request or response. The response also has the snapshot's total
+	// Size and the Chunk that begins at Position.
 	Position int64
 	Size     int64
 	Chunk    []byte
 
-	// Preferred successors: EndQuorumEpoch request.
+	// Preferred lists the preferred successors in an EndQuorumEpoch request.
 	Preferred []ReplicaKey
 
 	// Read is the read round that a BeginQuorumEpoch request and its response confirm, or 0. It is for
@@ -331,7 +327,7 @@ type Message struct {
 	// fetches the follower may have in flight. If it is not 0, Offset and LastEpoch are the position to
 	// which the response refers.
 	Window int
-	// Pipelined: this Fetch request follows earlier ones on the same connection, which may be unanswered.
+	// Pipelined marks a Fetch request that follows possibly unanswered fetches on the same connection.
 	Pipelined bool
 }
 
@@ -340,65 +336,65 @@ type InputKind uint8
 
 // Input kinds, with the fields of Input that they use.
 const (
-	// InputTick: only time has passed. Every input also checks the timers.
+	// InputTick reports that time has passed. Every other input also checks the timers.
 	InputTick InputKind = iota
-	// InputRequest: Conn, Correlation, Message. At most one request of a connection
-	// may be unanswered, unless the later ones are Pipelined.
+	// InputRequest delivers a request (Conn, Correlation, Message). A connection may have only one unanswered
+	// request, unless the later ones are Pipelined.
 	InputRequest
-	// InputResponse: Peer, Correlation, Message. With BeginQuorumEpoch, Size is that of the last
-	// Fetch or FetchSnapshot response to Peer if it may still be in transit, and else 0.
+	// InputResponse delivers a response (Peer, Correlation, Message). For BeginQuorumEpoch, Size is the size of the
+	// last Fetch or FetchSnapshot response to Peer if that response may still be in transit, and otherwise 0.
 	InputResponse
-	// InputRequestFailed: Peer, Correlation, Error (informational). The connection failed or closed, or
-	// the response had a top-level error. Refused: Peer's address refused the connection.
+	// InputRequestFailed reports that the connection failed or closed, or that the response had a top-level error
+	// (Peer, Correlation, and Error for information). Refused is set if Peer's address refused the connection.
 	InputRequestFailed
-	// InputDisconnected: Conn was closed; its parked fetch is forgotten.
+	// InputDisconnected reports that Conn was closed. The core drops the connection's parked fetch.
 	InputDisconnected
-	// InputFlushed: Flush, End of an OpFlush that is done, or of the last of several:
-	// everything the log held when that Op was given is durable, truncations too.
+	// InputFlushed reports that an OpFlush, or the last of several, has completed (Flush, End). All appends and
+	// truncations before that Op are durable.
 	InputFlushed
-	// InputAppend: Client, Records. All records get into one batch. The core keeps
-	// the slices until it gives the OpAppendData.
+	// InputAppend appends Records for Client, all in one batch. The core retains the slices until it emits the
+	// OpAppendData.
 	InputAppend
-	// InputRead: Client wants an offset that a linearizable read must have applied.
+	// InputRead requests, for Client, the offset up to which a linearizable read must apply the log.
 	InputRead
 	// InputResign makes a leader step down. Other roles ignore it.
 	InputResign
-	// InputSnapshotTaken: SnapshotID, Size. The state machine has durably written a snapshot that
-	// [Replica.MayTakeSnapshot] allowed. If it has become obsolete since, it is deleted
-	// (OpDeleteSnapshot).
+	// InputSnapshotTaken reports that the state machine has durably written a snapshot (SnapshotID, Size) that
+	// [Replica.MayTakeSnapshot] allowed. If the snapshot is now obsolete, the core emits OpDeleteSnapshot.
 	InputSnapshotTaken
-	// InputSnapshotVerified: SnapshotID, Transfer of an OpVerifySnapshot that is done, and Error: None
-	// if the snapshot is good. VoterSet holds the voters in its header, if any.
+	// InputSnapshotVerified reports that an OpVerifySnapshot has completed (SnapshotID, Transfer). Error is None if
+	// the snapshot is valid. VoterSet holds the voters in its header, if any.
 	InputSnapshotVerified
-	// InputAdvanceLogStart: SnapshotID, a held and committed snapshot at whose end the log should start.
-	// Any other id is ignored.
+	// InputAdvanceLogStart moves the log start to the end of SnapshotID. It is ignored unless the snapshot is
+	// stored and committed.
 	InputAdvanceLogStart
-	// InputAddVoter: Client wants Voter to become one; Early: an answer when the record is
-	// written, not when it is committed (AckWhenCommitted of AddRaftVoter, KIP-1186).
+	// InputAddVoter adds Voter to the voter set, for Client. With Early, the operation completes when the record is
+	// written instead of when it is committed (AckWhenCommitted of AddRaftVoter, KIP-1186).
 	InputAddVoter
-	// InputVoterChecked: Client of an OpCheckVoter that is done, and Error: None if the
-	// replica was there and can do the kraft.version in force. Voter may have another Info.
+	// InputVoterChecked reports that the OpCheckVoter of Client has completed. Error is None if the replica
+	// responded and supports the current kraft.version. Voter may have an updated Info.
 	InputVoterChecked
-	// InputRemoveVoter: Client wants the voter with the key of Voter to be none any more.
+	// InputRemoveVoter removes the voter with the key of Voter, for Client.
 	InputRemoveVoter
-	// InputUpdateVoter: Client reports a new Info of Voter, in Epoch. Error is not None if the voter
-	// does not support the current kraft.version.
+	// InputUpdateVoter updates the Info of Voter in Epoch, for Client. Error is set if the voter does not support
+	// the current kraft.version.
 	InputUpdateVoter
-	// InputBootstrap: Peer is another replica that may be asked for the leader.
+	// InputBootstrap adds Peer to the replicas that are contacted to find the leader.
 	InputBootstrap
-	// InputResponseArriving: Peer, Correlation of a request of whose response more bytes have
-	// arrived, but not all. It restarts the timers of a fetch.
+	// InputResponseArriving reports that more bytes of an incomplete response have arrived (Peer, Correlation). It
+	// restarts the timers of a fetch.
 	InputResponseArriving
-	// InputUpgradeKRaftVersion: Client wants a static quorum to become dynamic. VoterSet has the
-	// id and Info of each configured voter. With ValidateOnly nothing is written.
+	// InputUpgradeKRaftVersion converts a static quorum to a dynamic quorum, for Client. VoterSet has the id and
+	// Info of each configured voter. With ValidateOnly, nothing is written.
 	InputUpgradeKRaftVersion
-	// InputFetchServed: the last response on Conn had a Window and Size bytes of records, which end at End.
+	// InputFetchServed reports that the last response on Conn had a Window and carried Size bytes of records,
+	// ending at End.
 	InputFetchServed
-	// InputTransferLeadership: Client wants the leader to resign in favor of the voter Peer.
+	// InputTransferLeadership makes the leader resign in favor of the voter Peer, for Client.
 	InputTransferLeadership
 )
 
-// Input is one thing that happened to the replica.
+// Input is an event that the replica handles in one Step.
 type Input struct {
 	Kind        InputKind
 	Conn        ConnID
@@ -406,7 +402,7 @@ type Input struct {
 	Correlation int32
 	Message     *Message
 	Error       ErrorCode
-	// Reason explains Error: VoterChecked, UpdateVoter.
+	// Reason explains Error in InputVoterChecked and InputUpdateVoter.
 	Reason     string
 	Flush      FlushID
 	End        Offset
@@ -429,32 +425,31 @@ type OpKind uint8
 
 // Op kinds, with the fields of Op that they use.
 const (
-	// OpPersist: write Election to the quorum-state file, durably, before the next Op, and if
-	// Dynamic as kraft.version 1 has it.
+	// OpPersist writes Election durably to the quorum-state file before the next Op. If Dynamic is set, it uses the
+	// file format of kraft.version 1.
 	OpPersist OpKind = iota + 1
-	// OpAppendLeaderChange: append a control batch of one LeaderChange record at Base
-	// with Epoch, Voters, Granting, and, if there is a VoterSet, one KRaftVersion and one
-	// KRaftVoters record. (In all appends End is the log end after it.)
+	// OpAppendLeaderChange appends a control batch at Base with one LeaderChange record (Epoch, Voters, Granting).
+	// If VoterSet is set, the batch also has a KRaftVersion and a KRaftVoters record. In every append Op, End is
+	// the resulting log end.
 	OpAppendLeaderChange
 	// OpAppendVoters: append a control batch of one KRaftVoters record at Base with Epoch
 	// and VoterSet; if Dynamic, with a KRaftVersion record before it.
 	OpAppendVoters
 	// OpAppendData: append one batch with Records at Base with Epoch.
 	OpAppendData
-	// OpAppendRaw: append the batches in Raw (a prefix of Message.Records of the
-	// input, still the driver's memory) at Base; Batches describes them.
+	// OpAppendRaw appends the batches in Raw at Base. Batches describes them. Raw is a prefix of the input's
+	// Message.Records, and the driver still owns its memory.
 	OpAppendRaw
-	// OpTruncate: cut the log to End. Nothing is appended before it is flushed.
+	// OpTruncate truncates the log to End. No append follows until the truncation is flushed.
 	OpTruncate
-	// OpFlush: make all earlier appends and truncations durable, in the background;
-	// then give InputFlushed with the same Flush and End.
+	// OpFlush makes all earlier appends and truncations durable in the background. The driver then delivers
+	// InputFlushed with the same Flush and End.
 	OpFlush
-	// OpEvent: record Event. It stands after the durable Ops of its action and before
-	// its send and completions. The send of an event, if it has one (Event.Send), is the next Op.
+	// OpEvent records Event. It follows the durable Ops of its action and precedes the action's send and
+	// completions. If the event has a message (Event.Send), the next Op sends it.
 	OpEvent
-	// OpSendRequest: send Message to Peer with Correlation. A request to Peer that is
-	// still unanswered has been given up: the driver should drop that connection
-	// rather than queue behind it, unless Message is Pipelined.
+	// OpSendRequest sends Message to Peer with Correlation. Unless Message is Pipelined, any unanswered request to
+	// Peer has been abandoned, and the driver should drop that connection rather than queue behind it.
 	OpSendRequest
 	// OpSendResponse: answer the request Correlation of Conn with Message. If ReadTo >
 	// Message.Offset, fill in Records and Batches of the message: whole batches from
@@ -462,26 +457,25 @@ const (
 	// FetchSnapshot response with MaxBytes > 0 fill in Chunk: exactly MaxBytes bytes of
 	// the snapshot from Position.
 	OpSendResponse
-	// OpComplete: the operation of Client ended with Result.
+	// OpComplete completes the operation of Client with Result.
 	OpComplete
-	// OpReceiveSnapshot: write Raw (still the driver's memory) at Position of the part of SnapshotID
-	// that was received so far from the leader of Epoch. Position 0 restarts it.
+	// OpReceiveSnapshot writes Raw at Position of the partial snapshot SnapshotID, received from the leader of
+	// Epoch. Position 0 restarts the file. The driver still owns the memory of Raw.
 	OpReceiveSnapshot
-	// OpVerifySnapshot: check all of the Size bytes received of SnapshotID, and make them
-	// durable, in the background; then give InputSnapshotVerified with the same Transfer.
+	// OpVerifySnapshot validates and flushes the Size received bytes of SnapshotID in the background. The driver
+	// then delivers InputSnapshotVerified with the same Transfer.
 	OpVerifySnapshot
-	// OpInstallSnapshot: the verified SnapshotID becomes one that is held, durably; after
-	// that the log becomes empty and begins and ends at the end of it, durably, before
-	// the next Op. Then older snapshots are deleted.
+	// OpInstallSnapshot durably stores the verified SnapshotID, and then durably resets the log to be empty at the
+	// snapshot's end offset, all before the next Op. Older snapshots are then deleted.
 	OpInstallSnapshot
 	// OpAbandonSnapshot: delete the received part of SnapshotID.
 	OpAbandonSnapshot
 	// OpAdvanceLogStart: move the log start to the end of SnapshotID, durably before the next Op. Then
 	// delete older snapshots and, eventually, the log below.
 	OpAdvanceLogStart
-	// OpDeleteSnapshot: delete SnapshotID, which was taken too late to be held.
+	// OpDeleteSnapshot deletes SnapshotID, which was already obsolete when it was completed.
 	OpDeleteSnapshot
-	// OpCheckVoter: ask the prospective Voter for its supported versions, in the background; then give
+	// OpCheckVoter requests the supported versions of the new Voter in the background. The driver then delivers
 	// InputVoterChecked with the same Client.
 	OpCheckVoter
 )
@@ -518,35 +512,33 @@ type Op struct {
 	Dynamic     bool
 }
 
-// Result of a client operation.
+// Result is the outcome of a client operation.
 type Result struct {
 	// Error is None or a Kafka error code.
 	Error ErrorCode
 	// Reason names the limit that an append exceeded, or explains why a change of the voter
 	// set failed.
 	Reason string
-	// Unknown: the operation failed here but may yet take effect, or already has
-	// (records were appended and the leadership lost). False with an error: it has
-	// not and never will.
+	// Unknown is set if the operation failed but may still take effect, because its records were appended before
+	// leadership was lost. A failed operation without Unknown never takes effect.
 	Unknown bool
-	// Offset of the first record of an append, or the offset up to which a read must
-	// see everything.
+	// Offset is the offset of an append's first record, or the offset up to which a read must apply the log.
 	Offset Offset
 }
 
 // Effects are the result of a Step, for the driver to carry out. The caller owns and reuses them; New
 // and Step reset them first.
 type Effects struct {
-	// Ops, to be carried out in this order.
+	// Ops must be executed in order.
 	Ops []Op
-	// Wake is when the replica next wants an input, InputTick if there is no other.
+	// Wake is the time by which the replica needs its next input. Deliver InputTick if there is no other.
 	Wake Ticks
-	// Reuse: an Event, with all that it points to, is good until the next Step only, as
-	// the next events take its place; otherwise for ever.
+	// Reuse lets the next Step overwrite the memory of each Event and everything it points to. Without Reuse,
+	// events stay valid indefinitely.
 	Reuse bool
 
 	events []*eventStorage
-	used   int // of events, in this step
+	used   int // number of events used in this step
 }
 
 // State is the observable state of a replica.
@@ -563,9 +555,9 @@ type State struct {
 	Flushed Offset
 	// EpochStart is where the epoch of a leader starts, UnknownOffset in other roles.
 	EpochStart Offset
-	// Snapshot is the latest one held, NoSnapshot if there is none.
+	// Snapshot is the latest stored snapshot, or NoSnapshot.
 	Snapshot SnapshotID
-	// Fetching is the snapshot that is being fetched, and Position up to which byte.
+	// Fetching is the snapshot being fetched, and Position is the number of bytes received.
 	Fetching SnapshotID
 	Position int64
 }

@@ -2,7 +2,7 @@ package core
 
 import "strconv"
 
-// remembered inputs, for a failed assertion.
+// remembered is the number of recent inputs that a failed assertion prints.
 const remembered = 32
 
 type memory struct {
@@ -24,8 +24,8 @@ func (r *Replica) remember(in *Input) {
 	m.input.Records, m.input.VoterSet = nil, nil
 }
 
-// assert stops the replica when an invariant is broken, always. It prints enough
-// to replay the last inputs.
+// assert panics if an invariant is violated, in every build. The message has enough detail to replay the last
+// inputs.
 func (r *Replica) assert(cond bool, what string) {
 	if !cond {
 		panic("core: " + what + "\n" + r.describe())

@@ -9,7 +9,7 @@ func (r *Replica) Attachable() bool { return !r.log.truncating && !r.receiving.v
 // Attach begins recording between two steps, if [Replica.Attachable]. Every later action has an event.
 // The returned event describes the starting state; the driver completes it.
 func (r *Replica) Attach() *event.Event {
-	r.assert(r.Attachable(), "recording begins where no event can tell of it")
+	r.assert(r.Attachable(), "recording started in a state that no event can describe")
 	r.Trace(true)
 	return &event.Event{State: r.observed(), Attach: r.attachment()}
 }
@@ -63,7 +63,7 @@ func (r *Replica) leading() *event.Leading {
 	return l
 }
 
-// Trace begins or ends to give events, between two steps.
+// Trace enables or disables events. Call it between two steps.
 func (r *Replica) Trace(on bool) { r.cfg.Trace, r.recording = on, noRecording }
 
 // Detach returns the event that ends a recording between two steps.

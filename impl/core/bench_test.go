@@ -2,7 +2,7 @@ package core
 
 import "testing"
 
-// benchLeader is a leader of three without a trace, its first record committed.
+// benchLeader returns an untraced leader of three voters that has committed its first record.
 func benchLeader(b *testing.B) *rig {
 	g := &rig{now: 1000}
 	r, err := New(Config{ID: 1, Voters: voters(1, 2, 3), PreVote: true}, file(4, NoReplica, 1), g.now, &g.out)
@@ -19,7 +19,8 @@ func benchLeader(b *testing.B) *rig {
 	return g
 }
 
-// One record through a leader: append, flush, fetch of a follower that commits it.
+// BenchmarkStepLeader measures one record on a leader: the append, the flush, and the follower fetch that commits
+// it.
 func BenchmarkStepLeader(b *testing.B) {
 	g := benchLeader(b)
 	records := [][]byte{make([]byte, 100)}
@@ -40,7 +41,7 @@ func BenchmarkStepLeader(b *testing.B) {
 	}
 }
 
-// A fetch that is parked and answered by the next append.
+// BenchmarkStepParkedFetch measures a fetch that is parked and then completed by the next append.
 func BenchmarkStepParkedFetch(b *testing.B) {
 	g := benchLeader(b)
 	records := [][]byte{make([]byte, 100)}
@@ -61,7 +62,7 @@ func BenchmarkStepParkedFetch(b *testing.B) {
 	}
 }
 
-// One batch through a follower: response, flush, next fetch.
+// BenchmarkStepFollower measures one batch on a follower: the response, the flush, and the next fetch.
 func BenchmarkStepFollower(b *testing.B) {
 	g := &rig{now: 1000}
 	r, err := New(Config{ID: 1, Voters: voters(1, 2, 3), PreVote: true}, file(4, 2, NoReplica), g.now, &g.out)

@@ -19,13 +19,13 @@ func TestReads(t *testing.T) {
 	g.ask(2, Message{Kind: Fetch, Epoch: epoch, Offset: 1, LastEpoch: epoch})
 	require.Contains(t, g.actions(), actStartRead)
 	require.Equal(t, Offset(1), g.r.reads.offset)
-	// The answer to what was sent before the round proves nothing (K-Q02).
+	// A response to a request sent before the round began does not confirm the read (K-Q02).
 	g.answer(before, ok)
 	require.Equal(t, []string{actHandleBeginQuorumEpochResponse, actSendBeginQuorumEpoch}, g.actions())
 	require.Nil(t, g.has(OpComplete))
 	o := g.request(2, BeginQuorumEpoch)
 	require.Equal(t, int64(1), o.Message.Read)
-	// A read that comes now waits for the next round, though this one is not over.
+	// A new read waits for the next round, even though the current round is still open.
 	g.step(Input{Kind: InputRead, Client: 2})
 	// Errors confirm nothing.
 	g.answer(o, Message{Epoch: epoch, Leader: 1, Error: InvalidVoterKey})
@@ -81,7 +81,7 @@ func TestClientAppends(t *testing.T) {
 	require.Equal(t, InvalidRequest, put(1).Result.Error)
 	require.Equal(t, MessageTooLarge, put(1, 1, 1, 1, 1, 1).Result.Error)
 	require.Equal(t, MessageTooLarge, put(1, 9).Result.Error)
-	// They linger, and share a batch and a flush.
+	// Appends within the linger time share a batch and a flush.
 	require.Nil(t, put(1, 1))
 	require.Equal(t, g.now+10, g.out.Wake)
 	g.now += 4
@@ -141,8 +141,8 @@ func TestConfigAndDiskAreChecked(t *testing.T) {
 	require.EqualError(t, err, "core: quorum-state is missing, but the log ends at 2: the vote and the epoch are lost")
 }
 
-// TestBusy: a batch is under way until it is committed, and one of several records until the
-// voters that keep up have fetched again, or for a tick.
+// A leader is busy until its batch is committed. After a batch of several records, it stays busy until the
+// caught-up voters fetch again or one tick passes.
 func TestBusy(t *testing.T) {
 	g := newRig(t, DiskState{}, nil)
 	require.False(t, g.r.Busy() || g.r.Stuck())
@@ -182,8 +182,7 @@ func TestBusy(t *testing.T) {
 	}
 }
 
-// TestBatchesAreLimited: what waits becomes as few batches as the limits allow, and at once when
-// one is full.
+// Queued appends are packed into as few batches as the limits allow, and a full batch is written immediately.
 func TestBatchesAreLimited(t *testing.T) {
 	for _, c := range []struct{ records, bytes int }{{4, 100}, {100, 8}} {
 		g := newRig(t, DiskState{}, func(cfg *Config) {
@@ -209,7 +208,7 @@ func TestBatchesAreLimited(t *testing.T) {
 	}
 }
 
-// TestManyAppends: each is completed once, however many wait.
+// Each append completes exactly once, however many are pending.
 func TestManyAppends(t *testing.T) {
 	g := newRig(t, DiskState{}, func(c *Config) { c.MaxBatchRecords, c.AppendLinger = 100, 10 }).lead()
 	g.flush()

@@ -11,20 +11,20 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A small deterministic driver: replicas, a network with delay and loss, disks that
-// lose what was not flushed. It checks, at every step, what a driver can check.
+// This file is a small deterministic driver: replicas, a network with delay and loss, and disks that lose unflushed
+// data. It checks the driver-visible invariants at every step.
 
 type testRecord struct {
 	epoch   Epoch
 	control bool
 	value   string
-	voters  []Voter // of a KRaftVoters record
+	voters  []Voter // set in a KRaftVoters record
 }
 
 type testBatch struct {
 	BatchInfo
 	records []testRecord
-	raw     []byte // each value with its length before it
+	raw     []byte // length-prefixed values
 }
 
 type testNode struct {
@@ -60,7 +60,7 @@ type delivery struct {
 	at  Ticks
 	seq int
 	to  ReplicaID
-	inc int // of the receiver: a restart closes its connections
+	inc int // the receiver's incarnation; a restart closes its connections
 	run func(*testNode)
 }
 
@@ -110,7 +110,7 @@ type cluster struct {
 	client    ClientID
 	steps     int
 	actions   map[string]int
-	snapEvery Offset // a snapshot after so many committed records; 0: never
+	snapEvery Offset // committed records between snapshots; 0 disables snapshots
 }
 
 func newCluster(t *testing.T, voters, observers int, seed uint64, change func(*Config)) *cluster {
@@ -162,7 +162,7 @@ func (c *cluster) start(n *testNode) {
 
 func (c *cluster) crash(n *testNode) { n.up = false }
 
-// step gives a replica one input and carries out what it asks for.
+// step delivers one input to a replica and executes the effects.
 func (c *cluster) step(n *testNode, in Input) {
 	if n.dump != nil {
 		n.inputs = append(n.inputs, stepInput{c.now, cloneInput(in)})
@@ -280,7 +280,7 @@ func (c *cluster) carryOut(n *testNode) {
 				if len(n.flushes) == 0 {
 					return
 				}
-				done := n.flushes[len(n.flushes)-1] // group commit: all of them
+				done := n.flushes[len(n.flushes)-1] // group commit: complete all pending flushes
 				n.flushes = n.flushes[:0]
 				n.durable = from(done.log, n.start())
 				c.step(n, Input{Kind: InputFlushed, Flush: done.id, End: done.end})
@@ -289,7 +289,7 @@ func (c *cluster) carryOut(n *testNode) {
 			c.actions[o.Event.Action]++
 			for _, m := range o.Event.Send {
 				want := messageEvent(&n.out.Ops[i+1].Message, n.out.Ops[i+1].Correlation)
-				want.Bytes = m.Bytes // read when it is sent
+				want.Bytes = m.Bytes // the bytes are read at send time
 				require.Equal(c.t, m, want)
 			}
 			require.Equal(c.t, int32(n.file.Epoch), o.Event.State.Epoch, "an event before its epoch is durable")
@@ -299,8 +299,8 @@ func (c *cluster) carryOut(n *testNode) {
 		case OpSendRequest:
 			require.Equal(c.t, n.file.Epoch, o.Message.Epoch, "a request before its epoch is durable")
 			if o.Message.Kind == Fetch {
-				require.Equal(c.t, len(n.log), len(n.durable), "a fetch claims what is not durable")
-				require.Equal(c.t, fmt.Sprint(n.log), fmt.Sprint(n.durable), "a fetch claims what is not durable")
+				require.Equal(c.t, len(n.log), len(n.durable), "a fetch acknowledges records that are not durable")
+				require.Equal(c.t, fmt.Sprint(n.log), fmt.Sprint(n.durable), "a fetch acknowledges records that are not durable")
 			}
 			c.sendRequest(n, o)
 		case OpSendResponse:
@@ -320,7 +320,7 @@ func (c *cluster) carryOut(n *testNode) {
 		wake, inc := n.out.Wake, n.inc
 		c.seq++
 		heap.Push(&c.queue, &delivery{at: wake, seq: c.seq, to: n.id, inc: inc, run: func(n *testNode) {
-			if n.out.Wake == wake { // the latest wish counts
+			if n.out.Wake == wake { // only the latest wake time applies
 				c.step(n, Input{Kind: InputTick})
 			}
 		}})
@@ -342,7 +342,7 @@ func (c *cluster) sendRequest(n *testNode, o *Op) {
 		return
 	}
 	if c.lost(n.id, peer) {
-		return // silence: the request times out
+		return // no response, so the request times out
 	}
 	c.nextConn++
 	conn := c.nextConn
@@ -354,7 +354,7 @@ func (c *cluster) sendRequest(n *testNode, o *Op) {
 
 func (c *cluster) sendResponse(n *testNode, o *Op) {
 	a, ok := c.conns[o.Conn]
-	require.True(c.t, ok, "a response to nobody")
+	require.True(c.t, ok, "a response has no matching request")
 	delete(c.conns, o.Conn)
 	require.Equal(c.t, a.correlation, o.Correlation)
 	m := o.Message
@@ -398,7 +398,7 @@ func (n *testNode) records(end Offset) []testRecord {
 	return all[:end]
 }
 
-// check holds one replica against what every replica has said before.
+// check validates one replica against the states that all replicas reported earlier.
 func (c *cluster) check(n *testNode) {
 	s := n.r.State()
 	require.Equal(c.t, n.end(), s.LogEnd)
@@ -460,7 +460,7 @@ func (c *cluster) readAt(n *testNode) ClientID {
 	return id
 }
 
-// run lets d pass, or less if done says so.
+// run advances time by d, or until done returns true.
 func (c *cluster) run(d Ticks, done func() bool) bool {
 	until := c.now + d
 	for len(c.queue) > 0 && c.queue[0].at <= until {

@@ -7,14 +7,14 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// clientState are the appends of clients that this leader has not completed.
+// clientState holds the client appends that this leader has not completed.
 type clientState struct {
 	queue      []queuedAppend // not yet in the log
 	queueCount int
 	queueBytes int
 	drainAt    Ticks           // when the queue is written
 	waiting    []waitingAppend // in the log, not committed; ascending
-	head       int             // first of waiting
+	head       int             // index of the first live entry in waiting
 }
 
 type queuedAppend struct {
@@ -36,7 +36,7 @@ func (c *clientState) wake() Ticks {
 	return c.drainAt
 }
 
-// clientAppend takes records of a client, to be written with others.
+// clientAppend queues a client's records for the next batch.
 func (r *Replica) clientAppend(in *Input) {
 	c := &r.clients
 	bytes := 0
@@ -95,9 +95,9 @@ func (r *Replica) drain() {
 	c.queueCount, c.queueBytes = 0, 0
 }
 
-// append writes one batch. All records of a client are in it, or none.
+// append writes one batch. A client's records are never split across batches.
 func (r *Replica) append(appends []queuedAppend) {
-	r.assert(r.role == Leader, "only a Leader appends")
+	r.assert(r.role == Leader, "a replica that is not the leader appended a record")
 	r.assert(r.lead.changeWritten, "append before the LeaderChange record of the epoch")
 	base, first := r.log.end, len(r.batch)
 	end := base
@@ -122,7 +122,7 @@ func (r *Replica) append(appends []queuedAppend) {
 // everything before (Raft, figure 8; KAFKA-12619).
 func (r *Replica) appendLeaderChange() {
 	l := &r.lead
-	r.assert(r.role == Leader, "only a Leader appends")
+	r.assert(r.role == Leader, "a replica that is not the leader appended a record")
 	r.assert(r.log.end == l.epochStart, "the epoch does not start with its LeaderChange record")
 	l.changeWritten = true
 	base, set := l.epochStart, r.firstVoterSet()
@@ -147,15 +147,15 @@ func (r *Replica) appendLeaderChange() {
 	r.done(actAppendLeaderChange, nil)
 }
 
-// firstVoterSet is the voter set that a leader writes behind its LeaderChange record, nil if
-// none: the one of the zero checkpoint, which no other replica has from the log, or one
-// in which this leader is described otherwise (LeaderState.appendStartOfEpochControlRecords).
+// firstVoterSet returns the voter set that a leader writes after its LeaderChange record, or nil. The leader writes
+// a set if the current one comes from the zero checkpoint, which is not replicated, or if the leader's own entry is
+// out of date (LeaderState.appendStartOfEpochControlRecords).
 func (r *Replica) firstVoterSet() []Voter {
 	s := r.voterSet
 	if !s.Dynamic() {
 		return nil
 	}
-	r.assert(r.self >= 0 || s.Offset >= 0, "a leader that is no voter begins the log")
+	r.assert(r.self >= 0 || s.Offset >= 0, "a leader that is not a voter wrote the first voter set")
 	same := r.cfg.Info == "" || r.self < 0 || s.Voters[r.self].Info == r.cfg.Info
 	if s.Offset >= 0 && same {
 		return nil
@@ -167,16 +167,16 @@ func (r *Replica) firstVoterSet() []Voter {
 	return set
 }
 
-// grow is the leader's own append.
+// grow extends the leader's log to end.
 func (r *Replica) grow(end Offset) {
 	r.assert(!r.log.truncating, "append before a truncation is durable")
-	r.assert(r.epoch >= r.log.lastEpoch(), "epochs in the log go back")
+	r.assert(r.epoch >= r.log.lastEpoch(), "appended an epoch lower than the log's last epoch")
 	r.assert(r.durable.Epoch == r.epoch, "append before the epoch is durable")
 	r.log.grow(r.epoch, end)
 	r.flush = true
 }
 
-// askFlush asks for a flush of everything written so far.
+// askFlush requests a flush of everything written so far.
 func (r *Replica) askFlush() {
 	r.flush = false
 	r.log.lastFlush++
@@ -184,12 +184,12 @@ func (r *Replica) askFlush() {
 	o.Flush, o.End = r.log.lastFlush, r.log.end
 }
 
-// flushed is the action Flush: more of the log is durable. A leader counts its own records from here on,
-// not from when it wrote them. A flush that began before the latest truncation does not cover later
-// writes.
+// flushed implements the Flush action, which advances the durable end of the log. A leader counts its own records
+// toward the majority only once they are flushed. A flush that began before the latest truncation does not cover
+// later writes.
 func (r *Replica) flushed(in *Input) {
 	l := &r.log
-	r.assert(in.Flush <= l.lastFlush, "a flush that was never asked for")
+	r.assert(in.Flush <= l.lastFlush, "a flush completed that was never requested")
 	if in.Flush < l.truncFlush {
 		return
 	}
@@ -209,9 +209,8 @@ func (r *Replica) flushed(in *Input) {
 	r.done(actFlush, nil)
 }
 
-// advanceHighWatermark moves the high watermark of a leader to the offset that a majority of voters has
-// reached, if that is past the start of the epoch: strictly, so that it covers a record of the epoch
-// (KAFKA-12619).
+// advanceHighWatermark moves a leader's high watermark to the offset that a majority of voters has reached. The
+// offset must be strictly past the start of the epoch, so that it covers a record of the epoch (KAFKA-12619).
 func (r *Replica) advanceHighWatermark() {
 	l := &r.lead
 	for i := range l.voters {
@@ -222,7 +221,7 @@ func (r *Replica) advanceHighWatermark() {
 		return
 	}
 	r.assert(hw <= r.log.end, "the high watermark is past the log end")
-	r.assert(hw >= r.hwFloor, "the high watermark goes back")
+	r.assert(hw >= r.hwFloor, "the high watermark decreased")
 	r.hw, r.hwFloor = hw, hw
 	l.committed = r.now
 }
@@ -247,8 +246,8 @@ func (r *Replica) completeAppends() {
 	}
 }
 
-// failAppends ends all appends on the loss of leadership. Another leader may still commit those in the
-// log; those that were only queued never take effect.
+// failAppends fails all appends when leadership is lost. Another leader may still commit the appends that are in
+// the log. Appends that were only queued never take effect.
 func (r *Replica) failAppends() {
 	c := &r.clients
 	for _, w := range c.waiting[c.head:] {

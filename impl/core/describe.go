@@ -5,17 +5,17 @@ import "slices"
 // Progress is a leader's view of a replica. A time is Never if the event has not happened.
 type Progress struct {
 	Key ReplicaKey
-	// End is where its last valid fetch began; UnknownOffset if there was none.
+	// End is the offset of the replica's last valid fetch, or UnknownOffset.
 	End Offset
-	// LastFetch is when that was. LastCaughtUp is when it last had all that the leader
-	// had at that moment.
+	// LastFetch is the time of the last valid fetch. LastCaughtUp is the last time at which the replica had the
+	// leader's entire log.
 	LastFetch, LastCaughtUp Ticks
 
-	leaderEnd Offset // of the leader, at the last fetch
+	leaderEnd Offset // the leader's log end at the last fetch
 }
 
 const (
-	// observerSession is after how long an observer that does not fetch is forgotten
+	// observerSession is how long the leader remembers an observer that has stopped fetching
 	// (LeaderState.OBSERVER_SESSION_TIMEOUT_MS).
 	observerSession Ticks = 300_000
 	// maxObservers bounds the tracked observers, because a client can claim any id.
@@ -31,7 +31,7 @@ func (l *leaderState) follow(r *Replica, key ReplicaKey, offset Offset) {
 	i := voterIndex(r.voters, key)
 	if i >= 0 {
 		l.voters[i].directory = key.Directory
-		key = r.voters[i] // as the voter set has it
+		key = r.voters[i] // use the key from the voter set
 	}
 	p := l.progressOf(key)
 	if p == nil {
@@ -84,7 +84,7 @@ func (r *Replica) Describe(now Ticks) (voters, observers []Progress, ok bool) {
 		}
 		voters = append(voters, p)
 	}
-	if r.self < 0 { // it has removed itself
+	if r.self < 0 { // the leader has removed itself
 		observers = append(observers, Progress{Key: r.key(), End: r.log.end, LastFetch: now, LastCaughtUp: now})
 	}
 	for _, p := range r.lead.progress {

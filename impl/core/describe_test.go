@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What a leader tells of its followers is what Kafka's LeaderState would.
+// Describe reports the same follower progress as Kafka's LeaderState.
 func TestDescribe(t *testing.T) {
 	g := newRig(t, logOf(2, EpochStart{1, 0}), nil)
 	_, _, ok := g.r.Describe(g.now)
@@ -34,13 +34,13 @@ func TestDescribe(t *testing.T) {
 		g.ask(from, Message{Kind: Fetch, Epoch: epoch, Offset: offset, LastEpoch: last})
 	}
 	t1 := g.now
-	fetch(2, 2, 1) // behind, and nothing is known of before
+	fetch(2, 2, 1) // behind, with no earlier fetch
 	voters, _ = describe()
 	require.Equal(t, Progress{Key: ReplicaKey{ID: 2}, End: 2, LastFetch: t1, LastCaughtUp: Never}, voters[1])
 	g.now += 5
 	t2 := g.now
 	g.step(Input{Kind: InputAppend, Client: 1, Records: [][]byte{{1}}})
-	fetch(2, 3, epoch) // has what there was at t1
+	fetch(2, 3, epoch) // reaches the leader's log end as of t1
 	voters, _ = describe()
 	require.Equal(t, Progress{Key: ReplicaKey{ID: 2}, End: 3, LastFetch: t2, LastCaughtUp: t1}, voters[1])
 	g.now += 5
@@ -49,14 +49,14 @@ func TestDescribe(t *testing.T) {
 	require.Equal(t, Progress{Key: ReplicaKey{ID: 2}, End: 4, LastFetch: g.now, LastCaughtUp: g.now}, voters[1])
 	t3 := g.now
 	g.now += 5
-	fetch(2, 3, 1) // diverges: proves nothing
+	fetch(2, 3, 1) // a diverging fetch is not progress
 	fetch(2, 9, epoch)
 	voters, _ = describe()
 	require.Equal(t, t3, voters[1].LastFetch)
 
-	// Others are observers: known by id and directory, and forgotten after a while.
+	// Non-voters are observers. They are identified by id and directory, and expire after a while.
 	g.ask(9, Message{Kind: Fetch, Epoch: epoch, Offset: 4, LastEpoch: epoch})
-	fetch(-1, 4, epoch) // who has no id is not told of
+	fetch(-1, 4, epoch) // a replica without an id is not reported
 	_, observers = describe()
 	require.Equal(t, []Progress{{Key: ReplicaKey{ID: 9}, End: 4, LastFetch: g.now, LastCaughtUp: g.now}}, observers)
 	for i := range ReplicaID(2 * maxObservers) {
@@ -74,7 +74,7 @@ func TestDescribe(t *testing.T) {
 	g.r.lead.follow(g.r, ReplicaKey{ID: 8}, 4)
 	require.NotNil(t, g.r.lead.progressOf(ReplicaKey{ID: 7}), "not before its time")
 
-	// Another leadership begins anew.
+	// A new leadership starts with no progress.
 	g.r.lead.start(g.r)
 	voters, _ = describe()
 	require.Equal(t, none, voters[1])

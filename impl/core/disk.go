@@ -5,8 +5,7 @@ import (
 	"strconv"
 )
 
-// check refuses a disk that cannot be: an error of the driver, or files that do not
-// belong together.
+// check rejects an inconsistent disk state, which indicates a driver bug or mismatched files.
 func (d *DiskState) check(c *Config) error {
 	switch {
 	case d.HasElection && (d.Election.Epoch < 0 || d.Election.Epoch > MaxEpoch):
@@ -21,9 +20,9 @@ func (d *DiskState) check(c *Config) error {
 		return errors.New("core: quorum-state is missing, but the log ends at " +
 			strconv.FormatInt(int64(d.LogEnd), 10) + ": the vote and the epoch are lost")
 	case d.LogEnd > d.LogStart && len(d.Epochs) == 0:
-		return errors.New("core: the log has records and no epochs")
+		return errors.New("core: the log has records but no epochs")
 	case d.HasElection && d.Election.Voted.ID != NoReplica && c.ID == NoReplica:
-		return errors.New("core: there is a vote and the replica has no id")
+		return errors.New("core: quorum-state holds a vote, but the replica has no id")
 	}
 	for i, e := range d.Epochs {
 		if e.Epoch > MaxEpoch {
@@ -33,7 +32,7 @@ func (d *DiskState) check(c *Config) error {
 			return errors.New("core: an epoch of the log has no records")
 		}
 		if i == 0 && e.Start != d.LogStart || i > 0 && (e.Epoch <= d.Epochs[i-1].Epoch || e.Start <= d.Epochs[i-1].Start) {
-			return errors.New("core: the epochs of the log do not ascend")
+			return errors.New("core: the epochs of the log are not in ascending order")
 		}
 	}
 	return d.checkSnapshots()
@@ -53,13 +52,13 @@ func (d *DiskState) checkSnapshots() error {
 		case s.ID.End <= 0 || s.ID.Epoch <= 0 || s.ID.Epoch > MaxEpoch || s.Size <= 0:
 			return errors.New(name + " is invalid")
 		case i > 0 && s.ID.End <= d.Snapshots[i-1].ID.End:
-			return errors.New(name + " does not ascend")
+			return errors.New(name + " is out of order")
 		case !log.contains(s.ID):
-			return errors.New(name + " is not of this log")
+			return errors.New(name + " does not match the log")
 		}
 	}
 	if len(d.Snapshots) > 0 && len(d.Epochs) > 0 && d.LogStart > 0 && d.Snapshots[0].ID.Epoch > d.Epochs[0].Epoch {
-		return errors.New("core: the log starts in an epoch before that of its snapshot")
+		return errors.New("core: the log's first epoch is lower than its snapshot's epoch")
 	}
 	return nil
 }

@@ -3,7 +3,7 @@
 //
 // Read [Replica.Step], [Input] and [Op] first. The loop of every driver is
 //
-//	replica, err := core.New(cfg, disk, now, &out) // effects of the start
+//	replica, err := core.New(cfg, disk, now, &out) // startup effects
 //	for {
 //		for i := range out.Ops {
 //			carryOut(&out.Ops[i])          // in order; Persist is durable before the next

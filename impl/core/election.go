@@ -1,8 +1,8 @@
 package core
 
-// sendVoteRequests asks the voters that have not answered. It waits until the log is durable: a
-// candidate could lose the records that it claimed in a crash, come back as candidate of the same epoch,
-// and be granted the same vote again.
+// sendVoteRequests sends Vote requests to the voters that have not responded. It waits until the log is durable.
+// Otherwise a candidate could crash, lose the records that it advertised, restart as a candidate in the same epoch,
+// and receive the same vote again.
 func (r *Replica) sendVoteRequests() {
 	if r.nominee.backingOff || tally(r.nominee.votes) != undecided || !r.log.settled() {
 		return
@@ -14,11 +14,11 @@ func (r *Replica) sendVoteRequests() {
 	}
 }
 
-// leaderRefuses handles a refused connection to the leader, which is stronger evidence than silence. The
-// fetch timer fires now, and the resulting pre-vote is abandoned before any request is sent. This
-// replica then grants pre-votes, and still fetches from its leader. If that does not answer soon, it
-// stands. Voters stand one after the other to avoid split votes, and each only once until the leader has
-// answered again.
+// leaderRefuses handles a refused connection to the leader, which is stronger evidence of failure than a timeout.
+// The fetch timer fires now, and the resulting pre-vote is abandoned before any request is sent. This replica then
+// grants pre-votes, but still fetches from its leader, and starts an election unless the leader responds soon.
+// Voters start their elections in turn to avoid split votes, and each does so only once until the leader responds
+// again.
 func (r *Replica) leaderRefuses() {
 	if !r.cfg.PreVote || !r.mayStand() || !r.follow.fetched {
 		return
@@ -35,8 +35,8 @@ func (r *Replica) leaderRefuses() {
 	r.follow.deadline = min(r.follow.deadline, r.now+turn*max(1, r.cfg.ElectionTimeout/10))
 }
 
-// sendVoteRequest asks one voter, for its vote or, from a Prospective, whether it
-// would give it. The offset is the log end: a log is compared, not a commit.
+// sendVoteRequest sends a vote request, or a pre-vote request from a Prospective, to one voter. The request carries
+// the log end offset, not the high watermark, because voters compare logs.
 func (r *Replica) sendVoteRequest(p *peer) {
 	r.request(actSendVoteRequest, p, &Message{
 		Kind: Vote, To: r.voters[p.voter], PreVote: r.role == Prospective,
@@ -44,9 +44,8 @@ func (r *Replica) sendVoteRequest(p *peer) {
 	})
 }
 
-// handleVoteRequest gives a vote at most once in an epoch, durably before the
-// answer leaves, and only to a log that is at least as good. A pre-vote leaves no
-// mark. (KafkaRaftClient.handleVoteRequest)
+// handleVoteRequest grants at most one vote per epoch, and only to a candidate whose log is up to date. The vote is
+// durable before the response is sent. A pre-vote is not recorded. (KafkaRaftClient.handleVoteRequest)
 func (r *Replica) handleVoteRequest(in *Input) {
 	m := in.Message
 	answer := Message{PreVote: m.PreVote}
@@ -74,17 +73,17 @@ func (r *Replica) checkVoteRequest(m *Message) ErrorCode {
 	return r.fencedVoterRequest(m)
 }
 
-// vote answers a request of this epoch, and notes a real vote.
+// vote reports whether to grant a request in the current epoch, and records the vote unless it is a pre-vote.
 func (r *Replica) vote(m *Message) bool {
-	r.assert(m.Epoch == r.epoch, "a vote in another epoch")
-	// An observer never gives up its leader, and may have been made a voter by a record that it
-	// lacks. If it refused pre-votes for that leader's sake, as Kafka's does, it would for ever.
+	r.assert(m.Epoch == r.epoch, "handled a vote request from a different epoch")
+	// An observer never times out its leader, and may have been made a voter by a record that it lacks. If it
+	// rejected pre-votes because it has a leader, as in Kafka, it would reject them forever.
 	yes := grant(voteInputs{
 		role: r.role, leader: r.leader, voted: r.voted, fetched: r.follow.fetched && r.self >= 0,
 		candidate: m.From, upToDate: r.log.upToDate(m.Offset, m.LastEpoch), preVote: m.PreVote,
 	})
 	if yes && !m.PreVote && r.voted.ID == NoReplica {
-		r.assert(r.role == Unattached || r.role == Prospective, "a vote in a role that has none")
+		r.assert(r.role == Unattached || r.role == Prospective, "granted a vote in a role that cannot vote")
 		r.voted = m.From
 		r.restartElectionTimer()
 	}
@@ -101,8 +100,8 @@ func (r *Replica) handleVoteResponse(in *Input, p *peer, changed bool) {
 		}
 		return
 	}
-	r.assert(p.voter >= 0, "a vote of a replica that was not asked")
-	r.assert(r.nominee.votes[p.voter] == unrecorded, "a voter that has answered was asked again")
+	r.assert(p.voter >= 0, "received a vote from a replica that is not a voter")
+	r.assert(r.nominee.votes[p.voter] == unrecorded, "received a second vote response from the same voter")
 	r.nominee.votes[p.voter] = rejected
 	if m.Granted {
 		r.nominee.votes[p.voter] = granted

@@ -35,7 +35,7 @@ func TestStartUpRules(t *testing.T) {
 	}
 }
 
-func TestVoteIsDurableBeforeTheAnswer(t *testing.T) {
+func TestVoteIsDurableBeforeTheResponse(t *testing.T) {
 	g := newRig(t, DiskState{}, nil)
 	m := g.ask(2, Message{Kind: Vote, Epoch: 3})
 	require.True(t, m.Granted)
@@ -89,14 +89,14 @@ func TestRestartedLeaderNeverVotesInItsEpoch(t *testing.T) {
 	require.True(t, g.ask(2, Message{Kind: Vote, Epoch: 5}).Granted)
 }
 
-func TestPreVoteLeavesNoMark(t *testing.T) {
+func TestPreVoteIsNotPersisted(t *testing.T) {
 	g := newRig(t, DiskState{}, nil)
 	deadline := g.r.electionDeadline
 	require.True(t, g.ask(2, Message{Kind: Vote, PreVote: true}).Granted)
 	require.Equal(t, NoKey, g.state().Voted)
 	require.Equal(t, deadline, g.r.electionDeadline)
 	require.Nil(t, g.has(OpPersist))
-	// A follower grants it until its leader has answered a fetch.
+	// A follower grants pre-votes until its leader has answered a fetch.
 	g.follow(2)
 	require.True(t, g.ask(3, Message{Kind: Vote, Epoch: 2, PreVote: true}).Granted)
 	g.follow(3)
@@ -104,7 +104,7 @@ func TestPreVoteLeavesNoMark(t *testing.T) {
 	require.False(t, g.ask(3, Message{Kind: Vote, Epoch: 3, PreVote: true}).Granted)
 	require.Equal(t, Follower, g.state().Role)
 	require.False(t, g.ask(3, Message{Kind: Vote, Epoch: 3}).Granted, "a follower never votes")
-	// A leader that resigned: only with the switch.
+	// After the leader resigns, a pre-vote is granted only with GrantPreVoteAfterEnd.
 	g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 3})
 	require.False(t, g.ask(3, Message{Kind: Vote, Epoch: 3, PreVote: true}).Granted)
 	g.r.cfg.GrantPreVoteAfterEnd = true
@@ -119,10 +119,10 @@ func TestProspective(t *testing.T) {
 	g.tick(3100)
 	require.Equal(t, Prospective, g.state().Role)
 	require.Equal(t, Epoch(0), g.state().Epoch)
-	// It may vote, and stays what it is.
+	// A Prospective may vote without changing its role.
 	require.True(t, g.ask(3, Message{Kind: Vote, Epoch: 0, LastEpoch: 0, PreVote: true}).Granted)
 	require.Equal(t, Prospective, g.state().Role)
-	// It asks again whom it has not heard, and leaves the epoch alone until it has a majority.
+	// A Prospective retries the voters that have not responded, and keeps its epoch until it has a majority.
 	p := &g.r.peers[1]
 	require.True(t, p.preVote)
 	g.answer(&Op{Peer: 2, Correlation: p.correlation, Message: Message{Kind: Vote}}, Message{Leader: -1, Granted: true})
@@ -156,7 +156,7 @@ func TestAbandonPreVote(t *testing.T) {
 	g.tick(g.now + 2000)
 	require.Equal(t, Prospective, g.state().Role)
 	require.Equal(t, ReplicaID(2), g.state().Leader)
-	for _, i := range []int{1, 2} { // the other two say no, and name the leader
+	for _, i := range []int{1, 2} { // the other two voters reject the pre-vote and name the leader
 		p := &g.r.peers[i]
 		g.answer(&Op{Peer: p.id, Correlation: p.correlation, Message: Message{Kind: Vote}}, Message{Epoch: 2, Leader: 2})
 	}
@@ -164,7 +164,7 @@ func TestAbandonPreVote(t *testing.T) {
 	require.Equal(t, Follower, g.state().Role)
 	require.Equal(t, Epoch(2), g.state().Epoch)
 	require.Nil(t, g.has(OpPersist))
-	// With the timer, and without a leader.
+	// Without a leader, the election timer abandons the pre-vote.
 	g = newRig(t, DiskState{}, nil)
 	g.tick(3100)
 	require.Equal(t, Prospective, g.state().Role)
@@ -173,21 +173,20 @@ func TestAbandonPreVote(t *testing.T) {
 	require.Equal(t, []string{actAbandonPreVote, actBecomeProspective}, g.actions()[:2])
 }
 
-// The pre-vote of a replica whose leader is gone is not ended by answers that still
-// name that leader.
-func TestPreVoteOutlivesTheNameOfTheLeader(t *testing.T) {
+// Responses that still name a failed leader do not end a pre-vote.
+func TestPreVoteIgnoresStaleLeaderHints(t *testing.T) {
 	g := newRig(t, DiskState{}, nil).follow(2)
 	g.tick(g.now + 2000)
 	p := &g.r.peers[2]
 	g.answer(&Op{Peer: 3, Correlation: p.correlation, Message: Message{Kind: Vote}}, Message{Epoch: 2, Leader: 2, Granted: true})
 	require.Equal(t, Candidate, g.state().Role)
-	// The leader itself ends it.
+	// A response from the leader itself ends the pre-vote.
 	g = newRig(t, DiskState{}, nil).follow(2)
 	g.tick(g.now + 2000)
 	g.follow(2)
 }
 
-func TestVotesAreASet(t *testing.T) {
+func TestDuplicateVotesCountOnce(t *testing.T) {
 	g := newRig(t, file(4, -1, 1), func(c *Config) { c.Voters = voters(1, 2, 3, 4, 5) })
 	o := g.request(2, Vote)
 	yes := Message{Epoch: 4, Leader: -1, Granted: true}
@@ -199,8 +198,8 @@ func TestVotesAreASet(t *testing.T) {
 	require.Empty(t, g.out.Ops, "an answer to nothing is dropped")
 }
 
-// A candidate may lose what is not flushed, and be granted the same vote again.
-func TestVotesAreAskedForDurableRecordsOnly(t *testing.T) {
+// A candidate could otherwise lose unflushed records in a crash and receive the same vote again.
+func TestVoteRequestsWaitForFlush(t *testing.T) {
 	g := newRig(t, DiskState{}, nil).follow(2)
 	g.answer(g.request(2, Fetch), fetched(0, 2, 1))
 	g.tick(g.now + 2000)
@@ -210,8 +209,8 @@ func TestVotesAreAskedForDurableRecordsOnly(t *testing.T) {
 	require.Equal(t, []string{actFlush, actSendVoteRequest, actSendVoteRequest}, g.actions())
 }
 
-// One that finds records of the epoch it stands in has lost, and asks nobody.
-func TestACandidateThatLostComesBackAsFollower(t *testing.T) {
+// A restarted candidate that finds records of its own epoch has lost the election, and requests no votes.
+func TestDefeatedCandidateRestartsAsFollower(t *testing.T) {
 	disk := logOf(3, EpochStart{4, 0})
 	disk.HasElection, disk.Election = true, Election{Epoch: 4, Leader: 2, Voted: ReplicaKey{ID: 1}}
 	g := newRig(t, disk, nil)
@@ -231,7 +230,7 @@ func TestBeforePreVoteACandidateBacksOff(t *testing.T) {
 	require.Equal(t, Candidate, g.state().Role)
 }
 
-// Only voters that do not fetch are told who leads.
+// The leader sends BeginQuorumEpoch only to voters that are not fetching.
 func TestHeartbeat(t *testing.T) {
 	g := newRig(t, DiskState{}, nil).lead()
 	require.NotNil(t, g.request(2, BeginQuorumEpoch))
@@ -259,7 +258,7 @@ func TestAVoteOutlivesTheLeader(t *testing.T) {
 		require.True(t, g.ask(3, Message{Kind: Vote, Epoch: 4}).Granted)
 		g.follow(4)
 		want := NoKey
-		if pre { // it may leave the leader within the epoch
+		if pre { // with Pre-Vote, the replica may leave the leader within the epoch
 			want = ReplicaKey{ID: 3}
 		}
 		require.Equal(t, want, g.state().Voted)
@@ -270,7 +269,7 @@ func TestAVoteOutlivesTheLeader(t *testing.T) {
 }
 
 func TestElectionTimers(t *testing.T) {
-	// From Follower: a new one, as the old is long gone.
+	// A former Follower gets a new election timer, because its old timer expired long ago.
 	g := newRig(t, logOf(2, EpochStart{1, 0}), nil).follow(4)
 	for range 3 {
 		g.tick(g.now + 1500)
@@ -279,14 +278,14 @@ func TestElectionTimers(t *testing.T) {
 	require.False(t, g.ask(3, Message{Kind: Vote, Epoch: 9}).Granted)
 	require.Equal(t, Unattached, g.state().Role)
 	require.GreaterOrEqual(t, g.r.electionDeadline, g.now+1000)
-	// From Leader too.
+	// A former Leader also gets a new timer.
 	g = newRig(t, logOf(2, EpochStart{1, 0}), nil).lead()
 	g.tick(g.now + 2500)
 	require.Equal(t, Leader, g.state().Role)
 	require.False(t, g.ask(3, Message{Kind: Vote, Epoch: 9}).Granted)
 	require.Equal(t, Unattached, g.state().Role)
 	require.GreaterOrEqual(t, g.r.electionDeadline, g.now+1000)
-	// A candidate has a whole one, however late its pre-votes came.
+	// A candidate gets a full election timeout, however late its pre-votes arrived.
 	g = newRig(t, logOf(2, EpochStart{1, 0}), nil)
 	for g.state().Role != Prospective {
 		g.tick(g.now + 1)
@@ -296,7 +295,7 @@ func TestElectionTimers(t *testing.T) {
 	g.answer(o, Message{Leader: NoReplica, Epoch: 1, Granted: true})
 	require.Equal(t, Candidate, g.state().Role)
 	require.GreaterOrEqual(t, g.r.electionDeadline, g.now+1000)
-	// From Unattached without a vote: the rest of it.
+	// An Unattached replica without a vote keeps the remainder of its timer.
 	g = newRig(t, logOf(2, EpochStart{1, 0}), nil)
 	deadline := g.r.electionDeadline
 	g.now += 500
@@ -305,7 +304,7 @@ func TestElectionTimers(t *testing.T) {
 	g.now += 400
 	g.ask(3, Message{Kind: Vote, Epoch: 9, Offset: 2, LastEpoch: 1})
 	require.NotEqual(t, deadline, g.r.electionDeadline, "a vote given restarts it")
-	// An observer that led once leaves its epoch and stays quiet.
+	// An observer that used to be the leader leaves its epoch and starts no election.
 	g = newRig(t, file(4, 1, -1), func(c *Config) { c.Voters = voters(2, 3) })
 	g.tick(g.now + 10_000)
 	require.Equal(t, Unattached, g.state().Role)
@@ -334,7 +333,7 @@ func TestResign(t *testing.T) {
 	g.r.resetConnections() // the heartbeats are answered
 	g.step(Input{Kind: InputResign})
 	require.Equal(t, voters(3, 2), g.request(2, EndQuorumEpoch).Message.Preferred, "most of the log first")
-	require.Nil(t, g.has(OpPersist), "the file still says that we lead")
+	require.Nil(t, g.has(OpPersist), "the quorum-state file still names this replica as leader")
 	results := map[ClientID]Result{}
 	for _, o := range g.out.Ops {
 		if o.Kind == OpComplete {
@@ -342,7 +341,7 @@ func TestResign(t *testing.T) {
 		}
 	}
 	require.Equal(t, map[ClientID]Result{
-		5: {Error: NotLeaderOrFollower, Unknown: true, Offset: 1}, // in the log
+		5: {Error: NotLeaderOrFollower, Unknown: true, Offset: 1}, // this append is in the log
 		6: {Error: NotLeaderOrFollower},                           // never written
 		7: {Error: NotLeaderOrFollower},
 	}, results)
@@ -363,8 +362,8 @@ func TestResign(t *testing.T) {
 	require.Equal(t, actBecomeCandidate, g.actions()[0])
 }
 
-// Who knows pre-votes and finds a voter that does not stands without them, or a
-// cluster that is half upgraded might never elect anybody (KIP-996).
+// A replica skips the pre-vote if a voter does not support Pre-Vote. Otherwise a half-upgraded cluster might never
+// elect a leader (KIP-996).
 func TestAPeerWithoutPreVoteIsNotWaitedFor(t *testing.T) {
 	g := newRig(t, DiskState{}, nil)
 	g.tick(g.r.electionDeadline)
@@ -375,8 +374,8 @@ func TestAPeerWithoutPreVoteIsNotWaitedFor(t *testing.T) {
 	require.Equal(t, Epoch(1), g.state().Epoch)
 }
 
-// No message makes a replica count past the last epoch.
-func TestEpochsEnd(t *testing.T) {
+// No message can push a replica's epoch past MaxEpoch.
+func TestMaxEpoch(t *testing.T) {
 	both(t, func(t *testing.T, change func(*Config)) {
 		g := newRig(t, DiskState{}, change)
 		before := g.state()
@@ -396,7 +395,7 @@ func TestEpochsEnd(t *testing.T) {
 			require.Nil(t, g.request(2, Fetch), "it backs off")
 		}
 
-		// In the last epoch a replica keeps its role, whatever time it is.
+		// In MaxEpoch, a replica keeps its role when timers expire.
 		for _, c := range []struct {
 			disk DiskState
 			role Role
@@ -411,27 +410,27 @@ func TestEpochsEnd(t *testing.T) {
 			require.Equal(t, c.role, g.state().Role)
 			require.Equal(t, MaxEpoch, g.state().Epoch)
 		}
-		// One that voted for itself in it may still win it.
+		// A replica that voted for itself in MaxEpoch may still win that election.
 		g = newRig(t, file(MaxEpoch, NoReplica, 1), change)
 		g.answer(g.request(2, Vote), Message{Epoch: MaxEpoch, Leader: NoReplica, Granted: true})
 		require.Equal(t, Leader, g.state().Role)
 		g.step(Input{Kind: InputResign})
 		g.tick(g.now + 30_000)
 		require.Equal(t, Resigned, g.state().Role)
-		// The epoch before it is left as any other.
+		// The epoch before MaxEpoch ends normally.
 		g = newRig(t, file(MaxEpoch-1, 2, NoReplica), func(c *Config) { c.PreVote = false })
 		g.tick(g.now + 30_000)
 		require.Equal(t, MaxEpoch, g.state().Epoch)
 		require.Equal(t, Candidate, g.state().Role)
-		// A single voter too.
+		// The limit also applies to a single voter.
 		g = newRig(t, file(MaxEpoch, 1, NoReplica), func(c *Config) { change(c); c.Voters = voters(1) })
 		g.tick(g.now + 30_000)
 		require.Equal(t, MaxEpoch, g.state().Epoch)
 	})
 }
 
-// TestLeaderRefuses: a follower whose leader is gone stands long before its fetch timeout, in its
-// turn, and once; one whose leader answers again does not.
+// If the leader refuses connections, a follower starts one election, in its turn and well before its fetch timeout.
+// It starts no election if the leader responds again.
 func TestLeaderRefuses(t *testing.T) {
 	refused := func(id ReplicaID) *rig {
 		g := newRig(t, DiskState{}, func(c *Config) { c.ID = id }).follow(2)
@@ -465,16 +464,16 @@ func TestLeaderRefuses(t *testing.T) {
 	}
 }
 
-// TestRestartedLeaderTellsVoters: they need not wait for it.
-func TestRestartedLeaderTellsVoters(t *testing.T) {
+// A restarted leader notifies the voters, so they need not wait for a timeout.
+func TestRestartedLeaderNotifiesVoters(t *testing.T) {
 	g := newRig(t, file(4, 1, NoReplica), nil)
 	require.Equal(t, Resigned, g.state().Role)
 	require.NotNil(t, g.request(2, EndQuorumEpoch))
 	require.NotNil(t, g.request(3, EndQuorumEpoch))
 }
 
-// TestNobodyIsAskedDuringABackoff: a candidate that has lost asks in its next epoch.
-func TestNobodyIsAskedDuringABackoff(t *testing.T) {
+// A candidate that has lost sends no vote requests until its next epoch.
+func TestNoVoteRequestsDuringBackoff(t *testing.T) {
 	g := newRig(t, DiskState{}, func(c *Config) { c.PreVote, c.RequestTimeout = false, 100 })
 	waited := 0
 	for range 20_000 {

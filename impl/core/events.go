@@ -49,9 +49,9 @@ type recording struct {
 	base      Offset
 	runs      []event.Run
 	flushed   Offset
-	snapshot  SnapshotID // that became one that is held
-	reset     bool       // the log is empty at the end of it
-	voters    bool       // another voter set is in force
+	snapshot  SnapshotID // the snapshot that the action stored
+	reset     bool       // the log was reset to the snapshot's end
+	voters    bool       // the voter set changed
 }
 
 var noArgs event.Args
@@ -70,21 +70,21 @@ func (r *Replica) finish(action string, args event.Args, in *Input, send *Op) {
 	}
 }
 
-// done is finish for an action that sends nothing and has no arguments.
+// done calls finish for an action that sends nothing and has no arguments.
 func (r *Replica) done(action string, in *Input) { r.finish(action, noArgs, in, nil) }
 
-// eventStorage is an event with all that it may point to, so that it is one allocation or none.
+// eventStorage holds an event and everything it points to, so an event needs at most one allocation.
 type eventStorage struct {
 	event   event.Event
 	recv    event.Message
 	send    [1]event.Message
 	log     event.LogChange
 	durable event.Durable
-	// Room for the runs of a log change and of a response.
+	// Storage for the runs of a log change and of a response.
 	appended, records [1]event.Run
 }
 
-// event is room for the next event of the step.
+// event returns storage for the next event of the step.
 func (out *Effects) event() *eventStorage {
 	if !out.Reuse {
 		return new(eventStorage)
@@ -94,7 +94,7 @@ func (out *Effects) event() *eventStorage {
 	return m
 }
 
-// next is the room that event gives, with Reuse.
+// next returns the next reusable event storage. It is used when Reuse is set.
 func (out *Effects) next() *eventStorage {
 	if out.used == len(out.events) {
 		out.events = append(out.events, new(eventStorage))
@@ -115,10 +115,10 @@ func (r *Replica) trace(action string, args event.Args, in *Input, send *Op) {
 		m.send[0] = messageEvent(&send.Message, send.Correlation)
 		e.Send = m.send[:]
 		if send.Message.Kind == FetchSnapshot && send.Message.Response {
-			e.Send[0].Bytes = int64(send.MaxBytes) // the driver reads them when it sends
+			e.Send[0].Bytes = int64(send.MaxBytes) // the driver reads the bytes at send time
 		}
 		if r.out.Reuse && send.ReadTo > send.Message.Offset {
-			e.Send[0].Records = m.records[:0] // the driver adds them
+			e.Send[0].Records = m.records[:0] // the driver adds the records
 		}
 	}
 	rec := &r.recording
@@ -152,7 +152,7 @@ func (r *Replica) recordTruncation(to Offset) {
 	}
 }
 
-// recordReset records that a snapshot took the place of the log.
+// recordReset records that a snapshot replaced the log.
 func (r *Replica) recordReset(id SnapshotID) {
 	r.recording.snapshot, r.recording.reset, r.recording.flushed = id, true, id.End
 }
@@ -178,7 +178,7 @@ func (r *Replica) recordBatch(b *BatchInfo) {
 	}
 }
 
-// beginRuns notes where an append begins, if no other of the action has before.
+// beginRuns records the base offset of the action's first append.
 func (r *Replica) beginRuns(base Offset) {
 	if rec := &r.recording; !rec.changed {
 		rec.changed, rec.base = true, base
@@ -240,8 +240,8 @@ func (r *Replica) observed() event.State {
 	return s
 }
 
-// messageEvent is a message as a trace shows it. The driver adds the connection
-// and the records that it reads for a Fetch response.
+// messageEvent converts a message to its trace form. The driver adds the connection and the records that it reads
+// for a Fetch response.
 func messageEvent(m *Message, correlation int32) event.Message {
 	e := event.Message{
 		Correlation: correlation,

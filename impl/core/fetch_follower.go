@@ -2,9 +2,8 @@ package core
 
 import "slices"
 
-// sendFetches sends a fetch if none is in flight: two would append the same
-// offsets twice, unless they are pipelined. A fetch claims everything below its offset, so it waits until all
-// of that is durable (KAFKA-10533).
+// sendFetches sends a fetch if none is in flight. Without pipelining, two fetches would append the same offsets
+// twice. A fetch acknowledges all records below its offset, so it waits until they are durable (KAFKA-10533).
 func (r *Replica) sendFetches() {
 	if r.fillWindow() {
 		return
@@ -55,8 +54,8 @@ func (r *Replica) fetchTarget() *peer {
 	return nil
 }
 
-// mayAsk reports whether a peer can be asked for the leader: a bootstrap server, or a voter if no others
-// are configured, or if they are in the log.
+// mayAsk reports whether a peer may be contacted to find the leader. Bootstrap servers qualify. Voters qualify if
+// no bootstrap servers are configured or if the voter set is dynamic.
 func (r *Replica) mayAsk(p *peer) bool {
 	known := p.voter >= 0 && (len(r.cfg.Bootstrap) == 0 || r.voterSet.Dynamic())
 	return (known || slices.Contains(r.cfg.Bootstrap, p.id)) && r.ready(p)
@@ -76,8 +75,8 @@ func (r *Replica) sendFetch(p *peer) {
 	r.request(actSendFetch, p, &m)
 }
 
-// handleFetchResponse truncates, or appends and learns the high watermark. The common part has made this
-// replica a follower if the response named the leader. (KafkaRaftClient.handleFetchResponse)
+// handleFetchResponse truncates the log, or appends records and updates the high watermark. If the response named
+// the leader, handleResponse has already made this replica a follower. (KafkaRaftClient.handleFetchResponse)
 func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 	m := in.Message
 	if r.role != Follower || r.leader != p.id {
@@ -90,7 +89,7 @@ func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 	}
 	r.assert(m.Window > 0 || r.log.end == p.offset, "the log changed while a fetch was in flight")
 	r.assert(m.Window > 0 || r.log.settled(), "a fetch was in flight while the log was not durable")
-	r.persist() // the epoch before records of it
+	r.persist() // persist the epoch before appending its records
 	switch {
 	case m.Diverging.Epoch >= 0:
 		// The high watermark of this response is ignored: it may lie above records that still diverge
@@ -124,8 +123,8 @@ func (r *Replica) truncate(to Offset) {
 	r.log.truncating, r.log.truncFlush = true, r.log.lastFlush
 }
 
-// appendFetched appends the whole batches of a response, up to the first that does
-// not fit: then the next fetch asks for it again.
+// appendFetched appends the whole batches of a response. It stops at the first batch that does not continue the
+// log, and the next fetch requests that batch again.
 func (r *Replica) appendFetched(m *Message) {
 	base, size, n := r.log.end, 0, 0
 	last := r.log.lastEpoch()
@@ -153,8 +152,8 @@ func (r *Replica) appendFetched(m *Message) {
 	r.askFlush()
 }
 
-// takeControls adds the voter sets of a batch to the history, or none if one of them could
-// not follow the one before: no leader of ours writes that, but a recovery may.
+// takeControls adds the voter sets of a batch to the history. It adds nothing if any set is not a valid successor
+// of the previous set. A leader never writes such a set, but a recovery may.
 func (r *Replica) takeControls(b *BatchInfo) bool {
 	if b.Controls != nil && int64(len(b.Controls)) != b.Count {
 		return false
@@ -163,7 +162,7 @@ func (r *Replica) takeControls(b *BatchInfo) bool {
 		if c.Kind != KRaftVotersRecord {
 			continue
 		}
-		// Only a recovery opens an epoch with kraft.version and voters in a log that has them already.
+		// Only a recovery starts an epoch with KRaftVersion and KRaftVoters records in a log that already has them.
 		recovered := i == 2 && b.Controls[1].Kind == KRaftVersionRecord && checkVoters(c.Voters) == ""
 		if !recovered && !r.history.mayFollow(c.Voters) {
 			r.history.cut(b.Base)
@@ -174,8 +173,7 @@ func (r *Replica) takeControls(b *BatchInfo) bool {
 	return true
 }
 
-// learnHighWatermark raises the high watermark of a follower. One that is lower is
-// an old one.
+// learnHighWatermark raises a follower's high watermark. It ignores lower values, which are stale.
 func (r *Replica) learnHighWatermark(hw Offset) {
 	if hw > r.hw {
 		r.hw = hw
@@ -183,8 +181,7 @@ func (r *Replica) learnHighWatermark(hw Offset) {
 	}
 }
 
-// rediscovered: an observer that had lost its leader hears that it still leads, and
-// tries it again.
+// rediscovered makes an observer retry an unreachable leader after a peer confirms that the leader still leads.
 func (r *Replica) rediscovered(m *Message) {
 	if r.self >= 0 || r.role != Follower || m.Leader != r.leader || m.Epoch != r.epoch {
 		return

@@ -2,7 +2,7 @@ package core
 
 import "github.com/quorate/quorate/traces/event"
 
-// fetchRequest is a fetch that waits for something new.
+// fetchRequest is a parked fetch, which waits for new data.
 type fetchRequest struct {
 	conn        ConnID
 	correlation int32
@@ -13,7 +13,7 @@ type fetchRequest struct {
 // hasten shortens a fetch's wait to one tick if the high watermark has risen. Records that arrive within
 // that tick share the response, so a commit costs one response instead of two.
 func (f *fetchRequest) hasten(r *Replica) {
-	if f.message.HighWatermark < r.hw { // never with NoHighWatermark
+	if f.message.HighWatermark < r.hw { // always false for NoHighWatermark
 		f.deadline = min(f.deadline, r.now+1)
 	}
 }
@@ -28,7 +28,7 @@ func (r *Replica) handleFetchRequest(in *Input) {
 	if answer.continuesLog() && readTo == 0 && m.MaxWait > 0 {
 		wait := m.MaxWait
 		if m.From.ID >= 0 {
-			// A replica of Kafka asks for 500 ms even if its fetch timeout is shorter.
+			// A Kafka replica requests a 500 ms wait even if its fetch timeout is shorter.
 			wait = min(wait, r.cfg.MaxFetchWait)
 		}
 		f := fetchRequest{conn: in.Conn, correlation: in.Correlation, message: *m, deadline: r.now + wait}
@@ -40,9 +40,9 @@ func (r *Replica) handleFetchRequest(in *Input) {
 	r.answerFetch(in, &answer, readTo)
 }
 
-// fetchRequest validates a fetch, records the progress that it proves, and returns the response: records
-// from its offset up to readTo, which is 0 if there are none. An invalid fetch proves nothing
-// (KAFKA-13141). (KafkaRaftClient.tryCompleteFetchRequest)
+// fetchRequest validates a fetch, records the sender's progress, and returns the response. The response is to carry
+// the records from the fetch offset up to readTo, which is 0 if there are none. An invalid fetch does not count as
+// progress (KAFKA-13141). (KafkaRaftClient.tryCompleteFetchRequest)
 func (r *Replica) fetchRequest(m *Message) (answer Message, readTo Offset) {
 	if answer = r.validateFetch(m); !answer.continuesLog() {
 		return answer, 0
@@ -86,7 +86,7 @@ func (r *Replica) validateFetch(m *Message) (answer Message) {
 	return answer
 }
 
-// checkFetchRequest: the order of the checks is Kafka's.
+// checkFetchRequest validates a Fetch request, with the checks in Kafka's order.
 func (r *Replica) checkFetchRequest(m *Message) ErrorCode {
 	switch {
 	case m.MaxWait < 0, m.Offset < 0, m.LastEpoch < 0, m.LastEpoch > m.Epoch, m.Epoch > MaxEpoch:
@@ -95,8 +95,8 @@ func (r *Replica) checkFetchRequest(m *Message) ErrorCode {
 	return r.checkLeaderRequest(m)
 }
 
-// checkLeaderRequest is common to Fetch and FetchSnapshot. It does not adopt a higher epoch, which the
-// sender may only have heard of.
+// checkLeaderRequest performs the checks common to Fetch and FetchSnapshot. It does not adopt a higher epoch,
+// because the sender may only have learned that epoch from another replica.
 func (r *Replica) checkLeaderRequest(m *Message) ErrorCode {
 	switch {
 	case m.Epoch < r.epoch:
@@ -123,8 +123,8 @@ func (r *Replica) answerFetch(in *Input, answer *Message, readTo Offset) {
 	r.finish(actHandleFetchRequest, noArgs, in, &send)
 }
 
-// wakeParked completes the fetches that have something to learn, or have waited long enough. Completing
-// a fetch validates it again, and records its progress.
+// wakeParked completes the parked fetches that have new data or have timed out. Completing a fetch validates it
+// again and records its progress.
 func (r *Replica) wakeParked() {
 	kept := 0
 	for i := range r.parked {

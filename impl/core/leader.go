@@ -5,28 +5,28 @@ import "slices"
 // leaderState is a leader's view of the voters (LeaderState).
 type leaderState struct {
 	epochStart    Offset
-	changeWritten bool         // the LeaderChange record of the epoch
-	granting      []ReplicaID  // the voters that elected it
+	changeWritten bool         // the epoch's LeaderChange record is in the log
+	granting      []ReplicaID  // the voters that elected this leader
 	voters        []voterState // in the order of the voter set
 	scratch       []Offset
-	progress      []Progress // of all that fetch, for Describe
-	checkQuorum   Ticks      // when it gives up
-	heartbeat     Ticks      // when it looks which voters need a BeginQuorumEpoch
-	batch         Offset     // where the last batch of clients begins
-	committed     Ticks      // until when nothing was left to commit, or when the high watermark rose last
-	batchAt       Ticks      // when the last batch of clients was written
+	progress      []Progress // progress of all fetching replicas, for Describe
+	checkQuorum   Ticks      // when the leader resigns unless a majority has fetched
+	heartbeat     Ticks      // when to check which voters need a BeginQuorumEpoch
+	batch         Offset     // base offset of the last client batch
+	committed     Ticks      // the last time the high watermark rose or the log was fully committed
+	batchAt       Ticks      // when the last client batch was written
 	latency       minLatency // of commits
 }
 
 type voterState struct {
-	end       Offset      // from its valid fetches; the leader's own is its flushed end
-	directory DirectoryID // from its last valid fetch
+	end       Offset      // the last valid fetch offset; for the leader, its flushed end
+	directory DirectoryID // directory id in the last valid fetch
 	lastFetch Ticks
 	hasFetch  bool
-	fetched   bool // since the check-quorum timer was set
+	fetched   bool // the voter has fetched since the check-quorum timer was set
 	beginDue  bool // a BeginQuorumEpoch is to be sent
-	confirmed bool // the read round in progress
-	answered  bool // a BeginQuorumEpoch, since a leadership transfer began
+	confirmed bool // the voter has confirmed the current read round
+	answered  bool // the voter has answered a BeginQuorumEpoch since the transfer began
 }
 
 func (l *leaderState) start(r *Replica) {
@@ -40,7 +40,7 @@ func (l *leaderState) start(r *Replica) {
 		committed:  r.now,
 	}
 	for i := range l.voters {
-		l.voters[i].end = UnknownOffset // its own too, until it has flushed a record of the epoch
+		l.voters[i].end = UnknownOffset // includes the leader, until it flushes a record of the epoch
 		if r.nominee.votes[i] == granted {
 			l.granting = append(l.granting, r.voters[i].ID)
 		}
@@ -130,7 +130,7 @@ func (r *Replica) handleBeginQuorumEpochResponse(in *Input, p *peer, changed boo
 	r.done(actHandleBeginQuorumEpochResponse, in)
 }
 
-// successors are the other voters, the one with the most of the log first.
+// successors returns the other voters, in descending order of log end offset.
 func (r *Replica) successors() []ReplicaKey {
 	var order []int
 	for i := range r.voters {
@@ -179,7 +179,7 @@ func (r *Replica) handleEndQuorumEpochRequest(in *Input) {
 	}
 	follows := answer.Error == None && r.role == Follower && r.leader == m.From.ID
 	if follows {
-		// Never later than without the message, however long the backoff is.
+		// The message must never postpone the election, however long the backoff is.
 		r.follow.deadline = min(r.follow.deadline, r.now+endQuorumDelay(m.Preferred, r.key(), r.cfg.ElectionBackoffMax))
 		r.follow.ended = true
 		if r.cfg.GrantPreVoteAfterEnd {
@@ -214,7 +214,7 @@ func (r *Replica) restartCheckQuorum() {
 	}
 }
 
-// noteQuorum counts the voters that have fetched, the leader with them if it is one.
+// noteQuorum records a voter's fetch for check-quorum. The leader counts toward the majority if it is a voter.
 func (r *Replica) noteQuorum(voter int) {
 	l := &r.lead
 	l.voters[voter].fetched = true

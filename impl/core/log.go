@@ -6,17 +6,16 @@ type logState struct {
 	// flushed is the offset below which the log is known to be durable.
 	flushed Offset
 	epochs  []EpochStart
-	// snapshots are those that are held, ascending. If start is not 0, the first ends
-	// there.
+	// snapshots lists the stored snapshots in ascending order. If start is not 0, the first snapshot ends at start.
 	snapshots []Snapshot
-	// lastFlush is the latest flush asked for. truncFlush is the one that makes the
-	// latest truncation durable; truncating until it has.
+	// lastFlush is the latest requested flush. truncFlush is the flush that makes the latest truncation durable,
+	// and truncating is set until truncFlush completes.
 	lastFlush, truncFlush FlushID
 	truncating            bool
 }
 
-// lastEpoch is the epoch of the last record, which may be in a snapshot only; 0 if
-// there is none (ReplicatedLog.lastFetchedEpoch).
+// lastEpoch returns the epoch of the last record, even if only a snapshot covers that record, or 0 if there are no
+// records (ReplicatedLog.lastFetchedEpoch).
 func (l *logState) lastEpoch() Epoch {
 	if len(l.epochs) == 0 {
 		return l.startEpoch()
@@ -34,20 +33,19 @@ func (l *logState) epochBefore(offset Offset) Epoch {
 	return l.startEpoch()
 }
 
-// settled: everything that the log claims is durable, truncations too.
+// settled reports whether all appends and truncations are durable.
 func (l *logState) settled() bool { return l.flushed == l.end && !l.truncating }
 
-// endOffsetForEpoch is the largest epoch in the log that is at most e, and where it
-// ends (LeaderEpochFileCache.endOffsetFor, ReplicatedLog.endOffsetForEpoch). Below
-// the log that is the epoch of the snapshot which the log continues, and without one
-// the epoch itself.
+// endOffsetForEpoch returns the largest epoch in the log that is at most e, and its end offset
+// (LeaderEpochFileCache.endOffsetFor, ReplicatedLog.endOffsetForEpoch). If e precedes the log, the result has the
+// epoch of the snapshot at the log start, or e if there is no snapshot.
 func (l *logState) endOffsetForEpoch(e Epoch) EpochEnd {
 	i := len(l.epochs)
 	for i > 0 && l.epochs[i-1].Epoch > e {
 		i--
 	}
 	switch {
-	case i == len(l.epochs): // the latest epoch, or one above all
+	case i == len(l.epochs): // e is the latest epoch or higher
 		return EpochEnd{Epoch: l.lastEpoch(), End: l.end}
 	case i == 0 && len(l.snapshots) > 0 && l.snapshots[0].ID.End == l.epochs[0].Start:
 		return EpochEnd{Epoch: l.snapshots[0].ID.Epoch, End: l.epochs[0].Start}
@@ -85,7 +83,7 @@ func (l *logState) truncationPoint(d EpochEnd, inBatch Offset) Offset {
 	return local.End
 }
 
-// grow appends up to end under an epoch.
+// grow extends the log to end, with records of the given epoch.
 func (l *logState) grow(epoch Epoch, end Offset) {
 	if len(l.epochs) == 0 || epoch > l.lastEpoch() {
 		l.epochs = append(l.epochs, EpochStart{Epoch: epoch, Start: l.end})
@@ -93,7 +91,7 @@ func (l *logState) grow(epoch Epoch, end Offset) {
 	l.end = end
 }
 
-// cut truncates. An epoch that is left without a record goes too.
+// cut truncates the log and removes the epochs that have no records left.
 func (l *logState) cut(to Offset) {
 	l.end = to
 	l.flushed = min(l.flushed, to)
@@ -102,8 +100,8 @@ func (l *logState) cut(to Offset) {
 	}
 }
 
-// upToDate: a log that ends so is at least as good as this one: by epoch of the
-// last record, then by end offset.
+// upToDate reports whether a log with the given end offset and last epoch is at least as up to date as this log. It
+// compares the last epochs first, and then the end offsets.
 func (l *logState) upToDate(offset Offset, lastEpoch Epoch) bool {
 	own := l.lastEpoch()
 	return lastEpoch > own || (lastEpoch == own && offset >= l.end)

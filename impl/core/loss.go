@@ -4,7 +4,7 @@ package core
 // the committed records and elects only a replica that has them. So a majority has lost its disks, or
 // consists of replicas that were not voters at the time of the commit.
 type Loss struct {
-	// From is where the log would be cut, To up to where it is known to be committed.
+	// From is the requested truncation offset, and To is the end of the records known to be committed.
 	From, To Offset
 	Leader   ReplicaID
 	Epoch    Epoch
@@ -14,8 +14,7 @@ type Loss struct {
 // ignores such responses, so it keeps the records and never follows that leader.
 func (r *Replica) Loss() *Loss { return r.loss }
 
-// committed is the offset below which everything is known to be committed, by this process or
-// one before it.
+// committed returns the highest offset that this process or an earlier process knew to be committed.
 func (r *Replica) committed() Offset { return max(r.hwFloor, r.kept) }
 
 // cutsCommitted reports whether a response would make a follower drop records that it knows to be
@@ -35,7 +34,7 @@ func (r *Replica) cutsCommitted(m *Message) bool {
 	case m.SnapshotID == NoSnapshot || r.wants(m.SnapshotID) && m.SnapshotID.End > r.kept:
 		return false
 	case !r.log.contains(m.SnapshotID):
-		to = r.log.start // the log would go as a whole
+		to = r.log.start // the snapshot would replace the whole log
 	}
 	if to < r.committed() && r.role == Follower {
 		r.loss = &Loss{From: to, To: r.committed(), Leader: r.leader, Epoch: r.epoch}

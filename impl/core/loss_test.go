@@ -6,9 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What a process before knew to be committed is not cut off, though this one knows no high
-// watermark yet; and who would have it cut is told of. What lies above is cut as ever.
-func TestCommittedBefore(t *testing.T) {
+// Records that an earlier process knew to be committed are never truncated, even before the high watermark is
+// known, and Loss reports the leader that requested it. Later records are truncated as usual.
+func TestCommittedOffsetSurvivesRestart(t *testing.T) {
 	disk := logOf(6, EpochStart{1, 0})
 	disk.Committed = 5
 	g := newRig(t, disk, nil).follow(4)
@@ -22,7 +22,7 @@ func TestCommittedBefore(t *testing.T) {
 	require.Equal(t, Offset(5), g.has(OpTruncate).End)
 	require.Nil(t, g.r.Loss())
 
-	// A snapshot that would take the place of the log is no better, if it ends too early.
+	// A snapshot that would replace the log is also rejected if it ends below the committed offset.
 	for end, want := range map[Offset]*Loss{5: {From: 0, To: 5, Leader: 2, Epoch: 4}, 9: nil} {
 		g = newRig(t, disk, nil).follow(4)
 		g.answer(g.request(2, Fetch), Message{Epoch: 4, Leader: 2, SnapshotID: SnapshotID{end, 3}})
@@ -30,8 +30,8 @@ func TestCommittedBefore(t *testing.T) {
 	}
 }
 
-// A log is cut between batches, and fetched again from there.
-func TestCutAtTheStartOfABatch(t *testing.T) {
+// The log is truncated at a batch boundary, and fetching resumes there.
+func TestTruncateAtBatchBoundary(t *testing.T) {
 	g := newRig(t, logOf(6, EpochStart{1, 0}), nil).follow(4)
 	g.answer(g.request(2, Fetch), Message{Epoch: 4, Leader: 2, Diverging: EpochEnd{1, 4}, InBatch: 3})
 	require.Equal(t, Offset(1), g.has(OpTruncate).End)

@@ -13,27 +13,27 @@ import (
 // caughtUpWithin is the maximum age of a prospective voter's last fetch (LeaderState.isReplicaCaughtUp).
 const caughtUpWithin Ticks = 3_600_000
 
-// voterChange is the addition or removal in progress; there is one at most.
+// voterChange is the voter addition or removal in progress. Only one runs at a time.
 type voterChange struct {
 	active  bool
 	client  ClientID
-	voter   Voter // to be added
+	voter   Voter // the voter to add
 	removes bool
-	early   bool   // it is answered when the record is written
-	record  Offset // of the new set; UnknownOffset: the voter is looked at first
-	// answered: only the exclusion of others goes on.
+	early   bool   // respond when the record is written, not when it is committed
+	record  Offset // offset of the new set, or UnknownOffset while the voter is being checked
+	// answered is set once the client has its response. The change then only blocks other changes.
 	answered bool
 	deadline Ticks
 }
 
-// addVoter is AddRaftVoter, as far as the new voter need not be asked. (AddVoterHandler.
-// handleAddVoterRequest)
+// addVoter performs the first part of AddRaftVoter, before the new voter is contacted
+// (AddVoterHandler.handleAddVoterRequest).
 func (r *Replica) addVoter(in *Input) {
 	refused := r.checkVoterChange(in)
 	if v, is := r.voterSet.Find(in.Voter.Key.ID); refused.Error == None && is {
-		refused = Result{Error: DuplicateVoter, Reason: "it is a voter already"}
+		refused = Result{Error: DuplicateVoter, Reason: "the replica is already a voter"}
 		if v.Key != in.Voter.Key {
-			refused.Reason = "its id is that of a voter with another directory id, which must be removed first"
+			refused.Reason = "a voter with the same id and a different directory id exists: remove that voter first"
 		}
 	}
 	if refused.Error != None {
@@ -48,12 +48,12 @@ func (r *Replica) addVoter(in *Input) {
 	o.Client, o.Voter = in.Client, in.Voter
 }
 
-// voterChecked continues once the new voter has reported its versions. It must have caught up, or
-// commits might have to wait until it has. (handleApiVersionsResponse)
+// voterChecked continues AddRaftVoter once the new voter has reported its versions. The voter must have caught up,
+// or it could delay commits. (handleApiVersionsResponse)
 func (r *Replica) voterChecked(in *Input) {
 	c := &r.change
 	if !c.active || c.client != in.Client || c.removes || c.record != UnknownOffset {
-		return // it was given up
+		return // the change was abandoned
 	}
 	refused := Result{Error: in.Error, Reason: in.Reason}
 	if refused.Error == None {
@@ -75,23 +75,23 @@ func (r *Replica) voterChecked(in *Input) {
 	}
 }
 
-// caughtUp refuses an observer that has not all that the leader has, nor had lately.
+// caughtUp returns an error result unless the observer has the leader's entire log, or had it recently.
 func (r *Replica) caughtUp(key ReplicaKey) Result {
 	refused := Result{Error: RequestTimedOut}
 	switch p := r.lead.progressOf(key); {
 	case p == nil || p.LastFetch == Never:
-		refused.Reason = "no replica of this id and this directory id fetches from the leader"
+		refused.Reason = "no replica with this id and directory id is fetching from the leader"
 	case r.now-p.LastFetch > caughtUpWithin:
-		refused.Reason = "it has not fetched from the leader lately"
+		refused.Reason = "the replica has not fetched from the leader recently"
 	case p.LastCaughtUp == Never:
-		refused.Reason = "it has not caught up with the leader yet"
+		refused.Reason = "the replica has not caught up with the leader yet"
 	default:
 		return Result{}
 	}
 	return refused
 }
 
-// removeVoter is RemoveRaftVoter. A leader may remove itself. (RemoveVoterHandler)
+// removeVoter implements RemoveRaftVoter. A leader may remove itself. (RemoveVoterHandler)
 func (r *Replica) removeVoter(in *Input) {
 	refused := r.checkVoterChange(in)
 	at := slices.Index(r.voters, in.Voter.Key)
@@ -100,7 +100,7 @@ func (r *Replica) removeVoter(in *Input) {
 	case at < 0:
 		refused = Result{Error: VoterNotFound, Reason: noSuchVoter}
 	case len(r.voters) == 1:
-		refused = Result{Error: VoterNotFound, Reason: "it is the only voter"}
+		refused = Result{Error: VoterNotFound, Reason: "the only voter cannot be removed"}
 	}
 	if refused.Error != None {
 		r.complete(in.Client, refused)
@@ -114,9 +114,9 @@ func (r *Replica) removeVoter(in *Input) {
 	r.appendVoters(actRemoveVoter, set, in.Voter.Key)
 }
 
-// updateVoter is UpdateRaftVoter: a voter listens elsewhere, or can do other levels. It is
-// answered before the record is committed, since the voter, which waits for the answer,
-// must fetch for that. (UpdateVoterHandler)
+// updateVoter implements UpdateRaftVoter, which changes a voter's endpoints or supported versions. It responds
+// before the record is committed, because the commit may need a fetch from the voter that is waiting for the
+// response. (UpdateVoterHandler)
 func (r *Replica) updateVoter(in *Input) {
 	refused := r.checkVoterChange(in)
 	at := slices.IndexFunc(r.voters, func(k ReplicaKey) bool { return k.matches(in.Voter.Key) })
@@ -138,18 +138,18 @@ func (r *Replica) updateVoter(in *Input) {
 	r.complete(in.Client, Result{Offset: record})
 }
 
-const noSuchVoter = "no voter has this id and this directory id"
+const noSuchVoter = "no voter has this id and directory id"
 
 // checkVoterChange performs the checks common to all changes. Error is None if they pass.
 func (r *Replica) checkVoterChange(in *Input) Result {
 	key := in.Voter.Key
 	switch {
 	case in.Kind == InputUpdateVoter && in.Epoch < r.epoch:
-		return Result{Error: FencedLeaderEpoch, Reason: "the epoch has passed"}
+		return Result{Error: FencedLeaderEpoch, Reason: "the request's epoch is older than the leader's"}
 	case in.Kind == InputUpdateVoter && in.Epoch > r.epoch:
-		return Result{Error: UnknownLeaderEpoch, Reason: "the epoch is not known here"}
+		return Result{Error: UnknownLeaderEpoch, Reason: "the request's epoch is newer than this node's"}
 	case r.role != Leader:
-		return Result{Error: NotLeaderOrFollower, Reason: "only the leader changes the voter set"}
+		return Result{Error: NotLeaderOrFollower, Reason: "only the leader can change the voter set"}
 	case key.ID < 0:
 		return Result{Error: InvalidRequest, Reason: "the voter's id must not be negative"}
 	case key.Directory == DirectoryID{}:
@@ -157,28 +157,28 @@ func (r *Replica) checkVoterChange(in *Input) Result {
 	case in.Voter.Info == "" && in.Reason != "":
 		return Result{Error: InvalidRequest, Reason: in.Reason}
 	case in.Kind != InputRemoveVoter && in.Voter.Info == "":
-		return Result{Error: InvalidRequest, Reason: "it has no endpoint for the quorum's listener name"}
+		return Result{Error: InvalidRequest, Reason: "the voter has no endpoint for the quorum's listener name"}
 	}
 	r.expireVoterChange()
 	switch {
 	case r.change.active:
-		return Result{Error: RequestTimedOut, Reason: "another change is under way"}
+		return Result{Error: RequestTimedOut, Reason: "another voter change is in progress"}
 	case r.hw == UnknownOffset:
 		return Result{Error: RequestTimedOut, Reason: "the leader has not committed a record of its epoch yet"}
 	case !r.voterSet.Dynamic():
 		return Result{Error: UnsupportedVersion, Reason: "the voter set is static: upgrade kraft.version to 1 first"}
 	case r.voterSet.Offset < 0, r.voterSet.Offset >= r.hw:
-		return Result{Error: RequestTimedOut, Reason: "the change before this one is not committed yet"}
+		return Result{Error: RequestTimedOut, Reason: "the previous voter change is not committed yet"}
 	}
 	return Result{}
 }
 
-// appendVoters writes a KRaftVoters record, with which its set takes effect.
+// appendVoters appends a KRaftVoters record. The new voter set takes effect immediately.
 func (r *Replica) appendVoters(action string, set []Voter, about ReplicaKey) {
-	r.assert(r.role == Leader, "only a Leader changes the voter set")
-	r.assert(r.hw > r.lead.epochStart, "a voter set before a record of the epoch is committed")
+	r.assert(r.role == Leader, "a replica that is not the leader changed the voter set")
+	r.assert(r.hw > r.lead.epochStart, "changed the voter set before a record of the epoch was committed")
 	r.assert(r.voterSet.Offset < r.hw, "two voter sets are uncommitted")
-	r.assert(r.history.mayFollow(set), "a voter set that differs by more than one voter")
+	r.assert(r.history.mayFollow(set), "the new voter set differs by more than one voter")
 	base := r.log.end
 	r.grow(base + 1)
 	o := r.op(OpAppendVoters)
@@ -190,8 +190,8 @@ func (r *Replica) appendVoters(action string, set []Voter, about ReplicaKey) {
 	r.finish(action, event.Args{Voter: &node}, nil, nil)
 }
 
-// completeVoterChange ends a change whose record is committed, or one that takes too long:
-// its record may still be committed.
+// completeVoterChange completes a change whose record is committed or that has timed out. After a timeout, the
+// record may still be committed.
 func (r *Replica) completeVoterChange() {
 	if c := &r.change; c.active && c.record != UnknownOffset && c.record < r.hw {
 		r.endVoterChange(Result{Offset: c.record})
@@ -228,8 +228,8 @@ func (r *Replica) answerVoterChange(result Result) {
 	}
 }
 
-// leaves reports whether a leader is not in the voter set any more, and that is committed: then
-// the others choose among themselves.
+// leaves reports whether the leader's own removal from the voter set is committed. The leader then resigns, and the
+// remaining voters elect a successor.
 func (r *Replica) leaves() bool {
 	return r.self < 0 && r.voterSet.Offset < r.hw
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// newDynamicRig is replica 1 of the voters of a zero checkpoint.
+// newDynamicRig returns replica 1 of a quorum whose voters come from a zero checkpoint.
 func newDynamicRig(t *testing.T, ids ...ReplicaID) *rig {
 	var set []Voter
 	for _, id := range ids {
@@ -19,7 +19,7 @@ func newDynamicRig(t *testing.T, ids ...ReplicaID) *rig {
 	})
 }
 
-// fetch is a fetch of a replica from an offset of the epoch so far.
+// fetch delivers a replica's Fetch request at an offset in the current epoch.
 func (g *rig) fetch(v Voter, offset Offset) *Message {
 	last := g.state().Epoch
 	if offset == 0 {
@@ -35,7 +35,7 @@ func (g *rig) fetch(v Voter, offset Offset) *Message {
 	return nil
 }
 
-// commit has a voter fetch all that there is.
+// commit makes a voter fetch the entire log.
 func (g *rig) commit(v Voter) {
 	g.flush()
 	g.fetch(v, g.state().LogEnd)
@@ -50,7 +50,7 @@ func (g *rig) result(client ClientID) *Result {
 	return nil
 }
 
-// ask gives an input that changes the voter set, and returns how it ended, nil if not yet.
+// change delivers a voter change input and returns its result, or nil if the change is still pending.
 func (g *rig) change(kind InputKind, v Voter) *Result {
 	g.step(Input{Kind: kind, Client: 7, Voter: v, Epoch: g.state().Epoch})
 	return g.result(7)
@@ -89,13 +89,13 @@ func TestFirstLeaderWritesVoters(t *testing.T) {
 	disk.VoterSets = []VoterSet{{ZeroCheckpoint, o.VoterSet}, set}
 	again := newRig(t, disk, func(c *Config) { c.Voters, c.Directory, c.Info = nil, testVoter(1, 1).Key.Directory, "host1" }).lead()
 	require.Nil(t, again.has(OpAppendLeaderChange).VoterSet)
-	// But one that listens elsewhere says so.
+	// A later leader does write a voter set if its own address has changed.
 	moved := newRig(t, disk, func(c *Config) { c.Voters, c.Directory, c.Info = nil, testVoter(1, 1).Key.Directory, "elsewhere" }).lead()
 	require.Equal(t, "elsewhere", moved.has(OpAppendLeaderChange).VoterSet[0].Info)
 	require.Equal(t, Offset(5), moved.r.VoterSet().Offset)
 }
 
-// What is refused, in Kafka's order, and what it takes to be added.
+// TestAddVoter checks the rejections, in Kafka's order, and the conditions for adding a voter.
 func TestAddVoter(t *testing.T) {
 	static := newRig(t, DiskState{}, nil).lead()
 	static.refuses(InputAddVoter, testVoter(4, 1), RequestTimedOut) // no record of the epoch is committed
@@ -109,7 +109,7 @@ func TestAddVoter(t *testing.T) {
 	g.refuses(InputAddVoter, Voter{Key: ReplicaKey{ID: 4}, Info: "x"}, InvalidRequest)
 	g.refuses(InputAddVoter, Voter{Key: testVoter(-1, 1).Key, Info: "x"}, InvalidRequest)
 	g.refuses(InputAddVoter, Voter{Key: testVoter(4, 1).Key}, InvalidRequest)
-	g.refuses(InputAddVoter, testVoter(2, 1), RequestTimedOut) // before it is looked at who is asked for
+	g.refuses(InputAddVoter, testVoter(2, 1), RequestTimedOut) // this check precedes the duplicate voter check
 	g.commit(testVoter(2, 1))
 	require.Equal(t, Offset(3), g.state().HighWatermark)
 	g.refuses(InputAddVoter, testVoter(2, 9), DuplicateVoter)
@@ -139,7 +139,7 @@ func TestAddVoter(t *testing.T) {
 	require.Nil(t, g.result(7))
 	require.Equal(t, actAddVoter, g.actions()[0])
 	require.Len(t, g.r.voters, 4)
-	require.Equal(t, Offset(3), g.r.lead.voters[3].end, "what it had as an observer is forgotten")
+	require.Equal(t, Offset(3), g.r.lead.voters[3].end, "the progress from its time as an observer was lost")
 	g.refuses(InputRemoveVoter, testVoter(2, 1), RequestTimedOut) // one change at a time
 	g.flush()
 	g.fetch(testVoter(2, 1), 4)
@@ -149,7 +149,7 @@ func TestAddVoter(t *testing.T) {
 	require.Equal(t, Result{Offset: 3}, *g.result(7))
 }
 
-// KIP-1186: an answer before the record is committed, and still one change at a time.
+// With KIP-1186 the response precedes the commit, but changes still run one at a time.
 func TestAddVoterWithoutWaiting(t *testing.T) {
 	g := newDynamicRig(t, 1)
 	g.tick(g.now + 10)
@@ -164,8 +164,8 @@ func TestAddVoterWithoutWaiting(t *testing.T) {
 	g.refuses(InputAddVoter, testVoter(2, 1), DuplicateVoter)
 }
 
-// A leader that removes itself does not count itself, leads until that is committed, and
-// then asks the others to elect.
+// A leader that removes itself no longer counts toward the majority. It leads until the removal is committed, and
+// then resigns.
 func TestLeaderRemovesItself(t *testing.T) {
 	g := newDynamicRig(t, 1, 2, 3).lead()
 	g.refuses(InputRemoveVoter, testVoter(9, 1), RequestTimedOut)
@@ -183,15 +183,15 @@ func TestLeaderRemovesItself(t *testing.T) {
 	require.NotNil(t, g.request(2, EndQuorumEpoch))
 	require.NotNil(t, g.request(3, EndQuorumEpoch))
 	require.Contains(t, g.actions(), actResign)
-	for range 8 { // it never stands again
+	for range 8 { // the removed leader never starts another election
 		g.tick(g.now + 3000)
 		require.NotContains(t, []Role{Prospective, Candidate}, g.state().Role)
 	}
 }
 
-// Of two voters the leader has removed itself, and goes before the other knows: only it has
-// the whole log, so it stands, and leads until the removal is committed.
-func TestRemovedLeaderStandsOnceMore(t *testing.T) {
+// The leader of two voters removes itself and loses leadership before the other voter has the record. Only the old
+// leader has the whole log, so it runs for election and leads until the removal is committed.
+func TestRemovedLeaderRunsForElection(t *testing.T) {
 	g := newDynamicRig(t, 1, 2).lead()
 	g.commit(testVoter(2, 1))
 	require.Nil(t, g.change(InputRemoveVoter, testVoter(1, 1)))
@@ -252,7 +252,7 @@ func TestUpdateVoter(t *testing.T) {
 	require.Equal(t, Offset(4), g.state().HighWatermark)
 }
 
-// A change that takes too long ends, and its record still shuts out others.
+// A change that times out fails, but its uncommitted record still blocks other changes.
 func TestVoterChangeTimesOut(t *testing.T) {
 	g := newDynamicRig(t, 1, 2, 3).lead()
 	g.commit(testVoter(2, 1))
@@ -266,7 +266,7 @@ func TestVoterChangeTimesOut(t *testing.T) {
 	g.commit(testVoter(2, 1))
 	require.Equal(t, Offset(4), g.state().HighWatermark)
 	g.refuses(InputAddVoter, testVoter(2, 1), DuplicateVoter)
-	// The voter to be added says nothing.
+	// The new voter does not respond.
 	require.Nil(t, g.change(InputAddVoter, testVoter(4, 1)))
 	for until := g.now + 2000; g.now < until && g.result(7) == nil; {
 		g.tick(g.now + 1)
@@ -274,7 +274,7 @@ func TestVoterChangeTimesOut(t *testing.T) {
 	require.Equal(t, Result{Error: RequestTimedOut, Reason: "the voter did not report its supported versions in time"}, *g.result(7))
 }
 
-// TestCaughtUp: who has had all there is within the hour.
+// A replica counts as caught up if it had the leader's entire log within the last hour.
 func TestCaughtUp(t *testing.T) {
 	g := newDynamicRig(t, 1, 2, 3).lead()
 	v := testVoter(4, 1)
@@ -287,14 +287,14 @@ func TestCaughtUp(t *testing.T) {
 	require.Equal(t, RequestTimedOut, g.r.caughtUp(v.Key).Error)
 }
 
-// TestQuorumStateVersion: kraft.version 1 has a file of its own.
+// The quorum-state file has a different format at kraft.version 1.
 func TestQuorumStateVersion(t *testing.T) {
 	require.True(t, newDynamicRig(t, 1, 2, 3).has(OpPersist).Dynamic)
 	require.False(t, newRig(t, DiskState{}, nil).has(OpPersist).Dynamic)
 }
 
-// A voter set counts when it is fetched, and truncation takes it back.
-func TestFollowerTakesAndDropsVoters(t *testing.T) {
+// A voter set takes effect when it is fetched, and truncation reverts it.
+func TestFollowerAppliesAndRevertsVoterSets(t *testing.T) {
 	g := newDynamicRig(t, 1, 2, 3)
 	g.follow(4)
 	set := []Voter{testVoter(2, 1), testVoter(3, 1)}
@@ -334,7 +334,7 @@ func TestVoterHistory(t *testing.T) {
 	require.Equal(t, StaticVoters, h.last().Offset)
 }
 
-// Any two sets that may follow each other have a common member in all their majorities.
+// The majorities of any two consecutive voter sets intersect.
 func TestOverlap(t *testing.T) {
 	subsets := func(n int) (all [][]Voter) {
 		for bits := 1; bits < 1<<n; bits++ {

@@ -1,17 +1,18 @@
 package core
 
-// When a leader starts the next batch. If commits are quick, one batch is in flight at a time, which
-// needs the fewest flushes and messages. If they are slow, waiting would cost a round trip, so batches
+// These constants determine when a leader starts the next batch. If commits are fast, one batch is in flight at a
+// time, which minimizes flushes and messages. If commits are slow, waiting would cost a round trip, so batches
 // start at short intervals.
 
 const (
-	// distantFrom is the commit latency from which batches overlap.
+	// distantFrom is the commit latency at or above which batches overlap.
 	distantFrom Ticks = 2
-	// batchesPerTrip leaves a part of [MaxFetchWindow] for jitter and high watermarks.
+	// batchesPerTrip is the number of batches per round trip. It leaves part of [MaxFetchWindow] free for jitter
+	// and high watermark updates.
 	batchesPerTrip = 24
 	// maxUncommitted bounds the appends in flight when commits lag or stop.
 	maxUncommitted = 64
-	// latencySamples is the number of commits after which a short latency starts to be forgotten.
+	// latencySamples is the number of commits in each window of the minimum latency.
 	latencySamples = 8
 )
 
@@ -44,9 +45,9 @@ func (r *Replica) Distant() bool { return r.role == Leader && r.lead.latency.get
 
 // Busy reports whether a caller should hold new records back, to add them to a larger batch.
 //
-// Unless the leader is [Replica.Distant], that is while it has an uncommitted batch. A batch of several
-// records also counts until the voters that keep up have all fetched again, though for at most a tick.
-// Its writers often return together, and so form one batch.
+// A leader that is not [Replica.Distant] is busy while it has an uncommitted batch. After a batch of several
+// records, it stays busy for up to one tick, until all caught-up voters have fetched again. The writers of such a
+// batch often write again together, and can then share the next batch.
 func (r *Replica) Busy() bool {
 	switch {
 	case r.role != Leader:
@@ -64,8 +65,8 @@ func (r *Replica) nextBatch() Ticks {
 	return r.lead.batchAt + (r.lead.latency.get()+batchesPerTrip-1)/batchesPerTrip
 }
 
-// Stuck reports whether a leader has uncommitted records and has committed nothing for [Patience]. It may
-// be cut off.
+// Stuck reports whether a leader has uncommitted records and has committed nothing for [Patience]. A stuck leader
+// may be partitioned from the other voters.
 func (r *Replica) Stuck() bool {
 	return r.role == Leader && r.hw < r.log.end && r.now >= r.lead.committed+Patience
 }

@@ -19,7 +19,7 @@ type pipeline struct {
 	conn     ConnID
 	from     ReplicaKey
 	fetches  []fetchRequest // unanswered, oldest first
-	deadline Ticks          // of the oldest fetch
+	deadline Ticks          // deadline of the oldest fetch
 	next     Offset         // where the next response begins
 	serving  bool           // next is unknown until InputFetchServed
 	unacked  []served
@@ -47,8 +47,8 @@ func (r *Replica) dropPipeline(conn ConnID) {
 	r.pipelines = slices.DeleteFunc(r.pipelines, func(p *pipeline) bool { return p.conn == conn })
 }
 
-// parkPipelined parks a fetch in its connection's pipeline, which it opens if need be. It returns false
-// if the fetch is to be handled as Kafka does. answer is the result of fetchRequest.
+// parkPipelined parks a fetch in its connection's pipeline, and creates the pipeline if necessary. It returns false
+// if the fetch must be handled without pipelining. answer is the result of fetchRequest.
 func (r *Replica) parkPipelined(in *Input, answer *Message) bool {
 	m, p := in.Message, r.pipelineOf(in.Conn)
 	if p != nil && (!m.Pipelined || answer.Error != None) {
@@ -83,7 +83,7 @@ func (m *Message) continuesLog() bool {
 // fetchServed records where the driver ended a pipelined response.
 func (r *Replica) fetchServed(in *Input) {
 	if p := r.pipelineOf(in.Conn); p != nil && p.serving {
-		r.assert(in.End > p.next && in.End <= r.log.end, "a response ends outside the range that it was given")
+		r.assert(in.End > p.next && in.End <= r.log.end, "a response ends outside its requested range")
 		p.serving, p.next, p.bytes = false, in.End, p.bytes+in.Size
 		p.unacked = append(p.unacked, served{end: in.End, bytes: in.Size})
 	}
@@ -93,7 +93,7 @@ func (r *Replica) fetchServed(in *Input) {
 func (r *Replica) wakePipelines() {
 	for _, p := range r.pipelines {
 		p.closing = p.closing || !r.Distant() && p.next == r.log.end
-		// A new high watermark alone uses a fetch only if enough are left for records.
+		// Spend a fetch on a high watermark update only if enough fetches remain for records.
 		if p.sentHW < r.hw && 2*len(p.fetches) > r.cfg.FetchWindow {
 			p.deadline = min(p.deadline, r.now+1)
 		}
@@ -130,7 +130,7 @@ func (r *Replica) answerPipelined(p *pipeline) {
 	if answer.Window = r.cfg.FetchWindow; p.closing {
 		answer.Window = 1
 	}
-	if answer.continuesLog() { // else the log start has passed it
+	if answer.continuesLog() { // otherwise the log start has passed the fetch position
 		p.next = max(p.next, m.Offset)
 		answer.Offset, answer.LastEpoch, p.sentHW = p.next, r.log.epochBefore(p.next), r.hw
 		if p.serving = p.next < r.log.end; p.serving {
@@ -150,7 +150,7 @@ func (r *Replica) unackedBytes(voter ReplicaKey) (bytes int64) {
 	return bytes
 }
 
-// The follower's side.
+// The remaining functions are the follower's side of pipelining.
 
 // fillWindow sends fetches until as many are in flight as the leader has granted. It returns false if
 // no window is open. Like any fetch, they wait until the log is durable.
@@ -186,8 +186,8 @@ func (r *Replica) acceptPosition(sent *peer, m *Message) bool {
 	return false
 }
 
-// keepWindow awaits the remaining fetches after a pipelined response. After any other outcome they are
-// given up, and with them their connection.
+// keepWindow keeps waiting for the remaining fetches after a pipelined response. Any other outcome abandons those
+// fetches and their connection.
 func (r *Replica) keepWindow(sent *peer, m *Message) {
 	if m.Window == 0 || r.cfg.FetchWindow < 2 {
 		return

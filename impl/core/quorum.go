@@ -1,11 +1,10 @@
 package core
 
-// majority is how many of n voters decide.
+// majority returns the smallest majority of n voters.
 func majority(n int) int { return n/2 + 1 }
 
-// majorityOffset is the largest offset that a majority of the voters has reached,
-// given where each ends; UnknownOffset if there is none (LeaderState.
-// maybeUpdateHighWatermark). It sorts ends in place.
+// majorityOffset returns the largest offset that a majority of the voters has reached, or UnknownOffset
+// (LeaderState.maybeUpdateHighWatermark). ends holds each voter's end offset, and is sorted in place.
 func majorityOffset(ends []Offset) Offset {
 	if len(ends) == 0 {
 		return UnknownOffset
@@ -27,7 +26,7 @@ const (
 	rejected
 )
 
-// outcome of an election round so far.
+// outcome is the current result of an election round.
 type outcome uint8
 
 const (
@@ -36,7 +35,7 @@ const (
 	lost
 )
 
-// tally counts a set of voters, not of answers: a repeated answer changes nothing.
+// tally returns the outcome of an election. It counts voters, not responses, so a duplicate response has no effect.
 func tally(votes []ballot) outcome {
 	yes, no := 0, 0
 	for _, v := range votes {
@@ -56,14 +55,13 @@ func tally(votes []ballot) outcome {
 	return undecided
 }
 
-// matches reports whether a key that may have no directory id names the replica
-// given: ids are equal, and directory ids if known has one.
+// matches reports whether known identifies the replica k. The ids must be equal, and so must the directory ids if
+// known has one.
 func (known ReplicaKey) matches(k ReplicaKey) bool {
 	return known.ID == k.ID && (known.Directory == DirectoryID{} || known.Directory == k.Directory)
 }
 
-// voterIndex is the place of a replica in the voter set, -1 for an observer
-// (VoterSet.isVoter).
+// voterIndex returns the index of a replica in the voter set, or -1 for an observer (VoterSet.isVoter).
 func voterIndex(voters []ReplicaKey, k ReplicaKey) int {
 	for i, v := range voters {
 		if v.matches(k) {
@@ -79,13 +77,13 @@ type voteInputs struct {
 	role      Role
 	leader    ReplicaID // known leader of the epoch
 	voted     ReplicaKey
-	fetched   bool // a voter that had a successful fetch from its leader
+	fetched   bool // this voter has fetched successfully from its leader
 	candidate ReplicaKey
-	upToDate  bool // the candidate's log is at least as good as ours
+	upToDate  bool // the candidate's log is at least as up to date as ours
 	preVote   bool
 }
 
-// grant answers it (EpochState.canGrantVote of each role; KIP-996).
+// grant reports whether to grant a vote or pre-vote (EpochState.canGrantVote of each role; KIP-996).
 func grant(q voteInputs) bool {
 	switch q.role {
 	case Unattached, Prospective:
@@ -93,7 +91,7 @@ func grant(q voteInputs) bool {
 		case q.preVote:
 			return q.upToDate
 		case q.voted.ID != NoReplica:
-			// The same candidate may ask again: its answer may have been lost.
+			// The same candidate may retry, because the response may have been lost.
 			return q.voted.matches(q.candidate)
 		case q.leader != NoReplica:
 			return false
@@ -107,9 +105,8 @@ func grant(q voteInputs) bool {
 	return false
 }
 
-// endQuorumDelay is how long a follower waits after the leader resigned before it
-// stands for election: first successors first (KafkaRaftClient.
-// endEpochElectionBackoff).
+// endQuorumDelay returns how long a follower waits to start an election after the leader resigns. Earlier preferred
+// successors wait less (KafkaRaftClient.endEpochElectionBackoff).
 func endQuorumDelay(preferred []ReplicaKey, self ReplicaKey, max Ticks) Ticks {
 	for p, k := range preferred {
 		if !k.matches(self) {

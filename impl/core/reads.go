@@ -2,17 +2,16 @@ package core
 
 import "github.com/quorate/quorate/traces/event"
 
-// Linearizable reads: ReadIndex, in a protocol where followers pull. A fetch cannot
-// confirm a read, as it may have been sent before the read began; BeginQuorumEpoch
-// goes from the leader to a voter, so an answer proves that when the read had
-// begun the voter still followed this leader.
+// Linearizable reads use Raft's ReadIndex, adapted to followers that pull. A fetch cannot confirm a read, because
+// it may have been sent before the read began. The leader sends BeginQuorumEpoch instead: a response proves that
+// the voter still followed this leader after the read began.
 
 type readState struct {
-	round   int64 // of the latest round; grows for the life of the process
+	round   int64 // number of the latest round; never reset within a process
 	active  bool
 	offset  Offset     // high watermark when the round began
-	serving []ClientID // clients of the round
-	waiting []ClientID // for the next one
+	serving []ClientID // clients in the current round
+	waiting []ClientID // clients waiting for the next round
 }
 
 func (r *Replica) clientRead(in *Input) {
@@ -23,9 +22,8 @@ func (r *Replica) clientRead(in *Input) {
 	r.reads.waiting = append(r.reads.waiting, in.Client)
 }
 
-// serveReads ends a round that is confirmed, and begins one if reads wait and the
-// high watermark is known: a new leader may know less than was acknowledged until
-// it has committed a record of its own epoch.
+// serveReads completes a confirmed round, and starts a new round if reads are waiting and the high watermark is
+// known. Until a new leader commits a record of its own epoch, it may not know of all acknowledged writes.
 func (r *Replica) serveReads() {
 	rs := &r.reads
 	for {
@@ -43,8 +41,8 @@ func (r *Replica) serveReads() {
 // startRead begins a round for all reads that wait.
 func (r *Replica) startRead() {
 	rs := &r.reads
-	r.assert(r.role == Leader, "only a Leader serves reads")
-	r.assert(r.hw > r.lead.epochStart, "a read before a record of the epoch is committed")
+	r.assert(r.role == Leader, "a replica that is not the leader served a read")
+	r.assert(r.hw > r.lead.epochStart, "started a read before a record of the epoch was committed")
 	rs.round++
 	rs.active, rs.offset = true, r.hw
 	rs.serving, rs.waiting = rs.waiting, rs.serving[:0]
@@ -57,11 +55,10 @@ func (r *Replica) startRead() {
 	r.finish(actStartRead, event.Args{Read: rs.round}, nil, nil)
 }
 
-// confirmRead counts a voter whose answer is to a request that was sent after the
-// round began.
+// confirmRead counts a voter's response if the request was sent after the round began.
 func (r *Replica) confirmRead(p *peer) {
 	if p.voter < 0 {
-		return // it is none any more
+		return // the peer is no longer a voter
 	}
 	v := &r.lead.voters[p.voter]
 	if r.reads.active && p.read == r.reads.round && !v.confirmed {
@@ -69,7 +66,7 @@ func (r *Replica) confirmRead(p *peer) {
 	}
 }
 
-// confirmations are how many of the voters in force have confirmed the round.
+// confirmations returns the number of current voters that have confirmed the round.
 func (r *Replica) confirmations() (n int) {
 	for i := range r.lead.voters {
 		if r.lead.voters[i].confirmed {
@@ -82,7 +79,7 @@ func (r *Replica) confirmations() (n int) {
 // serveRead answers the reads of a round.
 func (r *Replica) serveRead() {
 	rs := &r.reads
-	r.assert(r.role == Leader, "only a Leader serves reads")
+	r.assert(r.role == Leader, "a replica that is not the leader served a read")
 	rs.active = false
 	r.finish(actServeRead, event.Args{Read: rs.round}, nil, nil)
 	for _, c := range rs.serving {

@@ -8,53 +8,51 @@ import (
 // Replica is one KRaft replica. It is not safe for concurrent use.
 type Replica struct {
 	cfg Config
-	// The voter set in force, the keys of its members, and the place of this replica among
-	// them, -1 if it is an observer.
+	// The current voter set, the keys of its members, and this replica's index among them (-1 for an observer).
 	history  voterHistory
 	voterSet *VoterSet
 	voters   []ReplicaKey
 	self     int
 
 	now Ticks
-	out *Effects // of the Step in progress
+	out *Effects // effects of the current Step
 
 	role   Role
 	epoch  Epoch
 	leader ReplicaID
 	voted  ReplicaKey
-	// durable mirrors the quorum-state file. At the end of every action it equals (epoch, leader,
-	// voted): persist writes it where it does not.
+	// durable mirrors the quorum-state file. persist keeps it equal to (epoch, leader, voted) at the end of every
+	// action.
 	durable Election
 	log     logState
-	// hw is the high watermark, UnknownOffset if not known. A new leader does not know
-	// it; hwFloor is the highest ever known to this process, below which nothing may
-	// be truncated.
+	// hw is the high watermark, or UnknownOffset, as on a new leader. hwFloor is the highest value that this
+	// process has ever known. The log must not be truncated below hwFloor.
 	hw, hwFloor Offset
 	// kept is the committed offset that earlier processes saved. loss is the part below it that a leader
 	// lacks.
 	kept Offset
 	loss *Loss
 
-	electionDeadline Ticks // Unattached, Prospective, Candidate, Resigned; observers: Never
+	electionDeadline Ticks // used by Unattached, Prospective, Candidate and Resigned; Never for observers
 	nominee          nomineeState
 	lead             leaderState
 	change           voterChange
 	follow           followerState
 	resigned         resignedState
 
-	parked    []fetchRequest // fetches that wait for something new
+	parked    []fetchRequest // fetches waiting for new data
 	pipelines []*pipeline
 	transfer  transfer
 	clients   clientState
 	reads     readState
 	batch     [][]byte // records of the OpAppendData of this Step
-	flush     bool     // something was written in this Step and no flush asked for
+	flush     bool     // this Step wrote records and has not yet requested a flush
 
 	receiving receiving
-	received  bool       // a snapshot was received, or begun, by this process
-	written   []Snapshot // by the state machine, and not yet taken
+	received  bool       // this process has started to receive a snapshot
+	written   []Snapshot // snapshots that the state machine wrote, awaiting TakeSnapshot
 
-	peers       []peer // first the voters, in their order
+	peers       []peer // the voters come first, in voter set order
 	correlation int32
 	rng         uint64
 
@@ -63,7 +61,7 @@ type Replica struct {
 	completedMessage Message
 
 	recording recording
-	directory string // its id, as events have it
+	directory string // the directory id, formatted for events
 	memory    [remembered]memory
 	inputs    uint64
 }
@@ -89,7 +87,7 @@ func New(cfg Config, disk DiskState, now Ticks, out *Effects) (*Replica, error) 
 		},
 	}
 	if latest := r.log.latest(); latest != NoSnapshot {
-		r.hwFloor = latest.End // committed; only the leader knows about later offsets
+		r.hwFloor = latest.End // a snapshot is committed; later offsets must come from the leader
 	}
 	r.history.static = &VoterSet{Offset: StaticVoters}
 	for _, key := range cfg.Voters {
@@ -181,7 +179,7 @@ func (r *Replica) State() State {
 func (r *Replica) poll() {
 	r.expireRequests()
 	for n := 0; r.expireRole(); n++ {
-		r.assert(n < 16, "roles change for ever at one time")
+		r.assert(n < 16, "endless role transitions within one step")
 	}
 	if r.role == Leader {
 		r.leaderWork()
@@ -202,30 +200,29 @@ func (r *Replica) poll() {
 	r.out.Wake = r.nextWake()
 }
 
-// restart takes the role that the disk asks for. The order of the rules counts.
-// Restart is the first event of an incarnation.
+// restart derives the initial role from the disk state. The order of the cases matters. Restart is the first event
+// of an incarnation.
 func (r *Replica) restart(disk DiskState) {
 	e := Election{Leader: NoReplica, Voted: NoKey}
 	if disk.HasElection {
 		e = disk.Election
 	}
 	if last := r.log.lastEpoch(); e.Epoch < last {
-		// The epoch is durable before a record of it is written: the file is not ours,
-		// or an older copy.
+		// An epoch is durable before any of its records, so the quorum-state file is stale or from another node.
 		e = Election{Epoch: last, Leader: NoReplica, Voted: NoKey}
 	}
 	r.epoch, r.leader, r.voted = e.Epoch, e.Leader, e.Voted
 	r.restartElectionTimer()
 	switch {
 	case r.leader != NoReplica && r.leader == r.cfg.ID:
-		// Never leader again in this epoch: an unflushed tail may be gone (KAFKA-10527).
+		// A restarted leader must not lead this epoch again, because it may have lost unflushed records
+		// (KAFKA-10527).
 		r.role = Resigned
 		r.resigned = resignedState{acked: make([]bool, len(r.voters))}
 		r.restartElectionTimerAlways()
 	case r.voted.ID != NoReplica && r.voted.matches(r.key()) && r.mayStand() && r.leader == NoReplica:
-		// One that lost to a leader it has followed since does not stand again: it may hold records of
-		// this epoch, and its request would be refused as invalid. Kafka checks only the vote
-		// (docs/divergence.md).
+		// A candidate that lost and then followed the winner does not resume its candidacy. It may hold records of
+		// this epoch, so its request would be rejected as invalid. Kafka checks only the vote (docs/divergence.md).
 		r.role = Candidate
 		r.nominee.start(r.voters, r.self)
 		r.nominee.retries = 1
@@ -245,10 +242,10 @@ func (r *Replica) restart(disk DiskState) {
 	r.done(actRestart, nil)
 }
 
-// persist makes the election durable if it is not, before anything that follows.
+// persist emits OpPersist if the election state has changed, ahead of all later effects.
 func (r *Replica) persist() {
 	if r.durable != (Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}) {
-		r.assert(r.epoch >= r.durable.Epoch, "the epoch goes back")
+		r.assert(r.epoch >= r.durable.Epoch, "the epoch decreased")
 		r.durable = Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}
 		r.recording.persisted = true
 		o := r.op(OpPersist)
@@ -256,7 +253,7 @@ func (r *Replica) persist() {
 	}
 }
 
-// op adds an effect. The pointer is good until the next one.
+// op appends an effect. The returned pointer is valid until the next call.
 func (r *Replica) op(kind OpKind) *Op {
 	ops := append(r.out.Ops, Op{})
 	r.out.Ops = ops
@@ -271,7 +268,7 @@ func (r *Replica) complete(client ClientID, result Result) {
 }
 
 func (out *Effects) reset() {
-	clear(out.Ops) // keep nothing alive
+	clear(out.Ops) // release references for the garbage collector
 	out.Ops = out.Ops[:0]
 	out.Wake = Never
 	out.used = 0
@@ -315,7 +312,7 @@ func (c *Config) check() error {
 		}
 		for _, w := range c.Voters[:i] {
 			if v.ID == w.ID {
-				return errors.New("core: two voters have one id")
+				return errors.New("core: two voters have the same id")
 			}
 		}
 	}

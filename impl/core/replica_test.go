@@ -91,7 +91,7 @@ func TestClusterStaysStableWhenOneReturns(t *testing.T) {
 	require.Equal(t, epoch, c.leader().r.State().Epoch)
 }
 
-// A restarted cluster commits what it had without a client (K-C11).
+// After a full restart, a cluster commits its existing records without any client write (K-C11).
 func TestClusterRecoversAfterAllCrash(t *testing.T) {
 	both(t, func(t *testing.T, change func(*Config)) {
 		for n := 1; n <= 3; n++ {
@@ -120,18 +120,18 @@ func TestClusterIdles(t *testing.T) {
 	before := c.steps
 	c.run(10_000, nil)
 	require.Less(t, c.steps-before, 1000)
-	// An observer whose leader is gone finds the next (K-F04, K-F05).
+	// An observer finds the new leader after the old leader fails (K-F04, K-F05).
 	c.crash(c.leader())
 	c.settle()
 }
 
 // chaos runs a seed with loss, partitions and crashes, then heals it.
 func chaos(t *testing.T, seed uint64, voters int, change func(*Config), more ...func(*cluster)) *cluster {
-	return rage(newCluster(t, voters, 1, seed, change), more...)
+	return injectFaults(newCluster(t, voters, 1, seed, change), more...)
 }
 
-// rage does that to a cluster.
-func rage(c *cluster, more ...func(*cluster)) *cluster {
+// injectFaults subjects a cluster to loss, partitions and crashes, and then heals it.
+func injectFaults(c *cluster, more ...func(*cluster)) *cluster {
 	for _, m := range more {
 		m(c)
 	}
@@ -197,7 +197,7 @@ func TestClusterSurvivesChaos(t *testing.T) {
 				if r, ended := c.results[id]; ended && r.Error == None {
 					require.True(t, present[v], "an acknowledged append is gone")
 				} else if ended && !r.Unknown {
-					require.False(t, present[v], "an append that failed for certain is there")
+					require.False(t, present[v], "an append that definitely failed is in the log")
 				}
 			}
 		}
@@ -218,7 +218,7 @@ func TestClusterSurvivesChaos(t *testing.T) {
 	})
 }
 
-// The same inputs give the same effects, byte by byte.
+// The same inputs produce byte-identical effects.
 func TestStepIsAFunction(t *testing.T) {
 	c := newCluster(t, 3, 0, 11, nil)
 	for _, m := range c.nodes { // from before the first input

@@ -27,7 +27,7 @@ func TestHighWatermark(t *testing.T) {
 	g.step(Input{Kind: InputAppend, Client: 2, Records: [][]byte{{1}}})
 	fetch(g, 3, 5, g.state().Epoch)
 	g.step(flush)
-	require.Equal(t, Offset(4), g.state().HighWatermark, "the leader counts what it flushed, not what it wrote since")
+	require.Equal(t, Offset(4), g.state().HighWatermark, "the leader counts only its flushed records")
 	require.Equal(t, Offset(4), fetch(g, 3, 3, g.state().Epoch).HighWatermark, "never back")
 
 	g = newRig(t, DiskState{}, nil).lead()
@@ -80,8 +80,8 @@ func TestFetchOrderOfChecks(t *testing.T) {
 	}
 }
 
-// A fetch that diverges proves nothing: no progress, no credit (KAFKA-13141).
-func TestDivergingFetchProvesNothing(t *testing.T) {
+// A diverging fetch counts neither as progress nor for check-quorum (KAFKA-13141).
+func TestDivergingFetchIsNotProgress(t *testing.T) {
 	g := newRig(t, logOf(2, EpochStart{1, 0}), nil).lead()
 	g.flush()
 	start := g.now
@@ -92,7 +92,7 @@ func TestDivergingFetchProvesNothing(t *testing.T) {
 		require.Equal(t, EpochEnd{1, 2}, answer.Diverging)
 		require.Equal(t, None, answer.Error)
 		require.Equal(t, UnknownOffset, answer.HighWatermark)
-		// An observer is no voter, nor is one with our id.
+		// Neither an observer nor a replica with the leader's id counts as a voter.
 		g.ask(7, Message{Kind: Fetch, Epoch: epoch, Offset: 3, LastEpoch: epoch})
 		require.Equal(t, InvalidRequest, g.ask(1, Message{Kind: Fetch, Epoch: epoch, Offset: 3, LastEpoch: epoch}).Error)
 	}
@@ -129,7 +129,7 @@ func TestObserverTriesItsLeaderAgain(t *testing.T) {
 	g.answer(o, Message{Epoch: 4, Leader: 2, Error: NotLeaderOrFollower})
 	require.NotNil(t, g.request(2, Fetch), "it still leads (K-F04)")
 	require.Equal(t, at+100, g.r.follow.deadline)
-	// Nothing from the leader for long.
+	// The leader stays silent for a long time.
 	for g.now < at+200 && g.request(3, Fetch) == nil {
 		g.tick(g.now + 1)
 	}
@@ -155,9 +155,9 @@ func TestParkedFetches(t *testing.T) {
 		}
 		return nil
 	}
-	// The high watermark wakes who can hear of it (KIP-1166), after a moment.
+	// After a short delay, a new high watermark wakes the fetches that support it (KIP-1166).
 	old, seven := park(7, NoHighWatermark), park(8, UnknownOffset)
-	at := park(2, UnknownOffset) // it moves the high watermark itself
+	at := park(2, UnknownOffset) // this fetch itself advances the high watermark
 	require.Nil(t, answered(seven))
 	g.tick(g.now + 1)
 	for _, conn := range []ConnID{seven, at} {
@@ -165,8 +165,8 @@ func TestParkedFetches(t *testing.T) {
 		require.Zero(t, answered(conn).ReadTo)
 	}
 	require.Nil(t, answered(old))
-	// New records wake all, before the leader has flushed them. What comes within that moment
-	// is in the same answer.
+	// New records wake all fetches, even before the leader has flushed. Records that arrive during the short delay
+	// share the response with the high watermark.
 	at = park(2, UnknownOffset)
 	g.step(Input{Kind: InputAppend, Client: 1, Records: [][]byte{{1}}})
 	for _, conn := range []ConnID{old, at} {
@@ -174,7 +174,7 @@ func TestParkedFetches(t *testing.T) {
 		require.Equal(t, Offset(2), answered(conn).ReadTo)
 		require.Equal(t, Offset(1), answered(conn).Message.HighWatermark)
 	}
-	// The time is up.
+	// The fetch times out.
 	at = park(2, 1)
 	gone := park(7, 1)
 	g.step(Input{Kind: InputDisconnected, Conn: gone})
@@ -184,7 +184,7 @@ func TestParkedFetches(t *testing.T) {
 	require.Equal(t, None, answered(at).Message.Error)
 	require.Zero(t, answered(at).ReadTo, "nothing to read")
 	require.Nil(t, answered(gone))
-	// The leader leads no more.
+	// The leader steps down.
 	g.flush()
 	at = park(3, 2)
 	g.step(Input{Kind: InputResign})
@@ -193,8 +193,8 @@ func TestParkedFetches(t *testing.T) {
 	require.Empty(t, g.r.parked)
 }
 
-// TestFetchSays: a fetch tells what its sender has, and how much it takes.
-func TestFetchSays(t *testing.T) {
+// A Fetch request carries the sender's log position and size limit.
+func TestFetchRequestFields(t *testing.T) {
 	g := newRig(t, logOf(2, EpochStart{1, 0}), func(c *Config) { c.RequestTimeout, c.MaxFetchWait = 5000, 300 }).follow(4)
 	require.Equal(t, g.now+2000, g.out.Wake, "the leader is given up before the request")
 	want := Message{Kind: Fetch, From: ReplicaKey{ID: 1}, Epoch: 4, Offset: 2, LastEpoch: 1, HighWatermark: UnknownOffset, MaxWait: 300, MaxBytes: 8 << 20}
@@ -208,7 +208,7 @@ func TestFetchSays(t *testing.T) {
 	require.EqualValues(t, 1001, g.request(2, Fetch).Message.MaxBytes)
 }
 
-// TestObserverAsksOthers: as soon as its leader has not answered in time.
+// An observer contacts other replicas as soon as a fetch from its leader times out.
 func TestObserverAsksOthers(t *testing.T) {
 	g := newRig(t, file(4, 2, -1), func(c *Config) { c.ID, c.Bootstrap, c.RequestTimeout = 9, []ReplicaID{3}, 500 })
 	require.NotNil(t, g.request(2, Fetch))
@@ -216,7 +216,7 @@ func TestObserverAsksOthers(t *testing.T) {
 	require.Nil(t, g.request(3, Fetch))
 	g.tick(g.now + 1)
 	require.NotNil(t, g.request(3, Fetch))
-	// One more that may know is asked too.
+	// A newly added bootstrap replica is contacted too.
 	g.step(Input{Kind: InputRequestFailed, Peer: 3, Correlation: g.request(3, Fetch).Correlation})
 	g.step(Input{Kind: InputRequestFailed, Peer: 2, Correlation: g.r.correlation})
 	g.step(Input{Kind: InputBootstrap, Peer: 7})
@@ -233,7 +233,7 @@ func fetched(base Offset, epoch Epoch, counts ...int) Message {
 	return m
 }
 
-// A follower claims only what is durable: it fetches on after the flush.
+// A follower acknowledges only durable records, so it sends the next fetch after the flush.
 func TestFollowerFlushesBeforeItFetches(t *testing.T) {
 	g := newRig(t, DiskState{}, nil).follow(2)
 	m := fetched(0, 2, 1, 2)
@@ -264,14 +264,14 @@ func TestFollowerTruncates(t *testing.T) {
 	g.answer(g.request(2, Fetch), m)
 	require.Equal(t, []OpKind{OpTruncate, OpFlush, OpEvent}, g.kinds())
 	require.Equal(t, Offset(4), g.has(OpTruncate).End)
-	require.Equal(t, UnknownOffset, g.state().HighWatermark, "what is left may diverge too (KAFKA-14704)")
+	require.Equal(t, UnknownOffset, g.state().HighWatermark, "the remaining records may diverge too (KAFKA-14704)")
 	// A flush that began earlier does not make the truncation durable.
 	g.step(Input{Kind: InputFlushed, Flush: g.r.log.lastFlush - 1, End: 4})
 	require.Nil(t, g.request(2, Fetch))
 	g.flush()
 	require.Equal(t, []string{actFlush, actSendFetch}, g.actions())
 	require.Equal(t, Offset(4), g.request(2, Fetch).Message.Offset)
-	// An answer that would change nothing is not taken at face value for ever.
+	// A diverging response that truncates nothing must not cause an endless fetch loop.
 	g.answer(g.request(2, Fetch), Message{Epoch: 4, Leader: 2, Diverging: EpochEnd{2, 9}})
 	require.Nil(t, g.has(OpTruncate))
 	require.Nil(t, g.request(2, Fetch))
@@ -289,9 +289,9 @@ func TestNothingIsClaimedBeforeATruncationIsDurable(t *testing.T) {
 	require.Equal(t, Offset(4), g.request(2, Vote).Message.Offset)
 }
 
-// A peer that would have committed records cut off is not believed, whether it leads
-// already or says so only now.
-func TestCommittedRecordsAreNotCutOff(t *testing.T) {
+// A response that would truncate committed records is ignored, whether it comes from the known leader or announces
+// a new leader.
+func TestCommittedRecordsAreNotTruncated(t *testing.T) {
 	g := newRig(t, logOf(6, EpochStart{1, 0}), nil).follow(4)
 	m := fetched(6, 4)
 	m.HighWatermark = 5
@@ -307,7 +307,7 @@ func TestCommittedRecordsAreNotCutOff(t *testing.T) {
 		o = g.request(2, Fetch)
 		require.NotNil(t, o, "it asks again, later")
 	}
-	// It is no proof that the leader is there.
+	// Such a response does not restart the fetch timer.
 	for g.state().Role == Follower {
 		if o := g.request(2, Fetch); o != nil {
 			g.answer(o, lie)
@@ -318,13 +318,13 @@ func TestCommittedRecordsAreNotCutOff(t *testing.T) {
 	require.Equal(t, Prospective, g.state().Role)
 	require.Equal(t, before.LogEnd, g.state().LogEnd)
 
-	// Up to the high watermark it may.
+	// Truncation down to the high watermark is allowed.
 	g = newRig(t, logOf(6, EpochStart{1, 0}), nil).follow(4)
 	g.answer(g.request(2, Fetch), m)
 	g.answer(g.request(2, Fetch), Message{Epoch: 4, Leader: 2, Diverging: EpochEnd{1, 5}})
 	require.Equal(t, Offset(5), g.has(OpTruncate).End)
 
-	// One that only now says that it leads: that is not believed either.
+	// If the response also announces a new leader, the announcement is ignored too.
 	g = newRig(t, logOf(6, EpochStart{1, 0}), nil).follow(4)
 	g.answer(g.request(2, Fetch), m)
 	g.ask(3, Message{Kind: Vote, Epoch: 5})
@@ -410,14 +410,14 @@ func TestResponses(t *testing.T) {
 	}
 }
 
-func TestLateAnswersAreDropped(t *testing.T) {
+func TestLateResponsesAreDropped(t *testing.T) {
 	g := newRig(t, DiskState{}, nil).follow(4)
 	old := g.request(2, Fetch)
 	g.follow(5) // the same peer, another epoch
 	require.NotNil(t, g.request(2, Fetch))
 	g.answer(old, fetched(0, 5, 1))
 	require.Empty(t, g.out.Ops)
-	// A request that timed out is sent again under another number.
+	// A request that timed out is resent with a new correlation id.
 	old = &Op{Peer: 2, Correlation: g.r.peers[1].correlation, Message: Message{Kind: Fetch}}
 	g.tick(g.now + 1999)
 	g.r.follow.deadline = Never
@@ -426,7 +426,7 @@ func TestLateAnswersAreDropped(t *testing.T) {
 	require.NotEqual(t, old.Correlation, g.request(2, Fetch).Correlation)
 	g.answer(old, fetched(0, 5, 1))
 	require.Empty(t, g.out.Ops)
-	// A failed one waits for the back-off.
+	// A failed request is retried after the backoff.
 	g.step(Input{Kind: InputRequestFailed, Peer: 2, Correlation: g.r.peers[1].correlation})
 	require.Empty(t, g.out.Ops)
 	g.tick(g.now + 20)
@@ -454,16 +454,16 @@ func TestUnattachedAsksABootstrapServer(t *testing.T) {
 		require.Equal(t, Follower, g.state().Role)
 		require.NotNil(t, g.request(2, Fetch))
 	}
-	// A discovery that meets the leader appends at once.
+	// If a discovery fetch reaches the leader, its records are appended immediately.
 	g := newRig(t, file(2, -1, -1), func(c *Config) { c.ID, c.Bootstrap = 9, []ReplicaID{2} })
 	g.answer(g.request(2, Fetch), fetched(0, 2, 3))
 	require.Equal(t, []OpKind{OpPersist, OpAppendRaw, OpFlush, OpEvent}, g.kinds())
 	require.Equal(t, Follower, g.state().Role)
-	// Who does not know our epoch does not know the leader of it.
+	// A peer in an older epoch cannot name the leader of our epoch.
 	u := newRig(t, file(4, -1, -1), func(c *Config) { c.Bootstrap = []ReplicaID{3} })
 	u.answer(u.request(3, Fetch), Message{Epoch: 4, Leader: 2, Error: UnknownLeaderEpoch})
 	require.Equal(t, Unattached, u.state().Role)
-	// An observer never stands, however long it hears of no leader.
+	// An observer never starts an election, however long it has no leader.
 	g.flush()
 	g.tick(g.now + 60_000)
 	require.Equal(t, Follower, g.state().Role)

@@ -9,8 +9,8 @@ import (
 // fetches.
 type peer struct {
 	id    ReplicaID
-	voter int // place in the voter set, -1
-	// busy: a request is in flight, described by the fields that follow.
+	voter int // index in the voter set, or -1
+	// busy is set while a request is in flight. The following fields describe that request.
 	busy        bool
 	kind        MessageKind
 	correlation int32
@@ -21,17 +21,17 @@ type peer struct {
 	// queued is how many pipelined fetches follow that request, with consecutive correlations. window is
 	// how many fetches the peer allows in flight.
 	queued, window int
-	// backoff: nothing is sent before.
+	// backoff is the earliest time for the next request.
 	backoff Ticks
-	// failed: the last request was not answered, or not by a working replica.
+	// failed is set if the last request got no response, or none from a working replica.
 	failed bool
 }
 
 // idle forgets the requests in flight.
 func (p *peer) idle() { p.busy, p.queued, p.window = false, 0, 0 }
 
-// peer finds a peer by id, and adds it if it is new. The pointer is good until the
-// next new one.
+// peer returns the peer with the given id, and adds it if it is new. The pointer is valid until another peer is
+// added.
 func (r *Replica) peer(id ReplicaID) *peer {
 	for i := range r.peers {
 		if r.peers[i].id == id {
@@ -42,7 +42,7 @@ func (r *Replica) peer(id ReplicaID) *peer {
 	return &r.peers[len(r.peers)-1]
 }
 
-// knows reports whether the driver can reach a replica by configuration.
+// knows reports whether the configuration gives the driver an address for a replica.
 func (r *Replica) knows(id ReplicaID) bool {
 	for i := range r.peers {
 		if r.peers[i].id == id {
@@ -87,7 +87,7 @@ func (r *Replica) resetConnections() {
 	}
 }
 
-// expireRequests gives up requests that were not answered in time.
+// expireRequests abandons requests that have timed out.
 func (r *Replica) expireRequests() {
 	for i := range r.peers {
 		if p := &r.peers[i]; p.busy && r.now >= p.deadline {
@@ -124,8 +124,7 @@ func (r *Replica) respond(action string, in *Input, m *Message) {
 	r.finish(action, noArgs, in, &Op{Kind: OpSendResponse, Conn: in.Conn, Correlation: in.Correlation, Message: *m})
 }
 
-// awaited is the peer whose request in flight an input ends; nil if the request
-// was given up.
+// awaited returns the peer whose in-flight request the input completes, or nil if the request was abandoned.
 func (r *Replica) awaited(in *Input) *peer {
 	for i := range r.peers {
 		p := &r.peers[i]
@@ -149,12 +148,12 @@ func (r *Replica) requestFailed(in *Input) {
 		r.leaderRefuses()
 		r.backOff(p)
 	case leads && p.kind == Fetch && in.Error == BrokerNotAvailable && !p.failed:
-		p.failed = true // a connection has ended: whether a new one can be had is to be known at once
+		p.failed = true // the connection closed; retry at once to learn whether the peer is still up
 	default:
 		r.backOff(p)
 	}
 	if in.Error == UnsupportedVersion && p.kind == Vote && p.preVote && r.role == Prospective {
-		// Its software is older than Pre-Vote: no majority might ever be had (KIP-996).
+		// The peer's version predates Pre-Vote, so a majority of pre-votes may be impossible (KIP-996).
 		r.nominee.oldPeer = true
 	}
 }
@@ -178,8 +177,8 @@ func (r *Replica) handleRequest(in *Input) {
 	}
 }
 
-// handleResponse performs the steps common to all responses (KafkaRaftClient.
-// maybeHandleCommonResponse), in its order. An answer that changes nothing is dropped without an event.
+// handleResponse performs the steps common to all responses, in Kafka's order
+// (KafkaRaftClient.maybeHandleCommonResponse). A response that changes nothing is dropped without an event.
 func (r *Replica) handleResponse(in *Input) {
 	p := r.awaited(in)
 	if p == nil || p.kind != in.Message.Kind || !in.Message.Response {
@@ -197,7 +196,7 @@ func (r *Replica) handleResponse(in *Input) {
 	m := in.Message
 	m.PreVote, m.Read = p.preVote, p.read // not on the wire
 	if m.Epoch > MaxEpoch || r.cutsCommitted(m) {
-		r.backOff(p) // nothing else of it is believed either
+		r.backOff(p) // ignore the rest of the response too
 		return
 	}
 	action := [...]string{
@@ -209,7 +208,7 @@ func (r *Replica) handleResponse(in *Input) {
 	}[m.Kind]
 	switch {
 	case m.Epoch < r.epoch, m.Error == UnknownLeaderEpoch:
-		r.backOff(p) // it has to catch up before it is of use
+		r.backOff(p) // the peer must catch up before a retry can succeed
 		return
 	case m.Epoch > r.epoch, m.Error == FencedLeaderEpoch, m.Error == NotLeaderOrFollower:
 		epoch, role := r.epoch, r.role
@@ -231,7 +230,7 @@ func (r *Replica) handleResponse(in *Input) {
 	}
 	gone := m.Kind == FetchSnapshot && (m.Error == SnapshotNotFound || m.Error == PositionOutOfRange)
 	if m.Error != None && !gone {
-		// Also INVALID_REQUEST, which stops Kafka: a peer shall not stop us.
+		// This includes INVALID_REQUEST, which is fatal in Kafka. A peer must not be able to stop this replica.
 		if role != r.role {
 			r.done(action, in)
 		} else {
@@ -265,8 +264,8 @@ func (r *Replica) fencedVoterRequest(m *Message) ErrorCode {
 	return None
 }
 
-// addressedToSelf reports whether a request was meant for this replica and this disk. It is
-// asked after the transition, as in Kafka.
+// addressedToSelf reports whether a request names this replica's id and directory id. As in Kafka, it is checked
+// after the role transition.
 func (r *Replica) addressedToSelf(m *Message) bool {
 	return m.To.ID < 0 || m.To.ID == r.cfg.ID && (m.To.Directory == DirectoryID{} || m.To.Directory == r.cfg.Directory)
 }
@@ -285,7 +284,7 @@ func (r *Replica) sendRequests() {
 	}
 }
 
-// nextWake is when something becomes due without an input.
+// nextWake returns the time of the earliest pending timer.
 func (r *Replica) nextWake() Ticks {
 	wake := Never
 	for i := range r.peers {
@@ -299,7 +298,7 @@ func (r *Replica) nextWake() Ticks {
 	}
 	switch r.role {
 	case Follower:
-		// An observer never stands, and the timer is paused while a snapshot is verified.
+		// An observer never starts an election, and the timer is paused while a snapshot is verified.
 		if !r.receiving.verifying && (r.mayStand() || r.follow.deadline > r.now) {
 			wake = min(wake, r.follow.deadline)
 		}
@@ -318,7 +317,7 @@ func (r *Replica) nextWake() Ticks {
 	return wake
 }
 
-// restartElectionTimer draws a new election timer. An observer's never expires.
+// restartElectionTimer picks a new random election deadline. An observer's timer never expires.
 func (r *Replica) restartElectionTimer() {
 	r.restartElectionTimerAlways()
 	if !r.mayStand() {
@@ -331,13 +330,13 @@ func (r *Replica) restartElectionTimerAlways() {
 	r.electionDeadline = r.now + Ticks(t+r.random(t))
 }
 
-// electionBackoff is how long a candidate that lost waits, before Pre-Vote.
+// electionBackoff returns how long a candidate waits after a lost election when Pre-Vote is disabled.
 func (r *Replica) electionBackoff() Ticks {
 	n := uint64(2) << min(20, max(r.nominee.retries, 1)-1)
 	return min(Ticks(100*r.random(n)), r.cfg.ElectionBackoffMax)
 }
 
-// random is a number below n (splitmix64, seeded by the configuration).
+// random returns a number below n (splitmix64, seeded by the configuration).
 func (r *Replica) random(n uint64) uint64 {
 	r.rng += 0x9e3779b97f4a7c15
 	z := r.rng

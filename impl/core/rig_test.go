@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// rig is one replica, 1 of the voters 1, 2, 3, whose peers are the test.
+// rig is a test harness for replica 1 of the voters 1, 2 and 3. The test plays the peers.
 type rig struct {
 	t    *testing.T
 	r    *Replica
@@ -51,7 +51,7 @@ func (g *rig) ask(from ReplicaID, m Message) *Message {
 	return nil
 }
 
-// request is the request in flight to a peer among the last effects.
+// request returns the request to a peer in the last effects.
 func (g *rig) request(to ReplicaID, kind MessageKind) *Op {
 	for i := range g.out.Ops {
 		if o := &g.out.Ops[i]; o.Kind == OpSendRequest && o.Peer == to && o.Message.Kind == kind {
@@ -110,12 +110,12 @@ func (g *rig) has(kind OpKind) *Op {
 
 func (g *rig) state() State { return g.r.State() }
 
-// lead makes the replica leader over 2.
+// lead makes the replica the leader, with the vote of replica 2.
 func (g *rig) lead() *rig {
 	g.tick(g.now + 2100)
 	for range 2 { // pre-vote, vote
 		if g.state().Role == Prospective || g.state().Role == Candidate {
-			// Time has passed since the request: look at it in the replica.
+			// The request is no longer in the last effects, so read it from the replica's state.
 			p := &g.r.peers[1]
 			if !p.busy {
 				g.tick(g.now + 30)
@@ -128,7 +128,7 @@ func (g *rig) lead() *rig {
 	return g
 }
 
-// follow makes the replica follower of 2 in an epoch.
+// follow makes the replica a follower of replica 2 in the given epoch.
 func (g *rig) follow(epoch Epoch) *rig {
 	m := g.ask(2, Message{Kind: BeginQuorumEpoch, Epoch: epoch})
 	require.Equal(g.t, None, m.Error)
@@ -136,7 +136,7 @@ func (g *rig) follow(epoch Epoch) *rig {
 	return g
 }
 
-// logOf is a disk with a log, of a replica that knew no leader.
+// logOf returns a disk state with the given log and no known leader.
 func logOf(end Offset, epochs ...EpochStart) DiskState {
 	disk := file(epochs[len(epochs)-1].Epoch, NoReplica, NoReplica)
 	disk.LogEnd, disk.Epochs = end, epochs

@@ -6,10 +6,9 @@ package core
 
 type nomineeState struct {
 	votes []ballot // one for each voter
-	// oldPeer: a voter does not know pre-votes, so a Prospective stands without.
+	// oldPeer is set if a voter does not support Pre-Vote. A Prospective then becomes a Candidate directly.
 	oldPeer bool
-	// Before Pre-Vote a candidate that lost waits before it stands again, longer each
-	// time.
+	// Without Pre-Vote, a candidate backs off after each lost election, for longer each time.
 	retries      int
 	backingOff   bool
 	backoffUntil Ticks
@@ -25,27 +24,27 @@ func (n *nomineeState) start(voters []ReplicaKey, self int) {
 
 type followerState struct {
 	deadline Ticks // the fetch timer
-	// fetched: the leader has answered a fetch in this epoch.
+	// fetched is set once the leader has answered a fetch in this epoch.
 	fetched bool
-	// refused: the leader refused a connection, and has not answered since.
+	// refused is set if the leader refused a connection and has not responded since.
 	refused bool
-	// ended: the leader has sent EndQuorumEpoch.
+	// ended is set once the leader has sent EndQuorumEpoch.
 	ended bool
 }
 
 type resignedState struct {
 	acked     []bool // voters that know that we resigned
 	preferred []ReplicaKey
-	transfers bool // to the one voter in preferred
+	transfers bool // leadership is being transferred to the only voter in preferred
 }
 
-// toUnattached learns of a higher epoch without a leader.
+// toUnattached moves to a higher epoch with no known leader.
 func (r *Replica) toUnattached(epoch Epoch) {
-	r.assert(epoch > r.epoch, "to Unattached without a higher epoch")
+	r.assert(epoch > r.epoch, "became Unattached without a higher epoch")
 	switch r.role {
 	case Follower, Leader:
 		r.restartElectionTimer()
-	default: // the rest of the election timer goes on
+	default: // keep the running election timer
 	}
 	if !r.mayStand() {
 		r.electionDeadline = Never
@@ -54,16 +53,16 @@ func (r *Replica) toUnattached(epoch Epoch) {
 	r.resetConnections()
 }
 
-// toFollower learns of the leader of an epoch.
+// toFollower makes the replica a follower of leader in epoch.
 func (r *Replica) toFollower(epoch Epoch, leader ReplicaID) {
-	r.assert(leader != r.cfg.ID, "to Follower of itself")
-	r.assert(leader >= 0, "to Follower of nobody")
-	r.assert(epoch >= r.epoch, "to Follower of an older epoch")
-	r.assert(epoch > r.epoch || r.role != Leader && r.role != Follower && r.role != Resigned, "to Follower in the same epoch")
+	r.assert(leader != r.cfg.ID, "became a Follower of itself")
+	r.assert(leader >= 0, "became a Follower without a leader")
+	r.assert(epoch >= r.epoch, "became a Follower in an older epoch")
+	r.assert(epoch > r.epoch || r.role != Leader && r.role != Follower && r.role != Resigned, "a Leader, Follower or Resigned replica became a Follower in the same epoch")
 	r.assert(epoch > r.epoch || r.leader == NoReplica || r.leader == leader, "two leaders in one epoch")
 	if epoch > r.epoch || !r.cfg.PreVote {
-		// A follower never votes, so before Pre-Vote the file kept no vote beside a
-		// leader. With Pre-Vote it may become Prospective in this very epoch.
+		// A follower never votes, so without Pre-Vote the vote is cleared once the leader is known. With Pre-Vote,
+		// a follower may become Prospective in the same epoch and must keep its vote.
 		r.voted = NoKey
 	}
 	r.role, r.epoch, r.leader = Follower, epoch, leader
@@ -91,19 +90,18 @@ func (r *Replica) learn(epoch Epoch, leader ReplicaID, announced bool) bool {
 	case epoch == r.epoch && leader != NoReplica && r.leader == NoReplica:
 		r.toFollower(epoch, leader)
 	case epoch == r.epoch && leader != NoReplica && announced && (r.role == Unattached || r.role == Prospective):
-		// A leader that was given up or unreachable has responded itself. Responses that merely name it must not
-		// end a pre-vote round.
+		// A leader that had timed out or was unreachable has responded directly. Responses that merely name the
+		// leader must not end a pre-vote round.
 		r.toFollower(epoch, leader)
 	}
 	return true
 }
 
-// becomeProspective asks whether it would be elected, and changes nothing durable
-// (KIP-996). Epoch, leader and vote stay.
+// becomeProspective starts a pre-vote (KIP-996). The epoch, leader and vote do not change, so nothing is persisted.
 func (r *Replica) becomeProspective() {
-	r.assert(r.mayStand(), "an observer becomes Prospective")
+	r.assert(r.mayStand(), "an observer became Prospective")
 	r.assert(r.cfg.PreVote, "Prospective without Pre-Vote")
-	r.assert(r.role == Follower || r.role == Unattached || r.role == Candidate, "to Prospective from another role")
+	r.assert(r.role == Follower || r.role == Unattached || r.role == Candidate, "became Prospective from an invalid role")
 	r.role = Prospective
 	r.nominee.start(r.voters, r.self)
 	r.restartElectionTimer()
@@ -111,9 +109,9 @@ func (r *Replica) becomeProspective() {
 	r.done(actBecomeProspective, nil)
 }
 
-// abandonPreVote goes back: to the leader known, if there is one.
+// abandonPreVote ends a pre-vote, and returns to the known leader if there is one.
 func (r *Replica) abandonPreVote() {
-	r.assert(r.role == Prospective, "only a Prospective abandons a pre-vote")
+	r.assert(r.role == Prospective, "abandoned a pre-vote without being Prospective")
 	if r.leader != NoReplica && r.knows(r.leader) {
 		r.toFollower(r.epoch, r.leader)
 	} else {
@@ -128,10 +126,10 @@ func (r *Replica) abandonPreVote() {
 
 // becomeCandidate starts a new epoch with a vote for itself.
 func (r *Replica) becomeCandidate() {
-	r.assert(r.mayStand(), "an observer becomes Candidate")
-	r.assert(r.role != Leader, "a leader becomes Candidate")
-	r.assert(r.cfg.PreVote == (r.role == Prospective), "with Pre-Vote, and only then, Prospective comes first")
-	r.assert(r.role != Prospective || tally(r.nominee.votes) == won || r.nominee.oldPeer, "Candidate without a majority of pre-votes")
+	r.assert(r.mayStand(), "an observer became a Candidate")
+	r.assert(r.role != Leader, "a Leader became a Candidate")
+	r.assert(r.cfg.PreVote == (r.role == Prospective), "a Candidate must have been Prospective if and only if Pre-Vote is enabled")
+	r.assert(r.role != Prospective || tally(r.nominee.votes) == won || r.nominee.oldPeer, "became a Candidate without a majority of pre-votes")
 	if r.role == Candidate {
 		r.nominee.retries++
 	} else {
@@ -146,14 +144,14 @@ func (r *Replica) becomeCandidate() {
 	r.done(actBecomeCandidate, nil)
 }
 
-// becomeLeader: a candidate with the votes of a majority leads its epoch.
+// becomeLeader makes a candidate with a majority of votes the leader of its epoch.
 func (r *Replica) becomeLeader() {
-	r.assert(r.role == Candidate, "only a Candidate becomes Leader")
-	r.assert(tally(r.nominee.votes) == won, "Leader without a majority of votes")
-	r.assert(r.epoch > r.log.lastEpoch(), "a leader's epoch is in its log already")
+	r.assert(r.role == Candidate, "became the Leader without being a Candidate")
+	r.assert(tally(r.nominee.votes) == won, "became the Leader without a majority of votes")
+	r.assert(r.epoch > r.log.lastEpoch(), "a new leader's log already has records of its epoch")
 	// A leader never votes in its epoch, and is Resigned in it after a restart.
 	r.role, r.leader, r.voted = Leader, r.cfg.ID, NoKey
-	r.hw = UnknownOffset // until a record of this epoch is committed
+	r.hw = UnknownOffset // unknown until a record of this epoch is committed
 	r.lead.start(r)
 	r.resetConnections()
 	r.done(actBecomeLeader, nil)
@@ -162,7 +160,7 @@ func (r *Replica) becomeLeader() {
 // resign gives up the leadership without writing to disk: the file still records that this replica leads
 // the epoch, so it will not vote in it. action is Resign or CheckQuorumResign.
 func (r *Replica) resign(action string) {
-	r.assert(r.role == Leader, "only a Leader resigns")
+	r.assert(r.role == Leader, "resigned without being the Leader")
 	r.role = Resigned
 	r.resigned.acked = append(r.resigned.acked[:0], make([]bool, len(r.voters))...)
 	r.resigned.preferred, r.resigned.transfers = r.successors(), false
@@ -171,14 +169,14 @@ func (r *Replica) resign(action string) {
 	r.done(action, nil)
 }
 
-// leaveResigned: a resigned leader leaves its epoch behind.
+// leaveResigned moves a resigned leader to the next epoch.
 func (r *Replica) leaveResigned() {
-	r.assert(r.role == Resigned, "only a Resigned leaves")
+	r.assert(r.role == Resigned, "left the Resigned role without being Resigned")
 	r.toUnattached(r.epoch + 1)
 	r.done(actLeaveResigned, nil)
 }
 
-// expireRole takes the one transition of the role that is due, if any.
+// expireRole performs the role transition that is due, and reports whether there was one.
 func (r *Replica) expireRole() bool {
 	if r.epoch >= MaxEpoch {
 		r.postpone()
@@ -223,8 +221,8 @@ func (r *Replica) expireRole() bool {
 	return true
 }
 
-// postpone defers the timers that would start a new epoch, because MaxEpoch is the last. A replica in it
-// can follow, lead and resign, but never stands again.
+// postpone defers the timers that would start an epoch after MaxEpoch. In MaxEpoch, a replica can follow, lead and
+// resign, but cannot start an election.
 func (r *Replica) postpone() {
 	later := r.now + r.cfg.ElectionTimeout
 	switch {
@@ -237,7 +235,7 @@ func (r *Replica) postpone() {
 	}
 }
 
-// stand stands for election.
+// stand starts an election.
 func (r *Replica) stand() {
 	if r.cfg.PreVote {
 		r.becomeProspective()
@@ -254,7 +252,7 @@ func (r *Replica) expireCandidate() bool {
 		r.becomeLeader()
 		return true
 	case r.cfg.PreVote:
-		// One that has lost waits for the rest of its timer.
+		// A candidate that has lost waits until its election timer expires.
 		if r.now < r.electionDeadline {
 			return false
 		}

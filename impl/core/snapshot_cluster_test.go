@@ -7,11 +7,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// testSnapshots is what a node of a test cluster has of snapshots. Their bytes are the
-// records that they hold, so that what is installed can be held against what is
-// committed. All of it is durable but the part that is being received.
+// testSnapshots holds the snapshots of a test node. A snapshot's bytes encode its records, so an installed snapshot
+// can be compared with the committed log. Everything is durable except a partly received snapshot.
 type testSnapshots struct {
-	base    []testRecord // before the log start
+	base    []testRecord // the records before the log start
 	files   []testFile   // frozen, ascending
 	part    []byte
 	partID  SnapshotID
@@ -44,7 +43,7 @@ func (s *testSnapshots) restart(n *testNode) {
 	n.durable = from(n.durable, n.start())
 }
 
-// from is what a log has at and after an offset.
+// from returns the batches of a log at and after an offset.
 func from(log []testBatch, start Offset) []testBatch {
 	for len(log) > 0 && log[0].Base < start {
 		log = log[1:]
@@ -98,7 +97,7 @@ func (c *cluster) carryOutSnapshot(n *testNode, o *Op) {
 			in.VoterSet = lastVoters(records)
 		}
 		if c.rng.IntN(8) == 0 {
-			in.Error = InvalidRequest // bits that flipped on the way
+			in.Error = InvalidRequest // the snapshot was corrupted in transit
 		}
 		c.after(Ticks(c.rng.IntN(3000)), n, func(n *testNode) { c.step(n, in) })
 	case OpInstallSnapshot:
@@ -132,8 +131,8 @@ func (c *cluster) carryOutSnapshot(n *testNode, o *Op) {
 	}
 }
 
-// checkSnapshots holds what a replica says of its snapshots against the disk, and every
-// so often has the state machine write one, or the log start advance.
+// checkSnapshots compares a replica's reported snapshots with its disk. Periodically it also takes a snapshot or
+// advances the log start.
 func (c *cluster) checkSnapshots(n *testNode, state State) {
 	s := &n.snaps
 	require.Equal(c.t, n.start(), state.LogStart)
@@ -147,7 +146,7 @@ func (c *cluster) checkSnapshots(n *testNode, state State) {
 		require.Len(c.t, raw, int(h.Size))
 	}
 	if n.start() > 0 {
-		require.NotEmpty(c.t, held, "no snapshot of what is before the log")
+		require.NotEmpty(c.t, held, "a snapshot cannot end before the log start")
 		require.Equal(c.t, n.start(), held[0].ID.End)
 	}
 	if c.snapEvery == 0 || s.writing != NoSnapshot {
@@ -179,8 +178,7 @@ func (c *cluster) checkSnapshots(n *testNode, state State) {
 	})
 }
 
-// Everything that chaos shows holds with snapshots taken all the time, logs that begin
-// late, and followers that come back far behind.
+// The chaos checks also pass with frequent snapshots, trimmed logs, and followers that restart far behind.
 func TestClusterSurvivesChaosWithSnapshots(t *testing.T) {
 	both(t, func(t *testing.T, change func(*Config)) {
 		seen := map[string]int{}

@@ -14,14 +14,14 @@ type receiving struct {
 	verifying bool
 }
 
-// wants reports whether a follower needs a snapshot that its leader offers: it ends above the known
-// committed offset, and the log does not have its last record. That log may be longer and even end in a
-// later epoch, where Kafka stops (docs/divergence.md).
+// wants reports whether a follower needs the snapshot that its leader offers: the snapshot ends above the known
+// committed offset, and the log lacks its last record. The log may be longer than the snapshot and even end in a
+// later epoch, a case that is fatal in Kafka (docs/divergence.md).
 func (r *Replica) wants(id SnapshotID) bool {
 	return id.End > max(r.hwFloor, 0) && id.Epoch > 0 && id.Epoch <= r.epoch && !r.log.contains(id)
 }
 
-// receive goes for a snapshot that a fetch response named.
+// receive starts the transfer of a snapshot that a Fetch response named.
 func (r *Replica) receive(id SnapshotID) {
 	s := &r.receiving
 	if s.id == id && s.epoch == r.epoch {
@@ -64,13 +64,13 @@ func (r *Replica) handleFetchSnapshotResponse(in *Input, p *peer, changed bool) 
 		}
 		return
 	}
-	r.assert(!s.verifying, "a chunk was in flight while the snapshot is verified")
-	r.assert(r.log.settled(), "a snapshot was asked for while the log was not durable")
-	r.persist() // the epoch before records of it
+	r.assert(!s.verifying, "a chunk arrived while the snapshot was being verified")
+	r.assert(r.log.settled(), "requested a snapshot while the log was not durable")
+	r.persist() // persist the epoch before storing its records
 	length := int64(len(m.Chunk))
 	switch {
 	case m.Error == SnapshotNotFound, m.Error == PositionOutOfRange, m.SnapshotID.End < 0, m.SnapshotID.Epoch < 0:
-		// The leader has a later one: ask again where to go.
+		// The leader has a newer snapshot. Fetch again to learn its id.
 		r.abandon()
 	case m.SnapshotID != s.id, m.Position != s.position, m.Size <= 0, s.size != 0 && m.Size != s.size,
 		length > m.Size-m.Position:
@@ -94,12 +94,12 @@ func (r *Replica) handleFetchSnapshotResponse(in *Input, p *peer, changed bool) 
 	r.done(actHandleFetchSnapshotResponse, in)
 }
 
-// snapshotVerified ends a transfer: the snapshot is installed, or was no good. The fetch
-// timer stood still, as the replica was not waiting for its leader.
+// snapshotVerified ends a transfer by installing the snapshot, or by discarding it if it is invalid. The fetch
+// timer was paused during verification, because the replica was not waiting for its leader.
 func (r *Replica) snapshotVerified(in *Input) {
 	s := &r.receiving
 	if s.id == NoSnapshot || !s.verifying || in.SnapshotID != s.id || in.Transfer != s.transfer {
-		return // of a transfer that was given up
+		return // the result belongs to an abandoned transfer
 	}
 	s.verifying = false
 	if r.role == Follower {
@@ -115,16 +115,16 @@ func (r *Replica) snapshotVerified(in *Input) {
 	r.installSnapshot(in.VoterSet)
 }
 
-// installSnapshot is the action InstallSnapshot: the log is empty and begins at the end
-// of the snapshot, which is committed. (KafkaMetadataLog.truncateToLatestSnapshot)
+// installSnapshot implements the InstallSnapshot action. It resets the log to be empty at the end of the snapshot,
+// which is committed. (KafkaMetadataLog.truncateToLatestSnapshot)
 func (r *Replica) installSnapshot(voters []Voter) {
 	s := r.receiving
-	r.assert(s.epoch == r.epoch, "a snapshot of another epoch's leader is installed")
-	r.assert(s.id.Epoch <= r.durable.Epoch, "a snapshot is installed before its epoch is durable")
-	r.assert(s.id.End > r.hwFloor, "a snapshot is installed below the high watermark")
-	r.assert(!r.log.contains(s.id), "a snapshot is installed that the log has")
-	r.assert(voters == nil || checkVoters(voters) == "", "a snapshot is installed whose voter set is none")
-	r.assert(r.log.settled(), "a snapshot is installed while the log is not durable")
+	r.assert(s.epoch == r.epoch, "installed a snapshot from the leader of a different epoch")
+	r.assert(s.id.Epoch <= r.durable.Epoch, "installed a snapshot before its epoch was durable")
+	r.assert(s.id.End > r.hwFloor, "installed a snapshot below the high watermark")
+	r.assert(!r.log.contains(s.id), "installed a snapshot that the log already contains")
+	r.assert(voters == nil || checkVoters(voters) == "", "installed a snapshot with an invalid voter set")
+	r.assert(r.log.settled(), "installed a snapshot while the log was not durable")
 	r.receiving = receiving{transfer: s.transfer}
 	r.log.reset(Snapshot{ID: s.id, Size: s.size})
 	r.hw, r.hwFloor = s.id.End, s.id.End

@@ -25,7 +25,7 @@ func (r *Replica) handleFetchSnapshotRequest(in *Input) {
 	r.finish(actHandleFetchSnapshotRequest, noArgs, in, &send)
 }
 
-// checkFetchSnapshotRequest: the order of the checks is Kafka's.
+// checkFetchSnapshotRequest validates a FetchSnapshot request, with the checks in Kafka's order.
 func (r *Replica) checkFetchSnapshotRequest(m *Message, size int64) ErrorCode {
 	switch err := r.checkLeaderRequest(m); {
 	case m.Epoch > MaxEpoch:

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// held is a disk whose log was [0,10) in epochs 1 (to 4) and 3, and [10,12) in epoch 4,
-// with a snapshot of [0,10) from where it starts.
+// held returns a disk state with a snapshot of [0,10) and a log that begins at start. Offsets [0,4) are in epoch 1,
+// [4,10) in epoch 3 and [10,12) in epoch 4.
 func held(start Offset) DiskState {
 	d := file(4, NoReplica, NoReplica)
 	d.LogStart, d.LogEnd = start, 12
@@ -49,23 +49,23 @@ func TestDiskWithSnapshots(t *testing.T) {
 		{disk(10, 9, log), "starts at 10 and ends at 9"},
 		{disk(6, 9, []EpochStart{{5, 6}}), "no snapshot ends there"},
 		{disk(6, 9, []EpochStart{{5, 6}}, SnapshotID{7, 5}), "no snapshot ends there"},
-		{disk(6, 9, log, SnapshotID{6, 2}), "do not ascend"},
-		{disk(6, 9, nil, SnapshotID{6, 2}), "records and no epochs"},
-		{disk(0, 9, log, SnapshotID{7, 2}), "ends at 7 in epoch 2 is not of this log"},
-		{disk(0, 9, log, SnapshotID{6, 5}), "not of this log"},
-		{disk(0, 9, log, SnapshotID{10, 5}), "not of this log"},
-		{disk(0, 9, log, SnapshotID{6, 2}, SnapshotID{6, 2}), "does not ascend"},
+		{disk(6, 9, log, SnapshotID{6, 2}), "not in ascending order"},
+		{disk(6, 9, nil, SnapshotID{6, 2}), "records but no epochs"},
+		{disk(0, 9, log, SnapshotID{7, 2}), "ends at 7 in epoch 2 does not match the log"},
+		{disk(0, 9, log, SnapshotID{6, 5}), "does not match the log"},
+		{disk(0, 9, log, SnapshotID{10, 5}), "does not match the log"},
+		{disk(0, 9, log, SnapshotID{6, 2}, SnapshotID{6, 2}), "is out of order"},
 		{disk(0, 9, log, SnapshotID{0, 1}), "is invalid"},
 		{disk(0, 9, log, SnapshotID{1, 0}), "is invalid"},
 		{noSize, "is invalid"},
-		{disk(6, 9, []EpochStart{{5, 6}}, SnapshotID{6, 7}), "before that of its snapshot"},
+		{disk(6, 9, []EpochStart{{5, 6}}, SnapshotID{6, 7}), "lower than its snapshot's epoch"},
 	} {
 		_, err := New(Config{ID: 1, Voters: voters(1, 2, 3)}, c.d, 0, &Effects{})
 		require.ErrorContains(t, err, c.want, "%+v", c.d)
 	}
 }
 
-// A log that was emptied by a snapshot ends where the snapshot does, for elections too.
+// In elections, an empty log ends at the end of its snapshot.
 func TestVoteWithEmptyLog(t *testing.T) {
 	d := file(4, NoReplica, NoReplica)
 	d.LogStart, d.LogEnd, d.Snapshots = 10, 10, []Snapshot{{SnapshotID{10, 3}, 100}}
@@ -87,13 +87,13 @@ func TestVoteWithEmptyLog(t *testing.T) {
 	o := f.request(2, Fetch)
 	require.Equal(t, Offset(10), o.Message.Offset)
 	require.Equal(t, Epoch(3), o.Message.LastEpoch)
-	// Records of the very epoch of the snapshot give the log an epoch again.
+	// Records in the snapshot's own epoch add an epoch entry to the empty log.
 	f.answer(o, Message{Epoch: 5, Leader: 2, Offset: 10, HighWatermark: 10,
 		Records: []byte{1}, Batches: []BatchInfo{{Base: 10, End: 11, Epoch: 3, Count: 1, Size: 1}}})
 	require.Equal(t, []EpochStart{{3, 10}}, f.r.log.epochs)
 	require.Equal(t, Offset(11), f.state().LogEnd)
 	f.flush()
-	// What the snapshot holds is never cut off, whatever a leader says.
+	// No leader can make a follower truncate below its snapshot.
 	f.answer(f.request(2, Fetch), Message{Epoch: 5, Leader: 2, Diverging: EpochEnd{3, 9}})
 	require.Equal(t, Offset(11), f.state().LogEnd)
 	require.Empty(t, f.actions())
@@ -193,7 +193,7 @@ func TestAdvanceLogStart(t *testing.T) {
 	require.NoError(t, (&DiskState{HasElection: true, LogStart: 12, LogEnd: 12, Snapshots: g.r.log.snapshots}).check(&g.r.cfg))
 }
 
-// Where a fetch is answered with a snapshot, as KafkaMetadataLog.validateOffsetAndEpoch.
+// The leader answers a fetch with a snapshot in the same cases as KafkaMetadataLog.validateOffsetAndEpoch.
 func TestFetchBelowLogStart(t *testing.T) {
 	for _, c := range []struct {
 		start     Offset
@@ -205,14 +205,14 @@ func TestFetchBelowLogStart(t *testing.T) {
 		{10, 0, 0, true, NoEpochEnd},
 		{10, 9, 3, true, NoEpochEnd},
 		{10, 10, 3, false, NoEpochEnd}, // the end of the snapshot itself
-		{10, 10, 4, true, NoEpochEnd},  // another record there
+		{10, 10, 4, true, NoEpochEnd},  // same offset, different epoch
 		{10, 10, 2, true, NoEpochEnd},
-		{10, 11, 2, true, NoEpochEnd}, // in the log, of an epoch that only the snapshot knows
+		{10, 11, 2, true, NoEpochEnd}, // offset in the log, epoch only in the snapshot
 		{10, 11, 3, false, EpochEnd{3, 10}},
 		{10, 11, 4, false, NoEpochEnd},
 		{10, 13, 4, false, EpochEnd{4, 12}},
-		{0, 0, 0, true, NoEpochEnd}, // who has nothing gets the snapshot
-		{0, 0, 3, true, NoEpochEnd}, // whatever epoch it says
+		{0, 0, 0, true, NoEpochEnd}, // an empty replica gets the snapshot
+		{0, 0, 3, true, NoEpochEnd}, // regardless of its last epoch
 		{0, 3, 1, true, NoEpochEnd}, // epoch below that of the snapshot
 		{0, 5, 3, false, NoEpochEnd},
 		{0, 10, 3, false, NoEpochEnd},
@@ -235,7 +235,7 @@ func TestFetchBelowLogStart(t *testing.T) {
 	}
 }
 
-// Between the snapshot and the log may lie an epoch of which neither has a record.
+// An epoch without records may lie between the snapshot's epoch and the log's first epoch.
 func TestEndOffsetForEpochAboveSnapshot(t *testing.T) {
 	l := logState{start: 10, end: 12, epochs: []EpochStart{{6, 10}}, snapshots: []Snapshot{{SnapshotID{10, 3}, 1}}}
 	require.Equal(t, EpochEnd{3, 10}, l.endOffsetForEpoch(3))
@@ -297,8 +297,7 @@ func TestFetchSnapshotOrderOfChecks(t *testing.T) {
 		require.Equal(t, actHandleFetchSnapshotRequest, e.Action)
 		require.Equal(t, int64(c.want), e.Send[0].Bytes)
 	}
-	// A voter that fetches a snapshot follows: it counts for the leader's quorum, and its
-	// log does not count as reaching anywhere.
+	// A voter that fetches a snapshot counts for check-quorum, but not toward the high watermark.
 	start := g.now
 	for g.now < start+10_000 {
 		g.tick(g.now + 1000)
@@ -313,8 +312,8 @@ func TestFetchSnapshotOrderOfChecks(t *testing.T) {
 	require.Equal(t, Resigned, g.state().Role, "an observer's does not")
 }
 
-// TestSnapshotOfVoters: the voters of a snapshot are in force as of its last record, and those of
-// a log are kept for the snapshot at its start.
+// A snapshot's voter set applies from its last record. When the log start advances, the voter set at the new start
+// is kept.
 func TestSnapshotOfVoters(t *testing.T) {
 	g := fetching(t, SnapshotID{30, 4})
 	g.now += 500
@@ -333,7 +332,7 @@ func TestSnapshotOfVoters(t *testing.T) {
 	require.Equal(t, Offset(10), h.at(11).Offset)
 }
 
-// TestContains: a snapshot that ends where an epoch begins is of the epoch before.
+// A snapshot that ends at the start of an epoch belongs to the previous epoch.
 func TestContains(t *testing.T) {
 	l := logState{end: 10, epochs: []EpochStart{{1, 0}, {3, 4}}}
 	for id, want := range map[SnapshotID]bool{{4, 1}: true, {4, 3}: false, {5, 3}: true, {5, 1}: false, {10, 3}: true, {11, 3}: false, {0, 0}: false} {
@@ -341,8 +340,8 @@ func TestContains(t *testing.T) {
 	}
 }
 
-// TestHeartbeatSparesWhoFetchesASnapshot: who does knows its leader.
-func TestHeartbeatSparesWhoFetchesASnapshot(t *testing.T) {
+// A voter that fetches a snapshot knows its leader, so it gets no heartbeat.
+func TestNoHeartbeatDuringSnapshotFetch(t *testing.T) {
 	g := newRig(t, held(10), nil).lead()
 	for _, o := range []*Op{g.request(2, BeginQuorumEpoch), g.request(3, BeginQuorumEpoch)} {
 		g.answer(o, Message{Epoch: g.state().Epoch, Leader: 1})
@@ -354,14 +353,14 @@ func TestHeartbeatSparesWhoFetchesASnapshot(t *testing.T) {
 	require.NotNil(t, g.request(3, BeginQuorumEpoch))
 }
 
-// Whoever asks for more gets what the leader's own limit allows.
+// The leader's own limit caps the chunk size, whatever the request asks for.
 func TestChunkLimit(t *testing.T) {
 	g := newRig(t, held(10), func(c *Config) { c.MaxSnapshotBytes = 30 }).lead()
 	g.ask(2, Message{Kind: FetchSnapshot, Epoch: g.state().Epoch, SnapshotID: SnapshotID{10, 3}, MaxBytes: 100})
 	require.Equal(t, int32(30), g.has(OpSendResponse).MaxBytes)
 }
 
-// fetching is a follower of 2 in epoch 5 that has [0,12) and was sent to a snapshot.
+// fetching returns a follower of replica 2 in epoch 5 that has [0,12) and was redirected to a snapshot.
 func fetching(t *testing.T, id SnapshotID) *rig {
 	g := newRig(t, logOf(12, EpochStart{1, 0}, EpochStart{3, 4}), nil).follow(5)
 	g.answer(g.request(2, Fetch), Message{Epoch: 5, Leader: 2, HighWatermark: 20, SnapshotID: id})
@@ -390,7 +389,7 @@ func TestFetchSnapshot(t *testing.T) {
 	require.Equal(t, int64(2), e.Recv.Bytes)
 	require.Equal(t, int64(5), e.Recv.Size)
 
-	// A request that is not answered, or not well, is repeated where it was.
+	// A request that fails or times out is retried at the same position.
 	o = g.request(2, FetchSnapshot)
 	require.Equal(t, int64(2), o.Message.Position)
 	g.step(Input{Kind: InputRequestFailed, Peer: 2, Correlation: o.Correlation, Error: BrokerNotAvailable})
@@ -401,7 +400,7 @@ func TestFetchSnapshot(t *testing.T) {
 	g.tick(g.now + 20)
 	o = g.request(2, FetchSnapshot)
 	require.Equal(t, int64(2), o.Message.Position)
-	// Nor does a pre-vote in the same epoch begin it anew.
+	// A pre-vote in the same epoch does not restart the transfer either.
 	g.tick(g.now + 2000)
 	require.Equal(t, Prospective, g.state().Role)
 	require.Equal(t, id, g.state().Fetching)
@@ -446,7 +445,7 @@ func TestFetchSnapshot(t *testing.T) {
 	g.step(verified)
 	require.Empty(t, g.out.Ops)
 
-	// A flush that was under way says nothing about the new log.
+	// A flush that began before the install does not apply to the new log.
 	g.step(Input{Kind: InputFlushed, Flush: g.r.log.lastFlush, End: 35})
 	require.Equal(t, Offset(30), g.state().Flushed)
 	g.answer(o, Message{Epoch: 5, Leader: 2, Offset: 30, HighWatermark: 31, Records: []byte{1},
@@ -456,8 +455,8 @@ func TestFetchSnapshot(t *testing.T) {
 	require.Equal(t, Offset(31), g.state().HighWatermark)
 }
 
-// A snapshot takes the place of a log that is longer, and even one that ends in a later
-// epoch, if that log does not have its last record; Kafka stops then.
+// A snapshot replaces a log that lacks its last record, even if the log is longer or ends in a later epoch. This
+// case is fatal in Kafka.
 func TestSnapshotOverDivergedLog(t *testing.T) {
 	for _, id := range []SnapshotID{{30, 4}, {10, 4}, {10, 1}, {4, 3}} {
 		g := fetching(t, id)
@@ -470,7 +469,8 @@ func TestSnapshotOverDivergedLog(t *testing.T) {
 }
 
 func TestRefusedSnapshots(t *testing.T) {
-	// Offers: what the log has, what is known to be committed, and what cannot be.
+	// The follower ignores snapshots that its log contains, that end below the committed offset, or that are
+	// invalid.
 	for _, id := range []SnapshotID{{12, 3}, {4, 1}, {30, 6}, {30, 0}, {30, -1}, {-1, 4}, {0, 4}} {
 		g := fetching(t, id)
 		require.Empty(t, g.actions(), "%v", id)
@@ -481,9 +481,9 @@ func TestRefusedSnapshots(t *testing.T) {
 	g := newRig(t, logOf(12, EpochStart{1, 0}, EpochStart{3, 4}), nil).follow(5)
 	g.answer(g.request(2, Fetch), Message{Epoch: 5, Leader: 2, HighWatermark: 12})
 	g.answer(g.request(2, Fetch), Message{Epoch: 5, Leader: 2, SnapshotID: SnapshotID{12, 4}})
-	require.Empty(t, g.actions(), "it contradicts what is committed")
+	require.Empty(t, g.actions(), "the snapshot contradicts the committed log")
 
-	// Chunks that are not what was asked for end the transfer, without an end of us.
+	// A chunk that does not match the request ends the transfer, but does not stop the replica.
 	id := SnapshotID{30, 4}
 	for _, m := range []Message{
 		{SnapshotID: SnapshotID{30, 3}, Position: 2, Size: 5, Chunk: []byte("c")},
@@ -521,10 +521,9 @@ func TestRefusedSnapshots(t *testing.T) {
 	}
 }
 
-// A leader whose snapshot is shorter than it said has nothing at the position that its
-// follower is at. The follower stays, fetches, is sent to the snapshot again, and asks for
-// it from the beginning. Replicas that are what they should be do not come to this: within
-// an epoch a snapshot does not change, and a new epoch ends the transfer.
+// If the leader's snapshot is shorter than announced, the follower's position is out of range. The follower then
+// fetches, is redirected to the snapshot again, and restarts from the beginning. Correct replicas never cause this:
+// a snapshot does not change within an epoch, and a new epoch ends the transfer.
 func TestSnapshotPositionOutOfRange(t *testing.T) {
 	id := SnapshotID{10, 3}
 	leader := newRig(t, held(10), nil).lead()
@@ -569,15 +568,15 @@ func TestSnapshotPositionOutOfRange(t *testing.T) {
 	g.answer(o, m)
 	require.Zero(t, g.has(OpReceiveSnapshot).Position)
 	v := g.has(OpVerifySnapshot)
-	require.Equal(t, int64(100), v.Size, "what was said of the size first is forgotten")
+	require.Equal(t, int64(100), v.Size, "the first reported size is discarded")
 	g.step(Input{Kind: InputSnapshotVerified, SnapshotID: id, Transfer: v.Transfer})
 	require.Equal(t, Offset(10), g.state().LogStart)
 	require.Equal(t, Offset(10), g.state().HighWatermark)
 }
 
-// Bytes that are no good, and a new leader, whose snapshot may have other bytes, mean to
-// begin again.
-func TestSnapshotBeginsAgain(t *testing.T) {
+// The transfer restarts after corrupt bytes, and after a leader change, because the new leader's snapshot may have
+// different bytes.
+func TestSnapshotTransferRestarts(t *testing.T) {
 	id := SnapshotID{30, 4}
 	g := fetching(t, id)
 	g.chunk(g.request(2, FetchSnapshot), 0, 2, "ab")
@@ -593,7 +592,7 @@ func TestSnapshotBeginsAgain(t *testing.T) {
 	g.chunk(o, 0, 2, "ab")
 	again := *g.has(OpVerifySnapshot)
 	require.NotEqual(t, v.Transfer, again.Transfer)
-	// The answer about the first transfer says nothing about the second.
+	// The verification result of the first transfer does not apply to the second.
 	g.step(Input{Kind: InputSnapshotVerified, SnapshotID: id, Transfer: v.Transfer})
 	require.Empty(t, g.out.Ops)
 
@@ -610,8 +609,8 @@ func TestSnapshotBeginsAgain(t *testing.T) {
 	require.Zero(t, g.request(3, FetchSnapshot).Message.Position)
 }
 
-// An observer that lost its leader while it fetched a snapshot asks others who leads,
-// and keeps its part.
+// An observer that loses its leader during a snapshot transfer looks for the leader elsewhere, and keeps the
+// partial snapshot.
 func TestObserverFetchesSnapshot(t *testing.T) {
 	id := SnapshotID{30, 4}
 	observer := func(c *Config) { c.ID = 7 }
@@ -624,7 +623,7 @@ func TestObserverFetchesSnapshot(t *testing.T) {
 	}
 	leader := o.Peer
 	g.answer(o, Message{Epoch: 5, Leader: leader, HighWatermark: 20, SnapshotID: id})
-	require.Equal(t, NoSnapshot, g.state().Fetching, "the response to a request of an older epoch says who leads")
+	require.Equal(t, NoSnapshot, g.state().Fetching, "the response to a request from an older epoch names the leader")
 	g.answer(g.request(leader, Fetch), Message{Epoch: 5, Leader: leader, HighWatermark: 20, SnapshotID: id})
 	o = g.request(leader, FetchSnapshot)
 	g.answer(o, Message{Epoch: 5, Leader: leader, SnapshotID: id, Size: 5, Chunk: []byte("ab")})
@@ -643,7 +642,7 @@ func TestObserverFetchesSnapshot(t *testing.T) {
 	require.Equal(t, int64(2), g.request(leader, FetchSnapshot).Message.Position)
 }
 
-// A broken invariant says what snapshots there are.
+// The message of a failed assertion lists the snapshots.
 func TestDescribeSnapshots(t *testing.T) {
 	g := fetching(t, SnapshotID{30, 4})
 	g.chunk(g.request(2, FetchSnapshot), 0, 5, "ab")

@@ -6,21 +6,21 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Snapshots (KIP-630). The state machine takes them, at a committed offset; a log may then begin at the
-// end of one that is held. This file has the local actions; snapshot_leader.go and snapshot_follower.go
-// have the transfer.
+// Snapshots (KIP-630). The state machine takes a snapshot at a committed offset, and the log start may then advance
+// to the end of that snapshot. This file has the local actions. The transfer is in snapshot_leader.go and
+// snapshot_follower.go.
 
 // Reasons why a snapshot may not be taken.
 var (
-	ErrSnapshotOld         = errors.New("snapshot does not end after the log start and the snapshots held")
+	ErrSnapshotOld         = errors.New("snapshot must end after the log start and all existing snapshots")
 	ErrSnapshotUncommitted = errors.New("snapshot ends above the high watermark")
-	ErrSnapshotUnflushed   = errors.New("snapshot ends above what is flushed")
-	ErrSnapshotEpoch       = errors.New("epoch of the snapshot is not that of its last record")
+	ErrSnapshotUnflushed   = errors.New("snapshot ends above the flushed offset")
+	ErrSnapshotEpoch       = errors.New("snapshot epoch differs from the epoch of its last record")
 )
 
-// MayTakeSnapshot returns why the state machine may not take a snapshot, or nil. The caller must check
-// that it ends at a batch boundary. (KafkaMetadataLog.createNewSnapshot; Kafka does not require the
-// flush: docs/divergence.md)
+// MayTakeSnapshot returns nil if the state machine may take the snapshot, and otherwise an error with the reason.
+// The caller must check that the snapshot ends at a batch boundary. (KafkaMetadataLog.createNewSnapshot; Kafka does
+// not require the flush: docs/divergence.md)
 func (r *Replica) MayTakeSnapshot(id SnapshotID) error {
 	l := &r.log
 	switch {
@@ -36,8 +36,8 @@ func (r *Replica) MayTakeSnapshot(id SnapshotID) error {
 	return nil
 }
 
-// takeSnapshots takes the snapshots that the state machine has written. One that was
-// begun before this replica became leader waits until it knows the high watermark again.
+// takeSnapshots registers the snapshots that the state machine has written. A snapshot that was begun before this
+// replica became leader waits until the high watermark is known again.
 func (r *Replica) takeSnapshots() {
 	kept := r.written[:0]
 	for _, s := range r.written {
@@ -53,9 +53,9 @@ func (r *Replica) takeSnapshots() {
 	r.written = kept
 }
 
-// takeSnapshot is the action TakeSnapshot: the replica holds one more.
+// takeSnapshot implements the TakeSnapshot action, which adds a snapshot to the stored snapshots.
 func (r *Replica) takeSnapshot(s Snapshot) {
-	r.assert(s.ID.End <= r.hw && s.ID.End <= r.log.flushed, "a snapshot of what is not committed")
+	r.assert(s.ID.End <= r.hw && s.ID.End <= r.log.flushed, "took a snapshot of uncommitted or unflushed records")
 	r.log.snapshots = append(r.log.snapshots, s)
 	r.recording.snapshot = s.ID
 	r.finish(actTakeSnapshot, event.Args{Snapshot: s.ID.event()}, nil, nil)
@@ -68,8 +68,8 @@ func (r *Replica) advanceLogStart(in *Input) {
 	if !l.holds(id) || id.End <= l.start {
 		return
 	}
-	r.assert(id.End <= r.hwFloor, "the log start passes the high watermark")
-	r.assert(id.End <= l.flushed, "the log start passes what is flushed")
+	r.assert(id.End <= r.hwFloor, "the log start passed the high watermark")
+	r.assert(id.End <= l.flushed, "the log start passed the flushed offset")
 	l.advanceStart(id)
 	r.history.forget(id.End)
 	r.op(OpAdvanceLogStart).SnapshotID = id
@@ -80,7 +80,7 @@ func (id SnapshotID) event() event.SnapshotID {
 	return event.SnapshotID{End: int64(id.End), Epoch: int32(id.Epoch)}
 }
 
-// latest is the latest snapshot held, NoSnapshot if there is none.
+// latest returns the latest stored snapshot, or NoSnapshot.
 func (l *logState) latest() SnapshotID {
 	if len(l.snapshots) == 0 {
 		return NoSnapshot
@@ -98,7 +98,7 @@ func (l *logState) startEpoch() Epoch {
 
 func (l *logState) holds(id SnapshotID) bool { return l.size(id) > 0 }
 
-// size of a snapshot in bytes, 0 if it is not held.
+// size returns the size of a snapshot in bytes, or 0 if the snapshot is not stored.
 func (l *logState) size(id SnapshotID) int64 {
 	for _, s := range l.snapshots {
 		if s.ID == id {
@@ -108,8 +108,8 @@ func (l *logState) size(id SnapshotID) int64 {
 	return 0
 }
 
-// contains reports whether the log has, or begins after, the last record of a snapshot: then it agrees
-// with the snapshot.
+// contains reports whether the log is consistent with a snapshot: the log has the snapshot's last record, or begins
+// after that record.
 func (l *logState) contains(id SnapshotID) bool {
 	if id.End <= l.start {
 		return id.End > 0 && id.End == l.start && id.Epoch == l.startEpoch()
@@ -124,10 +124,10 @@ func (l *logState) contains(id SnapshotID) bool {
 	return i > 0 && l.epochs[i-1].Epoch == id.Epoch
 }
 
-// belowLog reports whether a fetch position is where the log cannot tell whether it diverges, and only a
-// snapshot helps: below the log start, at it with another epoch, or in an epoch before the first
-// snapshot (ReplicatedLog.validateOffsetAndEpoch). A replica with an empty log gets the latest snapshot
-// even if the log begins at 0.
+// belowLog reports whether a fetch position must be answered with a snapshot, because the log cannot show whether
+// it diverges. That is so below the log start, at the log start with a different epoch, and in an epoch before the
+// first snapshot (ReplicatedLog.validateOffsetAndEpoch). A replica with an empty log gets the latest snapshot even
+// if the log begins at 0.
 func (l *logState) belowLog(offset Offset, epoch Epoch) bool {
 	if len(l.snapshots) == 0 {
 		return false
@@ -136,7 +136,8 @@ func (l *logState) belowLog(offset Offset, epoch Epoch) bool {
 	return offset == 0 || offset < l.start || offset == l.start && epoch != first.Epoch || epoch < first.Epoch
 }
 
-// advanceStart drops the log below a held snapshot. The epoch in which the log begins now begins there.
+// advanceStart drops the log below a stored snapshot, and moves the start of the first remaining epoch to the new
+// log start.
 func (l *logState) advanceStart(id SnapshotID) {
 	l.start = id.End
 	for len(l.snapshots) > 0 && l.snapshots[0].ID.End < id.End {

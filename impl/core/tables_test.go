@@ -158,7 +158,7 @@ func TestEndOffsetForEpoch(t *testing.T) {
 		{EpochEnd{6, 8}, 8},
 		{EpochEnd{6, 12}, 9},
 		{EpochEnd{3, 5}, 5},
-		{EpochEnd{5, 8}, 7},  // an epoch that we do not have: the end of the one before it
+		{EpochEnd{5, 8}, 7},  // an epoch missing from the log: truncate to the end of the previous epoch
 		{EpochEnd{1, 20}, 0}, // below all
 	} {
 		require.Equal(t, c.want, l.truncationPoint(c.d, 0), "%+v", c.d)
@@ -179,7 +179,7 @@ func TestUpToDate(t *testing.T) {
 	require.False(t, l.upToDate(9, 2))
 }
 
-// The core reaches no clock, randomness, file, goroutine or lock, and iterates no map.
+// The core uses no clock, randomness, file, goroutine or lock, and does not iterate over maps.
 func TestPure(t *testing.T) {
 	allowed := []string{"encoding/base64", "errors", "math", "slices", "strconv", "github.com/quorate/quorate/traces/event"}
 	files, err := os.ReadDir(".")

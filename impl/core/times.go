@@ -5,13 +5,12 @@ import (
 	"strconv"
 )
 
-// Times that must fit together. A follower that has all there is waits for its leader's
-// answer up to MaxFetchWait, and hears nothing in between. So that wait has to end, and the
-// answer to arrive, before the follower gives up the request (RequestTimeout) or the leader
-// (FetchTimeout). The leader's heartbeat and check-quorum follow from FetchTimeout.
+// The timeouts depend on each other. A caught-up follower hears nothing while the leader holds its fetch, for up to
+// MaxFetchWait. The response must arrive before the request times out (RequestTimeout) and before the follower
+// suspects the leader (FetchTimeout). The heartbeat and check-quorum periods derive from FetchTimeout.
 
-// WithTimes returns the configuration with every time: those that are not set fit those that
-// are. Alone they are Kafka's, in which a wait is a quarter of both timeouts.
+// WithTimes returns the configuration with all unset timeouts filled in to fit those that are set. If none is set,
+// the result has Kafka's defaults, where MaxFetchWait is a quarter of FetchTimeout and RequestTimeout.
 func (c Config) WithTimes() Config {
 	unset := func(t *Ticks, to Ticks) {
 		if *t == 0 {
@@ -28,12 +27,12 @@ func (c Config) WithTimes() Config {
 	return c
 }
 
-// CheckTimes refuses times with which no leader lasts. A tenth is for the way there and back,
-// and for clocks that run apart.
+// CheckTimes rejects timeouts under which followers would abandon a healthy leader. It requires a 10 % margin for
+// the round trip and clock drift.
 func (c Config) CheckTimes() error {
 	c = c.WithTimes()
 	if min(c.ElectionTimeout, c.FetchTimeout, c.ElectionBackoffMax, c.RequestTimeout, c.RetryBackoff, c.MaxFetchWait, c.AppendLinger) < 0 {
-		return errors.New("core: a time is negative")
+		return errors.New("core: a timeout is negative")
 	}
 	for _, t := range []struct {
 		name  string
@@ -42,10 +41,10 @@ func (c Config) CheckTimes() error {
 		ms := func(t Ticks) string { return strconv.FormatInt(int64(t), 10) }
 		switch most := t.value - (t.value+9)/10; {
 		case most == 0:
-			return errors.New("core: " + t.name + " is 1 ms, and a fetch waits at the leader for as long: want at least 2")
+			return errors.New("core: " + t.name + " is 1 ms, which is no longer than the shortest fetch wait: want at least 2")
 		case c.MaxFetchWait > most:
-			return errors.New("core: MaxFetchWait is " + ms(c.MaxFetchWait) + " and " + t.name + " " + ms(t.value) + " (ms): followers would give up " +
-				"a healthy leader that holds a fetch for so long. Want a MaxFetchWait of at most " + ms(most) + ", or 0, which fits")
+			return errors.New("core: MaxFetchWait is " + ms(c.MaxFetchWait) + " and " + t.name + " " + ms(t.value) + " (ms): followers would abandon " +
+				"a healthy leader that holds a fetch that long. Set MaxFetchWait to at most " + ms(most) + ", or to 0 for a suitable default")
 		}
 	}
 	return nil

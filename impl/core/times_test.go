@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What is not set fits what is, and what is set stays.
+// Unset timeouts are derived from the configured ones, which stay unchanged.
 func TestTimes(t *testing.T) {
 	kafka := Config{ElectionTimeout: 1000, FetchTimeout: 2000, ElectionBackoffMax: 1000, RequestTimeout: 2000, RetryBackoff: 20, MaxFetchWait: 500}
 	for _, of := range []struct{ set, want Config }{
@@ -34,15 +34,15 @@ func TestTimes(t *testing.T) {
 	}
 }
 
-// What cannot work is refused with both names and values.
+// The error for inconsistent timeouts has both names and both values.
 func TestTimesRefused(t *testing.T) {
 	for want, set := range map[string]Config{
-		"core: a time is negative": {AppendLinger: -1},
-		"core: MaxFetchWait is 500 and FetchTimeout 400 (ms): followers would give up a healthy leader that holds a fetch for so long. " +
-			"Want a MaxFetchWait of at most 360, or 0, which fits": {FetchTimeout: 400, MaxFetchWait: 500},
-		"core: MaxFetchWait is 500 and RequestTimeout 500 (ms): followers would give up a healthy leader that holds a fetch for so long. " +
-			"Want a MaxFetchWait of at most 450, or 0, which fits": {RequestTimeout: 500, MaxFetchWait: 500},
-		"core: FetchTimeout is 1 ms, and a fetch waits at the leader for as long: want at least 2": {FetchTimeout: 1},
+		"core: a timeout is negative": {AppendLinger: -1},
+		"core: MaxFetchWait is 500 and FetchTimeout 400 (ms): followers would abandon a healthy leader that holds a fetch that long. " +
+			"Set MaxFetchWait to at most 360, or to 0 for a suitable default": {FetchTimeout: 400, MaxFetchWait: 500},
+		"core: MaxFetchWait is 500 and RequestTimeout 500 (ms): followers would abandon a healthy leader that holds a fetch that long. " +
+			"Set MaxFetchWait to at most 450, or to 0 for a suitable default": {RequestTimeout: 500, MaxFetchWait: 500},
+		"core: FetchTimeout is 1 ms, which is no longer than the shortest fetch wait: want at least 2": {FetchTimeout: 1},
 	} {
 		require.EqualError(t, set.CheckTimes(), want)
 		_, err := New(set, DiskState{}, 0, new(Effects))
@@ -50,8 +50,8 @@ func TestTimesRefused(t *testing.T) {
 	}
 }
 
-// A leader lets no replica wait for longer than its own followers would: one of Kafka asks for
-// 500 ms whatever its fetch timeout is. Who is no replica waits as long as it asks.
+// A leader caps a replica's fetch wait at its own MaxFetchWait, because a Kafka replica requests 500 ms regardless
+// of its fetch timeout. The cap does not apply to other clients.
 func TestLeaderBoundsWaits(t *testing.T) {
 	g := newRig(t, DiskState{}, func(c *Config) { c.FetchTimeout, c.Voters = 400, voters(1) })
 	for _, of := range []struct {

@@ -15,7 +15,7 @@ type transfer struct {
 func (r *Replica) transferLeadership(in *Input) {
 	switch _, voter := r.voterSet.Find(in.Peer); {
 	case r.role != Leader:
-		r.complete(in.Client, Result{Error: NotLeaderOrFollower, Reason: "only the leader transfers its leadership"})
+		r.complete(in.Client, Result{Error: NotLeaderOrFollower, Reason: "only the leader can transfer leadership"})
 	case in.Peer == r.cfg.ID:
 		r.complete(in.Client, Result{})
 	case !voter:
@@ -31,7 +31,8 @@ func (r *Replica) transferLeadership(in *Input) {
 	}
 }
 
-// advanceTransfer resigns once the chosen voter has answered, and has all of a committed log.
+// advanceTransfer resigns once the chosen voter has responded and has the whole log, and the whole log is
+// committed.
 func (r *Replica) advanceTransfer() {
 	t, l := r.transfer, &r.lead
 	i := r.voterSet.index(t.to)
@@ -43,7 +44,7 @@ func (r *Replica) advanceTransfer() {
 		r.resigned.preferred, r.resigned.transfers = []ReplicaKey{r.voters[i]}, true
 		r.complete(t.client, Result{})
 	case r.now >= t.deadline:
-		r.complete(t.client, Result{Error: RequestTimedOut, Reason: "the chosen voter is unreachable or has not caught up, so the leader stays"})
+		r.complete(t.client, Result{Error: RequestTimedOut, Reason: "the chosen voter is unreachable or has not caught up, so the leader is unchanged"})
 	default:
 		return
 	}

@@ -33,7 +33,7 @@ func (r *Replica) upgradeKRaftVersion(in *Input) {
 func (r *Replica) upgradedVoters(described []Voter) ([]Voter, Result) {
 	switch {
 	case r.role != Leader:
-		return nil, Result{Error: NotLeaderOrFollower, Reason: "only the leader upgrades kraft.version"}
+		return nil, Result{Error: NotLeaderOrFollower, Reason: "only the leader can upgrade kraft.version"}
 	case r.hw == UnknownOffset:
 		return nil, Result{Error: RequestTimedOut, Reason: "the leader has not committed a record of its epoch yet"}
 	case r.history.at(r.hw).Dynamic():

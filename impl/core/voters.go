@@ -8,32 +8,30 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Voter sets (KIP-853). The set in force is the last that the log has, committed or not,
-// and the snapshot that the log continues counts as part of it: a set takes effect when
-// its record is appended, and truncation takes it back. Where there is none, kraft.version
-// is 0 and the set is that of the configuration, until an upgrade (upgrade.go).
+// Voter sets (KIP-853). The current voter set is the last set in the log or in the snapshot at the log start,
+// whether or not it is committed. A set takes effect when its record is appended, and truncation reverts it. If
+// there is no such set, kraft.version is 0 and the configured voters apply until an upgrade (upgrade.go).
 
 // Voter is a member of a voter set.
 type Voter struct {
 	Key ReplicaKey
-	// Info is where it listens and which levels of kraft.version it can do, as the driver
-	// encodes that. The core compares it and hands it on.
+	// Info holds the voter's endpoints and supported kraft.version range, encoded by the driver. The core only
+	// compares and copies it.
 	Info string
 }
 
-// VoterSet is a voter set and where it is from. It is never changed.
+// VoterSet is an immutable voter set with the offset that it comes from.
 type VoterSet struct {
-	// Offset of its KRaftVoters record; of the last record of the snapshot that has it; or
-	// one of the constants below.
+	// Offset is the offset of the set's KRaftVoters record, the last offset of the snapshot that holds the set,
+	// ZeroCheckpoint or StaticVoters.
 	Offset Offset
 	Voters []Voter
 }
 
 const (
-	// ZeroCheckpoint is the offset of a set that the zero checkpoint has: it was in no log
-	// so far.
+	// ZeroCheckpoint is the offset of a voter set that comes from the zero checkpoint and is not in the log yet.
 	ZeroCheckpoint Offset = -1
-	// StaticVoters is the offset of the set of the configuration: kraft.version is 0.
+	// StaticVoters is the offset of the configured voter set, which applies at kraft.version 0.
 	StaticVoters Offset = -2
 )
 
@@ -65,10 +63,10 @@ func (known ReplicaKey) event() event.Node {
 	return event.Node{ID: int32(known.ID), Dir: known.Directory.String()}
 }
 
-// ControlRecord is one of a control batch with more than a LeaderChange.
+// ControlRecord is a record of a control batch that holds more than a LeaderChange record.
 type ControlRecord struct {
 	Kind ControlKind
-	// Voters of a KRaftVoters record.
+	// Voters is set in a KRaftVoters record.
 	Voters []Voter
 }
 
@@ -96,20 +94,20 @@ func checkVoters(voters []Voter) string {
 			return "the id of a voter is negative"
 		}
 		if slices.ContainsFunc(voters[:i], func(w Voter) bool { return v.Key.ID == w.Key.ID }) {
-			return "two voters have one id"
+			return "two voters have the same id"
 		}
 	}
 	return ""
 }
 
-// overlap reports whether two sets differ by at most one added or removed voter: then any majority of
-// one has a member of any of the other. VoterSet.hasOverlappingMajority lets one come and another go at
-// once, and that does not hold then (docs/findings.md).
+// overlap reports whether two sets differ by at most one added or removed voter, which guarantees that their
+// majorities intersect. Kafka's VoterSet.hasOverlappingMajority also allows one addition together with one removal,
+// which breaks that guarantee (docs/findings.md).
 func overlap(a, b []Voter) bool {
 	return outsiders(a, b)+outsiders(b, a) <= 1
 }
 
-// outsiders are how many of a are not in b.
+// outsiders returns the number of voters in a that are not in b.
 func outsiders(a, b []Voter) (n int) {
 	for _, v := range a {
 		if !slices.ContainsFunc(b, func(w Voter) bool { return v.Key == w.Key }) {
@@ -119,7 +117,7 @@ func outsiders(a, b []Voter) (n int) {
 	return n
 }
 
-// voterHistory are the sets of a log by offset, ascending (VoterSetHistory).
+// voterHistory holds a log's voter sets in offset order (VoterSetHistory).
 type voterHistory struct {
 	static *VoterSet
 	sets   []*VoterSet
@@ -132,7 +130,7 @@ func (h *voterHistory) last() *VoterSet {
 	return h.static
 }
 
-// at is the set that was in force below an offset.
+// at returns the last voter set before an offset.
 func (h *voterHistory) at(end Offset) *VoterSet {
 	for _, s := range slices.Backward(h.sets) {
 		if s.Offset < end {
@@ -152,8 +150,7 @@ func (h *voterHistory) add(offset Offset, voters []Voter) {
 	h.sets = append(h.sets, &VoterSet{Offset: offset, Voters: slices.Clone(voters)})
 }
 
-// cut takes back the sets from an offset on, and reports whether there were any
-// (truncateNewEntries).
+// cut removes the sets at or after an offset, and reports whether there were any (truncateNewEntries).
 func (h *voterHistory) cut(to Offset) bool {
 	n := len(h.sets)
 	for n > 0 && h.sets[n-1].Offset >= to {
@@ -173,15 +170,15 @@ func (h *voterHistory) forget(start Offset) {
 	}
 }
 
-// VoterSet is the voter set in force.
+// VoterSet returns the current voter set.
 func (r *Replica) VoterSet() *VoterSet { return r.voterSet }
 
-// VoterSetAt is the voter set that was in force below an offset that is not below the log
-// start: that of a snapshot which ends there.
+// VoterSetAt returns the voter set for a snapshot that ends at the given offset. The offset must not be below the
+// log start.
 func (r *Replica) VoterSetAt(end Offset) *VoterSet { return r.history.at(end) }
 
-// takeEffect makes the last voter set of the log the one in force. A replica's progress is kept, whether
-// it is a voter or not (LeaderState.updateVoterAndObserverStates).
+// takeEffect makes the log's last voter set the current set. It keeps the progress of every replica, voter or not
+// (LeaderState.updateVoterAndObserverStates).
 func (r *Replica) takeEffect() {
 	before := r.voters
 	r.useVoters()
@@ -190,7 +187,7 @@ func (r *Replica) takeEffect() {
 		r.lead.reorder(r, before)
 		r.restartCheckQuorum()
 	} else {
-		r.assert(r.role == Follower, "the voter set changes in a role that changes no log")
+		r.assert(r.role == Follower, "the voter set changed in a role that does not write to the log")
 	}
 }
 
@@ -218,11 +215,10 @@ func (r *Replica) useVoters() {
 	r.self = voterIndex(r.voters, r.key())
 }
 
-// mayStand reports whether this replica may stand for election: it is a voter, or was one before
-// a change of which it does not know that it is committed (Ongaro's thesis, 4.2.2). Of two
-// voters the leader may have removed itself, and go before the other has the record: then
-// it has the longer log, so the other cannot be elected. Kafka stays without a leader
-// there (docs/divergence.md).
+// mayStand reports whether this replica may run for election: it is a voter, or its removal is not known to be
+// committed (Ongaro's thesis, 4.2.2). The leader of two voters may remove itself and fail before the other voter
+// has the record. The old leader then has the longer log, so only it can be elected. Kafka stays leaderless in that
+// case (docs/divergence.md).
 func (r *Replica) mayStand() bool {
 	if r.self >= 0 || r.voterSet.Offset < r.hwFloor {
 		return r.self >= 0
@@ -235,7 +231,7 @@ func (r *Replica) mayStand() bool {
 	return false
 }
 
-// key is that of this replica.
+// key returns this replica's key.
 func (r *Replica) key() ReplicaKey { return ReplicaKey{ID: r.cfg.ID, Directory: r.cfg.Directory} }
 
 // reorder carries a leader's state of each replica over to a new voter set.
@@ -265,11 +261,11 @@ func (d *DiskState) checkVoters() error {
 		name := "core: the voter set at offset " + strconv.FormatInt(int64(s.Offset), 10)
 		switch {
 		case s.Offset < ZeroCheckpoint || s.Offset >= max(d.LogEnd, 0):
-			return errors.New(name + " is not of this log")
+			return errors.New(name + " is outside the log")
 		case i > 0 && s.Offset <= d.VoterSets[i-1].Offset:
-			return errors.New(name + " does not ascend")
+			return errors.New(name + " is out of order")
 		case i > 0 && d.VoterSets[i-1].Offset >= 0 && !overlap(d.VoterSets[i-1].Voters, s.Voters) && !slices.Contains(d.Recovered, s.Offset):
-			return errors.New(name + " differs from the one before by more than one voter")
+			return errors.New(name + " differs from the previous set by more than one voter")
 		}
 		if reason := checkVoters(s.Voters); reason != "" {
 			return errors.New(name + ": " + reason)

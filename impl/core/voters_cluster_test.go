@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// dynamic is a cluster whose first voters stand in a zero checkpoint; the others are
-// observers that may become voters.
+// dynamic returns a cluster whose initial voters come from a zero checkpoint. The other replicas are observers that
+// may become voters.
 func dynamic(t *testing.T, voters, observers int, seed uint64, change func(*Config)) *cluster {
 	c := emptyCluster(t, seed)
 	var zero []Voter
@@ -65,7 +65,7 @@ func lastVoters(records []testRecord) []Voter {
 	return nil
 }
 
-// voterSets are what a disk has: the sets of the snapshot at the log start, and of records.
+// voterSets returns the voter sets on disk: from the snapshot at the log start, and from records.
 func (n *testNode) voterSets() (sets []VoterSet) {
 	if before := lastVoters(n.snaps.base); before != nil {
 		sets = append(sets, VoterSet{n.start() - 1, before})
@@ -82,7 +82,7 @@ func (n *testNode) voterSets() (sets []VoterSet) {
 	return sets
 }
 
-// checkVoters: the voter set in force is the last of the log, committed or not.
+// checkVoters checks that the current voter set is the last set in the log, committed or not.
 func (c *cluster) checkVoters(n *testNode) {
 	in := n.r.VoterSet()
 	if !in.Dynamic() {
@@ -93,7 +93,7 @@ func (c *cluster) checkVoters(n *testNode) {
 	require.NotEmpty(c.t, sets)
 	last := sets[len(sets)-1]
 	require.Equal(c.t, last.Voters, in.Voters, "the voter set in force is not the last of the log")
-	require.Equal(c.t, last.Offset, max(in.Offset, min(n.start()-1, last.Offset))) // a disk knows only that it is below the log start
+	require.Equal(c.t, last.Offset, max(in.Offset, min(n.start()-1, last.Offset))) // after a restart, the offset is only known to be below the log start
 	if s := n.r.State(); s.Role == Leader && n.r.VoterSetAt(s.LogEnd).Offset >= s.HighWatermark {
 		uncommitted := 0
 		for _, set := range sets {
@@ -135,15 +135,14 @@ func (c *cluster) changeVoters() {
 	c.change(n, in)
 }
 
-// Voters come and go, the leader among them, while messages are lost, replicas crash and
-// snapshots are taken; and nothing that was committed changes. (Without Pre-Vote a voter
-// that was removed, and has not heard of it, may raise the epoch for ever where the
-// leader does not see it: docs/divergence.md.)
+// Committed records never change while voters, including the leader, are added and removed under message loss,
+// crashes and snapshots. (Without Pre-Vote, a voter that has not learned of its removal may raise the epoch
+// forever, unseen by the leader: docs/divergence.md.)
 func TestClusterSurvivesVoterChanges(t *testing.T) {
 	seen, ended := map[string]int{}, map[ErrorCode]int{}
 	for seed := range uint64(24) {
 		c := dynamic(t, 1+int(seed)%4, 1+int(seed)%2, seed, func(cfg *Config) { cfg.MaxSnapshotBytes = 900 })
-		rage(c, func(c *cluster) {
+		injectFaults(c, func(c *cluster) {
 			if seed%2 == 0 {
 				c.snapEvery = 2 + Offset(seed%4)
 			}
@@ -170,7 +169,7 @@ func TestClusterSurvivesVoterChanges(t *testing.T) {
 	}
 }
 
-// await asks for a change until it is done.
+// await retries a voter change until it succeeds.
 func (c *cluster) await(in Input) {
 	require.True(c.t, c.run(60_000, func() bool {
 		l := c.leader()
@@ -184,8 +183,7 @@ func (c *cluster) await(in Input) {
 	}), "the voter set does not change: %+v", in)
 }
 
-// One voter becomes three, the leader leaves, a disk is lost and replaced: what an operator
-// does (KIP-853).
+// An operator grows a quorum from one voter to three, removes the leader, and replaces a lost disk (KIP-853).
 func TestClusterGrowsAndShrinks(t *testing.T) {
 	both(t, func(t *testing.T, change func(*Config)) {
 		c := dynamic(t, 1, 2, 4, change)
@@ -209,7 +207,7 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 		c.await(Input{Kind: InputAddVoter, Voter: testVoter(0, 1)})
 		c.settle()
 
-		// The disk of 1 is lost: what comes back is another replica.
+		// Replica 1 loses its disk and restarts as a different replica.
 		lost := c.nodes[1]
 		c.crash(lost)
 		*lost = testNode{id: 1, cfg: lost.cfg, inc: lost.inc}

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A follower whose connection to its leader ends tries a new one at once, and after a second
-// failure in a row only when it has backed off.
+// A follower reconnects immediately when the connection to its leader closes, and backs off after a second
+// consecutive failure.
 func TestFetchAfterAConnectionEnded(t *testing.T) {
 	g := newRig(t, DiskState{}, nil).follow(2)
 	end := func() {
@@ -23,7 +23,7 @@ func TestFetchAfterAConnectionEnded(t *testing.T) {
 	}
 }
 
-// A leader that refuses fetches does not keep a voter from standing, though it names itself.
+// A voter still starts an election if its leader rejects fetches, even though the responses name that leader.
 func TestRefusedFetchesRestartNoTimer(t *testing.T) {
 	g := newRig(t, DiskState{}, nil).follow(2)
 	fetch, deadline := g.request(2, Fetch), g.r.follow.deadline
@@ -57,7 +57,7 @@ func TestBackoffGrows(t *testing.T) {
 	require.Equal(t, g.r.cfg.ElectionBackoffMax, longest)
 }
 
-// A voter that was added has fetched as an observer, so it is not told who leads.
+// A new voter gets no BeginQuorumEpoch, because it has already fetched as an observer.
 func TestNoHeartbeatForANewVoter(t *testing.T) {
 	g := newDynamicRig(t, 1, 2, 3).lead()
 	g.commit(testVoter(2, 1))

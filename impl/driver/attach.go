@@ -8,14 +8,14 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Records are the runs of the log from Start to End.
+// Records holds the record runs of the log from Start to End.
 type Records struct {
 	Start, End int64
 	Runs       []event.Run
 }
 
-// Records reads which records the log has, from its start up to an offset at most. It may be called
-// beside another method; its committed part stays valid until the log start moves.
+// Records reads the log's record runs, from the log start up to at most upTo. It may be called concurrently with
+// other methods. The committed part of the result stays valid until the log start moves.
 func (d *Driver) Records(upTo int64) (Records, error) {
 	r := Records{Start: d.log.StartOffset()}
 	r.End = r.Start
@@ -41,8 +41,8 @@ func (d *Driver) read(r *Records, upTo int64) error {
 	return nil
 }
 
-// Attach begins recording between two steps. known are records that were read before, of
-// which all are committed. After an error nothing is recorded.
+// Attach starts recording between two steps. known holds committed records from an earlier call to Records. If
+// Attach fails, nothing is recorded.
 func (d *Driver) Attach(r *core.Replica, known Records, h Hooks) (err error) {
 	e := r.Attach()
 	defer func() {
@@ -58,7 +58,7 @@ func (d *Driver) Attach(r *core.Replica, known Records, h Hooks) (err error) {
 	return d.recordMarker(e, h)
 }
 
-// Detach ends recording between two steps, or was to, if there is an error.
+// Detach stops recording between two steps. If it fails, the final event may be missing.
 func (d *Driver) Detach(r *core.Replica, h Hooks) error {
 	e := r.Detach()
 	r.Trace(false)
@@ -77,7 +77,7 @@ func (d *Driver) recordMarker(e *event.Event, h Hooks) error {
 	return nil
 }
 
-// attachRecords adds the records of the log to an event with which recording begins.
+// attachRecords adds the log's records to the first event of a recording.
 func (d *Driver) attachRecords(e *event.Event, known Records) error {
 	start, end := d.log.StartOffset(), d.log.EndOffset()
 	if known.Start != start || known.End < start || known.End > end {
@@ -87,7 +87,7 @@ func (d *Driver) attachRecords(e *event.Event, known Records) error {
 		return err
 	}
 	if known.End != end {
-		return fmt.Errorf("records up to offset %d: only those up to %d were found", end, known.End)
+		return fmt.Errorf("read records up to offset %d: the log ends at %d", end, known.End)
 	}
 	if err := event.CheckRuns(known.Runs); err != nil {
 		return fmt.Errorf("attach.log%w", err)

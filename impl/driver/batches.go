@@ -7,10 +7,9 @@ import (
 	"github.com/quorate/quorate/impl/log"
 )
 
-// TakeBatches checks the records of a Fetch response that came from a peer, and describes them in
-// m.Batches (reusing its memory). The first bad batch ends the records: m is left with the good ones
-// before it, and the error describes it. A caller that wants Kafka's behaviour goes on if there are any,
-// and treats the request as failed if there are none.
+// TakeBatches validates the records of a peer's Fetch response and describes them in m.Batches, reusing its memory.
+// At the first invalid batch, it truncates m to the preceding batches and returns an error. To behave like Kafka,
+// the caller continues if any batches remain, and otherwise treats the request as failed.
 func TakeBatches(m *core.Message) error {
 	m.Batches = m.Batches[:0]
 	if len(m.Records) == 0 {

@@ -15,8 +15,8 @@ import (
 // has no such file and ignores it. An old value stays true, because commits are final.
 const committedFile = "committed"
 
-// NoteCommitted durably records that everything below an offset is committed. That part of the log
-// must be flushed. It may run beside all other methods, but not beside itself.
+// NoteCommitted durably records that everything below an offset is committed. That part of the log must be flushed.
+// NoteCommitted may run concurrently with other methods, but not with itself.
 func (d *Driver) NoteCommitted(below core.Offset) error {
 	name, text := path.Join(d.dir, committedFile), []byte(strconv.FormatInt(int64(below), 10)+"\n")
 	if len(text) != d.noted {

@@ -14,14 +14,14 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// disks are the states of which a crash may leave any; d is the driver that is at work.
+// disks holds the states that a crash may leave. d is the running driver.
 type disks struct {
 	d       *Driver
 	allowed []core.DiskState
 	zero    bool // there is a zero checkpoint, or was one
 }
 
-// led is the state after lead, with the snapshots given.
+// led returns the disk state after the ops of lead, with the given snapshots.
 func led(t testing.TB, ids ...core.SnapshotID) core.DiskState {
 	s := core.DiskState{Election: core.Election{Epoch: 4, Leader: 1, Voted: core.NoKey}, HasElection: true,
 		LogEnd: 3, Epochs: []core.EpochStart{{Epoch: 4, Start: 0}}}
@@ -40,8 +40,8 @@ func bytesOf(t testing.TB, id core.SnapshotID) []byte {
 	return b
 }
 
-// crashCase does something with a driver that has led, over the snapshots given. A crash
-// leaves the state before or the one after, and the latter once do has returned nil.
+// crashCase returns a case that runs do on a former leader's driver with the given snapshots. A crash must leave
+// either the before or the after state, and the after state once do has returned nil.
 func crashCase(name string, have []core.SnapshotID, before, after func(t testing.TB) core.DiskState, do func(t testing.TB, d *Driver) error) crashtest.Case[disks] {
 	return crashtest.Case[disks]{
 		Name: name,
@@ -97,8 +97,8 @@ func crashCase(name string, have []core.SnapshotID, before, after func(t testing
 	}
 }
 
-// retention moves the log start to the end of the last snapshot; held are those that a
-// start finds before.
+// retention returns a case that moves the log start to the end of the last snapshot. held lists the snapshots that
+// Open finds beforehand.
 func retention(name string, files []core.SnapshotID, held ...core.SnapshotID) crashtest.Case[disks] {
 	last := files[len(files)-1]
 	return crashCase(name, files,
@@ -152,11 +152,10 @@ func crashCases() []crashtest.Case[disks] {
 	}
 }
 
-// TestEveryCrash: no crash at any operation of installing a snapshot, of moving the log
-// start and deleting what it makes useless, and of a vote, leaves anything but what was
-// before or what is to be, and not the first once it was said to be done. Which flushes
-// that needs is tested where they are, in log, snapshot and quorumstate.
+// TestEveryCrash crashes at every file operation of a snapshot install, a log start advance with its deletions, and
+// a vote. The disk must be in the old or the new state, and in the new state once the call has returned. Packages
+// log, snapshot and quorumstate test the individual flushes.
 func TestEveryCrash(t *testing.T) { crashtest.Sweep(t, crashCases()) }
 
-// TestEveryFailure: what fails is said, by operation and file, and nothing is lost.
+// Every I/O error names the operation and the file, and no data is lost.
 func TestEveryFailure(t *testing.T) { crashtest.Failures(t, crashCases()) }

@@ -1,5 +1,5 @@
-// Package driver carries out the effects of a replica core: it turns the ordered Ops of a Step into
-// writes to log and quorum state, completed trace events and messages.
+// Package driver executes the effects of a replica core. It turns the ordered Ops of a Step into writes to the log
+// and the quorum state, completed trace events, and messages.
 //
 // Read [Open], [Driver.Apply] and [Hooks]. A caller's loop is
 //
@@ -11,14 +11,14 @@
 //		replica.Step(now(), in, &out)
 //	}
 //
-// Fields of events are taken from the results: runs and digests are those that the log returned, records
-// of a response those that were read. An event goes to the hooks after its writes are durable, and
-// before its message is sent.
+// Events are filled in from actual results: runs and digests come from the log, and a response's records are the
+// records that were read. An event is passed to the hooks after its writes are durable and before its message is
+// sent.
 //
-// Snapshots (snapshots.go) have an order of their own: one that was received has its
-// name, durably, before it empties the log, and one is durable before the log starts
-// at its end. [Open] makes up for a crash in between.
+// Snapshot writes are ordered (snapshots.go). A received snapshot is durably renamed before the log is emptied, and
+// any snapshot is durable before the log start moves to its end. [Open] completes the work after a crash between
+// the two steps.
 //
-// There is no socket, timer, goroutine or clock here, and nothing is retried: an
-// error of the storage or of a hook ends the replica.
+// The package has no socket, timer, goroutine or clock, and retries nothing: a storage or hook error stops the
+// replica.
 package driver

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Config of a Driver.
+// Config configures a Driver.
 type Config struct {
 	Core        core.Config
 	Log         log.Config
@@ -31,39 +31,37 @@ type Config struct {
 // Link identifies the connection of a message, for the trace.
 type Link struct {
 	Conn event.Conn
-	// External: the other side is a client, not modelled as a replica.
+	// External is set if the other end is a client, which traces do not model as a replica.
 	External bool
 }
 
-// Hooks are the effects that a Driver leaves to its caller. They are called in the order of the Ops,
-// within Apply. An error of any stops the replica.
+// Hooks are the effects that a Driver delegates to its caller. Apply calls them in the order of the Ops. An error
+// from any hook stops the replica.
 //
 // A message, with its slices, is valid until the hook returns.
 type Hooks interface {
 	// Time is the timestamp of a batch to be appended, in milliseconds since 1970.
 	Time() int64
-	// RequestLink is the connection on which the next request to a peer will leave,
-	// and ResponseLink the one that was accepted under an id. They are asked for
-	// the event before the message is sent.
+	// RequestLink returns the connection for the next request to a peer, and ResponseLink returns the accepted
+	// connection with the given id. The driver calls them to complete an event before its message is sent.
 	RequestLink(peer core.ReplicaID) Link
 	ResponseLink(conn core.ConnID) Link
 	// Record stores an event. When it returns, the event survives the end of the process.
 	Record(e *event.Event) error
-	// Flush must call [Driver.Flush], now or later, here or in another goroutine, and then give the core
-	// InputFlushed with id and end.
+	// Flush must call [Driver.Flush], possibly later or in another goroutine, and then deliver InputFlushed with id
+	// and end to the core.
 	Flush(id core.FlushID, end core.Offset) error
-	// VerifySnapshot must call [Driver.VerifySnapshot], now or later, here or in another goroutine, and
-	// then give the core InputSnapshotVerified with id and transfer, with VerifiedVoters if it is good,
-	// and with an error code if it returned ErrBadSnapshot.
+	// VerifySnapshot must call [Driver.VerifySnapshot], possibly later or in another goroutine, and then deliver
+	// InputSnapshotVerified with id and transfer to the core. The input carries VerifiedVoters on success, and an
+	// error code after ErrBadSnapshot.
 	VerifySnapshot(id core.SnapshotID, transfer int64) error
-	// CheckVoter must ask a replica which levels of kraft.version it supports, now or later, here or in
-	// another goroutine, and then give the core InputVoterChecked.
+	// CheckVoter must request a replica's supported kraft.version range, possibly later or in another goroutine,
+	// and then deliver InputVoterChecked to the core.
 	CheckVoter(client core.ClientID, v core.Voter) error
-	// SendRequest sends a request. One to the same peer that is not answered yet
-	// has been given up.
+	// SendRequest sends a request. Any unanswered request to the same peer has been abandoned.
 	SendRequest(peer core.ReplicaID, correlation int32, m *core.Message) error
-	// SendResponse sends a response. Records of a Fetch response are filled in,
-	// Batches are not: see [TakeBatches]. So is the Chunk of a FetchSnapshot response.
+	// SendResponse sends a response. The driver has filled in the Records of a Fetch response and the Chunk of a
+	// FetchSnapshot response, but not Batches: see [TakeBatches].
 	SendResponse(conn core.ConnID, correlation int32, m *core.Message) error
 	// Complete ends a client's operation.
 	Complete(client core.ClientID, result core.Result) error
@@ -75,8 +73,8 @@ type Pipeliner interface {
 	PipelineLink(peer core.ReplicaID) Link
 }
 
-// Driver is the storage of one replica for one incarnation. Only Flush and
-// VerifySnapshot may be called beside another method.
+// Driver is the storage of one replica for one incarnation. Only Flush and VerifySnapshot may be called
+// concurrently with other methods.
 type Driver struct {
 	cfg       Config
 	dir       string
@@ -86,29 +84,29 @@ type Driver struct {
 	disk      core.DiskState
 	snap      snapshots
 	rebased   bool // see isRebased
-	noted     int  // length of the file committed as NoteCommitted wrote it last; 0: it has not
+	noted     int  // length of committedFile after the last NoteCommitted, or 0
 
 	node      event.Node
 	seq, step int64
 	saved     core.Election // last written by OpPersist
 	hasSaved  bool
-	change    event.LogChange // of the log since the last event
+	change    event.LogChange // log changes since the last event
 	changed   bool
-	ready     bool // span holds the records of the response that comes next
+	ready     bool // span holds the records of the next response
 	span      log.Span
 	ids       [2][]int32
 	served    []core.Input // see Served
 
-	// Of the Apply that was stopped, see Unrecorded.
+	// The state of an interrupted Apply. See Unrecorded.
 	pending     []core.Op
 	pendingLink Link
 	recordedEnd int64
 	timestamp   int64
 }
 
-// Open opens log and quorum state in a directory, made if it is missing (its parent must exist), and
-// makes their content durable. It validates the directory before it changes anything, and refuses one
-// whose recovery would discard a record known to be committed.
+// Open opens the log and the quorum state in a directory, and makes their content durable. It creates the directory
+// if necessary, but not its parent. It validates the directory before changing anything, and fails if recovery
+// would discard a record known to be committed.
 func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 	store := quorumstate.New(fsys, path.Join(dir, quorumstate.FileName), cfg.QuorumState)
 	election, found, err := store.Load()
@@ -142,8 +140,8 @@ func Open(fsys fs.FS, dir string, cfg Config) (*Driver, error) {
 	return d, nil
 }
 
-// epochs returns where each epoch starts among the log's records. The log itself may also list an epoch
-// that starts before it does, or one without records.
+// epochs returns the offset of each epoch's first record in the log. The log's own list may also have an epoch that
+// begins before the log start, or an epoch without records.
 func epochs(l *log.Log) (starts []core.EpochStart) {
 	all, start, end := l.Epochs(), l.StartOffset(), l.EndOffset()
 	for i, e := range all {
@@ -155,7 +153,7 @@ func epochs(l *log.Log) (starts []core.EpochStart) {
 	return starts
 }
 
-// checkLog refuses a log that the core would: epoch 0 has no leader.
+// checkLog rejects a log that the core would reject, such as one with records in epoch 0.
 func checkLog(l *log.Log) error {
 	if epochs := l.Epochs(); len(epochs) > 0 && epochs[0].Epoch <= 0 {
 		return l.CorruptAt(epochs[0].StartOffset, fmt.Sprintf("epoch %d has no records", epochs[0].Epoch))
@@ -170,17 +168,17 @@ func (d *Driver) Interrupted() bool { return len(d.pending) > 0 }
 // Disk returns the state that Open recovered, for core.New.
 func (d *Driver) Disk() core.DiskState { return d.disk }
 
-// Log is the log, for reading.
+// Log returns the log, for reading only.
 func (d *Driver) Log() *log.Log { return d.log }
 
-// Digest is the chained digest of the log; false: it is not known, as the log began with
-// a snapshot of another replica.
+// Digest returns the chained digest of the log. It returns false if the digest is unknown because the log began
+// with another replica's snapshot.
 func (d *Driver) Digest() (uint64, bool) { return d.log.Digest(), !d.rebased }
 
 // Recovered describes the torn tail that Open cut off, if any.
 func (d *Driver) Recovered() log.Recovered { return d.recovered }
 
-// Events is how many events of this incarnation were recorded.
+// Events returns the number of events recorded in this incarnation.
 func (d *Driver) Events() int64 { return d.seq }
 
 // Flush makes the log durable, as OpFlush asks.
@@ -189,15 +187,14 @@ func (d *Driver) Flush() error { return d.log.Flush() }
 // Close flushes the log, unless it has failed, and closes the files.
 func (d *Driver) Close() error { return errors.Join(d.snap.close(), d.log.Close()) }
 
-// Abandon closes the files and flushes nothing, as the end of the process would.
+// Abandon closes the files without flushing, as a process crash would.
 func (d *Driver) Abandon() error { return errors.Join(d.snap.close(), d.log.Abandon()) }
 
-// Apply carries out the effects of one Step (or of core.New, then in is nil), in order. link is the
-// connection that a message of in came on. After an error nothing further was carried out, and the
-// Driver must not be used again.
+// Apply executes the effects of one Step in order. in is nil for the effects of core.New. link is the connection on
+// which the input's message arrived. Apply stops at the first error, and the Driver must then not be used again.
 func (d *Driver) Apply(in *core.Input, link Link, ops []core.Op, h Hooks) error {
 	d.step++
-	d.changed, d.hasSaved = false, false // without a trace no event has taken them
+	d.changed, d.hasSaved = false, false // without a trace, no event has consumed these
 	action := 0                          // where the ops of the action in progress begin
 	for i := range ops {
 		if err := d.apply(ops, i, link, h); err != nil {
@@ -268,7 +265,7 @@ func (d *Driver) persist(op *core.Op) error {
 
 func (d *Driver) append(op *core.Op) error {
 	if have := d.log.EndOffset(); have != int64(op.Base) {
-		return fmt.Errorf("append at offset %d to a log that ends at %d", op.Base, have)
+		return fmt.Errorf("cannot append at offset %d: the log ends at %d", op.Base, have)
 	}
 	var done log.Appended
 	var err error
@@ -356,14 +353,14 @@ func (d *Driver) fill(op *core.Op) error {
 		return err
 	}
 	if d.span.Base != int64(m.Offset) || d.span.End <= d.span.Base {
-		return fmt.Errorf("read from offset %d up to %d gave [%d, %d)", m.Offset, op.ReadTo, d.span.Base, d.span.End)
+		return fmt.Errorf("read from offset %d up to %d returned [%d, %d)", m.Offset, op.ReadTo, d.span.Base, d.span.End)
 	}
 	m.Records = d.span.Bytes
 	d.ready = true
 	return nil
 }
 
-// record completes an event and hands it over.
+// record completes an event and passes it to the hooks.
 func (d *Driver) record(ops []core.Op, i int, link Link, h Hooks) error {
 	e := ops[i].Event
 	if len(e.Send) > 0 {
@@ -372,7 +369,7 @@ func (d *Driver) record(ops []core.Op, i int, link Link, h Hooks) error {
 			return err
 		}
 		if e.Send[0].Response {
-			link = sent // also of a request that had been parked
+			link = sent // this also covers a parked request
 		}
 	}
 	if err := d.complete(e, link); err != nil {
@@ -415,7 +412,7 @@ func (d *Driver) completeSend(e *event.Event, rest []core.Op, h Hooks) (link Lin
 			m.Records = append(m.Records[:0], d.span.Runs...)
 		}
 	default:
-		return link, fmt.Errorf("%s: the send of an event does not follow it", e.Action)
+		return link, fmt.Errorf("%s: the event is not followed by its send operation", e.Action)
 	}
 	m.Conn, m.External = link.Conn, link.External
 	return link, nil
@@ -447,36 +444,36 @@ func (d *Driver) complete(e *event.Event, link Link) error {
 	return d.check(e, start, end, flushed)
 }
 
-// check validates an event against the disk: it must not claim more than is there, and must claim an
+// check validates an event against the disk. The event must not report more than the disk holds, and must report an
 // election if its action saved one.
 func (d *Driver) check(e *event.Event, start, end, flushed int64) error {
 	if e.State.LogEnd != end {
-		return fmt.Errorf("%s: log ends at %d for the core, at %d on disk", e.Action, e.State.LogEnd, end)
+		return fmt.Errorf("%s: the log ends at %d in the core, but at %d on disk", e.Action, e.State.LogEnd, end)
 	}
 	if e.State.Has&event.HasLogStart != 0 && e.State.LogStart != start {
-		return fmt.Errorf("%s: log starts at %d for the core, at %d on disk", e.Action, e.State.LogStart, start)
+		return fmt.Errorf("%s: the log starts at %d in the core, but at %d on disk", e.Action, e.State.LogStart, start)
 	}
 	if err := d.checkSnapshot(e); err != nil {
 		return err
 	}
 	if claims := e.Durable != nil && e.Durable.Election; claims != d.hasSaved {
-		return fmt.Errorf("%s: the event claims a saved election: %v; one was saved: %v", e.Action, claims, d.hasSaved)
+		return fmt.Errorf("%s: election mismatch: reported as saved: %v, actually saved: %v", e.Action, claims, d.hasSaved)
 	}
 	if e.Durable == nil {
 		return nil
 	}
 	if e.Durable.LogEnd > flushed {
-		return fmt.Errorf("%s: log is flushed up to %d for the core, up to %d on disk", e.Action, e.Durable.LogEnd, flushed)
+		return fmt.Errorf("%s: the log is flushed up to %d in the core, but up to %d on disk", e.Action, e.Durable.LogEnd, flushed)
 	}
 	s := d.saved
 	if e.Durable.Election && (int32(s.Epoch) != e.State.Epoch || int32(s.Leader) != e.State.Leader || int32(s.Voted.ID) != e.State.Voted) {
-		return fmt.Errorf("%s: election of the event is not the one that was saved", e.Action)
+		return fmt.Errorf("%s: the event's election differs from the saved election", e.Action)
 	}
 	return nil
 }
 
-// dataVersion is that of the quorum-state file: the voters are in it as long as they are
-// not in the log.
+// dataVersion returns the format version of the quorum-state file. The file lists the voters only while the quorum
+// is static.
 func (d *Driver) dataVersion(dynamic bool) int16 {
 	if dynamic {
 		return 1

@@ -16,7 +16,7 @@ import (
 
 var errStop = errors.New("stop")
 
-// hooks note what they are called with, and fail at a call.
+// hooks records its calls, and can fail a chosen call.
 type hooks struct {
 	calls    []string
 	events   []event.Event
@@ -75,7 +75,7 @@ func open(t *testing.T, disk fs.FS) *Driver {
 	return d
 }
 
-// ops of a leader that takes over epoch 4 and appends two records.
+// election returns the op that persists a leader's election in an epoch.
 func election(epoch core.Epoch) core.Op {
 	return core.Op{Kind: core.OpPersist, Election: core.Election{Epoch: epoch, Leader: 1, Voted: core.NoKey}}
 }
@@ -122,7 +122,7 @@ func TestApply(t *testing.T) {
 	require.NotEqual(t, one.Digest, two.Digest)
 	require.Equal(t, two.Digest, h.events[2].State.Digest)
 
-	// A response: the records are read for the event, and sent once.
+	// A response's records are read for the event, and sent once.
 	recv := &event.Message{Kind: event.Fetch}
 	answer := core.Op{Kind: core.OpSendResponse, Conn: 9, Message: core.Message{Kind: core.Fetch, Response: true, Offset: 1}, ReadTo: 3, MaxBytes: 1}
 	require.NoError(t, d.Apply(&core.Input{}, Link{Conn: event.Conn{N: 77}}, []core.Op{
@@ -137,7 +137,7 @@ func TestApply(t *testing.T) {
 	require.NoError(t, TakeBatches(&m))
 	require.Equal(t, []core.BatchInfo{{Base: 1, End: 3, Epoch: 4, Count: 2, Size: len(m.Records)}}, m.Batches)
 
-	// Without events too.
+	// The records are also read when there are no events.
 	require.NoError(t, d.Apply(nil, Link{}, []core.Op{answer}, h))
 	require.Equal(t, h.answers[0].Records, h.answers[1].Records)
 
@@ -163,7 +163,7 @@ func TestApply(t *testing.T) {
 	}, again.Disk())
 }
 
-// TestApplyRefuses: a core and a disk that do not agree stop the replica.
+// A mismatch between the core and the disk stops the replica.
 func TestApplyRefuses(t *testing.T) {
 	durable := func(d event.Durable) func(*event.Event) {
 		return func(e *event.Event) { e.Durable = &d }
@@ -190,7 +190,7 @@ func TestApplyRefuses(t *testing.T) {
 	}
 }
 
-// TestApplyStops: after any error nothing more is carried out.
+// Apply executes no further ops after an error.
 func TestApplyStops(t *testing.T) {
 	for n := 1; n <= 4; n++ {
 		h := &hooks{failAt: n}
@@ -215,8 +215,7 @@ func TestApplyStops(t *testing.T) {
 	require.GreaterOrEqual(t, all, 7) // the file, its name, two batches
 }
 
-// TestUnrecorded: what an action left on disk can be told after a crash at any
-// of its operations.
+// After a crash at any operation of an action, Unrecorded describes the action's changes to the disk.
 func TestUnrecorded(t *testing.T) {
 	whole := &hooks{}
 	require.NoError(t, open(t, fs.NewDouble()).Apply(nil, Link{}, lead(), whole))
@@ -244,7 +243,7 @@ func TestUnrecorded(t *testing.T) {
 	require.NotZero(t, elections)
 	require.Equal(t, 2, appends)
 
-	// A truncation, before and after it was done.
+	// Interrupt a truncation before and after it reaches the disk.
 	for _, done := range []bool{false, true} {
 		disk := fs.NewDouble()
 		d := open(t, disk)
@@ -262,7 +261,7 @@ func TestUnrecorded(t *testing.T) {
 		require.EqualValues(t, 1, u.Event.Log.Truncated)
 	}
 
-	// Nothing written, nothing to tell.
+	// Without a write, there is nothing to report.
 	d := open(t, fs.NewDouble())
 	require.Error(t, d.Apply(nil, Link{}, []core.Op{happened("SendFetch", 0, nil)}, &hooks{failAt: 1}))
 	require.False(t, d.Interrupted())
@@ -296,8 +295,8 @@ func TestTakeBatches(t *testing.T) {
 	require.NoError(t, TakeBatches(&m))
 }
 
-// TestRefusedUntouched: what Open refuses is as it was, whichever file it is about.
-func TestRefusedUntouched(t *testing.T) {
+// Open leaves a rejected directory unchanged, whichever file is invalid.
+func TestFailedOpenChangesNothing(t *testing.T) {
 	clean := fs.NewDouble()
 	d := open(t, clean)
 	require.NoError(t, d.Apply(nil, Link{}, lead(), &hooks{}))
@@ -334,7 +333,7 @@ func TestRefusedUntouched(t *testing.T) {
 		require.Equal(t, before, all(disk), what)
 	}
 
-	// A log of an epoch that no leader has.
+	// A log with records in epoch 0, which has no leader.
 	disk := fs.NewDouble()
 	l, _, err := log.Open(disk, "metadata", log.Config{})
 	require.NoError(t, err)
@@ -347,7 +346,7 @@ func TestRefusedUntouched(t *testing.T) {
 	require.Equal(t, before, all(disk))
 }
 
-// Without a trace nothing is kept for its events.
+// Without a trace, the driver retains no data for events.
 func TestWithoutTrace(t *testing.T) {
 	d := open(t, fs.NewDouble())
 	for end := core.Offset(1); end < 100; end++ {

@@ -32,16 +32,16 @@ func (e *VotersError) Unsafe() bool {
 
 func (e *VotersError) Error() string {
 	if len(e.Configured) == 0 {
-		return fmt.Sprintf("%s: the quorum is static, with voters %s, and none are configured: no leader can be elected without them", e.File, IDs(e.Disk))
+		return fmt.Sprintf("%s: the directory belongs to a static quorum with voters %s, but no voters are configured: configure them, or no leader can be elected", e.File, IDs(e.Disk))
 	}
 	if !e.Unsafe() {
 		return fmt.Sprintf("%s: the voters were %s, and are configured as %s", e.File, IDs(e.Disk), IDs(e.Configured))
 	}
-	return fmt.Sprintf("%s: the voters were %s, and are configured as %s: a majority of these may lack the committed records, which would be lost",
+	return fmt.Sprintf("%s: the voters were %s, and are configured as %s: a majority of the new voters may lack committed records, which would be lost",
 		e.File, IDs(e.Disk), IDs(e.Configured))
 }
 
-// IDs are replicas in words.
+// IDs formats a list of replica ids for messages.
 func IDs(ids []core.ReplicaID) string {
 	words := make([]string, len(ids))
 	for i, id := range ids {
@@ -59,9 +59,9 @@ func without(a, b []core.ReplicaID) (left []core.ReplicaID) {
 	return left
 }
 
-// CheckVoters compares the static voters of a configuration with those of the directory of a log, and
-// changes nothing. It returns a [*VotersError] if they differ and the replica is in either set; an
-// observer decides nothing.
+// CheckVoters compares the configured static voters with the voters recorded in a log directory, without changing
+// anything. It returns a [*VotersError] if they differ and the replica is in either set. An observer is exempt
+// because it does not vote.
 func CheckVoters(fsys fs.FS, dir string, id core.ReplicaID, configured []core.ReplicaID) error {
 	name := path.Join(dir, quorumstate.FileName)
 	disk, err := quorumstate.Voters(fsys, name)
@@ -78,14 +78,14 @@ func CheckVoters(fsys fs.FS, dir string, id core.ReplicaID, configured []core.Re
 	}
 	for _, dynamic := range []func(fs.FS, string) (bool, error){IsDynamic, hasVoterSets} {
 		if is, err := dynamic(fsys, dir); is || err != nil {
-			return err // the file is from before the replica learned that
+			return err // the file may predate the switch to a dynamic quorum
 		}
 	}
 	return e
 }
 
-// IsDynamic reports whether a directory is known to be of a dynamic quorum by quorum-state or a
-// checkpoint beside the log. It changes nothing.
+// IsDynamic reports whether the quorum-state file or a checkpoint in the directory shows a dynamic quorum. It
+// changes nothing.
 func IsDynamic(fsys fs.FS, dir string) (bool, error) {
 	if b, err := fs.ReadFile(fsys, path.Join(dir, quorumstate.FileName)); err == nil {
 		if _, version, err := quorumstate.Decode(b); err != nil || version == 1 {
@@ -111,7 +111,7 @@ func IsDynamic(fsys fs.FS, dir string) (bool, error) {
 	return false, err
 }
 
-// errRead ends the opening of a log before anything is changed.
+// errRead aborts opening a log before anything is changed.
 var errRead = errors.New("only read")
 
 // hasVoterSets reports whether a log has voter sets.

@@ -30,7 +30,7 @@ func TestCheckVoters(t *testing.T) {
 		{"shrunk by one", []int32{1, 2, 3}, 1, replicas(2, 1), "the voters were [1, 2, 3], and are configured as [1, 2]", false},
 		{"shrunk by two", []int32{1, 2, 3}, 1, replicas(1), "the voters were [1, 2, 3], and are configured as [1]: a majority", true},
 		{"one exchanged", []int32{1, 2, 3}, 1, replicas(1, 2, 4), "the voters were [1, 2, 3], and are configured as [1, 2, 4]: a majority", true},
-		{"none configured", []int32{1, 2, 3}, 1, nil, "the quorum is static, with voters [1, 2, 3], and none are configured", true},
+		{"none configured", []int32{1, 2, 3}, 1, nil, "the directory belongs to a static quorum with voters [1, 2, 3], but no voters are configured", true},
 		{"no voter any more", []int32{1, 2, 3}, 3, replicas(1, 2), "the voters were [1, 2, 3], and are configured as [1, 2]", false},
 		{"a voter again", []int32{1, 2}, 3, replicas(1, 2, 3), "the voters were [1, 2], and are configured as [1, 2, 3]", false},
 		{"an observer", []int32{1}, 9, replicas(1, 2, 3), "", false},
@@ -51,7 +51,7 @@ func TestCheckVoters(t *testing.T) {
 		require.Contains(t, err.Error(), "d/quorum-state: "+c.says, c.name)
 		require.Equal(t, c.unsafe, e.Unsafe(), c.name)
 
-		// Voters in a checkpoint or in the log count, and not those of a file from before.
+		// Voters in a checkpoint or in the log override those in an older quorum-state file.
 		w, err := snapshot.Create(disk, "d", snapshot.ID{}, 1, log.KRaftVersionControl(1), log.KRaftVotersControl([]log.Voter{{ID: 1}}))
 		require.NoError(t, err)
 		require.NoError(t, w.Freeze())
@@ -81,8 +81,7 @@ func TestNoteCommitted(t *testing.T) {
 	require.ErrorContains(t, err, `metadata/committed: "x\n" is not an offset`)
 }
 
-// The end that a leader names may lie inside a batch, and so may the offset of a follower, where
-// an epoch had two leaders.
+// If an epoch had two leaders, a diverging end offset or a fetch offset may lie inside a batch.
 func TestLocate(t *testing.T) {
 	d := open(t, fs.NewDouble())
 	require.NoError(t, d.Apply(nil, Link{}, lead(), &hooks{})) // batches from 0 and 1 to 3

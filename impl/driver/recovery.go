@@ -30,7 +30,7 @@ func checkRecovery(fsys fs.FS, dir string, l *log.Log, committed int64) error {
 		return &snapshot.CorruptError{File: path.Join(dir, missing.FileName()), Reason: "the file is missing: " + err.Error()}
 	}
 	if committed > max(l.EndOffset(), latest.End) {
-		return l.EndsTooEarly(fmt.Sprintf("%s records that it is committed up to offset %d", path.Join(dir, committedFile), committed))
+		return l.EndsTooEarly(fmt.Sprintf("%s shows that the log is committed up to offset %d", path.Join(dir, committedFile), committed))
 	}
 	if !found {
 		return nil

@@ -76,7 +76,7 @@ func (d *Driver) openSnapshots() error {
 		ids = ids[1:]
 	}
 	if start > 0 && len(ids) > 0 && ids[0].End > start {
-		// Kafka's log starts with a segment, and that is often before the snapshot.
+		// Kafka's log starts at a segment boundary, which is often before the snapshot.
 		if err := d.log.AdvanceStart(ids[0].End, ids[0].Epoch); err != nil {
 			return err
 		}
@@ -137,7 +137,7 @@ func (d *Driver) receive(op *core.Op) error {
 			if err != nil {
 				return err
 			}
-			if p.Size() > 0 { // of a process before, which this one did not ask for
+			if p.Size() > 0 { // discard a partial file left by an earlier process
 				if err := p.Discard(); err != nil {
 					return err
 				}
@@ -147,7 +147,7 @@ func (d *Driver) receive(op *core.Op) error {
 		}
 	}
 	if s.part == nil || s.part.ID() != id {
-		return fmt.Errorf("chunk at position %d of snapshot %s, which is not being received", op.Position, id)
+		return fmt.Errorf("received a chunk at position %d of snapshot %s, but no transfer of that snapshot is in progress", op.Position, id)
 	}
 	return s.part.Append(op.Position, op.Raw)
 }
@@ -168,14 +168,14 @@ func (d *Driver) abandon() error {
 	return d.snap.discard()
 }
 
-// VerifySnapshot checks a received snapshot, as OpVerifySnapshot asks, and flushes it. Errors:
-// ErrBadSnapshot, which goes to the core; others end the replica.
+// VerifySnapshot validates and flushes a received snapshot, for OpVerifySnapshot. The caller reports ErrBadSnapshot
+// to the core. Any other error stops the replica.
 func (d *Driver) VerifySnapshot(id core.SnapshotID) error {
 	s := &d.snap
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.part == nil || s.part.ID() != stored(id) {
-		return fmt.Errorf("snapshot %s was given up: %w", stored(id), ErrBadSnapshot)
+		return fmt.Errorf("the transfer of snapshot %s was abandoned: %w", stored(id), ErrBadSnapshot)
 	}
 	err := s.part.Verify()
 	var corrupt *snapshot.CorruptError
@@ -185,8 +185,8 @@ func (d *Driver) VerifySnapshot(id core.SnapshotID) error {
 	return err
 }
 
-// install gives a verified snapshot its name, durably, before it empties the log: a
-// crash in between is made up for by openSnapshots.
+// install durably renames a verified snapshot and then empties the log. After a crash between the two steps,
+// openSnapshots completes the install.
 func (d *Driver) install(op *core.Op) error {
 	s, id := &d.snap, stored(op.SnapshotID)
 	s.mu.Lock()
@@ -219,8 +219,8 @@ func (d *Driver) advance(op *core.Op) error {
 	return err
 }
 
-// deleteBefore deletes the snapshots that end before one, the zero checkpoint too: the log starts after
-// it, so the bootstrap records are committed (KIP-1170).
+// deleteBefore deletes the snapshots older than id. That includes the zero checkpoint: the log starts after it, so
+// the bootstrap records are committed (KIP-1170).
 func (d *Driver) deleteBefore(id snapshot.ID) error {
 	ids, err := snapshot.List(d.snap.fsys, d.dir)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// snapshotBytes are the bytes of a snapshot that another replica has.
+// snapshotBytes returns the bytes of another replica's snapshot.
 func snapshotBytes(t *testing.T, id core.SnapshotID) []byte {
 	disk := fs.NewDouble()
 	require.NoError(t, disk.Mkdir("d"))
@@ -39,8 +39,8 @@ func state(start, end int64) func(*event.Event) {
 
 var received = core.SnapshotID{End: 9, Epoch: 4}
 
-// install are the ops of a follower that receives a snapshot in two chunks and installs
-// it; between the two comes VerifySnapshot.
+// install returns the ops with which a follower receives a snapshot in two chunks, and the ops that install it.
+// Call VerifySnapshot in between.
 func install(raw []byte) (chunks, install []core.Op) {
 	chunks = []core.Op{
 		{Kind: core.OpReceiveSnapshot, SnapshotID: received, Epoch: 4, Raw: raw[:50]},
@@ -83,7 +83,7 @@ func TestInstallSnapshot(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []snapshot.ID{stored(received)}, ids, "the older one is gone")
 
-	// A leader serves it: exactly what the core asks for.
+	// A leader serves exactly the requested byte range.
 	for _, c := range [][2]int{{0, 10}, {10, len(raw) - 10}, {len(raw) - 1, 1}} {
 		m := core.Message{Kind: core.FetchSnapshot, Response: true, SnapshotID: received, Position: int64(c[0]), Size: int64(len(raw))}
 		require.NoError(t, d.Apply(nil, Link{}, []core.Op{{Kind: core.OpSendResponse, Message: m, MaxBytes: int32(c[1])}}, h))
@@ -96,7 +96,7 @@ func TestInstallSnapshot(t *testing.T) {
 	m.SnapshotID.End++
 	require.ErrorIs(t, d.Apply(nil, Link{}, []core.Op{{Kind: core.OpSendResponse, Message: m, MaxBytes: 1}}, h), fs.ErrNotExist)
 
-	// The log goes on after it, also after a crash.
+	// The log continues after the snapshot, even after a crash.
 	require.NoError(t, d.Apply(nil, Link{}, []core.Op{
 		{Kind: core.OpAppendData, Base: 9, End: 10, Epoch: 4, Records: [][]byte{{1}}}, happened("Append", 10, changed),
 	}, h))
@@ -110,7 +110,7 @@ func TestInstallSnapshot(t *testing.T) {
 	require.True(t, again.rebased)
 }
 
-// Whoever knows the digest of a snapshot keeps the digests of the log going.
+// With SnapshotDigest set, the log's digests continue after an install.
 func TestInstallSnapshotWithDigest(t *testing.T) {
 	disk := fs.NewDouble()
 	cfg := config()
@@ -135,8 +135,8 @@ func TestInstallSnapshotWithDigest(t *testing.T) {
 	require.False(t, again.rebased)
 }
 
-// A crash at any operation of receive and install, with any of what was not flushed
-// kept, leaves the old log or the new one, and a snapshot that is whole.
+// A crash at any operation of receive and install leaves either the old or the new log and no incomplete snapshot,
+// whichever unflushed writes survive.
 func TestCrashInInstall(t *testing.T) {
 	raw := snapshotBytes(t, received)
 	chunks, ops := install(raw)
@@ -191,7 +191,7 @@ func TestCrashInInstall(t *testing.T) {
 	require.NotZero(t, installed)
 }
 
-// The same for the log start.
+// A crash while the log start advances leaves either the old or the new log.
 func TestCrashInAdvanceLogStart(t *testing.T) {
 	id := core.SnapshotID{End: 3, Epoch: 4}
 	points, moved := 0, 0
@@ -244,7 +244,7 @@ func TestSnapshotRefusals(t *testing.T) {
 	require.NoError(t, d.Apply(nil, Link{}, op(0, raw[:20]), h))
 	require.ErrorIs(t, d.VerifySnapshot(received), ErrBadSnapshot, "a part")
 	require.Error(t, d.Apply(nil, Link{}, op(19, raw[19:]), h))
-	require.NoError(t, d.Apply(nil, Link{}, op(0, raw[:30]), h), "position 0 begins anew")
+	require.NoError(t, d.Apply(nil, Link{}, op(0, raw[:30]), h), "position 0 restarts the file")
 	require.NoError(t, d.Apply(nil, Link{}, op(30, raw[30:]), h))
 	require.NoError(t, d.VerifySnapshot(received))
 	require.ErrorIs(t, d.VerifySnapshot(core.SnapshotID{End: 8, Epoch: 4}), ErrBadSnapshot)
@@ -265,7 +265,7 @@ func TestSnapshotRefusals(t *testing.T) {
 	require.NoError(t, d.Apply(nil, Link{}, op(0, bad), h))
 	require.ErrorIs(t, d.VerifySnapshot(received), ErrBadSnapshot)
 
-	// What a process before has received is not what this one asked for.
+	// A partial snapshot from an earlier process is discarded.
 	disk := fs.NewDouble()
 	d = open(t, disk)
 	require.NoError(t, d.Apply(nil, Link{}, op(0, raw[:200]), h))
@@ -275,7 +275,8 @@ func TestSnapshotRefusals(t *testing.T) {
 	require.NoError(t, d.VerifySnapshot(received))
 }
 
-// Directories that Kafka would not start with either, or has left so.
+// TestOpenWithSnapshots opens directories that Kafka would also reject, and directories that Kafka may leave
+// behind.
 func TestOpenWithSnapshots(t *testing.T) {
 	disk := fs.NewDouble()
 	d := open(t, disk)

@@ -40,9 +40,8 @@ type Unrecorded struct {
 	HasElection bool
 }
 
-// Unrecorded is nil unless Interrupted. It carries the changes of the log out on
-// scratch, which must hold the log with at least all that was recorded, to learn
-// their runs and digests.
+// Unrecorded returns the interrupted action, or nil unless Interrupted is true. It replays the action's log changes
+// on scratch to compute their runs and digests. scratch must hold the log with at least all recorded changes.
 func (d *Driver) Unrecorded(scratch fs.FS) (*Unrecorded, error) {
 	var logOps []*core.Op
 	u := &Unrecorded{}
@@ -111,10 +110,10 @@ func (d *Driver) redo(recorded int64, ops []*core.Op) error {
 	return nil
 }
 
-// redoCut is for a truncation that has been carried out already.
+// redoCut handles a truncation that has already been executed.
 func (d *Driver) redoCut(recorded int64, ops []*core.Op) error {
 	if len(ops) == 0 || ops[0].Kind != core.OpTruncate {
-		return fmt.Errorf("log ends at %d, before what was recorded up to %d", d.log.EndOffset(), recorded)
+		return fmt.Errorf("the log ends at %d, before the recorded end %d", d.log.EndOffset(), recorded)
 	}
 	end := int64(ops[0].End)
 	if d.log.EndOffset() < end {
@@ -128,7 +127,7 @@ func (d *Driver) redoCut(recorded int64, ops []*core.Op) error {
 	return nil
 }
 
-// redoInstall is for a snapshot that has its name: without it nothing has happened.
+// redoInstall handles an interrupted install. The install has no effect until the snapshot is renamed.
 func (d *Driver) redoInstall(op *core.Op) error {
 	id := stored(op.SnapshotID)
 	r, err := snapshot.Open(d.snap.fsys, d.dir, id)

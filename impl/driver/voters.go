@@ -13,25 +13,25 @@ import (
 // The core keeps a voter's endpoints and versions as an opaque string: a KRaftVoters record of that
 // voter alone, without its key.
 
-// Info is that text of a voter.
+// Info encodes a voter's endpoints and versions for core.Voter.Info.
 func Info(v log.Voter) string {
 	v.ID, v.Directory = 0, [16]byte{}
 	return string(log.KRaftVotersControl([]log.Voter{v}).Value)
 }
 
-// CoreVoter is a voter as the core has it.
+// CoreVoter converts a voter from its record form to the core's form.
 func CoreVoter(v log.Voter) core.Voter {
 	return core.Voter{Key: core.ReplicaKey{ID: core.ReplicaID(v.ID), Directory: v.Directory}, Info: Info(v)}
 }
 
-// Voter is a voter of the core as a record has it. One without a text (of a static set)
-// listens nowhere and can do nothing.
+// Voter converts a voter from the core's form to its record form. A static voter has no Info, and so gets no
+// endpoints or versions.
 func Voter(v core.Voter) log.Voter {
 	var known log.Voter
 	if v.Info != "" {
 		all, err := log.ParseKRaftVoters([]byte(v.Info))
 		if err != nil || len(all) != 1 {
-			panic(fmt.Sprintf("driver: the text of voter %d is none of ours: %v", v.Key.ID, err))
+			panic(fmt.Sprintf("driver: cannot decode the Info of voter %d: %v", v.Key.ID, err))
 		}
 		known = all[0]
 	}
@@ -46,7 +46,7 @@ func coreVoters(voters []log.Voter) (set []core.Voter) {
 	return set
 }
 
-// Voters are those of a set of the core.
+// Voters applies [Voter] to each member of a voter set.
 func Voters(set []core.Voter) (voters []log.Voter) {
 	for _, v := range set {
 		voters = append(voters, Voter(v))
@@ -54,8 +54,8 @@ func Voters(set []core.Voter) (voters []log.Voter) {
 	return voters
 }
 
-// SnapshotControls are the records that follow the header of a snapshot that a replica takes:
-// the voter set that was in force at its end, if kraft.version was 1.
+// SnapshotControls returns the control records that follow a snapshot's header: the voter set at the snapshot's
+// end, if kraft.version is 1.
 func SnapshotControls(set *core.VoterSet) []log.ControlRecord {
 	if !set.Dynamic() {
 		return nil
@@ -63,13 +63,13 @@ func SnapshotControls(set *core.VoterSet) []log.ControlRecord {
 	return []log.ControlRecord{log.KRaftVersionControl(1), log.KRaftVotersControl(Voters(set.Voters))}
 }
 
-// dynamicSet are the records that make a voter set, and kraft.version 1.
+// dynamicSet returns the control records for kraft.version 1 and a voter set.
 func dynamicSet(set []core.Voter) []log.ControlRecord {
 	return SnapshotControls(&core.VoterSet{Voters: set})
 }
 
-// openVoterSets completes DiskState with the voter sets: the one in force at the log start, and those of
-// the log. (KRaftControlRecordStateMachine.updateState)
+// openVoterSets adds the voter set at the log start and the sets in the log to DiskState.
+// (KRaftControlRecordStateMachine.updateState)
 func (d *Driver) openVoterSets() error {
 	before, offset := snapshot.ID{}, core.ZeroCheckpoint
 	if d.disk.LogStart > 0 {
@@ -100,8 +100,8 @@ func (d *Driver) openVoterSets() error {
 	return nil
 }
 
-// recovers reports whether a batch opens an epoch for which nobody voted. Only a recovery writes that.
-func recovers(b log.Batch) bool {
+// isRecoveryBatch reports whether a batch starts an epoch without any votes. Only a recovery writes such a batch.
+func isRecoveryBatch(b log.Batch) bool {
 	change, err := b.LeaderChange()
 	return err == nil && len(change.Granting) == 0
 }
@@ -112,14 +112,14 @@ func (d *Driver) noteRecovered(offset int64) error {
 	if err := d.log.Read(&span, offset, 1, d.log.EndOffset()); err != nil {
 		return err
 	}
-	if it := log.NewBatches(span.Bytes); it.Next() && recovers(it.Batch()) {
+	if it := log.NewBatches(span.Bytes); it.Next() && isRecoveryBatch(it.Batch()) {
 		d.disk.Recovered = append(d.disk.Recovered, core.Offset(offset))
 	}
 	return nil
 }
 
-// VerifiedVoters are the voters in the header of the snapshot that VerifySnapshot has found
-// good, for InputSnapshotVerified; nil if it has none.
+// VerifiedVoters returns the voters in the header of the last verified snapshot, or nil. They are for
+// InputSnapshotVerified.
 func (d *Driver) VerifiedVoters() []core.Voter {
 	d.snap.mu.Lock()
 	defer d.snap.mu.Unlock()
@@ -129,7 +129,7 @@ func (d *Driver) VerifiedVoters() []core.Voter {
 	return coreVoters(d.snap.part.Voters())
 }
 
-// controls are the records of a control batch with more than a LeaderChange.
+// controls returns the records of a control batch that holds more than a LeaderChange record.
 func controls(b log.Batch) (list []core.ControlRecord, err error) {
 	more := false
 	err = b.Controls(func(r log.Record, voters []log.Voter) error {

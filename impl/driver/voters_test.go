@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Voter sets that follow each other stay apart in what a recording begins with, also where
-// the log is read in several parts, and it can be read.
+// Consecutive voter sets stay separate in the first event of a recording, even if the log is read in several parts,
+// and the event can be read back.
 func TestRecordsOfVoterSets(t *testing.T) {
 	d := open(t, fs.NewDouble())
 	defer d.Close()
@@ -47,7 +47,7 @@ func TestRecordsOfVoterSets(t *testing.T) {
 		require.Equal(t, want, got.Attach.Log)
 	}
 
-	// What no reader takes is not written.
+	// An event that readers would reject is not written.
 	e := event.Event{Attach: new(event.Attach)}
 	merged := event.Run{Epoch: 4, Kind: event.KRaftVoters, Count: 2, Voters: nodes(1, 3)}
 	require.ErrorContains(t, d.attachRecords(&e, Records{End: 5, Runs: append(want[:2:2], merged)}), "attach.log[2]: a run of 2 KRaftVoters records")

@@ -12,19 +12,19 @@ type Trouble uint8
 
 // The exported troubles are results of a probe. The others are found in a peer's response.
 const (
-	// Fine: it has answered.
+	// Fine means that the peer responded.
 	Fine Trouble = iota
-	// Silent means that nothing responds at its address.
+	// Silent means that nothing responds at the peer's address.
 	Silent
-	// Nameless: its name does not resolve.
+	// Nameless means that the peer's host name does not resolve.
 	Nameless
-	// Insecure: the TLS handshake fails.
+	// Insecure means that the TLS handshake fails.
 	Insecure
-	// Foreign: the server at its address is not a controller.
+	// Foreign means that the server at the peer's address is not a controller.
 	Foreign
-	// Refuses means that it refuses this node's requests.
+	// Refuses means that the peer rejects this node's requests.
 	Refuses
-	// Unauthenticated: the SASL login fails.
+	// Unauthenticated means that the SASL login fails.
 	Unauthenticated
 
 	otherCluster
@@ -54,7 +54,7 @@ func (v *View) check(p *Peer) finding {
 	case Silent:
 		return found(Silent, "no answer%s", reason)
 	case Nameless:
-		return found(Nameless, "no such name is known here%s", reason)
+		return found(Nameless, "the host name does not resolve%s", reason)
 	case Insecure:
 		return found(Insecure, "no TLS%s", reason)
 	case Unauthenticated:
@@ -62,7 +62,7 @@ func (v *View) check(p *Peer) finding {
 	case Foreign:
 		return found(Foreign, "no controller answers%s", reason)
 	default:
-		return found(Refuses, "it refuses this node%s", reason)
+		return found(Refuses, "this node's requests are refused%s", reason)
 	}
 	s := &p.Says
 	known := p.Key.ID != core.NoReplica && s.Key.ID != core.NoReplica
@@ -72,13 +72,13 @@ func (v *View) check(p *Peer) finding {
 		if v.File != "" {
 			file = " (" + v.File + ")"
 		}
-		return found(otherCluster, "of cluster %s, while this node is of cluster %s%s", s.ClusterID, v.Self.ClusterID, file)
+		return found(otherCluster, "belongs to cluster %s, while this node is of cluster %s%s", s.ClusterID, v.Self.ClusterID, file)
 	case known && p.Key.ID != s.Key.ID:
-		return found(otherNode, "node %d answers there", s.Key.ID)
+		return found(otherNode, "node %d responds at that address", s.Key.ID)
 	case known && !same(p.Key, s.Key):
-		return found(otherDisk, "its directory id is %s, and that of the voter %s: the disk is another", s.Key.Directory, p.Key.Directory)
+		return found(otherDisk, "its directory id is %s, but the voter set has %s: the disk was replaced", s.Key.Directory, p.Key.Directory)
 	case v.votes() && len(s.Voters) > 0 && (!find(s.Voters, v.Self.Key) || !v.Dynamic && ids(s.Voters) != ids(v.Self.Voters)):
-		return found(otherVoters, "the voters there are %s, and here %s", texts(s.Voters), texts(v.Self.Voters))
+		return found(otherVoters, "the voters there are %s, but this node has %s", texts(s.Voters), texts(v.Self.Voters))
 	}
 	return finding{}
 }
@@ -88,28 +88,28 @@ func (v *View) advice(kind Trouble) string {
 	switch kind {
 	case Silent:
 		if v.Dynamic {
-			return "Start what does not run. If addresses have changed, controller.quorum.bootstrap.servers must list the current ones on all nodes"
+			return "Start the stopped nodes. If addresses have changed, controller.quorum.bootstrap.servers must list the current addresses on all nodes"
 		}
-		return "Start what does not run, or correct its address in controller.quorum.voters, at all nodes"
+		return "Start the stopped nodes, or correct their addresses in controller.quorum.voters on all nodes"
 	case Nameless:
-		return "Correct the name, or the name service. In Kubernetes the headless service needs publishNotReadyAddresses, since nodes must find each other before they are ready"
+		return "Correct the host name or the DNS setup. In Kubernetes the headless service needs publishNotReadyAddresses, since nodes must find each other before they are ready"
 	case Insecure:
 		return "Both ends need SSL in listener.security.protocol.map, and certificates that the other trusts (ssl.truststore.location)"
 	case Unauthenticated:
 		return "The username and password in this node's JAAS configuration must be a user_NAME option on all controllers, with the same security protocol and mechanism"
 	case Foreign:
-		return "The address must be that of the listener in controller.listener.names, and both ends must use the same security protocol"
+		return "The address must belong to the listener in controller.listener.names, and both ends must use the same security protocol"
 	case Refuses:
 		return "Add this node's principal to super.users on the nodes that refuse it"
 	case otherCluster:
-		return "If one id is mistyped, correct cluster.id in the meta.properties that has it, in each log directory, and start that node again; else the address is that of a node of another cluster"
+		return "If a cluster id is mistyped, correct cluster.id in meta.properties in each log directory of that node, and restart the node. Otherwise the address belongs to a node of another cluster"
 	case otherNode:
-		return "Each node needs an address of its own: correct the voters, or what listens there"
+		return "Each node needs its own address: correct the voter addresses or the listeners"
 	case otherDisk:
-		return "Give the node its old disk back. Once there is a leader, a new disk can take the place of the old one: kraftd quorum remove-controller, then add-controller"
+		return "Restore the node's old disk. Once there is a leader, you can instead replace the voter: kraftd quorum remove-controller, then add-controller"
 	}
 	if v.Dynamic {
-		return "The nodes were not formatted with the same -initial-controllers, or one was removed: format the nodes without data again"
+		return "The nodes were not formatted with the same -initial-controllers, or a voter was removed: reformat the nodes that hold no data"
 	}
-	return "controller.quorum.voters must be the same at all nodes"
+	return "controller.quorum.voters must be the same on all nodes"
 }

@@ -35,11 +35,11 @@ type Voter struct {
 // Replica is the state that a replica reports.
 type Replica struct {
 	Key       core.ReplicaKey
-	ClusterID string         // empty if it has none, or did not report it
+	ClusterID string         // empty if unset or not reported
 	Epoch     core.Epoch     //
-	Leader    core.ReplicaID // NoReplica: it knows none
-	LogEnd    core.Offset    // UnknownOffset if it did not report it
-	Voters    []Voter        // nil if it has none, or did not report them
+	Leader    core.ReplicaID // NoReplica if no leader is known
+	LogEnd    core.Offset    // UnknownOffset if not reported
+	Voters    []Voter        // nil if unset or not reported
 }
 
 // Peer is the result of probing another node.
@@ -48,7 +48,7 @@ type Peer struct {
 	// Trouble is the result of the probe, and Reason the error from the system or the peer.
 	Trouble Trouble
 	Reason  string
-	Since   time.Time     // of the trouble
+	Since   time.Time     // when the trouble began
 	Trip    time.Duration // the round-trip time of the last request
 	Says    Replica       // its reported state, if there was no trouble
 }
@@ -67,7 +67,7 @@ func Even(n int) string {
 	if n == 0 || n%2 == 1 {
 		return ""
 	}
-	return fmt.Sprintf("%s survive the loss of %d, no more than %d would: an even number of voters gains nothing. %d survive the loss of %d",
+	return fmt.Sprintf("%s survive the loss of %d, the same as %d: an even number of voters gains nothing. %d survive the loss of %d",
 		count(n, "voter"), n-Needed(n), n-1, n+1, n+1-Needed(n+1))
 }
 
@@ -78,8 +78,8 @@ func count(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// Cause returns why there is no leader: the troubles that keep voters out of an election if no
-// majority remains, and otherwise what the remaining voters report.
+// Cause returns why there is no leader. If no majority is available, it lists the problems of the missing voters.
+// Otherwise it uses the states that the available voters report.
 func (v *View) Cause() Cause {
 	var found []finding
 	voters := len(v.Self.Voters)
@@ -99,16 +99,16 @@ func (v *View) Cause() Cause {
 	case voters == 0:
 		return v.noVoters(found)
 	case !v.votes():
-		return v.observes(found)
+		return v.observerCause(found)
 	case part >= Needed(voters):
-		return v.undecided(found)
+		return v.undecidedCause(found)
 	}
 	head := fmt.Sprintf("%d of %s must take part in an election, and %s", Needed(voters), count(voters, "voter"), only(part))
 	if voters == 2 {
-		head += " (2 voters survive the loss of 0, 3 that of 1)"
+		head += " (2 voters tolerate no failure; 3 voters tolerate one)"
 	}
 	if i := slices.IndexFunc(v.Self.Voters, func(w Voter) bool { return same(w.Key, v.Self.Key) }); v.Dynamic && v.Self.Voters[i].Addr != v.Addr {
-		head += fmt.Sprintf(". Addresses have changed: the log has this node at %s, and it is at %s", v.Self.Voters[i].Addr, v.Addr)
+		head += fmt.Sprintf(". Addresses have changed: the log lists this node at %s, but it is at %s", v.Self.Voters[i].Addr, v.Addr)
 	}
 	return v.cause("few", head, found)
 }
@@ -133,11 +133,11 @@ func same(a, b core.ReplicaKey) bool {
 	return a.ID == b.ID && (a.Directory == b.Directory || a.Directory == none || b.Directory == none)
 }
 
-// observes returns the cause for an observer, which depends on a voter to lead.
-func (v *View) observes(found []finding) Cause {
-	head := "this node is no voter, and needs one that leads"
-	if ok := v.answering(); len(ok) > 0 {
-		return v.cause("observer", fmt.Sprintf("%s: no leader is known to %s. Ask there for the reason: kraftd quorum describe -status -bootstrap-controller %s",
+// observerCause returns the cause for an observer, which depends on a voter to lead.
+func (v *View) observerCause(found []finding) Cause {
+	head := "this node is not a voter, so it depends on the voters to elect a leader"
+	if ok := v.healthyPeers(); len(ok) > 0 {
+		return v.cause("observer", fmt.Sprintf("%s: no leader is known to %s. For the reason, run: kraftd quorum describe -status -bootstrap-controller %s",
 			head, strings.Join(names(ok), ", "), ok[0].Addr), found)
 	}
 	return v.cause("observer", head, found)
@@ -145,51 +145,51 @@ func (v *View) observes(found []finding) Cause {
 
 // noVoters returns the cause when no node has a voter set.
 func (v *View) noVoters(found []finding) Cause {
-	const hint = "this node knows no voters, as one that is to join a quorum (-no-initial-controllers)"
-	ok := v.answering()
+	const hint = "this node has no voter set, because it was formatted to join a quorum (-no-initial-controllers)"
+	ok := v.healthyPeers()
 	if len(ok) == 0 {
-		return v.cause("no voters", hint+", and finds nobody who does", found)
+		return v.cause("no voters", hint+", and it cannot reach a node that has one", found)
 	}
 	if slices.ContainsFunc(ok, func(p *Peer) bool { return len(p.Says.Voters) > 0 || p.Says.LogEnd == core.UnknownOffset }) {
-		return v.observes(found)
+		return v.observerCause(found)
 	}
-	return v.cause("no voters", fmt.Sprintf("%s, and so was every node that answers (%s). One must begin: format one node anew with -standalone, "+
+	return v.cause("no voters", fmt.Sprintf("%s, as was every reachable node (%s). To start the quorum, reformat one node with -standalone, "+
 		"and add the others (kraftd quorum add-controller)", hint, strings.Join(names(ok), ", ")), found)
 }
 
-// undecided returns the cause when enough voters take part in elections, yet none wins.
-func (v *View) undecided(found []finding) Cause {
-	for _, p := range v.answering() {
+// undecidedCause returns the cause when enough voters take part in elections, yet none wins.
+func (v *View) undecidedCause(found []finding) Cause {
+	for _, p := range v.healthyPeers() {
 		if p.Says.Leader == core.NoReplica || p.Says.Epoch < v.Self.Epoch || p.Says.Leader == v.Self.Key.ID {
 			continue
 		}
 		about := slices.DeleteFunc(slices.Clone(found), func(f finding) bool { return f.peer.Key.ID != p.Says.Leader })
 		if len(about) > 0 {
-			return v.cause("leader not reached", fmt.Sprintf("%s has the leader %d, which this node cannot follow", name(p), p.Says.Leader), about)
+			return v.cause("leader not reached", fmt.Sprintf("%s reports leader %d, which this node cannot follow", name(p), p.Says.Leader), about)
 		}
 	}
 	if empty := v.empty(); len(empty) > 0 && Needed(len(v.Self.Voters)) > len(v.Self.Voters)-len(empty) {
-		return Cause{"new disks", fmt.Sprintf("most disks are new: the log of this node ends at offset %d, and there is nothing in those of %s. "+
-			"A leader among these would lose what is committed: give them their old disks back, or restore the directory of this node there",
+		return Cause{"new disks", fmt.Sprintf("most disks are new: this node's log ends at offset %d, but the logs of %s are empty. "+
+			"Electing one of those nodes would lose committed records: restore their old disks, or restore them from this node's directory",
 			v.Self.LogEnd, strings.Join(names(empty), ", "))}
 	}
-	for _, p := range v.answering() {
+	for _, p := range v.healthyPeers() {
 		if p.Trip*2 > v.Election && v.Election > 0 {
-			return Cause{"slow", fmt.Sprintf("the network is too slow for the timeouts: an answer of %s took %v, and controller.quorum.election.timeout.ms is %d. "+
-				"Set it to ten times that or more, and controller.quorum.fetch.timeout.ms to twice as much, at all nodes",
+			return Cause{"slow", fmt.Sprintf("the network is too slow for the timeouts: a response from %s took %v, and controller.quorum.election.timeout.ms is %d. "+
+				"On all nodes, set that timeout to at least ten times the response time, and controller.quorum.fetch.timeout.ms to twice the election timeout",
 				name(p), p.Trip.Round(time.Millisecond), v.Election.Milliseconds())}
 		}
 	}
 	if v.Without < 10*v.Election {
-		return Cause{} // bad luck, so far
+		return Cause{} // too early to rule out ordinary split votes
 	}
-	return v.cause("undecided", fmt.Sprintf("%s, which are enough, and no election has ended with a leader. If that goes on, the timeouts "+
-		"(controller.quorum.election.timeout.ms is %d) are too short for these machines", strings.Join(names(v.answering()), ", "), v.Election.Milliseconds()), found)
+	return v.cause("undecided", fmt.Sprintf("enough voters are reachable (%s), but no election has ended with a leader. If this continues, the timeouts "+
+		"(controller.quorum.election.timeout.ms is %d) are too short for these machines", strings.Join(names(v.healthyPeers()), ", "), v.Election.Milliseconds()), found)
 }
 
 // empty returns the peers with empty logs, if this node's log is not empty.
 func (v *View) empty() (list []*Peer) {
-	for _, p := range v.answering() {
+	for _, p := range v.healthyPeers() {
 		if v.Self.LogEnd > 0 && p.Says.LogEnd == 0 && p.Key.ID != core.NoReplica {
 			list = append(list, p)
 		}
@@ -197,8 +197,8 @@ func (v *View) empty() (list []*Peer) {
 	return list
 }
 
-// answering returns the peers without any trouble.
-func (v *View) answering() (list []*Peer) {
+// healthyPeers returns the peers without any trouble.
+func (v *View) healthyPeers() (list []*Peer) {
 	for i := range v.Peers {
 		if p := &v.Peers[i]; v.check(p).kind == Fine {
 			list = append(list, p)
@@ -223,8 +223,8 @@ func (v *View) Rival() Cause {
 	if len(rivals) == 0 {
 		return v.others()
 	}
-	return Cause{key, fmt.Sprintf("another leader in the same cluster (%s): %s; this node leads with the voters %s. Each is a quorum of its own, and none has what the others write. "+
-		"This comes of kraftd format -standalone at more than one node: keep one, format the others anew with -no-initial-controllers, and add them (kraftd quorum add-controller)",
+	return Cause{key, fmt.Sprintf("another leader in the same cluster (%s): %s; this node leads with the voters %s. These are separate quorums that do not replicate each other's writes. "+
+		"This happens after kraftd format -standalone on more than one node: keep one node, reformat the others with -no-initial-controllers, and add them (kraftd quorum add-controller)",
 		v.Self.ClusterID, strings.Join(rivals, ", "), ids(v.Self.Voters))}
 }
 
@@ -239,7 +239,7 @@ func (v *View) others() Cause {
 	if len(found) == 0 {
 		return Cause{}
 	}
-	return v.cause("voters", "there may be another leader some day, since not all nodes go by the same voters", found)
+	return v.cause("voters", "a second leader could be elected, because the nodes have different voter sets", found)
 }
 
 // cause builds a Cause from a first sentence, the findings, and one remedy for each kind of finding.

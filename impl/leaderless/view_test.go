@@ -38,7 +38,7 @@ func three() *View {
 	return v
 }
 
-// both changes the two other nodes.
+// both returns a function that applies do to both peers.
 func both(do func(p *Peer)) func(*View) {
 	return func(v *View) { do(&v.Peers[0]); do(&v.Peers[1]) }
 }
@@ -47,53 +47,53 @@ func TestCause(t *testing.T) {
 	silent := func(p *Peer) { p.Trouble, p.Reason, p.Since = Silent, "connection refused", since }
 	for name, c := range map[string]struct {
 		is   func(v *View)
-		says []string // none: there is no cause
+		says []string // expected texts; empty if there is no cause
 	}{
 		"nobody answers": {both(silent), []string{
 			"2 of 3 voters must take part in an election, and only this node does. " +
 				"Node 2 at h2:9093, node 3 at h3:9093: no answer since 2026-03-04T05:06:07Z (connection refused). " +
-				"Start what does not run, or correct its address in controller.quorum.voters, at all nodes",
+				"Start the stopped nodes, or correct their addresses in controller.quorum.voters on all nodes",
 		}},
 		"one of three is enough": {func(v *View) { silent(&v.Peers[0]); v.Without = time.Second }, nil},
 		"two voters": {func(v *View) { v.Self.Voters, v.Peers = voters(1, 2), v.Peers[:1]; silent(&v.Peers[0]) },
-			[]string{"2 of 2 voters must take part in an election, and only this node does (2 voters survive the loss of 0, 3 that of 1)"}},
+			[]string{"2 of 2 voters must take part in an election, and only this node does (2 voters tolerate no failure; 3 voters tolerate one)"}},
 		"the cluster ids differ": {both(func(p *Peer) { p.Says.ClusterID = "B" }), []string{
-			"h2:9093, node 3 at h3:9093: of cluster B, while this node is of cluster A (d/meta.properties)", "correct cluster.id",
+			"h2:9093, node 3 at h3:9093: belongs to cluster B, while this node is of cluster A (d/meta.properties)", "correct cluster.id",
 		}},
 		"two troubles": {func(v *View) { silent(&v.Peers[1]); v.Peers[0].Says.ClusterID = "B" },
-			[]string{"Node 3 at h3:9093: no answer", "; node 2 at h2:9093: of cluster B", "Start what does not run", "correct cluster.id"}},
-		"somebody else answers": {both(func(p *Peer) { p.Says.Key = key(1) }),
-			[]string{"Node 2 at h2:9093, node 3 at h3:9093: node 1 answers there", "an address of its own"}},
+			[]string{"Node 3 at h3:9093: no answer", "; node 2 at h2:9093: belongs to cluster B", "Start the stopped nodes", "correct cluster.id"}},
+		"another node responds": {both(func(p *Peer) { p.Says.Key = key(1) }),
+			[]string{"Node 2 at h2:9093, node 3 at h3:9093: node 1 responds at that address", "its own address"}},
 		"most voters have new disks": {both(func(p *Peer) { p.Says.Key.Directory = fresh }),
-			[]string{"its directory id is " + fresh.String() + ", and that of the voter " + old.String()}},
+			[]string{"its directory id is " + fresh.String() + ", but the voter set has " + old.String()}},
 		"most logs are empty": {both(func(p *Peer) { p.Says.LogEnd = 0 }),
-			[]string{"most disks are new: the log of this node ends at offset 9, and there is nothing in those of node 2 at h2:9093, node 3 at h3:9093"}},
+			[]string{"most disks are new: this node's log ends at offset 9, but the logs of node 2 at h2:9093, node 3 at h3:9093 are empty"}},
 		"the voters differ": {both(func(p *Peer) { p.Says.Voters = append(voters(1, 2), Voter{core.ReplicaKey{ID: 4}, "h4:1"}) }),
-			[]string{"the voters there are 1:" + old.String() + ",2:" + old.String() + ",4, and here 1:", "controller.quorum.voters must be the same at all nodes"}},
+			[]string{"the voters there are 1:" + old.String() + ",2:" + old.String() + ",4, but this node has 1:", "controller.quorum.voters must be the same on all nodes"}},
 		"the name is not known": {both(func(p *Peer) { p.Trouble, p.Reason = Nameless, "no such host" }),
-			[]string{"no such name is known here (no such host)", "publishNotReadyAddresses"}},
+			[]string{"the host name does not resolve (no such host)", "publishNotReadyAddresses"}},
 		"no TLS":           {both(func(p *Peer) { p.Trouble, p.Reason = Insecure, "x509: expired" }), []string{"no TLS (x509: expired)", "ssl.truststore.location"}},
 		"no controller":    {both(func(p *Peer) { p.Trouble, p.Reason = Foreign, "no Vote" }), []string{"no controller answers (no Vote)"}},
-		"refused":          {both(func(p *Peer) { p.Trouble, p.Reason = Refuses, "CLUSTER_AUTHORIZATION_FAILED" }), []string{"it refuses this node (CLUSTER_AUTHORIZATION_FAILED)", "super.users"}},
-		"slow":             {func(v *View) { v.Peers[0].Trip = 600 * time.Millisecond }, []string{"an answer of node 2 at h2:9093 took 600ms, and controller.quorum.election.timeout.ms is 1000"}},
-		"nothing is wrong": {func(*View) {}, []string{"node 2 at h2:9093, node 3 at h3:9093, which are enough, and no election has ended with a leader"}},
+		"refused":          {both(func(p *Peer) { p.Trouble, p.Reason = Refuses, "CLUSTER_AUTHORIZATION_FAILED" }), []string{"this node's requests are refused (CLUSTER_AUTHORIZATION_FAILED)", "super.users"}},
+		"slow":             {func(v *View) { v.Peers[0].Trip = 600 * time.Millisecond }, []string{"a response from node 2 at h2:9093 took 600ms, and controller.quorum.election.timeout.ms is 1000"}},
+		"nothing is wrong": {func(*View) {}, []string{"enough voters are reachable (node 2 at h2:9093, node 3 at h3:9093), but no election has ended with a leader"}},
 		"not for long":     {func(v *View) { v.Without = 3 * time.Second }, nil},
 		"the leader is not reached": {func(v *View) { silent(&v.Peers[1]); v.Peers[0].Says.Leader = 3 },
-			[]string{"node 2 at h2:9093 has the leader 3, which this node cannot follow. Node 3 at h3:9093: no answer since"}},
+			[]string{"node 2 at h2:9093 reports leader 3, which this node cannot follow. Node 3 at h3:9093: no answer since"}},
 		"the addresses have changed": {func(v *View) { both(silent)(v); v.Dynamic, v.Addr = true, "new:1" },
-			[]string{"the log has this node at h1:9093, and it is at new:1", "controller.quorum.bootstrap.servers must list the current ones"}},
+			[]string{"the log lists this node at h1:9093, but it is at new:1", "controller.quorum.bootstrap.servers must list the current addresses"}},
 		"no voter": {func(v *View) { v.Self.Key = key(4) },
-			[]string{"this node is no voter, and needs one that leads: no leader is known to node 2 at h2:9093, node 3 at h3:9093", "-bootstrap-controller h2:9093"}},
+			[]string{"this node is not a voter, so it depends on the voters to elect a leader: no leader is known to node 2 at h2:9093, node 3 at h3:9093", "-bootstrap-controller h2:9093"}},
 		"no voter, and nobody answers": {func(v *View) { both(silent)(v); v.Self.Key = key(4) },
-			[]string{"this node is no voter, and needs one that leads. Node 2 at h2:9093"}},
+			[]string{"this node is not a voter, so it depends on the voters to elect a leader. Node 2 at h2:9093"}},
 		"nobody began": {func(v *View) {
 			v.Dynamic, v.Self.Voters = true, nil
 			both(func(p *Peer) { p.Key, p.Says.Voters = core.NoKey, nil })(v)
-		}, []string{"as one that is to join a quorum", "and so was every node that answers (node 2 at h2:9093, node 3 at h3:9093)", "-standalone"}},
+		}, []string{"it was formatted to join a quorum", "as was every reachable node (node 2 at h2:9093, node 3 at h3:9093)", "-standalone"}},
 		"no voters, and nobody answers": {func(v *View) {
 			v.Dynamic, v.Self.Voters = true, nil
 			both(func(p *Peer) { silent(p); p.Key = core.NoKey })(v)
-		}, []string{"and finds nobody who does. The server at h2:9093, the server at h3:9093: no answer"}},
+		}, []string{"and it cannot reach a node that has one. The server at h2:9093, the server at h3:9093: no answer"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := three()
@@ -143,12 +143,12 @@ func TestRival(t *testing.T) {
 	v.Self.Leader = 1
 	require.Empty(t, v.Rival())
 	v.Peers[1].Says.Voters = voters(1, 3, 4)
-	require.Contains(t, v.Rival().Text, "not all nodes go by the same voters. Node 3 at h3:9093: the voters there are 1:")
+	require.Contains(t, v.Rival().Text, "the nodes have different voter sets. Node 3 at h3:9093: the voters there are 1:")
 }
 
 func TestEven(t *testing.T) {
-	require.Equal(t, "2 voters survive the loss of 0, no more than 1 would: an even number of voters gains nothing. 3 survive the loss of 1", Even(2))
-	require.Contains(t, Even(4), "4 voters survive the loss of 1, no more than 3 would")
+	require.Equal(t, "2 voters survive the loss of 0, the same as 1: an even number of voters gains nothing. 3 survive the loss of 1", Even(2))
+	require.Contains(t, Even(4), "4 voters survive the loss of 1, the same as 3")
 	for _, n := range []int{0, 1, 3, 5} {
 		require.Empty(t, Even(n))
 	}

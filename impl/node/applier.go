@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/traces/event/calls"
 )
 
-// applyBytes is how much of the log is read for the machine at once.
+// applyBytes is the number of log bytes that the applier reads at a time.
 const applyBytes = 1 << 20
 
 // applier applies committed records to the machine and takes its snapshots, outside the loop.
@@ -29,46 +29,46 @@ type applier struct {
 	// state.
 	applied atomic.Int64
 	writing atomic.Bool // a snapshot is being written
-	// postponed: no snapshot is taken, because retention is held back for a replica.
+	// postponed suspends snapshots while retention is held back for a replica.
 	postponed     atomic.Bool
 	snapshotBytes atomic.Int64 // size of the latest snapshot
 
-	mu      sync.Mutex
-	figures Applied // guarded by mu
+	mu    sync.Mutex
+	stats Applied // guarded by mu
 
-	// wanted: a snapshot is due whatever the policy.
+	// wanted forces a snapshot regardless of the policy.
 	wanted atomic.Bool
-	// progress is closed when applied has grown; nil if nobody waits for that. Guarded by mu.
+	// progress is closed when applied advances. It is nil if there are no waiters. Guarded by mu.
 	progress chan struct{}
-	awaited  chan struct{} // signaled when somebody starts to wait
+	awaited  chan struct{} // signaled when a caller starts to wait
 
-	// Owned by its goroutine.
+	// The following fields are owned by the applier goroutine.
 	span       log.Span
 	records    []Record
-	epoch      int32 // of the record before applied
-	timestamp  int64 // of that record's batch
+	epoch      int32 // epoch of the last applied record
+	timestamp  int64 // timestamp of the last applied batch
 	leadership Leadership
 	bytes      int64     // applied since the last snapshot
-	since      time.Time // of the last snapshot
+	since      time.Time // time of the last snapshot
 }
 
 // Applied describes the state machine's progress, for metrics.
 type Applied struct {
-	// Timestamp of the last record that was applied, in milliseconds since 1970; 0: none was.
+	// Timestamp is the time of the last applied record in Unix milliseconds, or 0 if no record was applied.
 	Timestamp int64
 	// Loaded counts the snapshots that were loaded since the start.
 	Loaded uint64
-	// SnapshotBytes is the size of the last snapshot that was taken here, at Taken, or else of the
-	// last that was loaded.
+	// SnapshotBytes is the size of the last snapshot that this node took, at the time Taken. If it took none, it is
+	// the size of the last loaded snapshot.
 	SnapshotBytes int64
 	Taken         time.Time
 }
 
-// note changes the figures.
+// note updates the applier's metrics.
 func (a *applier) note(change func(*Applied)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	change(&a.figures)
+	change(&a.stats)
 }
 
 func newApplier(n *Node, m Machine) *applier {
@@ -77,7 +77,7 @@ func newApplier(n *Node, m Machine) *applier {
 	return a
 }
 
-// retryAfter is how long a snapshot waits that is due and may not be taken yet.
+// retryAfter is the delay before retrying a snapshot that is due but not yet allowed.
 const retryAfter = 50 * time.Millisecond
 
 // followerApplyDelay is how long a follower lets commits accumulate for its machine. Waking up for each
@@ -253,13 +253,14 @@ func (a *applier) notifyLeader(s *loop.State) {
 	if a.leadership = l; l.Self {
 		a.n.recordCall(calls.Event{Action: calls.Lead, Epoch: l.Epoch})
 	}
-	// It returns nothing, but it may panic.
+	// LeaderChange returns no error, but it may panic.
 	if err := recovering(func() error { a.machine.LeaderChange(l); return nil }); err != nil {
 		a.n.group.Fail(fmt.Errorf("state machine: leader change in epoch %d: %w", l.Epoch, err))
 	}
 }
 
-// recovering calls the machine, whose panic ends the node and not the process.
+// recovering calls the state machine and converts a panic to an error, so that only the node stops and not the
+// process.
 func recovering(call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Writers who shared a batch and never take their results hold up nobody.
-func TestWritersThatAreGone(t *testing.T) {
+// Writers that shared a batch and never collect their results do not block later writes.
+func TestDepartedWritersDoNotBlock(t *testing.T) {
 	var hangs sync.Mutex
 	c := newCluster(t, 1, false, func(cfg *Config) { cfg.FS, cfg.Dir = slowDisk{fs.NewDouble(), fs.OpSync, &hangs}, "/d" })
 	c.append("a")

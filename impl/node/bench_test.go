@@ -50,8 +50,7 @@ func BenchmarkCommits(b *testing.B) {
 	}
 }
 
-// BenchmarkReads makes linearizable reads, each a round of BeginQuorumEpoch shared by
-// all that wait.
+// BenchmarkReads measures linearizable reads. Concurrent reads share one round of BeginQuorumEpoch.
 func BenchmarkReads(b *testing.B) {
 	c := newCluster(b, 3, false, func(cfg *Config) { cfg.Core = core.Config{} })
 	c.append("a")

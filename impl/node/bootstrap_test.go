@@ -17,16 +17,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// starter is a journal that takes a bootstrap.
-type starter struct {
+// bootstrapJournal is a journal that implements Bootstrapper.
+type bootstrapJournal struct {
 	journal
 	mu        sync.Mutex
 	bootstrap []string // guarded by mu
 	times     int      // guarded by mu
-	late      bool     // it was given after something else; guarded by mu
+	late      bool     // LoadBootstrap was not the first call; guarded by mu
 }
 
-func (s *starter) LoadBootstrap(r SnapshotReader) error {
+func (s *bootstrapJournal) LoadBootstrap(r SnapshotReader) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.times++
@@ -37,7 +37,7 @@ func (s *starter) LoadBootstrap(r SnapshotReader) error {
 	})
 }
 
-func (s *starter) loadedBootstrap() (records []string, times int, late bool) {
+func (s *bootstrapJournal) loadedBootstrap() (records []string, times int, late bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.bootstrap), s.times, s.late
@@ -56,15 +56,14 @@ func writeZero(t *testing.T, dir string, records ...string) string {
 	return filepath.Join(dir, snapshot.ID{}.FileName())
 }
 
-// The zero checkpoint is given to the machine as what it is, before all else and never as
-// committed, until a snapshot of the log takes its place; and it is deleted by retention,
-// not before the log starts after it.
+// The machine receives the zero checkpoint first, through LoadBootstrap and never as committed records, until a
+// snapshot replaces it. Retention deletes the zero checkpoint only once the log starts after it.
 func TestZeroCheckpoint(t *testing.T) {
-	var of *starter
+	var of *bootstrapJournal
 	policy, keep := snapshot.Policy{}, snapshot.Retention{MaxBytes: -1, MaxMs: -1}
 	zero := ""
 	c := newCluster(t, 1, false, func(cfg *Config) {
-		if of = new(starter); zero == "" {
+		if of = new(bootstrapJournal); zero == "" {
 			zero = writeZero(t, cfg.Dir, "first", "second")
 		}
 		cfg.Machine, cfg.Snapshots, cfg.Retention = of, policy, keep
@@ -102,7 +101,7 @@ func TestZeroCheckpoint(t *testing.T) {
 	require.Eventually(t, func() bool { return c.nodes[0].State().LogStart > 0 }, time.Minute, time.Millisecond)
 	c.kill(0)
 
-	// A crash between the log start and the deletion is made up for.
+	// After a crash between advancing the log start and deleting the zero checkpoint, the restart deletes it.
 	zero = writeZero(t, c.config(0).Dir, "again")
 	c.start(0)
 	require.NoFileExists(t, zero)
@@ -110,7 +109,7 @@ func TestZeroCheckpoint(t *testing.T) {
 	require.Equal(t, []string{"a", "b", "c", "d"}, func() []string { c.append("e"); return of.texts()[:4] }())
 }
 
-// One that is damaged stops the node: what it holds may be all that there is.
+// A damaged zero checkpoint stops the node, because it may be the only copy of its records.
 func TestZeroCheckpointDamaged(t *testing.T) {
 	dir := t.TempDir()
 	zero := writeZero(t, dir, "first")
@@ -119,13 +118,13 @@ func TestZeroCheckpointDamaged(t *testing.T) {
 	b[len(b)-1] ^= 1
 	require.NoError(t, os.Remove(zero))
 	require.NoError(t, os.WriteFile(zero, b, 0o644))
-	_, err = Start(Config{ID: 1, Dir: dir, Voters: []Voter{{ID: 1, Addr: "127.0.0.1:1"}}, Machine: new(starter)})
+	_, err = Start(Config{ID: 1, Dir: dir, Voters: []Voter{{ID: 1, Addr: "127.0.0.1:1"}}, Machine: new(bootstrapJournal)})
 	require.ErrorContains(t, err, zero)
 }
 
-// With the rules before KIP-1170 it is a snapshot like any other.
-func TestZeroCheckpointBefore(t *testing.T) {
-	of := new(starter)
+// Under the rules before KIP-1170, the zero checkpoint is loaded like any other snapshot.
+func TestZeroCheckpointBeforeKIP1170(t *testing.T) {
+	of := new(bootstrapJournal)
 	c := newCluster(t, 1, false, func(cfg *Config) {
 		writeZero(t, cfg.Dir, "12345678first")
 		cfg.Machine, cfg.LoadsZeroAsSnapshot = of, true
@@ -136,9 +135,9 @@ func TestZeroCheckpointBefore(t *testing.T) {
 	require.Zero(t, times)
 }
 
-// A node that does not know its cluster id follows one leader, and ends rather than follow
-// another; once it knows, it follows any.
-func TestOneLeaderWhileUnknown(t *testing.T) {
+// A node without a cluster id stops rather than follow a second leader. Once it knows the id, it follows any
+// leader.
+func TestOneLeaderWithoutClusterID(t *testing.T) {
 	c := newCluster(t, 3, true, nil)
 	leader := c.leader()
 	watch := func(id core.ReplicaID) *Node {

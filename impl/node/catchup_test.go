@@ -20,11 +20,11 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// slowLink forwards connections to an address, and limits the rate of all responses together.
+// slowLink forwards connections to an address, and limits the combined rate of all responses.
 type slowLink struct {
 	addr string
 	rate atomic.Int64 // bytes per second
-	mtu  atomic.Int64 // if not 0, a connection falls silent at the first read that is larger
+	mtu  atomic.Int64 // if not 0, a connection stalls at the first larger read
 	sent atomic.Int64
 
 	mu   sync.Mutex
@@ -47,7 +47,7 @@ func (l *slowLink) forward(to, from net.Conn) {
 			return
 		}
 		l.mu.Lock()
-		if idle := time.Now().Add(-10 * time.Millisecond); l.free.Before(idle) { // makes up for late wake-ups
+		if idle := time.Now().Add(-10 * time.Millisecond); l.free.Before(idle) { // compensate for late wake-ups
 			l.free = idle
 		}
 		l.free = l.free.Add(time.Duration(n) * time.Second / time.Duration(l.rate.Load()))
@@ -160,7 +160,7 @@ func TestCatchUpOnASlowLink(t *testing.T) {
 	r.writeUntil(300_000, time.Minute, func() bool { return r.leader.State().LogStart >= end })
 }
 
-// With TLS, responses are read under a deadline of the connection, which must move too.
+// With TLS, responses are read under a connection deadline, which must also be extended.
 func TestCatchUpOnASlowLinkWithTLS(t *testing.T) {
 	cfg := smallCatchUp
 	cfg.TLS = newAuthority(t, "ca").tls("node", "127.0.0.1", ClientAuthNone)
@@ -231,8 +231,8 @@ func TestRetentionBoundsTheDirectory(t *testing.T) {
 	}
 }
 
-// BenchmarkCatchUp measures how an empty replica catches up with a state of 80 MB while writes use
-// half of its link. Snapshots and retention are those of docs/node.md, and the rest is default.
+// BenchmarkCatchUp measures how an empty replica catches up with 80 MB of state while writes use half of its link.
+// It uses the snapshot and retention settings from docs/node.md, and defaults otherwise.
 func BenchmarkCatchUp(b *testing.B) {
 	defer slog.SetLogLoggerLevel(slog.SetLogLoggerLevel(slog.LevelWarn))
 	const state = 80_000_000
@@ -255,7 +255,7 @@ func BenchmarkCatchUp(b *testing.B) {
 	}
 }
 
-// A batch cannot be split, so the leader must outlast its transfer to the voter that completes the majority.
+// A batch cannot be split, so the leader must stay in office until the batch reaches a majority.
 func TestBatchThatOutlastsAllTimeoutsCommits(t *testing.T) {
 	addrs := []string{loopback.Addr(t), loopback.Addr(t)}
 	var voters []Voter

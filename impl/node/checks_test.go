@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// asker sends requests as kmsg has them, on one connection.
-type asker struct {
+// testClient sends kmsg requests on one connection.
+type testClient struct {
 	t    testing.TB
 	conn net.Conn
 	r    *bufio.Reader
@@ -25,19 +25,19 @@ type asker struct {
 	next int32
 }
 
-func newAsker(t testing.TB, conn net.Conn) *asker {
+func newTestClient(t testing.TB, conn net.Conn) *testClient {
 	t.Cleanup(func() { conn.Close() })
-	return &asker{t: t, conn: conn, r: bufio.NewReader(conn), form: kmsg.NewRequestFormatter(kmsg.FormatterClientID("test"))}
+	return &testClient{t: t, conn: conn, r: bufio.NewReader(conn), form: kmsg.NewRequestFormatter(kmsg.FormatterClientID("test"))}
 }
 
-func dialAsker(t testing.TB, n *Node) *asker {
+func dialTestClient(t testing.TB, n *Node) *testClient {
 	conn, err := net.Dial("tcp", n.Addr().String())
 	require.NoError(t, err)
-	return newAsker(t, conn)
+	return newTestClient(t, conn)
 }
 
 // try sends a request and reads the response.
-func (a *asker) try(req kmsg.Request) (kmsg.Response, error) {
+func (a *testClient) try(req kmsg.Request) (kmsg.Response, error) {
 	a.next++
 	a.conn.SetDeadline(time.Now().Add(10 * time.Second))
 	if _, err := a.conn.Write(a.form.AppendRequest(nil, req, a.next)); err != nil {
@@ -57,7 +57,7 @@ func (a *asker) try(req kmsg.Request) (kmsg.Response, error) {
 	return resp, resp.ReadFrom(frame)
 }
 
-func ask[R kmsg.Response](a *asker, req kmsg.Request) R {
+func ask[R kmsg.Response](a *testClient, req kmsg.Request) R {
 	a.t.Helper()
 	resp, err := a.try(req)
 	require.NoError(a.t, err)
@@ -69,9 +69,9 @@ var (
 	otherDirectory = core.DirectoryID{1: 2}
 )
 
-// follower starts a node 1 of three, the others of which do not run, and tells it that 2
-// leads epoch 5. connections are how many it has but those of voters, 0: the default.
-func follower(t testing.TB, connections int) (*Node, *asker) {
+// follower starts node 1 of three, without the other two, and makes it follow node 2 in epoch 5. connections sets
+// MaxConnections.
+func follower(t testing.TB, connections int) (*Node, *testClient) {
 	n, err := Start(Config{
 		MaxConnections: connections,
 		ID:             1, Dir: t.TempDir(), Directory: ownDirectory, ClusterID: "test",
@@ -80,7 +80,7 @@ func follower(t testing.TB, connections int) (*Node, *asker) {
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { n.Kill(); require.NoError(t, n.Err()) })
-	a := dialAsker(t, n)
+	a := dialTestClient(t, n)
 	req := beginRequest()
 	p := ask[*kmsg.BeginQuorumEpochResponse](a, req).Topics[0].Partitions[0]
 	require.Equal(t, []int32{0, 5, 2}, []int32{int32(p.ErrorCode), p.LeaderEpoch, p.LeaderID})
@@ -136,8 +136,8 @@ func snapshotRequest(epoch int32, end int64, endEpoch int32) *kmsg.FetchSnapshot
 	return r
 }
 
-// check is what a request is made of and what comes of it: a top-level error, or that of
-// the partition with the epoch and the leader that the receiver then has.
+// check is a test case: a change to a request, and the expected result. The result is a top-level error, or a
+// partition error with the receiver's epoch and leader.
 type check[R any] struct {
 	name   string
 	change func(R)
@@ -149,8 +149,8 @@ type check[R any] struct {
 
 func another(id **string) { *id = kmsg.StringPtr("another") }
 
-// Checks of KafkaRaftClient.handleVoteRequest in their order, by a follower of 2 in epoch
-// 5. Where two things are wrong, the first counts. The last ones change the receiver.
+// TestVoteChecks tests the checks of KafkaRaftClient.handleVoteRequest in order, on a follower of node 2 in epoch
+// 5. If a request has two errors, the first is reported. The last cases change the receiver's state.
 func TestVoteChecks(t *testing.T) {
 	n, a := follower(t, 0)
 	type req = *kmsg.VoteRequest
@@ -185,10 +185,10 @@ func TestVoteChecks(t *testing.T) {
 		if c.top == 0 {
 			p := got.Topics[0].Partitions[0]
 			require.Equal(t, []int32{int32(c.part), c.epoch, c.leader}, []int32{int32(p.ErrorCode), p.LeaderEpoch, p.LeaderID}, c.name)
-			require.Equal(t, c.name == "pre-vote with the same last epoch", p.VoteGranted, c.name) // has never fetched
+			require.Equal(t, c.name == "pre-vote with the same last epoch", p.VoteGranted, c.name) // the follower has never fetched
 		}
 	}
-	// Who is not in the voter set may be elected: ours may be old (KIP-853).
+	// A candidate outside our voter set may get the vote, because our set may be stale (KIP-853).
 	r := voteRequest()
 	part(r).CandidateID, part(r).CandidateEpoch, part(r).CandidateDirectoryID = 9, 7, otherDirectory
 	require.True(t, ask[*kmsg.VoteResponse](a, r).Topics[0].Partitions[0].VoteGranted)
@@ -217,7 +217,7 @@ func TestBeginQuorumEpochChecks(t *testing.T) {
 		{"another directory", func(r req) { part(r).VoterDirectoryID = otherDirectory }, 0, 125, 5, 2},
 		{"known already", func(req) {}, 0, 0, 5, 2},
 		{"another voter, in a new epoch all the same", func(r req) { r.VoterID, part(r).LeaderEpoch, part(r).LeaderID = 3, 6, 3 }, 0, 125, 6, 3},
-		{"who leads need not be a voter", func(r req) { part(r).LeaderEpoch, part(r).LeaderID = 7, 9 }, 0, 0, 7, 9},
+		{"the leader need not be a voter", func(r req) { part(r).LeaderEpoch, part(r).LeaderID = 7, 9 }, 0, 0, 7, 9},
 	} {
 		r := beginRequest()
 		c.change(r)
@@ -244,7 +244,7 @@ func TestEndQuorumEpochChecks(t *testing.T) {
 		{"epoch is negative", func(r req) { part(r).LeaderEpoch = -7 }, 0, 74, 5, 2},
 		{"no leader", func(r req) { part(r).LeaderID = -1 }, 0, 42, 5, 2},
 		{"a second leader of the epoch", func(r req) { part(r).LeaderID = 3 }, 0, 42, 5, 2},
-		{"who leads need not be a voter, nor the candidates", func(r req) {
+		{"neither the leader nor the candidates need be voters", func(r req) {
 			part(r).LeaderEpoch, part(r).LeaderID = 6, 9
 			part(r).PreferredCandidates = []kmsg.EndQuorumEpochRequestTopicPartitionPreferredCandidate{{CandidateID: -5}, {CandidateID: 77}}
 		}, 0, 0, 6, 9},
@@ -265,7 +265,7 @@ func fetchAnswer(r *kmsg.FetchResponse) []int32 {
 	return []int32{int32(p.ErrorCode), p.CurrentLeader.LeaderEpoch, p.CurrentLeader.LeaderID}
 }
 
-// KafkaRaftClient.handleFetchRequest, up to what the log decides.
+// TestFetchChecks tests the checks of KafkaRaftClient.handleFetchRequest that do not depend on the log.
 func TestFetchChecks(t *testing.T) {
 	_, a := follower(t, 0)
 	type req = *kmsg.FetchRequest
@@ -299,7 +299,7 @@ func TestFetchChecks(t *testing.T) {
 	}
 }
 
-// KafkaRaftClient.handleFetchSnapshotRequest, by a follower.
+// TestFetchSnapshotChecks tests the checks of KafkaRaftClient.handleFetchSnapshotRequest on a follower.
 func TestFetchSnapshotChecks(t *testing.T) {
 	_, a := follower(t, 0)
 	type req = *kmsg.FetchSnapshotRequest
@@ -328,8 +328,7 @@ func TestFetchSnapshotChecks(t *testing.T) {
 	}
 }
 
-// takeSnapshot makes a snapshot by hand of all that is committed, which the replica then
-// holds.
+// takeSnapshot writes a snapshot of all committed records and registers it with the replica.
 func takeSnapshot(t testing.TB, n *Node, records ...[]byte) snapshot.ID {
 	s := n.State()
 	id := snapshot.ID{End: int64(s.HighWatermark), Epoch: int32(s.LastEpoch)}
@@ -345,13 +344,12 @@ func takeSnapshot(t testing.TB, n *Node, records ...[]byte) snapshot.ID {
 	return id
 }
 
-// What a leader makes of requests that are right but for one thing, or come at the wrong
-// time.
+// TestLeaderChecks sends a leader requests that have one invalid field or arrive at the wrong time.
 func TestLeaderChecks(t *testing.T) {
 	c := newCluster(t, 1, true, nil)
 	c.append("a")
 	n := c.nodes[0]
-	a := dialAsker(t, n)
+	a := dialTestClient(t, n)
 	epoch := int32(n.State().Epoch)
 	id := takeSnapshot(t, n, []byte("a"))
 
@@ -379,8 +377,8 @@ func TestLeaderChecks(t *testing.T) {
 		require.Equal(t, []kmsg.FetchSnapshotResponseNodeEndpoint{{NodeID: 1, Host: "127.0.0.1", Port: n.codec.Endpoints[1].Port}}, got.NodeEndpoints)
 	}
 
-	// A fetch at offset 0 is sent to the snapshot, one behind it gets records, and one of
-	// another history is told where it leaves ours.
+	// A fetch at offset 0 is redirected to the snapshot, a fetch after the snapshot gets records, and a diverging
+	// fetch gets the point of divergence.
 	first := ask[*kmsg.FetchResponse](a, fetchRequest(epoch)).Topics[0].Partitions[0]
 	require.EqualValues(t, id.End, first.SnapshotID.EndOffset)
 	require.EqualValues(t, id.Epoch, first.SnapshotID.Epoch)
@@ -414,7 +412,7 @@ func TestLeaderChecks(t *testing.T) {
 	vote.Topics[0].Partitions[0].CandidateEpoch = epoch
 	got := ask[*kmsg.VoteResponse](a, vote).Topics[0].Partitions[0]
 	require.Equal(t, []int32{0, epoch, 1}, []int32{int32(got.ErrorCode), got.LeaderEpoch, got.LeaderID})
-	require.False(t, got.VoteGranted, "a leader votes for nobody in its epoch")
+	require.False(t, got.VoteGranted, "a leader grants no vote in its epoch")
 	begin := beginRequest()
 	begin.Topics[0].Partitions[0].LeaderEpoch = epoch
 	require.EqualValues(t, 42, ask[*kmsg.BeginQuorumEpochResponse](a, begin).Topics[0].Partitions[0].ErrorCode, "another leader of our epoch")

@@ -11,25 +11,25 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/loop"
 )
 
-// Propose appends records, all in one batch, and returns the offset of the first and the
-// epoch of the batch when they are committed and the state machine of this node has
-// applied them. Other nodes apply them too, sooner or later.
+// Propose appends records in one batch, and waits until they are committed and this node's state machine has
+// applied them. It returns the offset of the first record and the epoch of the batch. Other nodes apply the records
+// asynchronously.
 //
 // Errors are of type [*OpError]. ErrNotLeader: retry at its Leader, if known. ErrBusy: retry later.
 // ErrTooLarge: the records do not fit into one batch. In these cases nothing was written, unless the
 // error is also ErrUnknown: then the records may be committed, now or later. The same holds if the
 // context ends while they are in flight.
 //
-// While the node has as much to do as it can take, Propose waits for its turn, until the
-// context ends. It is ErrBusy if the leader commits nothing and MaxPendingAppends wait. The records
-// must not be changed, even after an error.
+// If the node is at capacity, Propose blocks until there is room or the context ends. It returns ErrBusy if the
+// leader is not committing and MaxPendingAppends appends are waiting. The caller must not modify the records, even
+// after an error.
 func (n *Node) Propose(ctx context.Context, records [][]byte) (offset int64, epoch int32, err error) {
 	return n.propose(ctx, 0, records)
 }
 
-// ProposeIn is like [Node.Propose], but fails with ErrNotLeader in any other epoch. A caller that
-// derives records from its machine's state can so rule out another leader's records in between.
-// [Leadership] reports when the machine is up to date in an epoch.
+// ProposeIn is like [Node.Propose], but fails with ErrNotLeader in any other epoch. A caller that derives records
+// from its machine's state can use it to rule out intervening records from another leader. [Leadership] reports
+// when the machine is up to date in an epoch.
 func (n *Node) ProposeIn(ctx context.Context, epoch int32, records [][]byte) (offset int64, err error) {
 	offset, _, err = n.propose(ctx, epoch, records)
 	return offset, err
@@ -96,10 +96,10 @@ func (n *Node) WaitApplied(ctx context.Context, offset int64) error {
 	}
 }
 
-// TransferLeadership makes another voter the leader, and returns when this node knows that it leads. Only
-// the leader can do this. It holds writes back until the voter has the whole log, for at most a request
-// timeout. Errors are [*OpError]: ErrNotLeader, VOTER_NOT_FOUND, and REQUEST_TIMED_OUT if the voter did not
-// catch up or another was elected.
+// TransferLeadership makes another voter the leader, and returns once this node has learned of the new leader. It
+// must be called on the leader. Writes are delayed until the voter has the whole log, for at most a request
+// timeout. Errors are [*OpError]: ErrNotLeader, VOTER_NOT_FOUND, and REQUEST_TIMED_OUT if the voter did not catch
+// up or another voter was elected.
 func (n *Node) TransferLeadership(ctx context.Context, to core.ReplicaID) error {
 	if r := n.loop.Do(ctx, loop.NewChange(&core.Input{Kind: core.InputTransferLeadership, Peer: to})); r.Err != nil || to == n.cfg.ID {
 		return opError(r.Err)
@@ -117,7 +117,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to core.ReplicaID) error 
 	}
 }
 
-// opError converts a failure, which may be nil.
+// opError converts a loop failure to an *OpError, and nil to nil.
 func opError(f *loop.Failure) error {
 	if f == nil {
 		return nil

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Operations are used again as soon as they are over: one that was refused is not taken for the next.
-func TestRefusedAndNext(t *testing.T) {
+// Operations are pooled. A rejected operation must not affect the next operation that reuses it.
+func TestOpReuseAfterRejection(t *testing.T) {
 	n, err := Start(Config{ID: 1, Dir: t.TempDir(), Voters: []Voter{{ID: 1, Addr: "127.0.0.1:9"}}})
 	require.NoError(t, err)
 	defer n.Close()
@@ -32,7 +32,7 @@ func TestRefusedAndNext(t *testing.T) {
 	require.EqualValues(t, writers*each, n.State().LogEnd-before)
 }
 
-// Of batches in a row none happens after one that was refused, though all were handed over at once.
+// After one batch is rejected, no later batch of the same call is written, although all were submitted together.
 func TestProposeAll(t *testing.T) {
 	n, err := Start(Config{ID: 1, Dir: t.TempDir(), Voters: []Voter{{ID: 1, Addr: "127.0.0.1:9"}}})
 	require.NoError(t, err)

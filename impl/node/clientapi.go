@@ -160,8 +160,8 @@ func answerOf(ok Response, err error) Response {
 	return Response{Error: failed.Error(), Code: int16(failed.Code), Unknown: failed.Unknown, Leader: int32(failed.Leader)}
 }
 
-// Client speaks the provisional client protocol on one connection, one request at a
-// time. After an error of the transport it is of no more use.
+// Client uses the provisional client protocol on one connection, one request at a time. It is unusable after a
+// transport error.
 type Client struct {
 	conn net.Conn
 	r    *bufio.Reader
@@ -182,7 +182,7 @@ func (c *Client) Close() error { return c.conn.Close() }
 // Do sends a request and waits for its response, until the context's deadline. After
 // an error an append may or may not take effect.
 func (c *Client) Do(ctx context.Context, q *Request) (*Response, error) {
-	deadline, _ := ctx.Deadline() // the zero time: none
+	deadline, _ := ctx.Deadline() // the zero time means no deadline
 	c.conn.SetDeadline(deadline)
 	stop := context.AfterFunc(ctx, func() { c.conn.SetDeadline(time.Now()) })
 	defer stop()

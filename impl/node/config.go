@@ -25,7 +25,7 @@ import (
 // Voter is a replica of the static voter set.
 type Voter struct {
 	ID core.ReplicaID
-	// Directory id; zero: not known, and any will do.
+	// Directory is the voter's directory id. The zero value matches any directory.
 	Directory core.DirectoryID
 	// Addr is host:port of its listener.
 	Addr string
@@ -40,43 +40,42 @@ func (v Voter) HostPort() (host string, port int32) {
 	return e.Host, int32(e.Port)
 }
 
-// Config of a Node.
+// Config configures a Node.
 type Config struct {
 	ID        core.ReplicaID
 	Directory core.DirectoryID
-	// Dir holds all files of the replica. It is made if it is missing.
+	// Dir holds all of the replica's files. It is created if it does not exist.
 	Dir string
 	// FS is the file system of Dir. If it is nil, the operating system's is used, and Dir is locked against other
 	// processes.
 	FS fs.FS
-	// Listen is host:port of the quorum's listener. Empty: any port of 127.0.0.1.
-	// Listener, if not nil, is used instead.
+	// Listen is the host:port of the quorum's listener. The default is a free port on 127.0.0.1. Listener, if not
+	// nil, is used instead.
 	Listen   string
 	Listener net.Listener
-	// ClientListen is host:port of the listener of the provisional client protocol.
-	// Empty: none.
+	// ClientListen is the host:port for the provisional client protocol. If empty, that protocol is disabled.
 	ClientListen string
-	// ListenerName is the name of the quorum's listener in requests, in upper case (the first of
-	// controller.listener.names). All nodes must agree. Empty: CONTROLLER.
+	// ListenerName is the upper-case name of the quorum's listener in requests (the first of
+	// controller.listener.names). It must be the same on all nodes. The default is CONTROLLER.
 	ListenerName string
-	// Voters of a static quorum, which counts as long as neither log nor zero checkpoint
-	// have a voter set (KIP-853). A node that is not a voter is an observer.
+	// Voters lists the voters of a static quorum. It applies only while neither the log nor the zero checkpoint has
+	// a voter set (KIP-853). A node that is not a voter is an observer.
 	Voters []Voter
-	// Bootstrap are the servers, as host:port, that a node of a dynamic quorum asks for the leader
+	// Bootstrap lists the host:port addresses that a node of a dynamic quorum contacts to find the leader
 	// (controller.quorum.bootstrap.servers).
 	Bootstrap []string
-	// Advertised is the host:port that a dynamic voter set records for the quorum's listener. Empty: the
-	// address of the listener.
+	// Advertised is the host:port that a dynamic voter set records for the quorum's listener. The default is the
+	// listener's address.
 	Advertised string
-	// AutoJoin: an observer becomes a voter of a dynamic voter set by itself, in place of
-	// one with its id and another directory (controller.quorum.auto.join.enable, KIP-1186).
+	// AutoJoin makes an observer add itself to a dynamic voter set, replacing any voter with the same id and a
+	// different directory id (controller.quorum.auto.join.enable, KIP-1186).
 	AutoJoin bool
 	// JoinOnce ends AutoJoin when the node is removed from the voters, until it restarts.
 	JoinOnce bool
-	// ClusterID, if not empty, must be that of every peer that states one. Empty: it is
-	// not known; see [Node.LearnClusterID].
+	// ClusterID, if not empty, must match the cluster id of every peer that sends one. If the id is not known yet,
+	// leave it empty and see [Node.LearnClusterID].
 	ClusterID string
-	// Properties is the file that has the cluster id, for messages. Empty: none has.
+	// Properties is the path of the file that holds the cluster id, if any. It is used in messages.
 	Properties string
 	// Discover marks an observer that has yet to learn its cluster id. It cannot verify that two leaders
 	// belong to one cluster, so it stops with [ErrOtherLeader] instead of following a second one.
@@ -84,26 +83,26 @@ type Config struct {
 	// LoadsZeroAsSnapshot makes the machine load the zero checkpoint as committed state, as Kafka did
 	// before KIP-1170. It is for tests of upgrades.
 	LoadsZeroAsSnapshot bool
-	// Trace is the file to which events are appended. Empty: none are recorded.
+	// Trace is the file to which events are appended. If empty, no events are recorded.
 	Trace string
-	// TraceOptional: the node starts, and goes on, also if Trace cannot be written.
+	// TraceOptional lets the node start and keep running even if Trace cannot be written.
 	TraceOptional bool
 	// TraceCalls also records the calls of the machine and the results of appends, in calls-ID.ndjson next to
 	// Trace. Each costs a write, and an error stops the node.
 	TraceCalls bool
-	// DisablePreVote: the behaviour before Kafka 4.0, Vote up to version 1.
+	// DisablePreVote selects the behaviour before Kafka 4.0, with Vote versions up to 1.
 	DisablePreVote bool
 	// DisablePipelining keeps to one fetch in flight, as Kafka does. Otherwise voters use several while
 	// commits take milliseconds, if both ends support it (docs/pipelining.md).
 	DisablePipelining bool
-	// MaxFetch is the highest version of Fetch to use: 17 or 18 (0).
+	// MaxFetch is the highest Fetch version to use: 17, or the default 18.
 	MaxFetch int16
 	// Core holds timeouts and limits. Its fields that this Config also has are ignored. Seed 0 selects a
 	// different seed at each start.
 	Core core.Config
-	// Log is how the log is kept. PadBytes 0 is 4096 here; -1: no padding.
+	// Log configures the log's storage. PadBytes defaults to 4096 here, and -1 disables padding.
 	Log log.Config
-	// MaxConnections bounds the accepted connections, but for those of voters. 0: 256.
+	// MaxConnections limits the accepted connections, not counting those from voters. The default is 256.
 	MaxConnections int
 	// TLS, if not nil, secures the quorum's listener and the connections to peers.
 	TLS *TLS
@@ -115,32 +114,33 @@ type Config struct {
 	Listeners []Listener
 	// Answered, if not nil, is called for each response with its first error code. It must not block.
 	Answered func(api wire.API, code int16, took time.Duration)
-	// SuperUsers are the principals that may send any request: the nodes of the quorum and its
-	// administrators. Nil: everyone.
+	// SuperUsers lists the principals that may send any request: the quorum's nodes and its administrators. If nil,
+	// everyone may.
 	SuperUsers []string
 	limits     server.Limits // zero: the default
-	// Logger receives the node's log messages. Nil: [slog.Default].
+	// Logger receives the node's log messages. The default is [slog.Default].
 	Logger *slog.Logger
-	// Dial opens the connections to peers, before any TLS handshake. Nil: TCP.
+	// Dial opens the connections to peers, before any TLS handshake. The default is plain TCP.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// Observer, if not nil, is called after each step.
 	Observer Observer
-	// Machine is the replicated state machine. Nil: a new [Values].
+	// Machine is the replicated state machine. The default is a new [Values].
 	Machine Machine
 	// Service, if not nil, answers requests of clients.
 	Service Service
 	// OnCall, if not nil, answers [Call] and [Node.CallLeader]. It is called concurrently.
 	OnCall func(ctx context.Context, request []byte) (response []byte)
-	// Snapshots determines when the machine is asked for a snapshot. Zero: never.
+	// Snapshots determines when the node takes a snapshot of the machine. The zero value disables automatic
+	// snapshots.
 	Snapshots snapshot.Policy
 	// Retention limits the log and snapshots that are kept. Zero: 100 MiB, 7 days, as in Kafka. It is
 	// checked after each snapshot and every RetentionCheck (1 minute). So that MaxBytes bounds the
 	// directory, it also limits Log.SegmentBytes and Snapshots.MaxBytes.
 	Retention      snapshot.Retention
 	RetentionCheck time.Duration
-	// CatchUpBytes is how large a leader lets its log grow, despite Retention, for a replica that
-	// is catching up. Zero: enough for any link that is faster than the writes, which is twice the
-	// sum of the snapshot's size and Snapshots.MaxBytes, plus 16 MiB. Negative: Retention alone counts.
+	// CatchUpBytes is how large a leader lets its log grow, despite Retention, for a replica that is catching up.
+	// The default suffices for any link that is faster than the writes: twice the sum of the snapshot's size and
+	// Snapshots.MaxBytes, plus 16 MiB. If negative, only Retention applies.
 	CatchUpBytes int64
 }
 
@@ -168,16 +168,16 @@ func (c *Config) check() error {
 		return errors.New("node: the id is negative")
 	}
 	if c.Dir == "" {
-		return errors.New("node: no directory is given")
+		return errors.New("node: Config.Dir is empty")
 	}
 	if len(c.Voters) == 0 && len(c.Bootstrap) == 0 {
-		return errors.New("node: there are neither voters nor bootstrap servers")
+		return errors.New("node: neither voters nor bootstrap servers are configured")
 	}
 	if err := c.Core.CheckTimes(); err != nil {
 		return fmt.Errorf("node: %w", err)
 	}
 	if (len(c.Voters) == 0 || c.AutoJoin) && c.Directory == (core.DirectoryID{}) {
-		return errors.New("node: a dynamic voter set needs the id of the directory")
+		return errors.New("node: a dynamic voter set requires a directory id")
 	}
 	for _, addr := range append([]string{}, c.Bootstrap...) {
 		if _, err := (Voter{Addr: addr}).endpoint(); err != nil {
@@ -212,7 +212,7 @@ func (v Voter) endpoint() (wire.Endpoint, error) {
 	return wire.Endpoint{Host: host, Port: uint16(p)}, nil
 }
 
-// core is the configuration of the replica core.
+// core returns the configuration of the replica core.
 func (c *Config) core(incarnation int32) core.Config {
 	k := c.Core.WithTimes()
 	k.ID, k.Directory = c.ID, c.Directory
@@ -264,7 +264,7 @@ func (c *Config) dialer(codec *wire.Codec) dial.Dialer {
 	return dial.Dialer{TLS: c.TLS, Login: c.Login, Codec: codec, Connect: c.Dial}
 }
 
-// quorumState is how the file is written while the voter set is static.
+// quorumState returns the settings of the quorum-state file for a static voter set.
 func (c *Config) quorumState() quorumstate.Config {
 	q := quorumstate.Config{Version: 0}
 	for _, v := range c.Voters {

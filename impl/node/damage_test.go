@@ -52,8 +52,8 @@ func readAll(t *testing.T, disk fs.FS) map[string][]byte {
 	return all
 }
 
-// sweptDirectories returns a directory with a snapshot, several segments and two epochs, after a
-// crash and after a clean stop. Of the acknowledged values, the last two are from the crash's last second.
+// sweptDirectories returns two copies of a directory with a snapshot, several segments and two epochs: one after a
+// crash and one after a clean stop. The last two values were acknowledged within a second of the crash.
 func sweptDirectories(t *testing.T) (crashed, stopped map[string][]byte, acknowledged []string) {
 	disk := fs.NewDouble()
 	require.NoError(t, disk.Mkdir("/d"))
@@ -94,13 +94,13 @@ func sweptDirectories(t *testing.T) (crashed, stopped map[string][]byte, acknowl
 	add(2)
 	crashed = readAll(t, disk.Clone().Crash(fs.KeepNone))
 	for _, name := range []string{sweptLog + "committed", sweptLog + log.PointFile} {
-		crashed[name] = saved[name] // however slow this machine is
+		crashed[name] = saved[name] // restore the earlier file, so the result does not depend on timing
 	}
 	require.NoError(t, n.Close())
 	return crashed, readAll(t, disk), acknowledged
 }
 
-// recoverFrom starts a node on the files, and returns its values or why it refuses.
+// recoverFrom starts a node on the files, and returns its values or the startup error.
 func recoverFrom(t *testing.T, files map[string][]byte) ([]string, error) {
 	disk := fs.NewDouble()
 	require.NoError(t, fs.MkdirAll(disk, sweptLog))

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Node once implemented [driver.Hooks] itself. These methods forward to the loop, which does now.
-// They wait for it, so an [Observer] must not call them.
+// Node used to implement [driver.Hooks]. These methods forward to the loop, which now implements it. They wait for
+// the loop, so an [Observer] must not call them.
 var _ driver.Hooks = (*Node)(nil)
 
 // Time returns the current time in milliseconds since 1970.

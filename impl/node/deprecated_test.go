@@ -25,7 +25,7 @@ func TestDeprecatedHooksReachTheLoop(t *testing.T) {
 	require.Eventually(t, func() bool {
 		return hooks.SendRequest(peer.cfg.ID, 1<<30, &vote) == nil && peer.State().Epoch >= 1000
 	}, time.Minute, 100*time.Millisecond)
-	c.append("the quorum goes on")
+	c.append("the quorum keeps running")
 
 	c.kill(leader)
 	require.ErrorIs(t, hooks.Flush(1, 1), ErrStopped)

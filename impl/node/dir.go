@@ -18,7 +18,7 @@ import (
 // incarnationFile holds the number of the last incarnation, in decimal.
 const incarnationFile = "incarnation"
 
-// openDir makes and locks the directory of a replica. unlock is never nil.
+// openDir creates and locks a replica's directory. unlock is never nil.
 func openDir(fsys fs.FS, dir string) (_ fs.FS, unlock func(), err error) {
 	if fsys != nil {
 		if err := fsys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -40,12 +40,11 @@ func openDir(fsys fs.FS, dir string) (_ fs.FS, unlock func(), err error) {
 	return fs.OS{}, unlock, nil
 }
 
-// nextIncarnation durably takes the next incarnation number, which is above least,
-// that of the last event of a trace or 0. It must be called before anything is sent:
-// connections are named after it. It is durable before there is a log of ours, so a
-// replica that has one and neither a number nor a trace has lost it, and would name its
-// connections as it did before. A log that only Kafka has used has no number, and begins
-// at 1.
+// nextIncarnation durably allocates the next incarnation number. The number is above least, which is the
+// incarnation of the trace's last event, or 0. It must be called before anything is sent, because connection names
+// include the number. The number is durable before this program creates a log, so a directory with such a log but
+// neither a number nor a trace has lost the file, and would reuse connection names. A log that only Kafka has used
+// has no number, and starts at 1.
 func nextIncarnation(fsys fs.FS, dir string, least int32) (int32, error) {
 	name := path.Join(dir, incarnationFile)
 	b, err := fs.ReadFile(fsys, name)
@@ -54,7 +53,7 @@ func nextIncarnation(fsys fs.FS, dir string, least int32) (int32, error) {
 	case err == nil:
 		last, err = strconv.ParseInt(strings.TrimSpace(string(b)), 10, 32)
 		if err != nil || last < 0 {
-			return 0, fmt.Errorf("%s: %q is not an incarnation", name, b)
+			return 0, fmt.Errorf("%s: %q is not a valid incarnation number", name, b)
 		}
 	case !errors.Is(err, fs.ErrNotExist):
 		return 0, fmt.Errorf("read %s: %w", name, err)
@@ -64,13 +63,13 @@ func nextIncarnation(fsys fs.FS, dir string, least int32) (int32, error) {
 			return 0, fmt.Errorf("list %s: %w", dir, err)
 		}
 		if slices.Contains(files, log.PointFile) {
-			return 0, fmt.Errorf("%s: missing beside a log, so the last incarnation is not known: "+
-				"write a number into it that is not below any before", name)
+			return 0, fmt.Errorf("%s: the file is missing although a log exists, so the last incarnation is unknown: "+
+				"create the file with a number at least as high as every earlier incarnation", name)
 		}
 	}
 	next := max(last, int64(least)) + 1
 	if next > math.MaxInt32 {
-		return 0, fmt.Errorf("%s: incarnations have run out", name)
+		return 0, fmt.Errorf("%s: no incarnation numbers are left", name)
 	}
 	return int32(next), fs.WriteFile(fsys, name, []byte(strconv.FormatInt(next, 10)+"\n"))
 }

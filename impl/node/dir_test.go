@@ -13,27 +13,27 @@ import (
 
 func TestNextIncarnation(t *testing.T) {
 	for _, c := range []struct {
-		file  string // "-": none
-		least int32
-		log   bool
-		want  int32
-		says  string
+		file     string // "-": none
+		least    int32
+		log      bool
+		want     int32
+		wantText string
 	}{
 		{"-", 0, false, 1, ""},
-		{"-", 7, false, 8, ""}, // what the trace says
+		{"-", 7, false, 8, ""}, // the number comes from the trace
 		{"-", 7, true, 8, ""},
-		{"-", 0, true, 0, "missing beside a log"},
+		{"-", 0, true, 0, "missing although a log exists"},
 		{"0\n", 0, true, 1, ""},
 		{"3\n", 0, true, 4, ""},
 		{"3", 7, true, 8, ""},
 		{"7", 3, true, 8, ""},
 		{"7", 7, true, 8, ""},
 		{"2147483646", 0, true, 1<<31 - 1, ""},
-		{"2147483647", 0, true, 0, "run out"},
-		{"1", 1<<31 - 1, true, 0, "run out"},
-		{"2147483648", 0, true, 0, "not an incarnation"},
-		{"-1", 0, true, 0, "not an incarnation"},
-		{"", 0, true, 0, "not an incarnation"},
+		{"2147483647", 0, true, 0, "no incarnation numbers are left"},
+		{"1", 1<<31 - 1, true, 0, "no incarnation numbers are left"},
+		{"2147483648", 0, true, 0, "not a valid incarnation number"},
+		{"-1", 0, true, 0, "not a valid incarnation number"},
+		{"", 0, true, 0, "not a valid incarnation number"},
 	} {
 		d := fs.NewDouble()
 		require.NoError(t, d.Mkdir("d"))
@@ -42,13 +42,13 @@ func TestNextIncarnation(t *testing.T) {
 		}
 		require.NoError(t, d.Mkdir("d/"+logDir))
 		require.NoError(t, fs.WriteFile(d, "d/"+logDir+"/00000000000000000000.log", nil))
-		if c.log { // else it is Kafka's
+		if c.log { // otherwise the log is Kafka's
 			require.NoError(t, fs.WriteFile(d, "d/"+logDir+"/"+log.PointFile, nil))
 		}
-		for range 2 { // and no refusal makes it good
+		for range 2 { // a failed attempt must not make the next one succeed
 			have, err := nextIncarnation(d, "d", c.least)
-			if c.says != "" {
-				require.ErrorContains(t, err, c.says, "%+v", c)
+			if c.wantText != "" {
+				require.ErrorContains(t, err, c.wantText, "%+v", c)
 				require.ErrorContains(t, err, "d/"+incarnationFile)
 				continue
 			}
@@ -59,7 +59,7 @@ func TestNextIncarnation(t *testing.T) {
 	}
 }
 
-// A replica never takes a number again that its trace, or its directory, has seen.
+// A replica never reuses an incarnation number from its trace or its directory.
 func TestIncarnationAndTrace(t *testing.T) {
 	c := newCluster(t, 1, true, nil)
 	c.append("a")
@@ -73,20 +73,20 @@ func TestIncarnationAndTrace(t *testing.T) {
 		c.append("b")
 		c.kill(0)
 	}
-	refused := func(says string) {
+	refused := func(wantText string) {
 		_, err := Start(cfg)
-		require.ErrorContains(t, err, says)
+		require.ErrorContains(t, err, wantText)
 	}
 	write("9")
 	restart(10)
-	write("4") // an older copy
+	write("4") // simulate a stale copy of the file
 	restart(11)
 	require.NoError(t, os.Remove(file))
-	restart(12) // the trace knows
+	restart(12) // the trace has the higher number
 	events := readTrace(t, cfg.Trace)
 	require.Equal(t, int32(12), events[len(events)-1].Inc)
 
-	// A trace that ends in a torn line has the number of an event before it.
+	// If the trace ends in a torn line, the number comes from an earlier event.
 	f, err := os.OpenFile(cfg.Trace, os.O_APPEND|os.O_WRONLY, 0)
 	require.NoError(t, err)
 	line := event.AppendJSON(nil, &events[len(events)-1])
@@ -102,12 +102,12 @@ func TestIncarnationAndTrace(t *testing.T) {
 	}
 	require.NoError(t, os.WriteFile(cfg.Trace, text, 0o644))
 	require.NoError(t, os.Remove(file))
-	refused("missing beside a log")
+	refused("missing although a log exists")
 	write("12")
 	restart(13)
 
 	require.NoError(t, os.Remove(file))
 	require.NoError(t, os.Remove(cfg.Trace))
-	refused("missing beside a log")
-	refused("missing beside a log")
+	refused("missing although a log exists")
+	refused("missing although a log exists")
 }

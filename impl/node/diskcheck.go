@@ -18,16 +18,16 @@ import (
 // VotersError reports that the configured voters of a static quorum may lack committed records.
 type VotersError = driver.VotersError
 
-// OwnerError refuses to start a node on the directory of another one.
+// OwnerError reports that a directory belongs to another node.
 type OwnerError struct {
-	// File names the directory's owner.
+	// File is the file that identifies the directory's owner.
 	File string
 	// What is the key that differs from the configuration: node.id, cluster.id or directory.id.
 	What, Disk, Configured string
 }
 
 func (e *OwnerError) Error() string {
-	return fmt.Sprintf("%s has %s %s, and the configuration has %s: the directory is that of another node", e.File, e.What, e.Disk, e.Configured)
+	return fmt.Sprintf("%s has %s %s, and the configuration has %s: the directory belongs to another node", e.File, e.What, e.Disk, e.Configured)
 }
 
 // CheckDisk compares Dir with the rest of the configuration, and changes nothing. Start does so first.
@@ -77,7 +77,7 @@ func (n *Node) validateDisk() error {
 	err := n.cfg.checkDisk()
 	var voters *VotersError
 	if errors.As(err, &voters) && !voters.Unsafe() {
-		n.group.Log().Warn("the static voter set has changed by one voter: before it changes again, all voters must run with this one, and have caught up",
+		n.group.Log().Warn("the static voter set has changed by one voter: before the next change, all voters must run with the new set and catch up",
 			"node", int(n.cfg.ID), "file", voters.File, "before", driver.IDs(voters.Disk), "voters", driver.IDs(voters.Configured))
 		return nil
 	}
@@ -92,7 +92,7 @@ func (n *Node) warnAboutLog() {
 		for _, v := range set.Voters {
 			ids = append(ids, v.Key.ID)
 		}
-		n.group.Log().Warn("the voters are in the log, and those of the configuration (controller.quorum.voters) have no effect",
+		n.group.Log().Warn("the voter set comes from the log, so the configured voters (controller.quorum.voters) have no effect",
 			"node", own, "voters", driver.IDs(ids), "configured", driver.IDs(n.cfg.voterIDs()))
 	}
 	disk := n.storage.Disk()
@@ -100,15 +100,15 @@ func (n *Node) warnAboutLog() {
 	if _, is := set.Find(n.cfg.ID); !is || disk.LogEnd > 0 || len(set.Voters) < 2 && !gone {
 		return
 	}
-	what := "this voter begins with an empty log, as all do in a new quorum"
+	what := "this voter starts with an empty log, which is normal in a new quorum"
 	if gone {
-		what = "this voter has run before, and its log is gone"
+		what = "this voter has run before, but its log is gone"
 	}
-	n.group.Log().Warn(what+": if another voter has records, stop unless a majority has them, since empty voters elect a leader without them",
+	n.group.Log().Warn(what+": if another voter has records, stop this node unless a majority has them, because empty voters can elect a leader that lacks them",
 		"node", own, "dir", n.logDir(), "voters", len(set.Voters))
 }
 
-// withRemedy adds what to do to an error about a damaged segment or snapshot.
+// withRemedy adds recovery advice to an error about a damaged segment or snapshot.
 func withRemedy(err error) error {
 	var inLog *log.CorruptError
 	var inSnapshot *snapshot.CorruptError

@@ -19,7 +19,7 @@ func (c *cluster) stop(i int) {
 	c.nodes[i] = nil
 }
 
-// tree are the files below a directory, with their content.
+// tree returns the files under a directory, with their contents.
 func tree(t *testing.T, dir string) map[string]string {
 	files := map[string]string{}
 	require.NoError(t, filepath.Walk(dir, func(name string, info os.FileInfo, err error) error {
@@ -33,12 +33,12 @@ func tree(t *testing.T, dir string) map[string]string {
 	return files
 }
 
-// Two of three voters have lost their disks, and elect a leader. The third keeps what it knows
-// to be committed, and ends; without that knowledge it follows, and says what it cuts off.
+// Two of three voters lose their disks and elect a leader. The third voter keeps the records that it knows to be
+// committed, and stops. If it does not know that they are committed, it follows the leader and logs the truncation.
 func TestMostDisksLost(t *testing.T) {
 	captured := captureLogs(t)
 	c := newCluster(t, 3, false, nil)
-	for range 20 { // more than the others will have in that epoch
+	for range 20 { // more records than the other two will have in that epoch
 		c.append("a")
 	}
 	c.converge()
@@ -51,7 +51,7 @@ func TestMostDisksLost(t *testing.T) {
 		c.start(i)
 	}
 	c.append("b")
-	for leader := c.leader(); c.nodes[leader].State().Epoch <= epoch; leader = c.leader() { // the first has not seen theirs
+	for leader := c.leader(); c.nodes[leader].State().Epoch <= epoch; leader = c.leader() { // wait for an epoch that the first voter has not seen
 		c.stop(leader)
 		c.start(leader)
 	}
@@ -62,7 +62,7 @@ func TestMostDisksLost(t *testing.T) {
 	select {
 	case <-n.Done():
 	case <-time.After(20 * time.Second):
-		t.Fatal("it goes on")
+		t.Fatal("the node keeps running")
 	}
 	c.nodes[0] = nil
 	var loss *LossError
@@ -70,7 +70,7 @@ func TestMostDisksLost(t *testing.T) {
 	require.Positive(t, loss.To)
 	require.Less(t, loss.From, loss.To)
 	require.Contains(t, []core.ReplicaID{2, 3}, loss.Leader)
-	require.Contains(t, n.Err().Error(), "Nothing was cut")
+	require.Contains(t, n.Err().Error(), "Nothing was truncated")
 	after := tree(t, filepath.Join(c.config(0).Dir, logDir))
 	for name, content := range before {
 		if filepath.Ext(name) == ".log" {
@@ -81,10 +81,10 @@ func TestMostDisksLost(t *testing.T) {
 	require.NoError(t, os.Remove(filepath.Join(c.config(0).Dir, logDir, "committed")))
 	c.start(0)
 	c.converge()
-	require.Regexp(t, `level=WARN msg="cut off records that the leader does not have, and that may have been committed" node=1 from=\d+ to=\d+ leader=[23] epoch=\d+`, captured.String())
+	require.Regexp(t, `level=WARN msg="truncated records that the leader does not have, and that may have been committed" node=1 from=\d+ to=\d+ leader=[23] epoch=\d+`, captured.String())
 }
 
-// Other voters than those of the disk are refused, before anything is written, or named.
+// If the configured voters differ from those on disk, the node fails before writing anything, or logs a warning.
 func TestOtherVoters(t *testing.T) {
 	captured := captureLogs(t)
 	c := newCluster(t, 1, false, nil)
@@ -108,7 +108,7 @@ func TestOtherVoters(t *testing.T) {
 	require.Contains(t, captured.String(), `before=[1] voters="[1, 2]"`)
 }
 
-// An address may change.
+// A voter's address may change.
 func TestOtherAddresses(t *testing.T) {
 	c := newCluster(t, 1, false, nil)
 	c.append("a")

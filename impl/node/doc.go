@@ -8,17 +8,17 @@
 //
 // loop runs the core, server accepts connections, and peers opens them.
 //
-// With TLS, a client is identified by its certificate ([TLS], [Caller]) and authorized by super.users.
-// Its use of the node is bounded, and some connections are reserved for voters.
+// With TLS, a client is identified by its certificate ([TLS], [Caller]) and authorized by super.users. Each
+// client's resource use is limited, and some connections are reserved for voters.
 //
-// An error of the storage or of the trace stops the node (see [Node.Done]); nothing is retried. So does
-// a broken invariant of the core, with an error that lists its last inputs.
+// A storage or trace error stops the node (see [Node.Done]) and is not retried. A failed assertion in the core also
+// stops the node, with an error that lists the core's last inputs.
 //
-// The replicated state is a [Machine]. Outside the loop, one goroutine applies committed records,
-// another writes its snapshots, a third moves the log start (retention.go). [Node.Propose] and
-// [Node.Read] are how a program that embeds a node uses it: see the example, and examples/counter. Package
-// replicated builds a service on them. A [Service] answers Kafka's requests that are not the replica's; impl/controller is one.
+// The replicated state is a [Machine]. Outside the loop, one goroutine applies committed records, another writes
+// snapshots, and a third moves the log start (retention.go). A program that embeds a node calls [Node.Propose] and
+// [Node.Read]: see the example and examples/counter. Package replicated builds a service on these methods. A
+// [Service], such as impl/controller, handles the Kafka requests that are not part of KRaft.
 //
-// Provisional: the client protocol of clientapi.go, for histories of whole logs, with
-// [Values] for a machine, which keeps every value and grows without bound.
+// The client protocol in clientapi.go is provisional. It exists for checking histories of whole logs, and uses the
+// [Values] machine, which keeps every value and grows without bound.
 package node

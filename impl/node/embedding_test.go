@@ -35,7 +35,7 @@ func start(dir string, voters []node.Voter, machine node.Machine) (*node.Node, e
 	})
 }
 
-// What docs/node.md shows is what is here, and works.
+// The code in docs/node.md matches this file, and works.
 func TestEmbeddingDocument(t *testing.T) {
 	text, err := os.ReadFile("../../docs/node.md")
 	require.NoError(t, err)

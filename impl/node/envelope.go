@@ -16,14 +16,15 @@ import (
 
 // Guarded is a [Service] whose cluster may have access rules for the clients of its brokers.
 type Guarded interface {
-	// Guarded reports whether there are any.
+	// Guarded reports whether the cluster has access rules.
 	Guarded() bool
 	// Authorize checks a forwarded request of a client that is not among [Config.SuperUsers]. If code is
 	// 0, the request is handled for a [Caller] that is not Authorised.
 	Authorize(who Caller, q kmsg.Request) (code int16, why string)
 }
 
-// notForwarded are the requests of a controller that Kafka refuses in an Envelope, beside those of replicas.
+// notForwarded lists the controller requests that Kafka rejects inside an Envelope, in addition to the KRaft
+// requests.
 var notForwarded = []kmsg.Key{
 	kmsg.Envelope, kmsg.BrokerRegistration, kmsg.BrokerHeartbeat, kmsg.ControllerRegistration, kmsg.AlterPartition, kmsg.AssignReplicasToDirs,
 	kmsg.DescribeCluster, kmsg.DescribeConfigs, kmsg.DescribeACLs, kmsg.UpdateRaftVoter, kmsg.SASLHandshake, kmsg.SASLAuthenticate,
@@ -38,7 +39,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 		resp.ResponseData = n.cfg.OnCall(ctx, q.RequestData)
 		return resp
 	}
-	const length = 4 // of the size that starts a frame
+	const length = 4 // bytes in a frame's size prefix
 	var inner wire.Request
 	var client kmsg.DefaultPrincipalData
 	if len(q.RequestPrincipal) > wire.MaxMessage {
@@ -72,7 +73,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 			n.cfg.Answered(inner.API, code, 0)
 		}
 		refusal := wire.Failed(inner.Body, code, why)
-		if refusal == nil { // its response has no place for an error
+		if refusal == nil { // the inner response has no error field
 			resp.ErrorCode = code
 			return resp
 		}
@@ -81,7 +82,7 @@ func (n *Node) envelope(ctx context.Context, q *kmsg.EnvelopeRequest) kmsg.Respo
 		frame = n.answerOutsideCore(server.WithCaller(ctx, caller), nil, &inner)
 	}
 	if len(frame) < length {
-		resp.ErrorCode = kerr.UnknownServerError.Code // the node stops
+		resp.ErrorCode = kerr.UnknownServerError.Code // the node is stopping
 		return resp
 	}
 	resp.ResponseData = frame[length:]
@@ -103,9 +104,9 @@ func (n *Node) authorizeForwarded(who *Caller, q kmsg.Request) (code int16, why 
 	case n.cfg.SuperUsers != nil && service != nil:
 		return service.Authorize(*who, q)
 	case n.cfg.SuperUsers != nil:
-		return refused, who.Principal + " is not one of super.users of the controllers, which know no other rules."
+		return refused, who.Principal + " is not in super.users on the controllers, and no other access rules are configured."
 	case service != nil && service.Guarded():
-		return refused, "The cluster has ACLs, which its controllers apply only with super.users and authorizer.class.name."
+		return refused, "The cluster has ACLs, but the controllers cannot apply them: set super.users and authorizer.class.name."
 	}
 	who.Authorised = true
 	return 0, ""

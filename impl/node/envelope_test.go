@@ -15,23 +15,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// topicMaker creates all topics, in the name of who asks.
-type topicMaker struct{ guarded, deposed bool }
+// topicService is a service that creates every requested topic on behalf of the caller.
+type topicService struct{ guarded, deposed bool }
 
-func (*topicMaker) APIs() map[wire.API]wire.Versions {
+func (*topicService) APIs() map[wire.API]wire.Versions {
 	return map[wire.API]wire.Versions{wire.Envelope: {OK: true}, 3: {Max: 13, OK: true}, 19: {Min: 2, Max: 7, OK: true}}
 }
 
-func (m *topicMaker) Guarded() bool { return m.guarded }
+func (m *topicService) Guarded() bool { return m.guarded }
 
-func (*topicMaker) Authorize(who Caller, _ kmsg.Request) (int16, string) {
+func (*topicService) Authorize(who Caller, _ kmsg.Request) (int16, string) {
 	if who.Principal != "User:alice" {
 		return kerr.ClusterAuthorizationFailed.Code, "only alice"
 	}
 	return 0, ""
 }
 
-func (m *topicMaker) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
+func (m *topicService) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	code := int16(0)
 	if m.deposed {
 		code = kerr.NotController.Code
@@ -39,10 +39,10 @@ func (m *topicMaker) Handle(ctx context.Context, q kmsg.Request) kmsg.Response {
 	return wire.Failed(q, code, CallerOf(ctx).Principal)
 }
 
-// What a broker forwards is done in the name of the client, if he may; and that the node does not lead
-// is told to the broker.
+// A forwarded request runs as the original client, if that client is authorized. If the node is not the leader, the
+// broker gets the error.
 func TestEnvelope(t *testing.T) {
-	service := new(topicMaker)
+	service := new(topicService)
 	n, err := Start(Config{ID: 1, Dir: t.TempDir(), Voters: []Voter{{ID: 1, Addr: "127.0.0.1:9"}}, Service: service})
 	require.NoError(t, err)
 	defer n.Close()
@@ -74,20 +74,20 @@ func TestEnvelope(t *testing.T) {
 	}
 	create := kmsg.NewPtrCreateTopicsRequest()
 	create.Topics = []kmsg.CreateTopicsRequestTopic{kmsg.NewCreateTopicsRequestTopic()}
-	says := func(user string) (code int16, message string) {
+	resultFor := func(user string) (code int16, message string) {
 		r, code := forward(user, create)
 		require.Zero(t, code)
 		topic := r.(*kmsg.CreateTopicsResponse).Topics[0]
 		return topic.ErrorCode, *topic.ErrorMessage
 	}
-	code, message := says("ANONYMOUS")
+	code, message := resultFor("ANONYMOUS")
 	require.Zero(t, code)
 	require.Equal(t, Anonymous, message)
-	code, message = says("alice")
+	code, message = resultFor("alice")
 	require.Zero(t, code, "logging in takes no rights away")
 	require.Equal(t, "User:alice", message)
 	service.guarded = true
-	code, message = says("ANONYMOUS")
+	code, message = resultFor("ANONYMOUS")
 	require.Equal(t, kerr.ClusterAuthorizationFailed.Code, code)
 	require.Contains(t, message, "has ACLs")
 	_, code = forward("alice", kmsg.NewPtrMetadataRequest())
@@ -108,7 +108,7 @@ func TestEnvelope(t *testing.T) {
 	require.Equal(t, kerr.NotController.Code, code)
 	service.deposed = false
 
-	// It may be as large as Kafka allows. Others of that size are refused at once.
+	// An Envelope may be as large as Kafka allows. Other requests of that size are rejected immediately.
 	create.Topics[0].Topic = strings.Repeat("x", 30_000)
 	for len(create.Topics) < 60 {
 		create.Topics = append(create.Topics, create.Topics[0])
@@ -124,9 +124,9 @@ func TestEnvelope(t *testing.T) {
 	require.Error(t, err)
 }
 
-// With super users, the service judges all others, and is told that they are none.
+// With super users configured, the service authorizes all other callers, and sees that they are not super users.
 func TestForwardedWithSuperUsers(t *testing.T) {
-	s := &Node{cfg: Config{Service: new(topicMaker), SuperUsers: []string{"User:admin"}}}
+	s := &Node{cfg: Config{Service: new(topicService), SuperUsers: []string{"User:admin"}}}
 	for user, want := range map[string]struct{ served, authorised bool }{"User:admin": {true, true}, "User:alice": {true, false}, Anonymous: {}} {
 		who := Caller{Principal: user}
 		code, _ := s.authorizeForwarded(&who, new(kmsg.CreateTopicsRequest))

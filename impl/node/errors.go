@@ -16,34 +16,33 @@ var ErrStopped = lifecycle.ErrStopped
 // ErrNoSnapshot is returned by a [Machine] whose current state must not become a snapshot.
 var ErrNoSnapshot = errors.New("the state machine has no snapshot of its current state")
 
-// ErrOtherLeader ends a node that does not know its cluster id and was to follow another
-// leader. Its log has to be discarded before it is started again (KIP-1262).
+// ErrOtherLeader stops a node that does not know its cluster id and would follow a second leader. Discard the
+// node's log before restarting it (KIP-1262).
 var ErrOtherLeader = loop.ErrOtherLeader
 
 // Kinds of [*OpError], for errors.Is.
 var (
-	// ErrNotLeader: the operation needs the leader.
+	// ErrNotLeader means that the operation must be sent to the leader.
 	ErrNotLeader = errors.New("node is not the leader")
-	// ErrBusy: the limit of pending operations is reached.
+	// ErrBusy means that the limit of pending operations is reached.
 	ErrBusy = errors.New("too many operations are pending")
-	// ErrTooLarge: the records do not fit into a batch.
+	// ErrTooLarge means that the records do not fit into one batch.
 	ErrTooLarge = errors.New("records are too large for a batch")
-	// ErrUnknown: the operation may yet take effect, or already has.
+	// ErrUnknown means that the operation may have taken effect, or may still do so.
 	ErrUnknown = errors.New("outcome is unknown")
 )
 
 // OpError describes a failed operation.
 type OpError struct {
-	// Code is a Kafka error code, None if the node stopped or the caller went away.
+	// Code is a Kafka error code, or None if the node stopped or the caller's context ended.
 	Code core.ErrorCode
-	// Unknown: the operation may yet take effect, or already has. False: it has not
-	// and never will.
+	// Unknown is set if the operation may have taken effect, or may still do so. Otherwise it never takes effect.
 	Unknown bool
-	// Leader that the node knew, NoReplica if none.
+	// Leader is the leader known to the node, or NoReplica.
 	Leader core.ReplicaID
 	// Reason explains Code. It may be empty.
 	Reason string
-	// Cause is set where Code is None.
+	// Cause is set if Code is None.
 	Cause error
 }
 
@@ -65,7 +64,7 @@ func (e *OpError) Error() string {
 // Unwrap returns Cause.
 func (e *OpError) Unwrap() error { return e.Cause }
 
-// Is reports whether the error is of one of the kinds above.
+// Is reports whether the error matches ErrNotLeader, ErrBusy, ErrTooLarge or ErrUnknown.
 func (e *OpError) Is(target error) bool {
 	switch target {
 	case ErrUnknown:

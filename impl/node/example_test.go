@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// words is a state machine: the words that were said.
+// words is a state machine that holds a list of words.
 type words struct{ said []string }
 
 func (w *words) Apply(b node.Batch) error {
@@ -24,7 +24,7 @@ func (w *words) Apply(b node.Batch) error {
 }
 
 func (w *words) Snapshot() (func(node.SnapshotWriter) error, error) {
-	cut := w.said[:len(w.said):len(w.said)] // what is in it never changes
+	cut := w.said[:len(w.said):len(w.said)] // existing elements are never modified
 	return func(to node.SnapshotWriter) error {
 		for _, word := range cut {
 			if err := to.Append([][]byte{[]byte(word)}); err != nil {
@@ -50,8 +50,8 @@ func (w *words) LeaderChange(l node.Leadership) {
 	}
 }
 
-// A quorum of one replicates a state machine: records go in by Propose, and Read says when
-// what is read from the machine is as new as it can be.
+// A single-voter quorum replicates a state machine. Propose appends records, and Read waits until the machine is up
+// to date.
 func Example() {
 	slog.SetLogLoggerLevel(slog.LevelError)
 	dir, err := os.MkdirTemp("", "example")
@@ -70,7 +70,7 @@ func Example() {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	var offset int64
-	for { // until it leads
+	for { // retry until the node is the leader
 		offset, _, err = n.Propose(ctx, [][]byte{[]byte("hello"), []byte("world")})
 		if !errors.Is(err, node.ErrNotLeader) {
 			break
@@ -92,7 +92,7 @@ func Example() {
 	// node is stopped
 }
 
-// What an error says of an append.
+// An OpError shows whether a failed append may have taken effect.
 func ExampleOpError() {
 	err := error(&node.OpError{Code: core.NotLeaderOrFollower, Leader: 2})
 	var failed *node.OpError

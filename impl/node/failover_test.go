@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 )
 
-// TestFailover: nobody waits for the fetch timeout where the leader's process has ended.
+// If the leader's process exits, the followers elect a new leader without waiting for the fetch timeout.
 func TestFailover(t *testing.T) {
 	c := newCluster(t, 3, false, func(cfg *Config) {
 		cfg.Core = core.Config{ElectionTimeout: 300, FetchTimeout: 600_000}

@@ -12,8 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A node whose storage fails stops, says why, and leaves its clients in no doubt
-// that it does not know.
+// A node whose storage fails stops, reports the cause, and fails pending writes with an unknown outcome.
 func TestStorageFailureStopsTheNode(t *testing.T) {
 	for _, kind := range []fs.Kind{fs.OpWrite, fs.OpSync} {
 		t.Run(kind.String(), func(t *testing.T) {
@@ -36,7 +35,7 @@ func TestStorageFailureStopsTheNode(t *testing.T) {
 			select {
 			case <-n.Done():
 			case <-time.After(10 * time.Second):
-				t.Fatal("it goes on")
+				t.Fatal("the node keeps running")
 			}
 			require.ErrorIs(t, n.Err(), fs.ErrInjected)
 			c.nodes[0] = nil
@@ -44,7 +43,7 @@ func TestStorageFailureStopsTheNode(t *testing.T) {
 			require.ErrorIs(t, err, ErrStopped)
 
 			armed.Store(false)
-			c.start(0) // what was acknowledged is there
+			c.start(0) // acknowledged values survive the restart
 			c.append("c")
 			require.Equal(t, "a", string(c.nodes[0].Values(0)[0].Value))
 			require.Equal(t, int32(2), c.nodes[0].State().Incarnation)
@@ -52,20 +51,20 @@ func TestStorageFailureStopsTheNode(t *testing.T) {
 	}
 }
 
-// A broken invariant of the core ends the replica, not its process, and says what
-// led to it. Nothing of the step is carried out.
+// A failed assertion in the core stops the replica but not the process, and the error lists the last inputs. No
+// effect of the failed step is executed.
 func TestBrokenInvariantStopsTheNode(t *testing.T) {
 	c := newCluster(t, 1, true, nil)
 	for name, broken := range map[string]struct {
-		in   core.Input
-		says []string
+		in       core.Input
+		wantText []string
 	}{
 		"assertion": {
 			core.Input{Kind: core.InputFlushed, Flush: 1 << 40},
-			[]string{"replica 1: core: a flush that was never asked for\nreplica 1 Leader epoch ", "\nlast inputs, from number ", " Flushed flush 1099511627776"},
+			[]string{"replica 1: core: a flush completed that was never requested\nreplica 1 Leader epoch ", "\nlast inputs, from number ", " Flushed flush 1099511627776"},
 		},
 		"runtime error": {
-			core.Input{Kind: core.InputRequest}, // without a message
+			core.Input{Kind: core.InputRequest}, // invalid: a request without a message
 			[]string{"replica 1: core: runtime error: ", "impl/core.(*Replica).handleRequest"},
 		},
 	} {
@@ -76,15 +75,15 @@ func TestBrokenInvariantStopsTheNode(t *testing.T) {
 		select {
 		case <-n.Done():
 		case <-time.After(10 * time.Second):
-			t.Fatal("it goes on")
+			t.Fatal("the node keeps running")
 		}
-		for _, text := range broken.says {
+		for _, text := range broken.wantText {
 			require.ErrorContains(t, n.Err(), text)
 		}
 		_, err := propose(context.Background(), n, []byte("b"))
 		require.ErrorIs(t, err, ErrStopped)
 		require.Equal(t, n.Err(), n.Close())
-		c.start(0) // what was acknowledged is there, and nobody holds the lock
+		c.start(0) // acknowledged values survive, and the directory lock was released
 		c.append("after it")
 		require.Equal(t, name, string(c.nodes[0].Values(0)[len(c.nodes[0].Values(0))-2].Value))
 	}

@@ -18,8 +18,8 @@ import (
 // (KIP-853), and joins as a voter if configured to (KIP-1186). These requests use their own connections,
 // so that they do not delay fetches.
 
-// bootstrap asks a server for its id until it answers, and then lets the core ask it for the leader.
-// Kafka's servers report no id, and get a negative one.
+// bootstrap requests a server's id until the server responds, and then adds the server to the core's bootstrap
+// replicas. A Kafka server reports no id, so it is assigned a negative id.
 func (n *Node) bootstrap(addr string, index int) {
 	wait, longest := peers.Backoff(n.coreCfg)
 	for {
@@ -62,11 +62,11 @@ func (n *Node) identifyBootstrap(addr string) {
 }
 
 // joiner keeps this node's entry in the voter set up to date.
-func (n *Node) joiner() { n.askFor(n.dueChange) }
+func (n *Node) joiner() { n.sendVoterChanges(n.dueChange) }
 
-// askFor sends the leader the requests that due returns. It checks every fetch timeout, as Kafka does
+// sendVoterChanges sends the leader the requests that due returns. It checks every fetch timeout, as Kafka does
 // (FollowerState.updateVoterPeriodMs).
-func (n *Node) askFor(due func() (kmsg.Request, core.ReplicaID, error)) {
+func (n *Node) sendVoterChanges(due func() (kmsg.Request, core.ReplicaID, error)) {
 	logged := ""
 	for range n.group.Every(time.Duration(n.coreCfg.FetchTimeout) * time.Millisecond) {
 		q, leader, err := due()
@@ -104,7 +104,7 @@ func (n *Node) dueChange() (kmsg.Request, core.ReplicaID, error) {
 		return n.updateRequest(own, s.Epoch), s.Leader, nil
 	case !n.cfg.AutoJoin || n.cfg.JoinOnce && n.removed.Load() || n.cfg.Directory == core.DirectoryID{}:
 		return nil, 0, nil
-	case is: // the disk that this node had before
+	case is: // the voter set has this node's previous directory id
 		q := kmsg.NewPtrRemoveRaftVoterRequest()
 		q.ClusterID, q.VoterID, q.VoterDirectoryID = cluster, int32(there.Key.ID), there.Key.Directory
 		return q, s.Leader, nil
@@ -165,7 +165,7 @@ func (n *Node) requestChange(leader core.ReplicaID, q kmsg.Request) error {
 // ErrNotServed means that the peer does not support the request.
 var ErrNotServed = dial.ErrNotServed
 
-// AskLeader is Ask for the leader that the node knows.
+// AskLeader is like Ask, but sends the request to the current leader.
 func (n *Node) AskLeader(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
 	leader := n.Leader()
 	addr := n.addresses.Addr(leader)
@@ -178,7 +178,7 @@ func (n *Node) AskLeader(ctx context.Context, q kmsg.Request) (kmsg.Response, er
 // Ask sends a request to the node at addr on a new connection, in the newest version that the peer and
 // kmsg support, and returns the response.
 func (n *Node) Ask(ctx context.Context, addr string, q kmsg.Request) (kmsg.Response, error) {
-	// The leader may take one to answer, and lingers before it writes.
+	// The leader may need a full request timeout to respond, plus its linger time.
 	timeout := 2*n.requestTimeout() + time.Duration(n.coreCfg.AppendLinger)*time.Millisecond
 	conn, err := n.dial(ctx, addr, timeout)
 	if err != nil {

@@ -11,14 +11,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A node looks once in each fetch timeout whether it has to join, as one of Kafka 4.4 does.
+// A node checks once per fetch timeout whether it must join, as Kafka 4.4 does.
 func TestJoinPeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group := lifecycle.New(nil)
 		time.AfterFunc(7*time.Second, func() { group.Fail(nil) })
 		n, began := &Node{group: group, coreCfg: core.Config{FetchTimeout: 2000}}, time.Now()
 		var seconds []float64
-		n.askFor(func() (kmsg.Request, core.ReplicaID, error) {
+		n.sendVoterChanges(func() (kmsg.Request, core.ReplicaID, error) {
 			seconds = append(seconds, time.Since(began).Seconds())
 			return nil, 0, nil
 		})

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// ErrOffset: an offset is not in the log, or not committed yet.
+// ErrOffset means that an offset is not in the log or not yet committed.
 var ErrOffset = log.ErrOffset
 
 // Committed reads committed batches, without control records, starting with the one that holds the
@@ -44,8 +44,8 @@ func (n *Node) Committed(from int64, maxBytes int) (batches []Batch, next int64,
 	return batches, max(from, span.End), it.Err()
 }
 
-// EpochOf is the epoch of the record at an offset, or of the last one before the log;
-// false if the log has neither.
+// EpochOf returns the epoch of the record at an offset, which may be the last offset before the log start. It
+// returns false for any other offset outside the log.
 func (n *Node) EpochOf(offset int64) (epoch int32, ok bool) {
 	if n.group.Ctx.Err() != nil {
 		return 0, false
@@ -53,15 +53,14 @@ func (n *Node) EpochOf(offset int64) (epoch int32, ok bool) {
 	return n.storage.Log().EpochOf(offset)
 }
 
-// TrimTo takes a snapshot that write writes, at the last end of a batch that is not after
-// an offset, and has the log start there: for a machine whose state is kept elsewhere, up
-// to that offset at least. It returns the log start, which is where it was if it is at or
-// after that batch already. Use it with a configuration that takes no snapshots by itself.
-// ErrOffset: the offset is not committed, or not applied.
+// TrimTo takes a snapshot, written by write, at the last batch boundary at or before offset, and moves the log
+// start there. It is for a machine that stores its state elsewhere, at least up to offset. It returns the log
+// start, which is unchanged if it was already at or after that boundary. Use it with automatic snapshots disabled.
+// It returns ErrOffset if the offset is not committed or not applied.
 func (n *Node) TrimTo(ctx context.Context, offset int64, write func(SnapshotWriter) error) (start int64, err error) {
 	s := n.State()
 	if offset > int64(s.HighWatermark) || offset > s.Applied {
-		return int64(s.LogStart), fmt.Errorf("trim to %d, but records are applied only up to %d: %w", offset, s.Applied, ErrOffset)
+		return int64(s.LogStart), fmt.Errorf("cannot trim to %d: records are applied only up to %d: %w", offset, s.Applied, ErrOffset)
 	}
 	l := n.storage.Log()
 	for offset > int64(s.LogStart) && !l.IsBoundary(offset) {
@@ -87,7 +86,7 @@ func (n *Node) TrimTo(ctx context.Context, offset int64, write func(SnapshotWrit
 	return int64(n.State().LogStart), err
 }
 
-// snapshotAt takes a snapshot, once the replica may, unless there is one as late.
+// snapshotAt takes a snapshot as soon as the replica allows it, unless an equal or later snapshot exists.
 func (n *Node) snapshotAt(ctx context.Context, id core.SnapshotID, write func(SnapshotWriter) error) error {
 	var voters *core.VoterSet
 	for {
@@ -97,14 +96,14 @@ func (n *Node) snapshotAt(ctx context.Context, id core.SnapshotID, write func(Sn
 		}
 		switch {
 		case errors.Is(refused, core.ErrSnapshotOld):
-			// Taken before, but the log does not start there yet, or there is a later one.
+			// This snapshot or a later one already exists, but the log may not start there yet.
 			ids, err := snapshot.List(n.fsys, n.logDir())
 			for _, have := range ids {
 				if have == stored(id) {
 					return err
 				}
 			}
-			return errors.Join(err, fmt.Errorf("there is a later snapshot: %w", refused))
+			return errors.Join(err, fmt.Errorf("a later snapshot exists: %w", refused))
 		case errors.Is(refused, core.ErrSnapshotUnflushed), errors.Is(refused, core.ErrSnapshotUncommitted):
 			if err := n.pause(ctx); err != nil {
 				return err
@@ -132,7 +131,7 @@ func (n *Node) snapshotAt(ctx context.Context, id core.SnapshotID, write func(Sn
 	return err
 }
 
-// timestampBefore is the timestamp of the batch that ends at an offset, 0 if it is gone.
+// timestampBefore returns the timestamp of the batch that ends at an offset, or 0 if the batch was deleted.
 func (n *Node) timestampBefore(end int64) (timestamp int64, err error) {
 	var span log.Span
 	err = n.storage.Log().Read(&span, end-1, 1, end)

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A machine that keeps its state elsewhere reads what is committed at a pace of its own,
-// and has the log start where it says; also after a crash, and on a node that was away.
+// A machine that stores its state elsewhere reads committed records at its own pace and chooses the log start. This
+// also works after a crash and on a node that was down.
 func TestCommittedAndTrimTo(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()

@@ -24,7 +24,7 @@ import (
 type store struct {
 	mu   sync.Mutex
 	of   map[string]string // guarded by mu
-	stop bool              // it forgets what it applies, to see that the check sees it; guarded by mu
+	stop bool              // drop applied records, to test that the check notices; guarded by mu
 }
 
 func (s *store) Apply(b node.Batch) error {
@@ -49,8 +49,8 @@ func (s *store) get(key string) (value string, there bool) {
 	return value, there
 }
 
-// Clients put and get keys of a store on three nodes, of which the leader is killed twice:
-// what they saw is linearizable, key by key. A store that has stopped to apply is not.
+// Clients put and get keys on three nodes while the leader is killed twice. The history of each key is
+// linearizable. The check fails for a store that has stopped applying records.
 func TestKeyValueHistory(t *testing.T) {
 	dir := t.TempDir()
 	var voters []node.Voter
@@ -141,7 +141,7 @@ func TestKeyValueHistory(t *testing.T) {
 		require.Eventually(t, func() bool { n, _, _ := leader(); return n != nil }, time.Minute, time.Millisecond)
 		killed, _, i := leader()
 		var all sync.WaitGroup
-		all.Go(round) // while it dies
+		all.Go(round) // keep the clients running while the leader is killed
 		if killed != nil {
 			killed.Kill()
 			l, err := net.Listen("tcp", voters[i].Addr)

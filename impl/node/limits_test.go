@@ -41,49 +41,48 @@ func open(t testing.TB, conn net.Conn) {
 	require.True(t, isTimeout(err), "%v", err)
 }
 
-// More connections than are allowed do not keep a voter out: it is on trial like all
-// others, but stays, and the oldest of the others goes.
-func TestPlacesForVoters(t *testing.T) {
-	n, _ := follower(t, 1) // on a connection that says it is of voter 2
+// A voter can connect even at the connection limit. Its connection starts in a trial slot and stays, while the
+// oldest other trial connection is evicted.
+func TestConnectionSlotsForVoters(t *testing.T) {
+	n, _ := follower(t, 1) // this connection claims to come from voter 2
 	const kept = server.TrialSlots + 2*3
 
-	var clients []*asker
+	var clients []*testClient
 	for range 1 + kept {
-		a := dialAsker(t, n)
-		ask[*kmsg.ApiVersionsResponse](a, apiVersions()) // which tells nothing of who asks
+		a := dialTestClient(t, n)
+		ask[*kmsg.ApiVersionsResponse](a, apiVersions()) // ApiVersions does not identify the sender
 		clients = append(clients, a)
 	}
 	require.Zero(t, n.Network().Refused[RefusedConnection])
 
-	voter := dialAsker(t, n)
+	voter := dialTestClient(t, n)
 	fetch := fetchRequest(5)
 	require.EqualValues(t, 6, ask[*kmsg.FetchResponse](voter, fetch).Topics[0].Partitions[0].ErrorCode)
 	ended(t, clients[1].conn)
 	require.EqualValues(t, 1, n.Network().Refused[RefusedConnection])
-	open(t, clients[0].conn) // is not on trial
+	open(t, clients[0].conn) // not in a trial slot
 	require.Equal(t, 2, n.Network().VoterConnections)
 	require.Eventually(t, func() bool { return n.Network().Connections == 2+kept }, time.Minute, time.Millisecond)
 
-	// A flood ends others on trial, and neither the voter nor who was there before.
+	// A flood evicts other trial connections, but not the voter or the established clients.
 	for range 2 * kept {
-		dialAsker(t, n)
+		dialTestClient(t, n)
 	}
 	require.Eventually(t, func() bool { return n.Network().Refused[RefusedConnection] >= uint64(2*kept) }, time.Minute, time.Millisecond)
 	ask[*kmsg.FetchResponse](voter, fetch)
 	ask[*kmsg.ApiVersionsResponse](clients[0], apiVersions())
 
-	// Nor does one voter take more than its share, or who only says that it is us or no
-	// voter at all.
-	voters := []*asker{voter}
+	// A voter cannot exceed its slots. A client that claims this node's id or a non-voter's id gets no voter slot.
+	voters := []*testClient{voter}
 	for range server.PerVoter {
-		a := dialAsker(t, n)
+		a := dialTestClient(t, n)
 		ask[*kmsg.FetchResponse](a, fetch)
 		voters = append(voters, a)
 	}
 	ended(t, voters[0].conn)
 	require.Equal(t, 1+server.PerVoter, n.Network().VoterConnections)
 	for _, id := range []int32{1, 9, -1} {
-		a := dialAsker(t, n)
+		a := dialTestClient(t, n)
 		other := fetchRequest(5)
 		other.ReplicaState.ID = id
 		ask[*kmsg.FetchResponse](a, other)
@@ -95,8 +94,8 @@ func TestPlacesForVoters(t *testing.T) {
 	require.Eventually(t, func() bool { return n.Network().VoterConnections == 1 }, time.Minute, time.Millisecond)
 }
 
-// Who is on trial and does nothing, sends a request that does not end, or does not take
-// his response, does not stay.
+// The server closes a connection that idles in a trial slot, never finishes its request, or does not read its
+// response.
 func TestTimeLimits(t *testing.T) {
 	captured := captureLogs(t)
 	c := newCluster(t, 1, false, func(cfg *Config) {
@@ -106,17 +105,17 @@ func TestTimeLimits(t *testing.T) {
 	})
 	n := c.nodes[0]
 	c.append(strings.Repeat("x", 1<<20))
-	ordinary := []*asker{dialAsker(t, n), dialAsker(t, n)}
+	ordinary := []*testClient{dialTestClient(t, n), dialTestClient(t, n)}
 	ask[*kmsg.ApiVersionsResponse](ordinary[0], apiVersions())
 	ask[*kmsg.ApiVersionsResponse](ordinary[1], apiVersions())
-	ended(t, dialAsker(t, n).conn)
+	ended(t, dialTestClient(t, n).conn)
 	require.EqualValues(t, 1, n.Network().Refused[RefusedConnection])
 
-	ordinary[0].conn.Write([]byte{0, 0, 0, 20, 0, 1}) // and no more
+	ordinary[0].conn.Write([]byte{0, 0, 0, 20, 0, 1}) // send only the start of a request
 	ended(t, ordinary[0].conn)
 	require.EqualValues(t, 1, n.Network().Refused[RefusedSlowSender])
 
-	// Many responses are asked for and none is read: of them one at a time is made.
+	// A client sends many requests and reads no response. The server builds only one response at a time.
 	slow := ordinary[1]
 	slow.conn.(*net.TCPConn).SetReadBuffer(4 << 10)
 	fetch := fetchRequest(int32(n.State().Epoch))
@@ -133,7 +132,7 @@ func TestTimeLimits(t *testing.T) {
 	}
 }
 
-// What waits to be read by all together is bounded.
+// The total size of unread responses is limited.
 func TestUnsentLimit(t *testing.T) {
 	c := newCluster(t, 1, false, func(cfg *Config) {
 		cfg.limits = server.DefaultLimits
@@ -143,7 +142,7 @@ func TestUnsentLimit(t *testing.T) {
 	for range 4 {
 		c.append(strings.Repeat("x", 1<<20))
 	}
-	a := dialAsker(t, n)
+	a := dialTestClient(t, n)
 	fetch := fetchRequest(int32(n.State().Epoch))
 	fetch.MaxBytes = 1 << 30
 	_, err := a.try(fetch)
@@ -151,11 +150,11 @@ func TestUnsentLimit(t *testing.T) {
 	require.EqualValues(t, 1, n.Network().Refused[RefusedMemory])
 	require.Eventually(t, func() bool { return n.Network().Unsent == 0 }, time.Minute, time.Millisecond)
 	fetch.MaxBytes = 1 << 20
-	require.NotEmpty(t, ask[*kmsg.FetchResponse](dialAsker(t, n), fetch).Topics[0].Partitions[0].RecordBatches)
+	require.NotEmpty(t, ask[*kmsg.FetchResponse](dialTestClient(t, n), fetch).Topics[0].Partitions[0].RecordBatches)
 	require.Eventually(t, func() bool { return n.Network().Unsent == 0 }, time.Minute, time.Millisecond)
 }
 
-// large is a service whose answers are.
+// large is a service with large responses.
 type large struct{}
 
 func (large) APIs() map[wire.API]wire.Versions {
@@ -168,7 +167,7 @@ func (large) Handle(context.Context, kmsg.Request) kmsg.Response {
 	return r
 }
 
-// So is what a service has answered, which the core knows nothing of.
+// The limit on unread bytes also covers a service's responses, which bypass the core.
 func TestUnsentLimitOfServices(t *testing.T) {
 	c := newCluster(t, 1, false, func(cfg *Config) {
 		cfg.Service, cfg.limits = large{}, server.DefaultLimits
@@ -177,17 +176,16 @@ func TestUnsentLimitOfServices(t *testing.T) {
 	n := c.nodes[0]
 	q := kmsg.NewPtrDescribeConfigsRequest()
 	q.Version = 4
-	_, err := dialAsker(t, n).try(q)
+	_, err := dialTestClient(t, n).try(q)
 	require.Error(t, err)
 	require.EqualValues(t, 1, n.Network().Refused[RefusedMemory])
 	require.Eventually(t, func() bool { return n.Network().Unsent == 0 }, time.Minute, time.Millisecond)
-	ask[*kmsg.ApiVersionsResponse](dialAsker(t, n), apiVersions())
+	ask[*kmsg.ApiVersionsResponse](dialTestClient(t, n), apiVersions())
 }
 
-// Whatever length is announced, memory grows with what arrives, and what cannot be a
-// request ends the connection.
-func TestLyingLengths(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(100)) // what is not collected counts
+// Memory use grows with the bytes received, not with the announced length. An invalid frame closes the connection.
+func TestInvalidFrameLengths(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // uncollected garbage counts too
 	c := newCluster(t, 1, false, nil)
 	n := c.nodes[0]
 	var before, after runtime.MemStats
@@ -196,7 +194,7 @@ func TestLyingLengths(t *testing.T) {
 	for i := range 50 {
 		for _, b := range [][]byte{
 			binary.BigEndian.AppendUint32(nil, 1<<31-1),                                                              // 2 GiB
-			binary.BigEndian.AppendUint32(nil, 1<<31),                                                                // less than nothing
+			binary.BigEndian.AppendUint32(nil, 1<<31),                                                                // negative length
 			append(framed(0, 52, 0, 2, 0, 0, 0, 1), 0xff),                                                            // no client id
 			framed(0, 1, 0, 17, 0, 0, 0, 1, 0, 200, 'x'),                                                             // a client id that is longer than the frame
 			framed(append([]byte{0, 52, 0, 2, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1}, 0xff, 0xff, 0xff, 0xff, 0x0f)...), // 2^32 topics
@@ -212,7 +210,7 @@ func TestLyingLengths(t *testing.T) {
 			break
 		}
 	}
-	// A frame of 1 MiB is announced by many, and some bytes of it come.
+	// Many clients announce a 1 MiB frame and send only a few bytes.
 	var conns []net.Conn
 	for range 100 {
 		conn, err := net.Dial("tcp", n.Addr().String())
@@ -239,10 +237,10 @@ func TestParkedFetches(t *testing.T) {
 	n := c.nodes[0]
 	s := n.State()
 	before := runtime.NumGoroutine()
-	var all []*asker
+	var all []*testClient
 	answers := make(chan error, many)
 	for i := range many {
-		a := dialAsker(t, n)
+		a := dialTestClient(t, n)
 		fetch := fetchRequest(int32(s.Epoch))
 		fetch.MaxWaitMillis, fetch.ReplicaState.ID = 20_000, -1
 		p := &fetch.Topics[0].Partitions[0]
@@ -253,7 +251,7 @@ func TestParkedFetches(t *testing.T) {
 		all = append(all, a)
 	}
 	require.Eventually(t, func() bool { return n.Network().Requests == many }, time.Minute, time.Millisecond)
-	// What Eventually started ends a moment later.
+	// The goroutines of Eventually exit slightly later.
 	for deadline := time.Now().Add(10 * time.Second); runtime.NumGoroutine()-before > 2*many; time.Sleep(time.Millisecond) {
 		require.True(t, time.Now().Before(deadline), "%d goroutines", runtime.NumGoroutine()-before)
 	}
@@ -275,10 +273,10 @@ func TestParkedFetches(t *testing.T) {
 }
 
 // brokerAPIs accepts the requests that may be large, and answers none.
-type brokerAPIs struct{ topicMaker }
+type brokerAPIs struct{ topicService }
 
 func (b *brokerAPIs) APIs() map[wire.API]wire.Versions {
-	apis := b.topicMaker.APIs()
+	apis := b.topicService.APIs()
 	apis[73] = wire.Versions{OK: true}
 	return apis
 }
@@ -293,7 +291,7 @@ func TestRefusalsNameTheLimit(t *testing.T) {
 	_, _, err = n.Propose(t.Context(), slices.Repeat([][]byte{{1}}, 10_001))
 	require.ErrorContains(t, err, "10001 records, and the limit of a batch is 10000 records")
 
-	a := dialAsker(t, n)
+	a := dialTestClient(t, n)
 	assign := &kmsg.AssignReplicasToDirsRequest{Directories: make([]kmsg.AssignReplicasToDirsRequestDirectory, 200_001)}
 	require.EqualValues(t, core.MessageTooLarge, ask[*kmsg.AssignReplicasToDirsResponse](a, assign).ErrorCode)
 	require.Contains(t, logged.String(), "AssignReplicasToDirs request exceeds the limit of 200000")

@@ -15,19 +15,19 @@ import (
 	"github.com/quorate/quorate/impl/wire"
 )
 
-// Listener is a further listener of a node. It serves the same requests as the quorum's, with its own
+// Listener is an additional listener of a node. It serves the same requests as the quorum's listener, with its own
 // security settings. Its responses name the other nodes' listeners of the same name.
 type Listener struct {
 	// Name is in upper case.
 	Name string
 	// Listen is host:port. Advertised is where clients reach it, if that differs.
 	Listen, Advertised string
-	// TLS and SASL secure it, if they are not nil.
+	// TLS and SASL, if not nil, secure the listener.
 	TLS  *TLS
 	SASL *sasl.Server
 }
 
-// Located is a [Service] that knows the listeners of the other nodes. A static voter set does not have them.
+// Located is a [Service] that knows the other nodes' listeners, which a static voter set does not include.
 type Located interface {
 	// Endpoint returns the address of a node's listener.
 	Endpoint(node int32, listener string) (wire.Endpoint, bool)
@@ -109,8 +109,8 @@ func (n *Node) codecOf(who Caller) *wire.Codec {
 	return c
 }
 
-// furtherEndpoints returns the addresses of Config.Listeners, for the voter set.
-func (n *Node) furtherEndpoints() (all []log.VoterEndpoint) {
+// extraEndpoints returns the addresses of Config.Listeners, for the voter set.
+func (n *Node) extraEndpoints() (all []log.VoterEndpoint) {
 	for _, l := range n.listeners {
 		if l.endpoint.Host != "" {
 			all = append(all, log.VoterEndpoint{Name: l.Name, Host: l.endpoint.Host, Port: l.endpoint.Port})

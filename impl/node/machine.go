@@ -10,16 +10,15 @@ import (
 // delays this node's clients but no election. An error or a panic in any method stops the node (see
 // [Node.Err]).
 type Machine interface {
-	// Apply applies a batch. Each batch follows the one before, but for the protocol's
-	// own records, which are left out.
+	// Apply applies a batch. Batches arrive in log order, without the protocol's control records.
 	Apply(b Batch) error
 	// Snapshot captures the current state, for a snapshot of everything applied so far. write is called
 	// at most once, in another goroutine and concurrently with Apply: it must write the state as it was
 	// when Snapshot was called. Return [ErrNoSnapshot] if no snapshot may be taken here; the node asks
 	// again after later batches.
 	Snapshot() (write func(SnapshotWriter) error, err error)
-	// Load puts the state of a snapshot in the place of all that there is: at the start,
-	// and when this node was so far behind that it was sent a snapshot.
+	// Load replaces the whole state with a snapshot. It is called at startup, and when this node was so far behind
+	// that it received a snapshot.
 	Load(r SnapshotReader) error
 	// LeaderChange reports a new leader or epoch. It may skip intermediate ones. This node's own
 	// leadership is reported once all records of earlier epochs are applied.
@@ -28,20 +27,19 @@ type Machine interface {
 
 // Bootstrapper is a [Machine] that reads the records that format wrote for the first leader.
 type Bootstrapper interface {
-	// LoadBootstrap gives the records of the zero checkpoint, which are not committed
-	// and may never be (KIP-1170; Kafka's RaftClient.Listener.handleLoadBootstrap). It is
-	// called at most once, before all other methods, and only if no snapshot has
-	// replaced the zero checkpoint.
+	// LoadBootstrap receives the records of the zero checkpoint, which are not committed and may never be
+	// (KIP-1170; Kafka's RaftClient.Listener.handleLoadBootstrap). It is called at most once, before all other
+	// methods, and only if no snapshot has replaced the zero checkpoint.
 	LoadBootstrap(r SnapshotReader) error
 }
 
-// Batch is a batch of committed records. Nothing of it may be kept or changed.
+// Batch is a batch of committed records. The machine must not retain or modify any part of it.
 type Batch struct {
-	// Base is the offset of the first record, End the one after the last.
+	// Base is the offset of the first record, and End is the offset after the last record.
 	Base, End int64
-	// Epoch of the leader that appended it.
+	// Epoch is the epoch of the leader that appended the batch.
 	Epoch int32
-	// Timestamp of the append by the leader's clock, in milliseconds since 1970.
+	// Timestamp is the time of the append on the leader's clock, in Unix milliseconds.
 	Timestamp int64
 	Records   []Record
 }
@@ -52,20 +50,18 @@ type Record struct {
 	Value  []byte
 }
 
-// SnapshotWriter takes the records of a snapshot, each of at least one byte and at most
-// 16 MiB; they are copied.
+// SnapshotWriter receives and copies the records of a snapshot. Each record must have between 1 byte and 16 MiB.
 type SnapshotWriter interface {
 	Append(records [][]byte) error
 }
 
-// SnapshotReader has the records of a snapshot.
+// SnapshotReader reads the records of a snapshot.
 type SnapshotReader interface {
 	// ID identifies the snapshot.
 	ID() snapshot.ID
-	// Records calls yield with each record in the order in which they were written,
-	// until it returns an error, which Records returns. The value is good during the
-	// call. That something is damaged may show late: nothing counts before Records has
-	// returned nil.
+	// Records calls yield with each record in the order written. It stops at the first error from yield and returns
+	// it. The value is valid only during the call. Corruption may be detected late, so trust the records only after
+	// Records has returned nil.
 	Records(yield func(value []byte) error) error
 }
 
@@ -74,6 +70,6 @@ type Leadership struct {
 	Epoch int32
 	// Leader is NoReplica if the leader is unknown, or if this node has resigned.
 	Leader core.ReplicaID
-	// Self: it is this node.
+	// Self is set if this node is the leader.
 	Self bool
 }

@@ -17,16 +17,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// journal is a machine that keeps what it applied and notes what it is told.
+// journal is a state machine that records the applied values and all other calls.
 type journal struct {
 	Values
 	mu     sync.Mutex
 	loads  []snapshot.ID
 	leads  []Leadership
-	before []int // how many values there were at each of leads
+	before []int // number of values at each entry of leads
 	fail   func(call string) error
-	gate   chan struct{} // not nil: the writing of a snapshot waits for it
-	cut    chan int      // how many values are in a snapshot that was begun
+	gate   chan struct{} // if not nil, snapshot writes block on this channel
+	cut    chan int      // receives the number of values in each started snapshot
 }
 
 func (j *journal) failing(call string) error {
@@ -103,7 +103,7 @@ func (j *journal) loaded() []snapshot.ID {
 	return slices.Clone(j.loads)
 }
 
-// journals makes nodes with a journal each, anew at each start.
+// journals gives each node a new journal at each start.
 func journals(size int, adjust func(*Config)) (of []*journal, _ func(*Config)) {
 	of = make([]*journal, size)
 	return of, func(cfg *Config) {
@@ -170,9 +170,8 @@ func TestSnapshotRefused(t *testing.T) {
 	require.NoError(t, n.Err())
 }
 
-// While a snapshot is written, more is committed and applied; it has what there was when
-// it was cut.
-func TestSnapshotIsACut(t *testing.T) {
+// Records are committed and applied while a snapshot is written. The snapshot holds the state from when it began.
+func TestSnapshotIsPointInTime(t *testing.T) {
 	of, adjust := journals(1, func(cfg *Config) { cfg.Snapshots = snapshot.Policy{MaxIntervalMs: 50} })
 	gated := true
 	c := newCluster(t, 1, false, func(cfg *Config) {
@@ -226,10 +225,10 @@ func TestStopWhileSnapshotIsWritten(t *testing.T) {
 	require.Empty(t, ids)
 }
 
-// A machine that fails ends its node, which says where and why.
+// A state machine error stops the node, and the node's error has the location and the cause.
 func TestMachineFailure(t *testing.T) {
 	broken := errors.New("it is broken")
-	for call, says := range map[string]string{
+	for call, wantText := range map[string]string{
 		"apply":         "state machine: apply the batch at offset 2: it is broken",
 		"snapshot":      "state machine: make snapshot 3-1: it is broken",
 		"write":         "state machine: write snapshot 3-1: it is broken",
@@ -265,10 +264,10 @@ func TestMachineFailure(t *testing.T) {
 			select {
 			case <-n.Done():
 			case <-time.After(10 * time.Second):
-				t.Fatal("it goes on")
+				t.Fatal("the node keeps running")
 			}
 			c.nodes[0] = nil
-			require.ErrorContains(t, n.Err(), says)
+			require.ErrorContains(t, n.Err(), wantText)
 			require.Equal(t, call == "leader change", strings.Contains(n.Err().Error(), "goroutine "), "with the stack of a panic")
 			if call == "load" || call == "leader change" {
 				return
@@ -279,8 +278,8 @@ func TestMachineFailure(t *testing.T) {
 	}
 }
 
-// The one that leads is told when it has applied all of earlier epochs; each machine is
-// told of each leader that it lives to see once.
+// The leader's machine is notified after it has applied all earlier epochs. Each machine is notified of each leader
+// once.
 func TestLeaderChange(t *testing.T) {
 	of, adjust := journals(3, nil)
 	c := newCluster(t, 3, false, adjust)
@@ -311,11 +310,11 @@ func TestLeaderChange(t *testing.T) {
 	defer of[old].mu.Unlock()
 	was := slices.Index(of[old].leads, Leadership{Epoch: oldEpoch, Leader: core.ReplicaID(old + 1), Self: true})
 	require.GreaterOrEqual(t, was, 0)
-	require.NotEqual(t, was, len(of[old].leads)-1, "it is told that it has resigned: %v", of[old].leads)
+	require.NotEqual(t, was, len(of[old].leads)-1, "the machine is notified of the resignation: %v", of[old].leads)
 }
 
-// Records of one call are one batch, whose place is told; what cannot be is refused, and
-// nothing of it is there.
+// The records of one call form one batch, and Propose returns its position. An invalid call is rejected and writes
+// nothing.
 func TestPropose(t *testing.T) {
 	c := newCluster(t, 3, false, func(cfg *Config) { cfg.Core.MaxBatchRecords = 5 })
 	c.append("first")
@@ -356,8 +355,9 @@ func TestPropose(t *testing.T) {
 	}
 }
 
-// A leader that cannot commit takes one batch, which is in doubt when it gives up. Of what waits behind
-// that it refuses what is too much, and the rest when it gives up: that has certainly not happened.
+// A leader that cannot commit appends one batch, whose outcome is unknown when the leader resigns. It rejects
+// appends beyond the queue limit immediately, and the queued appends when it resigns. Those appends never take
+// effect.
 func TestBackpressure(t *testing.T) {
 	c := newCluster(t, 3, false, func(cfg *Config) { cfg.Core.MaxPendingAppends, cfg.Core.FetchTimeout = 3, 1000 })
 	// No append is committed first: after a slow one, the leader would overlap batches.
@@ -374,7 +374,7 @@ func TestBackpressure(t *testing.T) {
 	busy, refused, unknown := 0, 0, 0
 	end := n.State().LogEnd
 	for i := range 20 {
-		if i == 1 { // the first has a batch to itself
+		if i == 1 { // the first append gets its own batch
 			require.Eventually(t, func() bool { return n.State().LogEnd > end }, time.Minute, time.Millisecond)
 		}
 		wg.Go(func() {

@@ -16,9 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// talk sends bytes to a listener and returns what comes back before the other end
-// closes the connection, or falls silent for a while.
-func talk(t testing.TB, addr net.Addr, b []byte) (answer []byte, closed bool) {
+// rawExchange sends bytes to a listener, and returns the bytes received until the connection closes or goes idle.
+func rawExchange(t testing.TB, addr net.Addr, b []byte) (answer []byte, closed bool) {
 	t.Helper()
 	conn, err := net.Dial("tcp", addr.String())
 	require.NoError(t, err)
@@ -54,22 +53,22 @@ func TestMalformedRequests(t *testing.T) {
 		"bytes after a tag": framed(0, 18, 0, 3, 0, 0, 0, 1, 0, 0, 9, 9, 9, 9),
 	}
 	for name, b := range closing {
-		answer, closed := talk(t, n.Addr(), b)
+		answer, closed := rawExchange(t, n.Addr(), b)
 		require.True(t, closed, name)
 		require.Empty(t, answer, name)
 	}
-	// A frame that never ends is waited for, and gets no answer.
-	answer, closed := talk(t, n.Addr(), vote[:len(vote)-1])
+	// The server keeps waiting for the rest of an incomplete frame, and does not respond.
+	answer, closed := rawExchange(t, n.Addr(), vote[:len(vote)-1])
 	require.False(t, closed)
 	require.Empty(t, answer)
 
-	// Another cluster, and an unknown version of ApiVersions, are told so.
+	// A wrong cluster id and an unknown ApiVersions version get error responses.
 	other := n.cfg.codec()
 	other.ClusterID = "another"
 	b, _ := other.AppendRequest(nil, wire.Header{Version: 2}, &core.Message{Kind: core.Vote, From: core.ReplicaKey{ID: 7}, To: core.NoKey})
-	answer, _ = talk(t, n.Addr(), b)
+	answer, _ = rawExchange(t, n.Addr(), b)
 	require.Equal(t, wire.InconsistentClusterID, core.ErrorCode(binary.BigEndian.Uint16(answer[9:])))
-	answer, _ = talk(t, n.Addr(), framed(0, 18, 0, 77, 0, 0, 0, 1, 0, 0, 0))
+	answer, _ = rawExchange(t, n.Addr(), framed(0, 18, 0, 77, 0, 0, 0, 1, 0, 0, 0))
 	require.Equal(t, core.UnsupportedVersion, core.ErrorCode(binary.BigEndian.Uint16(answer[8:])))
 
 	random := rand.New(rand.NewPCG(1, 2))
@@ -78,16 +77,16 @@ func TestMalformedRequests(t *testing.T) {
 		for i := range b {
 			b[i] = byte(random.Uint32())
 		}
-		talkBriefly(t, n.Addr(), framed(b...))
+		rawExchangeBriefly(t, n.Addr(), framed(b...))
 		mutated := append([]byte{}, vote...)
 		mutated[4+random.IntN(len(vote)-4)] ^= byte(1 + random.IntN(255))
-		talkBriefly(t, n.Addr(), mutated)
+		rawExchangeBriefly(t, n.Addr(), mutated)
 	}
 	require.NoError(t, n.Err())
 	c.append("b")
 }
 
-func talkBriefly(t testing.TB, addr net.Addr, b []byte) {
+func rawExchangeBriefly(t testing.TB, addr net.Addr, b []byte) {
 	conn, err := net.Dial("tcp", addr.String())
 	require.NoError(t, err)
 	defer conn.Close()
@@ -96,8 +95,8 @@ func talkBriefly(t testing.TB, addr net.Addr, b []byte) {
 	io.Copy(io.Discard, conn)
 }
 
-// Requests that are well-formed but say what no replica would.
-func TestStrangeRequests(t *testing.T) {
+// TestUnexpectedRequests sends well-formed requests that no correct replica would send.
+func TestUnexpectedRequests(t *testing.T) {
 	c := newCluster(t, 3, true, nil)
 	c.append("a")
 	big := core.Offset(1) << 62
@@ -124,7 +123,7 @@ func TestStrangeRequests(t *testing.T) {
 				}[m.Kind]).Max
 				b, code := n.codec.AppendRequest(nil, wire.Header{Version: version, ClientID: "strange"}, &m)
 				require.Equal(t, core.None, code)
-				talkBriefly(t, n.Addr(), b)
+				rawExchangeBriefly(t, n.Addr(), b)
 			}
 		}
 	}
@@ -134,8 +133,8 @@ func TestStrangeRequests(t *testing.T) {
 	c.append("b")
 }
 
-// A follower whose log ends inside a batch of the leader's, under the same epoch, has another log:
-// the leader says so, and leads on.
+// A follower whose log ends inside one of the leader's batches, in the same epoch, has diverged. The leader reports
+// the divergence and remains the leader.
 func TestFetchInsideBatch(t *testing.T) {
 	c := newCluster(t, 1, false, nil)
 	c.append("a")
@@ -147,7 +146,7 @@ func TestFetchInsideBatch(t *testing.T) {
 	h := wire.Header{Version: n.codec.Supported(wire.Fetch).Max, ClientID: "x"}
 	b, code := n.codec.AppendRequest(nil, h, &m)
 	require.Equal(t, core.None, code)
-	b, _ = talk(t, n.Addr(), b)
+	b, _ = rawExchange(t, n.Addr(), b)
 	var answer core.Message
 	code, err = n.codec.ReadResponse(b[4:], wire.ExpectFor(h, &m), &answer)
 	require.NoError(t, err)
@@ -156,7 +155,7 @@ func TestFetchInsideBatch(t *testing.T) {
 	c.append("b")
 }
 
-// A peer that answers garbage is a failed request, never more.
+// A malformed response only fails its request.
 func TestMalformedResponses(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -181,7 +180,7 @@ func TestMalformedResponses(t *testing.T) {
 	c := newCluster(t, 2, false, func(cfg *Config) {
 		cfg.Voters = append(append([]Voter{}, cfg.Voters...), Voter{ID: 9, Addr: l.Addr().String()})
 	})
-	c.append("a") // two of three
+	c.append("a") // two of three voters are a majority
 	for range 2 * len(answers) {
 		select {
 		case <-inboundRequest:
@@ -225,6 +224,6 @@ func TestClientProtocol(t *testing.T) {
 	require.False(t, p.Unknown)
 	require.Error(t, do(Request{Op: "dance"}).Err())
 
-	answer, _ := talk(t, c.nodes[0].ClientAddr(), []byte("garbage\n{\"op\":\"read\",\"what\":1}\n"))
+	answer, _ := rawExchange(t, c.nodes[0].ClientAddr(), []byte("garbage\n{\"op\":\"read\",\"what\":1}\n"))
 	require.Contains(t, string(answer), "INVALID_REQUEST")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -20,11 +21,11 @@ import (
 // This file serves AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter (KIP-853). The core validates the
 // changes; the node probes a new voter and handles endpoints.
 
-// AddVoter makes a replica a voter, when it has caught up, and returns when that is committed. Only a
-// leader can, one change at a time. Errors are [*OpError]: DUPLICATE_VOTER, INVALID_REQUEST (it does not
-// support kraft.version 1, or has no endpoint for the quorum's listener), REQUEST_TIMED_OUT (another
-// change is under way, the replica is not reached or has not caught up; it may be tried again),
-// UNSUPPORTED_VERSION (the voter set is static: see [Node.UpgradeKRaftVersion]).
+// AddVoter makes a caught-up replica a voter, and returns when the change is committed. It must be called on the
+// leader, for one change at a time. Errors are [*OpError]: DUPLICATE_VOTER, INVALID_REQUEST (the replica does not
+// support kraft.version 1, or has no endpoint for the quorum's listener), REQUEST_TIMED_OUT (another change is in
+// progress, or the replica is unreachable or has not caught up; the call may be retried), UNSUPPORTED_VERSION (the
+// voter set is static: see [Node.UpgradeKRaftVersion]).
 func (n *Node) AddVoter(ctx context.Context, v log.Voter) error {
 	return n.change(ctx, &core.Input{Kind: core.InputAddVoter, Voter: n.coreVoter(v)})
 }
@@ -35,8 +36,7 @@ func (n *Node) RemoveVoter(ctx context.Context, key core.ReplicaKey) error {
 	return n.change(ctx, &core.Input{Kind: core.InputRemoveVoter, Voter: core.Voter{Key: key}})
 }
 
-// Voters are the voters of the set in force, committed or not; dynamic is false if the set is
-// that of the configuration.
+// Voters returns the current voter set, committed or not. dynamic is false if the set comes from the configuration.
 func (n *Node) Voters() (voters []log.Voter, dynamic bool) {
 	set := n.State().VoterSet
 	return driver.Voters(set.Voters), set.Dynamic()
@@ -63,17 +63,22 @@ var changeNames = map[core.InputKind]string{
 	core.InputAddVoter: "AddRaftVoter", core.InputRemoveVoter: "RemoveRaftVoter", core.InputUpdateVoter: "UpdateRaftVoter",
 }
 
-// logRefusedChange logs why a change was refused, if none was just before.
+// logRefusedChange logs why a voter change was rejected. Rejections that callers routinely retry, as when
+// a new voter has not caught up yet, are logged at debug level, and others at most once per second.
 func (n *Node) logRefusedChange(in *core.Input, err *OpError) {
-	now, last := time.Now().UnixNano(), n.changeLoggedAt.Load()
-	if now-last < int64(time.Second) || !n.changeLoggedAt.CompareAndSwap(last, now) {
-		return
+	level := slog.LevelDebug
+	if err.Unknown || err.Code != core.RequestTimedOut && err.Code != core.NotLeaderOrFollower {
+		now, last := time.Now().UnixNano(), n.changeLoggedAt.Load()
+		if now-last < int64(time.Second) || !n.changeLoggedAt.CompareAndSwap(last, now) {
+			return
+		}
+		level = slog.LevelInfo
 	}
-	n.group.Log().Info("refused a change of the voter set", "node", int(n.cfg.ID), "request", changeNames[in.Kind],
+	n.group.Log().Log(n.group.Ctx, level, "rejected a voter change", "node", int(n.cfg.ID), "request", changeNames[in.Kind],
 		"voter", voterText(in.Voter.Key), "error", err)
 }
 
-// voterText is a voter in a log line: id, and directory id as Kafka prints it.
+// voterText formats a voter's id and directory id for log messages, as Kafka does.
 func voterText(k core.ReplicaKey) string {
 	return fmt.Sprintf("%d:%s", k.ID, base64.RawURLEncoding.EncodeToString(k.Directory[:]))
 }
@@ -127,9 +132,9 @@ func (n *Node) updateVoter(ctx context.Context, dst []byte, req *wire.Request, q
 	in := &core.Input{Kind: core.InputUpdateVoter, Voter: n.coreVoter(v), Epoch: core.Epoch(q.CurrentLeaderEpoch)}
 	switch level := n.codec.KRaftVersion(); {
 	case v.MinVersion < 0 || v.MaxVersion < v.MinVersion:
-		in.Voter.Info, in.Reason = "", "its kraft.version range is invalid"
+		in.Voter.Info, in.Reason = "", "the voter's kraft.version range is invalid"
 	case level < v.MinVersion || level > v.MaxVersion:
-		in.Error, in.Reason = core.InvalidRequest, fmt.Sprintf("it does not support kraft.version %d", level)
+		in.Error, in.Reason = core.InvalidRequest, fmt.Sprintf("the voter does not support kraft.version %d", level)
 	}
 	code, _ := errorOf(n.change(ctx, in))
 	if s, ok = n.stateNow(); !ok {
@@ -153,21 +158,21 @@ func errorOf(err error) (code int16, message *string) {
 	return int16(core.BrokerNotAvailable), kmsg.StringPtr(err.Error()) // the node is stopping
 }
 
-func (n *Node) askVoter(c core.Voter) (v core.Voter, refused core.ErrorCode, why string) {
+func (n *Node) probeVoter(c core.Voter) (v core.Voter, refused core.ErrorCode, why string) {
 	described := driver.Voter(c)
 	e, _ := n.endpointOf(described)
 	addr := peers.HostPort(e.Host, e.Port)
 	conn, err := n.dial(n.group.Ctx, addr, n.requestTimeout())
 	if err != nil {
-		return c, core.RequestTimedOut, fmt.Sprintf("the leader cannot reach it at %s: %v", addr, err)
+		return c, core.RequestTimedOut, fmt.Sprintf("the leader cannot reach the voter at %s: %v", addr, err)
 	}
 	conn.Close()
-	const level = 1 // in force, or about to be
+	const level = 1 // the current or upcoming kraft.version
 	switch can := conn.Peer.KRaftVersion; {
 	case conn.Peer.Node != core.NoReplica && conn.Peer.Node != c.Key.ID:
-		return c, core.RequestTimedOut, fmt.Sprintf("node %d answers at %s", conn.Peer.Node, addr)
+		return c, core.RequestTimedOut, fmt.Sprintf("node %d responds at %s", conn.Peer.Node, addr)
 	case !can.OK || level < can.Min || level > can.Max:
-		return c, core.InvalidRequest, fmt.Sprintf("it does not support kraft.version %d", level)
+		return c, core.InvalidRequest, fmt.Sprintf("the voter does not support kraft.version %d", level)
 	default:
 		described.MinVersion, described.MaxVersion = can.Min, can.Max
 	}
@@ -186,13 +191,13 @@ func (n *Node) ownVoter() (log.Voter, error) {
 		return log.Voter{}, fmt.Errorf("node: advertised: %w", err)
 	}
 	if configured, ok := n.codec.Endpoints[n.cfg.ID]; ok && !config.Reachable(e.Host) {
-		e = configured // it listens on all interfaces, and was reached there while the quorum was static
+		e = configured // the node listens on all interfaces, so use its address from the static configuration
 	}
 	if !config.Reachable(e.Host) {
 		return log.Voter{}, &config.AddressError{Addr: addr, Voters: []int32{int32(n.cfg.ID)}}
 	}
 	return log.Voter{
 		ID: int32(n.cfg.ID), Directory: n.cfg.Directory, MaxVersion: wire.MaxKRaftVersion,
-		Endpoints: append([]log.VoterEndpoint{{Name: n.codec.ListenerName(), Host: e.Host, Port: e.Port}}, n.furtherEndpoints()...),
+		Endpoints: append([]log.VoterEndpoint{{Name: n.codec.ListenerName(), Host: e.Host, Port: e.Port}}, n.extraEndpoints()...),
 	}, nil
 }

@@ -21,17 +21,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// dynamicCluster is nodes in this process whose voters are in the log. Node 1 begins as the
-// only voter.
+// dynamicCluster is an in-process cluster with a dynamic voter set. Node 1 starts as the only voter.
 type dynamicCluster struct {
 	t     testing.TB
 	dir   string
 	addrs []string
-	disks []byte // of each node: which directory id it has
+	disks []byte // each node's directory id
 	nodes []*Node
 	join  bool
 	trace bool
-	calm  bool // leaders stay, however busy the machine is
+	calm  bool // use timeouts that keep the leader stable on a busy machine
 
 	static      []Voter // the configured voters
 	beganStatic int     // how many voters the quorum had before its upgrade, 0 if it began dynamic
@@ -53,15 +52,15 @@ func newDynamicCluster(t testing.TB, size int) *dynamicCluster {
 			}
 		}
 		if !t.Failed() {
-			c.judge()
+			c.validateTraces()
 		}
 	})
 	return c
 }
 
-// judge holds what was recorded against the specification, unless a node had two disks: to
-// it that would be two replicas.
-func (c *dynamicCluster) judge() {
+// validateTraces validates the traces against the specification. It skips runs in which a node had two disks, which the
+// specification would treat as two replicas.
+func (c *dynamicCluster) validateTraces() {
 	var files []string
 	run := traces.Run{Voters: []int32{1}, PreVote: traces.PreVote{All: true}, KRaftVersion: 1}
 	for i := range c.nodes {
@@ -165,7 +164,7 @@ func (c *dynamicCluster) leader() *Node {
 	return leads
 }
 
-// until asks the leader, whichever that is, until it has done it.
+// until retries do on the current leader until it succeeds.
 func (c *dynamicCluster) until(do func(n *Node) error) {
 	var err error
 	require.Eventually(c.t, func() bool {
@@ -178,7 +177,7 @@ func (c *dynamicCluster) add(i int) {
 	c.until(func(n *Node) error {
 		err := n.AddVoter(context.Background(), c.voter(i))
 		if e := new(OpError); errors.As(err, &e) && e.Code == core.DuplicateVoter {
-			return nil // an attempt that was not answered
+			return nil // an earlier attempt succeeded, but its response was lost
 		}
 		return err
 	})
@@ -201,7 +200,7 @@ func (c *dynamicCluster) propose(value string) {
 	})
 }
 
-// agree waits until all that run have the same voters and values.
+// agree waits until all running nodes have the same voters and values.
 func (c *dynamicCluster) agree(voters ...core.ReplicaKey) {
 	require.Eventually(c.t, func() bool {
 		end := c.leader().State().LogEnd
@@ -223,8 +222,8 @@ func (c *dynamicCluster) agree(voters ...core.ReplicaKey) {
 	}, time.Minute, 5*time.Millisecond, "the nodes do not agree")
 }
 
-// One voter becomes three, and the leader leaves and comes back; all are killed; and one more
-// comes late: over sockets and files.
+// With real sockets and files, a quorum grows from one voter to three, the leader leaves and rejoins, all nodes are
+// killed, and a fourth node joins.
 func TestMembership(t *testing.T) {
 	c := newDynamicCluster(t, 4)
 	for i := range 3 {
@@ -246,7 +245,7 @@ func TestMembership(t *testing.T) {
 	c.add(0)
 	c.agree(c.key(0), c.key(1), c.key(2))
 
-	// All of it is found again on the disks.
+	// The voters and values survive a restart of all nodes.
 	for i := range 3 {
 		c.kill(i)
 	}
@@ -259,7 +258,7 @@ func TestMembership(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(state), `"data_version":1`)
 
-	// And one that comes late gets it.
+	// A node that joins later receives them too.
 	c.start(3)
 	c.add(3)
 	c.agree(c.key(0), c.key(1), c.key(2), c.key(3))
@@ -270,7 +269,7 @@ func TestMembership(t *testing.T) {
 	require.Equal(t, []string{"one", "two", "three", "four"}, values)
 }
 
-// A disk is lost: the node comes back with another directory id, and is another replica.
+// A node that loses its disk restarts with a new directory id, as a different replica.
 func TestLostDisk(t *testing.T) {
 	c := newDynamicCluster(t, 3)
 	for i := range 3 {
@@ -290,7 +289,7 @@ func TestLostDisk(t *testing.T) {
 	c.agree(c.key(0), c.key(1), c.key(2))
 }
 
-// Killed in the midst of changes, nodes come back to what was committed, and go on.
+// Nodes that are killed during voter changes recover the committed state and continue.
 func TestMembershipSurvivesKills(t *testing.T) {
 	c := newDynamicCluster(t, 3)
 	for i := range 3 {
@@ -309,7 +308,7 @@ func TestMembershipSurvivesKills(t *testing.T) {
 				n.RemoveVoter(ctx, c.key(2))
 			}
 		}()
-		time.Sleep(time.Duration(round*3) * time.Millisecond) // anywhere in the change
+		time.Sleep(time.Duration(round*3) * time.Millisecond) // vary the point at which the change is interrupted
 		i := int(n.State().ID) - 1
 		c.kill(i)
 		<-doing
@@ -320,7 +319,7 @@ func TestMembershipSurvivesKills(t *testing.T) {
 	c.agree(c.key(0), c.key(1), c.key(2))
 }
 
-// A node that may become a voter does so by itself (KIP-1186).
+// A node with AutoJoin adds itself as a voter (KIP-1186).
 func TestAutoJoin(t *testing.T) {
 	c := newDynamicCluster(t, 3)
 	c.join = true
@@ -330,7 +329,7 @@ func TestAutoJoin(t *testing.T) {
 	c.agree(c.key(0), c.key(1), c.key(2))
 }
 
-// So does one in place of its lost disk.
+// A node with AutoJoin and a new disk replaces its old voter entry.
 func TestAutoJoinAfterLostDisk(t *testing.T) {
 	c := newDynamicCluster(t, 3)
 	c.join = true
@@ -344,7 +343,7 @@ func TestAutoJoinAfterLostDisk(t *testing.T) {
 	c.agree(c.key(0), c.key(1), c.key(2))
 }
 
-// A voter that listens elsewhere after a restart tells the leader.
+// A voter that restarts at a new address reports the address to the leader.
 func TestVoterMoves(t *testing.T) {
 	c := newDynamicCluster(t, 2)
 	c.start(0)
@@ -363,12 +362,12 @@ func TestVoterMoves(t *testing.T) {
 			}
 		}
 		return true
-	}, time.Minute, 5*time.Millisecond, "the voter set does not tell where the voter listens")
+	}, time.Minute, 5*time.Millisecond, "the voter set lacks the voter's address")
 	c.propose("there")
 	c.agree(c.key(0), c.key(1))
 }
 
-// The requests on the wire, with the errors of Kafka.
+// The voter change requests return Kafka's error codes on the wire.
 func TestVoterRequests(t *testing.T) {
 	c := newDynamicCluster(t, 2)
 	c.calm = true
@@ -409,15 +408,15 @@ func TestVoterRequests(t *testing.T) {
 	require.EqualValues(t, 42, ask(leader, add(1, func(q *kmsg.AddRaftVoterRequest) { q.Listeners[0].Name = "EXTERNAL" })))
 	require.EqualValues(t, 126, ask(leader, add(0, func(q *kmsg.AddRaftVoterRequest) {})))
 	require.EqualValues(t, 7, ask(leader, add(1, func(q *kmsg.AddRaftVoterRequest) { q.Listeners[0].Port = 1 })), "nobody listens there")
-	require.Contains(t, why, "REQUEST_TIMED_OUT: the leader cannot reach it at 127.0.0.1:1: ")
+	require.Contains(t, why, "REQUEST_TIMED_OUT: the leader cannot reach the voter at 127.0.0.1:1: ")
 	require.EqualValues(t, 7, ask(leader, add(1, func(q *kmsg.AddRaftVoterRequest) { q.VoterDirectoryID = [16]byte{9} })))
-	require.Equal(t, "REQUEST_TIMED_OUT: no replica of this id and this directory id fetches from the leader", why)
+	require.Equal(t, "REQUEST_TIMED_OUT: no replica with this id and directory id is fetching from the leader", why)
 	require.Eventually(t, func() bool { return ask(leader, add(1, func(q *kmsg.AddRaftVoterRequest) {})) == 0 }, time.Minute, 10*time.Millisecond)
 
 	r := kmsg.NewPtrRemoveRaftVoterRequest()
 	r.VoterID, r.VoterDirectoryID = 2, [16]byte{9}
 	require.EqualValues(t, 127, ask(leader, r))
-	require.Equal(t, "VOTER_NOT_FOUND: no voter has this id and this directory id", why)
+	require.Equal(t, "VOTER_NOT_FOUND: no voter has this id and directory id", why)
 	u := kmsg.NewPtrUpdateRaftVoterRequest()
 	u.CurrentLeaderEpoch, u.VoterID, u.VoterDirectoryID = int32(leader.State().Epoch), 2, c.key(1).Directory
 	u.Listeners = []kmsg.UpdateRaftVoterRequestListener{{Name: "CONTROLLER", Host: "h", Port: 1}}
@@ -433,8 +432,7 @@ func TestVoterRequests(t *testing.T) {
 	require.Equal(t, core.ReplicaID(1), conn.Peer.Node)
 }
 
-// The voters that were in force at the end of a snapshot are in its header, and who
-// starts from it knows them.
+// A snapshot's header holds the voter set at its end, and a node that starts from the snapshot uses that set.
 func TestSnapshotHasVoters(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()

@@ -15,7 +15,7 @@ type (
 	TLS = ssl.TLS
 	// TLSConfig names the files of keys and certificates.
 	TLSConfig = ssl.Config
-	// ClientAuth reports whether clients must have a certificate.
+	// ClientAuth specifies whether clients must present a certificate.
 	ClientAuth = ssl.ClientAuth
 )
 
@@ -29,7 +29,7 @@ const (
 // NewTLS reads keys and certificates.
 func NewTLS(cfg TLSConfig) (*TLS, error) { return ssl.New(cfg) }
 
-// LockDir takes the .lock of a log directory, which goes with the process.
+// LockDir locks a log directory's .lock file. The lock is released when the process exits.
 func LockDir(dir string) (unlock func(), err error) { return lock.Dir(dir) }
 
 // Caller identifies the sender of a request: its Principal and Addr, and whether it is Authorised.
@@ -44,7 +44,7 @@ func CallerOf(ctx context.Context) Caller { return server.CallerOf(ctx) }
 // Refusal is a reason for which a request or a connection is not served.
 type Refusal = server.Refusal
 
-// Reasons of refusals.
+// Reasons for refusals.
 const (
 	RefusedConnection     = server.RefusedConnection     // the connection limit was reached
 	RefusedHandshake      = server.RefusedHandshake      // no TLS, or no trusted certificate

@@ -9,19 +9,20 @@ import (
 
 // Network holds a node's connection and replication figures, for metrics.
 type Network struct {
-	// Connections that were accepted and are open, and those of voters among them.
+	// Connections is the number of open inbound connections, and VoterConnections is the number of those that come
+	// from voters.
 	Connections, VoterConnections int
-	// Requests of others that the core has and has not answered: parked fetches, mostly.
+	// Requests is the number of inbound requests that the core has not answered. Most are parked fetches.
 	Requests int
-	// Unsent are the bytes of responses that were not taken yet.
+	// Unsent is the number of response bytes that clients have not read yet.
 	Unsent int64
-	// Trouble is why the node has no leader; empty: it has one, or the reason is not known.
+	// Trouble explains why the node has no leader. It is empty if there is a leader or the cause is unknown.
 	Trouble string
-	// Stalls is why it does not catch up with its leader.
+	// Stalls explains why the node is not catching up with its leader.
 	Stalls  Stalls
 	Applied Applied
-	// Observers is the number that fetch from this leader; -1 if it is not the leader, or its loop is
-	// busy.
+	// Observers is the number of observers that fetch from this leader. It is -1 if the node is not the leader or
+	// its loop is busy.
 	Observers int
 	// Refused counts the refusals since the start, by Refusal.
 	Refused [server.Refusals]uint64

@@ -27,20 +27,20 @@ type Node struct {
 	codec       *wire.Codec
 	dialer      dial.Dialer
 	incarnation int32
-	start       time.Time // when the clock of the core began
+	start       time.Time // the origin of the core's clock
 	fsys        fs.FS
 	unlock      func()         // unlocks the directory
 	storage     *driver.Driver // only the loop writes
 	listener    net.Listener
 	listeners   []openListener // of Config.Listeners
 	clients     net.Listener   // nil: none
-	values      *Values        // the machine, if the configuration has none
+	values      *Values        // the default machine, if Config.Machine is nil
 
 	group     *lifecycle.Group
 	loop      *loop.Loop
 	server    *server.Server
 	applier   *applier
-	calls     *calls.Writer // nil: none are recorded
+	calls     *calls.Writer // nil unless calls are recorded
 	addresses peers.AddressBook
 
 	done     chan struct{}         // closed after the last goroutine
@@ -49,8 +49,9 @@ type Node struct {
 	idleConns      connPool
 	cause          atomic.Pointer[leaderless.Cause] // the result of the last leader probe
 	removed        atomic.Bool                      // this process has seen its removal from the voter set
-	votesAt        *core.Offset                     // of the latest voter set, if this node is in it; owned by the loop
-	changeLoggedAt atomic.Int64                     // when a refused change of the voter set was logged last, in nanoseconds since 1970
+	votesAt        *core.Offset                     // offset of the latest voter set, if this node is in it; owned by the loop
+	loggedVoters   string                           // the voters in the last log message; owned by the loop
+	changeLoggedAt atomic.Int64                     // when a rejected voter change was last logged, in Unix nanoseconds
 }
 
 // State is the observable state of a node.
@@ -60,7 +61,7 @@ type State struct {
 	Incarnation int32
 	// Applied is the offset below which the state machine has applied all records.
 	Applied int64
-	// VoterSet is the voter set in force, committed or not. It is not to be changed.
+	// VoterSet is the current voter set, committed or not. The caller must not modify it.
 	VoterSet *core.VoterSet
 }
 
@@ -87,11 +88,11 @@ func (n *Node) State() State {
 	return State{State: s.State, ID: n.cfg.ID, Incarnation: n.incarnation, Applied: applied, VoterSet: s.VoterSet}
 }
 
-// Leader is the leader that the node knows, NoReplica if none.
+// Leader returns the leader known to the node, or NoReplica.
 func (n *Node) Leader() core.ReplicaID { return n.loop.State().Leader }
 
-// Values returns committed values from an offset on, some of them if there are many,
-// of a node that was given no state machine. The caller must not change them.
+// Values returns committed values starting at an offset, up to a limit. It works only with the default state
+// machine. The caller must not modify the values.
 func (n *Node) Values(from int64) []Value {
 	if n.values == nil {
 		return nil
@@ -127,7 +128,7 @@ func (n *Node) Kill() {
 // it. The caller must have made it durable (KIP-1262).
 func (n *Node) LearnClusterID(id string) { n.codec.LearnClusterID(id) }
 
-// ClusterID is the cluster id that the node knows, empty if none.
+// ClusterID returns the node's cluster id, or "" if it is unknown.
 func (n *Node) ClusterID() string { return n.codec.Cluster() }
 
 // Inconsistent reports whether a peer has refused a request because of its cluster id. That alone does

@@ -20,7 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// cluster is some nodes of one quorum in this process, over loopback.
+// cluster is an in-process quorum whose nodes communicate over loopback.
 type cluster struct {
 	t      testing.TB
 	voters []Voter
@@ -114,7 +114,7 @@ func propose(ctx context.Context, n *Node, value []byte) (int64, error) {
 	return offset, err
 }
 
-// append appends a value somewhere, again and again until it is known to be committed.
+// append appends a value through any node, and retries until the value is known to be committed.
 func (c *cluster) append(value string) {
 	c.t.Helper()
 	for range 100 {
@@ -156,7 +156,7 @@ func TestThreeNodes(t *testing.T) {
 	for i := range 20 {
 		c.append(fmt.Sprintf("a%d", i))
 	}
-	// A follower sends clients away, and tells them where to.
+	// A follower rejects clients and names the leader.
 	follower := c.nodes[(leader+1)%3]
 	_, err := propose(context.Background(), follower, []byte("x"))
 	var failed *OpError
@@ -196,8 +196,8 @@ func TestThreeNodes(t *testing.T) {
 	c.checkTraces()
 }
 
-// checkTraces reads the traces: well-formed, and whatever a node received of another
-// was sent by it, with the same content and on the same connection.
+// checkTraces checks that the traces are well-formed, and that every received message was sent with the same
+// content on the same connection.
 func (c *cluster) checkTraces() {
 	type identity struct {
 		conn        event.Conn
@@ -224,7 +224,7 @@ func (c *cluster) checkTraces() {
 	}
 	require.NotEmpty(c.t, received)
 	for _, m := range received {
-		m.Read = 0 // not on the wire: each end has its own idea of it
+		m.Read = 0 // not on the wire, so the two ends may differ
 		s, ok := sent[identity{m.Conn, m.Correlation, m.Response}]
 		require.True(c.t, ok, "received but not sent: %+v", m)
 		s.Read = 0
@@ -233,8 +233,8 @@ func (c *cluster) checkTraces() {
 }
 
 func TestGracefulClose(t *testing.T) {
-	// Without the fix of KAFKA-20895 a follower may refuse the pre-vote of the one that
-	// is to follow, and both then wait for their fetch timeout.
+	// Without the fix for KAFKA-20895, a follower may reject the successor's pre-vote, and both then wait for their
+	// fetch timeouts.
 	c := newCluster(t, 3, false, func(cfg *Config) { cfg.Core.FetchTimeout, cfg.Core.GrantPreVoteAfterEnd = 60_000, true })
 	c.append("a")
 	c.converge()
@@ -243,7 +243,7 @@ func TestGracefulClose(t *testing.T) {
 	require.NoError(t, c.nodes[leader].Close())
 	c.nodes[leader] = nil
 	c.append("b")
-	// The others were told: they did not have to wait for their fetch timeout.
+	// The other voters were notified, so they did not wait for their fetch timeouts.
 	require.Less(t, time.Since(began), time.Minute)
 }
 
@@ -262,7 +262,7 @@ func TestSingleVoter(t *testing.T) {
 	c.nodes[0] = nil
 }
 
-// requestLog notes the requests that come in, as they are on the wire.
+// requestLog records incoming requests in their wire form.
 type requestLog struct {
 	mu  sync.Mutex
 	all []noted // guarded by mu
@@ -296,7 +296,7 @@ func (l *notingListener) Accept() (net.Conn, error) {
 func (c *notingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.buf = append(c.buf, b[:n]...)
-	codec := wire.Codec{PreVote: true} // it is to read what should not be there
+	codec := wire.Codec{PreVote: true} // enable Pre-Vote so that unexpected versions also decode
 	for len(c.buf) >= 4 && len(c.buf) >= 4+int(binary.BigEndian.Uint32(c.buf)) {
 		size := 4 + int(binary.BigEndian.Uint32(c.buf))
 		q := noted{to: c.l.to}
@@ -312,7 +312,7 @@ func (c *notingConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Before Kafka 4.0: Vote version 1, and one voter that knows Fetch version 17 only.
+// TestBeforePreVote uses the protocol before Kafka 4.0: Vote version 1, and one voter limited to Fetch version 17.
 func TestBeforePreVote(t *testing.T) {
 	var requests requestLog
 	const old = 3
@@ -341,7 +341,7 @@ func TestBeforePreVote(t *testing.T) {
 	c.append("b")
 	start(leader)
 	c.kill(old - 1)
-	c.append("c") // by two that know Fetch version 18
+	c.append("c") // committed by the two nodes that support Fetch version 18
 	c.kill(0)
 	c.kill(1)
 
@@ -349,7 +349,7 @@ func TestBeforePreVote(t *testing.T) {
 	defer requests.mu.Unlock()
 	seen := map[wire.Header]bool{} // API and version
 	for _, q := range requests.all {
-		if q.Message.Kind == 0 { // not of the core
+		if q.Message.Kind == 0 { // not a KRaft request
 			continue
 		}
 		want := map[wire.API]int16{wire.Vote: 1, wire.BeginQuorumEpoch: 1, wire.EndQuorumEpoch: 1, wire.Fetch: 18}[q.API]
@@ -430,7 +430,7 @@ func TestConfigErrors(t *testing.T) {
 	}
 	require.NoError(t, os.WriteFile(filepath.Join(good.Dir, incarnationFile), []byte("x"), 0o644))
 	_, err := Start(good)
-	require.ErrorContains(t, err, "not an incarnation")
+	require.ErrorContains(t, err, "not a valid incarnation number")
 	require.False(t, errors.Is(err, ErrStopped))
 }
 
@@ -441,7 +441,7 @@ func TestQuorumStateIsMissing(t *testing.T) {
 	c.kill(0)
 	cfg := c.config(0)
 	require.NoError(t, os.Remove(filepath.Join(cfg.Dir, logDir, quorumstate.FileName)))
-	for range 2 { // and no start makes it good
+	for range 2 { // a failed start must not make the next one succeed
 		_, err := Start(cfg)
 		require.ErrorContains(t, err, cfg.Dir)
 		require.ErrorContains(t, err, "quorum-state is missing, but the log ends at 2: the vote and the epoch are lost")

@@ -41,7 +41,7 @@ func TestObserver(t *testing.T) {
 	defer w.mu.Unlock()
 	require.Empty(t, w.err)
 	last := w.states[len(w.states)-1]
-	last.Applied = n.State().Applied // the state machine goes on beside the loop
+	last.Applied = n.State().Applied // the state machine advances independently of the loop
 	require.Equal(t, n.State(), last)
 	led := false
 	for _, s := range w.states {

@@ -41,8 +41,8 @@ func writePending(t *testing.T, dir string, events ...event.Event) {
 	p.Close(false)
 }
 
-// A process that is killed between a write and its event leaves the event to the
-// next incarnation, which believes only its disk.
+// If a process is killed between a write and its event, the next incarnation records the event, provided that the
+// disk shows the write.
 func TestActionInProgressIsRecorded(t *testing.T) {
 	for name, done := range map[string]bool{"written": true, "not written": false} {
 		t.Run(name, func(t *testing.T) {
@@ -55,7 +55,7 @@ func TestActionInProgressIsRecorded(t *testing.T) {
 			for events[at].Action != "Append" {
 				at--
 			}
-			// As if it had been killed before the event of the append.
+			// Simulate a kill just before the append's event.
 			var text []byte
 			for i := range events[:at] {
 				text = append(event.AppendJSON(text, &events[i]), '\n')
@@ -84,7 +84,7 @@ func TestActionInProgressIsRecorded(t *testing.T) {
 	}
 }
 
-// cutTrace leaves of a trace what is before its last event of an action, which it returns.
+// cutTrace truncates a trace before the last event of the given action, and returns that event.
 func cutTrace(t *testing.T, path, action string) event.Event {
 	events := readTrace(t, path)
 	at := len(events) - 1
@@ -100,8 +100,8 @@ func cutTrace(t *testing.T, path, action string) event.Event {
 	return events[at]
 }
 
-// A process that is killed between a snapshot and its event, or between a log start and
-// its event, leaves the event to the next incarnation.
+// If a process is killed between a snapshot or log start change and its event, the next incarnation records the
+// event.
 func TestSnapshotInProgressIsRecorded(t *testing.T) {
 	for _, action := range []string{"TakeSnapshot", "AdvanceLogStart"} {
 		t.Run(action, func(t *testing.T) {
@@ -125,9 +125,9 @@ func TestSnapshotInProgressIsRecorded(t *testing.T) {
 			events := readTrace(t, cfg.Trace)
 			lost := cutTrace(t, cfg.Trace, action)
 			if action == "AdvanceLogStart" {
-				lost.State = events[len(events)-1].State // as if nothing had come after it
+				lost.State = events[len(events)-1].State // pretend that this was the last event
 			}
-			// Nothing in progress but what is in the file, which is of no account otherwise.
+			// Only the pending file shows an action in progress, and the file has no other effect.
 			noted := lost
 			noted.State.Digest, noted.State.Has = 0, noted.State.Has&^event.HasDigest
 			if action == "AdvanceLogStart" {
@@ -145,8 +145,8 @@ func TestSnapshotInProgressIsRecorded(t *testing.T) {
 	}
 }
 
-// A snapshot that no event can tell of was never taken.
-func TestUntoldSnapshot(t *testing.T) {
+// A snapshot that no event can account for is treated as never taken.
+func TestUnrecordedSnapshot(t *testing.T) {
 	c := newCluster(t, 1, true, func(cfg *Config) { cfg.Snapshots = snapshot.Policy{MaxBytes: 1000} })
 	for c.nodes[0].State().Snapshot == core.NoSnapshot {
 		c.append(strings.Repeat("x", 100))
@@ -174,5 +174,5 @@ func TestUntoldSnapshot(t *testing.T) {
 	left, err := snapshot.List(fs.OS{}, n.logDir())
 	require.NoError(t, err)
 	require.Empty(t, left)
-	c.append("it goes on")
+	c.append("the node keeps running")
 }

@@ -47,7 +47,7 @@ func (n *Node) electionTimeout() time.Duration {
 func (n *Node) probeLoop() {
 	probeDelay := max(n.probeDelay(), 100*time.Millisecond)
 	var due time.Time
-	var every time.Duration // of a leader
+	var every time.Duration // probe interval while this node leads
 	var lastContact time.Duration
 	led, logged := false, ""
 	for range n.group.Every(probeDelay / 8) {
@@ -87,8 +87,7 @@ func (n *Node) probeLoop() {
 	}
 }
 
-// view asks the others: the voters, unless this node leads them by the log, and the bootstrap
-// servers.
+// view probes the bootstrap servers and the voters. The leader of a dynamic quorum skips the voters.
 func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 	v := &leaderless.View{
 		Self: leaderless.Replica{
@@ -127,7 +126,7 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 		})
 	}
 	asking.Wait()
-	v.Peers = slices.DeleteFunc(v.Peers, func(p leaderless.Peer) bool { // the node itself, by another name
+	v.Peers = slices.DeleteFunc(v.Peers, func(p leaderless.Peer) bool { // drop bootstrap servers that turn out to be this node
 		return p.Key.ID == core.NoReplica && p.Says.Key.ID == n.cfg.ID
 	})
 	return v
@@ -152,7 +151,7 @@ func (n *Node) probePeer(p *leaderless.Peer) error {
 	}
 	s.Key.ID = conn.Peer.Node
 	if n.ClusterID() == "" {
-		return nil // before it knows that, a node asks for nothing but the log (KIP-1262)
+		return nil // until it knows its cluster id, a node only fetches the log (KIP-1262)
 	}
 	if s.ClusterID, err = n.askCluster(conn, p.Key.ID, timeout); err != nil {
 		return err
@@ -177,7 +176,7 @@ func (n *Node) probePeer(p *leaderless.Peer) error {
 		}
 	}
 	t := &q.Topics[0].Partitions[0]
-	if t.LeaderEpoch > 0 { // in an error of Kafka's all is 0
+	if t.LeaderEpoch > 0 { // Kafka's error responses leave all fields at 0
 		s.Leader, s.Epoch = core.ReplicaID(t.LeaderID), core.Epoch(t.LeaderEpoch)
 	}
 	for i, r := range slices.Concat(t.CurrentVoters, t.Observers) {
@@ -229,7 +228,7 @@ func trouble(err error) (leaderless.Trouble, string) {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), errors.As(err, &late) && late.Timeout():
 		return leaderless.Silent, "no answer in time"
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		return leaderless.Foreign, "it ends the connection: it speaks TLS, or another protocol, or requires SASL"
+		return leaderless.Foreign, "the peer closes the connection: it uses TLS or another protocol, or requires SASL"
 	case errors.As(err, &code):
 		return leaderless.Silent, code.Error()
 	}

@@ -22,8 +22,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// says waits until a node says what is wrong.
-func says(t *testing.T, n *Node, texts ...string) {
+// requireTrouble waits until the node's Trouble contains the given texts.
+func requireTrouble(t *testing.T, n *Node, texts ...string) {
 	t.Helper()
 	require.Eventually(t, func() bool { return n.Trouble() != "" }, time.Minute, time.Millisecond)
 	for _, text := range texts {
@@ -31,21 +31,21 @@ func says(t *testing.T, n *Node, texts ...string) {
 	}
 }
 
-// One of three has another cluster id: it says both, and the others have a leader.
+// One of three nodes has a different cluster id. It reports both ids, and the other two elect a leader.
 func TestOtherCluster(t *testing.T) {
 	c := newCluster(t, 3, false, func(cfg *Config) {
 		if cfg.ID == 3 {
 			cfg.ClusterID, cfg.Properties = "tset", "d/meta.properties"
 		}
 	})
-	says(t, c.nodes[2], fmt.Sprintf("Node 1 at %s, node 2 at %s: of cluster test, while this node is of cluster tset (d/meta.properties)",
+	requireTrouble(t, c.nodes[2], fmt.Sprintf("Node 1 at %s, node 2 at %s: belongs to cluster test, while this node is of cluster tset (d/meta.properties)",
 		c.voters[0].Addr, c.voters[1].Addr))
 	c.append("a")
 	leader := c.leader()
 	require.Empty(t, c.nodes[leader].Trouble())
 	require.Positive(t, c.nodes[1-leader].loop.LastContact(), "the follower hears from its leader")
 
-	// Who asks it hears the same, and whom it takes for voters.
+	// DescribeQuorum on that node returns the same explanation, and the node's voter set.
 	r, err := c.nodes[leader].Ask(context.Background(), c.voters[2].Addr, wire.DescribeQuorumRequest())
 	require.NoError(t, err)
 	p := r.(*kmsg.DescribeQuorumResponse).Topics[0].Partitions[0]
@@ -56,22 +56,22 @@ func TestOtherCluster(t *testing.T) {
 	require.EqualValues(t, 0, p.CurrentVoters[2].LogEndOffset)
 }
 
-// A follower whose leader is gone still names it, and says that nobody answers, until one does.
-func TestAlone(t *testing.T) {
+// A follower whose leader has failed still names that leader, and reports unresponsive peers until one responds.
+func TestNoPeerResponds(t *testing.T) {
 	c := newCluster(t, 2, false, nil)
 	c.append("a")
 	leader := c.leader()
 	other := 1 - leader
 	c.kill(leader)
-	says(t, c.nodes[other], "2 of 2 voters must take part in an election, and only this node does", "no answer since ", "(connection refused)")
+	requireTrouble(t, c.nodes[other], "2 of 2 voters must take part in an election, and only this node does", "no answer since ", "(connection refused)")
 	require.Equal(t, c.nodes[other].Trouble(), c.nodes[other].Network().Trouble)
 	c.start(leader)
 	c.append("b")
 	require.Eventually(t, func() bool { return c.nodes[other].Trouble() == "" }, time.Minute, time.Millisecond)
 }
 
-// All voters listen elsewhere, and the log has their old addresses.
-func TestMoved(t *testing.T) {
+// All voters restart at new addresses, while the log has their old addresses.
+func TestAllVotersMoved(t *testing.T) {
 	c := newDynamicCluster(t, 3)
 	for i := range c.nodes {
 		c.start(i)
@@ -89,7 +89,7 @@ func TestMoved(t *testing.T) {
 		c.start(i)
 	}
 	c.propose("a")
-	require.Eventually(t, func() bool { // and then the log has the new ones
+	require.Eventually(t, func() bool { // the log is then updated with the new addresses
 		voters, _ := c.leader().Voters()
 		for i, v := range voters {
 			if e := v.Endpoints[0]; peers.HostPort(e.Host, e.Port) != c.addrs[i] {
@@ -100,7 +100,7 @@ func TestMoved(t *testing.T) {
 	}, time.Minute, time.Millisecond)
 }
 
-// A node that has the id of a voter and another disk is not that voter, wherever it is.
+// A node with a voter's id but a different disk is not that voter, at any address.
 func TestOtherDisk(t *testing.T) {
 	c := newDynamicCluster(t, 2)
 	require.NoError(t, os.RemoveAll(c.path(0)))
@@ -109,28 +109,28 @@ func TestOtherDisk(t *testing.T) {
 	c.disks[1], c.trace = 7, false
 	n := c.start(0)
 	c.start(1)
-	says(t, n, "its directory id is "+c.key(1).Directory.String()+", and that of the voter "+was.Directory.String()+": the disk is another")
+	requireTrouble(t, n, "its directory id is "+c.key(1).Directory.String()+", but the voter set has "+was.Directory.String()+": the disk was replaced")
 	require.Zero(t, n.addresses.Alternates())
 }
 
 // Two nodes were each formatted as the only voter of the same cluster.
 func TestTwoLeaders(t *testing.T) {
 	c := newDynamicCluster(t, 2)
-	c.trace = false // it is no quorum
+	c.trace = false // the nodes do not form one quorum, so do not validate traces
 	c.disks[1] = 7
 	writeVoters(t, c.path(1), c.voter(1))
 	for i := range c.nodes {
 		c.start(i)
 	}
 	for i, n := range c.nodes {
-		says(t, n, fmt.Sprintf("another leader in the same cluster (test): node %d at %s with the voters %d; this node leads with the voters %d", 2-i, c.addrs[1-i], 2-i, 1+i))
+		requireTrouble(t, n, fmt.Sprintf("another leader in the same cluster (test): node %d at %s with the voters %d; this node leads with the voters %d", 2-i, c.addrs[1-i], 2-i, 1+i))
 		require.Empty(t, n.Network().Trouble, "it has a leader")
 		require.Contains(t, n.describe().Message, "another leader")
 	}
 }
 
-// Kafka's controllers do not say their cluster id before they have a leader. Their requests do.
-func TestStranger(t *testing.T) {
+// Kafka's controllers do not report their cluster id until they have a leader, but their requests carry it.
+func TestClusterIDFromRequests(t *testing.T) {
 	said := captureLogs(t)
 	n, err := Start(Config{ID: 1, Dir: t.TempDir(), Voters: []Voter{{ID: 1, Addr: "127.0.0.1:9"}}, ClusterID: "test"})
 	require.NoError(t, err)
@@ -147,37 +147,37 @@ func TestStranger(t *testing.T) {
 	require.Empty(t, n.server.ClusterOf(3, time.Minute))
 }
 
-// What is the same trouble is told by the same words.
+// The same problem always produces the same text.
 func TestTrouble(t *testing.T) {
 	dialed := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Err: err} }
 	for _, c := range []struct {
-		err  error
-		kind leaderless.Trouble
-		says string
+		err      error
+		kind     leaderless.Trouble
+		wantText string
 	}{
 		{dialed(os.NewSyscallError("connect", syscall.ECONNREFUSED)), leaderless.Silent, "connection refused"},
 		{dialed(&net.DNSError{Err: "no such host", Name: "x"}), leaderless.Nameless, "no such host"},
 		{dialed(os.ErrDeadlineExceeded), leaderless.Silent, "no answer in time"},
 		{context.DeadlineExceeded, leaderless.Silent, "no answer in time"},
 		{fmt.Errorf("%w: %w", dial.ErrTLS, io.EOF), leaderless.Insecure, "EOF"},
-		{fmt.Errorf("ApiVersions: %w", io.EOF), leaderless.Foreign, "it ends the connection: it speaks TLS, or another protocol, or requires SASL"},
+		{fmt.Errorf("ApiVersions: %w", io.EOF), leaderless.Foreign, "the peer closes the connection: it uses TLS or another protocol, or requires SASL"},
 		{&OpError{Code: dial.ClusterAuthorizationFailed}, leaderless.Refuses, "CLUSTER_AUTHORIZATION_FAILED"},
 		{errForeign, leaderless.Foreign, errForeign.Error()},
 		{errors.New("other"), leaderless.Foreign, "other"},
 	} {
 		kind, reason := trouble(c.err)
 		require.Equal(t, c.kind, kind, c.err)
-		require.Equal(t, c.says, reason)
+		require.Equal(t, c.wantText, reason)
 	}
 }
 
-// Nodes that do not get as far as a vote say what is between them.
-func TestTroubleOfSecurity(t *testing.T) {
+// Nodes report the TLS or authorization problem that prevents them from voting.
+func TestSecurityTrouble(t *testing.T) {
 	a := newAuthority(t, "a")
 	for name, c := range map[string]struct {
 		first, second *TLS
-		users         []string // of the first
-		says          [2]string
+		users         []string // super users of the first node
+		wantText      [2]string
 	}{
 		"one speaks plain text": {a.tls("one", "127.0.0.1", ClientAuthNone), nil, nil, [2]string{
 			"no TLS", "no controller answers since ",
@@ -186,7 +186,7 @@ func TestTroubleOfSecurity(t *testing.T) {
 			"no TLS", "x509: certificate signed by unknown authority",
 		}},
 		"not in super.users": {a.tls("one", "127.0.0.1", ClientAuthRequired), a.tls("two", "127.0.0.1", ClientAuthRequired), []string{principal("one")}, [2]string{
-			"", "it refuses this node (CLUSTER_AUTHORIZATION_FAILED)",
+			"", "this node's requests are refused (CLUSTER_AUTHORIZATION_FAILED)",
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -195,9 +195,9 @@ func TestTroubleOfSecurity(t *testing.T) {
 					cfg.TLS, cfg.SuperUsers = c.first, c.users
 				}
 			}).nodes
-			for i, text := range c.says {
+			for i, text := range c.wantText {
 				if text != "" {
-					says(t, n[i], text)
+					requireTrouble(t, n[i], text)
 				}
 			}
 		})

@@ -114,14 +114,14 @@ func (n *Node) retain() (catchup.Decision, error) {
 	budget := cmp.Or(n.cfg.CatchUpBytes, catchup.DefaultBudget(size, n.cfg.snapshotPolicy(size).MaxBytes))
 	d := catchup.Retain(l, ids, due, needs, budget)
 	for _, id := range d.OverBudget {
-		n.group.Log().Warn("deleting log that a replica needs, because its backlog exceeds the catch-up budget: it must start over with a newer snapshot. "+
+		n.group.Log().Warn("deleting records that a replica needs, because its backlog exceeds the catch-up budget: the replica must start over with a newer snapshot. "+
 			"If this repeats, its link or disk is slower than the writes", "node", int(n.cfg.ID), "replica", int(id), "budgetBytes", budget)
 	}
 	return d, nil
 }
 
-// appliedSnapshots returns the snapshots that the replica holds and the machine has passed, oldest
-// first. Records that the machine has not applied are kept whatever the limits.
+// appliedSnapshots returns the stored snapshots whose records the machine has applied, oldest first. Unapplied
+// records are kept regardless of the limits.
 func (n *Node) appliedSnapshots() (all []snapshot.Stored, err error) {
 	s := n.State()
 	ids, err := snapshot.List(n.fsys, n.logDir())

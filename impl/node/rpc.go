@@ -82,7 +82,8 @@ type connPool struct {
 
 const maxIdleConns = 32
 
-// take returns an idle connection to an address, or nil. It closes those to other addresses on its way.
+// take returns an idle connection to an address, or nil. It closes any connections to other addresses that it
+// encounters.
 func (p *connPool) take(addr string) *pooledConn {
 	p.mu.Lock()
 	defer p.mu.Unlock()

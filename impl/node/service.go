@@ -14,7 +14,7 @@ import (
 
 // Service answers the requests of Kafka's protocol that are not part of KRaft.
 type Service interface {
-	// APIs are those that it answers, with their versions. ApiVersions lists them.
+	// APIs returns the APIs and versions that the service handles. ApiVersions responses list them.
 	APIs() map[wire.API]wire.Versions
 	// Handle answers a decoded request; the node sets the version of the response. It is called
 	// concurrently for different connections, and sequentially for one. The context carries the
@@ -24,7 +24,7 @@ type Service interface {
 
 // Featured is a [Service] whose features are listed in ApiVersions responses.
 type Featured interface {
-	// Supported are the features that it knows, with the levels that it supports.
+	// Supported returns the service's features and their supported levels.
 	Supported() []wire.Feature
 	// Finalized returns the levels in use as of a committed offset, which is -1 if they are not known
 	// yet.
@@ -81,7 +81,7 @@ func (n *Node) respond(ctx context.Context, dst []byte, req *wire.Request) ([]by
 	case wire.Envelope:
 		return dst, n.envelope(ctx, req.Body.(*kmsg.EnvelopeRequest))
 	case sasl.Handshake, sasl.Authenticate: // the listener has no SASL, or the client has logged in
-		return dst, wire.Failed(req.Body, kerr.IllegalSaslState.Code, "The connection expects no SASL exchange.")
+		return dst, wire.Failed(req.Body, kerr.IllegalSaslState.Code, "no SASL exchange is expected on this connection")
 	}
 	who.ClientID = req.ClientID
 	return dst, n.cfg.Service.Handle(server.WithCaller(ctx, who), req.Body)
@@ -132,13 +132,13 @@ func (n *Node) describeReplica(r *core.Replica) *wire.Quorum {
 
 func (n *Node) replicas(all []core.Progress) (out []wire.QuorumReplica) {
 	for _, p := range all {
-		out = append(out, wire.QuorumReplica{Key: p.Key, LogEnd: p.End, LastFetch: n.wall(p.LastFetch), LastCaughtUp: n.wall(p.LastCaughtUp)})
+		out = append(out, wire.QuorumReplica{Key: p.Key, LogEnd: p.End, LastFetch: n.unixMillis(p.LastFetch), LastCaughtUp: n.unixMillis(p.LastCaughtUp)})
 	}
 	return out
 }
 
-// wall converts a time of the core to milliseconds since 1970, and Never to -1.
-func (n *Node) wall(t core.Ticks) int64 {
+// unixMillis converts a time of the core to milliseconds since 1970, and Never to -1.
+func (n *Node) unixMillis(t core.Ticks) int64 {
 	if t == core.Never {
 		return -1
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/traces/event/calls"
 )
 
-// Snapshot takes a snapshot of at least the records that are applied now, whatever [Config].Snapshots is.
-// It returns the offset at which the latest snapshot ends, when that is durable. [Config].Retention decides
-// how much of the log is then deleted.
+// Snapshot takes a snapshot that covers at least the currently applied records, regardless of [Config].Snapshots.
+// It waits until the snapshot is durable, and returns the end offset of the latest snapshot. [Config].Retention
+// determines how much of the log is then deleted.
 func (n *Node) Snapshot(ctx context.Context) (end int64, err error) {
 	for applied := n.State().Applied; err == nil; err = n.pause(ctx) {
 		if end = int64(n.State().Snapshot.End); end >= applied {
@@ -42,7 +42,7 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 		}
 		return time.Hour, nil
 	}
-	// The applied offset is the end of a batch, as that of a snapshot must be.
+	// The applied offset is always a batch boundary, as a snapshot requires.
 	id := core.SnapshotID{End: core.Offset(a.applied.Load()), Epoch: core.Epoch(a.epoch)}
 	var refused error
 	var voters *core.VoterSet
@@ -111,7 +111,7 @@ func (a *applier) freezeSnapshot(id snapshot.ID, timestamp int64, voters *core.V
 	return w.Size(), nil
 }
 
-// stoppable is a writer that fails when the node stops, which waits for it.
+// stoppable is a snapshot writer that fails once the node stops, because shutdown waits for the write.
 type stoppable struct {
 	w *snapshot.Writer
 	n *Node

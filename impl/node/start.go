@@ -31,7 +31,7 @@ func Start(cfg Config) (*Node, error) {
 	}
 	n.dialer = cfg.dialer(n.codec)
 	n.codec.Told = n.addresses.LearnLeader
-	n.codec.Known = n.whereIs
+	n.codec.Known = n.nonVoterEndpoint
 	if cfg.Machine == nil {
 		n.values = new(Values)
 		n.cfg.Machine = n.values
@@ -146,14 +146,14 @@ func (n *Node) open() (err error) {
 			n.coreCfg.Info = driver.Info(own)
 		case !errors.As(err, &unreachable):
 			return err
-		case len(n.cfg.Voters) == 0: // the set keeps the address that it has
+		case len(n.cfg.Voters) == 0: // the voter set keeps its existing address
 			n.group.Log().Warn("this node cannot announce its address: set advertised.listeners", "node", int(n.cfg.ID), "error", err)
 		}
 	}
 	cfg := loop.Config{
 		Core: n.coreCfg, Incarnation: n.incarnation, Start: n.start, Driver: n.storage, Dir: n.cfg.Dir, LogDir: n.logDir(),
 		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recording: recording, Discover: n.cfg.Discover,
-		UseVoters: n.useVoters, CheckVoter: n.askVoter,
+		UseVoters: n.useVoters, CheckVoter: n.probeVoter,
 	}
 	if observer := n.cfg.Observer; observer != nil {
 		cfg.Stepped = func(began, ended time.Time) { observer.Stepped(began, ended, n.State()) }
@@ -169,7 +169,7 @@ func (n *Node) openTrace(r *loop.Recording) (err error) {
 	if have := r.Writer.LastIncarnation(); have >= n.incarnation {
 		return fmt.Errorf("%s: the trace is at incarnation %d, but this process is incarnation %d: move the trace away", n.cfg.Trace, have, n.incarnation)
 	}
-	if n.cfg.FS == nil { // else a crash is not of this process
+	if n.cfg.FS == nil { // with a custom FS, a crash is simulated and does not kill this process
 		if r.Pending, err = pending.Open(n.cfg.Dir, n.self(), n.incarnation); err != nil {
 			return err
 		}
@@ -214,7 +214,7 @@ func (n *Node) release() {
 		l.socket.Close()
 	}
 	if n.calls != nil {
-		n.calls.Close() // an error leaves only the last event out
+		n.calls.Close() // an error loses only the last event
 	}
 	n.unlock()
 }

@@ -18,8 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What a node that was told to stop has on its disk is all flushed, and says so: no
-// damage to it is taken for the trace of a crash.
+// A clean stop flushes everything and records that it did, so later damage is never mistaken for a torn write.
 func TestDamageAfterCleanStop(t *testing.T) {
 	c := newCluster(t, 1, false, nil)
 	for i := range 20 {
@@ -43,7 +42,7 @@ func TestDamageAfterCleanStop(t *testing.T) {
 	c.append("last")
 }
 
-// A torn tail that is cut off is told of, with its place.
+// Truncating a torn tail is logged with its location.
 func TestTornTailIsReported(t *testing.T) {
 	c := newCluster(t, 1, false, nil)
 	c.append("a")
@@ -64,7 +63,7 @@ func TestTornTailIsReported(t *testing.T) {
 	c.append("b")
 }
 
-// slowListener takes its time to close. As with any, only the first call does it.
+// slowListener is slow to close. As with a real listener, only the first Close call has an effect.
 type slowListener struct {
 	net.Listener
 	closing, closed atomic.Bool
@@ -80,7 +79,7 @@ func (l *slowListener) Close() error {
 	return err
 }
 
-// Where a node has listened, the next one can once the first has ended.
+// Once a node has stopped, another node can listen on its address.
 func TestStoppedNodeHasClosedItsListener(t *testing.T) {
 	c := newCluster(t, 1, false, nil)
 	c.kill(0)
@@ -92,10 +91,10 @@ func TestStoppedNodeHasClosedItsListener(t *testing.T) {
 	require.True(t, slow.closed.Load())
 }
 
-// Whoever appends is told when the node ends, wherever the append is then.
+// Every pending append returns when the node stops, whatever stage it has reached.
 func TestAppendsEndWithTheNode(t *testing.T) {
 	for i := range 20 {
-		c := newCluster(t, 1, false, func(cfg *Config) { cfg.Core.MaxPendingAppends = 8 }) // others wait for room
+		c := newCluster(t, 1, false, func(cfg *Config) { cfg.Core.MaxPendingAppends = 8 }) // the other appends block on the full queue
 		c.append("a")
 		n := c.nodes[0]
 		var writers sync.WaitGroup

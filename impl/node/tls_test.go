@@ -68,7 +68,7 @@ func captureLogs(t testing.TB) *logs {
 func tlsCluster(t testing.TB, a authority, size int, auth ClientAuth) *cluster {
 	return newCluster(t, size, false, func(cfg *Config) {
 		cfg.TLS = a.tls("node", "127.0.0.1", auth)
-		// An election must outlast a handshake, also on a machine that is busy.
+		// The election timeout must exceed a handshake, even on a busy machine.
 		cfg.Core.ElectionTimeout, cfg.Core.FetchTimeout = 500, 1000
 		if auth != ClientAuthNone {
 			cfg.SuperUsers = []string{principal("node"), principal("admin")}
@@ -76,12 +76,12 @@ func tlsCluster(t testing.TB, a authority, size int, auth ClientAuth) *cluster {
 	})
 }
 
-func dialTLS(t testing.TB, n *Node, secure *TLS) (*asker, error) {
+func dialTLS(t testing.TB, n *Node, secure *TLS) (*testClient, error) {
 	conn, err := tls.Dial("tcp", n.Addr().String(), secure.Client("127.0.0.1"))
 	if err != nil {
 		return nil, err
 	}
-	return newAsker(t, conn), nil
+	return newTestClient(t, conn), nil
 }
 
 func apiVersions() *kmsg.ApiVersionsRequest {
@@ -90,8 +90,8 @@ func apiVersions() *kmsg.ApiVersionsRequest {
 	return r
 }
 
-// Three nodes know each other by their certificates. Who has none is not served, who has
-// another may ask for nothing but versions, and an administrator for all.
+// Three nodes authenticate each other by certificate. A client without a certificate is rejected, an unauthorized
+// client may send only ApiVersions, and an administrator may send anything.
 func TestMutualTLS(t *testing.T) {
 	captured := captureLogs(t)
 	a := newAuthority(t, "ca")
@@ -103,7 +103,7 @@ func TestMutualTLS(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEmpty(t, ask[*kmsg.ApiVersionsResponse](foreignNode, apiVersions()).ApiKeys)
 	vote := voteRequest()
-	vote.Topics = nil // the principal is looked at first
+	vote.Topics = nil // the principal is checked first
 	require.EqualValues(t, 31, ask[*kmsg.VoteResponse](foreignNode, vote).ErrorCode)
 	require.EqualValues(t, 31, ask[*kmsg.BeginQuorumEpochResponse](foreignNode, beginRequest()).ErrorCode)
 	require.EqualValues(t, 31, ask[*kmsg.EndQuorumEpochResponse](foreignNode, endRequest()).ErrorCode)
@@ -126,9 +126,9 @@ func TestMutualTLS(t *testing.T) {
 	key, chain := other.Issue("node", "127.0.0.1")
 	forged, err := NewTLS(TLSConfig{Key: key, Chain: chain, Authorities: a.PEM})
 	require.NoError(t, err)
-	before := n.Network().Refused[RefusedHandshake] // another node may have given up, on a busy machine
+	before := n.Network().Refused[RefusedHandshake] // on a busy machine, another node's handshake may have timed out
 	for _, secure := range []*TLS{none, forged} {
-		// In TLS 1.3 a client only learns of it when it reads.
+		// In TLS 1.3, a client sees the rejection only when it reads.
 		conn, err := dialTLS(t, n, secure)
 		if err == nil {
 			_, err = conn.try(apiVersions())
@@ -141,7 +141,7 @@ func TestMutualTLS(t *testing.T) {
 	c.append("b")
 }
 
-// Without certificates of clients all are the same, and may do all.
+// Without client certificates, all clients are anonymous and may send any request.
 func TestTLSWithoutClientCertificates(t *testing.T) {
 	a := newAuthority(t, "ca")
 	c := tlsCluster(t, a, 2, ClientAuthNone)
@@ -153,7 +153,7 @@ func TestTLSWithoutClientCertificates(t *testing.T) {
 	require.Zero(t, ask[*kmsg.DescribeQuorumResponse](conn, kmsg.NewPtrDescribeQuorumRequest()).ErrorCode)
 }
 
-// A certificate that is asked for, but need not be there: who has none is anonymous.
+// If certificates are requested but optional, a client without one is anonymous.
 func TestTLSRequested(t *testing.T) {
 	a := newAuthority(t, "ca")
 	c := tlsCluster(t, a, 1, ClientAuthRequested)
@@ -166,13 +166,13 @@ func TestTLSRequested(t *testing.T) {
 	}
 }
 
-// Plain text on a listener of TLS, and TLS on one of plain text: the connection is
-// closed, and the log says why.
+// A plaintext client on a TLS listener, or a TLS client on a plaintext listener, is disconnected, and the reason is
+// logged.
 func TestPlainTextAndTLS(t *testing.T) {
 	captured := captureLogs(t)
 	a := newAuthority(t, "ca")
 	secure := tlsCluster(t, a, 1, ClientAuthNone).nodes[0]
-	_, err := dialAsker(t, secure).try(apiVersions())
+	_, err := dialTestClient(t, secure).try(apiVersions())
 	require.Error(t, err)
 	var timeout net.Error
 	require.False(t, errors.As(err, &timeout) && timeout.Timeout(), "it is closed: %v", err)
@@ -186,7 +186,7 @@ func TestPlainTextAndTLS(t *testing.T) {
 	require.Contains(t, captured.String(), "not in Kafka's protocol")
 	require.EqualValues(t, 1, plain.Network().Refused[RefusedFrame])
 
-	// A peer that is not spoken to as it wants is a peer that cannot be reached.
+	// A peer with a different security protocol counts as unreachable.
 	c := newCluster(t, 2, false, func(cfg *Config) {
 		if cfg.ID == 2 {
 			cfg.TLS = a.tls("node", "127.0.0.1", ClientAuthNone)
@@ -198,8 +198,8 @@ func TestPlainTextAndTLS(t *testing.T) {
 	}
 }
 
-// A handshake that does not go on is ended.
-func TestSilentHandshake(t *testing.T) {
+// A stalled handshake times out.
+func TestStalledHandshake(t *testing.T) {
 	a := newAuthority(t, "ca")
 	c := newCluster(t, 1, false, func(cfg *Config) {
 		cfg.TLS = a.tls("node", "127.0.0.1", ClientAuthNone)
@@ -215,8 +215,8 @@ func TestSilentHandshake(t *testing.T) {
 	require.Eventually(t, func() bool { return c.nodes[0].Network().Refused[RefusedHandshake] >= 1 }, time.Minute, time.Millisecond)
 }
 
-// Files that are replaced count from the next handshake on, in both directions, and who
-// is connected stays so. What cannot be used is not.
+// Replaced key files apply from the next handshake, in both directions, and existing connections stay open. Invalid
+// files are ignored.
 func TestTLSReload(t *testing.T) {
 	captured := captureLogs(t)
 	first, second := newAuthority(t, "first"), newAuthority(t, "second")
@@ -237,7 +237,7 @@ func TestTLSReload(t *testing.T) {
 	require.NoError(t, err)
 	ask[*kmsg.ApiVersionsResponse](old, apiVersions())
 
-	// Half of a change: the keystore is not whole.
+	// Simulate a partial update: the keystore is incomplete.
 	write(stores.Keystore, key)
 	again, err := dialTLS(t, n, first.tls("admin", "x", ClientAuthNone))
 	require.NoError(t, err)
@@ -259,7 +259,7 @@ func TestTLSReload(t *testing.T) {
 	require.NoError(t, err)
 	ask[*kmsg.ApiVersionsResponse](old, apiVersions())
 
-	// The client's side of the same files.
+	// Outgoing connections use the reloaded files too.
 	trusted := x509.NewCertPool()
 	require.True(t, trusted.AppendCertsFromPEM([]byte(second.PEM)))
 	require.True(t, secure.Client("h").RootCAs.Equal(trusted))
@@ -270,7 +270,7 @@ func TestTLSReload(t *testing.T) {
 	require.NoError(t, secure.Reload())
 }
 
-// A peer must have the certificate of its host, unless that is not to be looked at.
+// A peer's certificate must match its host, unless host verification is disabled.
 func TestTLSHost(t *testing.T) {
 	a := newAuthority(t, "ca")
 	c := newCluster(t, 1, false, func(cfg *Config) { cfg.TLS = a.tls("node", "elsewhere.example", ClientAuthNone) })

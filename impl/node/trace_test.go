@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Three nodes begin to record in their lives, one is killed and comes back, and recording
-// ends while two go on: what they recorded is accepted, with nothing hidden.
+// Three running nodes start recording, one is killed and restarts, and recording stops while two keep running. The
+// traces are accepted with no hidden events.
 func TestTraceBeginsLate(t *testing.T) {
 	dir := t.TempDir()
 	var voters []node.Voter

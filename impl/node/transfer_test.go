@@ -17,7 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// proxy forwards connections to an address. respond copies the responses of each, and then it is closed.
+// proxy forwards connections to an address. For each connection, it calls respond to copy the responses and then
+// closes the connection.
 func proxy(t testing.TB, to string, respond func(client, server net.Conn)) (addr string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -47,8 +48,8 @@ func proxy(t testing.TB, to string, respond func(client, server net.Conn)) (addr
 	return l.Addr().String()
 }
 
-// cutter is a proxy that cuts each connection after some bytes of responses.
-func cutter(t testing.TB, to string, after int64) (addr string, cuts *atomic.Int64) {
+// cuttingProxy is a proxy that cuts each connection after some bytes of responses.
+func cuttingProxy(t testing.TB, to string, after int64) (addr string, cuts *atomic.Int64) {
 	cuts = new(atomic.Int64)
 	return proxy(t, to, func(client, server net.Conn) {
 		if n, _ := io.CopyN(client, server, after); n == after {
@@ -57,15 +58,15 @@ func cutter(t testing.TB, to string, after int64) (addr string, cuts *atomic.Int
 	}), cuts
 }
 
-// A follower that has lost its disk, or is far behind, comes back by the leader's
-// snapshot, whatever the size of the chunks and of the snapshot, and goes on with the log
-// behind it. If its connections are cut all the time it goes on where it was.
+// A follower that has lost its disk or is far behind recovers from the leader's snapshot, for any chunk and
+// snapshot size, and then fetches the rest of the log. If its connections keep breaking, the transfer resumes at
+// the same position.
 func TestFetchSnapshot(t *testing.T) {
 	for _, test := range []struct {
 		name  string
 		value int // bytes
 		chunk int32
-		cut   int64 // connections after so many bytes; 0: never
+		cut   int64 // cut connections after this many bytes; 0 for never
 		wiped bool
 	}{
 		{"in one chunk", 100, 8 << 20, 0, true},
@@ -82,7 +83,7 @@ func TestFetchSnapshot(t *testing.T) {
 }
 
 func fetchSnapshot(t *testing.T, value int, chunk int32, cut int64, wiped bool) {
-	const lost = 2 // its place in the cluster
+	const lost = 2 // index of the lost node
 	var proxies []Voter
 	of, adjust := journals(3, func(cfg *Config) {
 		cfg.Core.MaxSnapshotBytes = chunk
@@ -117,7 +118,7 @@ func fetchSnapshot(t *testing.T, value int, chunk int32, cut int64, wiped bool) 
 		for i, v := range c.voters {
 			addr, count := v.Addr, new(atomic.Int64)
 			if i != lost {
-				addr, count = cutter(t, v.Addr, cut)
+				addr, count = cuttingProxy(t, v.Addr, cut)
 			}
 			proxies, cuts = append(proxies, Voter{ID: v.ID, Addr: addr}), append(cuts, count)
 		}
@@ -136,7 +137,7 @@ func fetchSnapshot(t *testing.T, value int, chunk int32, cut int64, wiped bool) 
 	}
 	c.checkTraces()
 
-	// How it went is in the trace: position by position to the end, and then the install.
+	// The trace shows each position of the transfer, followed by the install.
 	r, err := event.Open(filepath.Join(c.dir, fmt.Sprintf("%d.ndjson", lost+1)))
 	require.NoError(t, err)
 	defer r.Close()
@@ -147,7 +148,7 @@ func fetchSnapshot(t *testing.T, value int, chunk int32, cut int64, wiped bool) 
 		switch e.Action {
 		case "SendFetchSnapshot":
 			if e.Send[0].Position < received {
-				again++ // of another leader, or of a later snapshot
+				again++ // restarted for another leader or a later snapshot
 			}
 		case "HandleFetchSnapshotResponse":
 			if m := e.Recv; m.Error == 0 && !installed {
@@ -161,6 +162,6 @@ func fetchSnapshot(t *testing.T, value int, chunk int32, cut int64, wiped bool) 
 		}
 	}
 	require.True(t, installed)
-	require.LessOrEqual(t, again, int64(1), "the transfer goes on where it was")
+	require.LessOrEqual(t, again, int64(1), "the transfer resumes at the same position")
 	require.GreaterOrEqual(t, int64(chunks), (size+int64(chunk)-1)/int64(chunk))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A disk that hangs holds up nobody beyond his context, and the node goes on when it answers again.
+// A hung disk blocks no caller beyond its context, and the node continues when the disk recovers.
 func TestHungDisk(t *testing.T) {
 	for _, kind := range []fs.Kind{fs.OpWrite, fs.OpSync} {
 		t.Run(kind.String(), func(t *testing.T) {
@@ -32,7 +32,7 @@ func TestHungDisk(t *testing.T) {
 	}
 }
 
-// slowDisk waits for a lock before each operation of a kind on the log.
+// slowDisk acquires a lock before each log operation of a given kind.
 type slowDisk struct {
 	fs.FS
 	kind fs.Kind

@@ -26,8 +26,7 @@ import (
 // the call may be repeated); INVALID_REQUEST (a voter lacks a directory id or kraft.version 1).
 func (n *Node) UpgradeKRaftVersion(ctx context.Context) error { return n.upgrade(ctx, false) }
 
-// CheckKRaftUpgrade returns the error with which [Node.UpgradeKRaftVersion] would be refused, and
-// changes nothing.
+// CheckKRaftUpgrade returns the error that [Node.UpgradeKRaftVersion] would fail with, and changes nothing.
 func (n *Node) CheckKRaftUpgrade(ctx context.Context) error { return n.upgrade(ctx, true) }
 
 func (n *Node) upgrade(ctx context.Context, validateOnly bool) error {
@@ -49,7 +48,7 @@ func (n *Node) describeStaticVoters() ([]core.Voter, error) {
 	voters, errs := make([]core.Voter, len(n.cfg.Voters)), make([]error, len(n.cfg.Voters))
 	var asking sync.WaitGroup
 	for i, v := range n.cfg.Voters {
-		e, _ := v.endpoint() // checked at the start
+		e, _ := v.endpoint() // validated at startup
 		voters[i] = driver.CoreVoter(log.Voter{
 			ID: int32(v.ID), MaxVersion: wire.MaxKRaftVersion, Endpoints: []log.VoterEndpoint{endpoint(n.codec.ListenerName(), e.Host, e.Port)},
 		})
@@ -59,8 +58,8 @@ func (n *Node) describeStaticVoters() ([]core.Voter, error) {
 		asking.Go(func() {
 			var code core.ErrorCode
 			var why string
-			if voters[i], code, why = n.askVoter(voters[i]); code != core.None {
-				errs[i] = &OpError{Code: code, Leader: n.cfg.ID, Reason: fmt.Sprintf("every voter must be running and support kraft.version 1, but for voter %d %s", v.ID, why)}
+			if voters[i], code, why = n.probeVoter(voters[i]); code != core.None {
+				errs[i] = &OpError{Code: code, Leader: n.cfg.ID, Reason: fmt.Sprintf("every voter must be running and support kraft.version 1, but voter %d failed the check: %s", v.ID, why)}
 			}
 		})
 	}

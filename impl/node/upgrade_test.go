@@ -13,7 +13,7 @@ import (
 // newStaticCluster returns nodes of which the first are the voters of a static quorum.
 func newStaticCluster(t *testing.T, size, voters int) *dynamicCluster {
 	c := newDynamicCluster(t, size)
-	require.NoError(t, os.RemoveAll(c.path(0))) // its zero checkpoint
+	require.NoError(t, os.RemoveAll(c.path(0))) // remove the node's zero checkpoint
 	c.beganStatic = voters
 	for i := range voters {
 		c.static = append(c.static, Voter{ID: c.key(i).ID, Addr: c.addrs[i]})
@@ -38,7 +38,7 @@ func TestUpgradeKRaftVersion(t *testing.T) {
 			return err
 		})
 	}
-	refused("for voter 3 the leader cannot reach it", func(n *Node) error { return n.UpgradeKRaftVersion(ctx) })
+	refused("voter 3 failed the check: the leader cannot reach the voter", func(n *Node) error { return n.UpgradeKRaftVersion(ctx) })
 
 	c.start(2)
 	c.start(3)

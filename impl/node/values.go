@@ -41,7 +41,7 @@ func (v *Values) Apply(b Batch) error {
 	return nil
 }
 
-// Snapshot implements [Machine]: a record for each value, its offset before it.
+// Snapshot implements [Machine]. It writes one record per value, prefixed with the value's offset.
 func (v *Values) Snapshot() (func(SnapshotWriter) error, error) {
 	cut := v.from(0, 0, math.MaxInt)
 	return func(w SnapshotWriter) error {
@@ -91,8 +91,7 @@ func (v *Values) below(offset int64) Value {
 	return v.all[i-1]
 }
 
-// from returns at most limit values from an offset on (0: any number), and none after
-// size bytes of them.
+// from returns values starting at an offset. It stops after limit values, unless limit is 0, or after size bytes.
 func (v *Values) from(offset int64, limit, size int) []Value {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"log/slog"
 	"strings"
 
 	"github.com/quorate/quorate/impl/core"
@@ -10,9 +11,9 @@ import (
 	"github.com/quorate/quorate/impl/wire"
 )
 
-// whereIs returns the endpoint of a non-voter, for responses that name it as the leader. That may be
+// nonVoterEndpoint returns the endpoint of a non-voter, for responses that name it as the leader. That may be
 // this node, after it has removed itself.
-func (n *Node) whereIs(id core.ReplicaID) (wire.Endpoint, bool) {
+func (n *Node) nonVoterEndpoint(id core.ReplicaID) (wire.Endpoint, bool) {
 	addr := n.addresses.Addr(id)
 	if id == n.cfg.ID {
 		own, err := n.ownVoter()
@@ -28,6 +29,7 @@ func (n *Node) whereIs(id core.ReplicaID) (wire.Endpoint, bool) {
 // useVoters updates addresses and connection limits for a new voter set. The loop calls it.
 func (n *Node) useVoters(set *core.VoterSet) {
 	if !set.Dynamic() {
+		n.loggedVoters = ""
 		n.useStaticVoters()
 		return
 	}
@@ -47,7 +49,12 @@ func (n *Node) useVoters(set *core.VoterSet) {
 	n.addresses.SetVoters(addrs)
 	n.codec.UseVoters(endpoints)
 	n.server.SetVoters(ids)
-	n.group.Log().Info("the voters are", "node", int(n.cfg.ID), "voters", strings.Join(voters, ","), "offset", int64(set.Offset))
+	level, list := slog.LevelInfo, strings.Join(voters, ",")
+	if list == n.loggedVoters { // the same voters at a new offset, as after the first election
+		level = slog.LevelDebug
+	}
+	n.loggedVoters = list
+	n.group.Log().Log(n.group.Ctx, level, "using voter set", "node", int(n.cfg.ID), "voters", list, "offset", int64(set.Offset))
 }
 
 // endpointOf returns a voter's endpoint on the quorum's listener.

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
-// Apply has the cluster execute a command, and returns the result of [StateMachine].Apply. It retries
-// after lost messages and leader changes, and the command is executed at most once.
+// Apply executes a command on the cluster, and returns the result of [StateMachine].Apply. It retries after lost
+// messages and leader changes, but the command is executed at most once.
 func (n *Node) Apply(ctx context.Context, command []byte) ([]byte, error) {
 	for {
 		h, err := n.session.next(ctx, n)
@@ -41,7 +41,7 @@ type Future struct {
 // Done is closed when the result is available.
 func (f *Future) Done() <-chan struct{} { return f.done }
 
-// Result waits for the result, which is that of [Node.Apply].
+// Result waits for the command and returns the same values as [Node.Apply].
 func (f *Future) Result() ([]byte, error) {
 	<-f.done
 	return f.result, f.err
@@ -69,7 +69,7 @@ func (n *Node) Submit(ctx context.Context, command []byte) *Future {
 	return f
 }
 
-// Session names a client whose retries are recognized by every node, also after restarts. It is safe in
+// Session identifies a client, so that every node recognizes its retries, even after restarts. It is safe to use in
 // URLs and headers. A cluster keeps the 10,000 most recently used sessions.
 type Session string
 
@@ -94,7 +94,7 @@ func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []b
 	}
 	result, err := n.execute(ctx, session.Header{ID: session.ID{Offset: offset, Nonce: nonce}, Seq: seq, Floor: seq}, command)
 	if errors.Is(err, ErrSession) && !errors.Is(err, ErrUnknown) {
-		err = fmt.Errorf("%w (%w)", err, ErrUnknown) // an earlier call may have executed it
+		err = fmt.Errorf("%w (%w)", err, ErrUnknown) // an earlier call may have executed the command
 	}
 	return result, err
 }
@@ -117,8 +117,8 @@ type ownSession struct {
 	opening chan struct{} // holds a token while a session is being opened
 
 	mu       sync.Mutex
-	open     bool            // guarded by mu, as are the rest
-	header   session.Header  // of the next command
+	open     bool            // guarded by mu, as are the following fields
+	header   session.Header  // header of the next command
 	finished map[uint64]bool // the commands above the floor that have finished
 }
 

@@ -26,7 +26,7 @@ type StateMachine interface {
 	// Apply executes a committed command, on every node in the same order. It must be deterministic, and
 	// report an invalid command in its result. It may keep the slice.
 	Apply(command []byte) (result []byte)
-	// Query answers a query, and changes nothing.
+	// Query answers a query. It must not change the state.
 	Query(query []byte) (result []byte)
 	// Snapshot captures the state. write runs later, concurrently with Apply, so it needs a copy or an
 	// immutable view.
@@ -35,10 +35,10 @@ type StateMachine interface {
 	Restore(r io.Reader) error
 }
 
-// Config of a Node. ID, Dir, Addr and Machine are required. A new directory also needs exactly one of
+// Config configures a Node. ID, Dir, Addr and Machine are required. A new directory also needs exactly one of
 // Bootstrap, Join and Restore.
 type Config struct {
-	// ID is a number from 0 that no other member has.
+	// ID is a non-negative number that is unique in the cluster.
 	ID int
 	// Dir holds the node's files. It is created if it is missing.
 	Dir string
@@ -59,15 +59,15 @@ type Config struct {
 	// Dir must be new.
 	Restore string
 
-	// SnapshotBytes is how much the log may grow between snapshots. 0: 16 MiB.
+	// SnapshotBytes is how much the log may grow between snapshots. The default is 16 MiB.
 	SnapshotBytes int64
 	// TLS, if not nil, secures the connections between the nodes.
 	TLS *node.TLS
-	// Logger receives the node's log messages. Nil: [slog.Default].
+	// Logger receives the node's log messages. The default is [slog.Default].
 	Logger *slog.Logger
-	// Dial opens the connections to other nodes. Nil: TCP.
+	// Dial opens the connections to other nodes. The default is plain TCP.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
-	// Metrics, if not nil, has the node's metrics from Open until Close.
+	// Metrics, if not nil, registers the node's metrics from Open until Close.
 	Metrics prometheus.Registerer
 	// Tune, if not nil, may change further settings, such as timeouts, retention, access rules and tracing.
 	Tune func(*node.Config)

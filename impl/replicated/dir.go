@@ -133,7 +133,7 @@ func (c *Config) askCluster(ctx context.Context, cfg *node.Config) (string, erro
 		select {
 		case <-time.After(maxBackoff):
 		case <-ctx.Done():
-			return "", fmt.Errorf("no member of Config.Join answers: %w", errors.Join(append(failures, ctx.Err())...))
+			return "", fmt.Errorf("no member in Config.Join responds: %w", errors.Join(append(failures, ctx.Err())...))
 		}
 	}
 }

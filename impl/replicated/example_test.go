@@ -33,7 +33,7 @@ func (c *counter) Apply(command []byte) []byte {
 func (c *counter) Query([]byte) []byte { return strconv.AppendInt(nil, c.sum, 10) }
 
 func (c *counter) Snapshot() (func(io.Writer) error, error) {
-	sum := c.sum // a copy, because Apply goes on while it is written
+	sum := c.sum // copy the state, because Apply continues while the snapshot is written
 	return func(w io.Writer) error { return json.NewEncoder(w).Encode(sum) }, nil
 }
 

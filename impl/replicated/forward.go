@@ -16,13 +16,13 @@ import (
 const (
 	minBackoff = 2 * time.Millisecond
 	maxBackoff = 100 * time.Millisecond
-	// A follower has up to maxCalls in flight to its leader. Further requests share the next one.
+	// A follower has up to maxCalls calls in flight to its leader. Further requests are batched into the next call.
 	maxCalls        = 16
 	maxCallRequests = 1000
 	maxCallBytes    = 512 << 10
 )
 
-// do has the leader serve a request, and retries until it has a final response.
+// do sends a request to the leader, and retries until it gets a final response.
 func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
 	var last message
 	unknown := false
@@ -36,7 +36,7 @@ func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
 		switch {
 		case n.node.Leader() == n.cfg.ID:
 			r = n.serve(ctx, q)
-		case q.kind >= kindAdd: // slow, so it delays no others
+		case q.kind >= kindAdd: // these requests are slow, so do not batch them with others
 			r = n.call(ctx, []message{q})[0]
 		default:
 			r = n.forward(ctx, q)
@@ -126,7 +126,7 @@ func (n *Node) sendQueued() {
 	}
 }
 
-// take returns the requests of the next call. If there are none, the caller's turn has ended.
+// take returns the requests for the next call. If there are none, the caller must stop sending.
 func (f *forwarder) take() (batch []forwarded) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -27,7 +27,7 @@ type Status struct {
 	// Leader is -1 if none is known.
 	Leader int
 	Voters []Member
-	// Applied is the offset in the log up to which this node's machine has come.
+	// Applied is the log offset up to which this node's machine has applied commands.
 	Applied int64
 	// Trouble explains why the node has no leader or does not catch up, once that is known.
 	Trouble string
@@ -63,7 +63,7 @@ func (n *Node) change(ctx context.Context, k kind, c change) error {
 	return err
 }
 
-// changeVoters is change, and then waits until this node's Status shows the result.
+// changeVoters calls change, and then waits until this node's Status shows the result.
 func (n *Node) changeVoters(ctx context.Context, k kind, c change) error {
 	if err := n.change(ctx, k, c); err != nil {
 		return err
@@ -113,7 +113,7 @@ func (n *Node) TransferLeadership(ctx context.Context, id int) error {
 	return n.change(ctx, kindTransfer, change{ID: core.ReplicaID(id)})
 }
 
-// serveChange makes one attempt at a change. One that has already happened succeeds.
+// serveChange makes one attempt at a change. A change that is already in effect succeeds.
 func (n *Node) serveChange(ctx context.Context, k kind, c change) message {
 	if _, err := n.node.Read(ctx); err != nil { // a deposed leader's voter set may be out of date
 		return response(nil, err)
@@ -122,7 +122,7 @@ func (n *Node) serveChange(ctx context.Context, k kind, c change) message {
 	v, isVoter := s.VoterSet.Find(c.ID)
 	switch {
 	case s.Role != core.Leader || s.VoterSet.Offset >= s.HighWatermark:
-		return failure(kindRetry, "an earlier change of the voters is not committed yet")
+		return failure(kindRetry, "an earlier voter change is not committed yet")
 	case k == kindTransfer && !isVoter:
 		return failure(kindRefused, "node %d is not a voter, so it cannot lead", c.ID)
 	case k == kindTransfer:

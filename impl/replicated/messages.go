@@ -25,12 +25,12 @@ const (
 	kindTransfer                 // a change
 )
 
-// Responses. The body of all but kindOK is a reason.
+// Response kinds. Except for kindOK, the body is an error text.
 const (
 	kindOK        kind = iota + 64
 	kindRetry          // the request has had no effect
-	kindUnknown        // it may have had one
-	kindRefused        // it has had none, and a retry is of no use
+	kindUnknown        // the request may have taken effect
+	kindRefused        // the request had no effect, and a retry would fail too
 	kindExpired        // the session was unknown
 	kindForgotten      // the session no longer knows the outcome
 	kindOversized      // the result is too large
@@ -47,7 +47,7 @@ func encode(messages []message) (b []byte) {
 	return b
 }
 
-// decode returns nil if b is malformed, or has more messages than a call may.
+// decode returns nil if b is malformed or exceeds the number of messages allowed in a call.
 func decode(b []byte) (messages []message) {
 	for len(b) > 0 {
 		size, n := binary.Uvarint(b[1:])

@@ -18,15 +18,17 @@ import (
 
 // Errors, for errors.Is. Check ErrUnknown first: it accompanies other errors, such as that of a context.
 var (
-	// ErrUnknown: the operation may have taken effect, or may yet. After any other error it has not.
+	// ErrUnknown means that the operation may have taken effect, or may still do so. An operation that fails
+	// without ErrUnknown has no effect.
 	ErrUnknown = node.ErrUnknown
-	// ErrStopped: the node has stopped. [Node.Err] returns the cause.
+	// ErrStopped means that the node has stopped. [Node.Err] returns the cause.
 	ErrStopped = node.ErrStopped
-	// ErrBusy: too many commands of [Node.Submit] are pending.
+	// ErrBusy means that too many commands from [Node.Submit] are pending.
 	ErrBusy = node.ErrBusy
-	// ErrTooLarge: a command exceeds 4 MiB. With ErrUnknown: it was executed, and its result does.
+	// ErrTooLarge means that a command exceeds 4 MiB. Together with ErrUnknown, it means that the command was
+	// executed and its result exceeds 4 MiB.
 	ErrTooLarge = errors.New("the limit of 4 MiB is exceeded")
-	// ErrSession: the session has expired or never existed, or it has moved past the sequence number.
+	// ErrSession means that the session has expired, never existed, or has moved past the sequence number.
 	ErrSession = errors.New("the session cannot execute the command")
 )
 
@@ -114,8 +116,8 @@ func (n *Node) Done() <-chan struct{} { return n.done }
 // Err returns the failure that stopped the node, or nil.
 func (n *Node) Err() error { return n.node.Err() }
 
-// Query answers a query from this node's machine, once that has every command that completed before the
-// call. It is linearizable, and writes nothing.
+// Query answers a query from this node's machine, after the machine has applied every command that completed before
+// the call. It is linearizable, and writes nothing to the log.
 func (n *Node) Query(ctx context.Context, query []byte) ([]byte, error) {
 	if err := n.barrier(ctx); err != nil {
 		return nil, err
@@ -123,8 +125,8 @@ func (n *Node) Query(ctx context.Context, query []byte) ([]byte, error) {
 	return n.QueryStale(query)
 }
 
-// QueryStale answers a query from this node's machine at once, even without a leader. The answer may be
-// arbitrarily old, and after a restart older than before it.
+// QueryStale answers a query from this node's machine immediately, even without a leader. The answer may be
+// arbitrarily stale, and may go back in time after a restart.
 func (n *Node) QueryStale(query []byte) ([]byte, error) {
 	result, ok := n.machine.Query(query)
 	if !ok {

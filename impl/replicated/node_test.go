@@ -10,6 +10,7 @@ import (
 	"net"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -25,7 +26,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// member is a node of a test, with what it needs to restart.
+// member is a test node with the configuration needed to restart it.
 type member struct {
 	*replicated.Node
 	cfg replicated.Config
@@ -37,7 +38,7 @@ func testContext(t *testing.T) context.Context {
 	return ctx
 }
 
-// complete fills in what a configuration lacks.
+// complete fills in the missing fields of a configuration.
 func complete(t *testing.T, cfg replicated.Config) replicated.Config {
 	cfg.Dir, cfg.Addr, cfg.Machine = cmp.Or(cfg.Dir, t.TempDir()), cmp.Or(cfg.Addr, loopback.Addr(t)), cmp.Or[replicated.StateMachine](cfg.Machine, new(counter))
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
@@ -70,7 +71,7 @@ func cluster(t *testing.T, size int, base replicated.Config) (all []*member) {
 	return all
 }
 
-// lossyConn ends after some writes, so that their responses are lost.
+// lossyConn closes after some writes, so that their responses are lost.
 type lossyConn struct {
 	net.Conn
 	loses *atomic.Bool
@@ -102,7 +103,7 @@ func TestLinearizable(t *testing.T) {
 		var clients sync.WaitGroup
 		for client := range 4 {
 			clients.Go(func() {
-				n := all[(round+1+client%2)%3] // not the one that restarts
+				n := all[(round+1+client%2)%3] // avoid the node that is restarting
 				for i := range 15 {
 					op, do := porcupine.Operation{ClientId: client, Input: i%2 == 0, Call: clock.Add(1)}, n.Query
 					if i%2 == 0 {
@@ -221,7 +222,7 @@ func TestSessionsSurviveSnapshots(t *testing.T) {
 	require.ErrorIs(t, err, replicated.ErrUnknown)
 }
 
-// echo returns its command as often as the first byte asks.
+// echo returns its command repeated; the first byte determines how often.
 type echo struct{ counter }
 
 func (*echo) Apply(command []byte) []byte {
@@ -272,7 +273,7 @@ func TestRestore(t *testing.T) {
 	must(old[0].Apply(ctx, []byte("100")))
 	require.NoError(t, old[0].Close())
 
-	// It takes the id and the address of an old node, whose peer is still running.
+	// The restored node reuses the id and address of an old node whose peer is still running.
 	first := open(t, replicated.Config{Addr: old[0].cfg.Addr, Restore: backup})
 	second := open(t, replicated.Config{ID: 1, Join: []string{first.cfg.Addr}})
 	require.Equal(t, "5", string(must(second.Apply(ctx, []byte("1")))))
@@ -310,7 +311,7 @@ func TestLoggerAndMetrics(t *testing.T) {
 	require.NotEmpty(t, must(registry.Gather()))
 	require.NoError(t, n.Close())
 	require.Empty(t, must(registry.Gather()))
-	require.Contains(t, string(logged.text), "the voters are")
+	require.Equal(t, 1, strings.Count(string(logged.text), "using voter set"))
 	require.Contains(t, string(logged.text), "new leader")
 }
 
@@ -325,8 +326,8 @@ func TestOpenErrors(t *testing.T) {
 		"that other nodes can reach": {Addr: "0.0.0.0:7", Bootstrap: true},
 		`the address "" in`:          {Join: []string{""}},
 		"neither a backup nor":       {Restore: t.TempDir()},
-		"the directory is that of":   {ID: 2, Dir: used.cfg.Dir},
-		"no member of Config.Join":   {Join: []string{used.cfg.Addr}},
+		"the directory belongs to":   {ID: 2, Dir: used.cfg.Dir},
+		"no member in Config.Join":   {Join: []string{used.cfg.Addr}},
 		"Observer needs":             {Observer: true},
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)

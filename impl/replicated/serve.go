@@ -17,7 +17,7 @@ import (
 const (
 	// maxResponseBytes bounds the results in one response, except for the first. The others are retried.
 	maxResponseBytes = 16 << 20
-	// serveTimeout ends the work for a follower that has long given up.
+	// serveTimeout limits the time spent on a forwarded request, in case the follower has abandoned it.
 	serveTimeout = time.Minute
 )
 
@@ -87,7 +87,7 @@ func (n *Node) serve(ctx context.Context, q message) message {
 
 func (n *Node) serveCommand(ctx context.Context, record []byte) message {
 	h, _, ok := session.ParseCommand(record)
-	if !ok { // it would stop every node
+	if !ok { // a malformed record in the log would stop every node
 		return failure(kindRefused, "the request is malformed")
 	}
 	offset, _, err := n.node.Propose(ctx, [][]byte{record})
@@ -100,11 +100,11 @@ func (n *Node) serveCommand(ctx context.Context, record []byte) message {
 	case session.Oversized:
 		return failure(kindOversized, "the command was executed, but its result is too large to return")
 	case session.Stale:
-		return failure(kindForgotten, "it has already executed a later one than number %d", h.Seq)
+		return failure(kindForgotten, "the session has already executed a command after number %d", h.Seq)
 	case session.Expired:
-		return failure(kindExpired, "it has expired, or is not of this cluster")
+		return failure(kindExpired, "the session has expired or belongs to another cluster")
 	}
-	return failure(kindForgotten, "it has expired")
+	return failure(kindForgotten, "the session has expired")
 }
 
 // response converts the outcome of an operation of the underlying node.
@@ -117,7 +117,7 @@ func response(body []byte, err error) message {
 		return failure(kindUnknown, "%v", err)
 	case op.Unknown:
 		known := *op
-		known.Unknown = false // the caller adds that
+		known.Unknown = false // the caller adds the unknown outcome itself
 		return failure(kindUnknown, "%v", &known)
 	case op.Code == core.NotLeaderOrFollower:
 		return failure(kindRetry, "there is no leader")

@@ -70,7 +70,7 @@ func TestSimulationFindsBugs(t *testing.T) {
 	}
 }
 
-// The Go code of docs/embedding.md is that of the examples, apart from the calls that it abbreviates.
+// The Go code in docs/embedding.md matches the examples, except for the calls that it abbreviates.
 func TestDocument(t *testing.T) {
 	text, err := os.ReadFile("../../docs/embedding.md")
 	require.NoError(t, err)

@@ -16,19 +16,19 @@ import (
 type Application interface {
 	// Start is called once, before any other method.
 	Start(w World)
-	// Reset gives a node an empty machine, as its process starts.
+	// Reset gives a node an empty machine when its process starts.
 	Reset(node int)
 	Apply(node int, offset int64, record []byte) error
 	Snapshot(node int) ([][]byte, error)
 	Load(node int, snapshot [][]byte) error
-	// Idle reports whether no client has an operation in progress. The run waits for that.
+	// Idle reports whether all client operations have completed. The run does not end before then.
 	Idle() bool
 }
 
 // World is an Application's access to the simulation. Callbacks run on the simulator's goroutine.
 type World struct{ c *cluster }
 
-// appPrefix starts the application's records, before their number. No client of the simulator has id 0.
+// appPrefix is the prefix of the application's records, followed by their number. No simulator client has id 0.
 const appPrefix = "0/"
 
 // Now returns the virtual time.
@@ -82,7 +82,7 @@ func (w World) Append(node int, record []byte, done func(offset int64) error) er
 	return c.nodes[node].input(&in, driver.Link{})
 }
 
-// appCompleted takes the result of World.Append, and reports whether the id was one of those.
+// appCompleted handles the result of World.Append, and reports whether the id belongs to such a call.
 func (c *cluster) appCompleted(n *node, id core.ClientID, result core.Result) bool {
 	done, inc := c.appCalls[id], n.inc
 	delete(c.appCalls, id)
@@ -97,7 +97,7 @@ func (c *cluster) appCompleted(n *node, id core.ClientID, result core.Result) bo
 	return done != nil
 }
 
-// applyToApplication passes a record to the application if it is one of its own.
+// applyToApplication passes a record to the application if the application wrote it.
 func (n *node) applyToApplication(r log.Record) error {
 	if app := n.c.cfg.Application; app != nil && bytes.HasPrefix(r.Value, []byte(appPrefix)) {
 		_, record, _ := bytes.Cut(r.Value, []byte(" "))

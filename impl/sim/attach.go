@@ -2,8 +2,7 @@ package sim
 
 import "github.com/quorate/quorate/impl/driver"
 
-// attach begins to record the node: now, as soon as an event can describe it, or with its next start if
-// it is down.
+// attach starts recording the node as soon as an event can describe its state, or at its next start if it is down.
 func (n *node) attach() error {
 	switch {
 	case !n.up:
@@ -16,7 +15,7 @@ func (n *node) attach() error {
 	n.c.stepNode = n.index
 	n.silent = false
 	err := n.driver.Attach(n.raw, driver.Records{}, n)
-	if err != nil && storageFault(err) { // the log is read for it
+	if err != nil && storageFault(err) { // attaching reads the log, which can fail
 		n.silent, n.attachDue = true, true
 		return n.crash()
 	}

@@ -15,16 +15,17 @@ import (
 // caughtUpWithin is the bound, in rounds, for catching up.
 const caughtUpWithin = 3
 
-// slowLinks are the knobs of limited bandwidth.
+// slowLinks holds the parameters for limited bandwidth.
 type slowLinks struct {
 	rate     int64 // bytes per millisecond; 0: unlimited
-	thinkMin Time  // between two operations of a client
-	transfer Time  // how much longer a round is
+	thinkMin Time  // minimum pause between a client's operations
+	transfer Time  // extra time added to each round
 	// Tests turn these parts of a node off, to see that the simulator notices.
 	noArriving, noInTransit, noRetain bool
 }
 
-// drawSlowLinks has its own random stream, so that the rest of a seed stays the same.
+// drawSlowLinks picks the bandwidth parameters. It uses its own random stream, so that the seed's other choices do
+// not change.
 func (k *knobs) drawSlowLinks(c Config) {
 	r := &rng{state: mix(c.Seed ^ 0x736c6f77)}
 	k.rate = pick(r, int64(10), 20)
@@ -68,7 +69,7 @@ func (c *cluster) responseArriving(it *item) error {
 	return f.conn.from.input(&core.Input{Kind: core.InputResponseArriving, Peer: f.conn.to.id, Correlation: f.correlation}, driver.Link{})
 }
 
-// track shows an input to the node's tracker, as a real node does.
+// track passes an input to the node's catch-up tracker, as a real node does.
 func (n *node) track(in *core.Input) {
 	switch {
 	case n.c.knobs.rate == 0:
@@ -92,7 +93,7 @@ func (n *node) retain(ids []snapshot.ID) snapshot.ID {
 	return d.Start
 }
 
-// catchUp demands that each replica reaches the leader's high watermark by fetching the log.
+// catchUp checks that each replica reaches the leader's high watermark by fetching the log.
 func (c *cluster) catchUp() error {
 	reached := make([]bool, len(c.nodes))
 	left := len(reached)

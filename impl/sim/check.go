@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// boundary is the end of a batch in a log, with the chained digest there. Two
-// logs with one boundary agree on all before it.
+// boundary is the end offset of a batch, with the chained digest at that offset. Two logs that share a boundary
+// agree on all earlier records.
 type boundary struct {
 	end    int64
 	digest uint64
@@ -19,15 +19,15 @@ type boundary struct {
 type history struct {
 	id     int32
 	voter  bool
-	voters []int32    // of the set in force, if that is in the log
+	voters []int32    // the current voters, if the voter set is dynamic
 	log    []boundary // as recorded, flushed or not
-	// durable is the end below which all is flushed.
+	// durable is the offset below which the log is flushed.
 	durable int64
 	// cut holds the records removed by a truncation that is not known to be durable.
 	cut                  []boundary
 	epoch, leader, voted int32 // the content of the quorum-state file
 	seen                 bool
-	start                int64 // of the log, and the latest snapshot; both durable
+	start                int64 // the log start and the latest snapshot; both are durable
 	snapshot             event.SnapshotID
 
 	incarnation int32
@@ -89,20 +89,20 @@ func (h *history) isDurable(b boundary) bool { return b.end <= h.durable && h.ha
 type checker struct {
 	nodes   []*history
 	voters  int
-	leaders map[int32]int32 // of an epoch
-	// committed are the boundaries below the highest high watermark ever exposed, with the epoch of the
-	// replica that exposed it first.
+	leaders map[int32]int32 // the leader of each epoch
+	// committed holds the boundaries below the highest high watermark ever reported, each with the epoch of the
+	// replica that reported it first.
 	committed []boundary
-	acked     int64           // end of the highest append acknowledged
-	values    map[int64]int64 // offset → operation acknowledged there, and back
+	acked     int64           // end offset of the highest acknowledged append
+	values    map[int64]int64 // maps offsets to acknowledged operations; offsets is the inverse
 	offsets   map[int64]int64
 	sometimes func(Sometimes)
 	stats     *Stats
 }
 
-// ViolationError is a property of the cluster that does not hold.
+// ViolationError reports a violated property of the cluster.
 type ViolationError struct {
-	// Property is its name.
+	// Property is the name of the violated property.
 	Property string
 	Detail   string
 }
@@ -122,7 +122,7 @@ func newChecker(ids []int32, voters int, stats *Stats, sometimes func(Sometimes)
 	return c
 }
 
-// observe takes one event of node i; appended are the batches that it appended.
+// observe checks one event of node i. appended lists the batches that the event appended.
 func (c *checker) observe(i int, e *event.Event, appended []boundary) error {
 	h := c.nodes[i]
 	if e.Inc != h.incarnation {
@@ -166,7 +166,7 @@ func (c *checker) observeLog(h *history, e *event.Event, appended []boundary) er
 		h.durable = min(h.durable, l.Truncated)
 		for _, b := range h.cut {
 			if known, ok := at(c.committed, b.end); ok && known.digest == b.digest {
-				return violated("CommittedStable", "truncated to offset %d, and %d is committed", l.Truncated, b.end)
+				return violated("CommittedStable", "truncated to offset %d, below the committed offset %d", l.Truncated, b.end)
 			}
 		}
 	}
@@ -181,28 +181,28 @@ func (c *checker) observeLog(h *history, e *event.Event, appended []boundary) er
 		}
 	}
 	if h.end() != e.State.LogEnd || h.digest() != e.State.Digest {
-		return violated("LogMatching", "log ends at %d (digest %016x), and by its changes at %d (%016x)",
+		return violated("LogMatching", "log ends at %d (digest %016x), but its recorded changes end at %d (%016x)",
 			e.State.LogEnd, e.State.Digest, h.end(), h.digest())
 	}
 	return nil
 }
 
-// observeSnapshots: SnapshotCommitted, SnapshotCovers, MonotonicLogStart.
+// observeSnapshots checks SnapshotCommitted, SnapshotCovers and MonotonicLogStart.
 func (c *checker) observeSnapshots(h *history, e *event.Event) error {
 	s := &e.State
 	if id := s.Snapshot; id != h.snapshot {
 		if b, ok := at(c.committed, id.End); !ok || id.End <= h.snapshot.End {
-			return violated("SnapshotCommitted", "snapshot %v after %v, and %d is not the end of a batch that is committed (%v)", id, h.snapshot, id.End, b)
+			return violated("SnapshotCommitted", "snapshot %v after %v: offset %d is not the end of a committed batch (%v)", id, h.snapshot, id.End, b)
 		}
 		h.snapshot = id
 	}
 	if l := e.Log; l != nil && l.Reset > 0 {
 		i, ok := find(c.committed, l.Reset)
 		if !ok || c.committed[i].digest != l.Digest {
-			return violated("SnapshotCommitted", "log begins anew at %d (digest %016x), and that is not what is committed", l.Reset, l.Digest)
+			return violated("SnapshotCommitted", "log was reset to %d (digest %016x), which does not match the committed log", l.Reset, l.Digest)
 		}
 		if l.Reset < h.highest {
-			return violated("CommittedStable", "log begins anew at %d below the high watermark %d", l.Reset, h.highest)
+			return violated("CommittedStable", "log was reset to %d, below the high watermark %d", l.Reset, h.highest)
 		}
 		c.sometimes(SnapshotInstalled)
 		if h.end() >= l.Reset {
@@ -212,19 +212,19 @@ func (c *checker) observeSnapshots(h *history, e *event.Event) error {
 		h.durable, h.start = l.Reset, l.Reset
 	}
 	if s.LogStart < h.start {
-		return violated("MonotonicLogStart", "log starts at %d, after %d", s.LogStart, h.start)
+		return violated("MonotonicLogStart", "log start moved back to %d from %d", s.LogStart, h.start)
 	}
 	if s.LogStart > h.start {
 		c.sometimes(LogStartAdvanced)
 		h.start = s.LogStart
 	}
 	if h.start > h.snapshot.End || h.start > s.LogEnd {
-		return violated("SnapshotCovers", "log is from %d to %d, and the latest snapshot ends at %d", h.start, s.LogEnd, h.snapshot.End)
+		return violated("SnapshotCovers", "log covers %d to %d, but the latest snapshot ends at %d", h.start, s.LogEnd, h.snapshot.End)
 	}
 	return nil
 }
 
-// observeElection: MonotonicEpoch, OneVotePerEpoch, ElectionDurable.
+// observeElection checks MonotonicEpoch, OneVotePerEpoch and ElectionDurable.
 func (c *checker) observeElection(h *history, e *event.Event) error {
 	s := &e.State
 	if s.Epoch < h.epochSeen {
@@ -242,12 +242,12 @@ func (c *checker) observeElection(h *history, e *event.Event) error {
 	}
 	// A message that reveals this state may follow the event.
 	if s.Epoch != h.epoch || s.Voted != h.voted {
-		return violated("ElectionDurable", "epoch %d and vote %d, durable are %d and %d", s.Epoch, s.Voted, h.epoch, h.voted)
+		return violated("ElectionDurable", "epoch is %d and vote is %d, but the durable values are %d and %d", s.Epoch, s.Voted, h.epoch, h.voted)
 	}
 	return nil
 }
 
-// observeLeader: ElectionSafety, and LeaderCompleteness when it begins to lead.
+// observeLeader checks ElectionSafety, and LeaderCompleteness for a new leader.
 func (c *checker) observeLeader(h *history, e *event.Event) error {
 	epoch := e.State.Epoch
 	if id, ok := c.leaders[epoch]; ok {
@@ -276,18 +276,18 @@ func (c *checker) complete(h *history, b boundary, epoch int32) error {
 	if h.has(b) {
 		return nil
 	}
-	return violated("LeaderCompleteness", "replica %d leads epoch %d without what was committed in epoch %d up to offset %d",
+	return violated("LeaderCompleteness", "replica %d leads epoch %d but lacks records committed in epoch %d up to offset %d",
 		h.id, epoch, b.epoch, b.end)
 }
 
-// observeHighWatermark: MonotonicHighWatermark, StateMachineSafety.
+// observeHighWatermark checks MonotonicHighWatermark and StateMachineSafety.
 func (c *checker) observeHighWatermark(h *history, e *event.Event) error {
 	hw := e.State.HighWatermark
 	if hw < 0 || hw == h.highest {
 		return nil
 	}
 	if hw < h.highest {
-		return violated("MonotonicHighWatermark", "high watermark %d after %d", hw, h.highest)
+		return violated("MonotonicHighWatermark", "high watermark decreased to %d from %d", hw, h.highest)
 	}
 	h.highest = hw
 	b, ok := at(h.log, hw)
@@ -302,18 +302,18 @@ func (c *checker) observeHighWatermark(h *history, e *event.Event) error {
 	if hw <= last.end {
 		known, ok := at(c.committed, hw)
 		if !ok || known.digest != b.digest {
-			return violated("StateMachineSafety", "log up to high watermark %d (digest %016x) is not what was committed (%016x)", hw, b.digest, known.digest)
+			return violated("StateMachineSafety", "log up to high watermark %d (digest %016x) differs from the committed log (%016x)", hw, b.digest, known.digest)
 		}
 		return nil
 	}
 	if !h.has(last) {
-		return violated("StateMachineSafety", "high watermark %d over a log without what was committed up to %d", hw, last.end)
+		return violated("StateMachineSafety", "high watermark is %d, but the log lacks records committed up to %d", hw, last.end)
 	}
 	return c.extend(h, e, last.end, b)
 }
 
-// extend records that more is committed: HighWatermarkOnMajority, and
-// LeaderCompleteness of those that lead later epochs already.
+// extend records newly committed records. It checks HighWatermarkOnMajority, and LeaderCompleteness for existing
+// leaders of later epochs.
 func (c *checker) extend(h *history, e *event.Event, from int64, to boundary) error {
 	first, ok := find(h.log, from)
 	if ok {
@@ -340,7 +340,7 @@ func (c *checker) extend(h *history, e *event.Event, from int64, to boundary) er
 		}
 	}
 	if have <= voters/2 {
-		return violated("HighWatermarkOnMajority", "offset %d is committed and durable on %d of %d voters", to.end, have, voters)
+		return violated("HighWatermarkOnMajority", "offset %d is committed, but durable on only %d of %d voters", to.end, have, voters)
 	}
 	to.epoch = e.State.Epoch
 	for _, other := range c.nodes {
@@ -353,14 +353,14 @@ func (c *checker) extend(h *history, e *event.Event, from int64, to boundary) er
 	return nil
 }
 
-// crashed forgets the role of a node that does not run.
+// crashed clears the role of a crashed node.
 func (c *checker) crashed(i int) { c.nodes[i].role = "" }
 
-// ack takes an append that a replica acknowledges.
+// ack checks and records an acknowledged append.
 func (c *checker) ack(operation, offset int64) error {
 	n := len(c.committed)
 	if n == 0 || c.committed[n-1].end <= offset {
-		return violated("AckCommitted", "append at offset %d acknowledged, nothing there is committed", offset)
+		return violated("AckCommitted", "append at offset %d was acknowledged, but that offset is not committed", offset)
 	}
 	if other, ok := c.values[offset]; ok && other != operation {
 		return violated("AckUnique", "operations %d and %d both acknowledged at offset %d", other, operation, offset)
@@ -373,8 +373,7 @@ func (c *checker) ack(operation, offset int64) error {
 	return nil
 }
 
-// read takes the answer to a read that reached its replica when everything below
-// floor had been acknowledged.
+// read checks the result of a read. All appends below floor were acknowledged before the read reached its replica.
 func (c *checker) read(offset, floor int64) error {
 	if offset < floor {
 		return violated("ReadSeesAcknowledged", "read up to offset %d began after offset %d was acknowledged", offset, floor-1)

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// stream makes up events of a cluster of three voters. Digests are epoch*1000 +
-// end, so logs with one epoch and end agree.
+// stream generates events for a cluster of three voters. Digests are epoch*1000 + end, so logs with the same epoch
+// and end agree.
 type stream struct {
 	t     *testing.T
 	check *checker
@@ -19,7 +19,7 @@ type stream struct {
 	role  [3]string
 	hw    [3]int64
 	err   error
-	// forgets: elections are not made durable.
+	// forgets makes replicas skip persisting their elections.
 	forgets bool
 }
 
@@ -56,7 +56,7 @@ func (s *stream) event(i int, edit func(*event.Event), appended ...boundary) {
 	s.err = s.check.observe(i, e, appended)
 }
 
-// steps of a stream, by replica.
+// The following methods each emit one step of replica i.
 func (s *stream) lead(i int, epoch int32) {
 	s.role[i], s.epoch[i] = "Leader", epoch
 	s.event(i, nil)
@@ -91,14 +91,14 @@ func (s *stream) vote(i int, epoch, id int32) {
 	s.event(i, func(e *event.Event) { e.State.Voted = id })
 }
 
-// snapshot has a replica hold one, and its log start at start.
+// snapshot makes a replica store a snapshot and move its log start to start.
 func (s *stream) snapshot(i int, id event.SnapshotID, start int64) {
 	s.event(i, func(e *event.Event) {
 		e.State.Snapshot, e.State.LogStart = id, start
 	})
 }
 
-// install has a snapshot take the place of a log.
+// install makes a replica replace its log with a snapshot.
 func (s *stream) install(i int, id event.SnapshotID, digest uint64) {
 	s.logs[i] = []boundary{{end: id.End, digest: digest}}
 	s.event(i, func(e *event.Event) {
@@ -107,7 +107,7 @@ func (s *stream) install(i int, id event.SnapshotID, digest uint64) {
 	})
 }
 
-// committed is a cluster that has committed one batch in epoch 1, on 1 and 2.
+// committed commits one batch in epoch 1 on replicas 1 and 2.
 func (s *stream) committed() {
 	s.lead(0, 1)
 	s.follow(1, 1)
@@ -119,7 +119,7 @@ func (s *stream) committed() {
 	require.NoError(s.t, s.err)
 }
 
-// TestChecks: each property is broken by a few events, and was not before.
+// For each property, a few events violate it, and the events before them do not.
 func TestChecks(t *testing.T) {
 	for _, c := range []struct {
 		property string
@@ -131,7 +131,7 @@ func TestChecks(t *testing.T) {
 		{"ElectionDurable", func(s *stream) { s.forgets = true; s.vote(2, 4, 1) }},
 		{"ElectionDurable", func(s *stream) { s.follow(2, 4); s.forgets = true; s.vote(2, 4, 1) }},
 		{"LeaderCompleteness", func(s *stream) { s.lead(2, 2) }},
-		{"LeaderCompleteness", func(s *stream) { // the later leader was there before the commit
+		{"LeaderCompleteness", func(s *stream) { // the later leader was elected before the commit
 			s.append(0, 1, 2)
 			s.append(1, 1, 2)
 			s.follow(1, 2)
@@ -203,18 +203,18 @@ func TestChecks(t *testing.T) {
 	}
 }
 
-// TestSnapshotState: machines that have applied the same records have one state.
+// Machines that have applied the same records must have the same state.
 func TestSnapshotState(t *testing.T) {
 	var m machines
 	n := &node{id: 1}
-	require.NoError(t, m.reach(n, 5, moment{hash: 1, records: 2, last: []byte("x")}, "applied the log"))
-	require.NoError(t, m.reach(n, 5, moment{hash: 1, records: 2, last: []byte("x")}, "loaded"))
-	for _, other := range []moment{{hash: 2, records: 2, last: []byte("x")}, {hash: 1, records: 3, last: []byte("x")}, {hash: 1, records: 2}} {
+	require.NoError(t, m.reach(n, 5, machineState{hash: 1, records: 2, last: []byte("x")}, "applied the log"))
+	require.NoError(t, m.reach(n, 5, machineState{hash: 1, records: 2, last: []byte("x")}, "loaded"))
+	for _, other := range []machineState{{hash: 2, records: 2, last: []byte("x")}, {hash: 1, records: 3, last: []byte("x")}, {hash: 1, records: 2}} {
 		require.ErrorContains(t, m.reach(n, 5, other, "loaded"), "SnapshotState: replica 1 loaded to offset 5")
 	}
 }
 
-// TestChecksAccept: what looks alike and is right.
+// The checks accept correct runs that resemble violations.
 func TestChecksAccept(t *testing.T) {
 	s := newStream(t)
 	s.committed()

@@ -8,15 +8,15 @@ import (
 	"github.com/quorate/quorate/impl/log"
 )
 
-// client does one operation after the other. It starts at the node that answered last.
+// client runs operations sequentially. It first tries the node that responded last.
 type client struct {
 	id     int
-	leader int // the node that it asks first
+	leader int // the node to try first
 	op     *Operation
 	tries  int
 	last   *attempt
 	rng    rng
-	starts int32 // numbers the clientStarts that counts; others are stale
+	starts int32 // number of the current clientStarts item; earlier items are stale
 }
 
 // attempt is an operation sent to one node.
@@ -33,7 +33,7 @@ type attempt struct {
 
 const maxTries = 12
 
-// startClient lets a client begin or go on later, once.
+// startClient schedules a client to start or resume, and cancels any earlier such schedule.
 func (c *cluster) startClient(cl *client, after Time) {
 	cl.starts++
 	c.after(after, item{kind: clientStarts, node: cl.id - 1, inc: cl.starts})
@@ -89,7 +89,7 @@ func (c *cluster) clientArrives(it *item) error {
 	a := it.attempt // its client may have given up meanwhile
 	n := a.node
 	if !n.up {
-		a.result = core.Result{Error: core.BrokerNotAvailable} // refused: it never was there
+		a.result = core.Result{Error: core.BrokerNotAvailable} // the node is down, so the operation had no effect
 		c.after(c.delay(&a.client.rng), item{kind: clientAnswered, attempt: a})
 		return nil
 	}
@@ -102,7 +102,7 @@ func (c *cluster) clientArrives(it *item) error {
 	return n.input(&in, driver.Link{})
 }
 
-// completed takes the result that a node has for a client.
+// completed handles a node's result for a client operation.
 func (c *cluster) completed(n *node, id core.ClientID, result core.Result) error {
 	if is, err := c.changed(n, id, result); is {
 		return err
@@ -153,10 +153,10 @@ func (n *node) lastValue(below int64) ([]byte, error) {
 	if err := n.machineTo(below); err != nil {
 		return nil, err
 	}
-	return n.c.machines.moments[below].last, nil
+	return n.c.machines.states[below].last, nil
 }
 
-// lastValue finds it in a log that has all.
+// lastValue returns the last client value below an offset, from a log that has all records.
 func lastValue(l *log.Log, below int64) (value []byte, err error) {
 	var span log.Span
 	for below > 0 && value == nil {
@@ -169,7 +169,7 @@ func lastValue(l *log.Log, below int64) (value []byte, err error) {
 		if !b.Control {
 			err = b.Records(func(r log.Record) error {
 				if r.Offset < below {
-					value = r.Value // of memory that is ours
+					value = r.Value // safe to keep: this function owns the buffer
 				}
 				return nil
 			})
@@ -214,8 +214,8 @@ func (c *cluster) tryNext(cl *client) {
 	c.startClient(cl, cl.rng.between(millisecond, 50*millisecond))
 }
 
-// clientTimesOut: an append may or may not have happened; a read did nothing, so
-// it is tried elsewhere.
+// clientTimesOut handles a timeout. An append then has an unknown outcome. A read has no effect, so it is retried
+// at another node.
 func (c *cluster) clientTimesOut(a *attempt) error {
 	cl := a.client
 	if cl.op != a.op || cl.last != a {

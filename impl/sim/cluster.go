@@ -21,39 +21,38 @@ type cluster struct {
 	check *checker
 	stats Stats
 
-	conns    map[core.ConnID]*conn // accepted, or about to be; only looked up
+	conns    map[core.ConnID]*conn // accepted or pending connections; never iterated
 	lastConn core.ConnID
 	blocked  []bool // from*len(nodes)+to
 	cuts     int32  // partitions so far
 
 	clients     []*client
-	attempts    map[core.ClientID]*attempt // in progress; only looked up
+	attempts    map[core.ClientID]*attempt // attempts in progress; never iterated
 	lastAttempt core.ClientID
-	appCalls    map[core.ClientID]func(int64) error // see World.Append; only looked up
+	appCalls    map[core.ClientID]func(int64) error // see World.Append; never iterated
 	lastOp      int64
 	committed   int64 // appends acknowledged, for progress
 
 	machines machines
 	snapRNG  rng // separate, so that runs without snapshots keep their random choices
-	pauseRNG rng // the same, of pauses
-	// The same for voter sets, and the changes in progress by requester.
+	pauseRNG rng // a separate stream for pauses
+	// A separate stream for voter changes, and the changes in progress by requester.
 	memberRNG rng
 	changes   map[core.ClientID]*node
-	transfers map[core.ClientID]bool // of leadership, in progress
+	transfers map[core.ClientID]bool // leadership transfers in progress
 	cut       []bool                 // the links that a flapping partition blocks
 	// Separate generators for the times of faults, and for each link.
 	faultRNG rng
 	links    []rng
 
 	calm     bool  // faults have stopped
-	healed   int32 // how often they have
+	healed   int32 // number of times that faults have stopped
 	quiet    bool  // clients have stopped
-	stepNode int   // whose step is in progress, for errors; -1: none
+	stepNode int   // the node whose step is in progress, or -1; for errors
 }
 
-// Run makes one run. The error is a [*ViolationError], an assertion of a core, an
-// error of the storage that was not asked for, or one of a sink, wrapped with
-// the seed and the place.
+// Run runs one simulation. The error is a [*ViolationError], a failed assertion in a core, a storage error that was
+// not injected, or a sink's error. It is wrapped with the seed, time and step.
 func Run(cfg Config, sinks Sinks) (stats Stats, err error) {
 	c, err := newCluster(cfg, sinks)
 	if err != nil {
@@ -174,7 +173,7 @@ func (c *cluster) run() error {
 		if err := c.until(c.now+phase, enough); err != nil {
 			return err
 		}
-		if err := c.healInBetween(); err != nil {
+		if err := c.healTemporarily(); err != nil {
 			return err
 		}
 	}
@@ -275,7 +274,7 @@ func (c *cluster) dispatch(it *item) error {
 	return nil
 }
 
-// emit takes an event of a node, gives it to the sink and checks the cluster.
+// emit passes a node's event to the sink and checks the cluster.
 func (c *cluster) emit(n *node, e *event.Event, appended []boundary) error {
 	c.stats.Events++
 	if c.sinks.Clock != nil {
@@ -286,27 +285,27 @@ func (c *cluster) emit(n *node, e *event.Event, appended []boundary) error {
 	}
 	if e.Action == "BecomeCandidate" {
 		for _, other := range c.nodes {
-			if other != n && other.standing == e.State.Epoch {
+			if other != n && other.candidateEpoch == e.State.Epoch {
 				c.met(ElectionSplit)
 				break
 			}
 		}
-		n.standing = e.State.Epoch
+		n.candidateEpoch = e.State.Epoch
 	}
 	n.last = e
-	c.meetVoters(n, e)
-	c.meetPairs(n, e)
+	c.countVoterChanges(n, e)
+	c.countPairs(n, e)
 	if e.State.Snapshot.End == n.machine.frozen.End {
 		n.machine.frozen.End = 0
 	}
 	err := c.check.observe(n.index, e, appended)
-	if c.cfg.forgive != nil {
-		err = c.cfg.forgive(err)
+	if c.cfg.onViolation != nil {
+		err = c.cfg.onViolation(err)
 	}
 	return err
 }
 
-// give hands an event to the sink, if its node records.
+// give passes an event to the sink if its node is recording.
 func (c *cluster) give(n *node, e *event.Event) error {
 	if c.sinks.Event == nil || n.silent {
 		return nil

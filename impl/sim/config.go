@@ -19,75 +19,78 @@ const (
 	Off
 )
 
-// Config of a run. Zero fields are drawn from the seed, unless their comment differs.
+// Config configures a run. Zero fields are chosen randomly from the seed, unless they are documented as never
+// randomized.
 type Config struct {
 	Seed uint64
 	// Voters is 1 to 9; Observers is up to 9, -1 for none.
 	Voters, Observers int
 	PreVote           Choice
-	// Duration is how long, in virtual time, there are faults and clients. Steps ends that earlier,
-	// after that many steps of cores; 0: no limit.
+	// Duration is the virtual time during which faults and clients are active. Steps, if not 0, ends that phase
+	// earlier, after that many core steps.
 	Duration Time
 	Steps    int64
 	Clients  int
-	// NoFaults: nothing is lost, late, crashed or slow.
+	// NoFaults disables message loss, delays, crashes and slowness.
 	NoFaults bool
-	// LoseDisks: a crash may take the disk with it. A voter that comes back empty
-	// under its old id can break safety, so a run may end with an error then.
+	// LoseDisks lets a crash destroy the disk. A voter that restarts empty under its old id can break safety, so
+	// the run may then fail.
 	LoseDisks bool
-	// Snapshots: replicas take snapshots, logs start late, and the disks of observers are
-	// lost. Not drawn.
+	// Snapshots makes replicas take snapshots and trim their logs, and lets observers lose their disks. It is never
+	// randomized.
 	Snapshots bool
-	// Attach is when the first node begins to record, the others soon after: Sinks.Event
-	// takes nothing before. Detach is when they begin to end it; 0: never. Not drawn.
+	// Attach is when the first node starts recording; the others follow soon. Sinks.Event receives no earlier
+	// events. Detach, if not 0, is when the nodes begin to stop recording. Neither is randomized.
 	Attach, Detach Time
-	// Pauses: processes stop for a while and go on, and partitions come and go quickly. Not
-	// drawn.
+	// Pauses enables process pauses and rapidly flapping partitions. It is never randomized.
 	Pauses bool
-	// Members: the voters are in the log, and change (KIP-853). Not drawn; with Pre-Vote,
-	// since without it a voter that was removed may raise the epoch for ever.
+	// Members enables a dynamic voter set with voter changes (KIP-853). It is never randomized. It implies
+	// Pre-Vote, without which a removed voter may raise the epoch forever.
 	Members bool
-	// SlowLinks: links have limited bandwidth, and every replica must catch up while clients
-	// write (see bandwidth.go). Not drawn; it needs Snapshots.
+	// SlowLinks limits the bandwidth of links, and requires every replica to catch up while clients write (see
+	// bandwidth.go). It needs Snapshots, and is never randomized.
 	SlowLinks bool
-	// BeginsStatic, with Members: the voters are static until a leader upgrades kraft.version. Not drawn.
+	// BeginsStatic, with Members, keeps the voter set static until a leader upgrades kraft.version. It is never
+	// randomized.
 	BeginsStatic bool
-	// Without leaves kinds of faults out, Skip single faults, by their number (see
-	// Happening): how a run that failed is made smaller. Not drawn.
+	// Without disables kinds of faults, and Skip disables single faults by number (see Happening). They are used to
+	// shrink a failing run, and are never randomized.
 	Without Knobs
 	Skip    Ranges
-	// Heals is how often, in between, all faults stop until the cluster has made
-	// progress. Not drawn.
+	// Heals is how many times during the run all faults stop until the cluster has made progress. It is never
+	// randomized.
 	Heals int
-	// GrantPreVoteAfterEnd: see core.Config. Not drawn.
+	// GrantPreVoteAfterEnd sets the field of the same name in core.Config. It is never randomized.
 	GrantPreVoteAfterEnd bool
-	// Idle is how long, at the end, nothing happens at least. Not drawn.
+	// Idle is the minimum time for which the cluster idles at the end of the run. It is never randomized.
 	Idle Time
-	// Pipeline: most replicas pipeline their fetches, and leaders transfer their leadership. Not drawn.
+	// Pipeline makes most replicas pipeline their fetches, and enables leadership transfers. It is never
+	// randomized.
 	Pipeline bool
 	// Application, if not nil, runs on the nodes. It needs Snapshots.
 	Application Application
 
-	// tune lets a test draw by itself, wrap replace a core, and swap the disk that a crash left.
+	// Test hooks: tune overrides the random parameters, wrap replaces a core, and swap replaces the disk after a
+	// crash.
 	tune func(k *knobs)
 	wrap func(id core.ReplicaID, r replica) replica
 	swap func(id core.ReplicaID, disk *fs.Double) *fs.Double
-	// forgive lets a test go on after an event that breaks a property.
-	forgive func(error) error
+	// onViolation lets a test continue after a property violation.
+	onViolation func(error) error
 }
 
 // Sinks receive the output of a run. Each may be nil. An error ends the run.
 type Sinks struct {
-	// Event takes the events of all nodes, in order for each; the event may be kept.
+	// Event receives the events of all nodes, in order for each node. It may retain the event.
 	Event func(e *event.Event) error
 	// Fault receives each fault as it happens. Its argument is not reused.
 	Fault func(h *Happening)
 	// Clock receives the virtual time before each event.
 	Clock func(now Time)
-	// Invoke and Return take the operations of clients, in order of time. Invoked
-	// with no Return: the run ended with an error before.
+	// Invoke and Return receive client operations in time order. An operation has no Return if the run failed
+	// before it completed.
 	Invoke, Return func(op Operation) error
-	// Committed takes every data record of the log at the end of a run, in order.
+	// Committed receives every data record of the log, in order, at the end of a run.
 	Committed func(offset int64, value []byte) error
 }
 
@@ -100,7 +103,7 @@ const (
 	Read
 )
 
-// Outcome of an operation.
+// Outcome is the result of a client operation.
 type Outcome uint8
 
 // Outcomes. After Unknown an append may yet take effect; after Failed it never
@@ -112,8 +115,8 @@ const (
 	Unknown
 )
 
-// Operation of a client. A client has one at a time. It may be tried at several
-// nodes, but an append again only if it has certainly failed.
+// Operation is a client operation. A client runs one at a time. An operation may be tried at several nodes, but an
+// append is retried only after a definite failure.
 type Operation struct {
 	Client int
 	// ID is unique in the run.
@@ -124,7 +127,7 @@ type Operation struct {
 	Invoked  Time
 	Returned Time
 	Outcome  Outcome
-	// Offset of the record appended, or the offset up to which a read sees all.
+	// Offset is the offset of the appended record, or the offset up to which a read sees all records.
 	Offset int64
 	// Error is the last Kafka error code.
 	Error core.ErrorCode
@@ -133,7 +136,7 @@ type Operation struct {
 // Stats counts the events of a run.
 type Stats struct {
 	Steps, Events                     int64
-	Faults                            int64 // those skipped too
+	Faults                            int64 // including skipped faults
 	Elections, Truncations            int64
 	Crashes, CrashesInStep            int64
 	CrashesInStart, Restarts          int64
@@ -142,29 +145,29 @@ type Stats struct {
 	AppendsAcked, AppendsFailed       int64
 	AppendsUnknown                    int64
 	Reads, ReadsFailed                int64
-	Batches, Records, Committed       int64 // of the log at the end; records committed
+	Batches, Records, Committed       int64 // size of the final log, and the number of committed records
 	VirtualTime                       Time
-	// Slowest is how long, in thousandths of a round, it took at most to elect a leader
-	// after the faults, then to commit, then to agree.
+	// Slowest holds the longest times, in thousandths of a round, to elect a leader after the faults, then to
+	// commit, and then to converge.
 	Slowest   [3]int64
 	Sometimes [numSometimes]int64
 	Pairs     Pairs
 }
 
-// Sometimes is a rare event that runs must reach now and then, or the code for it is untested.
+// Sometimes is a rare event that some runs must reach, so that the code that handles it is tested.
 type Sometimes int
 
-// Things that should happen sometimes.
+// The rare events that the simulator counts.
 const (
 	// TruncatedDivergence: a follower cut off records that its leader does not have.
 	TruncatedDivergence Sometimes = iota
 	// UnflushedTailLost: a crash lost records that were written and not flushed.
 	UnflushedTailLost
-	// LeaderTailLost: the same, of a leader.
+	// LeaderTailLost: a leader's crash lost unflushed records.
 	LeaderTailLost
 	// UnrecordedElectionKept: a crash before the event kept the new quorum-state file.
 	UnrecordedElectionKept
-	// UnrecordedElectionLost: it did not, so a vote or an epoch was never there.
+	// UnrecordedElectionLost: a crash before the event lost the new quorum-state file, with its vote or epoch.
 	UnrecordedElectionLost
 	// UnrecordedAppendKept: a crash before the event kept records.
 	UnrecordedAppendKept
@@ -178,9 +181,9 @@ const (
 	CrashInRecovery
 	// LateCopyHandled: a copy of a request came after its connection was closed.
 	LateCopyHandled
-	// AckLost: an append was acknowledged and the client did not hear of it.
+	// AckLost: the acknowledgement of an append did not reach the client.
 	AckLost
-	// ElectionSplit: two candidates stood in one epoch.
+	// ElectionSplit: two candidates ran in the same epoch.
 	ElectionSplit
 	// LateLeader: a leader was elected in an epoch below that of another replica.
 	LateLeader
@@ -194,15 +197,15 @@ const (
 	BitFlipped
 	// SnapshotTaken: a state machine wrote a snapshot. This and the following need Config.Snapshots.
 	SnapshotTaken
-	// SnapshotInstalled: one took the place of a log.
+	// SnapshotInstalled: a snapshot replaced a log.
 	SnapshotInstalled
-	// SnapshotOverRecords: that log had records that were not in the snapshot's log.
+	// SnapshotOverRecords: a snapshot replaced a log that had divergent records.
 	SnapshotOverRecords
-	// SnapshotLoaded: a state machine began with one.
+	// SnapshotLoaded: a state machine loaded a snapshot.
 	SnapshotLoaded
-	// SnapshotDamaged: one was damaged on its way, and refused.
+	// SnapshotDamaged: a snapshot was corrupted in transit and rejected.
 	SnapshotDamaged
-	// LogStartAdvanced: a log forgot its beginning.
+	// LogStartAdvanced: a log's start offset advanced.
 	LogStartAdvanced
 	// UnrecordedSnapshotKept: a crash before the event kept a snapshot.
 	UnrecordedSnapshotKept
@@ -210,11 +213,11 @@ const (
 	UnrecordedInstallKept
 	// Paused: a process was paused and resumed. This and the following need Config.Pauses.
 	Paused
-	// LeaderPaused: it led.
+	// LeaderPaused: a leader was paused.
 	LeaderPaused
-	// PausedLeaderReplaced: another led by the time at which it went on.
+	// PausedLeaderReplaced: a new leader was elected before the paused leader resumed.
 	PausedLeaderReplaced
-	// PartitionFlapped: a partition came and went quickly.
+	// PartitionFlapped: a partition healed and returned quickly.
 	PartitionFlapped
 	// VoterChangeDone: a voter change succeeded. This and the following need Config.Members.
 	VoterChangeDone
@@ -222,16 +225,16 @@ const (
 	VoterAdded
 	// LeaderRemoved: a leader removed itself.
 	LeaderRemoved
-	// VotersTruncated: a truncation took a voter set back.
+	// VotersTruncated: a truncation reverted a voter set.
 	VotersTruncated
 	// VotersInstalled: a voter set came with a snapshot.
 	VotersInstalled
 	// DiskStayedFull: a process restarted on a disk that was still full. This and the following can occur in any
 	// run.
 	DiskStayedFull
-	// ClockApart: two clocks of a cluster run at rates that are a tenth apart.
+	// ClockApart: the rates of two clocks differ by 10 %.
 	ClockApart
-	// HealedWithin: a cluster was healed in the midst of a run, and made progress.
+	// HealedWithin: a cluster was healed during a run, and made progress.
 	HealedWithin
 
 	numSometimes
@@ -295,7 +298,7 @@ func (s *Stats) Add(o *Stats) {
 	}
 }
 
-// Setup is the size and mode of a run, after drawing.
+// Setup is the size and mode of a run, after the random choices.
 type Setup struct {
 	Voters, Observers int
 	PreVote           bool
@@ -328,19 +331,19 @@ type knobs struct {
 	core         core.Config // timeouts and limits
 	segmentBytes int64
 	pointBytes   int64
-	drift        int // clocks run up to so many thousandths fast or slow
+	drift        int // maximum clock drift, in thousandths
 
 	delayMin, delayMax Time
-	slow               int // messages in 1000 that take up to slowMax
+	slow               int // per mille of messages delayed by up to slowMax
 	slowMax            Time
 	loss, reset        int // in 1000
 	duplicate          int
 	flushMin, flushMax Time
 	faultEvery         Time // mean time between faults
 	downMax            Time
-	aim                int // steps in 1000 that write and crash
-	again              int // crashes in 1000 after which the next start may crash
-	fullDisk           int // failures of storage in 1000 that are a full disk, for a while
+	aim                int // per mille of writing steps that crash
+	again              int // per mille of crashes after which the next start may crash too
+	fullDisk           int // per mille of storage failures that are a temporarily full disk
 	fullMax            Time
 	weights            [numFaults]int
 
@@ -352,16 +355,16 @@ type knobs struct {
 
 	// With snapshots.
 	snapshotEvery int64 // records
-	snapshotPad   int   // records of 100 bytes in a snapshot
-	clean         int   // snapshots in 1000 after which the log starts later
-	wipe, damage  int   // crashes of observers that lose the disk, chunks that are damaged, in 1000
+	snapshotPad   int   // number of 100-byte padding records in a snapshot
+	clean         int   // per mille of snapshots that advance the log start
+	wipe, damage  int   // per mille of observer crashes that lose the disk, and of corrupted chunks
 
-	changeEvery Time // mean time between changes of the voter set, 0: none
-	strand      int  // changes in 1000 after which the leader is cut off
+	changeEvery   Time // mean time between changes of the voter set, 0: none
+	isolateLeader int  // per mille of voter changes after which the leader is isolated
 
 	// With pauses.
 	pauseEvery, pauseMax Time // mean time between pauses, 0: none
-	flap                 int  // partitions in 1000 that come and go
+	flap                 int  // per mille of partitions that flap
 	flapEvery            Time
 
 	slowLinks
@@ -383,7 +386,7 @@ func (c Config) draw() (knobs, error) {
 		dirsKnown: r.chance(500),
 		duration:  r.between(4*second, 15*second),
 	}
-	scale := core.Ticks(pick(r, 1, 1, 2, 4)) // all timeouts shrink alike
+	scale := core.Ticks(pick(r, 1, 1, 2, 4)) // all timeouts shrink by the same factor
 	k.core = core.Config{
 		ElectionTimeout:    core.Ticks(pick(r, 300, 500, 1000)) / scale,
 		FetchTimeout:       core.Ticks(pick(r, 400, 1000, 2000)) / scale,
@@ -428,12 +431,12 @@ func (c Config) draw() (knobs, error) {
 		k.observers = max(k.observers, 1)
 		k.changeEvery = pick(r, 100*millisecond, 300*millisecond, second)
 		if !c.NoFaults {
-			k.strand = 200
+			k.isolateLeader = 200
 		}
-		if c.BeginsStatic { // upgrade early, and often cut off the leader that has just done so
-			k.changeEvery, k.strand = 100*millisecond, 3*k.strand
+		if c.BeginsStatic { // upgrade early, and often isolate the leader just after the upgrade
+			k.changeEvery, k.isolateLeader = 100*millisecond, 3*k.isolateLeader
 		}
-		// With Pre-Vote a leader comes late only if votes take about as long as candidates wait.
+		// With Pre-Vote, LateLeader occurs only if message delays approach the election timeout.
 		k.delayMax = max(k.delayMax, pick(r, 0, Time(k.core.ElectionTimeout)*millisecond*3/4))
 	}
 	if c.Application != nil && !c.Snapshots {
@@ -471,7 +474,8 @@ func (k *knobs) drawFaults(r *rng) {
 	}
 }
 
-// drawSnapshots draws from numbers of its own, so that the rest of a seed stays.
+// drawSnapshots picks the snapshot parameters. It uses its own random stream, so that the seed's other choices do
+// not change.
 func (k *knobs) drawSnapshots(c Config) {
 	r := &rng{state: mix(c.Seed ^ 0x736e61706b)}
 	k.snapshotEvery = pick(r, int64(1), 5, 20, 100)
@@ -484,7 +488,7 @@ func (k *knobs) drawSnapshots(c Config) {
 	}
 }
 
-// drawPauses draws from numbers of its own, too.
+// drawPauses picks the pause parameters, from its own random stream.
 func (k *knobs) drawPauses(c Config) {
 	r := &rng{state: mix(c.Seed ^ 0x7061757365)}
 	k.pauseEvery = pick(r, 0, 300*millisecond, second, 3*second)

@@ -17,9 +17,9 @@ func (n *node) crash() error {
 		n.wasLeader = c.check.nodes[n.index].role == "Leader"
 	}
 	switch {
-	case n.burnt && n.faultKind == fs.BitFlip:
+	case n.faultFired && n.faultKind == fs.BitFlip:
 		c.met(BitFlipped)
-	case n.burnt && n.faultKind != fs.Crash && (!n.killed || n.fullUntil > 0):
+	case n.faultFired && n.faultKind != fs.Crash && (!n.killed || n.fullUntil > 0):
 		c.met(StorageFailed)
 	}
 	if n.driver != nil && n.driver.Interrupted() {
@@ -39,7 +39,7 @@ func (n *node) crash() error {
 		n.loseDisk()
 	}
 	n.up, n.driver, n.core, n.paused = false, nil, nil, 0
-	n.fuse, n.burnt, n.killed, n.faultKind = 0, false, false, fs.Crash
+	n.crashCountdown, n.faultFired, n.killed, n.faultKind = 0, false, false, fs.Crash
 	n.wakeAt, n.wakeQueued = -1, -1
 	n.flushing, n.flushWants = false, false
 	c.check.crashed(n.index)
@@ -48,8 +48,8 @@ func (n *node) crash() error {
 		c.met(AllDown)
 	}
 	if !c.calm && n.rng.chance(c.knobs.again) {
-		if fuse := 1 + n.rng.below(25); c.happens(CrashAgain, n, nil) { // while it starts or soon after
-			n.fuse = fuse
+		if crashCountdown := 1 + n.rng.below(25); c.happens(CrashAgain, n, nil) { // crash again during or soon after the restart
+			n.crashCountdown = crashCountdown
 		}
 	}
 	delay := n.rng.between(0, c.knobs.downMax)
@@ -68,7 +68,7 @@ func (n *node) loseDisk() {
 	*h = history{id: h.id, voter: h.voter, leader: -1, voted: -1, highest: -1, votedFor: -1}
 }
 
-// alive: the disk still works, as it does when only the process has died.
+// alive reports whether the disk still works, as it does when only the process has died.
 func (n *node) alive() bool {
 	_, err := n.disk.List("")
 	return err == nil
@@ -91,9 +91,9 @@ func (n *node) chooser() fs.Chooser {
 	return fs.KeepRandom(r.next())
 }
 
-// recovered compares the disk of a starting process with the durable state in its events: all of that
-// must be there, and nothing that was never written. An action whose effect survived without its event
-// gets the event now, so that the trace explains the disk.
+// recovered compares a starting process's disk with the durable state in its events. The disk must hold all of that
+// state, and nothing that was never written. If an action's effect survived without its event, the event is emitted
+// now, so that the trace explains the disk.
 func (n *node) recovered(d *driver.Driver) error {
 	h := n.c.check.nodes[n.index]
 	old := n.interrupted
@@ -116,13 +116,13 @@ func (n *node) recovered(d *driver.Driver) error {
 		return nil
 	}
 	if unErr != nil {
-		return violated("Durability", "%s; and of what was not recorded: %v", problem, unErr)
+		return violated("Durability", "%s; comparing with the unrecorded action: %v", problem, unErr)
 	}
 	if un == nil {
 		return violated("Durability", "%s", problem)
 	}
 	if un.Event.Action != "Restart" {
-		// A process that died before its first event has done nothing that counts.
+		// A process that died before its first event had no effect.
 		if err := n.c.emit(n, un.Event, boundaries(un.Log, un.Event.Log)); err != nil {
 			return err
 		}
@@ -132,7 +132,7 @@ func (n *node) recovered(d *driver.Driver) error {
 		h.epoch, h.leader, h.voted = un.Event.State.Epoch, un.Event.State.Leader, un.Event.State.Voted
 	}
 	if problem := explain(h, d); problem != "" {
-		return violated("Durability", "%s; with what was not recorded (%s)", problem, un.Event.Action)
+		return violated("Durability", "%s; including the unrecorded action (%s)", problem, un.Event.Action)
 	}
 	if err := n.recoveredSnapshots(h, d); err != nil {
 		return err
@@ -146,20 +146,20 @@ func explain(h *history, d *driver.Driver) string {
 	disk := d.Disk()
 	if e := disk.Election; disk.HasElection != h.seen && (h.seen || e.Epoch != 0) ||
 		int32(e.Epoch) != h.epoch || int32(e.Leader) != h.leader || int32(e.Voted.ID) != h.voted {
-		return fmt.Sprintf("%s says epoch %d, leader %d, vote %d (exists: %t), the events %d, %d, %d (%t)",
+		return fmt.Sprintf("%s has epoch %d, leader %d, vote %d (exists: %t), but the events have %d, %d, %d (%t)",
 			quorumstate.FileName, e.Epoch, e.Leader, e.Voted.ID, disk.HasElection, h.epoch, h.leader, h.voted, h.seen)
 	}
 	if int64(disk.LogStart) != h.start {
-		return fmt.Sprintf("log starts at %d, by the events at %d", disk.LogStart, h.start)
+		return fmt.Sprintf("log starts at %d, but at %d according to the events", disk.LogStart, h.start)
 	}
 	end := int64(disk.LogEnd)
 	digest := d.Log().Digest()
 	if end < h.durable {
-		return fmt.Sprintf("log ends at %d, durable up to %d", end, h.durable)
+		return fmt.Sprintf("log ends at %d, but was durable up to %d", end, h.durable)
 	}
 	b, _ := at(h.log, h.durable)
 	if have, ok := d.Log().DigestAt(h.durable); !ok || have != b.digest {
-		return fmt.Sprintf("log is not what was durable up to %d", h.durable)
+		return fmt.Sprintf("log differs from the durable records up to %d", h.durable)
 	}
 	if b, ok := at(h.log, end); ok && b.digest == digest {
 		return ""
@@ -167,7 +167,7 @@ func explain(h *history, d *driver.Driver) string {
 	if b, ok := at(h.cut, end); ok && b.digest == digest {
 		return ""
 	}
-	return fmt.Sprintf("log ends at %d (digest %016x), and was never so", end, digest)
+	return fmt.Sprintf("log ends at %d (digest %016x), a state that was never written", end, digest)
 }
 
 // keep adopts the recovered state, all of which is durable now.

@@ -14,20 +14,20 @@
 // as a whole is checked (check.go). At the end, and with [Config].Heals in between, all faults stop, and
 // the cluster must make progress within bounds, and in the end agree (finish.go).
 //
-// Faults are numbered, and can be left out by kind or one by one (script.go), which is how [Shrink]
-// reduces a failing run. Each link, node, client and fault has its own random stream, so that leaving
-// one out changes little else.
+// Faults are numbered, and can be disabled by kind or individually (script.go), which is how [Shrink] reduces a
+// failing run. Each link, node, client and fault has its own random stream, so disabling one fault changes little
+// else.
 //
 // Pairs of an action and a condition are counted, so that tests can demand that each pair occurs
 // (pairs.go).
 //
-// With [Config].Pauses processes also stop and go on (pause.go).
+// With [Config].Pauses, processes are also paused and resumed (pause.go).
 //
 // With [Config].SlowLinks links have limited bandwidth (bandwidth.go).
 //
 // With [Config].Snapshots every replica has a state machine (machine.go) that takes snapshots, and
 // installed snapshots are compared with the states of other replicas.
 //
-// There is one goroutine, no real clock, and no iteration over a map that could show. The package does
-// not import the specification; a sink may validate the events against it.
+// The simulator has one goroutine and no real clock, and its results never depend on map iteration order. The
+// package does not import the specification; a sink may validate the events against it.
 package sim

@@ -27,7 +27,7 @@ func (c *cluster) injectFault() error {
 	for _, w := range c.knobs.weights {
 		total += w
 	}
-	// Each has its own random stream, so that leaving it out does not change the others.
+	// Each fault has its own random stream, so that skipping it does not change the others.
 	r := rng{state: c.faultRNG.next()}
 	at := r.below(total)
 	for fault, w := range c.knobs.weights {
@@ -59,7 +59,7 @@ func (c *cluster) fault(fault Knob, r *rng) error {
 		c.armFault(n, fs.Crash, r)
 	case Storage:
 		kind := pick(r, fs.Error, fs.TornWrite, fs.DiskFull)
-		if kind == fs.DiskFull && r.chance(c.knobs.fullDisk) && n.up && n.fuse == 0 && n.fullUntil == 0 {
+		if kind == fs.DiskFull && r.chance(c.knobs.fullDisk) && n.up && n.crashCountdown == 0 && n.fullUntil == 0 {
 			n.fullUntil = c.now + r.between(1, c.knobs.fullMax)
 			n.arm()
 			break
@@ -105,15 +105,15 @@ func (c *cluster) kill(n *node, r *rng) error {
 
 // armFault makes a node crash, or its disk fail, during one of its next operations.
 func (c *cluster) armFault(n *node, kind fs.Fault, r *rng) {
-	if !n.up || n.fuse > 0 || n.fullUntil > 0 {
+	if !n.up || n.crashCountdown > 0 || n.fullUntil > 0 {
 		return
 	}
-	n.fuse, n.faultKind, n.killed = 1+r.below(30), kind, r.chance(300)
+	n.crashCountdown, n.faultKind, n.killed = 1+r.below(30), kind, r.chance(300)
 	n.arm()
 }
 
-// flip lets one of the next reads of a node change a bit. The log must notice
-// and stop the replica; the disk itself is fine.
+// flip flips a bit in one of a node's next reads. The log must detect the corruption and stop the replica. The disk
+// itself stays intact.
 func (c *cluster) flip(n *node, r *rng) {
 	if !n.up {
 		return
@@ -123,7 +123,7 @@ func (c *cluster) flip(n *node, r *rng) {
 		if left--; left != 0 {
 			return fs.None
 		}
-		n.burnt, n.faultKind, n.killed = true, fs.BitFlip, true
+		n.faultFired, n.faultKind, n.killed = true, fs.BitFlip, true
 		return fs.BitFlip
 	})
 }
@@ -143,7 +143,7 @@ func (c *cluster) leader() *node {
 	return found
 }
 
-// partition blocks some pairs for a while. A later one replaces it.
+// partition temporarily blocks some links. A later partition replaces it.
 func (c *cluster) partition(fault Knob, victim *node, r *rng) {
 	c.heal()
 	c.stats.Partitions++

@@ -23,8 +23,7 @@ const (
 func (c *cluster) round() Time {
 	k := &c.knobs.core
 	ticks := 2*k.ElectionTimeout + k.FetchTimeout + k.FetchTimeout/2 + k.ElectionBackoffMax + k.RequestTimeout + k.RetryBackoff + k.AppendLinger
-	// A client gives up only after ten seconds, where its node does not lead any more and
-	// does not know it.
+	// Add a second: a client of a deposed leader that has not noticed yet takes ten seconds to time out.
 	return Time(ticks)*millisecond + second
 }
 
@@ -35,9 +34,10 @@ func (c *cluster) endFaults() error {
 	c.healed++
 	c.heal()
 	for _, n := range c.nodes {
-		n.fuse, n.burnt, n.paused = 0, false, 0
+		n.crashCountdown, n.faultFired, n.paused = 0, false, 0
 		for _, cn := range n.conns {
-			// With fetches to spare, a connection that works in one direction can look healthy for long.
+			// With spare pipelined fetches, a connection that works in only one direction can look healthy for a
+			// long time.
 			if c.cfg.Pipeline && cn != nil && (cn.cut || cn.broken != [2]bool{} || cn.arrives[0] > c.now+c.knobs.delayMax) {
 				c.resetConn(cn)
 			}
@@ -56,7 +56,7 @@ func (c *cluster) endFaults() error {
 	return nil
 }
 
-// within demands that done returns true within the given rounds, and records how many it took.
+// within checks that done returns true within the given number of rounds, and records how many it took.
 func (c *cluster) within(stage, rounds int, property, what string, done func() bool) error {
 	began, round := c.now, c.round()
 	if stage > 0 {
@@ -84,8 +84,8 @@ func (c *cluster) progress() error {
 		func() bool { return c.committed >= before+3 && c.leader() != nil })
 }
 
-// healInBetween stops all faults until there is progress, and goes on with them.
-func (c *cluster) healInBetween() error {
+// healTemporarily stops all faults until the cluster makes progress, and then resumes them.
+func (c *cluster) healTemporarily() error {
 	if err := c.endFaults(); err != nil {
 		return err
 	}
@@ -113,17 +113,17 @@ func (c *cluster) finish() error {
 		}
 	}
 	c.quiet = true
-	if err := c.within(2, agreedWithin, "Agreement", "logs differ, or a client waits", c.agreed); err != nil {
+	if err := c.within(2, agreedWithin, "Agreement", "the logs differ, or a client is still waiting", c.agreed); err != nil {
 		return err
 	}
-	if err := c.stays(max(c.cfg.Idle, idleFor*c.round())); err != nil {
+	if err := c.checkStableLeader(max(c.cfg.Idle, idleFor*c.round())); err != nil {
 		return err
 	}
 	return c.final()
 }
 
-// stays demands that a cluster that has agreed keeps its leader, as nothing happens for a while.
-func (c *cluster) stays(d Time) error {
+// checkStableLeader checks that a converged cluster keeps its leader while it idles for d.
+func (c *cluster) checkStableLeader(d Time) error {
 	steps := c.stats.Steps
 	defer func() { c.stats.Steps = steps }() // these steps do not count when a run is minimized
 	leader := c.leader()
@@ -140,14 +140,14 @@ func (c *cluster) stays(d Time) error {
 	}
 	if left() {
 		c.stepNode = -1
-		return violated("Stability", "%d ms without faults and clients, and %d is not the leader of all any more:%s", (c.now-began)/millisecond, leader.id, c.describe())
+		return violated("Stability", "after %d ms without faults or clients, node %d is no longer the leader of all replicas:%s", (c.now-began)/millisecond, leader.id, c.describe())
 	}
-	c.now = began + d // nothing is due before
+	c.now = began + d // no item is due before this time
 	c.stats.VirtualTime = c.now
 	return nil
 }
 
-// agreed: clients have their answers, and all replicas know that all is committed.
+// agreed reports whether all clients have their results and all replicas know that the whole log is committed.
 func (c *cluster) agreed() bool {
 	for _, cl := range c.clients {
 		if cl.op != nil {
@@ -205,7 +205,7 @@ func (c *cluster) final() error {
 		if op, ok := c.check.values[offset]; ok {
 			acked++
 			if got != op {
-				return violated("AckDurable", "offset %d holds the value of operation %d, acknowledged was operation %d", offset, got, op)
+				return violated("AckDurable", "offset %d holds the value of operation %d, but operation %d was acknowledged", offset, got, op)
 			}
 		}
 		if c.sinks.Committed != nil {
@@ -241,7 +241,7 @@ func (c *cluster) final() error {
 	return nil
 }
 
-// operation is the id in a value.
+// operation returns the operation id encoded in a value.
 func operation(value []byte) int64 {
 	var client, id int64
 	fmt.Sscanf(string(value), "%d/%d", &client, &id)

@@ -9,8 +9,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 )
 
-// TestIdle: an idle quorum keeps its leader for ten minutes, whatever its times are, if they
-// are accepted.
+// An idle quorum keeps its leader for ten minutes, with any valid timeouts.
 func TestIdle(t *testing.T) {
 	refused, set := 0, 0
 	for seed := uint64(1); seed <= seeds(50); seed++ {
@@ -37,7 +36,7 @@ func TestIdle(t *testing.T) {
 	require.NotZero(t, set)
 }
 
-// drawTimes leaves half of all times out.
+// drawTimes returns random timeouts, about half of them unset.
 func drawTimes(r *rng) core.Config {
 	time := func(least, most float64) core.Ticks {
 		if r.chance(500) {

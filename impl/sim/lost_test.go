@@ -11,9 +11,8 @@ import (
 	"github.com/quorate/quorate/impl/quorumstate"
 )
 
-// lossy is a cluster of three in which the owner makes a mistake, once its first replica has
-// what clients were told is committed. From then on what breaks a property is noted, and no
-// end of the run.
+// lossy is a three-node cluster whose operator makes a mistake after the first replica has stored acknowledged
+// writes. From then on, property violations are recorded but do not end the run.
 type lossy struct {
 	*cluster
 	t      *testing.T
@@ -23,7 +22,7 @@ type lossy struct {
 func newLossy(t *testing.T, voters int) *lossy {
 	l := &lossy{t: t}
 	c, err := newCluster(Config{Seed: 7, Voters: voters, Observers: 3 - voters, Clients: 1, PreVote: On, NoFaults: true,
-		forgive: func(err error) error {
+		onViolation: func(err error) error {
 			if l.broken == nil {
 				return err
 			}
@@ -54,8 +53,8 @@ func (l *lossy) wait(what string, done func() bool) {
 	require.True(l.t, done(), "%s: %s", what, l.describe())
 }
 
-// newDisks replaces the disks of the second and the third replica, which then lead a quorum
-// while the first is cut off. voters are those of all from now on.
+// newDisks replaces the disks of the second and third replicas, which then form a quorum while the first is
+// isolated. voters is the new voter set of all replicas.
 func (l *lossy) newDisks(voters []core.ReplicaKey) {
 	l.broken = []error{errors.New("the disks are new")}
 	for _, n := range l.nodes {
@@ -68,7 +67,7 @@ func (l *lossy) newDisks(voters []core.ReplicaKey) {
 			n.loseDisk()
 		}
 	}
-	for range 3 { // to an epoch that the first has not seen
+	for range 3 { // advance to an epoch that the first replica has not seen
 		led := l.leads()
 		l.wait("the new ones elect a leader", func() bool { led = l.leads(); return led != nil })
 		require.NoError(l.t, led.crash())
@@ -76,7 +75,7 @@ func (l *lossy) newDisks(voters []core.ReplicaKey) {
 	l.wait("the new ones elect a leader", func() bool { return l.leads() != nil })
 }
 
-// leads is the one of the two that leads, and has committed something.
+// leads returns the second or third replica, whichever leads and has committed a record.
 func (l *lossy) leads() *node {
 	for _, n := range l.nodes[1:] {
 		if n.up && n.core.State().Role == core.Leader && n.core.State().HighWatermark >= 0 {
@@ -86,7 +85,7 @@ func (l *lossy) leads() *node {
 	return nil
 }
 
-// meet lets the first replica follow the others, and returns how that ends.
+// meet reconnects the first replica to the others, and returns the resulting error.
 func (l *lossy) meet() error {
 	clear(l.blocked)
 	first := l.nodes[0]
@@ -95,7 +94,7 @@ func (l *lossy) meet() error {
 	})
 }
 
-// shows demands that a leader was seen without what was committed.
+// shows checks that a leader without the committed records was detected.
 func (l *lossy) shows() {
 	l.t.Helper()
 	for _, err := range l.broken {
@@ -107,9 +106,8 @@ func (l *lossy) shows() {
 	l.t.Fatalf("the history shows no loss: %v", l.broken)
 }
 
-// Two of three disks are new. The first replica still has what clients were told is committed,
-// and gives it up for the log of the others; where it knows what is committed it does not, and
-// says what would be lost.
+// Two of three disks are replaced. The first replica still has acknowledged writes, and truncates them to follow
+// the others. If it knows that they are committed, it keeps them and reports the potential loss.
 func TestTwoOfThreeDisksAreNew(t *testing.T) {
 	for _, knows := range []bool{false, true} {
 		l := newLossy(t, 3)
@@ -128,8 +126,8 @@ func TestTwoOfThreeDisksAreNew(t *testing.T) {
 	}
 }
 
-// One voter, and then three by configuration. The others are a majority without its log; what
-// the first replica has is lost if it starts with the new voters, and its disk refuses them.
+// The configuration grows from one voter to three. The new voters form a majority without the first voter's log, so
+// its records would be lost. Its disk check therefore rejects the new voters.
 func TestGrownByConfiguration(t *testing.T) {
 	l := newLossy(t, 1)
 	had, before := l.nodes[0].core.State().LogEnd, l.nodes[0].cfg.Voters

@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// moment is the state of a machine that has applied all records below an offset. A snapshot holds it and
+// machineState is the state of a machine that has applied all records below an offset. A snapshot holds it and
 // the log's digest, so that a replica that installs the snapshot has the same digests as the others.
-type moment struct {
-	hash    uint64 // of all records, in order
+type machineState struct {
+	hash    uint64 // hash of all records, in order
 	records int64
 	last    []byte // value
 }
@@ -23,9 +23,9 @@ type moment struct {
 // machine is the state machine of a node.
 type machine struct {
 	applied   int64
-	now       moment
+	now       machineState
 	due       bool // a snapshot is to be taken
-	postponed bool // but not while retention is held back for a replica
+	postponed bool // snapshots wait while retention is held back for a replica
 	// frozen is a snapshot that was written, and has no event yet.
 	frozen snapshot.ID
 }
@@ -33,9 +33,9 @@ type machine struct {
 // machines holds the states that any machine has reached. All apply the same records, so they must agree
 // at each offset, also after loading a snapshot.
 type machines struct {
-	moments map[int64]moment // only looked up
-	values  []applied        // in order, each once
-	end     int64
+	states map[int64]machineState // never iterated
+	values []applied              // applied values in order, without duplicates
+	end    int64
 }
 
 type applied struct {
@@ -43,24 +43,24 @@ type applied struct {
 	value  []byte
 }
 
-// reach records the state of a node at an offset, or holds it against that of others.
-func (m *machines) reach(n *node, offset int64, now moment, how string) error {
-	if m.moments == nil {
-		m.moments = map[int64]moment{}
+// reach records a node's state at an offset, or compares it with the state that other nodes had there.
+func (m *machines) reach(n *node, offset int64, now machineState, how string) error {
+	if m.states == nil {
+		m.states = map[int64]machineState{}
 	}
-	was, ok := m.moments[offset]
+	was, ok := m.states[offset]
 	if !ok {
-		m.moments[offset] = now
+		m.states[offset] = now
 		return nil
 	}
 	if was.hash != now.hash || was.records != now.records || string(was.last) != string(now.last) {
-		return violated("SnapshotState", "%v %s to offset %d: %d records, hash %016x; by the log they are %d, %016x",
+		return violated("SnapshotState", "%v %s to offset %d: %d records, hash %016x, but the log has %d records, hash %016x",
 			n, how, offset, now.records, now.hash, was.records, was.hash)
 	}
 	return nil
 }
 
-// machineTo has the state machine of a node apply all below an offset.
+// machineTo makes a node's state machine apply all records below an offset.
 func (n *node) machineTo(offset int64) error {
 	l, m := n.driver.Log(), &n.machine
 	if start := l.StartOffset(); m.applied < start {
@@ -130,7 +130,7 @@ func (n *node) machineStep() error {
 	return nil
 }
 
-// snapshots takes the snapshot that is due, and now and then lets the log start later.
+// snapshots takes a snapshot if one is due, and occasionally advances the log start.
 func (n *node) snapshots(inc int32) error {
 	if !n.up || inc != n.inc {
 		return nil
@@ -139,12 +139,12 @@ func (n *node) snapshots(inc int32) error {
 	n.c.stepNode = n.index
 	s, l := n.core.State(), n.driver.Log()
 	id := snapshot.ID{End: int64(min(s.HighWatermark, s.Flushed))}
-	state, known := n.c.machines.moments[id.End]
-	known = known && (n.c.cfg.Application == nil || id.End == n.machine.applied) // it has only its present state
+	state, known := n.c.machines.states[id.End]
+	known = known && (n.c.cfg.Application == nil || id.End == n.machine.applied) // an application can snapshot only its current state
 	if id.End > int64(max(s.LogStart, s.Snapshot.End)) && known && l.IsBoundary(id.End) && !n.machine.postponed {
 		id.Epoch, _ = l.EpochOf(id.End - 1)
 		size, err := n.write(id, state)
-		if n.burnt {
+		if n.faultFired {
 			return n.crash()
 		}
 		if err != nil {
@@ -163,7 +163,7 @@ func (n *node) snapshots(inc int32) error {
 	return nil
 }
 
-// clean lets the log start at one of the snapshots.
+// clean advances the log start to one of the snapshots.
 func (n *node) clean() error {
 	ids, err := snapshot.List(n.disk, dataDir)
 	if err != nil || len(ids) == 0 {
@@ -181,7 +181,7 @@ func (n *node) clean() error {
 var padding [100]byte
 
 // write writes a snapshot.
-func (n *node) write(id snapshot.ID, state moment) (size int64, err error) {
+func (n *node) write(id snapshot.ID, state machineState) (size int64, err error) {
 	digest, _ := n.driver.Log().DigestAt(id.End)
 	w, err := snapshot.Create(n.disk, dataDir, id, n.Time(), driver.SnapshotControls(n.raw.VoterSetAt(core.Offset(id.End)))...)
 	if err != nil {
@@ -201,7 +201,7 @@ func (n *node) write(id snapshot.ID, state moment) (size int64, err error) {
 	if err := w.Append(records); err != nil {
 		return 0, errors.Join(err, w.Abort())
 	}
-	n.machine.frozen = id // from here on it may be there
+	n.machine.frozen = id // from here on, the snapshot may exist on disk
 	if err := w.Freeze(); err != nil {
 		return 0, errors.Join(err, w.Abort())
 	}
@@ -213,7 +213,7 @@ func (n *node) write(id snapshot.ID, state moment) (size int64, err error) {
 }
 
 // content reads a snapshot.
-func content(disk fs.FS, id snapshot.ID) (digest uint64, state moment, err error) {
+func content(disk fs.FS, id snapshot.ID) (digest uint64, state machineState, err error) {
 	r, err := snapshot.Open(disk, dataDir, id)
 	if err != nil {
 		return 0, state, err
@@ -234,7 +234,7 @@ func content(disk fs.FS, id snapshot.ID) (digest uint64, state moment, err error
 	return digest, state, err
 }
 
-// load has the machine go on from a snapshot.
+// load restores the machine from a snapshot.
 func (n *node) load(id snapshot.ID) error {
 	_, state, err := content(n.disk, id)
 	if err != nil {
@@ -271,7 +271,7 @@ func (n *node) verify(it *item) error {
 	in := core.Input{Kind: core.InputSnapshotVerified, SnapshotID: it.snapshot, Transfer: it.transfer}
 	err := n.driver.VerifySnapshot(it.snapshot)
 	switch {
-	case n.burnt:
+	case n.faultFired:
 		return n.crash()
 	case errors.Is(err, driver.ErrBadSnapshot):
 		n.c.met(SnapshotDamaged)
@@ -284,8 +284,8 @@ func (n *node) verify(it *item) error {
 	return n.input(&in, driver.Link{})
 }
 
-// recoveredSnapshots compares the snapshots of a starting process with its events. One that was written
-// just before the crash gets its event now.
+// recoveredSnapshots compares a starting process's snapshots with its events. A snapshot that was written just
+// before the crash gets its event now.
 func (n *node) recoveredSnapshots(h *history, d *driver.Driver) error {
 	latest := event.SnapshotID{}
 	if s := d.Disk().Snapshots; len(s) > 0 {
@@ -297,7 +297,7 @@ func (n *node) recoveredSnapshots(h *history, d *driver.Driver) error {
 		return nil
 	}
 	if latest != (event.SnapshotID{End: frozen.End, Epoch: frozen.Epoch}) || n.last == nil {
-		return violated("Durability", "the latest snapshot is %v, by the events it is %v", latest, h.snapshot)
+		return violated("Durability", "the latest snapshot is %v, but %v according to the events", latest, h.snapshot)
 	}
 	e := *n.last
 	e.Seq++

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// mutant is a core with something wrong.
+// mutant is a core with an injected bug.
 type mutant struct {
 	replica
 	before func(in *core.Input)
@@ -27,7 +27,7 @@ func (m *mutant) Step(now core.Ticks, in *core.Input, out *core.Effects) {
 	}
 }
 
-// mutants are bugs that the checks of a run must find, by the property.
+// mutants lists injected bugs, each with the property that must detect it.
 var mutants = []struct {
 	name, property string
 	cfg            func(*Config)
@@ -150,7 +150,7 @@ var mutants = []struct {
 	},
 }}
 
-// TestMutants: each check is able to fail.
+// Each check detects at least one injected bug.
 func TestMutants(t *testing.T) {
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {

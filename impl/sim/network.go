@@ -14,13 +14,13 @@ type conn struct {
 	id       core.ConnID
 	name     event.Conn
 	from, to *node
-	open     bool    // at the dialing end
+	open     bool    // the dialing end has not closed it
 	awaits   []int32 // the correlations of the unanswered requests
 	arrives  [2]Time // when the last request and the last response arrive
-	broken   [2]bool // a request or a response was lost, and so are the later ones
+	broken   [2]bool // per direction: a message was lost, so later ones are lost too
 	accepted int32   // incarnation of the accepting node; 0 until then
-	cut      bool    // a partition has stopped a request on its way, and so stops the later ones
-	gone     bool    // at the accepting end
+	cut      bool    // a partition blocked a request, so it blocks the later ones too
+	gone     bool    // the accepting end has closed it
 }
 
 func (c *cluster) connect(from, to *node) *conn {
@@ -34,8 +34,8 @@ func (c *cluster) connect(from, to *node) *conn {
 	return cn
 }
 
-// outgoing is the connection on which the next request to a peer leaves. One
-// whose request was given up is closed.
+// outgoing returns the connection for the next request to a peer. It closes a connection whose request was
+// abandoned.
 func (n *node) outgoing(peer core.ReplicaID, pipelined bool) *conn {
 	i := int(peer) - 1
 	cn := n.conns[i]
@@ -50,7 +50,7 @@ func (n *node) outgoing(peer core.ReplicaID, pipelined bool) *conn {
 	return cn
 }
 
-// close ends a connection at the end that opened it; the other side hears of it later, or never.
+// close closes a connection at the dialing end. The other end notices later, or never.
 func (c *cluster) close(cn *conn) {
 	if !cn.open {
 		return
@@ -73,7 +73,7 @@ func (c *cluster) dropConns(n *node) {
 	for _, other := range c.nodes {
 		if cn := other.conns[n.index]; cn != nil && cn.open {
 			cn.gone = true
-			if r := c.link(n, other); r.chance(700) { // the others hear of it only by a timeout
+			if r := c.link(n, other); r.chance(700) { // otherwise the peer notices only through a timeout
 				c.after(c.delay(r), item{kind: connectionResets, conn: cn})
 			}
 		}
@@ -84,7 +84,7 @@ func (c *cluster) dropConns(n *node) {
 // of one message changes little for others.
 func (c *cluster) link(from, to *node) *rng { return &c.links[from.index*len(c.nodes)+to.index] }
 
-// delay of a message.
+// delay returns a random message delay.
 func (c *cluster) delay(r *rng) Time {
 	switch {
 	case c.calm:
@@ -100,7 +100,7 @@ func (c *cluster) delay(r *rng) Time {
 
 func (c *cluster) isBlocked(from, to *node) bool { return c.blocked[from.index*len(c.nodes)+to.index] }
 
-// lost decides whether a message is lost; now and then with its connection.
+// lost decides whether a message is lost. Occasionally it also resets the connection.
 func (c *cluster) lost(cn *conn, from, to *node) bool {
 	c.stats.Sent++
 	r := c.link(from, to)
@@ -239,7 +239,7 @@ func (c *cluster) responseArrives(it *item) error {
 	}
 	cn.awaits = cn.awaits[1:]
 	if err := driver.TakeBatches(&f.message); err != nil {
-		return err // nothing here damages messages
+		return err // unexpected: the simulator never corrupts these records
 	}
 	n.driver.Locate(&f.message)
 	in := core.Input{Kind: core.InputResponse, Peer: cn.to.id, Correlation: f.correlation, Message: &f.message}

@@ -22,7 +22,7 @@ type replica interface {
 
 const dataDir = "metadata"
 
-// node is a replica with its machine: a disk, a clock, connections.
+// node is a replica with its host: a disk, a clock and connections.
 type node struct {
 	c     *cluster
 	index int
@@ -30,30 +30,30 @@ type node struct {
 	cfg   core.Config
 	store quorumstate.Config
 
-	rng        rng // for its faults and those of its disk
+	rng        rng // random stream for process and disk faults
 	disk       *fs.Double
-	fullUntil  Time // its disk is full until then
+	fullUntil  Time // the disk is full until this time
 	clockStart core.Ticks
-	clockRate  int64 // millionths of a tick in a microsecond, times 1000
+	clockRate  int64 // ticks per microsecond, times 1e9
 
 	inc int32
 	up  bool
 	// committed stands for driver.NoteCommitted, without its delay.
 	committed core.Offset
-	paused    Time // until then, if that is to come
+	paused    Time // the process is paused until this time
 	core      replica
 	raw       *core.Replica // the replica inside core, if that is a wrapper
 	driver    *driver.Driver
 	out       core.Effects
-	was       core.State     // before the step in progress
+	was       core.State     // the state before the current step
 	voters    *core.VoterSet // the same
 
-	fuse      int // crash at the so manieth point from here; 0: never
-	faultKind fs.Fault
-	burnt     bool
-	killed    bool // the process dies, the machine lives
+	crashCountdown int // crash after this many more crash points; 0 for never
+	faultKind      fs.Fault
+	faultFired     bool
+	killed         bool // only the process dies, not the host
 
-	wakeAt, wakeQueued Time // when the core wants an input, and the earliest item for it
+	wakeAt, wakeQueued Time // the core's wake time, and the earliest queued wake item
 
 	flushing   bool
 	flushWants bool
@@ -62,14 +62,14 @@ type node struct {
 	doneID     core.FlushID
 	doneEnd    core.Offset
 
-	conns     []*conn // to each node
-	connCount int64
-	standing  int32 // epoch in which it was candidate last
-	machine   machine
-	catchUp   *catchup.Tracker // sees requests only with slow links
-	last      *event.Event
-	silent    bool // nothing is recorded: not yet, or not any more
-	attachDue bool // recording begins with the next start
+	conns          []*conn // outgoing connection to each node
+	connCount      int64
+	candidateEpoch int32 // the last epoch in which the node was a candidate
+	machine        machine
+	catchUp        *catchup.Tracker // sees requests only with slow links
+	last           *event.Event
+	silent         bool // the node is not recording
+	attachDue      bool // recording begins with the next start
 
 	// The driver at the crash, which may have left writes on disk without an event.
 	interrupted *driver.Driver
@@ -99,12 +99,12 @@ func newNode(c *cluster, index int, voters []core.ReplicaKey) *node {
 	return n
 }
 
-// ticks is the time on the clock of the node.
+// ticks converts a virtual time to the node's clock.
 func (n *node) ticks(t Time) core.Ticks {
 	return n.clockStart + core.Ticks(int64(t)*n.clockRate/1_000_000_000)
 }
 
-// when is the first moment at which the clock shows a time.
+// when returns the first virtual time at which the node's clock shows ticks.
 func (n *node) when(ticks core.Ticks) Time {
 	t := Time((int64(ticks-n.clockStart)*1_000_000_000 + n.clockRate - 1) / n.clockRate)
 	for n.ticks(t) < ticks {
@@ -118,7 +118,7 @@ func (n *node) start() error {
 	n.c.stepNode = n.index
 	n.arm()
 	d, err := driver.Open(n.disk, dataDir, n.driverConfig())
-	if n.burnt {
+	if n.faultFired {
 		n.c.stats.CrashesInStart++
 		n.c.met(CrashInRecovery)
 		return n.crash()
@@ -182,7 +182,7 @@ func (n *node) input(in *core.Input, link driver.Link) error {
 		return err
 	}
 	if l := n.raw.Loss(); l != nil {
-		return violated("NothingLost", "replica %d, leader of epoch %d, lacks what is committed from offset %d to %d", l.Leader, l.Epoch, l.From, l.To)
+		return violated("NothingLost", "replica %d, leader of epoch %d, lacks the committed records from offset %d to %d", l.Leader, l.Epoch, l.From, l.To)
 	}
 	s := n.core.State()
 	n.committed = max(n.committed, min(s.HighWatermark, s.Flushed))
@@ -195,10 +195,10 @@ func (n *node) input(in *core.Input, link driver.Link) error {
 func (n *node) apply(in *core.Input, link driver.Link) error {
 	n.biasCrash()
 	err := n.driver.Apply(in, link, n.out.Ops, n)
-	if err == nil && n.c.cfg.Snapshots && !n.burnt {
+	if err == nil && n.c.cfg.Snapshots && !n.faultFired {
 		err = n.machineStep()
 	}
-	if n.burnt && (err == nil || storageFault(err)) {
+	if n.faultFired && (err == nil || storageFault(err)) {
 		n.c.stats.CrashesInStep++
 		return n.crash()
 	}
@@ -233,9 +233,9 @@ func (n *node) woken() error {
 	return n.input(&core.Input{Kind: core.InputTick}, driver.Link{})
 }
 
-// arm lets the operations of the disk burn the fuse, if there is one.
+// arm makes disk operations count as crash points if a crash is scheduled.
 func (n *node) arm() {
-	n.burnt = false
+	n.faultFired = false
 	if n.fullUntil > n.c.now {
 		n.disk.Fail(n.full)
 		return
@@ -243,7 +243,7 @@ func (n *node) arm() {
 	if n.fullUntil > 0 {
 		n.freeDisk()
 	}
-	if n.fuse == 0 {
+	if n.crashCountdown == 0 {
 		n.disk.Fail(nil)
 		return
 	}
@@ -259,7 +259,7 @@ func (n *node) arm() {
 	})
 }
 
-// full lets nothing more be written. The process stops, and its machine goes on.
+// full fails all writes, as a full disk does. The process stops, but its host keeps running.
 func (n *node) full(op fs.Op) fs.Fault {
 	if op.Kind != fs.OpWrite && op.Kind != fs.OpCreate {
 		return fs.None
@@ -267,11 +267,11 @@ func (n *node) full(op fs.Op) fs.Fault {
 	if !n.up {
 		n.c.met(DiskStayedFull)
 	}
-	n.burnt, n.faultKind, n.killed = true, fs.DiskFull, true
+	n.faultFired, n.faultKind, n.killed = true, fs.DiskFull, true
 	return fs.DiskFull
 }
 
-// freeDisk ends a full disk.
+// freeDisk makes a full disk writable again.
 func (n *node) freeDisk() {
 	n.fullUntil = 0
 	n.disk.Restart()
@@ -280,7 +280,7 @@ func (n *node) freeDisk() {
 // biasCrash makes a crash more likely in a step that writes.
 func (n *node) biasCrash() {
 	c := n.c
-	if c.calm || c.knobs.aim == 0 || n.fuse > 0 || n.fullUntil > 0 {
+	if c.calm || c.knobs.aim == 0 || n.crashCountdown > 0 || n.fullUntil > 0 {
 		return
 	}
 	for i := range n.out.Ops {
@@ -292,12 +292,12 @@ func (n *node) biasCrash() {
 			often = 40 * c.knobs.aim
 		case core.OpTruncate:
 			often = 40 * c.knobs.aim
-			if r.chance(often/2) && c.happens(Aim, n, nil) { // later, perhaps before it is flushed
+			if r.chance(often/2) && c.happens(Aim, n, nil) { // crash later, perhaps before the write is flushed
 				c.after(r.between(0, c.knobs.flushMax), item{kind: crashes, node: n.index})
 			}
 		}
 		if r.chance(often) && c.happens(Aim, n, nil) {
-			n.fuse, n.faultKind = 1+r.below(8), fs.Crash
+			n.crashCountdown, n.faultKind = 1+r.below(8), fs.Crash
 			n.killed = r.chance(300)
 			n.arm()
 			return
@@ -307,12 +307,12 @@ func (n *node) biasCrash() {
 
 // crashesNow is called at each point where a crash may happen.
 func (n *node) crashesNow() bool {
-	if n.fuse == 0 {
+	if n.crashCountdown == 0 {
 		return false
 	}
-	n.fuse--
-	n.burnt = n.fuse == 0
-	return n.burnt
+	n.crashCountdown--
+	n.faultFired = n.crashCountdown == 0
+	return n.faultFired
 }
 
 func (n *node) point() error {
@@ -327,7 +327,7 @@ func (n *node) Time() int64 { return 1_700_000_000_000 + int64(n.c.now/milliseco
 
 // Record implements [driver.Hooks].
 func (n *node) Record(e *event.Event) error {
-	if e.Action == "" { // recording begins or ends, and nothing happens
+	if e.Action == "" { // a marker for the start or end of recording, not an action
 		return n.c.give(n, e)
 	}
 	if err := n.point(); err != nil {
@@ -364,8 +364,8 @@ func (n *node) Flush(id core.FlushID, end core.Offset) error {
 	return nil
 }
 
-// startFlush: one flush at a time, as in a real process; those asked for
-// meanwhile become one.
+// startFlush starts a flush. As in a real process, one flush runs at a time, and requests made meanwhile are
+// merged.
 func (n *node) startFlush() {
 	if n.flushing || !n.flushWants {
 		return
@@ -381,7 +381,7 @@ func (n *node) flush(inc int32) error {
 	n.c.stepNode = n.index
 	n.doneID, n.doneEnd, n.flushWants = n.flushID, n.flushEnd, false
 	err := n.driver.Flush()
-	if n.burnt {
+	if n.faultFired {
 		return n.crash()
 	}
 	if err != nil {
@@ -415,7 +415,7 @@ func (n *node) Complete(id core.ClientID, result core.Result) error {
 	return n.c.completed(n, id, result)
 }
 
-// storageFault reports whether an error is one that was asked for.
+// storageFault reports whether an error comes from an injected storage fault.
 func storageFault(err error) bool {
 	var corrupt *log.CorruptError
 	var damaged *snapshot.CorruptError

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Most bugs need two things at once: something happens to a replica that is in some condition.
-// A run counts each pair of them.
+// Most bugs need a coincidence: a replica performs some activity while it is in some condition. A run counts each
+// such pair.
 
 // Doing is an activity of a replica, as its events show it.
 type Doing int
@@ -22,7 +22,7 @@ const (
 	Leads
 	Resigns
 	Votes
-	Copies // records of its leader
+	Copies // appends records from its leader
 	Truncates
 	Installs
 	Commits
@@ -31,7 +31,7 @@ const (
 	ServesRead
 	ChangesVoters
 
-	numDoings
+	numActivities
 )
 
 // Condition is a replica's situation before a step.
@@ -39,62 +39,62 @@ type Condition int
 
 // Conditions.
 const (
-	// UncommittedRecords: its log ends with records that are not committed.
+	// UncommittedRecords: the replica's log ends with uncommitted records.
 	UncommittedRecords Condition = iota
-	// UncommittedVoters: its voter set is such a record.
+	// UncommittedVoters: the replica's voter set is not committed.
 	UncommittedVoters
-	// NoVoter: it is not in its voter set.
+	// NoVoter: the replica is not in its own voter set.
 	NoVoter
-	// Unflushed: it has written more than it has flushed.
+	// Unflushed: the replica has unflushed writes.
 	Unflushed
-	// LateStart: its log begins with a snapshot.
+	// LateStart: the replica's log begins with a snapshot.
 	LateStart
-	// Receiving: it has a part of a snapshot.
+	// Receiving: the replica has a partial snapshot.
 	Receiving
 	// LowEpoch: another replica is in a later epoch.
 	LowEpoch
-	// CutOff: it cannot reach all others.
+	// CutOff: the replica cannot reach at least one other replica.
 	CutOff
-	// Stopped: its process was stopped within the last second.
+	// Stopped: the replica's process was paused within the last second.
 	Stopped
 
 	numConditions
 )
 
 var (
-	doingNames = [numDoings]string{"starts", "stands", "leads", "resigns", "votes", "copies records", "truncates", "installs a snapshot",
+	activityNames = [numActivities]string{"starts", "stands", "leads", "resigns", "votes", "copies records", "truncates", "installs a snapshot",
 		"commits", "takes a snapshot", "advances its log start", "serves a read", "changes the voters"}
 	conditionNames = [numConditions]string{"uncommitted records", "uncommitted voters", "no voter", "unflushed", "late start",
 		"receiving", "low epoch", "cut off", "stopped"}
 )
 
 // never lists, for each activity, the conditions in which it cannot occur.
-var never = [numDoings][]Condition{
-	Starts:        {Receiving, Stopped}, // a process that starts knows of neither
+var never = [numActivities][]Condition{
+	Starts:        {Receiving, Stopped}, // a starting process has no transfer and was not paused
 	Leads:         {Receiving},          // the transfer belonged to another epoch
 	Resigns:       {Receiving},
-	Copies:        {Unflushed, Receiving}, // it asks for records when it has flushed, and for a snapshot if it needs one
+	Copies:        {Unflushed, Receiving}, // a replica fetches records only after a flush, and not during a transfer
 	Truncates:     {Unflushed, Receiving},
 	Installs:      {Unflushed},
 	Commits:       {Receiving},
 	ServesRead:    {Receiving},
-	ChangesVoters: {Receiving, UncommittedVoters, NoVoter}, // one change after the other, and by a voter
+	ChangesVoters: {Receiving, UncommittedVoters, NoVoter}, // only a voter changes the voter set, one change at a time
 }
 
 // Pairs counts each activity under each condition.
-type Pairs [numDoings][numConditions]int64
+type Pairs [numActivities][numConditions]int64
 
-// Missing are the pairs that runs of a configuration should have, and that there were none of.
-// Those without a change of voters are left to runs in which voters stay. A leader that others
-// have replaced may write a voter set too, but has to be asked within moments: that is too rare.
+// Missing returns the pairs that runs of a configuration should reach but did not. Pairs that involve no voter
+// change are required only of runs with static voters. A voter change by a deposed leader is not required, because
+// it is too rare.
 func (p *Pairs) Missing(c Config) (list []string) {
-	for d := range numDoings {
+	for d := range numActivities {
 		for what := range numConditions {
 			snapshots := d == Installs || d == TakesSnapshot || d == AdvancesStart || what == LateStart || what == Receiving
 			voters := d == ChangesVoters || what == UncommittedVoters || what == NoVoter
 			may := (c.Snapshots || !snapshots) && (c.Pauses || what != Stopped) && c.Members == voters && (d != ChangesVoters || what != LowEpoch) && !slices.Contains(never[d], what)
 			if may && p[d][what] == 0 {
-				list = append(list, doingNames[d]+" ("+conditionNames[what]+")")
+				list = append(list, activityNames[d]+" ("+conditionNames[what]+")")
 			}
 		}
 	}
@@ -183,8 +183,8 @@ func (n *node) in(what Condition) bool {
 	return false
 }
 
-// meetPairs counts the pairs of an event.
-func (c *cluster) meetPairs(n *node, e *event.Event) {
+// countPairs counts the pairs of an event.
+func (c *cluster) countPairs(n *node, e *event.Event) {
 	set := activities(e, c.check.nodes[n.index])
 	if set == 0 || n.voters == nil {
 		return
@@ -193,18 +193,18 @@ func (c *cluster) meetPairs(n *node, e *event.Event) {
 		if !n.in(what) {
 			continue
 		}
-		for d := range numDoings {
+		for d := range numActivities {
 			c.stats.Pairs[d][what] += int64(set >> d & 1)
 		}
 	}
 }
 
-// String is a table in Markdown, with a dash for impossible pairs.
+// String returns a Markdown table, with a dash for impossible pairs.
 func (p *Pairs) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "| | %s |\n|---|%s\n", strings.Join(conditionNames[:], " | "), strings.Repeat("---:|", int(numConditions)))
 	for d, row := range p {
-		fmt.Fprintf(&b, "| %s |", doingNames[d])
+		fmt.Fprintf(&b, "| %s |", activityNames[d])
 		for what, n := range row {
 			if n == 0 && slices.Contains(never[d], Condition(what)) {
 				b.WriteString(" – |")

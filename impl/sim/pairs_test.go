@@ -6,17 +6,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// neverWas holds what cannot be to what was.
-func neverWas(t *testing.T, p *Pairs) {
+// checkImpossiblePairs checks that no pair listed as impossible occurred.
+func checkImpossiblePairs(t *testing.T, p *Pairs) {
 	t.Helper()
 	for d, conditions := range never {
 		for _, what := range conditions {
-			require.Zero(t, p[d][what], "%s (%s)", doingNames[d], conditionNames[what])
+			require.Zero(t, p[d][what], "%s (%s)", activityNames[d], conditionNames[what])
 		}
 	}
 }
 
-// TestMissingPairs: only what a configuration has can be missing.
+// Only pairs that the configuration enables can be reported as missing.
 func TestMissingPairs(t *testing.T) {
 	var p Pairs
 	require.Contains(t, p.Missing(Config{}), "leads (cut off)")

@@ -1,8 +1,7 @@
 package sim
 
-// A process may be stopped and go on later, as by SIGSTOP or a virtual machine that is
-// moved: its clock goes on, and all that came meanwhile comes at once. And a partition may
-// come and go faster than anybody gives up.
+// A process may be paused and resumed, as by SIGSTOP or a virtual machine migration. Its clock keeps running, and
+// all inputs from the pause arrive together. A partition may also flap faster than any timeout.
 
 func (c *cluster) nextPause() {
 	if c.knobs.pauseEvery > 0 && !c.calm {
@@ -10,7 +9,7 @@ func (c *cluster) nextPause() {
 	}
 }
 
-// pause stops a process, every second time that of the leader.
+// pause pauses a process, the leader's in half of the cases.
 func (c *cluster) pause() {
 	if c.calm {
 		return
@@ -36,7 +35,7 @@ func (c *cluster) pause() {
 	c.met(Paused)
 }
 
-// resume is when a leader goes on.
+// resume handles a paused leader that resumes.
 func (c *cluster) resume(n *node, inc int32) {
 	if l := c.leader(); n.up && n.inc == inc && l != nil && l != n {
 		c.met(PausedLeaderReplaced)
@@ -80,7 +79,7 @@ func (c *cluster) receiver(it *item) *node {
 	return nil
 }
 
-// flaps lets a partition go or come back, as long as it is the last one.
+// flaps toggles a partition, unless a later partition has replaced it.
 func (c *cluster) flaps(cut int32) {
 	if c.calm || cut != c.cuts || c.cut == nil {
 		return

@@ -31,12 +31,12 @@ const (
 	restarts         // [node]
 	faultStrikes     //
 	connectionResets // [node, conn]
-	partitionHeals   // [inc: which one]
+	partitionHeals   // [inc: the partition's number]
 	snapshots        // [node, inc]
 	verifies         // [node, inc, snapshot, transfer]
 	pauses           //
 	resumes          // [node, inc]
-	partitionFlaps   // [inc: which one]
+	partitionFlaps   // [inc: the partition's number]
 	attaches         // [node]
 	detaches         // [node]
 	checksVoter      // [node, inc, client, voter]
@@ -61,13 +61,13 @@ type item struct {
 	call        func() error
 }
 
-// flight is a message on its way.
+// flight is a message in transit.
 type flight struct {
 	conn        *conn
 	correlation int32
 	message     core.Message
-	late        bool // a copy that arrives on a connection of its own, closed already
-	left        Time // until the rest of a response has crossed its link
+	late        bool // a duplicate that arrives on its own, already closed connection
+	left        Time // remaining transmission time of a response
 }
 
 // queue is a binary heap by (at, seq). The heap holds no pointers, so moving its
@@ -75,30 +75,30 @@ type flight struct {
 type queue struct {
 	heap  []entry
 	items []item
-	free  []int32 // places in items
+	free  []int32 // free indexes in items
 	seq   uint64
 }
 
 type entry struct {
-	at    Time
-	seq   uint64 // breaks ties in insertion order
-	place int32
+	at   Time
+	seq  uint64 // breaks ties in insertion order
+	slot int32
 }
 
 func (a *entry) before(b *entry) bool { return a.at < b.at || a.at == b.at && a.seq < b.seq }
 
 func (q *queue) push(it item) {
-	var place int32
+	var slot int32
 	if n := len(q.free); n > 0 {
-		place = q.free[n-1]
+		slot = q.free[n-1]
 		q.free = q.free[:n-1]
-		q.items[place] = it
+		q.items[slot] = it
 	} else {
-		place = int32(len(q.items))
+		slot = int32(len(q.items))
 		q.items = append(q.items, it)
 	}
 	q.seq++
-	e := entry{at: it.at, seq: q.seq, place: place}
+	e := entry{at: it.at, seq: q.seq, slot: slot}
 	i := len(q.heap)
 	q.heap = append(q.heap, e)
 	for i > 0 {
@@ -113,7 +113,7 @@ func (q *queue) push(it item) {
 }
 
 func (q *queue) pop() item {
-	place := q.heap[0].place
+	slot := q.heap[0].slot
 	n := len(q.heap) - 1
 	last := q.heap[n]
 	q.heap = q.heap[:n]
@@ -135,13 +135,13 @@ func (q *queue) pop() item {
 	if n > 0 {
 		q.heap[i] = last
 	}
-	it := q.items[place]
-	q.items[place] = item{} // keep nothing alive
-	q.free = append(q.free, place)
+	it := q.items[slot]
+	q.items[slot] = item{} // release references for the garbage collector
+	q.free = append(q.free, slot)
 	return it
 }
 
-// next is when the first item is due; false: there is none.
+// next returns the time of the first item, or false if the queue is empty.
 func (q *queue) next() (Time, bool) {
 	if len(q.heap) == 0 {
 		return 0, false

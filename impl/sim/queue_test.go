@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestQueue: in order of time, and what was put first comes first.
+// Items are popped in time order, and in insertion order for equal times.
 func TestQueue(t *testing.T) {
 	r := &rng{state: 1}
 	var q queue

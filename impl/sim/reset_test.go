@@ -8,8 +8,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// TestDroppedConnectionsRaiseNoEpoch: a network that ends connections, and refuses new ones, makes
-// followers doubt their leader, and never elects another.
+// Dropped and refused connections make followers suspect their leader, but never cause a new election.
 func TestDroppedConnectionsRaiseNoEpoch(t *testing.T) {
 	doubts, resets := 0, int64(0)
 	for seed := range seeds(8) {

@@ -14,7 +14,7 @@ func mix(z uint64) uint64 {
 	return z ^ z>>31
 }
 
-// below is a number in [0, n).
+// below returns a number in [0, n).
 func (r *rng) below(n int) int {
 	if n <= 0 {
 		return 0
@@ -22,7 +22,7 @@ func (r *rng) below(n int) int {
 	return int(r.next() % uint64(n))
 }
 
-// between is a time in [lo, hi].
+// between returns a time in [lo, hi].
 func (r *rng) between(lo, hi Time) Time {
 	if hi <= lo {
 		return lo
@@ -30,8 +30,8 @@ func (r *rng) between(lo, hi Time) Time {
 	return lo + Time(r.next()%uint64(hi-lo+1))
 }
 
-// chance is true n times in 1000.
+// chance returns true with probability n/1000.
 func (r *rng) chance(n int) bool { return n > 0 && r.below(1000) < n }
 
-// pick is one of the values.
+// pick returns a random one of the values.
 func pick[T any](r *rng, values ...T) T { return values[r.below(len(values))] }

@@ -12,8 +12,8 @@ import (
 // larger.
 type Knob uint8
 
-// Knobs. Those up to Resign are injected at intervals; those up to Wipe happen to messages,
-// writes and processes by chance; the others are how a run is.
+// The knobs up to Resign are faults injected at intervals. The following knobs, up to Wipe, affect random messages,
+// writes and processes. The remaining knobs are properties of the whole run.
 const (
 	CrashOne Knob = iota
 	CrashLeader
@@ -56,15 +56,15 @@ var knobNames = [numKnobs]string{
 // String returns the name.
 func (k Knob) String() string { return knobNames[k] }
 
-// Knobs is a set of them.
+// Knobs is a set of Knob values.
 type Knobs uint32
 
 func (s Knobs) has(k Knob) bool { return s>>k&1 == 1 }
 
-// With is the set and k.
+// With returns the set with k added.
 func (s Knobs) With(k Knob) Knobs { return s | 1<<k }
 
-// String lists the names, with commas.
+// String returns the names, separated by commas.
 func (s Knobs) String() string {
 	var names []string
 	for k := range numKnobs {
@@ -75,10 +75,10 @@ func (s Knobs) String() string {
 	return strings.Join(names, ",")
 }
 
-// Others are the knobs that are not in the set.
+// Others returns the knobs that are not in the set.
 func (s Knobs) Others() Knobs { return ^s & (1<<numKnobs - 1) }
 
-// ParseKnobs parses names with commas; empty: none.
+// ParseKnobs parses comma-separated names. An empty text yields the empty set.
 func ParseKnobs(text string) (Knobs, error) {
 	var s Knobs
 	if text == "" {
@@ -97,7 +97,7 @@ func ParseKnobs(text string) (Knobs, error) {
 // Range is the numbers from First to Last.
 type Range struct{ First, Last int64 }
 
-// Ranges are numbers in ascending order, without overlap.
+// Ranges is a set of numbers, stored as ascending, disjoint ranges.
 type Ranges []Range
 
 func (l Ranges) has(n int64) bool {
@@ -110,7 +110,7 @@ func (l Ranges) has(n int64) bool {
 	return i < len(l) && l[i].First <= n
 }
 
-// With is the numbers and those from first to last.
+// With returns the set with the numbers from first to last added.
 func (l Ranges) With(first, last int64) Ranges {
 	all := append(slices.Clone(l), Range{first, last})
 	slices.SortFunc(all, func(a, b Range) int {
@@ -130,7 +130,7 @@ func (l Ranges) With(first, last int64) Ranges {
 	return out
 }
 
-// String is as ParseRanges reads it: 3,7-9,12-.
+// String returns the format that ParseRanges reads, such as 3,7-9,12-.
 func (l Ranges) String() string {
 	var parts []string
 	for _, r := range l {
@@ -146,7 +146,7 @@ func (l Ranges) String() string {
 	return strings.Join(parts, ",")
 }
 
-// ParseRanges parses numbers and ranges with commas; a range without an end has none.
+// ParseRanges parses comma-separated numbers and ranges. A range without an end is unbounded.
 func ParseRanges(text string) (Ranges, error) {
 	var l Ranges
 	if text == "" {
@@ -163,7 +163,7 @@ func ParseRanges(text string) (Ranges, error) {
 			b, err2 = strconv.ParseInt(last, 10, 64)
 		}
 		if err != nil || err2 != nil || a < 1 || b < a {
-			return nil, fmt.Errorf("sim: %q: want numbers from 1 and ranges, as 3,7-9,12-", text)
+			return nil, fmt.Errorf("sim: invalid range %q: want positive numbers and ranges, such as 3,7-9,12-", text)
 		}
 		l = l.With(a, b)
 	}
@@ -172,15 +172,15 @@ func ParseRanges(text string) (Ranges, error) {
 
 // Happening is a fault of a run.
 type Happening struct {
-	// Number counts the faults of a run from 1, those too that are skipped.
+	// Number is the fault's position in the run, from 1. Skipped faults are counted too.
 	Number int64
 	At     Time
 	Kind   Knob
-	// Nodes it is about: of a message sender and receiver. 0: none.
+	// Nodes holds the affected nodes, or 0. For a message, they are the sender and the receiver.
 	Nodes [2]int32
 }
 
-// String is a line without its end.
+// String returns one line, without a newline.
 func (h *Happening) String() string {
 	text := fmt.Sprintf("%6d  %9.3f ms  %s", h.Number, float64(h.At)/float64(millisecond), h.Kind)
 	switch {
@@ -192,7 +192,7 @@ func (h *Happening) String() string {
 	return text
 }
 
-// happens numbers a fault that is to happen, and reports whether it does.
+// happens assigns a number to a planned fault, and reports whether to inject it.
 func (c *cluster) happens(k Knob, a, b *node) bool {
 	c.stats.Faults++
 	if c.cfg.Skip.has(c.stats.Faults) {
@@ -224,7 +224,7 @@ func (k *knobs) without(s Knobs) {
 			}
 		}
 	}
-	zero(Isolate, &k.strand)
+	zero(Isolate, &k.isolateLeader)
 	zero(Loss, &k.loss)
 	zero(Reset, &k.reset)
 	zero(Duplicate, &k.duplicate)

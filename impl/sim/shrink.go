@@ -2,10 +2,9 @@ package sim
 
 import "math"
 
-// Shrink searches for a smaller run that also fails: with fewer steps, kinds of faults, replicas,
-// clients and single faults. fails makes a run and reports whether it fails in the same way; it is
-// called at most runs times. The result depends only on its answers. cfg itself must fail, and stats
-// must be those of its run.
+// Shrink searches for a smaller run that also fails: one with fewer steps, kinds of faults, replicas, clients and
+// single faults. fails runs a configuration and reports whether it fails in the same way; it is called at most runs
+// times. The result depends only on the results of fails. cfg itself must fail, and stats must come from its run.
 //
 // Each link, node, client and fault has its own random stream, so leaving out a fault changes little
 // before it matters.
@@ -27,12 +26,12 @@ func Shrink(cfg Config, stats Stats, runs int, fails func(Config) (Stats, bool))
 type shrinker struct {
 	best        Config
 	stats       Stats
-	knobs       knobs // of the configuration at the start
+	knobs       knobs // parameters of the initial configuration
 	left, taken int
 	fails       func(Config) (Stats, bool)
 }
 
-// try makes a run, and goes on with its configuration if it fails.
+// try runs a configuration, and adopts it if the run fails.
 func (s *shrinker) try(c Config) bool {
 	if s.left <= 0 {
 		return false
@@ -52,7 +51,7 @@ func (s *shrinker) steps() {
 		c.Heals = 0
 		s.try(c)
 	}
-	low, high := int64(0), s.stats.Steps // no faults after so many steps: it fails with high
+	low, high := int64(0), s.stats.Steps // binary search for the step at which faults stop; high is known to fail
 	if s.best.Steps > 0 {
 		high = min(high, s.best.Steps)
 	}
@@ -71,7 +70,7 @@ func (s *shrinker) steps() {
 	}
 }
 
-// kinds leaves kinds of faults out: half of those that are left, and then one by one.
+// kinds disables kinds of faults: first half of the remaining kinds, then one at a time.
 func (s *shrinker) kinds() {
 	for size := int(numKnobs) / 2; size > 0; size /= 2 {
 		for from := Knob(0); from < numKnobs; from += Knob(size) {
@@ -98,7 +97,7 @@ func (s *shrinker) kinds() {
 	}
 }
 
-// size takes replicas and clients away.
+// size removes replicas and clients.
 func (s *shrinker) size() {
 	voters, observers, clients := s.knobs.voters, s.knobs.observers, s.knobs.clients
 	if s.best.Voters > 0 {
@@ -129,7 +128,7 @@ func (s *shrinker) size() {
 	}
 }
 
-// faults leaves single faults out: all after some number, then ever smaller groups.
+// faults skips single faults: first all faults after some number, then ever smaller groups.
 func (s *shrinker) faults() {
 	last := s.stats.Faults
 	for low := int64(0); low < last; {

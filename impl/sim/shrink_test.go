@@ -8,11 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// forgetful are defects that need a fault: what one replica is told is lost in a crash.
-var forgetful = []struct {
+// dataLossBugs lists injected bugs that show only after a fault: a replica loses data in a crash.
+var dataLossBugs = []struct {
 	name string
 	cfg  Config
-	// faults is how many are left at most. The search for a run that fails begins after cfg.Seed.
+	// faults is the maximum number of faults after shrinking. The search for a failing run begins after cfg.Seed.
 	faults int
 }{
 	{name: "a disk goes back to an earlier state", faults: 4},
@@ -20,10 +20,9 @@ var forgetful = []struct {
 	{name: "appends are acknowledged when they are written", faults: 0},
 }
 
-// TestShrink: a run that fails becomes a small one that fails in the same way, the same
-// each time.
+// A failing run shrinks, deterministically, to a small run that fails in the same way.
 func TestShrink(t *testing.T) {
-	for _, f := range forgetful {
+	for _, f := range dataLossBugs {
 		t.Run(f.name, func(t *testing.T) {
 			var m = mutants[0]
 			for i := range mutants {
@@ -66,7 +65,7 @@ func TestShrink(t *testing.T) {
 			require.LessOrEqual(t, left, int64(f.faults))
 			require.Less(t, after.Steps, stats.Steps)
 
-			// What is printed makes it again.
+			// The printed configuration reproduces the run.
 			parsed := small
 			var err error
 			parsed.Without, err = ParseKnobs(small.Without.String())
@@ -93,7 +92,7 @@ func TestRanges(t *testing.T) {
 	require.Equal(t, "3-", l.With(4, 11).String())
 	for _, bad := range []string{"0", "x", "5-3", "1,,2", "-3", "1-x", "99999999999999999999"} {
 		_, err := ParseRanges(bad)
-		require.ErrorContains(t, err, "want numbers", bad)
+		require.ErrorContains(t, err, "want positive numbers", bad)
 	}
 	_, err := ParseKnobs("loss,bug")
 	require.ErrorContains(t, err, `"bug": want crash, `)
@@ -102,7 +101,7 @@ func TestRanges(t *testing.T) {
 	require.Equal(t, "loss,wipe", s.String())
 }
 
-// TestWithout: what is left out does not happen, nor does what is skipped.
+// Disabled and skipped faults are never injected.
 func TestWithout(t *testing.T) {
 	for k := range numKnobs {
 		for seed := uint64(1); seed <= 3; seed++ {

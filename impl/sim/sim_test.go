@@ -48,7 +48,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// TestSeedsWithSnapshots: all that holds without them holds with them.
+// All checks also pass with snapshots.
 func TestSeedsWithSnapshots(t *testing.T) {
 	first, last := uint64(1), seeds(250)
 	if *seedFlag > 0 {
@@ -73,7 +73,7 @@ func TestSeedsWithSnapshots(t *testing.T) {
 	}
 }
 
-// TestSeedsWithMembers: and with voters that come and go.
+// All checks also pass with voter changes.
 func TestSeedsWithMembers(t *testing.T) {
 	first, last := uint64(1), seeds(60)
 	if *seedFlag > 0 {
@@ -90,7 +90,7 @@ func TestSeedsWithMembers(t *testing.T) {
 		}
 	}
 	t.Logf("%+v\n%s", total, &total.Pairs)
-	neverWas(t, &total.Pairs)
+	checkImpossiblePairs(t, &total.Pairs)
 	for i := VoterChangeDone; i < DiskStayedFull; i++ {
 		t.Logf("%-26s %d", i, total.Sometimes[i])
 		if last >= 60 {
@@ -99,7 +99,7 @@ func TestSeedsWithMembers(t *testing.T) {
 	}
 }
 
-// TestSeedsWithPauses: and with processes that stop and go on.
+// All checks also pass with paused processes.
 func TestSeedsWithPauses(t *testing.T) {
 	first, last := uint64(1), seeds(60)
 	if *seedFlag > 0 {
@@ -117,7 +117,7 @@ func TestSeedsWithPauses(t *testing.T) {
 		}
 		total.Add(&s)
 	}
-	neverWas(t, &total.Pairs)
+	checkImpossiblePairs(t, &total.Pairs)
 	for i := Paused; i < VoterChangeDone; i++ {
 		t.Logf("%-26s %d", i, total.Sometimes[i])
 		if last >= 60 {
@@ -126,8 +126,7 @@ func TestSeedsWithPauses(t *testing.T) {
 	}
 }
 
-// TestHeals: the cluster makes progress whenever faults stop, also in between, and within
-// the bounds in rounds.
+// Whenever faults stop, including in the middle of a run, the cluster makes progress within the bounds.
 func TestHeals(t *testing.T) {
 	var total Stats
 	for seed := uint64(1); seed <= seeds(30); seed++ {
@@ -140,10 +139,10 @@ func TestHeals(t *testing.T) {
 	require.NotZero(t, total.Slowest[2])
 }
 
-// recording is everything that a run gives.
+// recording holds the complete output of a run.
 type recording struct {
 	events, committed []byte
-	operations        []Operation // as they begin and as they end
+	operations        []Operation // both invocations and returns
 }
 
 func record(t *testing.T, cfg Config) (r recording, stats Stats) {
@@ -168,7 +167,7 @@ func record(t *testing.T, cfg Config) (r recording, stats Stats) {
 	return r, stats
 }
 
-// TestDeterminism: one seed, one run, byte by byte.
+// The same seed produces a byte-identical run.
 func TestDeterminism(t *testing.T) {
 	for seed := range seeds(40) {
 		cfg := Config{Seed: seed}
@@ -181,7 +180,7 @@ func TestDeterminism(t *testing.T) {
 		require.NotEmpty(t, a.events)
 		stats, err := Run(cfg, Sinks{})
 		require.NoError(t, err)
-		require.Equal(t, statsA, stats, "seed %d: a run depends on who watches it", seed)
+		require.Equal(t, statsA, stats, "seed %d: the sinks changed the run", seed)
 	}
 	a, _ := record(t, Config{Seed: 1})
 	b, _ := record(t, Config{Seed: 2})
@@ -211,7 +210,7 @@ type discard struct{}
 
 func (discard) Write(p []byte) (int, error) { return len(p), nil }
 
-// TestSetups: what the caller asks for, not the seed.
+// Explicit configuration overrides the seed's choices.
 func TestSetups(t *testing.T) {
 	for voters := 1; voters <= 5; voters++ {
 		for _, preVote := range []Choice{On, Off} {
@@ -232,7 +231,7 @@ func TestSetups(t *testing.T) {
 	}
 }
 
-// TestSteps: the limit ends the phase with faults.
+// The step limit ends the fault phase.
 func TestSteps(t *testing.T) {
 	all, err := Run(Config{Seed: 3}, Sinks{})
 	require.NoError(t, err)
@@ -242,15 +241,14 @@ func TestSteps(t *testing.T) {
 	require.Greater(t, some.Steps, int64(200))
 }
 
-// TestSinkError: a sink that fails ends the run.
+// A sink's error ends the run.
 func TestSinkError(t *testing.T) {
 	_, err := Run(Config{Seed: 3}, Sinks{Event: func(*event.Event) error { return os.ErrClosed }})
 	require.ErrorIs(t, err, os.ErrClosed)
 	require.ErrorContains(t, err, "seed 3")
 }
 
-// BenchmarkRun measures core steps with all that is around them: disk, network,
-// events, checks.
+// BenchmarkRun measures core steps, including the simulated disk, network, events and checks.
 func BenchmarkRun(b *testing.B) {
 	steps, events := int64(0), int64(0)
 	for seed := uint64(1); b.Loop(); seed++ {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// CheckVoter implements [driver.Hooks]: all replicas can do kraft.version 1, if they run.
+// CheckVoter implements [driver.Hooks]. Every running replica supports kraft.version 1.
 func (n *node) CheckVoter(client core.ClientID, v core.Voter) error {
 	if err := n.point(); err != nil {
 		return err
@@ -72,8 +72,7 @@ func (c *cluster) nextChange() {
 	}
 }
 
-// changeVoters asks a replica, mostly one that leads, for a change of the voter set, which may
-// be one that it refuses.
+// changeVoters requests a voter change from a replica, usually a leader. The change may be invalid.
 func (c *cluster) changeVoters() error {
 	if c.calm {
 		return nil
@@ -82,7 +81,7 @@ func (c *cluster) changeVoters() error {
 	r := &c.memberRNG
 	n, who := c.nodes[r.below(len(c.nodes))], c.nodes[r.below(len(c.nodes))]
 	if !r.chance(100) {
-		leaders := 0 // there may be one that others have replaced
+		leaders := 0 // a deposed leader may still consider itself the leader
 		for _, other := range c.nodes {
 			if other.up && other.core.State().Role == core.Leader {
 				if leaders++; r.below(leaders) == 0 {
@@ -113,14 +112,14 @@ func (c *cluster) changeVoters() error {
 	if err := n.input(&in, driver.Link{}); err != nil {
 		return err
 	}
-	// A leader that alone has a new set may come back after others have gone on without it.
-	if alone := n.up && n.raw.VoterSet().Offset >= n.core.State().HighWatermark; alone && r.chance(c.knobs.strand) && c.happens(Isolate, n, nil) {
+	// A leader with an unreplicated voter set may return after the others have moved on without that set.
+	if alone := n.up && n.raw.VoterSet().Offset >= n.core.State().HighWatermark; alone && r.chance(c.knobs.isolateLeader) && c.happens(Isolate, n, nil) {
 		c.partition(Isolate, n, r)
 	}
 	return nil
 }
 
-// changed takes the result of a change; false if it is that of a client.
+// changed handles the result of a voter change. It returns false if the result belongs to a client operation.
 func (c *cluster) changed(n *node, id core.ClientID, result core.Result) (is bool, err error) {
 	asked, is := c.changes[id]
 	if !is {
@@ -136,8 +135,8 @@ func (c *cluster) changed(n *node, id core.ClientID, result core.Result) (is boo
 	return true, nil
 }
 
-// meetVoters counts the voter changes in an event.
-func (c *cluster) meetVoters(n *node, e *event.Event) {
+// countVoterChanges counts the voter changes in an event.
+func (c *cluster) countVoterChanges(n *node, e *event.Event) {
 	if e.Args.Voter != nil {
 		switch own := e.Args.Voter.ID == int32(n.id); {
 		case e.Action == "AddVoter":

@@ -35,7 +35,7 @@ var core = []Defect{
 	// Commit.
 	{Name: "commit-old-epoch", Wrong: "the high watermark may cover no record of the leader's epoch", Edits: []Edit{
 		in("commit.go", "if hw <= l.epochStart || hw <= r.hw {", "if hw < l.epochStart || hw <= r.hw {"),
-		in("reads.go", "\tr.assert(r.hw > r.lead.epochStart, \"a read before a record of the epoch is committed\")\n", ""),
+		in("reads.go", "\tr.assert(r.hw > r.lead.epochStart, \"started a read before a record of the epoch was committed\")\n", ""),
 	}},
 	{Name: "commit-unflushed", Wrong: "a leader counts its unflushed records towards the high watermark", Edits: []Edit{
 		in("commit.go", "\thw := majorityOffset(l.scratch)\n", "\tl.scratch[r.self] = r.log.end\n\thw := majorityOffset(l.scratch)\n"),
@@ -134,7 +134,7 @@ var core = []Defect{
 	{Name: "transfer-outlives-epoch", Wrong: "a snapshot transfer resumes with the next leader's snapshot of the same id", Edits: []Edit{
 		in("snapshot_follower.go", "if s.id == id && s.epoch == r.epoch {", "if s.id == id {\n\t\ts.epoch = r.epoch"),
 		in("requests.go", "if r.receiving.id != NoSnapshot && r.receiving.epoch != r.epoch {", "if false {"),
-		in("snapshot_follower.go", "\tr.assert(s.epoch == r.epoch, \"a snapshot of another epoch's leader is installed\")\n", ""),
+		in("snapshot_follower.go", "\tr.assert(s.epoch == r.epoch, \"installed a snapshot from the leader of a different epoch\")\n", ""),
 	}},
 	{Name: "snapshot-is-progress", Wrong: "a fetch that is redirected to a snapshot counts as progress", Edits: []Edit{
 		in("fetch_leader.go", "\tif r.log.belowLog(m.Offset, m.LastEpoch) {\n",
@@ -150,8 +150,8 @@ var core = []Defect{
 		in("reads.go", "case rs.active && r.confirmations() >= majority(len(r.voters)):", "case rs.active:"),
 	}},
 	{Name: "read-old-hw", Wrong: "a new leader serves reads at the high watermark that it had as a follower", Edits: []Edit{
-		in("roles.go", "\tr.hw = UnknownOffset // until a record of this epoch is committed\n", ""),
-		in("reads.go", "\tr.assert(r.hw > r.lead.epochStart, \"a read before a record of the epoch is committed\")\n", ""),
+		in("roles.go", "\tr.hw = UnknownOffset // unknown until a record of this epoch is committed\n", ""),
+		in("reads.go", "\tr.assert(r.hw > r.lead.epochStart, \"started a read before a record of the epoch was committed\")\n", ""),
 	}},
 	{Name: "read-late-join", Wrong: "a read joins a confirmation round that is already in progress", Edits: []Edit{
 		in("reads.go", "\tr.reads.waiting = append(r.reads.waiting, in.Client)\n",

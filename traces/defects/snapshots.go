@@ -14,7 +14,7 @@ var further = []Defect{
 			"return offset == 0 || offset == l.start && epoch != first.Epoch || epoch < first.Epoch"),
 	}},
 	{Name: "start-uncommitted", Wrong: "a log may start at a snapshot that the replica does not have", Edits: []Edit{
-		in("snapshots.go", "\tif !l.holds(id) || id.End <= l.start {\n\t\treturn\n\t}\n\tr.assert(id.End <= r.hwFloor, \"the log start passes the high watermark\")\n\tr.assert(id.End <= l.flushed, \"the log start passes what is flushed\")\n",
+		in("snapshots.go", "\tif !l.holds(id) || id.End <= l.start {\n\t\treturn\n\t}\n\tr.assert(id.End <= r.hwFloor, \"the log start passed the high watermark\")\n\tr.assert(id.End <= l.flushed, \"the log start passed the flushed offset\")\n",
 			"\tif id.End <= l.start {\n\t\treturn\n\t}\n\tif id.End+1 <= l.flushed {\n\t\tid.End++\n\t}\n"),
 	}},
 	{Name: "start-deletes-first", Wrong: "snapshots before the new log start are deleted before it is stored", Edits: []Edit{

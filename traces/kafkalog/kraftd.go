@@ -19,7 +19,7 @@ var (
 	kraftdExit = regexp.MustCompile(`(?:^|\s)kraftd (?:start|format): (?:node (\d+): )?(.*)`)
 	// attribute matches key=value and key="value".
 	attribute = regexp.MustCompile(`^\s*([\w.]+)=("(?:[^"\\]|\\.)*"|\S*)`)
-	peerAt    = regexp.MustCompile(`[Nn]ode (\d+) at \S+: (?:its directory|of cluster|no TLS|it refuses|the voters)`)
+	peerAt    = regexp.MustCompile(`[Nn]ode (\d+) at \S+: (?:its directory|of cluster|belongs to cluster|no TLS|it refuses|this node's requests|the voters)`)
 )
 
 // inAttributes is like find, for a line of key=value pairs with a level and a message, as log/slog writes them.
@@ -108,7 +108,8 @@ func (t *builder) kraftdLine(n *nodeLog, l *line) {
 		t.add(l, &f)
 	case has("why") && l.level == "WARN":
 		f.kind, f.open, f.text = Reported, true, l.text+": "+l.attributes["why"]
-		if f.cause = diagnosis.Classify(f.text); strings.Contains(f.text, "this node is no voter") && f.cause == diagnosis.LostMajority {
+		observer := strings.Contains(f.text, "this node is no voter") || strings.Contains(f.text, "this node is not a voter")
+		if f.cause = diagnosis.Classify(f.text); observer && f.cause == diagnosis.LostMajority {
 			f.cause = ""
 		}
 		if m := peerAt.FindStringSubmatch(f.text); m != nil {

@@ -27,7 +27,7 @@ func TestRepeatedRequestsShrinkResponses(t *testing.T) {
 	now := core.Ticks(0)
 	for _, want := range []int64{8 << 20, 2 << 20, 512 << 10, 128 << 10, 32 << 10, 16 << 10, 16 << 10} {
 		require.Equal(t, want, chunk(tracker, now, 0))
-		now += 2000 // after the timeout, voters of Kafka start over with a Fetch
+		now += 2000 // after a timeout, a Kafka voter starts over with a Fetch
 		tracker.Request(now, 1, &core.Message{Kind: core.Fetch, From: core.ReplicaKey{ID: 2}, MaxBytes: 8 << 20})
 		tracker.Response(now, 2, &core.Message{Kind: core.Fetch, SnapshotID: served})
 	}

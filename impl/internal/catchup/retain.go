@@ -5,15 +5,15 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// DefaultBudget returns the bytes of log that suffice for any link that is faster than the writes.
-// While a snapshot is in transit, such writes add less than its size to the log that followed it.
-// While the replica reads that backlog, they add less than the same again. The constant is two
-// batches of the largest size.
+// DefaultBudget returns a log size in bytes that lets a replica catch up over any link that is faster than the
+// writes. During the snapshot transfer, the writes add less than the snapshot's size to the log after the snapshot.
+// While the replica reads that backlog, they add less than the backlog's size. The constant term allows for two
+// maximum-size batches.
 func DefaultBudget(snapshotBytes, bytesBetweenSnapshots int64) int64 {
 	return 2*(snapshotBytes+min(bytesBetweenSnapshots, 1<<60)) + 16<<20
 }
 
-// Log is what [Retain] needs to know of a log.
+// Log is the view of a log that [Retain] needs.
 type Log interface {
 	StartOffset() int64
 	BytesFrom(offset int64) int64
@@ -21,18 +21,18 @@ type Log interface {
 
 // Decision is the result of [Retain].
 type Decision struct {
-	// Start is the snapshot at whose end the log should start. Zero: the start stays.
+	// Start is the snapshot at whose end the log should start, or zero to keep the current start.
 	Start snapshot.ID
-	// HeldFor is the replica for which more is kept than retention allows, or NoReplica. While
-	// there is one, new snapshots should be postponed: each would take space and free none.
+	// HeldFor is the replica for which the log is kept beyond its retention, or NoReplica. While it is set, new
+	// snapshots should be postponed, because they would use space without freeing any.
 	HeldFor core.ReplicaID
-	// OverBudget are the replicas that lose the log that they need.
+	// OverBudget lists the replicas whose needed records are deleted because of the budget.
 	OverBudget []core.ReplicaID
 }
 
-// Retain limits retention, which would start the log at the end of the snapshot due, so that
-// replicas keep what they need, unless the log would then exceed budget bytes. The snapshots and
-// the needs are in ascending order.
+// Retain chooses the new log start. Retention alone would choose the end of the snapshot due. Retain keeps earlier
+// records that replicas need, unless the log would then exceed budget bytes. snapshots and needs must be in
+// ascending order.
 func Retain(l Log, snapshots []snapshot.ID, due snapshot.ID, needs []Need, budget int64) Decision {
 	d := Decision{Start: due, HeldFor: core.NoReplica}
 	start := l.StartOffset()

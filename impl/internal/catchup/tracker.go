@@ -49,11 +49,11 @@ type replica struct {
 	servedAt    core.Ticks
 	inTransit   bool // its connection is open, and no request has followed
 
-	limit int32 // of the size of responses; 0: none
+	limit int32 // size limit for responses, or 0 for none
 
-	needs    core.Offset // the log from here on; UnknownOffset: nothing
-	progress core.Ticks  // when it last made some
-	verifies core.Ticks  // how long it may verify a snapshot after that
+	needs    core.Offset // first offset that the replica needs, or UnknownOffset
+	progress core.Ticks  // when the replica last made progress
+	verifies core.Ticks  // extra time allowed for verifying a snapshot
 }
 
 // NewTracker returns a Tracker for a leader with the given timeouts.
@@ -83,7 +83,7 @@ func (t *Tracker) Request(now core.Ticks, conn core.ConnID, m *core.Message) {
 	}
 	quick := r.inTransit && now-r.servedAt < t.cfg.RequestTimeout/4
 	switch {
-	case m.Pipelined: // it repeats its offset by design
+	case m.Pipelined: // a pipelined fetch repeats its offset by design
 	case r.requested == r.served:
 		if r.servedBytes >= minResponse {
 			r.limit = int32(max(minResponse, r.servedBytes/4))
@@ -139,7 +139,7 @@ func (t *Tracker) Response(now core.Ticks, to core.ReplicaID, m *core.Message) {
 		}
 	case m.Diverging.Epoch >= 0:
 		r.needs, r.progress = m.Diverging.End, now
-	default: // it has the whole log
+	default: // the replica has the whole log
 		r.needs, r.progress = core.Offset(r.requested.at), now
 	}
 }

@@ -30,7 +30,7 @@ func Listening(t testing.TB, pid int) (addrs []string) {
 	require.NoError(t, err)
 	owned := map[string]bool{}
 	for _, fd := range fds {
-		if target, err := os.Readlink(fd); err == nil { // else it was closed meanwhile
+		if target, err := os.Readlink(fd); err == nil { // on error, the descriptor was closed in the meantime
 			owned[target] = true
 		}
 	}

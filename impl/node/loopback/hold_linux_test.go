@@ -12,13 +12,13 @@ import (
 // localPortRange is IP_LOCAL_PORT_RANGE, the ports that one socket may be given (Linux 6.3).
 const localPortRange = 51
 
-// Nobody is given a port that is held, and who names it can listen there, again and again.
+// The system never assigns a held port, but a listener can bind it explicitly, repeatedly.
 func TestHold(t *testing.T) {
 	addr, release, err := Hold()
 	require.NoError(t, err)
 	at, err := net.ResolveTCPAddr("tcp", addr)
 	require.NoError(t, err)
-	only := func(_, _ string, c syscall.RawConn) (err error) { // this port, and no other
+	only := func(_, _ string, c syscall.RawConn) (err error) { // restrict the socket to this port
 		if failed := c.Control(func(fd uintptr) {
 			err = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_IP, localPortRange, at.Port<<16|at.Port)
 		}); failed != nil {

@@ -1,10 +1,10 @@
-// Package loopback gives tests and demonstrations addresses of this machine that stay
-// theirs while nothing listens there: a node that is killed comes back where it was.
+// Package loopback reserves loopback addresses for tests and demos. An address stays reserved while nothing listens
+// on it, so a killed node can restart at the same address.
 package loopback
 
 import "testing"
 
-// Addr holds an address for as long as a test runs.
+// Addr reserves an address for the duration of a test.
 func Addr(t testing.TB) string {
 	t.Helper()
 	addr, release, err := Hold()

@@ -24,7 +24,7 @@ type Authority struct {
 	t    TB
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
-	// PEM is its certificate.
+	// PEM is the authority's certificate.
 	PEM string
 }
 

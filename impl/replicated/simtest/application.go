@@ -25,7 +25,7 @@ type application struct {
 	world    sim.World
 	random   *rand.Rand
 	machines map[int]*session.Machine
-	results  map[int64][]byte // of the command at each offset, at the first node that applied it
+	results  map[int64][]byte // each offset's result on the first node that applied it
 	busy     int              // clients with an operation in progress
 }
 
@@ -58,8 +58,8 @@ func (a *application) Apply(node int, offset int64, record []byte) error {
 	return nil
 }
 
-// apply applies a record. Now and then it does so between Snapshot and the writing of that snapshot, and
-// checks that a machine restored from it gives the same result for the record.
+// apply applies a record. Occasionally it does so between calling Snapshot and writing that snapshot, and checks
+// that a machine restored from the snapshot returns the same result.
 func (a *application) apply(node int, offset int64, record []byte) error {
 	m := a.machines[node]
 	h, command, ok := session.ParseCommand(record)
@@ -74,7 +74,7 @@ func (a *application) apply(node int, offset int64, record []byte) error {
 	if err := cmp.Or(m.Apply(offset, record), restored.Load(write)); err != nil {
 		return err
 	}
-	restored.Apply(offset, record) // it has just succeeded
+	restored.Apply(offset, record) // cannot fail: the same record was just applied
 	want, _ := m.Result(h, offset)
 	if got, _ := restored.Result(h, offset); !bytes.Equal(got, want) {
 		return fmt.Errorf("the command %.200q returned %.200q, but %.200q after a snapshot: Snapshot must copy the state, or Snapshot and Restore lose state, or Apply is not deterministic", command, want, got)
@@ -101,7 +101,7 @@ func (a *application) Load(node int, records [][]byte) error {
 	})
 }
 
-// client has one operation at a time. Its first opens its session.
+// client runs one operation at a time. Its first operation opens its session.
 type client struct {
 	*application
 	id      int
@@ -168,7 +168,7 @@ func (c *client) attempt(op *porcupine.Operation) error {
 	return nil
 }
 
-// query answers a query at a node, once that has applied the log up to the read index.
+// query answers a query at a node, after the node has applied the log up to the read index.
 func (c *client) query(op *porcupine.Operation, node int, index int64) error {
 	switch {
 	case c.pending != op:

@@ -26,7 +26,7 @@ type Op struct {
 	Input []byte
 }
 
-// Config of a run. New, Next and Model are required.
+// Config configures a run. New, Next and Model are required.
 type Config struct {
 	Seed uint64
 	// New returns an empty machine. It is called for each start of a node.
@@ -35,11 +35,11 @@ type Config struct {
 	Next func(r *rand.Rand) Op
 	// Model specifies the machine. Its Step gets an [Op] as input, and the result as a []byte.
 	Model porcupine.Model
-	// Nodes is the number of voters, 1 to 9. 0: 3.
+	// Nodes is the number of voters, 1 to 9. The default is 3.
 	Nodes int
-	// Clients is the number of concurrent clients. 0: 4.
+	// Clients is the number of concurrent clients. The default is 4.
 	Clients int
-	// Duration is how long there are faults, in virtual time. 0: 5 seconds.
+	// Duration is the virtual time during which faults are injected. The default is 5 seconds.
 	Duration time.Duration
 }
 
@@ -55,7 +55,7 @@ type Report struct {
 // checkTimeout bounds porcupine's search.
 const checkTimeout = 5 * time.Minute
 
-// Run makes one run. The error names the seed and what went wrong.
+// Run runs one simulation. The error names the seed and the failure.
 func Run(cfg Config) (Report, error) {
 	if cfg.New == nil || cfg.Next == nil || cfg.Model.Init == nil || cfg.Model.Step == nil && cfg.Model.StepContext == nil {
 		return Report{}, errors.New("simtest: Config needs New, Next, and a Model with Init and Step")
@@ -82,7 +82,7 @@ func Run(cfg Config) (Report, error) {
 	return a.Report, err
 }
 
-// firstIllegal describes the earliest operation to return that is in no longest linearizable prefix.
+// firstIllegal describes the earliest-returning operation that is not part of any longest linearizable prefix.
 func firstIllegal(model porcupine.Model, history []porcupine.Operation) string {
 	_, info := porcupine.CheckOperationsVerbose(model, history, checkTimeout)
 	explained := map[[2]int64]bool{}

@@ -9,9 +9,8 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Both ends of a connection must name it alike in their traces. The accepting end learns the name from
-// the client id of the request header, which Kafka's format has room for:
-// quorate-<id>-<incarnation>-<counter>.
+// Both ends of a connection must use the same name for it in their traces. The accepting end reads the name from
+// the client id in the request header: quorate-<id>-<incarnation>-<counter>.
 
 // ClientPrefix starts the client ids of this project's nodes.
 const ClientPrefix = "quorate-"
@@ -21,8 +20,8 @@ func ClientID(c event.Conn) string {
 	return fmt.Sprintf("%s%d-%d-%d", ClientPrefix, c.From, c.Inc, c.N)
 }
 
-// ParseClientID returns the name of the connection that self accepted; false if the
-// other end is not a replica of ours.
+// ParseClientID returns the name of a connection that self accepted. It returns false if the other end is not a
+// Quorate replica.
 func ParseClientID(s string, self core.ReplicaID) (event.Conn, bool) {
 	rest, ok := strings.CutPrefix(s, ClientPrefix)
 	parts := strings.Split(rest, "-")

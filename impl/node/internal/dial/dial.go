@@ -1,4 +1,4 @@
-// Package dial connects to nodes of a quorum, of this project or of Kafka.
+// Package dial connects to Quorate and Kafka nodes.
 package dial
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// versionsCorrelation is that of the first request on a connection; the core counts from 1.
+// versionsCorrelation is the correlation id of a connection's first request. The core's ids start at 1.
 const versionsCorrelation = -1
 
 // ErrTLS wraps the errors of a TLS handshake.
@@ -32,7 +32,7 @@ type Dialer struct {
 	TLS   *ssl.TLS   // nil: none
 	Login sasl.Login // zero: no SASL
 	Codec *wire.Codec
-	// Connect opens a connection. Nil: TCP.
+	// Connect opens a connection. The default is plain TCP.
 	Connect func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
@@ -64,7 +64,7 @@ func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, n
 	raw.SetDeadline(time.Now().Add(timeout))
 	c := &Conn{Conn: raw, codec: d.Codec, name: name, addr: addr, forget: forget}
 	if d.TLS != nil {
-		host, _, _ := net.SplitHostPort(addr) // it was dialled
+		host, _, _ := net.SplitHostPort(addr) // addr is valid, because the dial succeeded
 		secure := tls.Client(raw, d.TLS.Client(host))
 		if err := secure.HandshakeContext(within); err != nil {
 			c.Close()

@@ -27,8 +27,8 @@ func (c *endless) AfterFunc(func()) (stop func() bool) {
 	return func() bool { c.waiting.Add(-1); return true }
 }
 
-// A node dials with one context for all its life. That keeps nothing of a connection that was
-// closed, or that never got an answer.
+// A node dials with one long-lived context. The context must not retain connections that were closed or never got a
+// response.
 func TestContextKeepsNothing(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -13,7 +13,7 @@ import (
 // ErrStopped is the error of a node that was closed or killed.
 var ErrStopped = errors.New("node is stopped")
 
-// Group is the goroutines of one node.
+// Group tracks the goroutines of one node.
 type Group struct {
 	sync.WaitGroup
 	// Ctx ends when the node stops.

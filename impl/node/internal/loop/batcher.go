@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// Writers that shared a batch often return together. If the first of them began the next batch at once,
-// it would cost a flush at every node, and the others would wait for it. So the next batch waits until
-// each has taken its result, but at most batchWait, because a machine may be slow or a writer gone. A
-// lone writer causes no wait.
+// Writers that shared a batch often write again together. If the first of them started the next batch immediately,
+// that batch would cost a flush on every node and delay the other writers. So the next batch waits until every
+// writer has collected its result, but at most batchWait, because the state machine may be slow or a writer may
+// have left. A single writer causes no wait.
 
 const batchWait = time.Millisecond
 
 // batcher counts the writers of a committed batch.
 type batcher struct {
-	left  atomic.Int32 // that have yet to take their results
+	left  atomic.Int32 // writers that have not collected their results
 	until time.Time
 }
 
@@ -28,8 +28,8 @@ func newBatcher(writers int) *batcher {
 	return g
 }
 
-// returns records that a writer has its result, and reports whether it was the last.
-func (g *batcher) returns() bool { return g != nil && g.left.Add(-1) == 0 }
+// writerDone records that a writer has its result, and reports whether it was the last.
+func (g *batcher) writerDone() bool { return g != nil && g.left.Add(-1) == 0 }
 
 // waiting reports whether the next batch still waits.
 func (g *batcher) waiting() bool { return g != nil && g.left.Load() > 0 && time.Now().Before(g.until) }

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// committedOps are the operations that are committed and wait for the state machine.
+// committedOps holds the committed operations that are waiting for the state machine.
 type committedOps struct {
 	mu      sync.Mutex
 	waiting []committedOp // guarded by mu

@@ -17,7 +17,7 @@ var _ driver.Hooks = (*stepper)(nil)
 
 func (l *stepper) Record(e *event.Event) error {
 	if l.trace == nil {
-		return nil // it ended within this step
+		return nil // the recording ended during this step
 	}
 	err := l.trace.Write(e)
 	if err == nil {
@@ -32,7 +32,7 @@ func (l *stepper) Record(e *event.Event) error {
 	}
 	l.group.Log().Error("stopped recording: the trace cannot be written", "node", l.id, "error", err)
 	l.replica.Trace(false)
-	l.endTrace() // its error is the one just logged
+	l.endTrace() // its error was just logged
 	return nil
 }
 
@@ -54,7 +54,7 @@ func (l *stepper) VerifySnapshot(id core.SnapshotID, transfer int64) error {
 	n.group.Go(func() {
 		n.verifying.Add(1)
 		defer n.verifying.Add(-1)
-		defer n.RecordContact() // no request was sent meanwhile, so the leader was not silent
+		defer n.RecordContact() // no request was sent during verification, so do not count it as leader silence
 		in := input{}
 		in.Kind, in.SnapshotID, in.Transfer = core.InputSnapshotVerified, id, transfer
 		switch err := n.cfg.Driver.VerifySnapshot(id); {

@@ -1,4 +1,4 @@
-// Package loop runs a replica core: it feeds it inputs, one at a time, and carries out its effects.
+// Package loop runs a replica core. It delivers inputs one at a time and executes the effects.
 //
 // The loop has no goroutine of its own. The goroutine that brings an input runs the step, unless another
 // one is running steps (turns.go):
@@ -37,11 +37,11 @@ const (
 	closeTimeout = time.Second
 )
 
-// Config of a Loop.
+// Config configures a Loop.
 type Config struct {
 	Core        core.Config // with all timeouts set
 	Incarnation int32
-	Start       time.Time // when the clock of the core began
+	Start       time.Time // the origin of the core's clock
 	Driver      *driver.Driver
 	// Dir is the node's directory, LogDir that of its log.
 	Dir, LogDir string
@@ -84,10 +84,10 @@ type Loop struct {
 	idle  chan *stepper // holds the stepper between turns
 	wake  chan struct{} // wakes a worker
 	timer *time.Timer
-	busy  atomic.Bool // appends stay in their queue
+	busy  atomic.Bool // if set, appends stay in their queue
 
 	inputs  chan input
-	ops     chan *Op // other than appends
+	ops     chan *Op // operations other than appends
 	appends chan *Op
 	asks    chan func(*stepper)
 	resigns chan struct{}
@@ -100,7 +100,7 @@ type Loop struct {
 	verifying    atomic.Int32 // received snapshots that are being verified
 	lastContact  atomic.Int64 // when the leader answered last, in nanoseconds after the start
 
-	stepper *stepper // for Run and Close, which no turn overlaps
+	stepper *stepper // used by Run and Close, which never overlap a turn
 }
 
 // New creates the replica. Nothing is written or sent before [Loop.Run].
@@ -152,11 +152,11 @@ func (n *Loop) Run() {
 	n.group.Go(n.worker)
 	n.group.Go(func() { n.checkpointer.run(n) })
 	l.begin()
-	l.settle(l.carryOut(nil))
-	n.rest(l)
+	l.settle(l.execute(nil))
+	n.release(l)
 	n.flusher.run(n)
 	n.worker()
-	<-n.idle // no further turn
+	<-n.idle // take the stepper, so that no further turn starts
 	close(n.Ended)
 	l.abandon()
 }
@@ -225,7 +225,7 @@ func (n *Loop) ask(f func(*stepper)) bool {
 	}
 }
 
-// WithHooks calls f between two steps, and then sends what its hooks have queued.
+// WithHooks calls f between two steps, and then sends the messages that f queued through the hooks.
 func (n *Loop) WithHooks(f func(driver.Hooks) error) (err error) {
 	if !n.ask(func(l *stepper) {
 		err = f(l)
@@ -238,7 +238,7 @@ func (n *Loop) WithHooks(f func(driver.Hooks) error) (err error) {
 	return err
 }
 
-// Needs returns what a leader must retain for the replicas that are catching up.
+// Needs returns the log offsets that a leader must retain for replicas that are catching up.
 func (n *Loop) Needs() (needs []catchup.Need) {
 	n.ask(func(l *stepper) {
 		if l.replica.State().Role == core.Leader {
@@ -248,7 +248,7 @@ func (n *Loop) Needs() (needs []catchup.Need) {
 	return needs
 }
 
-// Failing returns since when each peer has been unreachable, or the zero time.
+// Failing returns the time at which each peer became unreachable, or the zero time.
 func (n *Loop) Failing() (since map[core.ReplicaID]time.Time) {
 	n.ask(func(*stepper) { since = n.pool.Failing() })
 	return since
@@ -263,5 +263,5 @@ func (n *Loop) Verifying() bool { return n.verifying.Load() > 0 }
 // RecordContact records that the leader has answered.
 func (n *Loop) RecordContact() { n.lastContact.Store(int64(time.Since(n.cfg.Start))) }
 
-// LastContact returns when the leader answered last, as the time since the start.
+// LastContact returns the time of the leader's last response, measured from the node's start.
 func (n *Loop) LastContact() time.Duration { return time.Duration(n.lastContact.Load()) }

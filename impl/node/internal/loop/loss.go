@@ -10,13 +10,13 @@ import (
 // LossError stops a node whose leader lacks committed records. The node's log was not truncated.
 type LossError struct {
 	core.Loss
-	// Dir is where the log is.
+	// Dir is the log directory.
 	Dir string
 }
 
 func (e *LossError) Error() string {
 	return fmt.Sprintf("%s: offsets %d to %d are committed, but replica %d, the leader of epoch %d, lacks them: most voters have lost their disks, or were not voters before. "+
-		"Nothing was cut. To keep them, stop all voters and run kraftd recover (docs/recovery.md); to give them up, move the directory away and start again",
+		"Nothing was truncated. To keep the records, stop all voters and run kraftd recover (docs/recovery.md); to discard them, move the directory away and restart",
 		e.Dir, e.From, e.To, e.Leader, e.Epoch)
 }
 
@@ -34,9 +34,9 @@ func (l *stepper) logTruncation(was, is *State) {
 	if is.LogEnd >= was.LogEnd {
 		return
 	}
-	level, what := slog.LevelInfo, "cut off records that were not committed"
+	level, what := slog.LevelInfo, "truncated uncommitted records"
 	if was.HighWatermark < 0 && was.Snapshot == core.NoSnapshot && l.cfg.Driver.Disk().Committed == 0 {
-		level, what = slog.LevelWarn, "cut off records that the leader does not have, and that may have been committed"
+		level, what = slog.LevelWarn, "truncated records that the leader does not have, and that may have been committed"
 	}
 	l.group.Log().Log(l.group.Ctx, level, what, "node", int(l.id), "from", int64(is.LogEnd), "to", int64(was.LogEnd), "leader", int(is.Leader), "epoch", int(is.Epoch))
 }

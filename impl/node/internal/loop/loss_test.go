@@ -10,7 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A leader logs the records that it lacks: at ERROR if the replica knows it to be committed.
+// A leader logs when a replica has records that the leader lacks, at ERROR level if the replica knows that they are
+// committed.
 func TestLeaderWithoutCommittedRecords(t *testing.T) {
 	var captured bytes.Buffer
 	l := newStepper(Config{}, lifecycle.New(slog.New(slog.NewTextHandler(&captured, nil))))

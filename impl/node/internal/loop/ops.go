@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 )
 
-// Limits of a group of appends that the core gets as one.
+// Limits on a group of appends that is passed to the core as one input.
 const (
 	groupRecords = 1000
 	groupBytes   = 1 << 20
@@ -21,11 +21,11 @@ const (
 type Op struct {
 	records  [][]byte
 	size     int
-	epoch    int32       // the only epoch in which to append; 0: any
-	change   *core.Input // of the voter set, or nil
-	done     chan Result // room for one
-	taken    atomic.Bool // by the loop, or withdrawn by its caller
-	sequence *Sequence   // nil if the append stands alone
+	epoch    int32       // the epoch required for the append, or 0 for any
+	change   *core.Input // a voter set change, or nil
+	done     chan Result // buffered, with capacity 1
+	taken    atomic.Bool // set when the loop claims the operation or its caller withdraws it
+	sequence *Sequence   // nil unless the append is part of a sequence
 }
 
 // Sequence links appends of one writer: after one has failed, the later ones fail too.
@@ -69,7 +69,7 @@ func NewAppend(epoch int32, records [][]byte, sequence *Sequence) (*Op, *Failure
 	size := 0
 	for _, r := range records {
 		if len(r) == 0 {
-			// Kafka's reader takes a record without a value for a broken one.
+			// Kafka's reader treats a record without a value as corrupt.
 			return nil, &Failure{Code: core.InvalidRequest, Leader: core.NoReplica, Reason: "a record is empty: each needs at least one byte"}
 		}
 		size += len(r)
@@ -97,7 +97,7 @@ func (n *Loop) Submit(ctx context.Context, op *Op) *Failure {
 		queue = n.appends
 	}
 	select {
-	case queue <- op: // there is room, most of the time
+	case queue <- op: // fast path: the queue has room
 	default:
 		select {
 		case queue <- op:
@@ -111,15 +111,15 @@ func (n *Loop) Submit(ctx context.Context, op *Op) *Failure {
 		n.wakeWorker()
 	}
 	select {
-	case <-n.Ended: // the loop may have emptied the queue before
+	case <-n.Ended: // the loop may already have drained the queue
 		n.refuseAll()
 	default:
 	}
 	return nil
 }
 
-// Await waits for the result of an operation. An append always gets one, also when the node stops, and
-// waiting without a select saves a twentieth of a commit's cost.
+// Await waits for the result of an operation. An append always gets a result, even if the node stops. Waiting
+// without a select saves 5 % of a commit's cost.
 func (n *Loop) Await(ctx context.Context, op *Op) Result {
 	if op.records != nil && ctx.Done() == nil {
 		return n.recycle(op, <-op.done)
@@ -144,7 +144,7 @@ func (n *Loop) Await(ctx context.Context, op *Op) Result {
 
 // recycle returns a finished append to the pool.
 func (n *Loop) recycle(op *Op, r Result) Result {
-	if r.with.returns() {
+	if r.with.writerDone() {
 		n.wakeWorker()
 	}
 	if op.records != nil {
@@ -155,9 +155,9 @@ func (n *Loop) recycle(op *Op, r Result) Result {
 	return r
 }
 
-// append gives the core all records that wait, in one batch up to a limit: they share a flush and
-// the way to the followers. This is where the records of several clients come together. While a
-// batch is under way, the loop leaves those that come in the queue ([core.Replica.Busy], [batcher]).
+// append passes all waiting records to the core as one batch, up to a size limit, so that several clients share one
+// flush and one round trip. While a batch is in flight, new appends stay in the queue ([core.Replica.Busy],
+// [batcher]).
 func (l *stepper) append(op *Op) error {
 	waiting := 1 + len(l.appends)
 	group, records, size := make([]*Op, 0, waiting), make([][]byte, 0, waiting), 0
@@ -226,7 +226,7 @@ func (l *stepper) take(op *Op) bool {
 	return true
 }
 
-// fail ends an operation, and the later ones of its sequence.
+// fail fails an operation and the later operations of its sequence.
 func (op *Op) fail(err *Failure) {
 	if op.sequence != nil {
 		op.sequence.broken = err
@@ -290,7 +290,7 @@ func (l *stepper) finish() {
 	l.results = l.results[:0]
 }
 
-// abandon ends the operations that wait when the node has ended.
+// abandon fails the pending operations after the node has stopped.
 func (l *stepper) abandon() {
 	for _, group := range l.waiting {
 		for _, op := range group {
@@ -307,7 +307,7 @@ func (op *Op) stop(seen bool) {
 	op.done <- Result{Err: &Failure{Unknown: seen && op.writes(), Leader: core.NoReplica, Cause: lifecycle.ErrStopped}}
 }
 
-// refuseAll ends the operations that no loop will take.
+// refuseAll fails the operations that are still queued after the loop has ended.
 func (n *Loop) refuseAll() {
 	for {
 		var op *Op

@@ -17,17 +17,17 @@ func outcome(t *testing.T, f *Failure) bool {
 	return f.Unknown
 }
 
-// An append that the core may have seen is in doubt; a read, or what never left the
-// queue, is not.
+// An append that may have reached the core has an unknown outcome. A read, or an operation that never left the
+// queue, does not.
 func TestOutcomes(t *testing.T) {
 	canceled, cancel := context.WithCancel(context.Background())
 	cancel()
-	idle := func(room int) *Loop { // one whose loop does not look
+	idle := func(room int) *Loop { // idle returns a loop that never reads its queues.
 		n := newStepper(Config{}, lifecycle.New(nil)).Loop
 		n.ops, n.appends = make(chan *Op, room), make(chan *Op, room)
 		return n
 	}
-	taking := func(end func(*Loop, *Op)) *Loop { // one whose loop takes all, and answers nothing
+	taking := func(end func(*Loop, *Op)) *Loop { // taking returns a loop that dequeues every operation and completes none.
 		n := idle(0)
 		t.Cleanup(func() { n.group.Fail(nil) })
 		go func() {
@@ -55,7 +55,7 @@ func TestOutcomes(t *testing.T) {
 		require.Equal(t, wantAppend, appended)
 		require.False(t, read)
 	}
-	check(false, idle(0), canceled) // nobody took it
+	check(false, idle(0), canceled) // the operation was never dequeued
 	stopped := idle(0)
 	stopped.group.Fail(nil)
 	check(false, stopped, context.Background())
@@ -72,7 +72,7 @@ func TestOutcomes(t *testing.T) {
 		op.stop(true)
 	}), context.Background())
 
-	// What waits when the node stops: with the core, and in the queue.
+	// The node stops with operations pending in the core and in the queue.
 	op := func(values ...string) *Op {
 		o := &Op{done: make(chan Result, 1)}
 		for _, v := range values {
@@ -93,7 +93,7 @@ func TestOutcomes(t *testing.T) {
 		require.Equal(t, want, outcome(t, r.Err), "%d", i)
 	}
 
-	// What the core says.
+	// The core's results are passed to the caller.
 	var out core.Effects
 	replica, err := core.New(core.Config{ID: 1}, core.DiskState{}, 0, &out)
 	require.NoError(t, err)
@@ -115,14 +115,14 @@ func TestBatcher(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		require.False(t, newBatcher(1).waiting())
 		g := newBatcher(2)
-		require.False(t, g.returns())
+		require.False(t, g.writerDone())
 		require.True(t, g.waiting())
-		require.True(t, g.returns())
+		require.True(t, g.writerDone())
 		require.False(t, g.waiting())
 	})
 }
 
-// An only voter has no timer, and is seen to be well all the same.
+// A sole voter has no timer, but its loop still steps, so the Observer sees that it is alive.
 func TestStepsWithoutTimers(t *testing.T) {
 	l := newStepper(Config{Start: time.Now()}, nil)
 	l.effects.Wake = core.Never

@@ -15,13 +15,13 @@ type Stall uint8
 
 // Reasons for stalls.
 const (
-	// StallSnapshotDeleted: the leader deleted the snapshot in transit.
+	// StallSnapshotDeleted means that the leader deleted the snapshot during the transfer.
 	StallSnapshotDeleted Stall = iota
-	// StallLogDeleted: the leader deleted the log after the snapshot that the follower installed.
+	// StallLogDeleted means that the leader deleted the log after the snapshot that the follower installed.
 	StallLogDeleted
-	// StallSnapshotCorrupt: the snapshot that arrived is corrupt.
+	// StallSnapshotCorrupt means that the received snapshot is corrupt.
 	StallSnapshotCorrupt
-	// StallResponseLost: responses do not arrive whole, or have a corrupt batch.
+	// StallResponseLost means that responses arrive incomplete or have a corrupt batch.
 	StallResponseLost
 	// StallKinds is the number of reasons.
 	StallKinds
@@ -51,14 +51,14 @@ const (
 
 // stallMonitor records why the follower makes no progress.
 type stallMonitor struct {
-	stalled atomic.Bool // Text is not empty
+	stalled atomic.Bool // set while state.Text is not empty
 
 	mu     sync.Mutex
 	state  Stalls    // guarded by mu
-	last   time.Time // of the last setback; guarded by mu
+	last   time.Time // time of the last setback; guarded by mu
 	logged time.Time // guarded by mu
 
-	// Of the loop.
+	// The following fields are owned by the loop.
 	lost      int  // consecutive fetches from the leader that failed
 	installed bool // a snapshot was installed, and the follower has not reached the leader's high watermark since
 }
@@ -91,7 +91,7 @@ func (n *Loop) stall(reason Stall, format string, args ...any) {
 	m.stalled.Store(true)
 	if !known {
 		m.logged = time.Now()
-		n.group.Log().Warn("this follower does not catch up", "node", int(n.id), "reason", reason.String(), "why", m.state.Text)
+		n.group.Log().Warn("this follower is not catching up", "node", int(n.id), "reason", reason.String(), "why", m.state.Text)
 	}
 }
 

@@ -23,19 +23,19 @@ type stepper struct {
 	*Loop
 	replica  *core.Replica
 	effects  core.Effects
-	steps    int64     // as the driver counts them
-	began    time.Time // of the step in progress, if there is an Observer
+	steps    int64     // the driver's step count
+	began    time.Time // start of the current step, if there is an Observer
 	inbound  map[core.ConnID]*inboundRequest
 	sends    []send
-	catchUp  *catchup.Tracker // of the replicas that fetch from this one
+	catchUp  *catchup.Tracker // tracks the replicas that fetch from this node
 	voterSet *core.VoterSet   // as last passed to UseVoters
-	followed *core.ReplicaID  // the leader so far, of a node without a cluster id
+	followed *core.ReplicaID  // the first leader followed while the cluster id is unknown
 
 	// Operations of clients.
 	client  core.ClientID
 	waiting map[core.ClientID][]*Op
 	results []finished
-	batcher *batcher // of the batch that was committed last
+	batcher *batcher // writers of the last committed batch
 
 	// When the next step is due, since the start. The timer may fire earlier, because resetting it
 	// costs more than a needless wake-up.
@@ -43,15 +43,15 @@ type stepper struct {
 	fires   time.Duration // when the timer fires; 0: it has fired
 	settled int64         // the step after which due was set
 
-	flush *core.Input // the input that follows the flush that is due; nil: none is
-	more  bool        // of the last input
+	flush *core.Input // the input to deliver after the pending flush, or nil
+	more  bool        // input.more of the last input
 
 	// The recording.
 	trace    *event.Writer // nil: none
 	pending  *pending.File // nil: no trace
-	optional bool          // the node goes on if the trace cannot be written
+	optional bool          // keep running if the trace cannot be written
 
-	// A close in progress.
+	// The state of a clean stop in progress.
 	resigned bool
 	deadline time.Time
 }
@@ -61,7 +61,7 @@ type input struct {
 	core.Input
 	link     driver.Link
 	from     *peers.Conn  // InputResponse, InputRequestFailed
-	broken   error        // the error that ended from, if any
+	broken   error        // the error that closed the connection, if any
 	accepted *server.Conn // InputRequest
 	header   wire.Header
 	more     bool // the next response has already arrived
@@ -79,8 +79,8 @@ type send struct {
 type inboundRequest struct {
 	on     *server.Conn
 	header wire.Header
-	link   driver.Link // as the trace names the connection
-	has    position    // of the sender's log
+	link   driver.Link // the connection's name in the trace
+	has    position    // the end of the sender's log
 }
 
 // do runs a step, unless the node has stopped.
@@ -132,7 +132,7 @@ const StepsWithin = time.Second
 func (l *stepper) untilWake() time.Duration {
 	d := StepsWithin
 	if l.effects.Wake != core.Never {
-		// Ticks are rounded down: wake in the tick after, never before.
+		// Ticks are rounded down, so wake in the following tick and never early.
 		d = min(d, time.Duration(l.effects.Wake)*time.Millisecond-time.Since(l.cfg.Start))
 	}
 	if l.resigned {
@@ -188,7 +188,7 @@ func (l *stepper) step(in *input) error {
 	}); err != nil {
 		return err
 	}
-	if err := l.carryOut(in); err != nil {
+	if err := l.execute(in); err != nil {
 		return err
 	}
 	if served, ok := l.cfg.Driver.Served(); ok {
@@ -212,8 +212,8 @@ func (l *stepper) guarded(call func() error) (err error) {
 	return call()
 }
 
-// carryOut carries out the effects of a step: storage and trace first, then messages and results.
-func (l *stepper) carryOut(in *input) error {
+// execute executes the effects of a step: storage and trace first, then messages and results.
+func (l *stepper) execute(in *input) error {
 	l.steps++
 	if in == nil {
 		in = &input{}

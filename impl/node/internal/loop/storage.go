@@ -30,8 +30,8 @@ func (f *flusher) waits() bool {
 	return f.id != 0 && !f.busy
 }
 
-// next takes the requested flush. The goroutine that has begun flushing continues until none is left,
-// and no other begins meanwhile.
+// next returns the requested flush. Once a goroutine has begun flushing, it continues until no request is left, and
+// no other goroutine starts.
 func (f *flusher) next(begun bool) (flushed core.Input, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -43,7 +43,7 @@ func (f *flusher) next(begun bool) (flushed core.Input, ok bool) {
 	return flushed, f.busy
 }
 
-// run flushes as long as that is asked for.
+// run flushes the log until no flush is requested.
 func (f *flusher) run(n *Loop) {
 	for begun := false; ; begun = true {
 		flushed, ok := f.next(begun)

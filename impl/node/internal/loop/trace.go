@@ -30,8 +30,8 @@ func (t *tracing) begin(path string) {
 	t.path.Store(&path)
 }
 
-// Tracing is the file to which events are appended, empty if none are, and how many were
-// since the start of the process or of the recording.
+// Tracing returns the trace file, or "" if the node is not recording, and the number of events since the start of
+// the process or of the recording.
 func (n *Loop) Tracing() (path string, events int64) {
 	if p := n.tracing.path.Load(); p != nil {
 		path = *p
@@ -138,7 +138,7 @@ func (n *Loop) Self() event.Node {
 type Recording struct {
 	Writer  *event.Writer
 	Pending *pending.File // may be nil
-	// Optional: the node keeps running if the trace cannot be written.
+	// Optional keeps the node running if the trace cannot be written.
 	Optional bool
 }
 

@@ -7,9 +7,9 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 )
 
-// Between steps the loop rests in a channel. A goroutine with an input takes it out, runs the step and
-// puts it back, which saves waking another goroutine. Clients leave their steps to a worker, because a
-// step can block on a disk and they must not wait beyond their contexts.
+// Between steps, the stepper is parked in a channel. A goroutine with an input takes the stepper, runs the step and
+// puts it back, which avoids waking another goroutine. Clients delegate their steps to a worker, because a step can
+// block on the disk and a client must not wait beyond its context.
 
 // give hands an input to the loop. It returns false if the node is stopping.
 func (n *Loop) give(in input) bool {
@@ -25,8 +25,8 @@ func (n *Loop) give(in input) bool {
 	}
 }
 
-// turn runs the queued steps if the loop is resting, starting with in unless other inputs are queued
-// before it.
+// turn runs the queued steps if the loop is idle. It starts with the input in, unless other inputs are already
+// queued.
 func (n *Loop) turn(in *input) (done bool) {
 	select {
 	case l := <-n.idle:
@@ -34,7 +34,7 @@ func (n *Loop) turn(in *input) (done bool) {
 			l.do(func() error { return l.step(in) })
 		}
 		l.work()
-		n.rest(l)
+		n.release(l)
 		if n.flusher.waits() {
 			n.wakeWorker()
 		}
@@ -43,8 +43,8 @@ func (n *Loop) turn(in *input) (done bool) {
 	return done
 }
 
-// rest puts the loop back, and wakes a worker if inputs have arrived meanwhile.
-func (n *Loop) rest(l *stepper) {
+// release returns the stepper to its channel, and wakes a worker if inputs have arrived in the meantime.
+func (n *Loop) release(l *stepper) {
 	n.idle <- l
 	if len(n.inputs) > 0 || len(n.appends) > 0 && !n.busy.Load() {
 		n.wakeWorker()
@@ -75,7 +75,7 @@ func (n *Loop) worker() {
 		case l := <-n.idle:
 			l.do(func() error { return step(l) })
 			l.work()
-			n.rest(l)
+			n.release(l)
 		case <-n.Ended:
 			return
 		}
@@ -83,7 +83,7 @@ func (n *Loop) worker() {
 	}
 }
 
-// maxStepsPerTurn bounds the steps that are done in one go, so that others have their turn.
+// maxStepsPerTurn limits the steps in one turn, so that other goroutines can run the loop.
 const maxStepsPerTurn = 16
 
 // work runs the queued steps.
@@ -107,7 +107,7 @@ func (l *stepper) work() {
 	}
 }
 
-// tick gives the core the time, if it is due.
+// tick delivers InputTick to the core if a timer is due.
 func (l *stepper) tick() error {
 	l.fires = 0
 	if time.Since(l.cfg.Start) < l.due {

@@ -20,8 +20,8 @@ type AddressBook struct {
 		id core.ReplicaID
 		at wire.Endpoint
 	}
-	// alternates holds the bootstrap address of each voter, and moved whether it is used because the
-	// voter was not found at its address in the voter set; guarded by mu.
+	// alternates holds each voter's bootstrap address. moved records whether that address is in use because the
+	// voter was not found at its address in the voter set. Guarded by mu.
 	alternates map[core.ReplicaID]string
 	moved      map[core.ReplicaID]bool
 }
@@ -80,7 +80,7 @@ func (b *AddressBook) LearnLeader(id core.ReplicaID, e wire.Endpoint) {
 	}
 }
 
-// SetAlternate records which voter a bootstrap server is.
+// SetAlternate records a bootstrap server's address as an alternate address of a voter.
 func (b *AddressBook) SetAlternate(id core.ReplicaID, addr string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -90,9 +90,9 @@ func (b *AddressBook) SetAlternate(id core.ReplicaID, addr string) {
 	b.alternates[id] = addr
 }
 
-// missed records that a replica was not found at an address. This lets voters find each other
+// markUnreachable records that a replica was not found at an address. This lets voters find each other
 // after all addresses have changed: the log has the old ones until a leader updates them.
-func (b *AddressBook) missed(id core.ReplicaID, addr string) {
+func (b *AddressBook) markUnreachable(id core.ReplicaID, addr string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if alternate := b.alternates[id]; alternate != "" {

@@ -2,6 +2,7 @@ package peers
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -13,17 +14,16 @@ import (
 // dialState tracks the attempts to connect to a peer. Each failure doubles the wait before the next.
 type dialState struct {
 	mu       sync.Mutex
-	failures int          // in a row; guarded by mu
-	since    time.Time    // the first of them; guarded by mu
-	next     time.Time    // no attempt before; guarded by mu
+	failures int          // consecutive failures; guarded by mu
+	since    time.Time    // time of the first failure; guarded by mu
+	next     time.Time    // earliest time of the next attempt; guarded by mu
 	logged   string       // the failure that was logged; guarded by mu
-	refusal  atomic.Int32 // how the peer refuses all requests; 0: it does not
+	refusal  atomic.Int32 // the error code with which the peer rejects all requests, or 0
 }
 
-// Backoff returns the shortest and the longest wait between attempts: as in Kafka
-// (KafkaRaftManager: 50 and 500 ms), and never longer than half an election or fetch timeout,
-// so that a peer that is back can take part in the next election, and a leader that is back is
-// not given up.
+// Backoff returns the minimum and maximum wait between connection attempts. They are 50 and 500 ms, as in
+// KafkaRaftManager, but at most half the election or fetch timeout. A restarted peer can then join the next
+// election, and a returning leader is reached before it times out.
 func Backoff(k core.Config) (least, most time.Duration) {
 	k = k.WithTimes()
 	most = min(500*time.Millisecond, time.Duration(min(k.ElectionTimeout, k.FetchTimeout))*time.Millisecond/2)
@@ -59,7 +59,7 @@ func (p *Pool) dialed(d *dialState, peer core.ReplicaID, addr string, err error)
 		d.failures, d.since, d.next, d.logged = 0, time.Time{}, time.Time{}, ""
 		return
 	}
-	p.cfg.Addresses.missed(peer, addr)
+	p.cfg.Addresses.markUnreachable(peer, addr)
 	least, wait := Backoff(p.cfg.Core)
 	if d.failures < 16 {
 		wait = min(wait, least<<d.failures)
@@ -70,6 +70,11 @@ func (p *Pool) dialed(d *dialState, peer core.ReplicaID, addr string, err error)
 	// Add 20 % of jitter, so that nodes that lost a peer together do not reconnect together
 	// (ClusterConnectionStates).
 	d.next = time.Now().Add(time.Duration(float64(wait) * (0.8 + 0.4*rand.Float64())))
+	if errors.Is(err, errNoAddress) && time.Since(d.since) < time.Duration(p.cfg.Core.FetchTimeout)*time.Millisecond {
+		// A joining node can learn a peer's id shortly before its address.
+		p.group.Log().Debug("waiting for a peer's address", "node", int(p.cfg.Core.ID), "peer", int(peer))
+		return
+	}
 	if !p.group.Stopped() && d.logged != err.Error() {
 		d.logged = err.Error()
 		p.group.Log().Warn("cannot connect", "node", int(p.cfg.Core.ID), "peer", int(peer), "addr", addr, "error", err)

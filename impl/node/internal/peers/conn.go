@@ -29,7 +29,7 @@ type Conn struct {
 	drop      context.CancelFunc
 	requests  chan Request // that the loop cannot write itself
 
-	conn    *dial.Conn // nil: not open
+	conn    *dial.Conn // requests that the loop cannot write directly
 	in, out []byte
 	answer  *core.Message
 
@@ -38,8 +38,8 @@ type Conn struct {
 	awaited     int32       // correlation of the response that is being read
 	arriving    time.Time   // when a partial response was last reported to the core
 
-	// After the first response the goroutine only reads. The loop writes requests itself if it can, and
-	// else a second goroutine does.
+	// After the first response, the connection's goroutine only reads. The loop writes requests directly if it can,
+	// and otherwise a second goroutine writes them.
 	reading bool
 	now     dial.Direct
 	direct  bool             // owned by the loop
@@ -124,7 +124,7 @@ func (c *Conn) deliver(correlation int32, m *core.Message, code core.ErrorCode, 
 	}
 	queued, ok := c.pool.replica.Response(c, in, err, m != nil && m.Window > 0 && c.conn.HasFrame())
 	if queued && m != nil {
-		c.in, c.answer = nil, nil // the loop still needs them
+		c.in, c.answer = nil, nil // the loop still uses these buffers
 	}
 	return ok && err == nil
 }
@@ -148,7 +148,7 @@ func (c *Conn) exchange(q *Request) (m *core.Message, code core.ErrorCode, err e
 	if code != core.None {
 		return nil, code, nil
 	}
-	// The core gives up before; this is for a request that it has forgotten.
+	// The core's timeout is shorter. This deadline covers requests that the core has abandoned.
 	c.conn.SetDeadline(time.Now().Add(2 * timeout))
 	if _, err := c.conn.Write(c.out); err != nil {
 		return nil, 0, err
@@ -232,8 +232,8 @@ func (c *Conn) read() bool {
 }
 
 var (
-	errUnsolicited = errors.New("a response without a request")
-	errGivenUp     = errors.New("timed out")
+	errUnsolicited = errors.New("received a response without a request")
+	errAbandoned   = errors.New("timed out")
 )
 
 // Fetching reports whether the peer accepted the connection, and the last request was a Fetch or
@@ -261,10 +261,12 @@ func (c *Conn) refused(code core.ErrorCode) {
 	}
 }
 
+var errNoAddress = errors.New("the peer's address is not known yet")
+
 // open connects, and verifies the peer's id.
 func (c *Conn) open(timeout time.Duration) error {
 	if c.Addr == "" {
-		return fmt.Errorf("the address of replica %d is unknown", c.Peer)
+		return errNoAddress
 	}
 	conn, code, err := c.pool.cfg.Dialer.Dial(c.ctx, c.Addr, timeout, c.client)
 	switch {
@@ -274,7 +276,7 @@ func (c *Conn) open(timeout time.Duration) error {
 		return errors.New(dial.CodeName(code))
 	case conn.Peer.Node != core.NoReplica && c.Peer >= 0 && conn.Peer.Node != c.Peer:
 		conn.Close()
-		return fmt.Errorf("replica %d answers at %s", conn.Peer.Node, c.Addr)
+		return fmt.Errorf("replica %d responds at %s", conn.Peer.Node, c.Addr)
 	}
 	c.conn = conn
 	c.established.Store(true)

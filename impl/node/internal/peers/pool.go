@@ -1,7 +1,6 @@
 // Package peers holds a node's connections to other replicas, and their addresses.
 //
-// A request that is given up takes its connection with it, so that no late response can be mistaken
-// for another.
+// Abandoning a request closes its connection, so that a late response cannot be mistaken for another.
 package peers
 
 import (
@@ -17,7 +16,7 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// Config of a Pool.
+// Config configures a Pool.
 type Config struct {
 	Core        core.Config // with all timeouts set
 	Incarnation int32
@@ -58,8 +57,8 @@ func NewPool(cfg Config, group *lifecycle.Group, replica Replica) *Pool {
 	return &Pool{cfg: cfg, group: group, replica: replica, peers: map[core.ReplicaID]*peer{}}
 }
 
-// Conn returns the connection on which the next request to a replica will leave. A request that is not
-// pipelined gives up the unanswered ones.
+// Conn returns the connection for the next request to a replica. A request that is not pipelined abandons the
+// unanswered requests.
 func (p *Pool) Conn(id core.ReplicaID, pipelined bool) *Conn {
 	to, addr := p.peers[id], p.cfg.Addresses.Addr(id)
 	if to == nil {
@@ -71,14 +70,14 @@ func (p *Pool) Conn(id core.ReplicaID, pipelined bool) *Conn {
 	}
 	if to.conn != nil {
 		if to.open > 0 {
-			p.replica.Lost(to.conn, errGivenUp)
+			p.replica.Lost(to.conn, errAbandoned)
 		}
-		to.conn.drop() // its request was given up, or the peer has moved
+		to.conn.drop() // the previous request was abandoned, or the peer's address changed
 	}
 	p.opened++
 	c := &Conn{
 		pool: p, Peer: id, Addr: addr, requests: make(chan Request, core.MaxFetchWindow), sent: make(chan wire.Expect, core.MaxFetchWindow), dialState: to.dialState,
-		// A bootstrap server of Kafka has a negative id that this node assigned.
+		// A Kafka bootstrap server has a negative id that this node assigned.
 		Name: event.Conn{From: int32(p.cfg.Core.ID), To: max(-1, int32(id)), Inc: p.cfg.Incarnation, N: p.opened},
 	}
 	c.client = dial.ClientID(c.Name)
@@ -127,7 +126,7 @@ func (p *Pool) Busy() bool {
 	return false
 }
 
-// Failing returns since when each peer has been unreachable, or the zero time.
+// Failing returns the time at which each peer became unreachable, or the zero time.
 func (p *Pool) Failing() map[core.ReplicaID]time.Time {
 	since := map[core.ReplicaID]time.Time{}
 	for id, to := range p.peers {

@@ -1,4 +1,4 @@
-// Package pending keeps a trace whole over kills.
+// Package pending keeps a trace complete when its process is killed.
 //
 // A process can be killed after an action has changed a file and before its event is in the trace. The
 // next incarnation would then find changes that no event explains. So the actions that are about to
@@ -19,10 +19,10 @@ import (
 	"github.com/quorate/quorate/traces/event/mapped"
 )
 
-// fileName is its name in the directory of the replica.
+// fileName is the name of the pending file in the replica's directory.
 const fileName = "trace.pending"
 
-// File is that file, memory-mapped. It holds a byte count and, from [mapped.Head] on, that many bytes of
+// File is the memory-mapped pending file. It holds a byte count and, from [mapped.Head] on, that many bytes of
 // length-prefixed binary events.
 type File struct {
 	f    *mapped.File
@@ -32,8 +32,8 @@ type File struct {
 	buf  []byte
 }
 
-// Write records the actions of a step that change files. seq is that of the last event before
-// the step, link where its message came from.
+// Write records the actions of a step that change files. seq is the sequence number of the last event before the
+// step, and link is the connection of the step's input.
 func (p *File) Write(ops []core.Op, step, seq int64, link driver.Link) error {
 	p.buf = p.buf[:0]
 	changes := false
@@ -54,7 +54,7 @@ func (p *File) Write(ops []core.Op, step, seq int64, link driver.Link) error {
 	if len(p.buf) == 0 {
 		return nil // already recorded
 	}
-	return p.f.Replace(p.buf, mapped.Head, 0, uint64(len(p.buf))) // at no time a part of it
+	return p.f.Replace(p.buf, mapped.Head, 0, uint64(len(p.buf))) // replace atomically, so a crash never leaves a partial update
 }
 
 func (p *File) add(of *event.Event, step, seq int64, link driver.Link) {
@@ -71,8 +71,8 @@ func (p *File) add(of *event.Event, step, seq int64, link driver.Link) {
 	binary.LittleEndian.PutUint32(p.buf[at:], uint32(len(p.buf)-at-4))
 }
 
-// read gives the events that a process was about to record, none if the file is not
-// there or none was noted. A file that is damaged has the events before the damage.
+// read returns the events that a process was about to record. A missing or empty file yields no events, and a
+// damaged file yields the events before the damage.
 func read(dir string, node event.Node) (events []event.Event, err error) {
 	b, err := os.ReadFile(path.Join(dir, fileName))
 	if errors.Is(err, os.ErrNotExist) || err == nil && len(b) < mapped.Head {
@@ -107,7 +107,7 @@ func (p *File) Close(clean bool) {
 	}
 }
 
-// Open opens the file, empty, for an incarnation of a node.
+// Open opens and empties the pending file for an incarnation of a node.
 func Open(dir string, node event.Node, inc int32) (*File, error) {
 	p := &File{node: node, inc: inc, path: path.Join(dir, fileName)}
 	var err error
@@ -117,8 +117,8 @@ func Open(dir string, node event.Node, inc int32) (*File, error) {
 	return p, nil
 }
 
-// Complete appends to a trace what its process did after the event last, if the disk shows it: the
-// interrupted action, and a durable snapshot that the replica had not taken yet.
+// Complete appends the events that the previous process did not record after last, if the disk shows their effects:
+// the interrupted action, and a durable snapshot that the replica had not yet registered.
 func Complete(trace, dir string, last *event.Event, d *driver.Driver) error {
 	if err := completeAction(trace, dir, last, d); err != nil {
 		return err
@@ -148,7 +148,7 @@ func Unrecorded(id core.SnapshotID, last *event.Event) bool {
 	return end > s.Snapshot.End && end > s.HighWatermark && !received
 }
 
-// completeAction adds the action that the process was killed in. last becomes it.
+// completeAction appends the action during which the process was killed, and updates last to its event.
 func completeAction(trace, dir string, last *event.Event, d *driver.Driver) error {
 	events, err := read(dir, last.Node)
 	if err != nil {
@@ -174,7 +174,7 @@ func completeAction(trace, dir string, last *event.Event, d *driver.Driver) erro
 	return nil
 }
 
-// happened reports whether the disk is as the action was to leave it.
+// happened reports whether the disk shows the effects of the action.
 func happened(e *event.Event, d *driver.Driver) bool {
 	disk := d.Disk()
 	was := disk.Election

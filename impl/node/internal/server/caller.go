@@ -15,10 +15,10 @@ const Anonymous = "User:ANONYMOUS"
 type Caller struct {
 	// Principal is User: and the SASL user or the certificate's mapped name, or Anonymous.
 	Principal string
-	// Authorised: the caller may send any request. Others may send only ApiVersions and, through a
+	// Authorised is set if the caller may send any request. Other callers may send only ApiVersions and, through a
 	// broker, the requests that a node.Guarded service allows.
 	Authorised bool
-	// Forwarded: a broker has parsed the request and forwarded it for the caller.
+	// Forwarded is set if a broker parsed the request and forwarded it for the caller.
 	Forwarded bool
 	Addr      net.Addr
 	// ClientID is the client.id of the request.
@@ -44,7 +44,7 @@ func (c *Conn) authorize(req *wire.Request) bool {
 		return true
 	}
 	req.Refused = dial.ClusterAuthorizationFailed
-	c.s.Refuse(RefusedPrincipal, c.raw, "the principal is not one of super.users", "principal", c.caller.Principal, "api", int(req.API))
+	c.s.Refuse(RefusedPrincipal, c.raw, "the principal is not in super.users", "principal", c.caller.Principal, "api", int(req.API))
 	return false
 }
 

@@ -20,14 +20,13 @@ import (
 )
 
 const (
-	// keptBuffer is the largest buffer of a response that is used again, keptRequest that
-	// of a request.
+	// keptBuffer and keptRequest are the largest response and request buffers that are reused.
 	keptBuffer  = 16 << 20
 	keptRequest = wire.MaxMessage
-	// collectAfter is the size of a request that is collected before the next large one is read.
-	// The collector's own pacing would let three of them pile up.
+	// collectAfter is the request size that triggers a garbage collection before the next large request is read.
+	// The collector's own pacing would let three such requests accumulate.
 	collectAfter = 32 << 20
-	// writeBytes is how much of a response is written with one deadline.
+	// writeBytes is the number of response bytes written under one deadline.
 	writeBytes = 256 << 10
 )
 
@@ -40,29 +39,29 @@ type Conn struct {
 	conn net.Conn      // raw, or TLS on it; set before read and write begin
 	out  chan *Frame   // responses for write
 	free chan struct{} // signaled when a response has been written
-	now  dial.Direct   // of the loop, for a response that is small
+	now  dial.Direct   // lets the loop write small responses directly
 	done chan struct{} // closed when write has ended
 
 	listener *Listener
-	expires  time.Time // of the SASL session; zero: never
+	expires  time.Time // when the SASL session expires; zero for never
 
 	caller Caller
-	ctx    context.Context // of the requests that are answered beside the core
+	ctx    context.Context // context of the requests that are handled outside the core
 	slot   slot            // guarded by the limiter, as is voter
 	voter  core.ReplicaID
-	proven bool  // it has sent a replica's request; owned by read
-	large  int32 // the size of the one large request, if it has that; owned by read
+	proven bool  // the peer has sent a KRaft request; owned by read
+	large  int32 // size of the large request in progress, if any; owned by read
 	named  named
 
 	mu      sync.Mutex
 	open    int   // requests whose responses are not written yet; guarded by mu
-	pending int   // those of them that the core has; guarded by mu
+	pending int   // open requests that were passed to the core; guarded by mu
 	unsent  int64 // bytes of the responses in out; guarded by mu
 	// timed has the pending requests, oldest first, if Config.Answered is set; guarded by mu.
 	timed []timed
 }
 
-// ID returns the core's name of the connection.
+// ID returns the id by which the core knows the connection.
 func (c *Conn) ID() core.ConnID { return c.id }
 
 // Codec returns the codec for responses of the replica.
@@ -96,10 +95,10 @@ func (s *Server) serve(conn net.Conn, l *Listener) {
 	}
 }
 
-// evict ends another connection, if there is one, to make room.
+// evict closes other, if it is not nil, to free its slot.
 func (c *Conn) evict(other *Conn) {
 	if other != nil {
-		c.s.Refuse(RefusedConnection, other.raw, "too many connections, and this one is not a voter's, or is a voter's oldest", "max.connections", c.s.cfg.MaxConnections)
+		c.s.Refuse(RefusedConnection, other.raw, "too many connections: closing a non-voter's connection or a voter's oldest connection", "max.connections", c.s.cfg.MaxConnections)
 		other.raw.Close()
 	}
 }
@@ -141,7 +140,7 @@ func (c *Conn) request(r *bufio.Reader, buf []byte) (req *wire.Request, kept []b
 	req = new(wire.Request)
 	codec := c.s.cfg.Codec
 	if !c.caller.Authorised {
-		codec = c.s.inert
+		codec = c.s.untrustedCodec
 	}
 	if err := codec.ReadRequest(buf, req); err != nil {
 		c.s.Refuse(RefusedRequest, c.raw, "the request is malformed, unsupported or too large", "error", err)
@@ -260,8 +259,8 @@ type named struct {
 	link   driver.Link
 }
 
-// name returns the connection's name in traces. It is external if the client id has no replica id, or
-// another one than the request.
+// name returns the connection's name in traces. The connection is external unless its client id has the same
+// replica id as the request.
 func (c *Conn) name(req *wire.Request) driver.Link {
 	if n := &c.named; n.client != req.ClientID || n.from != req.Message.From.ID || n.link == (driver.Link{}) {
 		*n = named{req.ClientID, req.Message.From.ID, c.link(req)}

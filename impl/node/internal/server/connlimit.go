@@ -15,13 +15,13 @@ import (
 //	on trial ── kept  ──┼─► voter: at most PerVoter for each
 type connLimiter struct {
 	limit, kept int
-	voters      map[core.ReplicaID][]*Conn // of the others of the voter set; guarded by mu
+	voters      map[core.ReplicaID][]*Conn // connections of the other voters; guarded by mu
 	mu          sync.Mutex
 	ordinary    int     // guarded by mu
 	trial       []*Conn // oldest first; guarded by mu
 }
 
-// slot is where a connection is counted.
+// slot is the limit against which a connection counts.
 type slot uint8
 
 const (
@@ -32,9 +32,10 @@ const (
 )
 
 const (
-	// PerVoter is more than one, because a lost connection is detected late.
+	// PerVoter is the number of slots for each voter. It is more than one because a lost connection is detected
+	// late.
 	PerVoter = 4
-	// TrialSlots is the number of slots for connections on trial, besides two for each voter.
+	// TrialSlots is the base number of trial slots. Each voter adds two more.
 	TrialSlots = 16
 )
 

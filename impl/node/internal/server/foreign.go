@@ -22,7 +22,7 @@ type foreignNodes struct {
 // foreignNode is a node of another cluster that has sent a request.
 type foreignNode struct {
 	cluster string
-	last    time.Time // of its last request
+	last    time.Time // time of the last request
 	logged  bool
 }
 
@@ -63,8 +63,8 @@ func (s *Server) ClusterOf(id core.ReplicaID, within time.Duration) string {
 	return ""
 }
 
-// clientOf strips the connection number from a client id. Kafka's replicas also have their id in it
-// (KafkaRaftManager).
+// clientOf strips the connection number from a client id. The client ids of Kafka replicas also include the replica
+// id (KafkaRaftManager).
 func clientOf(id string) string {
 	if c, ok := dial.ParseClientID(id, core.NoReplica); ok {
 		return fmt.Sprintf("node %d", c.From)

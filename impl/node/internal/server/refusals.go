@@ -8,25 +8,25 @@ import (
 // Refusal is a reason for which a request or a connection is not served.
 type Refusal uint8
 
-// Reasons of refusals.
+// Reasons for refusals.
 const (
-	// RefusedConnection: the connection limit was reached.
+	// RefusedConnection means that the connection limit was reached.
 	RefusedConnection Refusal = iota
-	// RefusedHandshake: no TLS, or no certificate that is trusted.
+	// RefusedHandshake means that the client did not use TLS or had no trusted certificate.
 	RefusedHandshake
-	// RefusedFrame: its announced size is not allowed.
+	// RefusedFrame means that the announced request size is not allowed.
 	RefusedFrame
-	// RefusedRequest: the request is malformed or unsupported.
+	// RefusedRequest means that the request is malformed or unsupported.
 	RefusedRequest
-	// RefusedPrincipal: the principal may not do it.
+	// RefusedPrincipal means that the principal is not authorized.
 	RefusedPrincipal
-	// RefusedSlowSender: a request did not arrive as a whole in time.
+	// RefusedSlowSender means that a request did not arrive completely in time.
 	RefusedSlowSender
-	// RefusedSlowReader: the response was not read in time.
+	// RefusedSlowReader means that the client did not read the response in time.
 	RefusedSlowReader
-	// RefusedMemory: too many bytes of responses were unread.
+	// RefusedMemory means that too many response bytes were unread.
 	RefusedMemory
-	// RefusedAuthentication: the SASL login failed, or no mapping rule matches the certificate.
+	// RefusedAuthentication means that the SASL login failed, or that no mapping rule matches the certificate.
 	RefusedAuthentication
 	// Refusals is the number of reasons.
 	Refusals

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/wire"
 )
 
-// pipelinedBytes is how many unread bytes of responses stop a connection's pipelined fetches.
+// pipelinedBytes is the number of unread response bytes at which a connection stops accepting pipelined fetches.
 const pipelinedBytes = 4 * wire.MaxRecords
 
 // Frame is a pooled buffer for a response.
@@ -22,7 +22,7 @@ type Frame struct {
 	Error core.ErrorCode
 }
 
-// timed is a request that the core has.
+// timed records the start time of a request that was passed to the core.
 type timed struct {
 	api   wire.API
 	began time.Time
@@ -65,7 +65,7 @@ func (c *Conn) reserve(pipelined bool) bool {
 	}
 }
 
-// begin records that the core has a request.
+// begin records that a request was passed to the core.
 func (c *Conn) begin(api wire.API) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -109,7 +109,7 @@ func (c *Conn) enqueue(f *Frame) {
 	}
 	c.unsent += int64(len(f.B))
 	if all := c.s.unsent.Add(int64(len(f.B))); all > c.s.cfg.Limits.Unsent && !c.s.limiter.isVoter(c) {
-		c.s.Refuse(RefusedMemory, c.raw, "too many bytes of responses are unread", "bytes", all, "limit", c.s.cfg.Limits.Unsent)
+		c.s.Refuse(RefusedMemory, c.raw, "too many response bytes are unread", "bytes", all, "limit", c.s.cfg.Limits.Unsent)
 		c.raw.Close()
 		return
 	}

@@ -39,12 +39,12 @@ var DefaultLimits = Limits{
 	Unsent: 256 << 20,
 }
 
-// Config of a Server.
+// Config configures a Server.
 type Config struct {
 	ID          core.ReplicaID
 	Incarnation int32
 	Codec       *wire.Codec
-	// SuperUsers are the principals that may send any request. Nil: everyone.
+	// SuperUsers lists the principals that may send any request. If nil, everyone may.
 	SuperUsers []string
 	// MaxConnections bounds the connections of clients that are not voters.
 	MaxConnections int
@@ -67,22 +67,22 @@ type Replica interface {
 	Disconnected(id core.ConnID)
 }
 
-// Server serves the connections that others open.
+// Server serves inbound connections.
 type Server struct {
 	cfg     Config
 	group   *lifecycle.Group
 	replica Replica
 	limiter *connLimiter
-	// inert decodes the requests of unauthorized callers, without learning addresses from them.
-	inert    *wire.Codec
-	allowed  map[string]bool // the super users; nil: everyone
-	large    chan struct{}   // holds a token while a request above wire.MaxRequest is served
-	foreign  foreignNodes
-	accepted atomic.Uint64
-	requests atomic.Int64 // that the replica has not answered
-	unsent   atomic.Int64 // unread bytes of responses
-	refused  [Refusals]atomic.Uint64
-	loggedAt [Refusals]atomic.Int64 // in nanoseconds since 1970
+	// untrustedCodec decodes the requests of unauthorized callers, without learning addresses from them.
+	untrustedCodec *wire.Codec
+	allowed        map[string]bool // the super users; nil: everyone
+	large          chan struct{}   // holds a token while a request above wire.MaxRequest is served
+	foreign        foreignNodes
+	accepted       atomic.Uint64
+	requests       atomic.Int64 // requests that the replica has not answered
+	unsent         atomic.Int64 // unread bytes of responses
+	refused        [Refusals]atomic.Uint64
+	loggedAt       [Refusals]atomic.Int64 // in nanoseconds since 1970
 }
 
 // New returns a server without listeners.
@@ -92,7 +92,7 @@ func New(cfg Config, group *lifecycle.Group, replica Replica) *Server {
 	}
 	s := &Server{cfg: cfg, group: group, replica: replica, large: make(chan struct{}, 1), limiter: &connLimiter{limit: cfg.MaxConnections, kept: TrialSlots}}
 	if cfg.SuperUsers != nil {
-		s.inert = &wire.Codec{PreVote: cfg.Codec.PreVote, MaxFetch: cfg.Codec.MaxFetch, Extra: cfg.Codec.Extra}
+		s.untrustedCodec = &wire.Codec{PreVote: cfg.Codec.PreVote, MaxFetch: cfg.Codec.MaxFetch, Extra: cfg.Codec.Extra}
 		s.allowed = map[string]bool{}
 		for _, user := range cfg.SuperUsers {
 			s.allowed[user] = true

@@ -15,7 +15,7 @@ import (
 	"sync"
 )
 
-// Limits. All nodes must have the same, so they are constants.
+// These limits are constants because they must be the same on all nodes.
 const (
 	// MaxSessions is how many sessions are kept. Opening another evicts the least recently used.
 	MaxSessions = 10_000
@@ -32,8 +32,8 @@ type User interface {
 	Restore(r io.Reader) error
 }
 
-// ID identifies a session by the offset of the record that opened it, and by a nonce in that record. The
-// nonce tells it from a session at the same offset of a restored log.
+// ID identifies a session by the offset of the record that opened it, and by a nonce in that record. The nonce
+// distinguishes it from a session at the same offset of a restored log.
 type ID struct {
 	Offset int64
 	Nonce  uint64
@@ -47,7 +47,7 @@ type Header struct {
 	Floor uint64
 }
 
-// The first byte of a record of the log.
+// Record types, stored in the first byte of a log record.
 const (
 	openRecord    = 1
 	commandRecord = 2
@@ -90,20 +90,20 @@ func readNumbers(b []byte, numbers ...*uint64) (rest []byte, ok bool) {
 	return b, true
 }
 
-// Outcome is what became of a command's record.
+// Outcome is the result of applying a command's record.
 type Outcome uint8
 
 // Outcomes.
 const (
-	// Executed: by this record or an earlier copy.
+	// Executed means that this record or an earlier copy executed the command.
 	Executed Outcome = iota
-	// Oversized: executed, but the result exceeds MaxResult and is not kept.
+	// Oversized means that the command was executed, but its result exceeds MaxResult and is not kept.
 	Oversized
-	// Stale: the session has moved past the command, so its outcome is no longer known.
+	// Stale means that the session has moved past the command, so its outcome is no longer known.
 	Stale
-	// Expired: the session was unknown, so this record was not executed.
+	// Expired means that the session was unknown, so this record was not executed.
 	Expired
-	// Forgotten: the session is unknown now, but may have been open when the record was applied.
+	// Forgotten means that the session is unknown now, but may have been open when the record was applied.
 	Forgotten
 )
 
@@ -111,7 +111,7 @@ type session struct {
 	id       ID
 	floor    uint64
 	lastUsed int64
-	results  map[uint64][]byte // each is an Outcome and the result
+	results  map[uint64][]byte // each value is an Outcome byte followed by the result
 }
 
 // Machine is a User with its sessions. It is safe for concurrent use.
@@ -121,7 +121,7 @@ type Machine struct {
 	sessions map[ID]*list.Element
 	byUse    list.List // of *session, least recently used first
 	evicted  int64     // lastUsed of the last session that was evicted
-	broken   bool      // a change of user has failed halfway
+	broken   bool      // an update of the wrapped machine failed partway
 }
 
 // New returns a machine without sessions.
@@ -155,7 +155,7 @@ func (m *Machine) Apply(offset int64, record []byte) error {
 	if h.Seq < s.floor || s.results[h.Seq] != nil {
 		return nil
 	}
-	m.broken = true // in case of a panic
+	m.broken = true // stays set if the call panics
 	result := m.user.Apply(bytes.Clone(command))
 	m.broken = false
 	if len(result) > MaxResult {
@@ -182,7 +182,7 @@ func (s *session) raiseFloor(floor uint64) {
 	}
 }
 
-// Result returns the outcome of the command whose record at an offset has been applied.
+// Result returns the result and outcome of a command. Its record, at the given offset, must have been applied.
 func (m *Machine) Result(h Header, offset int64) ([]byte, Outcome) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -200,7 +200,7 @@ func (m *Machine) Result(h Header, offset int64) ([]byte, Outcome) {
 	return bytes.Clone(result[1:]), Outcome(result[0])
 }
 
-// Query queries the wrapped machine. ok is false if that has failed and its state is invalid.
+// Query queries the wrapped machine. ok is false if that machine has failed and its state is invalid.
 func (m *Machine) Query(query []byte) (result []byte, ok bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

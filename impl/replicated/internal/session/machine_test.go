@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// history is a machine whose state and result are all of its commands.
+// history is a machine that appends each command to its state and returns the whole state.
 type history struct{ bytes.Buffer }
 
 func (h *history) Apply(command []byte) []byte { h.Write(command); return h.Bytes() }

@@ -10,8 +10,8 @@ import (
 	"slices"
 )
 
-// The first byte of a record of a snapshot. The records come in this order, with each session followed by
-// its results.
+// Record types, stored in the first byte of a snapshot record. The records appear in this order, with each session
+// followed by its results.
 const (
 	headerPart  = 'H' // the version, and Machine.evicted
 	sessionPart = 'S'
@@ -84,7 +84,7 @@ func (m *Machine) Load(records func(yield func(record []byte) error) error) erro
 	}()
 	defer r.Close() // ends the goroutine after a panic
 	err := m.user.Restore(r)
-	io.Copy(io.Discard, r) // damage may show only in the rest
+	io.Copy(io.Discard, r) // read to the end, because corruption may only show there
 	if err = cmp.Or(<-read, err); err == nil && m.evicted < 0 {
 		err = errFormat
 	}
